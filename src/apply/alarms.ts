@@ -7,25 +7,37 @@ const HEAD = concatBytes([Uint8Array.of(APPLY_PREFIX), latin1ToBytes('alarm ')])
 const KEY_BYTES = HEAD.length + 12
 
 /**
+ * The alarm CORRUPT of a member that has stepped aside to rebuild itself. It is shown as CORRUPT,
+ * and holds nobody up. The number is ours, far from etcd's.
+ */
+export const CORRUPT_ASIDE = 0x100 + AlarmType.CORRUPT
+
+/**
  * The alarms that are on. Each names one member and holds for the whole cluster: what it refuses
  * stands in `refuseInAlarm`.
  */
 export class Alarms {
   readonly #backend: Backend
+  #all: readonly AlarmMember[] = []
   #active: readonly AlarmMember[] = []
 
   constructor(backend: Backend) {
     this.#backend = backend
   }
 
-  /** Sorted by type, then by member. */
+  /** Those that refuse something; sorted by type, then by member. */
   get active(): readonly AlarmMember[] {
     return this.#active
   }
 
+  /** The members that have {@link CORRUPT_ASIDE}. */
+  get aside(): readonly bigint[] {
+    return this.#all.filter(({ alarm }) => alarm === CORRUPT_ASIDE).map(({ memberID }) => memberID)
+  }
+
   /** Whether one of that type is on: of that member, or of any where none is named. */
   has(type: number, member?: bigint): boolean {
-    return this.#active.some(
+    return this.#all.some(
       ({ alarm, memberID }) => alarm === type && (member === undefined || memberID === member),
     )
   }
@@ -56,7 +68,7 @@ export class Alarms {
         return [named]
       case AlarmAction.DEACTIVATE:
         if (!this.has(alarm, memberID)) return []
-        this.#active = this.#active.filter((each) => !isSame(each, named))
+        this.#set(this.#all.filter((each) => !isSame(each, named)))
         this.#backend.del(alarmKey(named))
         return [named]
       default:
@@ -65,9 +77,12 @@ export class Alarms {
   }
 
   #add(added: AlarmMember): void {
-    this.#active = [...this.#active, added].toSorted(
-      (a, b) => a.alarm - b.alarm || (a.memberID < b.memberID ? -1 : 1),
-    )
+    this.#set([...this.#all, added])
+  }
+
+  #set(all: readonly AlarmMember[]): void {
+    this.#all = all.toSorted((a, b) => a.alarm - b.alarm || (a.memberID < b.memberID ? -1 : 1))
+    this.#active = this.#all.filter(({ alarm }) => alarm !== CORRUPT_ASIDE)
   }
 }
 

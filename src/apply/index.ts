@@ -9,7 +9,7 @@
  * randomness, wait, or tell one member from another. What leases and tokens need of time
  * is proposed by the leader.
  */
-export type { Alarms } from './alarms.ts'
+export { CORRUPT_ASIDE, type Alarms } from './alarms.ts'
 export { APPLY_PREFIX } from './position.ts'
 export { ApplyError, type ApplyErrorCode } from './errors.ts'
 export { growthOf } from './growth.ts'

@@ -59,6 +59,8 @@ export interface MemberStatus {
   readonly quotaBytes: number
   readonly learner: boolean
   readonly alarms: readonly AlarmMember[]
+  /** Members that differed from the majority, and rebuild themselves. */
+  readonly aside: readonly bigint[]
   /** The version that the cluster is being downgraded to. */
   readonly downgrade: string | undefined
   /**

@@ -8,7 +8,7 @@ import { CompactionTimes } from './compaction-times.ts'
 import { DISK_BUCKETS, Durations } from './durations.ts'
 import type { MemberFigures } from './figures.ts'
 import { LIMITS } from './limits.ts'
-import { abstainTicks, forgetCut } from './log-cut.ts'
+import { CutLog, forgetCut } from './log-cut.ts'
 import { LogNeeds } from './log-needs.ts'
 import { isDamage } from './open-member.ts'
 import { othersSuffice } from './join-cluster.ts'
@@ -76,7 +76,7 @@ export class Housekeeper {
   readonly #needs: LogNeeds
   readonly #compactionWaiters = new Set<CompactionWaiter>()
   readonly #scrubber: Scrubber
-  #ticks = 0
+  readonly #cut: CutLog
   #flushTimer: Timer | undefined
   #work: Promise<void> = Promise.resolve()
   #flushingSoon = false
@@ -92,6 +92,7 @@ export class Housekeeper {
   constructor(world: World, options: MemberOptions, host: HousekeeperHost) {
     this.#world = world
     this.#compactions = new CompactionTimes(world.clock)
+    this.#cut = new CutLog(world)
     this.#options = options
     this.#host = host
     this.#needs = new LogNeeds(host.transport)
@@ -115,9 +116,10 @@ export class Housekeeper {
   /** A heartbeat interval is over: so is the time of some logins. */
   ticked(): void {
     if (this.#options.mendsDisk) this.#scrubber.start()
-    this.#ticks += 1
-    if (this.#ticks === abstainTicks(this.#options)) this.#run(() => forgetCut(this.#world.disk))
-    const { auth, lessor } = this.#host.state().machine
+    const { appliedTerm, auth, lessor } = this.#host.state().machine
+    if (this.#cut.isJustMended(this.#host.raftStatus(), appliedTerm)) {
+      this.#run(() => forgetCut(this.#world.disk))
+    }
     if (!this.#rehearsed && lessor.keysMost >= REHEARSE_FROM_KEYS) {
       this.#rehearsed = true
       void rehearse(this.#world.clock)

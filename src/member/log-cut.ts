@@ -1,11 +1,15 @@
 import type { Disk } from '../base/index.ts'
+import { NOBODY, type RaftStatus } from '../raft/index.ts'
 import { sealLine } from './kept-file.ts'
-import type { MemberOptions } from './options.ts'
+import type { World } from './options.ts'
 
 const CUT = 'cut'
 
-/** A member whose log has lost its end leaves so many election timeouts to the others. */
-const ELECTIONS_LEFT = 3
+/** So often a member says why no leader is elected. */
+const EXPLAIN_MS = 10_000
+const EXPLANATION =
+  'the end of the log was cut, so the vote of this member counts only where all members vote: ' +
+  'start those that are down, or use keelson recover if they are gone for good'
 
 /**
  * The end of the log reads as zeros, and is cut next: a last write that was never whole, or one
@@ -15,20 +19,37 @@ export function noteCut(disk: Disk): Promise<void> {
   return disk.writeFile(CUT, sealLine('the log has lost its end'))
 }
 
-/** Whether that was so in this life, or in one that ended before the others had their time. */
+/** Whether that was so in this life, or in one that ended before the log was whole again. */
 export function wasCut(disk: Disk): Promise<boolean> {
   return disk.exists(CUT)
 }
 
-/** Others have had their time. */
+/** The member has all again that it may have acknowledged. */
 export function forgetCut(disk: Disk): Promise<void> {
   return disk.remove(CUT)
 }
 
-/** That time, in heartbeat intervals. */
-export function abstainTicks({
-  electionMs,
-  heartbeatMs,
-}: Pick<MemberOptions, 'electionMs' | 'heartbeatMs'>): number {
-  return Math.ceil((ELECTIONS_LEFT * electionMs) / heartbeatMs)
+/** Follows a member that began with a cut log, until a leader has made that good. */
+export class CutLog {
+  readonly #world: World
+  #explainedAt: number
+  #isMended = false
+
+  constructor(world: World) {
+    this.#world = world
+    this.#explainedAt = world.clock.now()
+  }
+
+  /** True once: as soon as the cut may be forgotten. What is applied is durable in the log. */
+  isJustMended({ cutTerm, leader }: RaftStatus, appliedTerm: number): boolean {
+    if (cutTerm === 0 || this.#isMended) return false
+    const { clock, log } = this.#world
+    this.#isMended = appliedTerm > cutTerm
+    if (this.#isMended) log.info('the log that was cut has caught up with a new leader')
+    else if (leader === NOBODY && clock.now() - this.#explainedAt >= EXPLAIN_MS) {
+      this.#explainedAt = clock.now()
+      log.warn(EXPLANATION)
+    }
+    return this.#isMended
+  }
 }

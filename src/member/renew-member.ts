@@ -19,6 +19,7 @@ import {
 import { MemberError, type Caller, type ProposedRequest } from './api.ts'
 import type { DataDirIdentity } from './data-dir.ts'
 import { findCluster } from './join-cluster.ts'
+import { forgetCut } from './log-cut.ts'
 import { isDamage, keepPromises, LOG_PATH, openMember } from './open-member.ts'
 import type { MemberOptions, World } from './options.ts'
 import type { OwnMembership } from './own-membership.ts'
@@ -99,6 +100,7 @@ export async function renewMember(
     if (raftLog === undefined && promised !== undefined) {
       if (!keepsLog || !(await isLogWhole(world, promised)))
         await replaceLog(disk, snapshot, promised)
+      await forgetCut(disk)
     }
     log.info('renewed by the peers', { 'snapshot-index': index })
   } finally {

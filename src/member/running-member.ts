@@ -233,14 +233,15 @@ export class RunningMember implements Member {
   }
 
   status(): MemberStatus {
-    const raft = this.#parts.raft.status()
+    const { alarms, cluster } = this.#state.machine
     return {
-      raft,
+      raft: this.#parts.raft.status(),
       ...this.#keeper.sizes(),
       quotaBytes: this.upkeep.quota.bytes,
       learner: this.learner(),
-      alarms: this.#state.machine.alarms.active,
-      downgrade: this.#state.machine.cluster.downgrade,
+      alarms: alarms.active,
+      aside: alarms.aside,
+      downgrade: cluster.downgrade,
       proposalsPending: this.#proposals.pending,
       proposalsFailed: this.#proposals.failed,
     }

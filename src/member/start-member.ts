@@ -1,5 +1,6 @@
+import { DiskError, type Disk } from '../base/index.ts'
 import { createRaft, type RaftConfig, type SnapshotMeta } from '../raft/index.ts'
-import { openRaftLog } from '../raftlog/index.ts'
+import { DAMAGE_ADVICE, openRaftLog } from '../raftlog/index.ts'
 import { createPeerTransport } from '../transport/index.ts'
 import { Admission } from './admission.ts'
 import { readBirth, writeBirth } from './birth.ts'
@@ -9,7 +10,8 @@ import { forgetDoubt, readDoubt } from './doubt.ts'
 import { foundCluster, type Newcomer } from './found-cluster.ts'
 import { joinCluster } from './join-cluster.ts'
 import { LIMITS } from './limits.ts'
-import { abstainTicks, wasCut } from './log-cut.ts'
+import { wasCut } from './log-cut.ts'
+import { membersAtEnd } from './members-at-end.ts'
 import { isDamage, LOG_PATH, openMember, type OpenedMember } from './open-member.ts'
 import type { MemberOptions, World } from './options.ts'
 import { readPromised } from './promises.ts'
@@ -101,13 +103,9 @@ async function assemble(
   const free = options.preVote && options.readMode !== 'lease'
   const advance = options.initialElectionTickAdvance && free
   const electionElapsed = advance ? config.electionTicks - 1 : 0
-  // Where nobody else votes, nobody has more. A state that was lost does not know who does.
-  const abstains = conf.voters.length !== 1 && (await wasCut(world.disk))
-  const start = {
-    ...raftLog.start({ applied, conf }),
-    electionElapsed,
-    abstainTicks: abstains ? abstainTicks(options) : 0,
-  }
+  const isCut = await wasCut(world.disk)
+  if (isCut) await checkVoteKnown(world.disk, { raftLog, state })
+  const start = { ...raftLog.start({ applied, conf }), electionElapsed, isCut }
   const raft = createRaft(config, raftLog, start)
   const transport = createPeerTransport({
     network: world.network,
@@ -147,6 +145,14 @@ async function assemble(
     await transport.close()
     throw error
   }
+}
+
+/** Term and vote may have been in the end that a log has lost: their copy is all that tells. */
+async function checkVoteKnown(disk: Disk, { raftLog, state }: OpenedMember): Promise<void> {
+  const isAlone = membersAtEnd(raftLog, state.machine).members.size === 1
+  if (isAlone || (await readPromised(disk)) !== undefined) return
+  const what = `the log in ${LOG_PATH} has lost its end, and the copy of its vote does not read`
+  throw new DiskError('damaged', `${what}; ${DAMAGE_ADVICE}`)
 }
 
 function raftConfig(world: World, options: MemberOptions, id: bigint): RaftConfig {

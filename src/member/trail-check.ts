@@ -18,6 +18,9 @@ export interface TrailCheckHost {
   ask(peer: bigint, method: string, body: Uint8Array): Promise<Uint8Array>
   /** Raises the alarm CORRUPT. */
   raise(odd: readonly bigint[]): Promise<void>
+  /** Who has the alarm CORRUPT while it rebuilds itself, which ends nobody's writing. */
+  aside(): readonly bigint[]
+  setAside(member: bigint, isAside: boolean): PromiseLike<unknown>
   /** Has this member taken the state of its peers; undefined where it must not. */
   readonly doubt: ((why: string) => Promise<void>) | undefined
 }
@@ -25,8 +28,9 @@ export interface TrailCheckHost {
 /**
  * Compares what the members have ever written to history, by a sum that each keeps as it writes:
  * always on, since it costs a message every few seconds. Who differs from a majority steps aside
- * and takes the state of the others, which go on meanwhile. Only where there is no majority, or the
- * odd one does not mend itself, the alarm CORRUPT ends all writing.
+ * and takes the state of the others, and has the alarm CORRUPT until it agrees with them again.
+ * They go on meanwhile: the alarm ends all writing only where there is no majority, or the odd one
+ * does not mend itself.
  */
 export class TrailCheck {
   readonly #log: Log
@@ -54,8 +58,9 @@ export class TrailCheck {
     trails.set(self, this.#host.marks())
     const { revision, sums } = newestCommon(trails)
     const odd = membersAtOdds(sums, peers.length + 1)
+    if (odd.length === 0) return this.#welcomeBack([self, ...peers], sums)
     // Two that differ do not say who is right: the others are waited for.
-    if (odd.length === 0 || (odd[0] === 0n && sums.size <= peers.length)) return
+    if (odd[0] === 0n && sums.size <= peers.length) return
     const why = `its history differs from that of the majority at revision ${revision}`
     this.#log.error('the histories of the members differ', {
       ...{ revision, members: odd.map((id) => id.toString(16)).join() },
@@ -63,12 +68,24 @@ export class TrailCheck {
     const left: bigint[] = []
     for (const id of odd) if (!(await this.#tell(id, why))) left.push(id)
     if (left.length > 0) await this.#host.raise(left)
+    for (const id of odd) if (!left.includes(id)) await this.#host.setAside(id, true)
   }
 
   /** Answers a leader that compares; undefined when it asks for something else. */
   answer(method: string): Promise<Uint8Array> | undefined {
     if (method === MARKS) return this.#answerMarks()
     return method === DOUBT ? this.#answerDoubt() : undefined
+  }
+
+  /** Ends the alarm of who has the same as a majority again, or is a member no more. */
+  async #welcomeBack(
+    members: readonly bigint[],
+    equal: ReadonlyMap<bigint, number>,
+  ): Promise<void> {
+    for (const id of this.#host.aside()) {
+      const agrees = equal.has(id) && equal.size > members.length / 2
+      if (agrees || !members.includes(id)) await this.#host.setAside(id, false)
+    }
   }
 
   async #answerMarks(): Promise<Uint8Array> {

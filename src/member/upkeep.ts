@@ -1,7 +1,7 @@
-import type { ApplyReply, StateMachine } from '../apply/index.ts'
+import { CORRUPT_ASIDE, type ApplyReply, type StateMachine } from '../apply/index.ts'
 import { DiskError, errorText, sleep, type Later, type Timer } from '../base/index.ts'
 import type { HistoryHash } from '../mvcc/index.ts'
-import { AlarmType, type Init, type LeaseCheckpoint } from '../proto/index.ts'
+import { AlarmAction, AlarmType, type Init, type LeaseCheckpoint } from '../proto/index.ts'
 import type { PeerTransport } from '../transport/index.ts'
 import type { Caller, MemberIdentity, ProposedRequest } from './api.ts'
 import { AutoCompactor } from './auto-compaction.ts'
@@ -102,6 +102,11 @@ export class Upkeep {
       ...others,
       marks: () => this.#machine.store.trail.marks,
       raise: (odd) => this.#check.raise(odd, this.#machine.store),
+      aside: () => this.#machine.alarms.aside,
+      setAside: (memberID, isAside) => {
+        const action = isAside ? AlarmAction.ACTIVATE : AlarmAction.DEACTIVATE
+        return propose({ alarm: { action, alarm: CORRUPT_ASIDE, memberID } })
+      },
       doubt: options.mendsDisk ? (why) => this.#doubt(why) : undefined,
     })
   }

@@ -2,8 +2,15 @@ import { assert } from '../base/index.ts'
 import { votersOf } from './conf-state.ts'
 import { becomeLeader } from './leader.ts'
 import { entriesBetween, known, lastIndex, lastTerm } from './log.ts'
-import { becomeFollower, isPromotable, resetRole, setLeader, type RaftNode } from './node.ts'
-import { voteResult } from './quorum.ts'
+import {
+  becomeFollower,
+  isPromotable,
+  isUnsure,
+  resetRole,
+  setLeader,
+  type RaftNode,
+} from './node.ts'
+import { voteResult, type Ballot } from './quorum.ts'
 import { NOBODY, type MemberId, type Message } from './types.ts'
 
 /** A candidate's question, for real or beforehand. */
@@ -57,7 +64,7 @@ function becomePreCandidate(node: RaftNode): void {
   for (const to of votersOf(node.conf)) {
     if (to !== node.id) node.outbox.push(voteRequest(node, 'preVote', to, node.term + 1, false))
   }
-  recordVote(node, node.id, true)
+  recordOwnVote(node)
 }
 
 /**
@@ -95,14 +102,18 @@ function voteRequest(
 
 /** The write that holds our vote for ourselves is durable: it counts. */
 export function countOwnVote(node: RaftNode, term: number): void {
-  if (node.role === 'candidate' && node.term === term) recordVote(node, node.id, true)
+  if (node.role === 'candidate' && node.term === term) recordOwnVote(node)
+}
+
+function recordOwnVote(node: RaftNode): void {
+  recordVote(node, node.id, isUnsure(node) ? 'unsure' : 'granted')
 }
 
 /** Counts one answer, each member's first; the result may change our role. */
-export function recordVote(node: RaftNode, from: MemberId, granted: boolean): void {
-  if (!node.votes.has(from)) node.votes.set(from, granted)
+export function recordVote(node: RaftNode, from: MemberId, ballot: Ballot): void {
+  if (!node.votes.has(from)) node.votes.set(from, ballot)
   const result = voteResult(node.conf, node.votes)
-  const refused = !granted && node.role === 'candidate' && node.config.preVote
+  const refused = ballot === 'refused' && node.role === 'candidate' && node.config.preVote
   if (result === 'lost') becomeFollower(node, node.term, NOBODY)
   else if (result === 'won') return won(node)
   // Somebody stands against us, so that the vote may be split. Silence is no sign of that: grants

@@ -33,11 +33,12 @@ export function stepCandidate(node: RaftNode, message: Message): void {
 
 function handleVoteReply(
   node: RaftNode,
-  { type, from, term, reject }: Extract<Message, { type: 'voteReply' | 'preVoteReply' }>,
+  { type, from, term, reject, unsure }: Extract<Message, { type: 'voteReply' | 'preVoteReply' }>,
 ): void {
   if (!isVoter(node.conf, from)) return
   if ((type === 'preVoteReply') !== (node.role === 'preCandidate')) return
   // A grant of an earlier pre-vote speaks for an earlier term.
   const expected = type === 'preVoteReply' && !reject ? node.term + 1 : node.term
-  if (term === expected) recordVote(node, from, !reject)
+  const grant = unsure === true ? 'unsure' : 'granted'
+  if (term === expected) recordVote(node, from, reject ? 'refused' : grant)
 }

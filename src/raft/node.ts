@@ -2,8 +2,9 @@ import { assert } from '../base/index.ts'
 import type { ByteBatches } from './byte-batches.ts'
 import { isMember, isVoter, membersOf, sortedConf } from './conf-state.ts'
 import { createHandout, type Handout } from './handout.ts'
-import { openLog, type RaftLog } from './log.ts'
+import { lastTerm, openLog, type RaftLog } from './log.ts'
 import type { Progress } from './progress.ts'
+import type { Ballot } from './quorum.ts'
 import { createReads, dropReads, type Reads } from './reads.ts'
 import {
   NOBODY,
@@ -36,10 +37,10 @@ export interface RaftNode {
   leader: MemberId
   /** Term, vote and commit as last put into a Write. */
   saved: HardState
+  /** Acknowledged entries of terms up to this one may be missing in the log; 0 if none are. */
+  readonly cutTerm: number
   /** Ticks of this life. */
   ticks: number
-  /** So many of them without a vote. */
-  readonly abstainTicks: number
   /** The same as the host's clock has it, if it has told more: what a lease is measured by. */
   time: number
   /** Ticks since the leader was last heard from; on a leader, since its last quorum check. */
@@ -47,7 +48,7 @@ export interface RaftNode {
   electionTimeout: number
 
   /** On a candidate: the answers so far. */
-  readonly votes: Map<MemberId, boolean>
+  readonly votes: Map<MemberId, Ballot>
 
   /** On a leader: everybody else in `conf`. */
   readonly progress: Map<MemberId, Progress>
@@ -87,8 +88,8 @@ export function createNode(config: RaftConfig, reader: LogReader, start: RaftSta
     vote: start.hardState.vote,
     leader: NOBODY,
     saved: start.hardState,
+    cutTerm: start.isCut === true ? start.hardState.term : 0,
     ticks: 0,
-    abstainTicks: start.abstainTicks ?? 0,
     time: 0,
     electionElapsed: 0,
     electionTimeout: 0,
@@ -102,7 +103,8 @@ export function createNode(config: RaftConfig, reader: LogReader, start: RaftSta
     outbox: [],
     promises: [],
   }
-  becomeFollower(node, node.term, NOBODY)
+  // The leader of that term counts on what is missing, and would never send it again.
+  becomeFollower(node, node.cutTerm > 0 ? node.cutTerm + 1 : node.term, NOBODY)
   node.electionElapsed = start.electionElapsed ?? 0
   assert(node.electionElapsed < config.electionTicks, 'an election is never due at the start')
   return node
@@ -156,6 +158,14 @@ export function setConf(node: RaftNode, conf: ConfState): void {
 /** May stand for election: a voter with a log of its own, not one that waits for a snapshot. */
 export function isPromotable(node: RaftNode): boolean {
   return isVoter(node.conf, node.id) && node.log.snapshot === undefined
+}
+
+/**
+ * Whether the log may lack a committed entry that this member has acknowledged. Not once it has one
+ * from a later leader: that leader had all of them, and they come before its own (thesis 3.6).
+ */
+export function isUnsure({ cutTerm, log }: RaftNode): boolean {
+  return cutTerm > 0 && lastTerm(log) <= cutTerm
 }
 
 /** Whether this member takes part in the configuration it knows. */

@@ -4,6 +4,9 @@ import type { ConfState, MemberId } from './types.ts'
 /** How an election stands: `lost` once no outstanding reply can still win it. */
 export type VoteResult = 'won' | 'lost' | 'pending'
 
+/** A voter's answer. `unsure`: granted, by who may have forgotten a reason to refuse. */
+export type Ballot = 'granted' | 'unsure' | 'refused'
+
 /**
  * The highest value that a majority of each half has reached: the commit index when `valueOf` is
  * the matched index (thesis 3.6, 4.3). Infinity when nobody votes.
@@ -19,8 +22,11 @@ function majorityValue(voters: readonly MemberId[], valueOf: (id: MemberId) => n
   return values[voters.length >> 1] ?? 0
 }
 
-/** Counts `votes`; a member without one has not answered yet. Joint: both halves must be won. */
-export function voteResult(conf: ConfState, votes: ReadonlyMap<MemberId, boolean>): VoteResult {
+/**
+ * Counts `votes`; a member without one has not answered yet. It takes a majority that is sure, or
+ * all voters: then nobody has what the unsure may have lost. Joint: both halves must be won.
+ */
+export function voteResult(conf: ConfState, votes: ReadonlyMap<MemberId, Ballot>): VoteResult {
   const incoming = majorityResult(conf.voters, votes)
   const outgoing = majorityResult(conf.votersOutgoing, votes)
   if (incoming === outgoing) return incoming
@@ -30,12 +36,12 @@ export function voteResult(conf: ConfState, votes: ReadonlyMap<MemberId, boolean
 
 function majorityResult(
   voters: readonly MemberId[],
-  votes: ReadonlyMap<MemberId, boolean>,
+  votes: ReadonlyMap<MemberId, Ballot>,
 ): VoteResult {
-  if (voters.length === 0) return 'won'
   const needed = (voters.length >> 1) + 1
-  const granted = voters.filter((id) => votes.get(id) === true).length
-  const refused = voters.filter((id) => votes.get(id) === false).length
+  const count = (ballot?: Ballot) => voters.filter((id) => votes.get(id) === ballot).length
+  const [granted, open] = [count('granted'), count(undefined)]
   if (granted >= needed) return 'won'
-  return voters.length - refused >= needed ? 'pending' : 'lost'
+  if (count('refused') === 0) return open === 0 ? 'won' : 'pending'
+  return granted + open >= needed ? 'pending' : 'lost'
 }

@@ -13,6 +13,7 @@ export function statusOf(node: RaftNode): RaftStatus {
     commit: node.log.committed,
     applied: node.handout.applied,
     lastIndex: lastIndex(node.log),
+    cutTerm: node.cutTerm,
     transferee: node.transferee,
     conf: node.conf,
     progress: node.role === 'leader' ? node.members.map((id) => progressOf(node, id)) : [],

@@ -14,10 +14,8 @@ import { handleVoteRequest } from './vote.ts'
 export function step(node: RaftNode, message: Message): void {
   if (message.to !== node.id || message.from === node.id) return
   learn(node, message)
-  const isVote = message.type === 'vote' || message.type === 'preVote'
-  if (isVote && !message.transfer && abstains(node)) return
   if (!settleTerm(node, message)) return
-  if (isVote) return handleVoteRequest(node, message)
+  if (message.type === 'vote' || message.type === 'preVote') return handleVoteRequest(node, message)
   switch (node.role) {
     case 'leader':
       return stepLeader(node, message)
@@ -45,7 +43,7 @@ export function tick(node: RaftNode): void {
   expireForwarded(node.reads, node.ticks, node.config.electionTicks)
   if (node.role === 'leader') return tickLeader(node)
   node.electionElapsed++
-  if (node.electionElapsed < node.electionTimeout || !isPromotable(node) || abstains(node)) return
+  if (node.electionElapsed < node.electionTimeout || !isPromotable(node)) return
   node.electionElapsed = 0
   campaign(node, false)
 }
@@ -81,11 +79,6 @@ function joinTerm(node: RaftNode, message: Message): boolean {
       becomeFollower(node, term, NOBODY)
       return true
   }
-}
-
-/** See `RaftStart.abstainTicks`. */
-function abstains({ abstainTicks, ticks }: RaftNode): boolean {
-  return ticks < abstainTicks
 }
 
 /** While we hear from a leader, a member that does not must not depose it (thesis 4.2.3). */

@@ -92,7 +92,12 @@ export type Message = Envelope &
         readonly lastTerm: number
         readonly transfer: boolean
       } & Known)
-    | ({ readonly type: 'preVoteReply' | 'voteReply'; readonly reject: boolean } & Known)
+    | ({
+        readonly type: 'preVoteReply' | 'voteReply'
+        readonly reject: boolean
+        /** Granted by a log that may lack what it once held: see `RaftStart.isCut`. */
+        readonly unsure?: true
+      } & Known)
     | {
         readonly type: 'append'
         readonly prevIndex: number
@@ -201,6 +206,8 @@ export interface RaftStatus {
   readonly commit: number
   readonly applied: number
   readonly lastIndex: number
+  /** The term that this life began with if its log was cut (`RaftStart.isCut`), else 0. */
+  readonly cutTerm: number
   readonly transferee: MemberId
   readonly conf: ConfState
   /** On a leader only. */
@@ -251,10 +258,11 @@ export interface RaftStart {
    */
   readonly electionElapsed?: number
   /**
-   * For so many ticks this member gives no vote and does not stand, but where a leader wants it to;
-   * 0 unless said. It may have lost what it had acknowledged: who is elected without it has that.
+   * The log may have lost entries at its end that were acknowledged; term and vote are whole. This
+   * member's votes are unsure until it has an entry of a later term, and count only in an election
+   * that is unanimous. To be said at every start until such an entry is durable.
    */
-  readonly abstainTicks?: number
+  readonly isCut?: boolean
 }
 
 /**

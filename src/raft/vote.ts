@@ -1,6 +1,6 @@
 import type { VoteRequest } from './campaign.ts'
 import { isUpToDate, known } from './log.ts'
-import type { RaftNode } from './node.ts'
+import { isUnsure, type RaftNode } from './node.ts'
 import { NOBODY } from './types.ts'
 
 /** Answers a candidate, whoever it is: it may be a member whose admission we have not applied. */
@@ -9,14 +9,14 @@ export function handleVoteRequest(node: RaftNode, message: VoteRequest): void {
   const free = node.vote === NOBODY && node.leader === NOBODY
   const able = node.vote === from || free || (type === 'preVote' && term > node.term)
   const granted = able && isUpToDate(node.log, message.lastIndex, message.lastTerm)
+  const doubt = granted && isUnsure(node) ? ({ unsure: true } as const) : {}
+  const answer = { reject: !granted, ...doubt, ...known(node.log) }
+  const reply = { from: node.id, to: from, term: node.term, ...answer }
   if (type === 'preVote') {
     // A grant speaks for the term asked about, a refusal tells ours.
-    const replyTerm = granted ? term : node.term
-    const reply = { from: node.id, to: from, term: replyTerm, reject: !granted, ...known(node.log) }
-    node.outbox.push({ type: 'preVoteReply', ...reply })
+    node.outbox.push({ type: 'preVoteReply', ...reply, term: granted ? term : node.term })
     return
   }
-  const reply = { from: node.id, to: from, term: node.term, reject: !granted, ...known(node.log) }
   if (!granted) {
     node.outbox.push({ type: 'voteReply', ...reply })
     return

@@ -180,13 +180,27 @@ function fragmentAt(bytes: Uint8Array, at: number): Fragment | undefined {
 function howTorn(bytes: Uint8Array, at: number): TornHow {
   const [low = 0, high = 0] = bytes.subarray(at + 4, at + 6)
   const end = at + HEADER_BYTES + low + 256 * high
-  if (end > bytes.length) return 'short'
-  for (let from = at; from < end;) {
+  if (end > bytes.length && isBegun(bytes, at, end)) return 'short'
+  for (let from = at; from < Math.min(end, bytes.length);) {
     const next = Math.min(end, from - (from % SECTOR_BYTES) + SECTOR_BYTES)
     if (bytes.subarray(from, next).every((byte) => byte === 0)) return 'zeroed'
     from = next
   }
   return 'changed'
+}
+
+/**
+ * Whether a fragment that reaches beyond the file was being written, and has not got its length
+ * from damage: its header is one that LevelDB writes, and its sum is not that of fewer bytes.
+ */
+function isBegun(bytes: Uint8Array, at: number, end: number): boolean {
+  if (at + HEADER_BYTES > bytes.length) return true
+  const view = new DataView(bytes.buffer, bytes.byteOffset + at, HEADER_BYTES)
+  const type = FRAGMENT_TYPES[view.getUint8(6)]
+  const blockEnd = at - (at % BLOCK_BYTES) + BLOCK_BYTES
+  const fits = type === 'first' || type === 'middle' ? end === blockEnd : end <= blockEnd
+  const isAllThere = view.getUint32(0, true) === maskedSum(crc32c(bytes.subarray(at + 6)))
+  return type !== undefined && fits && !isAllThere
 }
 
 /** LevelDB turns sums before storing them, so that sums of bytes that hold sums stay strong. */

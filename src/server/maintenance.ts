@@ -11,6 +11,7 @@ import { alarmName } from './alarm-name.ts'
 import { runDowngrade } from './downgrade.ts'
 import { headerOf, withHeader } from './header.ts'
 import type { ServiceOptions } from './options.ts'
+import { shownAlarms } from './shown-alarms.ts'
 import { snapshotHandler } from './snapshot.ts'
 import { API_VERSION } from './version.ts'
 
@@ -34,7 +35,7 @@ export function createMaintenanceService(
       return member.linearizable().map(() => {
         const wanted = ({ alarm }: AlarmMember) =>
           request.alarm === AlarmType.NONE || request.alarm === alarm
-        const alarms = member.status().alarms.filter(wanted)
+        const alarms = shownAlarms(member.status()).filter(wanted)
         return { header: headerOf(member, member.store.revision), alarms }
       })
     },

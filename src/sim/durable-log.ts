@@ -74,6 +74,12 @@ export class DurableLog implements LogReader {
     this.#baseTerm = term
   }
 
+  /** Loses the entries behind `index`, durable as they were, and answers them. */
+  loseEnd(index: number): readonly Entry[] {
+    this.hardState = { ...this.hardState, commit: Math.min(this.hardState.commit, index) }
+    return this.#entries.splice(index - this.#base)
+  }
+
   /** Whether the entry of (`index`, `term`) is here, or in the state that replaced it. */
   holds(index: number, term: number): boolean {
     return index <= this.#base || this.term(index) === term

@@ -1,3 +1,4 @@
+import { NOBODY } from '../raft/index.ts'
 import { DAMAGES } from './damage.ts'
 import { between, chance, pick, shuffled } from './draw.ts'
 import type { MemberCluster } from './member-cluster.ts'
@@ -128,6 +129,7 @@ const SILENT_FAULTS = {
     return () => {}
   },
   amnesia: (scene) => forget(scene),
+  lostEnd: (scene) => loseEnd(scene),
 } satisfies Readonly<Record<string, Strike>>
 
 const FAULTS = {
@@ -137,6 +139,7 @@ const FAULTS = {
   ...CLOCK_FAULTS,
   ...UNSTEADY_CLOCKS,
   ...SILENT_FAULTS,
+  powerCut: (scene) => cutPower(scene),
 } satisfies Readonly<Record<string, Strike>>
 
 /** Everything that can be done to a cluster of whole members. */
@@ -204,6 +207,32 @@ function forget({ cluster, world }: FaultScene): Undo | undefined {
   cluster.damaged(victim)
   world.note(`${victim} has lost its state, and ${torn} batches of its log`)
   return undo
+}
+
+/** All crash, and one log has lost its end: its state may or may not tell of that. */
+function loseEnd({ cluster, world }: FaultScene): Undo | undefined {
+  const victims = cluster.expendable.filter((name) => hasLeader(cluster, name))
+  if (victims.length === 0) return undefined
+  const victim = pick(world.random, victims)
+  const undo = crash(cluster, cluster.names)
+  cluster.process(victim).disk.tearLog(between(world.random, 1, 3))
+  cluster.damaged(victim)
+  return undo
+}
+
+/**
+ * All crash, and any number of logs end in zeros that were never written. The next election may
+ * need every member: so this goes neither with damage nor with members that are replaced.
+ */
+function cutPower({ cluster, world }: FaultScene): Undo | undefined {
+  const torn = cluster.names.filter((name) => hasLeader(cluster, name) && chance(world.random, 0.6))
+  const undo = crash(cluster, cluster.names)
+  for (const name of torn) cluster.process(name).disk.tearLog(0)
+  return undo
+}
+
+function hasLeader(cluster: MemberCluster, name: string): boolean {
+  return (cluster.member(name)?.leader() ?? NOBODY) !== NOBODY
 }
 
 function pause(cluster: MemberCluster, name: string): Undo | undefined {

@@ -40,13 +40,16 @@ export function drawMemberRun(seed: number): MemberRunOptions {
       strictReconfigCheck: false,
     },
   } satisfies MemberRunOptions
-  return members > 2 && chance(random, 0.25) ? withDamage(drawn, chance(random, 0.5)) : drawn
+  if (members > 2 && chance(random, 0.25)) return withDamage(drawn, chance(random, 0.5))
+  const { faults, load } = drawn
+  if (load.workloads.includes('turnover') || !chance(random, share)) return drawn
+  return { ...drawn, faults: { ...faults, kinds: [...faults.kinds, 'powerCut'] } }
 }
 
 /** The same on disks that damage what they keep, and may lose much of it at once. */
 function withDamage(drawn: MemberRunOptions, losesMuch: boolean): MemberRunOptions {
   const { faults, settings } = drawn
-  const silent = losesMuch ? ['damage', 'amnesia'] : ['damage']
+  const silent = losesMuch ? ['damage', 'amnesia', 'lostEnd'] : ['damage']
   const kinds = DAMAGING_FAULTS.filter(
     (kind) => silent.includes(kind) || faults.kinds.includes(kind),
   )

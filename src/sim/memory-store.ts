@@ -84,7 +84,8 @@ export class MemoryStore {
   /** The newest `count` batches are gone, synced as they were, or as many as are known. */
   tear(count: number): void {
     assert(!this.opened, 'nobody has a store open whose end is lost')
-    for (const undo of this.#covered.splice(-count).toReversed()) this.#revert(undo)
+    const kept = Math.max(this.#covered.length - count, 0)
+    for (const undo of this.#covered.splice(kept).toReversed()) this.#revert(undo)
   }
 
   #cover(): void {

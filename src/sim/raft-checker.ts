@@ -57,6 +57,12 @@ export class RaftChecker {
     return this.#leaderOfTerm.size
   }
 
+  /** The fewest voters that there have been since the founding entries. */
+  votersFewest(founded: number): number {
+    const later = this.#confs.filter(({ index }) => index > founded)
+    return Math.min(founded, ...later.map(({ conf }) => conf.voters.length))
+  }
+
   /** The term of the committed entry at `index`. */
   termOf(index: number): number {
     const term = this.#committed[index]

@@ -55,6 +55,10 @@ export class RaftFaults {
         return this.#crash(this.#victim())
       case 'crashAll':
         return this.#crashAll()
+      case 'lostEnd':
+        return this.#loseEnd(this.#victim())
+      case 'powerCut':
+        return this.#powerCut()
       case 'contest':
         return this.#contest()
       case 'pause':
@@ -129,6 +133,23 @@ export class RaftFaults {
 
   #crashAll(): void {
     for (const member of this.#cluster.running()) this.#crash(member)
+  }
+
+  /** A disk loses what it had synced, on a minority at most; often all others crash with it. */
+  #loseEnd(member: RaftMember): void {
+    const { checker, members, profile, random } = this.#cluster
+    const harmed = [...members.values()].filter((each) => each === member || each.cut === 'lost')
+    if (2 * harmed.length >= checker.votersFewest(profile.members)) return
+    if (chance(random, 0.5)) this.#crashAll()
+    else this.#crash(member)
+    member.cutLog(between(random, 1, 20))
+  }
+
+  /** Any number of logs look as if they had lost their ends, and none has. */
+  #powerCut(): void {
+    this.#crashAll()
+    const { members, random } = this.#cluster
+    for (const member of members.values()) if (chance(random, 0.6)) member.cutLog(0)
   }
 
   /**

@@ -57,6 +57,10 @@ export class RaftMember implements CheckedMember {
   terms: TermView
   /** Reads answered in all its lives. */
   readsAnswered = 0
+  /** Its log ended in zeros, and no leader has made that good: `lost` if entries were there. */
+  cut: 'torn' | 'lost' | undefined
+  /** Others may count on these, as they were acknowledged. */
+  readonly #lost: Entry[] = []
   readonly #state = new RaftState()
   readonly #around: RaftSurroundings
   #run: RunningRaft | undefined
@@ -91,7 +95,16 @@ export class RaftMember implements CheckedMember {
   }
 
   holds(index: number, term: number): boolean {
-    return this.log.holds(index, term)
+    const isIt = (entry: Entry) => entry.index === index && entry.term === term
+    return this.log.holds(index, term) || this.#lost.some(isIt)
+  }
+
+  /** While it is down, its log loses up to `count` entries of those that the state lacks. */
+  cutLog(count: number): void {
+    const founded = this.#around.profile.members
+    const lost = this.log.loseEnd(Math.max(this.log.lastIndex() - count, this.applied, founded))
+    this.#lost.push(...lost)
+    this.cut = lost.length > 0 ? 'lost' : (this.cut ?? 'torn')
   }
 
   /** Starts on what the disk holds. */
@@ -103,9 +116,10 @@ export class RaftMember implements CheckedMember {
     checker.started(this.id)
     const { hardState } = this.log
     const { conf, index: applied } = this.#state.now
+    const start = { hardState, conf, applied, isCut: this.cut !== undefined }
     this.#run = {
       life: new Life(`${this.id}`),
-      raft: wrap(createRaft(config, this.log, { hardState, conf, applied }), this.id),
+      raft: wrap(createRaft(config, this.log, start), this.id),
       observations: [],
       applyQueue: [],
       waiting: [],
@@ -280,6 +294,7 @@ export class RaftMember implements CheckedMember {
       this.#state.apply(entry, conf)
     }
     raft.applied(this.applied)
+    if (this.cut !== undefined && this.#state.now.term > raft.status().cutTerm) this.cut = undefined
   }
 }
 

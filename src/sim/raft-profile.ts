@@ -12,6 +12,8 @@ export const FAULT_KINDS = [
   'cutOneWay',
   'crash',
   'crashAll',
+  'lostEnd',
+  'powerCut',
   'contest',
   'pause',
   'slowDisk',

@@ -14,6 +14,7 @@ function showBody(message: Message): string {
       return showVote(message)
     case 'preVoteReply':
     case 'voteReply':
+      if (message.unsure === true) return ` unsure${showKnown(message)}`
       return `${message.reject ? ' rejected' : ' granted'}${showKnown(message)}`
     case 'append':
       return showAppend(message)

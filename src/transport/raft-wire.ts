@@ -15,12 +15,14 @@ const wire = codec('raftpb.Message')
 
 /** What etcd writes into a vote that the leader asked for. */
 const transferContext = new TextEncoder().encode('CampaignTransfer')
+const unsureContext = new TextEncoder().encode('Unsure')
 
 /**
  * One raft message as raftpb.Message, with etcd's use of the fields. Ours beyond etcd: the round of
  * a heartbeat, the id of a read and the target of a transfer are 8 bytes, big-endian, in `context`;
  * votes and their replies tell what is committed in `commit` and its term in `rejectHint`; an
- * append that wants no answer has `reject`.
+ * append that wants no answer has `reject`; an unsure vote is a refusal with a `context`, so that a
+ * version which knows nothing of that does not count it.
  */
 export function encodeMessage(message: Message, shared = new SharedEntries()): Uint8Array {
   const { from, to, term } = message
@@ -157,12 +159,15 @@ function decodeVote(found: WireMessage) {
 
 type VoteReply = Extract<Message, { type: 'voteReply' | 'preVoteReply' }>
 
-function encodeVoteReply({ reject, ...known }: VoteReply): Init<WireMessage> {
-  return { reject, ...encodeKnown(known) }
+function encodeVoteReply({ reject, unsure, ...known }: VoteReply): Init<WireMessage> {
+  const answer = unsure === true ? { reject: true, context: unsureContext } : { reject }
+  return { ...answer, ...encodeKnown(known) }
 }
 
 function decodeVoteReply(found: WireMessage) {
-  return { reject: found.reject, ...decodeKnown(found) }
+  const { context, reject } = found
+  const answer = context.length > 0 ? ({ reject: false, unsure: true } as const) : { reject }
+  return { ...answer, ...decodeKnown(found) }
 }
 
 type Known = Pick<Vote, 'commit' | 'commitTerm'>

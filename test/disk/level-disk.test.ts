@@ -139,8 +139,6 @@ t.test('a last batch that was changed is refused in the log, and cut in a state'
   const bytes = walOf(left)
   const start = left.ends[0] ?? 0
   for (let at = start; at < bytes.length; at++) {
-    // With another length it may look as if the file had ended within it.
-    if (at === start + 4 || at === start + 5) continue
     const harmed = new Uint8Array(bytes)
     harmed[at] = (harmed[at] ?? 0) ^ (1 << (at % 8))
     t.match(inspectWal(harmed).verdict, { type: 'torn', offset: start, how: 'changed' })
@@ -149,6 +147,18 @@ t.test('a last batch that was changed is refused in the log, and cut in a state'
     await refused(t, folder, left, start)
     t.match(await checkLevelWal(join(folder, 'log')), { offset: start })
   }
+})
+
+t.test('a last batch whose length was changed is not taken for one that was begun', async (t) => {
+  const left = await leftBehind([1000, 300])
+  const start = left.ends[0] ?? 0
+  for (let bit = 0; bit < 16; bit++) {
+    const harmed = new Uint8Array(walOf(left))
+    const at = start + 4 + (bit >> 3)
+    harmed[at] = (harmed[at] ?? 0) ^ (1 << (bit % 8))
+    t.match(inspectWal(harmed).verdict, { how: 'changed' }, `bit ${bit}`)
+  }
+  t.match(inspectWal(walOf(left).fill(0x61, start)).verdict, { how: 'changed' }, 'a foreign block')
 })
 
 t.test('write-ahead files follow one another, or a hole is refused', async (t) => {

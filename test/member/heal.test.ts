@@ -11,6 +11,8 @@ import {
 } from '../../src/base/index.ts'
 import { noteDoubt } from '../../src/member/doubt.ts'
 import { noteCut } from '../../src/member/log-cut.ts'
+import { AlarmType } from '../../src/proto/index.ts'
+import { shownAlarms } from '../../src/server/shown-alarms.ts'
 import { seedsOf } from '../mvcc/seeds.ts'
 import { MemberRig } from './member-rig.ts'
 
@@ -255,11 +257,15 @@ t.test('a member whose history differs takes that of the others', async (t) => {
       await rig.led()
       t.strictSame(await rig.faults(name), [], `seed ${seed}: ${name}`)
       await rig.putAll('m1', 10)
+      const shown = () => shownAlarms(rig.member('m3').status())
+      t.strictSame(shown(), [{ memberID: before.identity.id, alarm: AlarmType.CORRUPT }])
       await rig.world.settle(rig.member(name).linearizable())
       for (const each of rig.cluster.names) await rig.world.settle(rig.member(each).linearizable())
       const sums = rig.cluster.names.map((each) => rig.member(each).store.trail.stored?.end.sum)
       t.equal(new Set(sums).size, 1, 'the others were right, and are')
       t.strictSame(rig.member(name).status().alarms, [], 'nobody was kept from writing')
+      await rig.world.runFor(11_000)
+      t.strictSame(shown(), [], 'the alarm ends by itself')
     }
   }
 })

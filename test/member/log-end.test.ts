@@ -34,35 +34,70 @@ t.test('a log that lost its end, and reads well, is found out by the leader', as
   }
 })
 
-t.test('who lost the end of the log leaves the election to those who have it', async (t) => {
+/** All are down. Two had the last key, and one of them has lost it with no trace in its state. */
+async function withLostKey(seed: number) {
+  const rig = new MemberRig(seed, MENDS)
+  await rig.led()
+  await rig.putAll('m1', 20)
+  const whole = rig.cluster.leader() ?? ''
+  const [behind = '', cut = ''] = rig.cluster.names.filter((name) => name !== whole)
+  await rig.world.runFor(1000)
+  rig.crash(behind)
+  await rig.putAll(whole, 1, 1)
+  for (const name of [cut, whole]) rig.crash(name)
+  const { disk } = rig.cluster.process(cut)
+  disk.tearLog(1)
+  return { rig, disk, whole, behind, cut }
+}
+
+t.test('who lost the end of the log waits for who has it, however long', async (t) => {
   for (const seed of seedsOf(t, 10)) {
     const random = seededRandom(seed)
-    const rig = new MemberRig(seed, MENDS)
+    const { rig, disk, whole, behind, cut } = await withLostKey(seed)
+    rig.restart(behind)
+    // It may crash again meanwhile, and has lost no less then.
+    for (let crashes = random.below(3); crashes > 0; crashes--) {
+      rig.restart(cut)
+      await rig.world.runFor(random.below(5000))
+      rig.crash(cut)
+    }
+    rig.restart(cut)
+    await rig.world.runFor(61_000)
+    t.equal(rig.cluster.leader(), undefined, `seed ${seed}: neither has the last key`)
+    t.match(rig.world.trace.recent(1000).join(), /start those that are down/)
+    rig.restart(whole)
     await rig.led()
-    await rig.putAll('m1', 20)
+    for (const name of rig.cluster.names) t.strictSame(await rig.faults(name), [], `seed ${seed}`)
+    await rig.world.runFor(1_000)
+    t.notOk(await rig.world.settle(wasCut(disk)))
+    rig.crash(whole)
+    await rig.led()
+    t.strictSame(await rig.faults(cut), [], 'its vote counts again')
+  }
+})
+
+t.test('who comes back to its leader with a cut log has the rest by the log', async (t) => {
+  for (const seed of seedsOf(t, 5)) {
+    const rig = new MemberRig(seed, {})
+    await rig.led()
+    await rig.world.runFor(1000)
     const leader = rig.cluster.leader() ?? ''
     const [behind = '', cut = ''] = rig.cluster.names.filter((name) => name !== leader)
     rig.crash(behind)
-    const { disk } = rig.cluster.process(cut)
-    const before = await recordsOf(rig, disk)
-    await rig.putAll(leader, 10)
-    for (const name of [cut, leader]) rig.crash(name)
-    await rewrite(rig, disk, 'log', before)
-    for (const path of ['promises', 'state-1']) await rig.world.settle(disk.remove(path))
-    await rig.world.settle(noteCut(disk))
-    // It may crash again before that time is over, and has lost no less then.
-    for (let crashes = random.below(3); crashes > 0; crashes--) {
-      rig.restart(cut)
-      await rig.world.runFor(random.below(2500))
-      rig.crash(cut)
-    }
-    // Those two could elect somebody who never had the last keys.
-    for (const name of rig.cluster.names) rig.restart(name)
+    await rig.putAll(leader, 1, 1)
+    rig.crash(cut)
+    rig.cluster.process(cut).disk.tearLog(1)
+    for (const name of [behind, cut]) rig.restart(name)
     await rig.led()
-    for (const name of rig.cluster.names) t.strictSame(await rig.faults(name), [], `seed ${seed}`)
-    await rig.world.runFor(5_000)
-    t.notOk(await rig.world.settle(wasCut(disk)), 'the next start may vote at once')
+    t.strictSame(await rig.faults(cut), [], `seed ${seed}`)
   }
+})
+
+t.test('who lost the end of the log and the copy of its vote does not start', async (t) => {
+  const { rig, disk, cut } = await withLostKey(1)
+  await rig.world.settle(disk.remove('promises'))
+  rig.restart(cut)
+  await t.rejects(rig.up(cut), /the copy of its vote does not read/)
 })
 
 t.test('who was alone, and lost from the log that others vote, elects nobody alone', async (t) => {

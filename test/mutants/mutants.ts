@@ -24,6 +24,12 @@ function contests(members: number, diskDelayMax: number): MutantWorld {
   return { type: 'cores', profile }
 }
 
+/** Logs that lose what only one other has. */
+const LOST_ENDS: MutantWorld = {
+  type: 'cores',
+  profile: { members: 3, faults: ['lostEnd', 'isolate'], faultGap: 150, confGap: 0 },
+}
+
 const STORM = {
   lifeMs: 12_000,
   snapshotCount: 100,
@@ -173,12 +179,20 @@ const RAFT: readonly Mutant[] = [
     seedsMax: 300,
   },
   {
+    name: 'votes on the strength of a log that has lost its end',
+    patch: patch('raft/vote', 'granted && isUnsure(node)', 'false'),
+    world: LOST_ENDS,
+    seedsMax: 1000,
+  },
+  {
+    name: 'counts its own vote though its log has lost its end',
+    patch: patch('raft/campaign', 'isUnsure(node) ?', 'false ?'),
+    world: LOST_ENDS,
+    seedsMax: 1000,
+  },
+  {
     name: 'counts a refusal as a vote',
-    patch: patch(
-      'raft/candidate',
-      'recordVote(node, from, !reject)',
-      'recordVote(node, from, true)',
-    ),
+    patch: patch('raft/candidate', "reject ? 'refused' : grant", 'grant'),
     world: CORES,
     seedsMax: 100,
   },

@@ -320,30 +320,6 @@ t.test('a start that counts most of the first election timeout as passed stands 
   t.end()
 })
 
-t.test('who may have lost what it acknowledged leaves elections to others for a time', (t) => {
-  const hardState = { term: 1, vote: 0n, commit: 2 }
-  const abstainTicks = 3 * CONFIG.electionTicks
-  const asked = (ticks: number, transfer: boolean): number => {
-    const log = new MemoryLog(hardState, [normal(1, 1), normal(2, 1)])
-    const start = { hardState, conf: conf(1n, 2n, 3n), applied: 2, abstainTicks }
-    const raft = createRaft(CONFIG, log, start)
-    for (let done = 0; done < ticks; done++) raft.tick()
-    if (ticks < abstainTicks && raft.status().role !== 'follower') t.fail('it stood')
-    const last = { lastIndex: 2, lastTerm: 1, commit: 2, commitTerm: 1 }
-    raft.step({ type: 'vote', from: 2n, to: 1n, term: 9, ...last, transfer })
-    while (raft.hasReady()) {
-      const { write } = raft.ready()
-      if (write === undefined) continue
-      log.save(write)
-      raft.persisted(write)
-    }
-    return Number(log.hardState.vote)
-  }
-  t.same([asked(0, false), asked(abstainTicks - 1, false), asked(abstainTicks, false)], [0, 0, 2])
-  t.equal(asked(0, true), 2, 'who was chosen by a leader has all')
-  t.end()
-})
-
 void t.test('who is no member is heard only while there is no leader', (t) => {
   const { raft } = member(conf(1n, 2n))
   const heartbeat = { type: 'heartbeat', from: 2n, to: 1n, term: 1, commit: 2, round: 1 } as const

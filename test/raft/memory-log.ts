@@ -3,6 +3,8 @@ import type { Entry, HardState, LogReader, SnapshotMeta, Write } from '../../src
 /** What one member has on its disk: a plain list of entries behind a truncation point. */
 export class MemoryLog implements LogReader {
   hardState: HardState
+  /** It may have lost its end. */
+  isCut = false
   private base = 0
   private baseTerm = 0
   private stored: Entry[]
@@ -53,6 +55,12 @@ export class MemoryLog implements LogReader {
     if (first === undefined) return
     this.stored.length = first - this.base - 1
     this.stored.push(...write.entries)
+  }
+
+  /** Loses its last `count` entries, which it does not know to be committed. */
+  cut(count: number): void {
+    this.stored.length -= count
+    this.isCut = true
   }
 
   /** Forgets all up to `snapshot`, which is then what can be sent instead. */

@@ -3,9 +3,10 @@ import t, { type Test } from 'tap'
 import type { Random } from '../../src/base/index.ts'
 import type { ConfState, MemberId } from '../../src/raft/index.ts'
 import { createInflights, windowAdd, windowFull, windowReset } from '../../src/raft/inflights.ts'
-import { quorumValue, voteResult } from '../../src/raft/quorum.ts'
+import { quorumValue, voteResult, type Ballot } from '../../src/raft/quorum.ts'
 import { runRandom, SEED } from './seed.ts'
 
+const BALLOTS = ['granted', 'unsure', 'refused'] as const
 const ROUNDS = 3000
 const random = runRandom()
 
@@ -45,21 +46,25 @@ t.test(`the quorum value is the highest that majorities hold, seed ${SEED}`, (t)
 /** All ways in which those that have not answered may still answer. */
 function completions(
   open: readonly MemberId[],
-  votes: ReadonlyMap<MemberId, boolean>,
-): ReadonlyMap<MemberId, boolean>[] {
+  votes: ReadonlyMap<MemberId, Ballot>,
+): ReadonlyMap<MemberId, Ballot>[] {
   const [id, ...rest] = open
   if (id === undefined) return [votes]
-  return [true, false].flatMap((vote) => completions(rest, new Map([...votes, [id, vote]])))
+  return BALLOTS.flatMap((vote) => completions(rest, new Map([...votes, [id, vote]])))
 }
 
 t.test(`an election is decided exactly when no answer can turn it, seed ${SEED}`, (t) => {
   const seen = new Set<string>()
   for (let round = 0; round < ROUNDS; round++) {
     const conf = someConf()
-    const votes = new Map(subset(7).map((id) => [id, random.below(2) > 0]))
+    const votes = new Map(subset(7).map((id) => [id, BALLOTS[random.below(4)] ?? 'granted']))
     const open = [...new Set(halves(conf).flat())].filter((id) => !votes.has(id))
     const outcomes = completions(open, votes).map((all) =>
-      halves(conf).every((half) => isMajority(half, (id) => all.get(id) === true)),
+      halves(conf).every(
+        (half) =>
+          isMajority(half, (id) => all.get(id) === 'granted') ||
+          half.every((id) => all.get(id) !== 'refused'),
+      ),
     )
     const decided = outcomes.every((outcome) => outcome === outcomes[0])
     const expected = !decided ? 'pending' : outcomes[0] === true ? 'won' : 'lost'

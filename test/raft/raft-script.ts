@@ -62,6 +62,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   join: each((world, id) => world.join(id)),
   campaign: each((world, id) => act(world, id, ({ raft }) => raft.campaign())),
   crash: each((world, id) => world.crash(id)),
+  cut: onMembers((world, id, [count]) => world.member(id).disk.cut(Number(count))),
   restart: each((world, id) => world.restart(id)),
   isolate: each((world, id) => world.isolated.add(id)),
   heal: (world) => world.isolated.clear(),

@@ -169,7 +169,7 @@ export class RaftWorld {
     conf: ConfState,
   ): Raft {
     const config = { ...this.settings, id, random: this.randomOf(id, lives) }
-    return createRaft(config, disk, { hardState: disk.hardState, conf, applied })
+    return createRaft(config, disk, { hardState: disk.hardState, conf, applied, isCut: disk.isCut })
   }
 
   private send(message: Message): void {

@@ -63,6 +63,7 @@ function renderBody(message: Message): string {
       return renderVote(message)
     case 'preVoteReply':
     case 'voteReply':
+      if (message.unsure === true) return ` unsure${renderKnown(message)}`
       return `${message.reject ? ' rejected' : ' granted'}${renderKnown(message)}`
     case 'append': {
       const { prevIndex, prevTerm, entries, commit, quiet } = message

@@ -66,7 +66,7 @@ export class FakeMember {
     const raft = {
       id: this.identity.id,
       role: 'follower' as const,
-      ...{ leader: this.#leader, vote: 0n, transferee: 0n },
+      ...{ leader: this.#leader, vote: 0n, transferee: 0n, cutTerm: 0 },
       ...{ term: 7, commit: 21, applied: 20, lastIndex: 22 },
       conf: {
         ...{ voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false },
@@ -76,7 +76,7 @@ export class FakeMember {
     const { alarms, isLearner: learner } = this
     return {
       ...{ raft, dbSize: 4096, dbSizeInUse: 10, quotaBytes: 1000, learner },
-      ...{ alarms, downgrade: undefined },
+      ...{ alarms, aside: [], downgrade: undefined },
       ...{ proposalsPending: 2, proposalsFailed: 3 },
     }
   }

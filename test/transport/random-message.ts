@@ -35,6 +35,13 @@ export class MessageMaker {
     () => this.#vote('preVote'),
     () => ({ type: 'voteReply', ...this.#envelope(), reject: this.#flag(), ...this.#known() }),
     () => ({ type: 'preVoteReply', ...this.#envelope(), reject: this.#flag(), ...this.#known() }),
+    () => ({
+      type: 'voteReply',
+      ...this.#envelope(),
+      reject: false,
+      unsure: true,
+      ...this.#known(),
+    }),
     () => this.#append(),
     () => {
       const hint = { hintIndex: this.#count(), hintTerm: this.#count() }

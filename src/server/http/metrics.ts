@@ -2,6 +2,7 @@ import { collectDefaultMetrics, Counter, Gauge, Registry } from 'prom-client'
 import type { Member, MemberFigures } from '../../member/index.ts'
 import type { Traffic } from '../../rpc/index.ts'
 import { alarmName } from '../alarm-name.ts'
+import { shownAlarms } from '../shown-alarms.ts'
 import { API_VERSION } from '../version.ts'
 import type { WorkTimes } from '../work-times.ts'
 import { FIGURES, type Figure } from './figures.ts'
@@ -185,7 +186,7 @@ function addAlarms(read: () => MemberFigures, registry: Registry): void {
     registers: [registry],
     collect: () => {
       gauge.reset()
-      for (const { alarm, memberID } of read().status.alarms) {
+      for (const { alarm, memberID } of shownAlarms(read().status)) {
         gauge.set({ server_id: memberID.toString(16), alarm_type: alarmName(alarm) ?? alarm }, 1)
       }
     },
