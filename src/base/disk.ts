@@ -92,9 +92,6 @@ export type DiskErrorCode = 'io' | 'noSpace' | 'damaged' | 'locked'
 /** Any failure of a disk. */
 export class DiskError extends KeelsonError<DiskErrorCode> {}
 
-/** `damaged` where nobody was told that it is durable: a power cut may have done that. */
-export class UnsyncedLossError extends DiskError {}
-
 /** `store` with some of its operations replaced. */
 export function aroundStore(store: DiskStore, replaced: Partial<DiskStore>): DiskStore {
   return {

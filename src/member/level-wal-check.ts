@@ -1,4 +1,4 @@
-import { DiskError, UnsyncedLossError } from '../base/index.ts'
+import { DiskError } from '../base/index.ts'
 import { DAMAGE_ADVICE, inspectWal } from '../raftlog/index.ts'
 import type { TornHow, WalReport } from '../raftlog/index.ts'
 import { namesIn, readIfThere, walFiles } from './level-files.ts'
@@ -15,18 +15,13 @@ export interface TornTail {
  * Looks through a LevelDB directory before it is opened, for what LevelDB would pass over in
  * silence: it skips records that do not check, and starts empty when its CURRENT file is gone.
  * Answers a torn end; throws a `damaged` {@link DiskError} for anything worse. With `isPromised`
- * all that was written counts, so that a last batch which was changed since is no torn one; without
- * it a power cut may have done any damage, see {@link UnsyncedLossError}.
+ * all that was written counts, so that a last batch which was changed since is no torn one.
  */
 export async function checkLevelWal(
   folder: string,
   isPromised = false,
 ): Promise<TornTail | undefined> {
   await checkCurrent(folder)
-  const damage = (file: string, offset: number, fault: string): DiskError => {
-    const text = `${file} is damaged at byte ${offset} (${fault}); ${DAMAGE_ADVICE}`
-    return isPromised ? new DiskError('damaged', text) : new UnsyncedLossError('damaged', text)
-  }
   let torn: TornTail | undefined
   let before: WalReport | undefined
   for (const file of await walFiles(folder)) {
@@ -47,6 +42,11 @@ export async function checkLevelWal(
     before = report
   }
   return torn
+}
+
+function damage(file: string, offset: number, fault: string): DiskError {
+  const text = `${file} is damaged at byte ${offset} (${fault}); ${DAMAGE_ADVICE}`
+  return new DiskError('damaged', text)
 }
 
 /**

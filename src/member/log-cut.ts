@@ -9,7 +9,7 @@ const CUT = 'cut'
 const EXPLAIN_MS = 10_000
 const EXPLANATION =
   'the end of the log was cut, so the vote of this member counts only where all members vote: ' +
-  'start those that are down, or use keelson recover if they are gone for good'
+  'start those that are down; if one is gone for good or has lost its log, use keelson recover'
 
 /**
  * The end of the log reads as zeros, and is cut next: a last write that was never whole, or one

@@ -1,9 +1,8 @@
-import { DiskError, KeelsonError, UnsyncedLossError, type Disk } from '../base/index.ts'
+import { DiskError, KeelsonError, type Disk } from '../base/index.ts'
 import type { SnapshotMeta } from '../raft/index.ts'
 import { damageText, openRaftLog, type RaftLog } from '../raftlog/index.ts'
 import { noteDoubt } from './doubt.ts'
 import { finishInstall } from './finish-install.ts'
-import { wasCut } from './log-cut.ts'
 import type { MemberOptions, World } from './options.ts'
 import { endOf, isNewer, type Promised } from './promises.ts'
 import { freeStatePath, loadState, makeCurrent, openState, type State } from './state.ts'
@@ -34,10 +33,6 @@ export async function openMember(
   try {
     state = await openState(disk, prefixes, promised !== undefined).catch(async (error) => {
       if (!isDamage(error) || !mends) throw error
-      // With the state it has lost what would tell how far the log had come. Where a power cut may
-      // have done both, others may have met with the same: they must not wait for each other.
-      const isCut = !(error instanceof UnsyncedLossError) && (await wasCut(disk))
-      if (isCut) await doubtLog(disk, promised, error)
       // Nothing is given up unless the log has all of it.
       const whole = await openRaftLog(logStore, { path: LOG_PATH, snapshot })
       if (whole.firstIndex() > 1 || whole.hardState().term === 0) throw error
@@ -103,10 +98,15 @@ export async function keepPromises(
   if (isNewer(promised.end, endOf(raftLog))) {
     throw lost(`has lost its end: it reached index ${promised.end.index}`)
   }
+  const { index, term: committedTerm } = promised.committed
+  if (index >= raftLog.firstIndex() && raftLog.term(index) !== committedTerm) {
+    throw lost(`has lost its end: it had index ${index} committed`)
+  }
   const isMore =
     promised.term > term || (promised.term === term && vote === 0n && promised.vote > 0n)
-  if (!isMore) return
-  const hardState = { term: promised.term, vote: promised.vote, commit }
+  if (!isMore && index <= commit) return
+  const newer = isMore ? promised : { term, vote }
+  const hardState = { term: newer.term, vote: newer.vote, commit: Math.max(commit, index) }
   await raftLog.append([{ entries: [], hardState, snapshot: undefined, replies: [] }])
 }
 

@@ -1,6 +1,7 @@
 import { sleep } from '../base/index.ts'
 import { MembershipError } from '../membership/index.ts'
 import { codec } from '../proto/index.ts'
+import type { Position } from '../raftlog/index.ts'
 import type { Introduction } from '../transport/index.ts'
 import type { MembersChanged, MembershipWish } from './api.ts'
 import type { Housekeeper } from './housekeeper.ts'
@@ -16,10 +17,11 @@ const listCodec = codec('etcdserverpb.MemberListResponse')
 
 export interface OwnMembershipHost extends ReconfigurerHost {
   readonly clusterId: bigint
-  /** Has the next start know who votes, also where it has lost the end of the log. */
+  /** Has the next start know who votes and where they listen, whatever it has lost. */
+  readonly promises: Pick<Promises, 'setMembers'>
   readonly keeper: Pick<Housekeeper, 'syncSoon'>
-  /** Has it know where the others listen. */
-  readonly promises: Pick<Promises, 'setPeers'>
+  /** The last entry that the state has. */
+  applied(): Position
   /** The member must end, for this reason. */
   fatal(error: unknown): void
 }
@@ -57,13 +59,15 @@ export class OwnMembership {
 
   /** The state has other members than before. */
   changed(): void {
-    const { self, transport } = this.#host
+    const { promises, self, transport } = this.#host
     const cluster = this.#host.cluster()
     const others = cluster.members().filter((member) => member.ID !== self)
     transport.setPeers(others.map(({ ID, peerURLs }) => ({ id: ID, urls: peerURLs })))
     const urls = others.flatMap(({ peerURLs }) => peerURLs)
-    this.#host.promises.setPeers(urls).catch((error: unknown) => this.#host.fatal(error))
-    // A state of before could elect this member by its own vote, and the others have gone on.
+    promises
+      .setMembers(this.#host.applied(), urls)
+      .catch((error: unknown) => this.#host.fatal(error))
+    // The state knows it too, should `promises` be lost.
     this.#host.keeper.syncSoon()
     this.learner = cluster.member(self)?.isLearner === true
     if (cluster.isRemoved(self)) this.leave()

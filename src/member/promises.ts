@@ -12,6 +12,11 @@ export interface Promised {
   readonly vote: bigint
   /** The log has held an entry at least as new. */
   readonly end: Position
+  /**
+   * An entry that is committed, with all changes of the members that were applied here before it.
+   * Who forgot one could be elected by the voters of before, as by itself alone.
+   */
+  readonly committed: Position
   /** Where the others listen, who can bring back what this member has lost. */
   readonly peerUrls: readonly string[]
 }
@@ -28,14 +33,19 @@ export function forgetPromised(disk: Disk): Promise<void> {
   return disk.remove(PROMISES)
 }
 
-function decode({ term, vote, end, peerUrls }: JsonRecord): Promised {
-  const [index = 0, endTerm = 0] = Array.isArray(end) ? end.map(Number) : []
+function decode({ term, vote, end, committed, peerUrls }: JsonRecord): Promised {
   return {
     term: Number(term),
     vote: BigInt(String(vote)),
-    end: { index, term: endTerm },
+    end: decodePosition(end),
+    committed: decodePosition(committed),
     peerUrls: Array.isArray(peerUrls) ? peerUrls.map(String) : [],
   }
+}
+
+function decodePosition(pair: unknown): Position {
+  const [index = 0, term = 0] = Array.isArray(pair) ? pair.map(Number) : []
+  return { index, term }
 }
 
 /** Whether a log that ends at `one` has been promised more than one that ends at `other`. */
@@ -58,8 +68,9 @@ export class Promises {
   constructor(disk: Disk, raftLog: RaftLog) {
     this.#disk = disk
     this.#raftLog = raftLog
-    const { term, vote } = raftLog.hardState()
-    this.#record = { term, vote, end: endOf(raftLog), peerUrls: [] }
+    const { term, vote, commit } = raftLog.hardState()
+    const committed = { index: commit, term: raftLog.term(commit) ?? 0 }
+    this.#record = { term, vote, end: endOf(raftLog), committed, peerUrls: [] }
   }
 
   /** Makes writes durable in the log, and what they promise here. */
@@ -79,10 +90,12 @@ export class Promises {
     for (const each of done) if (each.status === 'rejected') throw each.reason
   }
 
-  /** Where the others listen now. */
-  async setPeers(peerUrls: readonly string[]): Promise<void> {
-    const isNews = peerUrls.join() !== this.#record.peerUrls.join()
-    this.#record = { ...this.#record, peerUrls }
+  /** The members have changed by the entry `applied`, and this is where the others listen now. */
+  async setMembers(applied: Position, peerUrls: readonly string[]): Promise<void> {
+    const known = this.#record
+    const committed = applied.index > known.committed.index ? applied : known.committed
+    const isNews = committed === applied || peerUrls.join() !== known.peerUrls.join()
+    this.#record = { ...known, committed, peerUrls }
     if (isNews && this.#isBegun) await this.#save()
   }
 
@@ -106,8 +119,9 @@ export class Promises {
   }
 
   #save(): Promise<void> {
-    const { term, vote, end, peerUrls } = this.#record
-    const line = JSON.stringify({ term, vote: String(vote), end: [end.index, end.term], peerUrls })
+    const { term, vote, end, committed, peerUrls } = this.#record
+    const places = { end: [end.index, end.term], committed: [committed.index, committed.term] }
+    const line = JSON.stringify({ term, vote: String(vote), ...places, peerUrls })
     return this.#disk.writeFile(PROMISES, sealLine(line))
   }
 

@@ -332,8 +332,8 @@ export class RunningMember implements Member {
     return new OwnMembership({
       ...{ self, clusterId, world, options, transport },
       ...{ loop: this.#loop, handOver: this.#handOver, leaderCalls: this.#leaderCalls },
-      ...{ keeper: this.#keeper, promises: this.#promises },
-      proposals: this.#proposals,
+      ...{ keeper: this.#keeper, promises: this.#promises, proposals: this.#proposals },
+      applied: () => this.snapshotMeta(),
       cluster: () => this.#state.machine.cluster,
       linearizable: () => this.linearizable(),
       fatal: (error) => this.#fatal(error),

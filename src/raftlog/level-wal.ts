@@ -60,7 +60,25 @@ export function inspectWal(bytes: Uint8Array): WalReport {
   const found = new Batches()
   const verdict = readRecords(bytes, (offset, batch) => found.take(offset, batch))
   const { batches, firstSequence, nextSequence } = found
-  return { batches, firstSequence, nextSequence, verdict }
+  const isShort = verdict.type === 'torn' && verdict.how === 'short'
+  const isForeign = isShort && !mayBeNext(bytes, verdict.offset, nextSequence)
+  return {
+    batches,
+    firstSequence,
+    nextSequence,
+    verdict: isForeign ? { ...verdict, how: 'changed' } : verdict,
+  }
+}
+
+/** Whether what there is of the batch at `offset` has the sequence number that is due, or zeros. */
+function mayBeNext(bytes: Uint8Array, offset: number, sequence: number | undefined): boolean {
+  if (sequence === undefined) return true
+  const due = new DataView(new ArrayBuffer(8))
+  due.setBigUint64(0, BigInt(sequence), true)
+  const from = offset + HEADER_BYTES
+  const blockEnd = offset - (offset % BLOCK_BYTES) + BLOCK_BYTES
+  const found = bytes.subarray(from, Math.min(from + due.byteLength, blockEnd))
+  return found.every((byte, at) => byte === 0 || byte === due.getUint8(at))
 }
 
 /** Called with each whole record and where it began; a verdict ends the reading. */
@@ -151,7 +169,10 @@ class RecordReader {
       if (fragmentAt(this.#bytes, at) === undefined) continue
       return damaged(this.#at, `checksum mismatch, with a good batch after it at ${at}`)
     }
-    return this.#torn(this.#batchAt ?? this.#at, howTorn(this.#bytes, this.#at))
+    return this.#torn(
+      this.#batchAt ?? this.#at,
+      howTorn(this.#bytes, this.#at, this.#batchAt !== undefined),
+    )
   }
 
   #torn(offset: number, how: TornHow): WalVerdict {
@@ -177,10 +198,10 @@ function fragmentAt(bytes: Uint8Array, at: number): Fragment | undefined {
 }
 
 /** What became of a fragment that does not check; sectors are written whole (etcd's rule). */
-function howTorn(bytes: Uint8Array, at: number): TornHow {
+function howTorn(bytes: Uint8Array, at: number, goesOn: boolean): TornHow {
   const [low = 0, high = 0] = bytes.subarray(at + 4, at + 6)
   const end = at + HEADER_BYTES + low + 256 * high
-  if (end > bytes.length && isBegun(bytes, at, end)) return 'short'
+  if (end > bytes.length && isBegun(bytes, at, goesOn)) return 'short'
   for (let from = at; from < Math.min(end, bytes.length);) {
     const next = Math.min(end, from - (from % SECTOR_BYTES) + SECTOR_BYTES)
     if (bytes.subarray(from, next).every((byte) => byte === 0)) return 'zeroed'
@@ -191,16 +212,21 @@ function howTorn(bytes: Uint8Array, at: number): TornHow {
 
 /**
  * Whether a fragment that reaches beyond the file was being written, and has not got its length
- * from damage: its header is one that LevelDB writes, and its sum is not that of fewer bytes.
+ * from damage: its header is what LevelDB would write here, and its sum is not that of fewer bytes.
+ * `goesOn`: a batch is open before it.
  */
-function isBegun(bytes: Uint8Array, at: number, end: number): boolean {
+function isBegun(bytes: Uint8Array, at: number, goesOn: boolean): boolean {
   if (at + HEADER_BYTES > bytes.length) return true
   const view = new DataView(bytes.buffer, bytes.byteOffset + at, HEADER_BYTES)
-  const type = FRAGMENT_TYPES[view.getUint8(6)]
-  const blockEnd = at - (at % BLOCK_BYTES) + BLOCK_BYTES
-  const fits = type === 'first' || type === 'middle' ? end === blockEnd : end <= blockEnd
-  const isAllThere = view.getUint32(0, true) === maskedSum(crc32c(bytes.subarray(at + 6)))
-  return type !== undefined && fits && !isAllThere
+  const [length, type] = [view.getUint16(4, true), FRAGMENT_TYPES[view.getUint8(6)]]
+  const room = BLOCK_BYTES - (at % BLOCK_BYTES) - HEADER_BYTES
+  const [filling, ending] = goesOn ? ['middle', 'last'] : ['first', 'full']
+  if (!(type === filling ? length === room : type === ending && length <= room)) return false
+  const flipped = Array.from({ length: 16 }, (_, bit) => length ^ (1 << bit))
+  return [length, ...flipped].every((other) => {
+    const summed = bytes.subarray(at + 6, at + HEADER_BYTES + other)
+    return view.getUint32(0, true) !== maskedSum(crc32c(summed))
+  })
 }
 
 /** LevelDB turns sums before storing them, so that sums of bytes that hold sums stay strong. */

@@ -35,7 +35,7 @@ export function createMaintenanceService(
       return member.linearizable().map(() => {
         const wanted = ({ alarm }: AlarmMember) =>
           request.alarm === AlarmType.NONE || request.alarm === alarm
-        const alarms = shownAlarms(member.status()).filter(wanted)
+        const alarms = member.status().alarms.filter(wanted)
         return { header: headerOf(member, member.store.revision), alarms }
       })
     },
@@ -79,7 +79,8 @@ export function createMaintenanceService(
 }
 
 function statusReply(member: Member): Init<StatusResponse> {
-  const { raft, dbSize, dbSizeInUse, quotaBytes, learner, alarms, downgrade } = member.status()
+  const status = member.status()
+  const { raft, dbSize, dbSizeInUse, quotaBytes, learner, downgrade } = status
   const noLeader = raft.leader === 0n ? ['etcdserver: no leader'] : []
   return {
     header: headerOf(member, member.store.revision),
@@ -89,7 +90,7 @@ function statusReply(member: Member): Init<StatusResponse> {
     raftIndex: raft.commit,
     raftTerm: raft.term,
     raftAppliedIndex: raft.applied,
-    errors: [...noLeader, ...alarms.map(alarmText)],
+    errors: [...noLeader, ...shownAlarms(status).map(alarmText)],
     dbSizeInUse,
     isLearner: learner,
     // What is stored follows the version that all members have agreed on.

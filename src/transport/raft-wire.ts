@@ -1,4 +1,4 @@
-import { concatBytes, EMPTY_BYTES, never } from '../base/index.ts'
+import { concatBytes, EMPTY_BYTES, equalBytes, never } from '../base/index.ts'
 import {
   codec,
   EntryType,
@@ -166,7 +166,9 @@ function encodeVoteReply({ reject, unsure, ...known }: VoteReply): Init<WireMess
 
 function decodeVoteReply(found: WireMessage) {
   const { context, reject } = found
-  const answer = context.length > 0 ? ({ reject: false, unsure: true } as const) : { reject }
+  const answer = equalBytes(context, unsureContext)
+    ? ({ reject: false, unsure: true } as const)
+    : { reject }
   return { ...answer, ...decodeKnown(found) }
 }
 

@@ -3,13 +3,7 @@ import { mkdirSync, readFileSync, readdirSync, rmSync, truncateSync, writeFileSy
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
-import {
-  concatBytes,
-  DiskError,
-  latin1ToBytes,
-  seededRandom,
-  UnsyncedLossError,
-} from '../../src/base/index.ts'
+import { concatBytes, DiskError, latin1ToBytes, seededRandom } from '../../src/base/index.ts'
 import { createLevelDisk } from '../../src/member/level-disk.ts'
 import { levelError } from '../../src/member/level-error.ts'
 import { checkLevelWal } from '../../src/member/level-wal-check.ts'
@@ -157,8 +151,15 @@ t.test('a last batch whose length was changed is not taken for one that was begu
     const at = start + 4 + (bit >> 3)
     harmed[at] = (harmed[at] ?? 0) ^ (1 << (bit % 8))
     t.match(inspectWal(harmed).verdict, { how: 'changed' }, `bit ${bit}`)
+    const begun = concatBytes([harmed, walBatch(3, 1).subarray(0, 15)])
+    t.match(inspectWal(begun).verdict, { how: 'changed' }, 'also where the next one was begun')
   }
-  t.match(inspectWal(walOf(left).fill(0x61, start)).verdict, { how: 'changed' }, 'a foreign block')
+  for (let byte = 1; byte < 256; byte++) {
+    const foreign = walOf(left)
+      .fill(byte, start)
+      .subarray(0, start + 200)
+    t.match(inspectWal(foreign).verdict, { how: 'changed' }, `a foreign block of ${byte}s`)
+  }
 })
 
 t.test('write-ahead files follow one another, or a hole is refused', async (t) => {
@@ -190,7 +191,7 @@ t.test('write-ahead files follow one another, or a hole is refused', async (t) =
       writeFileSync(join(folder, `00000${at + 8}.log`), bytes)
     const verdict = await checkLevelWal(folder).then(
       (torn) => (torn === undefined ? 'whole' : 'torn'),
-      (error: unknown) => (error instanceof UnsyncedLossError ? error.code : String(error)),
+      (error: unknown) => (error instanceof DiskError ? error.code : String(error)),
     )
     t.equal(verdict, expected, name)
   }

@@ -5,7 +5,6 @@ import {
   latin1ToBytes,
   seededRandom,
   showRecords,
-  UnsyncedLossError,
   type Disk,
   type DiskStore,
 } from '../../src/base/index.ts'
@@ -270,6 +269,23 @@ t.test('a member whose history differs takes that of the others', async (t) => {
   }
 })
 
+t.test('the alarm of who differs lasts while it is away, and ends with its removal', async (t) => {
+  const rig = new MemberRig(1, MENDS)
+  const leader = await rig.led()
+  await rig.putAll('m1', 100)
+  const odd = rig.cluster.names.find((name) => name !== leader.identity.name) ?? ''
+  const { store, identity } = rig.member(odd)
+  await rig.world.runFor(500)
+  store.trail.restore({ end: { revision: store.revision, sum: 1 }, ends: [] })
+  await rig.world.runUntil(() => leader.status().aside.length > 0, 60_000)
+  rig.crash(odd)
+  await rig.world.runFor(20_000)
+  t.strictSame(leader.status().aside, [identity.id])
+  await rig.change(leader.identity.name, { type: 'remove', id: identity.id })
+  await rig.world.runFor(11_000)
+  t.strictSame(leader.status().aside, [])
+})
+
 t.test('a full disk takes no writes, and serves again when there is room', async (t) => {
   for (const seed of seedsOf(t, 2)) {
     const rig = new MemberRig(seed, MENDS)
@@ -464,7 +480,7 @@ t.test('a member is read on a full disk, however little room there was at first'
 
 t.test('members that a power cut has ended together do not wait for each other', async (t) => {
   let isCut = false
-  const hole = new UnsyncedLossError('damaged', 'a file does not continue the one before it')
+  const hole = new DiskError('damaged', 'a file does not continue the one before it')
   const throughDisk = (disk: Disk): Disk => ({
     ...hanging(disk, () => false),
     open: (path, visit) =>

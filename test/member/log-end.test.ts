@@ -149,6 +149,48 @@ t.test('of five, who lost the end of its log elects nobody that has less', async
   }
 })
 
+t.test(
+  'who was alone elects nobody alone, wherever its log is cut beside a lost state',
+  async (t) => {
+    const settings = { ...MENDS.settings, strictReconfigCheck: false }
+    for (const added of [['m2'], ['m2', 'm3']]) {
+      for (let batches = 1; batches <= 8; batches++) {
+        const rig = new MemberRig(batches, { settings, members: 1 })
+        await rig.led()
+        await rig.putAll('m1', 10, 1)
+        for (const name of added) await rig.grow('m1', name)
+        await rig.putAll('m1', 1, 1)
+        await rig.world.runFor(100)
+        for (const name of rig.cluster.names) rig.crash(name)
+        const { disk } = rig.cluster.process('m1')
+        disk.tearLog(batches)
+        losesState(disk)
+        rig.restart('m1')
+        await rig.world.runFor(5_000)
+        t.equal(rig.cluster.leader(), undefined, `${added.length} added, ${batches} batches lost`)
+        if (added.length < 2) continue
+        for (const name of added) rig.restart(name)
+        await rig.led()
+        t.strictSame(await rig.faults('m1'), [])
+      }
+    }
+  },
+)
+
+t.test('who was renewed by its peers is sure again, without an election', async (t) => {
+  const rig = new MemberRig(1, { ...MENDS, ...SMALL_LOG })
+  const leader = await rig.led()
+  const term = leader.term()
+  await rig.putAll('m1', 30, 1)
+  const name = rig.cluster.names.find((each) => each !== leader.identity.name) ?? ''
+  rig.crash(name)
+  rig.cluster.process(name).disk.tearLog(20)
+  rig.restart(name)
+  await rig.led()
+  t.strictSame(await rig.faults(name), [])
+  t.match(rig.member(name).status().raft, { term, cutTerm: 0 })
+})
+
 t.test('of two, who lost the end of its log has it from the other', async (t) => {
   for (const seed of seedsOf(t, 2)) {
     for (const losses of [[tearsLog], [losesState, tearsLog]]) {

@@ -1,10 +1,18 @@
-import type { MemberRunOptions, RaftProfile } from '../../src/sim/index.ts'
 import type { Patch } from './patch.ts'
-
-/** Where a mutant is looked for: raft cores alone, or whole members. */
-type MutantWorld =
-  | { readonly type: 'cores'; readonly profile?: Partial<RaftProfile> }
-  | { readonly type: 'members'; readonly options: MemberRunOptions }
+import {
+  BEHIND,
+  contests,
+  CORES,
+  HASTE,
+  HEIRS,
+  LOST_ENDS,
+  MEMBERS,
+  members,
+  RUSH,
+  SCANT,
+  sleepy,
+  type MutantWorld,
+} from './worlds.ts'
 
 /** A deliberately broken variant of the product. */
 export interface Mutant {
@@ -14,99 +22,6 @@ export interface Mutant {
   readonly world: MutantWorld
   /** One of so many seeds, from 1 on, finds it. */
   readonly seedsMax: number
-}
-
-const CORES = { type: 'cores' } as const
-
-/** Elections with nothing else going on: where a lost vote shows soonest. */
-function contests(members: number, diskDelayMax: number): MutantWorld {
-  const profile = { members, faults: ['contest'], faultGap: 150, confGap: 0, diskDelayMax } as const
-  return { type: 'cores', profile }
-}
-
-/** Logs that lose what only one other has. */
-const LOST_ENDS: MutantWorld = {
-  type: 'cores',
-  profile: { members: 3, faults: ['lostEnd', 'isolate'], faultGap: 150, confGap: 0 },
-}
-
-const STORM = {
-  lifeMs: 12_000,
-  snapshotCount: 100,
-  snapshotCatchupEntries: 20,
-  load: { clients: 3, thinkMs: 60, workloads: [], compactEveryMs: 700, replaceEveryMs: 0 },
-  faults: { kinds: ['crash', 'crashAll', 'pause', 'isolate'], everyMs: 1_200, lastsMs: 3_000 },
-} as const satisfies MemberRunOptions
-
-const MEMBERS: MutantWorld = { type: 'members', options: STORM }
-
-/** Many requests on their way to leaders that die. */
-const RUSH: MutantWorld = {
-  type: 'members',
-  options: {
-    ...STORM,
-    load: { ...STORM.load, clients: 10, thinkMs: 5 },
-    faults: { kinds: ['crash'], everyMs: 500, lastsMs: 1_000 },
-  },
-}
-
-/** Members that need a state again and again, from leaders that change, over slow ways. */
-const HASTE = {
-  ...STORM,
-  snapshotCount: 20,
-  snapshotCatchupEntries: 1,
-  faults: { kinds: ['isolate', 'crash', 'slowNetwork', 'slowDisk'], everyMs: 400, lastsMs: 1_500 },
-} as const satisfies MemberRunOptions
-
-/** Members that follow after a while, by the log, and clients whose member has died meanwhile. */
-const BEHIND: MutantWorld = {
-  type: 'members',
-  options: {
-    ...STORM,
-    snapshotCount: 10_000,
-    faults: { kinds: ['isolate', 'crash'], everyMs: 400, lastsMs: 1_500 },
-  },
-}
-
-/** History that is compacted as soon as it is written, by members that often read it anew. */
-const SCANT: MutantWorld = {
-  type: 'members',
-  options: {
-    ...STORM,
-    load: { ...STORM.load, clients: 2, workloads: ['compactions'], compactEveryMs: 50 },
-    faults: { kinds: ['crash'], everyMs: 400, lastsMs: 1_500 },
-  },
-}
-
-/** Many leases, and leaders that have renewed them for a while before they die. */
-const HEIRS: MutantWorld = {
-  type: 'members',
-  options: {
-    ...STORM,
-    load: { ...STORM.load, clients: 8, workloads: ['leases'] },
-    faults: { kinds: ['crash'], everyMs: 2_400, lastsMs: 1_000 },
-  },
-}
-
-/** Leaders that stand still for longer than a lease lasts, and renewals that wait for them. */
-function sleepy(kinds: MemberRunOptions['faults']['kinds']): MutantWorld {
-  const options: MemberRunOptions = {
-    ...STORM,
-    lifeMs: 30_000,
-    load: { ...STORM.load, clients: 6, thinkMs: 500, workloads: ['leases'] },
-    faults: { kinds, everyMs: 4_000, lastsMs: 8_000 },
-    // A leader that has slept tells the others first what is left of leases, and so hears of them.
-    settings: { leaseCheckpoint: false },
-  }
-  return { type: 'members', options }
-}
-
-function members(
-  workloads: MemberRunOptions['load']['workloads'],
-  kinds: MemberRunOptions['faults']['kinds'] = STORM.faults.kinds,
-): Extract<MutantWorld, { type: 'members' }> {
-  const load = { ...STORM.load, workloads }
-  return { type: 'members', options: { ...STORM, load, faults: { ...STORM.faults, kinds } } }
 }
 
 function patch(file: string, find: string, instead: string): Patch {

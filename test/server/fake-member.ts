@@ -28,6 +28,7 @@ export class FakeMember {
   hangs = false
   /** What its disk has not answered. */
   logWrite: Promise<void> | undefined
+  aside: MemberStatus['aside'] = []
   alarms: MemberStatus['alarms'] = []
   #leader = 0xabn
   readonly #listeners = new Set<(leader: bigint) => void>()
@@ -76,7 +77,7 @@ export class FakeMember {
     const { alarms, isLearner: learner } = this
     return {
       ...{ raft, dbSize: 4096, dbSizeInUse: 10, quotaBytes: 1000, learner },
-      ...{ alarms, aside: [], downgrade: undefined },
+      ...{ alarms, aside: this.aside, downgrade: undefined },
       ...{ proposalsPending: 2, proposalsFailed: 3 },
     }
   }

@@ -67,6 +67,15 @@ t.test('/health tells of alarms, then the leader, then a failed read', async (t)
   ])
 })
 
+t.test('who rebuilds itself has the alarm CORRUPT, and the others are healthy', async (t) => {
+  const { member, get, series } = await start(t)
+  member.aside = [0xabn]
+  t.same(await series('etcd_debugging_server_alarms'), [
+    'etcd_debugging_server_alarms{server_id="ab",alarm_type="CORRUPT"} 1',
+  ])
+  for (const path of ['/health', '/readyz']) t.match(await get(path), /^200/)
+})
+
 t.test('/livez and /readyz run their checks, all, some or one', async (t) => {
   const { member, get, series } = await start(t)
   t.equal(await get('/livez'), '200 ok\n')
