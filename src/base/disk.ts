@@ -53,7 +53,20 @@ export interface DiskStore {
   compact(range?: DiskSpan): Promise<void>
   /** Gives back the memory that long reads have taken; until then nothing else is asked of it. */
   releaseMemory(): Promise<void>
+  /**
+   * Checks the files beneath the records, one a step: reads are served from memory or pass over
+   * much that the next `open` would refuse. Throws `damaged` for what the store cannot mend.
+   */
+  scrubFiles(): AsyncIterable<ScrubbedFile>
   close(): Promise<void>
+}
+
+/** A file of a store that was checked. */
+export interface ScrubbedFile {
+  readonly file: string
+  readonly bytes: number
+  /** It was damaged, and what it held is written anew. */
+  readonly isMended: boolean
 }
 
 /** Called for a record of a store; what it wants to keep of the bytes, it copies. */
@@ -102,6 +115,7 @@ export function aroundStore(store: DiskStore, replaced: Partial<DiskStore>): Dis
     size: () => store.size(),
     compact: (range) => store.compact(range),
     releaseMemory: () => store.releaseMemory(),
+    scrubFiles: () => store.scrubFiles(),
     close: () => store.close(),
     ...replaced,
   }

@@ -27,6 +27,7 @@ import {
   switchable,
   type MemberOptions,
 } from '../member/index.ts'
+import { LostLogError } from '../raft/index.ts'
 import { MembershipError } from '../membership/index.ts'
 import {
   FrontDoor,
@@ -158,11 +159,13 @@ function live(
     let isServing = false
     const onFatal = (error: Error): void => {
       const fault = isMendable(error) ? new Mendable(error) : undefined
+      // A leader may say so while the member still opens its ports; the next start heeds it.
+      if (error instanceof LostLogError) void begun.then(() => resolve(new Mendable(error)))
       // Damage that a start does not mend will not be mended by another.
-      resolve(fault !== undefined && (isServing || !fault.isDamage) ? fault : error)
+      else resolve(fault !== undefined && (isServing || !fault.isDamage) ? fault : error)
     }
     void signal.then(resolve)
-    serve(flags, log, opened, onFatal).then(() => {
+    const begun = serve(flags, log, opened, onFatal).then(() => {
       isServing = true
     }, onFatal)
   })

@@ -30,6 +30,16 @@ export async function readKept(disk: Disk, name: string): Promise<string | undef
   return line
 }
 
+/** Those of these small files, and of their copies, that are there and do not read. */
+export async function damagedFiles(disk: Disk, names: readonly string[]): Promise<string[]> {
+  const damaged: string[] = []
+  for (const name of names.flatMap((each) => [each, each + COPY])) {
+    const found = await readSealed(disk, name)
+    if (found !== undefined && found.line === undefined) damaged.push(name)
+  }
+  return damaged
+}
+
 /** Replaces such a file; both copies are durable when this resolves. */
 export async function writeKept(disk: Disk, name: string, line: string): Promise<void> {
   await disk.writeFile(name, sealLine(line))

@@ -7,10 +7,12 @@ import type {
   DiskSpan,
   DiskStore,
   DiskWrite,
+  ScrubbedFile,
 } from '../base/index.ts'
 import { compactParts, type Compactable } from './level-compaction.ts'
 import { asDiskError, levelError } from './level-error.ts'
 import { namesIn, syncFile, syncFolder, walFiles } from './level-files.ts'
+import { scrubLevelFiles } from './level-scrub.ts'
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -154,6 +156,16 @@ export class LevelStore implements DiskStore {
       await this.#db.open()
       await syncFolder(this.#folder)
     })
+  }
+
+  async *scrubFiles(): AsyncGenerator<ScrubbedFile> {
+    // Before any compaction, also of no keys, LevelDB writes out what it has in memory.
+    const flush = () => this.compact({ lt: FIRST_KEY })
+    try {
+      yield* scrubLevelFiles(this.#folder, flush)
+    } catch (error) {
+      throw levelError(error, this.#folder)
+    }
   }
 
   close(): Promise<void> {

@@ -63,7 +63,7 @@ export async function readLevelTables(folder: string, visit?: VisitRecord): Prom
 }
 
 /** What the directory consists of; undefined where LevelDB refuses to open it. */
-async function readManifest(folder: string): Promise<LiveFiles | undefined> {
+export async function readManifest(folder: string): Promise<LiveFiles | undefined> {
   const current = await readIfThere(join(folder, 'CURRENT'))
   const name = /^MANIFEST-\d+(?=\n$)/.exec(bytesToLatin1(current ?? EMPTY_BYTES))?.[0]
   const manifest = name === undefined ? undefined : await readIfThere(join(folder, name))
@@ -83,7 +83,8 @@ async function checkFirstLog(folder: string, { firstLog }: LiveFiles): Promise<v
   throw damage(pathOf(folder, firstLog, 'log'), 'it is gone')
 }
 
-function pathOf(folder: string, number: number, kind: 'ldb' | 'log'): string {
+/** Of one of the files that LevelDB numbers. */
+export function pathOf(folder: string, number: number, kind: 'ldb' | 'log'): string {
   return join(folder, `${String(number).padStart(6, '0')}.${kind}`)
 }
 
@@ -197,6 +198,7 @@ function numberOf(file: string): number {
   return Number(/(\d+)\.log$/.exec(file)?.[1])
 }
 
-function damage(file: string, fault: string): DiskError {
+/** Says what is wrong with a file, and what to do. */
+export function damage(file: string, fault: string): DiskError {
   return new DiskError('damaged', `${file}: ${fault}; ${DAMAGE_ADVICE}`)
 }

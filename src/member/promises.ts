@@ -4,7 +4,8 @@ import type { Position, RaftLog } from '../raftlog/index.ts'
 import { noteDoubt } from './doubt.ts'
 import { readSealed, sealLine } from './kept-file.ts'
 
-const PROMISES = 'promises'
+/** The file that has them. */
+export const PROMISES = 'promises'
 
 /** What a member must not forget, whatever becomes of its log. */
 export interface Promised {

@@ -1,4 +1,12 @@
-import { concatBytes, DiskError, EMPTY_BYTES, sleep, type Log } from '../base/index.ts'
+import {
+  concatBytes,
+  DiskError,
+  EMPTY_BYTES,
+  errorText,
+  sleep,
+  type DiskStore,
+  type Log,
+} from '../base/index.ts'
 import { damageText, type RaftLog } from '../raftlog/index.ts'
 import { isDamage } from './open-member.ts'
 import type { World } from './options.ts'
@@ -11,6 +19,8 @@ import type { State } from './state.ts'
 const RECORDS_A_LOOK = 12
 const LOOK_MS = 1
 const PAUSE_MS = 100
+/** The same pace for files. */
+const FILE_BYTES_A_MS = 2_000
 /** Between two looks through everything. */
 const REST_MS = 600_000
 
@@ -73,6 +83,25 @@ export class Scrubber {
       await this.#lookAtLog()
       await this.#lookAtState()
       await sleep(this.#clock, REST_MS, this.#stop.signal)
+      // Last, since the start has checked them.
+      await this.#lookAtFiles(() => this.#host.raftLog)
+      await this.#lookAtFiles(() => this.#host.state().store)
+    }
+  }
+
+  async #lookAtFiles(current: () => Pick<DiskStore, 'scrubFiles'>): Promise<void> {
+    const store = current()
+    try {
+      for await (const { bytes, file, isMended } of store.scrubFiles()) {
+        if (isMended) this.#log.error('found damage in a file, and wrote it anew', { file })
+        await sleep(this.#clock, bytes / FILE_BYTES_A_MS, this.#stop.signal)
+        if (current() !== store) return
+      }
+    } catch (error) {
+      if (current() !== store || this.#stop.signal.aborted) return
+      if (isDamage(error)) this.met(error)
+      // As when clients have taken all descriptors: no reason to end.
+      else this.#log.warn('could not check the files of a store', { error: errorText(error) })
     }
   }
 

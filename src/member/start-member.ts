@@ -4,20 +4,22 @@ import { DAMAGE_ADVICE, openRaftLog } from '../raftlog/index.ts'
 import { createPeerTransport } from '../transport/index.ts'
 import { Admission } from './admission.ts'
 import { readBirth, writeBirth } from './birth.ts'
-import { clearUnfinished, type DataDirIdentity } from './data-dir.ts'
+import { clearUnfinished, IDENTITY, type DataDirIdentity } from './data-dir.ts'
 import { useReserve } from './disk-space.ts'
 import { forgetDoubt, readDoubt } from './doubt.ts'
 import { foundCluster, type Newcomer } from './found-cluster.ts'
 import { joinCluster } from './join-cluster.ts'
+import { damagedFiles } from './kept-file.ts'
 import { LIMITS } from './limits.ts'
 import { wasCut } from './log-cut.ts'
 import { membersAtEnd } from './members-at-end.ts'
 import { isDamage, LOG_PATH, openMember, type OpenedMember } from './open-member.ts'
 import type { MemberOptions, World } from './options.ts'
-import { readPromised } from './promises.ts'
+import { PROMISES, readPromised } from './promises.ts'
 import { renewMember } from './renew-member.ts'
 import { RunningMember } from './running-member.ts'
 import { forceNewCluster, noteForced } from './stand-alone.ts'
+import { CURRENT } from './state.ts'
 import { readMember } from './upgrade-data.ts'
 
 /**
@@ -35,7 +37,12 @@ export async function startMember(
   options: MemberOptions,
   onFatal: (error: Error) => void,
 ): Promise<RunningMember> {
-  if (options.mendsDisk) await useReserve(world.disk)
+  if (options.mendsDisk) {
+    await useReserve(world.disk)
+    for (const file of await damagedFiles(world.disk, [IDENTITY, CURRENT, PROMISES])) {
+      world.log.warn('a small file does not check: its other copy counts', { file })
+    }
+  }
   const known = await readMember(world.disk)
   const newcomer = known === undefined ? await initialise(world, options) : { identity: known }
   const running: { member?: RunningMember } = {}

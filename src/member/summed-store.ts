@@ -128,6 +128,10 @@ export class SummedStore implements DiskStore {
     return this.#store.compact(range)
   }
 
+  scrubFiles(): ReturnType<DiskStore['scrubFiles']> {
+    return this.#store.scrubFiles()
+  }
+
   releaseMemory(): Promise<void> {
     return this.#store.releaseMemory()
   }

@@ -7,12 +7,17 @@ import { membersAtOdds } from './corruption-check.ts'
 const MARKS = 'trail/marks'
 const DOUBT = 'trail/doubt'
 
+/** What a member's history came to at some revisions, the last of them with this index applied. */
+export interface Trail {
+  readonly applied: number
+  readonly marks: readonly TrailMark[]
+}
+
 export interface TrailCheckHost {
   readonly self: bigint
   /** The other members. */
   peers(): readonly bigint[]
-  /** What this member's history came to at some revisions. */
-  marks(): readonly TrailMark[]
+  trail(): Trail
   /** Resolves when all that is committed now is applied here. */
   caughtUp(): PromiseLike<void>
   ask(peer: bigint, method: string, body: Uint8Array): Promise<Uint8Array>
@@ -45,18 +50,18 @@ export class TrailCheck {
   async run(): Promise<void> {
     const { self } = this.#host
     const peers = this.#host.peers()
-    const trails = new Map<bigint, readonly TrailMark[]>()
+    const trails = new Map<bigint, Trail>()
     await Promise.all(
       peers.map(async (peer) => {
         try {
-          trails.set(peer, decodeMarks(await this.#host.ask(peer, MARKS, EMPTY_BYTES)))
+          trails.set(peer, decodeTrail(await this.#host.ask(peer, MARKS, EMPTY_BYTES)))
         } catch {
           // Who is down is compared when it is back.
         }
       }),
     )
-    trails.set(self, this.#host.marks())
-    const { revision, sums } = newestCommon(trails)
+    trails.set(self, this.#host.trail())
+    const { revision, sums } = comparable(trails)
     const odd = membersAtOdds(sums, peers.length + 1)
     if (odd.length === 0) return this.#welcomeBack([self, ...peers], sums)
     // Two that differ do not say who is right: the others are waited for.
@@ -90,7 +95,8 @@ export class TrailCheck {
 
   async #answerMarks(): Promise<Uint8Array> {
     await this.#host.caughtUp()
-    return encodeJson({ marks: this.#host.marks().map(({ revision, sum }) => [revision, sum]) })
+    const { applied, marks } = this.#host.trail()
+    return encodeJson({ applied, marks: marks.map(({ revision, sum }) => [revision, sum]) })
   }
 
   async #answerDoubt(): Promise<Uint8Array> {
@@ -119,6 +125,19 @@ export class TrailCheck {
   }
 }
 
+/**
+ * Sums that must be equal. Where all have applied the same, those are their last ones: who has
+ * skipped an entry, or applied it twice, stands at a revision that nobody else has a sum for.
+ */
+function comparable(trails: ReadonlyMap<bigint, Trail>): ReturnType<typeof newestCommon> {
+  const known = [...trails].filter(([, { marks }]) => marks.length > 0)
+  const isLevel = new Set(known.map(([, { applied }]) => applied)).size === 1
+  if (!isLevel) return newestCommon(new Map(known.map(([id, { marks }]) => [id, marks])))
+  const ends = known.flatMap(([id, { marks }]) => marks.slice(-1).map((end) => ({ id, ...end })))
+  const revision = Math.max(...ends.map((end) => end.revision))
+  return { revision, sums: new Map(ends.map(({ id, sum }) => [id, sum])) }
+}
+
 /** The newest revision that most of the members know, and what each of those has there. */
 export function newestCommon(trails: ReadonlyMap<bigint, readonly TrailMark[]>): {
   readonly revision: number
@@ -135,8 +154,13 @@ export function newestCommon(trails: ReadonlyMap<bigint, readonly TrailMark[]>):
   return { revision: best?.[0] ?? 0, sums: best?.[1] ?? new Map<bigint, number>() }
 }
 
-function decodeMarks(bytes: Uint8Array): readonly TrailMark[] {
-  const marks = decodeJson(bytes)?.['marks']
+function decodeTrail(bytes: Uint8Array): Trail {
+  const { applied, marks } = decodeJson(bytes) ?? {}
+  // An earlier version does not say how far it is, and is left out.
+  return { applied: Number(applied), marks: applied === undefined ? [] : decodeMarks(marks) }
+}
+
+function decodeMarks(marks: unknown): readonly TrailMark[] {
   if (!Array.isArray(marks)) return []
   return marks.map((mark: readonly unknown[]) => ({
     revision: Number(mark[0]),

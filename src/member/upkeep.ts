@@ -100,7 +100,10 @@ export class Upkeep {
     })
     this.#trails = new TrailCheck(log, {
       ...others,
-      marks: () => this.#machine.store.trail.marks,
+      trail: () => ({
+        applied: this.#machine.appliedIndex,
+        marks: this.#machine.store.trail.marks,
+      }),
       raise: (odd) => this.#check.raise(odd, this.#machine.store),
       aside: () => this.#machine.alarms.aside,
       setAside: (memberID, isAside) => {

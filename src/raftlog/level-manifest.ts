@@ -1,5 +1,5 @@
 import { readVarint } from '../base/index.ts'
-import { readRecords } from './level-wal.ts'
+import { isSound, readRecords } from './level-wal.ts'
 import { readWriteTag } from './level-write.ts'
 
 /** What the fields of an edit have behind their tag: numbers, and bytes with their length. */
@@ -23,6 +23,8 @@ export interface LiveFiles {
   readonly tables: ReadonlyMap<number, Uint8Array>
   /** What earlier write-ahead files had is in tables. */
   readonly firstLog: number
+  /** Whether every edit of the manifest was read, but for one that is unfinished. */
+  readonly isSound: boolean
 }
 
 /**
@@ -32,11 +34,11 @@ export interface LiveFiles {
 export function liveFiles(manifest: Uint8Array): LiveFiles | undefined {
   const live = { tables: new Map<number, Uint8Array>(), firstLog: 0 }
   let reads = true
-  readRecords(manifest, (_, edit) => {
+  const verdict = readRecords(manifest, (_, edit) => {
     reads &&= applyEdit(edit, live)
     return undefined
   })
-  return reads ? live : undefined
+  return reads ? { ...live, isSound: isSound(verdict) } : undefined
 }
 
 function applyEdit(

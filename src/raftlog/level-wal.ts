@@ -42,6 +42,11 @@ export type WalVerdict =
     }
   | { readonly type: 'damaged'; readonly offset: number; readonly fault: string }
 
+/** Whether a file that is still being written may look so. */
+export function isSound(verdict: WalVerdict): boolean {
+  return verdict.type === 'whole' || (verdict.type === 'torn' && verdict.how === 'short')
+}
+
 /** What one write-ahead file holds. Sequence numbers count single writes; files continue them. */
 export interface WalReport {
   readonly batches: number

@@ -177,6 +177,11 @@ export class RaftLog implements LogReader {
     return { next, fault: fault && `the record of index ${first} does not read (${fault})` }
   }
 
+  /** Of its store. */
+  scrubFiles(): ReturnType<DiskStore['scrubFiles']> {
+    return this.#store.scrubFiles()
+  }
+
   stats(): RaftLogStats {
     const { count, bytes } = this.#records
     const [firstIndex, lastIndex] = [this.firstIndex(), this.#lastIndex]

@@ -60,6 +60,7 @@ export class LifeDisk implements Disk {
       size: () => this.#ask(() => store.size()),
       compact: (range) => this.#ask(() => store.compact(range)),
       releaseMemory: () => this.#ask(() => store.releaseMemory()),
+      scrubFiles: () => store.scrubFiles(),
       close: () => this.#ask(() => store.close()),
     }
   }

@@ -170,6 +170,9 @@ class MemoryHandle implements DiskStore {
     this.#assertOpen()
   }
 
+  /** There is nothing beneath the records. */
+  async *scrubFiles(): AsyncGenerator<never> {}
+
   /** Reads take none. */
   async releaseMemory(): Promise<void> {
     this.#assertOpen()

@@ -1,4 +1,4 @@
-import { readdirSync, rmSync, truncateSync } from 'node:fs'
+import { cpSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { GrowingCluster } from './growing-cluster.ts'
@@ -62,4 +62,23 @@ t.test('a lost disk takes one command, a lost file none', async (t) => {
   await empty.exited
   t.match(empty.stderr, /has run before, but its data is not here/)
   t.same(await cluster.lost(), [])
+})
+
+t.test('a member that is started on an old copy of its data heals by itself', async (t) => {
+  const cluster = await GrowingCluster.prepare(t, 3, [])
+  const founders = cluster.initial('m1', 'm2', 'm3')
+  const start = (name: string) => cluster.start(name, founders, 'new')
+  await Promise.all(['m1', 'm2', 'm3'].map((name) => start(name).says(READY)))
+  const { dir } = cluster.place('m2')
+  await cluster.kill('m2')
+  // One of the others leads from here on, and remembers how far this one comes.
+  await cluster.client.get('anything')
+  cpSync(dir, `${dir}.old`, { recursive: true, filter: (path) => !path.endsWith('.sock') })
+  await start('m2').says(READY)
+  await cluster.kill('m2')
+  rmSync(dir, { recursive: true })
+  renameSync(`${dir}.old`, dir)
+  const old = start('m2')
+  await old.says(READY)
+  t.match(old.stderr, /renewed by the peers/)
 })

@@ -483,3 +483,34 @@ async function refused(t: Test, folder: string, left: LeftBehind, offset: number
   t.match(error, { message: ADVICE })
   t.equal(readdirSync(join(folder, 'log')).join(), before, 'nothing was touched')
 }
+
+t.test('the files of an open store are checked, and a write-ahead file is mended', async (t) => {
+  const folder = newFolder()
+  const disk = createLevelDisk(folder, warningLog().log)
+  let store = await disk.open('log')
+  const value = new Uint8Array(1000).fill(7)
+  for (const at of [1, 2]) await store.batch([{ type: 'put', key: Uint8Array.of(at), value }], SYNC)
+  const flip = (kind: RegExp): void => {
+    const name = readdirSync(join(folder, 'log')).find((each) => kind.test(each)) ?? ''
+    const bytes = readFileSync(join(folder, 'log', name))
+    bytes[10] = (bytes[10] ?? 0) ^ 0x40
+    writeFileSync(join(folder, 'log', name), bytes, { flag: 'r+' })
+  }
+  const mended = async (): Promise<number> => {
+    let count = 0
+    for await (const { isMended } of store.scrubFiles()) count += Number(isMended)
+    return count
+  }
+  t.equal(await mended(), 0)
+  flip(/\.log$/)
+  t.same([await mended(), await mended()], [1, 0])
+  await store.close()
+  store = await disk.open('log')
+  t.same(store.get(Uint8Array.of(1)), value, 'nothing is lost')
+  for (const kind of [/\.ldb$/, /^MANIFEST/, /^CURRENT$/]) {
+    flip(kind)
+    await t.rejects(mended(), { code: 'damaged' }, String(kind))
+    flip(kind)
+  }
+  await store.close()
+})

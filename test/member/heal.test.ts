@@ -269,6 +269,17 @@ t.test('a member whose history differs takes that of the others', async (t) => {
   }
 })
 
+t.test('a member that is a revision ahead is found while nothing is written', async (t) => {
+  const rig = new MemberRig(1, MENDS)
+  const leader = await rig.led()
+  await rig.putAll('m1', 100)
+  await rig.world.runFor(500)
+  const odd = rig.member(rig.cluster.names.find((name) => name !== leader.identity.name) ?? '')
+  odd.store.trail.add(odd.store.revision + 1, latin1ToBytes('applied twice'))
+  await rig.world.runUntil(() => leader.status().aside.length > 0, 11_000)
+  t.strictSame(leader.status().aside, [odd.identity.id])
+})
+
 t.test('the alarm of who differs lasts while it is away, and ends with its removal', async (t) => {
   const rig = new MemberRig(1, MENDS)
   const leader = await rig.led()
