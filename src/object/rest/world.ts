@@ -1,4 +1,4 @@
-import type { Clock, Random } from '../../base/index.ts'
+import { sleep, type Clock, type Random } from '../../base/index.ts'
 import type { JsonObject } from '../../proto/index.ts'
 import type { FrontProxy } from '../aggregation/remote-user.ts'
 import { ServiceAllocator } from '../allocation/service-allocator.ts'
@@ -75,6 +75,7 @@ export function writeTarget(world: World, call: Call): WriteTarget {
   return {
     ...{ kind, storedAs: call.storedAs, path: pathOf(call), name, subresource, writer },
     isDryRun: isDryRun(call),
+    pause: (msMax) => sleep(world.clock, world.random.below(msMax)),
     allocator: subresource === '' ? allocatorOf(world, kind) : undefined,
   }
 }

@@ -42,6 +42,8 @@ export interface WriteTarget {
   readonly allocator?: Allocator | undefined
   /** What a new object comes into, as that was when it admitted it. */
   readonly within?: readonly StoredObject[] | undefined
+  /** Waits a random time below that; without it a write that has lost is tried again at once. */
+  readonly pause?: (msMax: number) => Promise<void>
 }
 
 /** What a new object gets, with what admits it: its namespace, its definition. */
@@ -59,8 +61,11 @@ export interface Written {
 /** Parts of a pod through which it may change where else it may not. */
 const OF_PODS = new Set(['binding', 'ephemeralcontainers', 'resize'])
 
-/** Attempts at an object that others write all the time. */
-const ATTEMPTS_MAX = 30
+/** Attempts at an object that others write all the time: about Kubernetes' minute. */
+const ATTEMPTS_MAX = 60
+/** Between two of them: the first pause, which doubles up to the longest. */
+const PAUSE_MS = 10
+const PAUSE_MS_MAX = 2000
 
 /**
  * Makes a new object. `admit` is asked again when what admitted the object has changed before that
@@ -109,7 +114,7 @@ export async function changeObject(
     const noted = noteUpdate(kind.schema(), live, made, writer)
     const result = await put(store, target, stored, live, noted)
     if (result.type === 'done') return { object: result.object, before: live }
-    stored = result.stored
+    stored = await nextSeen(store, target, attempt, result.stored)
   }
   throw conflict(kind, name, OUTDATED)
 }
@@ -151,9 +156,21 @@ export async function applyObject(
     const place = { ...target, within: admitted?.within }
     const written = await put(store, place, stored, before, noted)
     if (written.type === 'done') return { object: written.object, before }
-    stored = written.stored
+    stored = await nextSeen(store, target, attempt, written.stored)
   }
   throw conflict(kind, name, OUTDATED)
+}
+
+/** The version to try next. Of many who try again at once only one wins, so they spread out. */
+async function nextSeen(
+  store: ObjectAccess,
+  { path, pause }: WriteTarget,
+  attempt: number,
+  met: StoredObject | undefined,
+): Promise<StoredObject | undefined> {
+  if (attempt === 0 || pause === undefined) return met
+  await pause(Math.min(PAUSE_MS * 2 ** (attempt - 1), PAUSE_MS_MAX))
+  return store.read(path)
 }
 
 function unclear(
