@@ -25,3 +25,16 @@ void t.test('of a hundred who write one object at once nobody is refused', async
   t.equal(replies.filter(({ code }) => code !== undefined).length, 0)
   t.equal(Object.keys(partOf(await api.call('GET', `${MAPS}/a`), 'data')).length, 100)
 })
+
+void t.test('a switch is on however a language spells that', async (t) => {
+  const api = await startApi(t)
+  await api.call('POST', MAPS, { metadata, data: { k: 'old' } })
+  t.match(await api.call('GET', `${MAPS}?watch=True&timeoutSeconds=1`), { type: 'ADDED' })
+  t.match(await api.call('GET', `${MAPS}?watch=False`), { kind: 'ConfigMapList' })
+  const [forced, config] = [`${MAPS}/a?fieldManager=m&force=`, { data: { k: 'new' } }]
+  t.match(await api.call('PATCH', `${forced}0`, config, APPLY), { code: 409 })
+  t.match(await api.call('PATCH', `${forced}True`, config, APPLY), config)
+  t.match(await api.call('DELETE', `${MAPS}/a?orphanDependents=True`), {
+    metadata: { finalizers: ['orphan'] },
+  })
+})

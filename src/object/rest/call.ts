@@ -110,6 +110,21 @@ export function isDryRun({ query }: Call): boolean {
   return asked.includes('All')
 }
 
+const SWITCHES = ['allowWatchBookmarks', 'force', 'orphanDependents', 'sendInitialEvents', 'watch']
+
+/**
+ * The query with its switches as `true` or `false`. To Kubernetes all is true but `0` and `false`,
+ * in any case; Python's client has long written `True`.
+ */
+export function queryOf({ search }: URL): URLSearchParams {
+  const query = new URLSearchParams(search)
+  for (const name of SWITCHES) {
+    const text = query.get(name)
+    if (text !== null) query.set(name, String(!/^(0|false)$/i.test(text)))
+  }
+  return query
+}
+
 /** A number of the query; `fallback` where there is none. Throws `ApiError`. */
 export function numberIn(query: URLSearchParams, name: string, fallback: number): number {
   const text = query.get(name) ?? ''

@@ -11,6 +11,7 @@ import { MalformedObjectError } from '../scheme/errors.ts'
 import type { ObjectPlace } from '../storage/object-place.ts'
 import { metaAnswer } from './answer.ts'
 import { ApiError, nothingHere } from './api-error.ts'
+import { queryOf } from './call.ts'
 import { Conversions } from './conversions.ts'
 import { Health } from './health.ts'
 import { KindTable, type Served } from './kind-table.ts'
@@ -81,7 +82,8 @@ export class ObjectApi {
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { method = 'GET' } = request
     const url = urlOf(request)
-    const { pathname, searchParams: query } = url
+    const { pathname } = url
+    const query = queryOf(url)
     const named = readTarget(pathname)
     const watches = isWatch(method, query)
     const user = await this.#userOf(request)

@@ -13,8 +13,7 @@ const WATCH_MS = 1800_000
 
 /** Whether a call wants to be told of changes, and not of what is there. */
 export function isWatch(method: string, query: URLSearchParams): boolean {
-  const asked = query.get('watch')
-  return method === 'GET' && (asked === 'true' || asked === '1' || asked === '')
+  return method === 'GET' && query.get('watch') === 'true'
 }
 
 /** Answers a watch until it ends. Throws `ApiError` for what cannot be watched at all. */
