@@ -38,3 +38,31 @@ void t.test('a switch is on however a language spells that', async (t) => {
     metadata: { finalizers: ['orphan'] },
   })
 })
+
+void t.test(
+  'an approval, the status of a new node and who holds a definition are kept',
+  async (t) => {
+    const api = await startApi(t)
+    const node = { metadata, status: { capacity: { cpu: '2' } } }
+    t.match(await api.call('POST', '/api/v1/nodes', node), node)
+
+    const requests = '/apis/certificates.k8s.io/v1/certificatesigningrequests'
+    const spec = { request: 'YQ==', signerName: 'example.com/a', usages: ['client auth'] }
+    await api.call('POST', requests, { metadata, spec })
+    const conditions = [{ type: 'Approved', status: 'True' }]
+    const more = { spec: { request: 'Yg==' }, status: { conditions, certificate: 'YQ==' } }
+    t.match(await api.call('PATCH', `${requests}/a/approval`, more, MERGE), {
+      spec,
+      status: { conditions, certificate: undefined },
+    })
+
+    const held = { name: 'as.b.c', finalizers: ['example.com/hold'] }
+    const schema = { openAPIV3Schema: { type: 'object' } }
+    const versions = [{ name: 'v1', served: true, storage: true, schema }]
+    const made = await api.call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+      metadata: held,
+      spec: { group: 'b.c', scope: 'Cluster', names: { plural: 'as', kind: 'A' }, versions },
+    })
+    t.match(made, { metadata: held })
+  },
+)

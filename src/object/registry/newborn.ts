@@ -1,6 +1,6 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { isObject, objectsOf, partOf, textOf, withFields } from '../scheme/json.ts'
-import { contentFinalizersOf, metadataOf, nameOf, withMetadata } from './metadata.ts'
+import { contentFinalizersOf, finalizersOf, metadataOf, nameOf, withMetadata } from './metadata.ts'
 import { withAddressList, withGivenValues } from './service-values.ts'
 
 /** The object with what follows from it. */
@@ -70,7 +70,8 @@ function established(definition: JsonObject): JsonObject {
   ]
   const status = { conditions, acceptedNames: spec['names'] ?? null, storedVersions: [] }
   // Its objects go before it does.
-  const finalizers = ['customresourcecleanup.apiextensions.k8s.io']
+  const cleanup = 'customresourcecleanup.apiextensions.k8s.io'
+  const finalizers = [...new Set([...finalizersOf(definition), cleanup])]
   return { ...withMetadata(definition, { finalizers }), status }
 }
 

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { canonicalObject } from '../scheme/canonical.ts'
 import { withDefaults } from '../scheme/defaults.ts'
+import { partOf } from '../scheme/json.ts'
 import type { Kind } from '../scheme/kinds.ts'
 import { metadataOf, withMetadata } from './metadata.ts'
 import { continued, newborn, written } from './newborn.ts'
@@ -41,7 +42,9 @@ export function draftNew(kind: Kind, object: JsonObject, { uid, time }: Birth): 
     deletionTimestamp: undefined,
     deletionGracePeriodSeconds: undefined,
   })
-  return complete(kind, hasStatus(kind) ? without(named, 'status') : named)
+  // A node registers itself with what it has.
+  const isWhole = !hasStatus(kind) || nameOf(kind) === 'v1/Node'
+  return complete(kind, isWhole ? named : without(named, 'status'))
 }
 
 /** A draft with what the server adds to it, which no writer owns. */
@@ -86,6 +89,10 @@ function parted(kind: Kind, live: JsonObject, next: JsonObject, subresource: str
   if (subresource === 'status') {
     return withPart({ ...live, metadata: metadataOf(next) }, 'status', next)
   }
+  if (subresource === 'approval') {
+    const status = withPart(partOf(live, 'status'), 'conditions', partOf(next, 'status'))
+    return { ...live, metadata: metadataOf(next), status }
+  }
   if (subresource === 'finalize') return withPart(live, 'spec', next)
   const isWhole = subresource === 'binding' || !hasStatus(kind)
   return isWhole ? next : withPart(next, 'status', live)
@@ -96,7 +103,7 @@ function parted(kind: Kind, live: JsonObject, next: JsonObject, subresource: str
  * write there, as the status in what was read and is applied again.
  */
 export function heardPart(kind: Kind, config: JsonObject, subresource: string): JsonObject {
-  if (subresource === 'status') return without(config, 'spec')
+  if (subresource === 'status' || subresource === 'approval') return without(config, 'spec')
   return hasStatus(kind) ? without(config, 'status') : config
 }
 
