@@ -66,3 +66,25 @@ void t.test(
     t.match(made, { metadata: held })
   },
 )
+
+void t.test('a write says which object it means, and of a lease which version', async (t) => {
+  const api = await startApi(t)
+  const placed = { metadata: { name: 'a', namespace: 'other' } }
+  t.match(await api.call('POST', '/api/v1/nodes', placed), {
+    metadata: { name: 'a', namespace: undefined },
+  })
+  await api.call('POST', MAPS, { metadata })
+  for (const type of [MERGE, APPLY]) {
+    for (const other of [placed, { metadata: { name: 'b' } }]) {
+      t.match(await api.call('PATCH', `${MAPS}/a?fieldManager=m`, other, type), {
+        code: 400,
+        message: /does not match/,
+      })
+    }
+  }
+  const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases'
+  const lease = await api.call('POST', leases, { metadata })
+  const spec = { holderIdentity: 'b' }
+  t.match(await api.call('PUT', `${leases}/a`, { metadata, spec }), { code: 422 })
+  t.match(await api.call('PUT', `${leases}/a`, { ...lease, spec }), { spec })
+})

@@ -21,10 +21,17 @@ export function expected({ kind, target }: Call): Expected {
   return { apiVersion: served.apiVersion, kind: served.kind, schema }
 }
 
-/** An object is in the namespace of its path, and must not say another. */
+/** The object of a path has the name in it. Throws `ApiError`. */
+export function checkName({ target: { name } }: Call, given: string): void {
+  if (given === name) return
+  const message = `the name of the object (${given}) does not match the name on the URL (${name})`
+  throw new ApiError('BadRequest', message)
+}
+
+/** An object is in the namespace of its path; where that has one, it must not say another. */
 export function inNamespace({ target }: Call, object: JsonObject): JsonObject {
   const given = textIn(metadataOf(object), 'namespace')
-  if (given !== '' && given !== target.namespace) {
+  if (given !== '' && target.namespace !== '' && given !== target.namespace) {
     const message =
       'the namespace of the provided object does not match the namespace sent on the request'
     throw new ApiError('BadRequest', message)

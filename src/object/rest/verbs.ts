@@ -2,14 +2,15 @@ import type { JsonObject } from '../../proto/index.ts'
 import { admitNew } from '../admission/lifecycle.ts'
 import { admitServiceAccount } from '../admission/service-account.ts'
 import { metadataOf, nameOf, withMetadata } from '../registry/metadata.ts'
+import { invalidValue } from '../registry/problem.ts'
 import { viewOf } from '../registry/views.ts'
 import { warningsOf } from '../registry/warnings.ts'
 import { convertObject } from '../scheme/convert.ts'
 import { partOf } from '../scheme/json.ts'
 import { objectAnswer, type Answer } from './answer.ts'
-import { ApiError, notFound } from './api-error.ts'
+import { ApiError, invalid, notFound } from './api-error.ts'
 import { numberIn, pathOf, readBody, selectionOf, validationOf, type Call } from './call.ts'
-import { expected, givenObject, inNamespace } from './given-object.ts'
+import { checkName, expected, givenObject, inNamespace } from './given-object.ts'
 import { generatedName } from './identity.ts'
 import { listAnswer } from './list-answer.ts'
 import { readVersion } from './list-objects.ts'
@@ -110,18 +111,25 @@ function admission(world: World, call: Call): (object: JsonObject) => Promise<Ad
 /** The whole object anew. */
 export async function update(world: World, call: Call): Promise<Outcome> {
   const { object, warnings } = await givenObject(call)
-  const { name } = call.target
-  const given = nameOf(object)
-  if (given !== name) {
-    const message = `the name of the object (${given}) does not match the name on the URL (${name})`
-    throw new ApiError('BadRequest', message)
-  }
+  checkName(call, nameOf(object))
   const target = writeTarget(world, call)
   const whole = inNamespace(call, object)
   const view = viewOf(call.kind, call.target.subresource)
-  const next = (live: JsonObject): JsonObject => view?.write(live, whole) ?? whole
+  const next = (live: JsonObject): JsonObject => {
+    if (view !== undefined) return view.write(live, whole)
+    checkVersionNamed(call, whole)
+    return whole
+  }
   const written = await changeObject(world.store, target, undefined, next)
   return told(call, writtenAnswer(world, call, written.object, false), written, warnings)
+}
+
+/** A lease, or an object of a definition, is replaced only by who says what he has seen. */
+function checkVersionNamed({ kind, target }: Call, object: JsonObject): void {
+  const isGuarded = 'definition' in kind || kind.kind === 'Lease'
+  if (!isGuarded || metadataOf(object)['resourceVersion'] !== undefined) return
+  const why = 'must be specified for an update'
+  throw invalid(kind, target.name, [invalidValue('metadata.resourceVersion', 0, why)])
 }
 
 /** A part of the object, in any of the four ways. */
@@ -139,6 +147,7 @@ export async function patch(world: World, call: Call): Promise<Outcome> {
   if (metadataOf(object)['managedFields'] !== undefined) {
     throw new ApiError('BadRequest', 'metadata.managedFields must be nil')
   }
+  checkName(call, nameOf(object) || call.target.name)
   const stated = ofWhole(call, object)
   const config = inNamespace(call, withMetadata(stated, { name: call.target.name }))
   const written = await applyObject(world.store, target, config, force, admission(world, call))
@@ -166,7 +175,8 @@ async function change(
   const changed = (seen: JsonObject): JsonObject => {
     const read = checkFields(patch(seen), expected(call), validation)
     warnings = read.warnings
-    return read.object
+    checkName(call, nameOf(read.object) || call.target.name)
+    return inNamespace(call, read.object)
   }
   const next = (live: JsonObject): JsonObject =>
     view === undefined ? changed(live) : view.write(live, changed(view.read(live)))
