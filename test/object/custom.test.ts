@@ -144,10 +144,7 @@ void t.test('objects of a definition are pruned, filled in and judged at once', 
     'spec.size: Invalid value: 11: spec.size in body should be less than or equal to 10',
     unchecked,
   ])
-  t.same(await refused({ size: null }), [
-    'spec.size: Invalid value: "null": spec.size in body must be of type integer: "null"',
-    unchecked,
-  ])
+  t.same(await refused({ size: null }), ['spec.size: Required value', unchecked])
   const words = { default: 'a', enum: 'a', example: 'a', nullable: 'a', 'x-y': 'a' }
   const fields = Object.keys(words).map((name) => new RegExp(`^spec.words.${name}: .* integer`))
   t.match(await refused({ words }), fields, 'a field may be called as a word of schemas is')

@@ -48,10 +48,11 @@ export function removeFields(
   kept: FieldTree,
 ): JsonValue {
   if (removed.inner.size === 0) return value
+  const isField = place.type === 'fields' || place.type === 'untyped'
   const isGone = (step: string): boolean => {
     const other = kept.inner.get(step)
     // An item stays for whoever has it as a whole, a field also for who has something in it.
-    const isKept = place.type === 'fields' ? other !== undefined : other?.isMember === true
+    const isKept = isField ? other !== undefined : other?.isMember === true
     return removed.inner.get(step)?.isMember === true && !isKept
   }
   const inside = (step: string, inner: Place, item: JsonValue): JsonValue => {

@@ -28,9 +28,14 @@ export function placeOf(field: FieldSchema): Place {
   if (relation === 'atomic') return LEAF
   const items = field.object?.()
   if (relation === 'keyed' && items !== undefined) return { type: 'keyed', keys, items }
-  if (shape === 'map') return { type: 'map', inner: items === undefined ? LEAF : valuePlace(items) }
+  if (shape === 'map') return { type: 'map', inner: mapValuePlace(field) }
   if (items === undefined) return field.scalar === 'raw' ? UNTYPED : LEAF
   return relation === 'granular' ? rootPlace(items) : valuePlace(items)
+}
+
+function mapValuePlace({ nested, object }: FieldSchema): Place {
+  if (nested !== undefined) return placeOf(nested)
+  return object === undefined ? LEAF : valuePlace(object())
 }
 
 function valuePlace(type: TypeSchema): Place {
@@ -84,7 +89,8 @@ function innerPlace(place: Place, name: string): Place {
   if (place.type === 'map') return place.inner
   if (place.type !== 'fields') return UNTYPED
   const field = place.fields.byName.get(name)
-  return field === undefined ? LEAF : placeOf(field)
+  if (field !== undefined) return placeOf(field)
+  return place.fields.keepsUnknown ? UNTYPED : LEAF
 }
 
 /** `k:` with the item's keys; one that is absent has its default. */

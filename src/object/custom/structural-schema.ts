@@ -3,6 +3,8 @@ import type { FieldSchema, TypeSchema } from '../scheme/schema.ts'
 import { typeSchema } from '../scheme/types.ts'
 import { isObject, textOf } from '../scheme/json.ts'
 
+const KEEPS_UNKNOWN = 'x-kubernetes-preserve-unknown-fields'
+
 /**
  * The type that a structural schema describes. Objects of it keep every value as it was given:
  * unlike Go's types it knows no zero that could be left out.
@@ -17,14 +19,17 @@ export function structuralType(name: string, schema: JsonObject): TypeSchema {
 
 function objectType(name: string, schema: JsonObject): TypeSchema {
   const properties = isObject(schema['properties']) ? schema['properties'] : {}
-  const fields = Object.entries(properties).map(([key, inner]) => {
+  const isKind = schema['x-kubernetes-embedded-resource'] === true
+  // An object within another has its metadata, whatever the schema says of that.
+  const all = isKind ? { ...properties, metadata: {} } : properties
+  const fields = Object.entries(all).map(([key, inner]) => {
     return fieldOf(`${name}.${key}`, key, isObject(inner) ? inner : {})
   })
   return {
     name,
-    isKind: schema['x-kubernetes-embedded-resource'] === true,
+    isKind,
     isAtomic: schema['x-kubernetes-map-type'] === 'atomic',
-    keepsUnknown: schema['x-kubernetes-preserve-unknown-fields'] === true,
+    keepsUnknown: schema[KEEPS_UNKNOWN] === true,
     parts: [],
     fields,
     byName: new Map(fields.map((one) => [one.name, one])),
@@ -32,19 +37,26 @@ function objectType(name: string, schema: JsonObject): TypeSchema {
 }
 
 function fieldOf(path: string, name: string, schema: JsonObject): FieldSchema {
-  const { items, additionalProperties: values } = schema
-  if (schema['type'] === 'array' && isObject(items)) {
-    return { ...field(name, schema, objectIn(path, items)), shape: 'list' }
-  }
-  if (schema['type'] === 'object' && isObject(values)) {
-    return { ...field(name, schema, objectIn(path, values)), shape: 'map' }
-  }
-  return field(name, schema, objectIn(path, schema))
+  const inner = innerOf(schema)
+  if (inner === undefined) return field(name, schema, objectIn(path, schema))
+  const nested = innerOf(inner) === undefined ? undefined : fieldOf(path, name, inner)
+  const many = { ...field(name, schema, nested ? undefined : objectIn(path, inner)), nested }
+  if (schema['type'] === 'array') return { ...many, shape: 'list' }
+  return { ...many, shape: 'map', dropsNullValues: inner['nullable'] !== true }
 }
 
-/** Undefined for what is kept as it is: scalars, and objects of which nothing is said. */
+/** The schema of a list's items, or of a map's values. */
+function innerOf(schema: JsonObject): JsonObject | undefined {
+  const { type, items, additionalProperties: values } = schema
+  if (type === 'object' && isObject(values)) return values
+  if (type !== 'array' || !isObject(items)) return undefined
+  return schema[KEEPS_UNKNOWN] === true ? { ...items, [KEEPS_UNKNOWN]: true } : items
+}
+
+/** Undefined for what is kept as it is: scalars, and objects that may hold anything. */
 function objectIn(path: string, schema: JsonObject): (() => TypeSchema) | undefined {
-  if (schema['type'] !== 'object' || !isObject(schema['properties'])) return undefined
+  const isFree = schema[KEEPS_UNKNOWN] === true || schema['additionalProperties'] === true
+  if (schema['type'] !== 'object' || (isFree && !isObject(schema['properties']))) return undefined
   let type: TypeSchema | undefined
   return () => (type ??= objectType(path, schema))
 }
@@ -60,12 +72,11 @@ function field(
       name,
       number: 0,
       shape: 'single',
-      scalar: object === undefined ? 'json' : undefined,
+      scalar: object === undefined ? 'raw' : undefined,
       object,
     },
     ...{ isPointer: true, isKept: false, isRequired: false, isWrapped: false },
-    // Null where it cannot be stands for nothing only if something is filled in then.
-    keepsNull: schema['nullable'] === true || schema['default'] === undefined,
+    keepsNull: schema['nullable'] === true,
     relation: relationOf(schema),
     keys: Array.isArray(keys) ? (keys as readonly string[]) : [],
     ...{ mergeKey: undefined, isMerged: false, retainsKeys: false, enumName: undefined },

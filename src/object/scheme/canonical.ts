@@ -65,7 +65,10 @@ class Reader {
       if (kept !== undefined) out[field.name] = kept
     }
     if (Object.keys(given).length === known) return out
-    if (type.keepsUnknown) return { ...given, ...out }
+    if (type.keepsUnknown) {
+      const kept = Object.entries(given).filter(([name]) => name in out || !type.byName.has(name))
+      return { ...Object.fromEntries(kept), ...out }
+    }
     if (this.#unknown !== undefined) this.#tell(type, given)
     return out
   }
@@ -121,6 +124,7 @@ class Reader {
     const given = this.#fields(value, `map[string]${goType(field)}`)
     // By key, as Go writes them. A key may be any text, `__proto__` too.
     const entries = Object.keys(given)
+      .filter((key) => given[key] !== null || field.dropsNullValues !== true)
       .toSorted()
       .map((key) => {
         const item = given[key] ?? null
@@ -133,7 +137,8 @@ class Reader {
   }
 
   #value(field: FieldSchema, value: JsonValue): JsonValue {
-    const { scalar, object } = field
+    const { scalar, object, nested } = field
+    if (nested !== undefined && value !== null) return this.#shaped(nested, value)
     if (object !== undefined) return this.object(object(), value ?? {})
     if (scalar !== undefined && SCHEMA_OR.has(scalar)) return this.#schemaOr(value)
     const form = jsonForms[scalar ?? 'json']

@@ -19,6 +19,7 @@ function fill(type: TypeSchema, object: JsonObject, isTemplate: boolean): JsonOb
   const filled: Draft = { ...object, ...dependent?.(object) }
   for (const field of type.byName.values()) {
     const { name } = field
+    if (field.keepsNull && filled[name] === null) continue
     const value = filled[name] ?? (isTemplate ? undefined : (field.filled as JsonValue | undefined))
     const inner = fillField(type.name, field, value)
     if (inner !== undefined) filled[name] = inner
@@ -31,7 +32,8 @@ function fillField(
   field: FieldSchema,
   value: JsonValue | undefined,
 ): JsonValue | undefined {
-  const { shape, isPointer } = field
+  const { shape, isPointer, nested } = field
+  if (nested !== undefined) return withEach(value, (item) => fillField(owner, nested, item) ?? item)
   const type = field.object?.()
   if (type === undefined || !hasDefaults(type)) return value
   if (shape === 'single') {
@@ -40,13 +42,19 @@ function fillField(
     if (isObject(value)) return fill(type, value, isTemplate)
     return value === undefined && !isPointer ? fill(type, {}, isTemplate) : value
   }
-  const each = (item: JsonValue): JsonValue => (isObject(item) ? fill(type, item, false) : item)
+  return withEach(value, (item) => (isObject(item) ? fill(type, item, false) : item))
+}
+
+function withEach(
+  value: JsonValue | undefined,
+  each: (item: JsonValue) => JsonValue,
+): JsonValue | undefined {
   if (Array.isArray(value)) return (value as readonly JsonValue[]).map(each)
   if (!isObject(value)) return value
   return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, each(item)]))
 }
 
-const known = new Map<TypeSchema, boolean>()
+const known = new WeakMap<TypeSchema, boolean>()
 
 /** Whether anything is filled in, in it or below. */
 function hasDefaults(type: TypeSchema): boolean {
@@ -55,10 +63,12 @@ function hasDefaults(type: TypeSchema): boolean {
   // Of a type that holds itself, its other fields decide.
   known.set(type, false)
   const found =
-    dependentDefaults[type.name] !== undefined ||
-    [...type.byName.values()].some(({ filled, object }) => {
-      return filled !== undefined || (object !== undefined && hasDefaults(object()))
-    })
+    dependentDefaults[type.name] !== undefined || [...type.byName.values()].some(isFilled)
   known.set(type, found)
   return found
+}
+
+function isFilled({ filled, object, nested }: FieldSchema): boolean {
+  if (filled !== undefined) return true
+  return nested === undefined ? object !== undefined && hasDefaults(object()) : isFilled(nested)
 }

@@ -31,10 +31,14 @@ export interface FieldSchema {
   readonly scalar: Scalar | undefined
   /** Its type, where it is no scalar. Types hold each other, so it is looked up when needed. */
   readonly object: (() => TypeSchema) | undefined
+  /** What its items or values are, where a definition makes them lists or maps in their turn. */
+  readonly nested?: FieldSchema | undefined
   /** Absent differs from zero. */
   readonly isPointer: boolean
   /** Null is a value of it, and no other word for its absence. */
   readonly keepsNull: boolean
+  /** Of a definition's map: a key whose value is null is not there. */
+  readonly dropsNullValues?: boolean
   /** Written in JSON also when it is empty. */
   readonly isKept: boolean
   readonly isRequired: boolean

@@ -1,0 +1,81 @@
+import t, { type Test } from 'tap'
+import type { JsonObject, JsonValue } from '../../src/proto/index.ts'
+import { startApi, type ApiCaller, type Reply } from './api-rig.ts'
+
+// What each word of a definition's schema does to its objects.
+t.setTimeout(120_000)
+
+const DEFINITION = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/shops.example.com'
+const SHOPS = '/apis/example.com/v1/shops'
+const APPLY = 'application/apply-patch+yaml'
+
+const text = { type: 'string' }
+const object = (properties: JsonObject): JsonObject => ({ type: 'object', properties })
+const list = (items: JsonObject): JsonObject => ({ type: 'array', items })
+const map = (values: JsonObject): JsonObject => ({ type: 'object', additionalProperties: values })
+const free = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
+
+/** Makes or changes the definition, of which `spec` is the schema of that field. */
+function define(api: ApiCaller, spec: JsonObject, name = 'v1'): Promise<Reply> {
+  const schema = { openAPIV3Schema: object({ spec }) }
+  const versions = [{ name, served: true, storage: true, schema }]
+  const names = { plural: 'shops', kind: 'Shop' }
+  const config = { spec: { group: 'example.com', scope: 'Cluster', names, versions } }
+  return api.call('PATCH', `${DEFINITION}?fieldManager=m`, config, APPLY)
+}
+
+async function withShops(t: Test, spec: JsonObject): Promise<ApiCaller> {
+  const api = await startApi(t)
+  t.match(await define(api, spec), { kind: 'CustomResourceDefinition' })
+  return api
+}
+
+/** What would be stored of it, or why nothing. */
+async function tried(api: ApiCaller, spec: JsonValue): Promise<JsonValue | undefined> {
+  const reply = await api.call('POST', `${SHOPS}?dryRun=All`, { metadata: { name: 'a' }, spec })
+  return reply.message ?? reply['spec']
+}
+
+function apply(api: ApiCaller, spec: JsonValue, manager = 'm'): Promise<Reply> {
+  return api.call('PATCH', `${SHOPS}/a?fieldManager=${manager}`, { spec }, APPLY)
+}
+
+void t.test(
+  'all is pruned and filled in, however deep; null is kept only where it may be',
+  async (t) => {
+    const door = object({ color: { ...text, default: 'red' } })
+    const api = await withShops(
+      t,
+      object({
+        name: text,
+        note: { ...text, nullable: true, default: 'none' },
+        tags: map(text),
+        floors: map(list(door)),
+        bare: { type: 'object' },
+        open: { ...object({ name: text }), ...free },
+        inner: { ...object({ data: text }), 'x-kubernetes-embedded-resource': true },
+      }),
+    )
+    const inner = { apiVersion: 'v1', kind: 'Any', metadata: { name: 'i' } }
+    const given = {
+      ...{ name: null, note: null, tags: { a: null }, floors: { first: [{ extra: 1 }] } },
+      ...{ bare: { extra: 1 }, open: { name: null, extra: null }, inner },
+    }
+    t.strictSame(await tried(api, given), {
+      ...{ note: null, tags: {}, floors: { first: [{ color: 'red' }] } },
+      ...{ bare: {}, open: { extra: null }, inner },
+    })
+  },
+)
+
+void t.test('what has no schema is shared field by field', async (t) => {
+  for (const schema of [free, { ...object({ name: text }), ...free }, map(map(text))]) {
+    const api = await withShops(t, schema)
+    await apply(api, { values: { a: '1' } }, 'one')
+    t.same((await apply(api, { values: { b: '2' } }, 'other'))['spec'], {
+      values: { a: '1', b: '2' },
+    })
+    t.match(await apply(api, { values: { a: '3' } }, 'other'), { message: /\.spec\.values\.a$/ })
+    t.same((await apply(api, {}, 'one'))['spec'], { values: { b: '2' } })
+  }
+})
