@@ -79,3 +79,31 @@ void t.test('what has no schema is shared field by field', async (t) => {
     t.same((await apply(api, {}, 'one'))['spec'], { values: { b: '2' } })
   }
 })
+
+void t.test('numbers keep their bounds and texts their formats, which rules know', async (t) => {
+  const ruled = (format: string, rule: string): JsonObject => {
+    return { ...text, format, 'x-kubernetes-validations': [{ rule }] }
+  }
+  const cases: readonly (readonly [JsonObject, right: JsonValue, wrong: JsonValue, RegExp])[] = [
+    [{ type: 'number', minimum: 0, exclusiveMinimum: true }, 1, 0, /greater than 0/],
+    [{ type: 'number', maximum: 1, exclusiveMaximum: true }, 0, 1, /less than 1/],
+    [{ type: 'number', multipleOf: 0.1 }, 0.3, 0.35, /multipleOf/],
+    [{ ...text, format: 'date-time' }, '2026-01-02T03:04:05.6+01:00', 'soon', /type date-time/],
+    [{ ...text, format: 'date' }, '2024-02-29', '2026-02-29', /type date/],
+    [{ ...text, format: 'cidr' }, '::/64', '10.0.0.0/64', /type cidr/],
+    [{ ...text, format: 'uuid' }, 'a'.repeat(32), 'a', /type uuid/],
+    [ruled('byte', 'size(self) == 1'), 'YQ==', '!', /type byte/],
+    [ruled('duration', "self > duration('1m')"), '1h', '5s', /failed rule/],
+    [ruled('duration', "duration(self) > duration('1m')"), '1h', '5s', /failed rule/],
+    [ruled('date', 'self.getFullYear() > 2000'), '2026-01-02', '1999-01-02', /failed rule/],
+    [ruled('date', 'timestamp(self) > timestamp(0)'), '2026-01-02', '1960-01-02', /failed rule/],
+  ]
+  const api = await withShops(
+    t,
+    object(Object.fromEntries(cases.map(([one], at) => [`f${at}`, one]))),
+  )
+  for (const [at, [, right, wrong, why]] of cases.entries()) {
+    t.same(await tried(api, { [`f${at}`]: right }), { [`f${at}`]: right })
+    t.match(await tried(api, { [`f${at}`]: wrong }), why)
+  }
+})

@@ -1,5 +1,10 @@
+import { parse } from '@marcbachmann/cel-js'
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { isObject } from '../scheme/json.ts'
+
+const readDuration = parse('duration(text)')
+/** Reading one is not counted among the steps of a rule. */
+const DURATION_CHARS_MAX = 64
 
 /** A value as rules see it: CEL tells whole numbers from others, which the schema knows. */
 export function celValue(schema: JsonObject, value: JsonValue): unknown {
@@ -7,6 +12,7 @@ export function celValue(schema: JsonObject, value: JsonValue): unknown {
     const isWhole = schema['type'] === 'integer' || schema['type'] === undefined
     return isWhole && Number.isSafeInteger(value) ? BigInt(value) : value
   }
+  if (typeof value === 'string') return formatted(schema['format'], value)
   if (Array.isArray(value)) {
     const items = isObject(schema['items']) ? schema['items'] : {}
     return value.map((item: JsonValue) => celValue(items, item))
@@ -20,6 +26,19 @@ export function celValue(schema: JsonObject, value: JsonValue): unknown {
       celValue(schemaOf(schema, name), inner),
     ]),
   )
+}
+
+/** Times, spans of time and bytes are written as texts, but are none to rules. */
+function formatted(format: JsonValue | undefined, text: string): unknown {
+  if (format === 'date' || format === 'date-time') return new Date(text)
+  if (format === 'byte') return new Uint8Array(Buffer.from(text, 'base64'))
+  if (format !== 'duration' || text.length > DURATION_CHARS_MAX) return text
+  try {
+    return readDuration({ text })
+  } catch {
+    // The rule that takes it for a span of time says that it is none.
+    return text
+  }
 }
 
 /** The schema of what stands in an object under that name. */

@@ -26,6 +26,11 @@ const environment = new Environment({
     spend(costOf(value))
     return value
   })
+// Rules convert fields that their format has made times already.
+for (const type of ['Duration', 'Timestamp']) {
+  const name = `google.protobuf.${type}`
+  environment.registerFunction(`${type.toLowerCase()}(${name}): ${name}`, (value: unknown) => value)
+}
 for (const library of [addresses, formats, lists, pairs, quantities, texts, urls, versions]) {
   register(environment, library)
 }

@@ -1,4 +1,3 @@
-import { isIPv4, isIPv6 } from 'node:net'
 import { Ajv, type ErrorObject, type Options, type ValidateFunction } from 'ajv'
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import {
@@ -14,7 +13,8 @@ import type { CustomKind } from './custom-kinds.ts'
 import { linearPattern } from './linear-pattern.ts'
 import { repeatedValues } from './repeated-values.ts'
 import { ruleProblems } from './rule-problems.ts'
-import { isObject, textOf } from '../scheme/json.ts'
+import { textFormats } from './text-formats.ts'
+import { isObject, textOf, withFields } from '../scheme/json.ts'
 
 /**
  * What ajv asks of an engine. It takes patterns that are the same text for the same: without one of
@@ -30,8 +30,9 @@ const OPTIONS: Options = {
   code: { regExp },
   allErrors: true,
   strict: false,
-  // Others are taken as they come.
-  formats: { ipv4: isIPv4, ipv6: isIPv6 },
+  formats: textFormats,
+  // Else 0.3 is no multiple of 0.1.
+  multipleOfPrecision: 9,
   // The definition was checked; a schema of schemas would have to be compiled here each time.
   validateSchema: false,
   meta: false,
@@ -88,14 +89,25 @@ function toJsonSchema(schema: JsonValue): JsonValue {
   if (Array.isArray(schema)) return schema.map((one: JsonValue) => toJsonSchema(one))
   if (!isObject(schema)) return schema
   const { nullable, 'x-kubernetes-int-or-string': isEither, ...rest } = schema
-  const inner = Object.entries(rest)
+  const inner = Object.entries(withBounds(rest))
     .filter(([name]) => !name.startsWith('x-') && name !== 'default' && name !== 'example')
     .map(([name, value]) => [name, partToJsonSchema(name, value)] as const)
   const made = Object.fromEntries(inner)
-  if (isEither === true) return { ...made, type: ['integer', 'string'] }
+  if (isEither === true) {
+    return { ...made, type: ['integer', 'string', ...(nullable === true ? ['null'] : [])] }
+  }
   return nullable === true && typeof made['type'] === 'string'
     ? { ...made, type: [made['type'], 'null'] }
     : made
+}
+
+/** OpenAPI says beside a bound that it is left out, JSON schema by another name of the bound. */
+function withBounds(schema: JsonObject): JsonObject {
+  const { minimum, maximum, exclusiveMinimum, exclusiveMaximum, ...rest } = schema
+  return withFields(rest, {
+    [exclusiveMinimum === true ? 'exclusiveMinimum' : 'minimum']: minimum,
+    [exclusiveMaximum === true ? 'exclusiveMaximum' : 'maximum']: maximum,
+  })
 }
 
 function partToJsonSchema(word: string, value: JsonValue): JsonValue {
@@ -143,6 +155,10 @@ function problemOf({ keyword, instancePath, params, data }: ErrorObject): readon
       return [invalidValue(field, value, `${body} should be greater than or equal to ${limit}`)]
     case 'maximum':
       return [invalidValue(field, value, `${body} should be less than or equal to ${limit}`)]
+    case 'exclusiveMinimum':
+      return [invalidValue(field, value, `${body} should be greater than ${limit}`)]
+    case 'exclusiveMaximum':
+      return [invalidValue(field, value, `${body} should be less than ${limit}`)]
     case 'minLength':
       return [invalidValue(field, value, `${body} should be at least ${limit} chars long`)]
     case 'maxLength':
