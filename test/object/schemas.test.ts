@@ -107,3 +107,19 @@ void t.test('numbers keep their bounds and texts their formats, which rules know
     t.match(await tried(api, { [`f${at}`]: wrong }), why)
   }
 })
+
+void t.test('a stricter schema is asked only of what is changed', async (t) => {
+  const shop = (name: JsonObject): JsonObject => object({ name, names: list(name), note: text })
+  const rules = { 'x-kubernetes-validations': [{ rule: 'size(self) < 2' }] }
+  for (const stricter of [{ maxLength: 1 }, rules]) {
+    const api = await withShops(t, shop(text))
+    const old = { name: 'long', names: ['long'] }
+    await apply(api, old)
+    await define(api, shop({ ...text, ...stricter }))
+    // A list waits until all that was written is known.
+    await api.call('GET', SHOPS)
+    t.match(await apply(api, { ...old, note: 'new' }), { spec: { note: 'new' } })
+    t.match(await apply(api, { ...old, name: 'longer' }), { code: 422 })
+    t.match(await apply(api, { ...old, names: ['long', 'a'] }), { code: 422 })
+  }
+})

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { errorText } from '../../base/index.ts'
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { duplicate, forbidden, invalidValue, required, type Problem } from '../registry/problem.ts'
@@ -5,6 +6,7 @@ import { isObject, objectsOf, textIn } from '../scheme/json.ts'
 import { isOverBudget, renewBudget } from './budget.ts'
 import { celRule, optional } from './cel.ts'
 import { celValue, schemaOf } from './cel-value.ts'
+import { sameItem } from './unchanged.ts'
 
 const BROKE =
   'validation failed due to running out of cost budget, no further validation rules will be run'
@@ -39,6 +41,8 @@ function inside(
   at: string,
 ): readonly Problem[] {
   if (Array.isArray(value)) {
+    // Items without keys have no past of their own: they are unchanged where their list is.
+    if (schema['x-kubernetes-list-type'] !== 'map' && isDeepStrictEqual(value, live)) return []
     const items = isObject(schema['items']) ? schema['items'] : {}
     return (value as readonly JsonValue[]).flatMap((item, index) =>
       within(items, item, sameItem(schema, item, live), `${at}[${index}]`),
@@ -49,18 +53,6 @@ function inside(
     const before = isObject(live) ? live[name] : undefined
     return within(schemaOf(schema, name), inner, before, at === '' ? name : `${at}.${name}`)
   })
-}
-
-/** What an item was before is known only where items have keys. */
-function sameItem(
-  schema: JsonObject,
-  item: JsonValue,
-  live: JsonValue | undefined,
-): JsonValue | undefined {
-  const keys = schema['x-kubernetes-list-map-keys']
-  if (!Array.isArray(keys) || !isObject(item)) return undefined
-  const names = keys as readonly string[]
-  return objectsOf(live).find((other) => names.every((key) => other[key] === item[key]))
 }
 
 function judged(
@@ -74,6 +66,8 @@ function judged(
   const isOptional = rule['optionalOldSelf'] === true
   const usesOld = /\boldSelf\b/.test(text)
   if (usesOld && live === undefined && !isOptional) return []
+  // A rule that came later than the value does not hold up other changes.
+  if (!usesOld && isDeepStrictEqual(value, live)) return []
   const before = live === undefined ? undefined : celValue(schema, live)
   const variables = {
     self: celValue(schema, value),

@@ -14,6 +14,7 @@ import { linearPattern } from './linear-pattern.ts'
 import { repeatedValues } from './repeated-values.ts'
 import { ruleProblems } from './rule-problems.ts'
 import { textFormats } from './text-formats.ts'
+import { unchangedIn } from './unchanged.ts'
 import { isObject, textOf, withFields } from '../scheme/json.ts'
 
 /**
@@ -69,7 +70,10 @@ export function customProblems(
     validate = new Ajv(OPTIONS).compile(toJsonSchema(openApi) as object)
     compiled.set(openApi, validate)
   }
-  const wrong = validate(object) ? [] : (validate.errors ?? []).flatMap((one) => problemOf(one))
+  const errors = validate(object)
+    ? []
+    : newErrors(validate.errors ?? [], unchangedIn(openApi, object, live))
+  const wrong = errors.flatMap((one) => problemOf(one))
   // What was there twice before anybody looked can still be changed otherwise.
   const wasRepeated = live !== undefined && repeatedValues(openApi, live).length > 0
   const found = [...wrong, ...(wasRepeated ? [] : repeatedValues(openApi, object))]
@@ -77,6 +81,16 @@ export function customProblems(
     return [...found, ...ruleProblems(openApi, object, live)]
   }
   return hasRules(openApi) ? [...found, UNCHECKED] : found
+}
+
+/** What was right by an earlier schema may stay, or not even a finalizer could be taken away. */
+function newErrors(
+  errors: readonly ErrorObject[],
+  isUnchanged: (pointer: string) => boolean,
+): readonly ErrorObject[] {
+  const found = errors.filter(({ instancePath }) => !isUnchanged(instancePath))
+  // That is told by the errors of its choices, which may all be about unchanged fields.
+  return found.some(({ keyword }) => keyword === 'anyOf') ? errors : found
 }
 
 function hasRules(schema: JsonValue): boolean {
