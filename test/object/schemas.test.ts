@@ -123,3 +123,14 @@ void t.test('a stricter schema is asked only of what is changed', async (t) => {
     t.match(await apply(api, { ...old, names: ['long', 'a'] }), { code: 422 })
   }
 })
+
+void t.test(
+  'a definition is refused by which its objects could not be judged or read',
+  async (t) => {
+    const api = await withShops(t, text)
+    t.match(await define(api, { type: 'int' }), { message: /type: Unsupported value: "int"/ })
+    t.match(await define(api, { ...text, $ref: 'a' }), { message: /\$ref is not supported/ })
+    t.match(await define(api, { ...list(text), uniqueItems: true }), { message: /quadratic/ })
+    t.match(await define(api, text, 'v2'), { message: /"v1": must appear in spec.versions/ })
+  },
+)

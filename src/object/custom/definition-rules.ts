@@ -1,11 +1,20 @@
 import { errorText } from '../../base/index.ts'
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { metadataOf } from '../registry/metadata.ts'
-import { forbidden, invalidValue, required, type Problem } from '../registry/problem.ts'
+import {
+  forbidden,
+  invalidValue,
+  required,
+  unsupported,
+  type Problem,
+} from '../registry/problem.ts'
 import { isObject, objectsOf, partOf, textIn } from '../scheme/json.ts'
 import { celRule } from './cel.ts'
 import { conversionProblems } from './conversion-rules.ts'
 import { linearPattern } from './linear-pattern.ts'
+
+const TYPES = ['array', 'boolean', 'integer', 'number', 'object', 'string']
+const UNSUPPORTED = ['$ref', 'definitions', 'dependencies', 'id', 'patternProperties']
 
 /** What is wrong with a definition, so that no object of it meets a schema that makes no sense. */
 export function definitionProblems(definition: JsonObject): readonly Problem[] {
@@ -20,9 +29,23 @@ export function definitionProblems(definition: JsonObject): readonly Problem[] {
       ? []
       : [invalidValue('metadata.name', name, 'must be spec.names.plural+"."+spec.group')]),
     ...(stored.length === 1 ? [] : [invalidValue('spec.versions', spec['versions'], oneStored)]),
+    ...storedProblems(definition, versions),
     ...conversionProblems(partOf(spec, 'conversion'), 'spec.conversion'),
     ...versions.flatMap((version, at) => versionProblems(version, `spec.versions[${at}]`)),
   ]
+}
+
+/** A version in which objects may lie is not given up. */
+function storedProblems(
+  definition: JsonObject,
+  versions: readonly JsonObject[],
+): readonly Problem[] {
+  const { storedVersions } = partOf(definition, 'status')
+  const stored: readonly JsonValue[] = Array.isArray(storedVersions) ? storedVersions : []
+  return stored.flatMap((version, at) => {
+    if (versions.some(({ name }) => name === version)) return []
+    return [invalidValue(`status.storedVersions[${at}]`, version, 'must appear in spec.versions')]
+  })
 }
 
 function versionProblems(version: JsonObject, at: string): readonly Problem[] {
@@ -57,6 +80,7 @@ function schemaProblems(schema: JsonObject, at: string): readonly Problem[] {
   ]
   return [
     ...found,
+    ...wordProblems(schema, at),
     ...textProblems(schema, at),
     ...inner.flatMap(([step, one, what]) => partProblems(one, `${at}.${step}`, what)),
   ]
@@ -70,6 +94,19 @@ function partProblems(schema: JsonValue, at: string, what: string): readonly Pro
     schema['x-kubernetes-preserve-unknown-fields'] === true
   const why = `must not be empty for specified ${what}`
   return [...(isTyped ? [] : [required(`${at}.type`, why)]), ...schemaProblems(schema, at)]
+}
+
+/** Words by which no object could be judged, or none in time. */
+function wordProblems(schema: JsonObject, at: string): readonly Problem[] {
+  const type = textIn(schema, 'type')
+  const slow = 'uniqueItems cannot be set to true since the runtime complexity becomes quadratic'
+  return [
+    ...(type === '' || TYPES.includes(type) ? [] : [unsupported(`${at}.type`, type, TYPES)]),
+    ...(schema['uniqueItems'] === true ? [forbidden(`${at}.uniqueItems`, slow)] : []),
+    ...UNSUPPORTED.filter((word) => word in schema).map((word) => {
+      return forbidden(`${at}.${word}`, `${word} is not supported`)
+    }),
+  ]
 }
 
 /** Patterns and rules must be such. */
