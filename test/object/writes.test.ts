@@ -88,3 +88,22 @@ void t.test('a write says which object it means, and of a lease which version', 
   t.match(await api.call('PUT', `${leases}/a`, { metadata, spec }), { code: 422 })
   t.match(await api.call('PUT', `${leases}/a`, { ...lease, spec }), { spec })
 })
+
+void t.test(
+  'an object is adopted by one controller, and by another once it is released',
+  async (t) => {
+    const api = await startApi(t)
+    await api.call('POST', MAPS, { metadata })
+    const own = (uid: string, more = {}): Promise<unknown> => {
+      const owner = { apiVersion: 'v1', kind: 'Pod', name: uid, uid, controller: true, ...more }
+      const change = { metadata: { ownerReferences: [owner] } }
+      return api.call('PATCH', `${MAPS}/a`, change, 'application/strategic-merge-patch+json')
+    }
+    await own('one')
+    t.match(await own('other'), { code: 422, message: /Only one reference can have Controller/ })
+    await own('one', { $patch: 'delete' })
+    t.match(await own('other'), { metadata: { ownerReferences: [{ uid: 'other' }] } })
+    const both = { metadata: { finalizers: ['orphan', 'foregroundDeletion'] } }
+    t.match(await api.call('PATCH', `${MAPS}/a`, both, MERGE), { message: /cannot be both set/ })
+  },
+)

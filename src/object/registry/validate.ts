@@ -51,6 +51,27 @@ function finalizerProblems(object: JsonObject): readonly Problem[] {
   })
 }
 
+/** Of two who adopt an object one must fail; and its own dependents either stay or go. */
+function ownershipProblems(object: JsonObject): readonly Problem[] {
+  const found: Problem[] = []
+  const owners = objectsOf(metadataOf(object)['ownerReferences'])
+  const controllers = owners
+    .filter(({ controller }) => controller === true)
+    .map((owner) => `${textIn(owner, 'kind')}/${textIn(owner, 'name')}`)
+  if (controllers.length > 1) {
+    const why =
+      'Only one reference can have Controller set to true. ' +
+      `Found "true" in references for ${controllers.join(' and ')}`
+    found.push(invalidValue('metadata.ownerReferences', owners, why))
+  }
+  const finalizers = finalizersOf(object)
+  if (finalizers.includes('orphan') && finalizers.includes('foregroundDeletion')) {
+    const why = 'finalizer orphan and foregroundDeletion cannot be both set'
+    found.push(invalidValue('metadata.finalizers', finalizers, why))
+  }
+  return found
+}
+
 function metadataProblems(kind: Kind, object: JsonObject): readonly Problem[] {
   const metadata = metadataOf(object)
   const name = textIn(metadata, 'name')
@@ -62,6 +83,7 @@ function metadataProblems(kind: Kind, object: JsonObject): readonly Problem[] {
     ...labelProblems('metadata.labels', metadata['labels']),
     ...annotationProblems('metadata.annotations', metadata['annotations']),
     ...(isExtension(kind) ? [] : finalizerProblems(object)),
+    ...ownershipProblems(object),
     ...objectsOf(metadata['ownerReferences']).flatMap((reference, at) => {
       return typeProblems(owner, reference, `metadata.ownerReferences[${at}]`)
     }),
