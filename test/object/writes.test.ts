@@ -107,3 +107,18 @@ void t.test(
     t.match(await api.call('PATCH', `${MAPS}/a`, both, MERGE), { message: /cannot be both set/ })
   },
 )
+
+void t.test('who first asks for what nothing does yet is told', async (t) => {
+  const api = await startApi(t)
+  const told = async (place: string, config: unknown): Promise<string | null> => {
+    const [path, type] = [`${place}/a?fieldManager=m`, { 'content-type': APPLY }]
+    return (await api.send('PATCH', path, JSON.stringify(config), type)).headers.get('warning')
+  }
+  const guarded = { metadata: { labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } } }
+  t.equal(await told('/api/v1/namespaces', { metadata }), null)
+  t.match(await told('/api/v1/namespaces', guarded), /enforce\] has no effect yet/)
+  t.equal(await told('/api/v1/namespaces', guarded), null)
+  const spec = { priorityClassName: 'a', containers: [{ name: 'c', image: 'i' }] }
+  t.match(await told(`${HOME}/pods`, { spec }), /priorityClassName has no effect yet/)
+  t.match(await told('/apis/scheduling.k8s.io/v1/priorityclasses', { value: 1 }), /no effect yet/)
+})

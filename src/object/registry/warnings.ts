@@ -31,12 +31,12 @@ export function warningsOf(
   before: JsonObject | undefined,
 ): readonly string[] {
   const doubts = (): readonly string[] => typeWarnings(kind.schema(), object)
-  if (before === undefined)
-    return [...nameWarnings(kind, object), ...doubts(), ...withoutEffect(kind)]
+  const idle = withoutEffect(kind, object, before)
+  if (before === undefined) return [...nameWarnings(kind, object), ...doubts(), ...idle]
   // Programs write pods all the time, and what is wanted of others is seldom written.
   const { generation } = metadataOf(object)
   const isAsked = generation === undefined || generation !== metadataOf(before)['generation']
-  return isAsked && kind.kind !== 'Pod' ? doubts() : []
+  return isAsked && kind.kind !== 'Pod' ? [...doubts(), ...idle] : idle
 }
 
 function nameWarnings({ kind }: Kind, object: JsonObject): readonly string[] {
