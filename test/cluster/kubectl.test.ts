@@ -9,7 +9,8 @@ import { temporaryDir } from './processes.ts'
 // What kubectl's users see, of every kubectl there is: those that KUBECTLS names and that on PATH.
 t.setTimeout(900_000)
 
-const PAGE = new URL('../../../docs/kubectl.md', import.meta.url)
+const PAGE = new URL('../../../README.md', import.meta.url)
+const TABLE = /^\| kubectl \|.*(\n\|.*)*/m
 
 /** What was done with each verb: `yes`, `no`, or a dash where this kubectl does not have it. */
 type Column = Readonly<Record<string, string>>
@@ -41,7 +42,7 @@ function table(columns: ReadonlyMap<number, Column>): string {
 
 t.test('the page has a line for each verb', (t) => {
   const page = readFileSync(PAGE, 'utf8')
-  const rows = page.split('\n').filter((line) => line.startsWith('| '))
+  const rows = TABLE.exec(page)?.[0].split('\n') ?? []
   const named = rows.slice(2).map((line) => line.split(' | ', 1)[0]?.slice(2))
   t.same(named, Object.keys(verbs), 'REWRITE=1 makes it anew')
   t.end()
@@ -69,7 +70,6 @@ void t.test('each kubectl does all that its users do', async (t) => {
     })
   }
   if (process.env['REWRITE'] === '1') {
-    const [before = ''] = readFileSync(PAGE, 'utf8').split('\n| ')
-    writeFileSync(PAGE, `${before}\n${table(columns)}\n`)
+    writeFileSync(PAGE, readFileSync(PAGE, 'utf8').replace(TABLE, table(columns)))
   }
 })
