@@ -1,3 +1,4 @@
+import { parse } from 'yaml'
 import { applyConfig, noteUpdate, type Writer } from '../../src/object/apply/apply.ts'
 import { conflictText } from '../../src/object/apply/conflicts.ts'
 import { canonicalObject } from '../../src/object/index.ts'
@@ -5,7 +6,6 @@ import { strategicMerge } from '../../src/object/patch/strategic-merge.ts'
 import { metadataOf, withMetadata } from '../../src/object/registry/metadata.ts'
 import { prepareNew, prepareNext } from '../../src/object/registry/prepare.ts'
 import { validate } from '../../src/object/registry/validate.ts'
-import { parseYaml } from '../../src/object/rest/parse-body.ts'
 import { builtInKinds, type Kind } from '../../src/object/scheme/kinds.ts'
 import type { JsonObject } from '../../src/proto/index.ts'
 
@@ -26,7 +26,7 @@ export class ObjectScript {
     if (command === 'kind') return this.#begin(rest)
     const isNamed = ['apply', 'force', 'update'].includes(command)
     const [, who = '', text = ''] = isNamed ? (/^(\S+) (.*)$/.exec(rest) ?? []) : ['', '', rest]
-    return this.#act(command, parseYaml(text) as JsonObject, who)
+    return this.#act(command, parse(text) as JsonObject, who)
   }
 
   get #of(): Kind {

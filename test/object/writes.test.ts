@@ -122,3 +122,19 @@ void t.test('who first asks for what nothing does yet is told', async (t) => {
   t.match(await told(`${HOME}/pods`, { spec }), /priorityClassName has no effect yet/)
   t.match(await told('/apis/scheduling.k8s.io/v1/priorityclasses', { value: 1 }), /no effect yet/)
 })
+
+void t.test('YAML means what it means to Kubernetes', async (t) => {
+  const api = await startApi(t)
+  const pod = `
+    metadata: {labels: &all {day: 2026-01-02}, annotations: {<<: *all, sure: "yes"}}
+    spec:
+      hostNetwork: yes
+      containers: [{name: c, image: i}]
+      volumes: [{name: v, secret: {secretName: s, defaultMode: 0400}}]`
+  t.match(await api.call('PATCH', `${HOME}/pods/a?fieldManager=m`, pod, APPLY), {
+    metadata: { annotations: { day: /^2026-01-02$/ } },
+    spec: { hostNetwork: true, volumes: [{ secret: { defaultMode: 0o400 } }] },
+  })
+  const read = await api.send('GET', `${HOME}/pods/a`, undefined, { accept: 'application/yaml' })
+  t.match(await read.text(), /sure: "yes"/)
+})

@@ -1,4 +1,13 @@
-import { isPair, isScalar, isSeq, parseDocument, visit, type Document } from 'yaml'
+import {
+  isPair,
+  isScalar,
+  isSeq,
+  parseDocument,
+  Schema,
+  visit,
+  type Document,
+  type Tags,
+} from 'yaml'
 import type { JsonValue } from '../../proto/index.ts'
 import { pathText } from '../scheme/canonical.ts'
 import { MalformedObjectError } from '../scheme/errors.ts'
@@ -8,6 +17,16 @@ import { duplicateKeys } from './duplicate-keys.ts'
 
 /** Aliases that a person writes; more of them, one within another, would fill the memory. */
 const ALIASES_MAX = 100
+
+/** Kubernetes reads as YAML 1.1 did that `0400` is octal, `yes` is true, and `<<` merges. */
+const OLDER_SCALARS = new Schema({ schema: 'yaml-1.1' }).tags.filter(({ tag, format }) => {
+  return tag.endsWith(':bool') || format === 'OCT'
+})
+const OPTIONS = {
+  merge: true,
+  uniqueKeys: false,
+  customTags: (tags: Tags): Tags => [...OLDER_SCALARS, ...tags],
+}
 
 /** What a text says, and the paths of fields that stand twice in it. */
 export interface Parsed {
@@ -20,7 +39,7 @@ export function parseJsonStrictly(text: string): Parsed {
   return { value: parseJson(text), doubles: duplicateKeys(text) }
 }
 
-/** Reads YAML 1.2. Throws `MalformedObjectError`. */
+/** Reads YAML. Throws `MalformedObjectError`. */
 export function parseYaml(text: string): JsonValue {
   return parseYamlStrictly(text).value
 }
@@ -44,7 +63,7 @@ function parsedJson(text: string): Parsed | undefined {
 function parsedYaml(text: string): Parsed {
   checkYamlNesting(text)
   try {
-    const document = parseDocument(text, { uniqueKeys: false })
+    const document = parseDocument(text, OPTIONS)
     const [problem] = document.errors
     if (problem !== undefined) throw new MalformedObjectError(`yaml: ${problem.message}`)
     const value = document.toJS({ maxAliasCount: ALIASES_MAX }) as JsonValue
