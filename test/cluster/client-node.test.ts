@@ -9,6 +9,7 @@ import {
   setHeaderOptions,
   type V1ConfigMap,
   type V1Deployment,
+  type V1ReplicaSet,
 } from '@kubernetes/client-node'
 import t from 'tap'
 import { startObjects } from './object-client.ts'
@@ -99,5 +100,53 @@ void t.test('the official client for JavaScript', async (t) => {
     await core.deleteNamespacedConfigMap({ namespace, name: 'after' })
     await until('the informer has heard of it', () => told.includes('delete after'))
     t.same(told, ['add before', 'add after', 'update after', 'delete after'])
+  })
+})
+
+/** What a controller does for a new set: its pods, their node, and its status. */
+async function fulfil(access: KubeConfig, set: V1ReplicaSet): Promise<void> {
+  const core = access.makeApiClient(CoreV1Api)
+  const { name = '', uid = '' } = set.metadata ?? {}
+  const { replicas = 0, template } = set.spec ?? {}
+  const { metadata: { labels = {} } = {}, spec = { containers: [] } } = template ?? {}
+  const owner = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name, uid, controller: true }
+  for (let at = 0; at < replicas; at++) {
+    const named = { namespace, name: `${name}-${at}` }
+    const metadata = { ...named, labels, ownerReferences: [owner] }
+    await core.createNamespacedPod({ namespace, body: { metadata, spec } })
+    const binding = { metadata: named, target: { kind: 'Node', name: 'n' } }
+    await core.createNamespacedPodBinding({ ...named, body: binding })
+  }
+  set.status = { replicas }
+  await access
+    .makeApiClient(AppsV1Api)
+    .replaceNamespacedReplicaSetStatus({ namespace, name, body: set })
+}
+
+void t.test('a controller of somebody else drives a ReplicaSet and its pods', async (t) => {
+  const access = new KubeConfig()
+  access.loadFromFile((await startObjects(t)).kubeconfig)
+  const [core, apps] = [access.makeApiClient(CoreV1Api), access.makeApiClient(AppsV1Api)]
+  const informer = makeInformer(access, '/apis/apps/v1/replicasets', () =>
+    apps.listReplicaSetForAllNamespaces(),
+  )
+  const fulfilled = new Promise<void>((resolve) => {
+    informer.on('add', (set: V1ReplicaSet) => resolve(fulfil(access, set)))
+  })
+  await informer.start()
+  t.teardown(() => informer.stop())
+
+  const [named, labels] = [{ namespace, name: 'web' }, { app: 'web' }]
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'i' }] } }
+  const spec = { replicas: 2, selector: { matchLabels: labels }, template }
+  await apps.createNamespacedReplicaSet({ namespace, body: { metadata: named, spec } })
+  await fulfilled
+  t.match(await apps.readNamespacedReplicaSetScale(named), { status: { replicas: 2 } })
+  const onNode = { namespace, fieldSelector: 'spec.nodeName=n' }
+  t.equal((await core.listNamespacedPod(onNode)).items.length, 2)
+  await apps.deleteNamespacedReplicaSet(named)
+  await until('its pods are told to go', async () => {
+    const { items } = await core.listNamespacedPod(onNode)
+    return items.every(({ metadata }) => metadata?.deletionTimestamp !== undefined)
   })
 })
