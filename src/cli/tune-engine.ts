@@ -1,4 +1,5 @@
-import { setFlagsFromString } from 'node:v8'
+import { PerformanceObserver } from 'node:perf_hooks'
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 
 /**
  * V8 goes through all of the heap less often. It counts buffers as well, of which a put makes ten
@@ -23,6 +24,8 @@ const YOUNG_AT_ONCE = ['--no-parallel-scavenge', '--no-concurrent-array-buffer-s
  * From Node 22 on another compiler fills that gap.
  */
 const COMPILED_SOON = process.versions.node.startsWith('20.') ? ['--interrupt-budget=10000'] : []
+/** The room of the young; V8 takes as much again to move them to. */
+const YOUNG_BYTES = 4 << 20
 
 /** What serves many for long is compiled soon, and its heap gone through seldom. */
 export function tuneEngine(): void {
@@ -35,11 +38,21 @@ export function collectYoungAtOnce(): void {
 }
 
 /**
- * The young get no more room than they have now, which are two times 4 MB once a program is loaded.
- * V8 would give them 32 MB as soon as ten thousand objects stay, and keep that for ever; what calls
- * cost is the same with either, within the few percent that can be told. Many long lists in a row
- * leave more among the old, until all of the heap is gone through.
+ * The young get two times 4 MB, where V8 would give them 32 MB once ten thousand objects stay.
+ * A process that runs cannot be given a limit, only be told how to grow. That is decided after
+ * each collection: at rest V8 cuts the room to 1 MB, and if it stayed so, all that is under way in
+ * a busy moment would be taken for old, and kept until all of the heap is gone through.
  */
 export function keepYoungSmall(): void {
+  let factor = 1
+  const steer = (): void => {
+    const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')
+    // Not its size, which counts the second half only while that is in use.
+    const room = young ? young.space_used_size + young.space_available_size : YOUNG_BYTES
+    const next = Math.max(1, Math.round(YOUNG_BYTES / room))
+    if (next !== factor) setFlagsFromString(`--semi-space-growth-factor=${next}`)
+    factor = next
+  }
   setFlagsFromString('--semi-space-growth-factor=1')
+  new PerformanceObserver(steer).observe({ type: 'gc' })
 }

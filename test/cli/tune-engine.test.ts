@@ -5,21 +5,34 @@ import t from 'tap'
 
 const tuning = new URL('../../src/cli/tune-engine.js', import.meta.url).href
 
-/** Megabytes that the young have once many objects have stayed. */
-function youngAfterMany(...calls: readonly string[]): number {
+/** Megabytes that the young have once many objects have stayed, with a rest between two lots. */
+function youngAfterMany(...calls: readonly string[]): readonly number[] {
   const code = `
     import * as tuning from ${JSON.stringify(tuning)}
-    import { getHeapSpaceStatistics } from 'node:v8'
+    import { setImmediate } from 'node:timers/promises'
+    import { getHeapSnapshot, getHeapSpaceStatistics } from 'node:v8'
     for (const call of ${JSON.stringify(calls)}) tuning[call]()
-    const kept = Array.from({ length: 600_000 }, (_, at) => ({ at, next: [at] }))
-    const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')
-    console.log(kept.length && young.space_size / 2 ** 20)`
+    const young = () => getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')
+    async function work() {
+      const kept = []
+      while (kept.length < 300) {
+        kept.push(Array.from({ length: 2000 }, (_, at) => ({ at, next: [at] })))
+        await setImmediate()
+      }
+    }
+    // Before a snapshot V8 gives back all that it can, as it does at rest.
+    for (const step of [work, getHeapSnapshot, work]) {
+      await step()
+      console.log(young().space_size / 2 ** 20)
+    }`
   const args = ['--input-type=module', '--eval', code]
-  return Number(spawnSync(process.execPath, args, { encoding: 'utf8' }).stdout)
+  const { stdout } = spawnSync(process.execPath, args, { encoding: 'utf8' })
+  return stdout.trim().split('\n').map(Number)
 }
 
-t.test('the young get no more room however many objects stay', async (t) => {
-  const usual = youngAfterMany('tuneEngine')
-  const kept = youngAfterMany('tuneEngine', 'keepYoungSmall')
-  t.ok(usual >= 16 && kept > 0 && kept <= 8, `${usual} and ${kept} MB`)
+t.test('the young have the same room however many objects stay, also after a rest', async (t) => {
+  const [usual = 0] = youngAfterMany('tuneEngine')
+  const [first, atRest = 8, again] = youngAfterMany('tuneEngine', 'keepYoungSmall')
+  t.ok(usual >= 16 && atRest < 4, `${usual} MB as a rule, ${atRest} MB at rest`)
+  t.same([first, again], [8, 8])
 })
