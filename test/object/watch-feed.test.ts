@@ -143,11 +143,12 @@ t.test('a change is encoded and read once for all, as long as it is new', (t) =>
   const change = (revision: number): void => {
     const object = { kind: 'Pod', apiVersion: 'v1', metadata: {}, spec: { nodeName: 'a' } }
     const stored = new StoredObject('pods/a/a', revision, textToStore(object))
-    const text = stored.text.toString()
-    stored.text.toString = () => {
+    const { text } = stored
+    text.toString = () => {
       reads++
-      return text
+      return JSON.stringify(object)
     }
+    Object.defineProperty(stored, 'text', { value: text })
     cache.change(revision, [{ path: stored.path, now: indexed(stored, object) }])
   }
   change(2)
@@ -157,7 +158,9 @@ t.test('a change is encoded and read once for all, as long as it is new', (t) =>
   t.equal(reads, 2)
   const encodedOf = (told: ReturnType<WatchFeed['next']>): unknown =>
     told?.type === 'BOOKMARK' ? undefined : told?.encoded
-  t.ok(encodedOf(late?.next()))
+  const shared = encodedOf(late?.next())
+  t.ok(shared)
+  t.equal(encodedOf(watching('a').next()), shared)
   for (let revision = 4; revision < 300; revision++) change(revision)
   t.equal(encodedOf(late?.next()), undefined, 'nothing is kept for who comes late')
   t.end()

@@ -54,11 +54,14 @@ export class WatchFeed {
     }
     if (this.#cache.logs !== this.#logs) this.#sendAway()
     while (this.#place < this.#log.end) {
-      const event = this.#log.at(this.#place++) ?? this.#sendAway()
+      const place = this.#place++
+      const event = this.#log.at(place) ?? this.#sendAway()
       this.#told = event.revision
       if (!event.path.startsWith(this.#selection.prefix)) continue
       const change = seenChange(this.#selection, event)
-      if (change !== undefined) return { ...change, encoded: event.encoded }
+      if (change === undefined) continue
+      // Not spread: for a field that is added to a copy Node 20 makes a hidden class each time.
+      return { type: change.type, stored: change.stored, encoded: this.#log.encodedAt(place) }
     }
     return undefined
   }

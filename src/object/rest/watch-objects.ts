@@ -2,6 +2,7 @@ import type { Clock } from '../../base/index.ts'
 import type { Registry } from '../storage/registry.ts'
 import type { StoredObject } from '../storage/stored-object.ts'
 import { waitFor } from './list-objects.ts'
+import { Waker } from './waker.ts'
 import { stateOf, WatchFeed, type Told } from './watch-feed.ts'
 import type { WatchOptions } from './watch-options.ts'
 
@@ -52,15 +53,21 @@ export async function watchObjects(
     }
     const feed = new WatchFeed(registry, options)
     forget = registry.listen(selection.prefix, () => waker.wake())
-    while (!waker.isEnded) {
-      const told = sink.isFull() ? undefined : feed.next()
-      if (told !== undefined) sink.tell(inVersion ? await converted(told, inVersion) : told)
-      else if (isBookmarkDue && !sink.isFull()) {
-        isBookmarkDue = false
-        sink.tell(feed.bookmark())
-        if (end - clock.now() > LAST_BOOKMARK_MS) bookmarking = nextBookmark()
-      } else await waker.woken()
+    const next = (): Told | undefined => {
+      if (sink.isFull()) return undefined
+      const told = feed.next()
+      if (told !== undefined || !isBookmarkDue) return told
+      isBookmarkDue = false
+      if (end - clock.now() > LAST_BOOKMARK_MS) bookmarking = nextBookmark()
+      return feed.bookmark()
     }
+    await waker.run(() => {
+      for (let told = next(); told !== undefined; told = next()) {
+        if (inVersion !== undefined) return converted(told, inVersion).then(sink.tell)
+        sink.tell(told)
+      }
+      return undefined
+    })
   } finally {
     forget()
     ending.cancel()
@@ -72,31 +79,4 @@ async function converted(told: Told, inVersion: InVersion): Promise<Told> {
   if (told.type === 'BOOKMARK') return told
   const [stored = told.stored] = await inVersion([told.stored])
   return { ...told, stored }
-}
-
-/** Whoever waits is woken by what happens, also by what happened just before. */
-class Waker {
-  isEnded = false
-  #isWoken = false
-  #resolve: (() => void) | undefined
-
-  wake(): void {
-    this.#isWoken = true
-    this.#resolve?.()
-  }
-
-  end(): void {
-    this.isEnded = true
-    this.wake()
-  }
-
-  async woken(): Promise<void> {
-    if (!this.#isWoken) {
-      await new Promise<void>((resolve) => {
-        this.#resolve = resolve
-      })
-    }
-    this.#isWoken = false
-    this.#resolve = undefined
-  }
 }

@@ -6,11 +6,6 @@ export interface ObjectEvent {
   readonly path: string
   readonly now: Indexed | undefined
   readonly before: Indexed | undefined
-  /**
-   * What was made of it for watchers, by form: all who want the same form share the bytes. It is
-   * undefined once the event is old: whoever is further behind encodes for himself.
-   */
-  encoded: Map<string, Uint8Array> | undefined
 }
 
 /** So many of the latest events are not old. */
@@ -22,6 +17,8 @@ const FRESH = 256
  */
 export class EventLog {
   #events: ObjectEvent[] = []
+  /** By place, of those fresh events that somebody was told of. */
+  readonly #encoded = new Map<number, Map<string, Uint8Array>>()
   /** The place of the first event that is here. */
   #first = 0
   #bytes = 0
@@ -49,13 +46,22 @@ export class EventLog {
   add(event: ObjectEvent): void {
     this.#events.push(event)
     this.#bytes += sizeOf(event)
-    const old = this.#events.at(-FRESH - 1)
-    if (old !== undefined) old.encoded = undefined
+    this.#encoded.delete(this.end - FRESH - 1)
   }
 
   /** The event at a place; undefined when it has left. */
   at(place: number): ObjectEvent | undefined {
     return this.#events[place - this.#first]
+  }
+
+  /**
+   * What was made of that event for watchers, by form: all who want the same form share the bytes.
+   * It is undefined once the event is old: whoever is further behind encodes for himself.
+   */
+  encodedAt(place: number): Map<string, Uint8Array> | undefined {
+    if (place < this.end - FRESH) return undefined
+    if (!this.#encoded.has(place)) this.#encoded.set(place, new Map())
+    return this.#encoded.get(place)
   }
 
   /** The place of the first change after `revision`; undefined when such a one may have left. */
@@ -80,6 +86,7 @@ export class EventLog {
       if (this.#bytes <= left && event.revision > this.#forgotten) break
       this.#bytes -= sizeOf(event)
       this.#forgotten = event.revision
+      this.#encoded.delete(this.#first + count)
       count++
     }
     this.#events = this.#events.slice(count)

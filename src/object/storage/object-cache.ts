@@ -104,7 +104,7 @@ export class ObjectCache {
     for (const { path, now } of changes) {
       const before = now === undefined ? this.#index.delete(path) : this.#index.set(now)
       if (now === undefined && before === undefined) continue
-      this.#logs.add({ revision, path, now, before, encoded: new Map() })
+      this.#logs.add({ revision, path, now, before })
       for (const listener of this.#listenersOf(path)) told.add(listener)
     }
     this.advance(revision)
