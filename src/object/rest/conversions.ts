@@ -10,7 +10,7 @@ import { withDefaults } from '../scheme/defaults.ts'
 import { partOf, textIn, textOf } from '../scheme/json.ts'
 import type { Kind } from '../scheme/kinds.ts'
 import type { ObjectCache } from '../storage/object-cache.ts'
-import { StoredObject, textToStore } from '../storage/stored-object.ts'
+import { StoredObject, textToStore, unshared } from '../storage/stored-object.ts'
 import { ApiError } from './api-error.ts'
 import type { Call } from './call.ts'
 import { ConvertingStore } from './converting-store.ts'
@@ -35,8 +35,8 @@ const QUESTION_BYTES = 1 << 20
 export class Conversions {
   readonly #registry: ObjectCache
   readonly #random: Random
-  /** By the text of an object, and by the version. */
-  readonly #known = new WeakMap<Buffer, Map<string, Buffer>>()
+  /** By the memory of an object's text, and by the version. */
+  readonly #known = new WeakMap<ArrayBufferLike, Map<string, Buffer>>()
 
   constructor(registry: ObjectCache, random: Random) {
     this.#registry = registry
@@ -61,7 +61,8 @@ export class Conversions {
       for (const some of portions(left)) await this.#ask(webhook, some, wanted)
       return objects.map((one) => {
         const text = this.#find(one, wanted) ?? one.text
-        return text === one.text ? one : new StoredObject(one.path, one.revision, text)
+        const isSame = text.buffer === one.text.buffer
+        return isSame ? one : new StoredObject(one.path, one.revision, text)
       })
     }
   }
@@ -69,7 +70,7 @@ export class Conversions {
   #find({ text }: StoredObject, { kind, apiVersion }: Kind): Buffer | undefined {
     const own = Buffer.from(`{"kind":"${kind}","apiVersion":"${apiVersion}",`)
     if (own.equals(text.subarray(0, own.length))) return text
-    return this.#known.get(text)?.get(apiVersion)
+    return this.#known.get(text.buffer)?.get(apiVersion)
   }
 
   async #ask(webhook: JsonObject, some: readonly StoredObject[], wanted: Kind): Promise<void> {
@@ -93,9 +94,9 @@ export class Conversions {
     const type = wanted.schema()
     for (const [at, { text }] of some.entries()) {
       const whole = withDefaults(type, canonicalObject(type, made[at] ?? {}))
-      const forms = this.#known.get(text) ?? new Map<string, Buffer>()
-      forms.set(wanted.apiVersion, textToStore(canonicalObject(type, whole)))
-      this.#known.set(text, forms)
+      const forms = this.#known.get(text.buffer) ?? new Map<string, Buffer>()
+      forms.set(wanted.apiVersion, unshared(textToStore(canonicalObject(type, whole))))
+      this.#known.set(text.buffer, forms)
     }
   }
 

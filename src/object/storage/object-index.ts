@@ -1,4 +1,4 @@
-import { BTree } from '../../base/index.ts'
+import { BTree, roomsForKeys } from '../../base/index.ts'
 import type { JsonObject } from '../../proto/index.ts'
 import { objectsOf, partOf, textOf, valueAt } from '../scheme/json.ts'
 import { isSelected, type Selection } from './selection.ts'
@@ -9,23 +9,30 @@ import type { StoredObject } from './stored-object.ts'
 export interface Indexed {
   readonly stored: StoredObject
   readonly labels: Readonly<Record<string, string>>
-  /** What else it is found by, as `field=value`. */
-  readonly terms: readonly string[]
+  /** What else it is found by, each with its `END`: a list would take five times the memory. */
+  readonly terms: string
 }
 
 /** Ends a term: no label, name or path has it. */
 const END = '\u0000'
 
-/** Fields that lists of one node's pods and of one object's events are selected by. */
-const FIELDS = ['spec.nodeName', 'involvedObject.name']
+/**
+ * Fields that lists of one node's pods and of one object's events are selected by, and what their
+ * terms begin with. That is short, since it is kept for each object, and no label begins so.
+ */
+const FIELDS = new Map([
+  ['spec.nodeName', '@'],
+  ['involvedObject.name', '#'],
+])
+const OWNER = '^'
 
 /**
  * All objects in the order of their paths, and beside that in the order of each label and term, so
  * that a list costs what it answers and not what there is.
  */
 export class ObjectIndex {
-  readonly #byPath = new BTree<Indexed>(() => 1)
-  readonly #byTerm = new BTree<Indexed>(() => 1)
+  readonly #byPath = new BTree<Indexed>(() => 1, roomsForKeys())
+  readonly #byTerm = new BTree<Indexed>(() => 1, roomsForKeys())
 
   get(path: string): Indexed | undefined {
     return this.#byPath.get(path)
@@ -86,28 +93,29 @@ export class ObjectIndex {
 /** What the object is found by. */
 export function indexed(stored: StoredObject, object: JsonObject): Indexed {
   const metadata = partOf(object, 'metadata')
-  const terms = objectsOf(metadata['ownerReferences']).map(({ uid }) => {
-    return `metadata.ownerReferences.uid=${textOf(uid)}`
-  })
-  for (const field of FIELDS) {
+  const terms = objectsOf(metadata['ownerReferences']).map(({ uid }) => OWNER + textOf(uid))
+  for (const [field, sign] of FIELDS) {
     const value = valueAt(object, field)
-    if (typeof value === 'string' && value !== '') terms.push(`${field}=${value}`)
+    if (typeof value === 'string' && value !== '') terms.push(sign + value)
   }
   const labels = partOf(metadata, 'labels') as Readonly<Record<string, string>>
-  return { stored, labels, terms: [...new Set(terms)] }
+  return { stored, labels, terms: [...terms, ''].join(END) }
 }
 
-function termsOf({ labels, terms }: Indexed): readonly string[] {
-  return [...Object.entries(labels).map(([key, value]) => `labels.${key}=${value}`), ...terms]
+function termsOf({ labels, terms }: Indexed): ReadonlySet<string> {
+  const all = new Set(terms.split(END).slice(0, -1))
+  for (const [key, value] of Object.entries(labels)) all.add(`${key}=${value}`)
+  return all
 }
 
 function labelTerm({ key, operator, values }: Requirement): string | undefined {
-  return operator === 'in' && values.length === 1 ? `labels.${key}=${values[0]}` : undefined
+  return operator === 'in' && values.length === 1 ? `${key}=${values[0]}` : undefined
 }
 
 function fieldTerm({ key, operator, values }: Requirement): string | undefined {
   const isOne = operator === 'in' && values.length === 1 && values[0] !== ''
-  return isOne && FIELDS.includes(key) ? `${key}=${values[0]}` : undefined
+  const sign = FIELDS.get(key)
+  return isOne && sign !== undefined ? `${sign}${values[0]}` : undefined
 }
 
 /** The first key behind all that begin with `prefix`. */

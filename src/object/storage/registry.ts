@@ -171,7 +171,8 @@ export class Registry extends ObjectCache {
   }
 
   #pathOf(kv: KeyValue): string {
-    return kv.keyText.slice(this.#options.root.length)
+    // A slice of the key's text would keep all of that.
+    return Buffer.from(kv.key).toString('utf8', Buffer.byteLength(this.#options.root))
   }
 
   /** Undefined for what is no object: one strange key must not hide all others. */

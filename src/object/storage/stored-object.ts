@@ -12,28 +12,45 @@ export class StoredObject {
   /** `pods/namespace/name`, or what else the key is below the root. */
   readonly path: string
   readonly revision: number
-  readonly text: Buffer
+  /** Just the text: a `Buffer` for it would be a hundred bytes more. */
+  readonly #memory: ArrayBufferLike
 
   constructor(path: string, revision: number, text: Buffer) {
     this.path = path
     this.revision = revision
-    this.text = text
+    this.#memory = unshared(text).buffer
+  }
+
+  /** Another view each time, of the same `buffer`; not to be changed. */
+  get text(): Buffer {
+    return Buffer.from(this.#memory)
   }
 
   /** The object, with its `resourceVersion`. Each call reads the text anew. */
   read(): JsonObject {
     const object = JSON.parse(this.text.toString()) as JsonObject
-    const metadata = partOf(object, 'metadata')
-    return { ...object, metadata: { ...metadata, resourceVersion: String(this.revision) } }
+    const version = { resourceVersion: String(this.revision) }
+    // Not spread: for a field that is added to a copy Node 20 makes a hidden class each time.
+    return Object.assign(object, { metadata: Object.assign(partOf(object, 'metadata'), version) })
   }
 
   /** The JSON with its `resourceVersion`, in pieces that need not be joined. */
   pieces(): readonly [head: Buffer, version: Buffer, tail: Buffer] {
-    const at = this.text.indexOf(METADATA) + METADATA.length
-    const isEmpty = this.text[at] === 0x7d
+    const { text } = this
+    const at = text.indexOf(METADATA) + METADATA.length
+    const isEmpty = text[at] === 0x7d
     const version = Buffer.from(`"resourceVersion":"${this.revision}"${isEmpty ? '' : ','}`)
-    return [this.text.subarray(0, at), version, this.text.subarray(at)]
+    return [text.subarray(0, at), version, text.subarray(at)]
   }
+}
+
+/**
+ * The bytes in memory that holds nothing else. Small buffers are cut from pieces of 8 KB, and one
+ * that stays would keep all of its piece.
+ */
+export function unshared(bytes: Buffer): Buffer {
+  if (bytes.length === bytes.buffer.byteLength) return bytes
+  return Buffer.from(new Uint8Array(bytes).buffer)
 }
 
 /**

@@ -15,7 +15,7 @@ const PROTOBUF = Buffer.from('k8s\0')
  * protobuf: they are read as well, and become ours when they are written. Throws for anything else.
  */
 export function storedObject(path: string, { value, modRevision }: KeyValue): StoredObject {
-  const bytes = Buffer.from(value)
+  const bytes = Buffer.from(value.buffer, value.byteOffset, value.length)
   const text = OURS.equals(bytes.subarray(0, OURS.length)) ? bytes : textToStore(readForeign(bytes))
   return new StoredObject(path, modRevision, text)
 }
