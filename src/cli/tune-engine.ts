@@ -56,3 +56,11 @@ export function keepYoungSmall(): void {
   setFlagsFromString('--semi-space-growth-factor=1')
   new PerformanceObserver(steer).observe({ type: 'gc' })
 }
+
+/**
+ * After `tuneEngine`, for a process that is mostly a cache: garbage may add a third to what stays,
+ * not three times as much. A write through the API leaves more among the old than its object takes.
+ */
+export function keepOldSmall(): void {
+  setFlagsFromString('--heap-growing-percent=30')
+}
