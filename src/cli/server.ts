@@ -28,6 +28,7 @@ import {
   type MemberOptions,
 } from '../member/index.ts'
 import { LostLogError } from '../raft/index.ts'
+import { damageText } from '../raftlog/index.ts'
 import { MembershipError } from '../membership/index.ts'
 import {
   FrontDoor,
@@ -106,7 +107,7 @@ async function run(flags: ServerFlags, warnings: readonly string[]): Promise<num
   // Where nobody lives any more, there is nothing to mend: the next start would found another.
   const identity = join(dataDirOf(flags), 'member', IDENTITY)
   while (reason instanceof Mendable && existsSync(identity)) {
-    log.error('the disk has failed this member: it starts anew', { error: reason.message })
+    log.error('the disk has failed this member: it starts anew', { error: damageText(reason) })
     // What does not close keeps its lock, and so ends the next life.
     await Promise.race([closeAll(opened, log), sleep(realClock, CLOSE_LIMIT_MS)])
     opened = []
