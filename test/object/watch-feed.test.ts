@@ -197,3 +197,22 @@ t.test('who wants no state is told what comes, from whatever version on', (t) =>
   t.match(feed.next(), { type: 'ADDED' })
   t.end()
 })
+
+t.test('names and fields of any script are found, replaced and deleted', (t) => {
+  const index = new ObjectIndex()
+  const path = 'events/a/日本'
+  for (const name of ['Ł', 'A', '日本']) {
+    const object = { kind: 'K', apiVersion: 'v1', metadata: {}, involvedObject: { name } }
+    index.set(indexed(new StoredObject(path, 1, textToStore(object)), object))
+    const fields = parseFieldSelector(`involvedObject.name=${name}`)
+    t.equal(
+      index.select({ prefix: 'events/', labels: [], fields }, 'events/', () => true),
+      1,
+      name,
+    )
+  }
+  t.equal(index.get(path)?.stored.path, path)
+  index.delete(path)
+  t.equal(index.count(''), 0)
+  t.end()
+})

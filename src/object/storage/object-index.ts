@@ -35,32 +35,34 @@ export class ObjectIndex {
   readonly #byTerm = new BTree<Indexed>(() => 1, roomsForKeys())
 
   get(path: string): Indexed | undefined {
-    return this.#byPath.get(path)
+    return this.#byPath.get(keyOf(path))
   }
 
   /** Puts a version in the place of what was there, which it answers. */
   set(next: Indexed): Indexed | undefined {
     const before = this.delete(next.stored.path)
-    this.#byPath.insert(next.stored.path, next)
-    for (const term of termsOf(next)) this.#byTerm.insert(term + END + next.stored.path, next)
+    const key = keyOf(next.stored.path)
+    this.#byPath.insert(key, next)
+    for (const term of termsOf(next)) this.#byTerm.insert(term + END + key, next)
     return before
   }
 
   delete(path: string): Indexed | undefined {
-    const before = this.#byPath.delete(path)
+    const key = keyOf(path)
+    const before = this.#byPath.delete(key)
     if (before === undefined) return undefined
-    for (const term of termsOf(before)) this.#byTerm.delete(term + END + path)
+    for (const term of termsOf(before)) this.#byTerm.delete(term + END + key)
     return before
   }
 
   /** How many objects have paths that begin with `prefix` and are not before `from`. */
   count(prefix: string, from = prefix): number {
-    return this.#byPath.weight(from, endOf(prefix))
+    return this.#byPath.weight(keyOf(from), endOf(prefix))
   }
 
   /** Visits the objects whose paths begin with `prefix`, in order, until it answers false. */
   visit({ prefix }: { readonly prefix: string }, visit: (found: Indexed) => boolean): void {
-    this.#byPath.ascend(prefix, endOf(prefix), visit)
+    this.#byPath.ascend(keyOf(prefix), endOf(prefix), visit)
   }
 
   /**
@@ -70,7 +72,7 @@ export class ObjectIndex {
   select(selection: Selection, from: string, visit: (found: Indexed) => boolean): number {
     let visited = 0
     const { tree, start } = this.#narrowest(selection)
-    tree.ascend(start + from, endOf(start + selection.prefix), (found) => {
+    tree.ascend(keyOf(start + from), endOf(start + selection.prefix), (found) => {
       visited++
       return !isSelected(selection, found) || visit(found)
     })
@@ -83,7 +85,7 @@ export class ObjectIndex {
     for (const term of [...labels.map(labelTerm), ...fields.map(fieldTerm)]) {
       if (term === undefined) continue
       const start = term + END
-      const count = this.#byTerm.weight(start + prefix, endOf(start + prefix))
+      const count = this.#byTerm.weight(keyOf(start + prefix), endOf(start + prefix))
       if (count < best.count) best = { tree: this.#byTerm, start, count }
     }
     return best
@@ -103,8 +105,8 @@ export function indexed(stored: StoredObject, object: JsonObject): Indexed {
 }
 
 function termsOf({ labels, terms }: Indexed): ReadonlySet<string> {
-  const all = new Set(terms.split(END).slice(0, -1))
-  for (const [key, value] of Object.entries(labels)) all.add(`${key}=${value}`)
+  const all = new Set(keyOf(terms).split(END).slice(0, -1))
+  for (const [key, value] of Object.entries(labels)) all.add(keyOf(`${key}=${value}`))
   return all
 }
 
@@ -118,8 +120,14 @@ function fieldTerm({ key, operator, values }: Requirement): string | undefined {
   return isOne && sign !== undefined ? `${sign}${values[0]}` : undefined
 }
 
+/** A tree's keys have a character a byte, and roles may have any name: UTF-8, as in the store. */
+function keyOf(text: string): string {
+  return /^\p{ASCII}*$/u.test(text) ? text : Buffer.from(text).toString('latin1')
+}
+
 /** The first key behind all that begin with `prefix`. */
 function endOf(prefix: string): string | undefined {
   if (prefix === '') return undefined
-  return prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1)
+  const key = keyOf(prefix)
+  return key.slice(0, -1) + String.fromCharCode(key.charCodeAt(key.length - 1) + 1)
 }
