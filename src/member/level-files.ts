@@ -132,7 +132,8 @@ export function isMissing(error: unknown): boolean {
   return hasCode(error, 'ENOENT')
 }
 
-function hasCode(error: unknown, code: string): boolean {
+/** Whether an error is the system's of that name. */
+export function hasCode(error: unknown, code: string): boolean {
   return error instanceof Error && 'code' in error && error.code === code
 }
 

@@ -94,7 +94,7 @@ export class Scrubber {
     try {
       for await (const { bytes, file, isMended } of store.scrubFiles()) {
         if (isMended) this.#log.error('found damage in a file, and wrote it anew', { file })
-        await sleep(this.#clock, bytes / FILE_BYTES_A_MS, this.#stop.signal)
+        await sleep(this.#clock, PAUSE_MS + bytes / FILE_BYTES_A_MS, this.#stop.signal)
         if (current() !== store) return
       }
     } catch (error) {

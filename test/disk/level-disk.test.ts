@@ -490,11 +490,12 @@ t.test('the files of an open store are checked, and a write-ahead file is mended
   let store = await disk.open('log')
   const value = new Uint8Array(1000).fill(7)
   for (const at of [1, 2]) await store.batch([{ type: 'put', key: Uint8Array.of(at), value }], SYNC)
+  const fileOf = (kind: RegExp): string =>
+    join(folder, 'log', readdirSync(join(folder, 'log')).find((each) => kind.test(each)) ?? '')
   const flip = (kind: RegExp): void => {
-    const name = readdirSync(join(folder, 'log')).find((each) => kind.test(each)) ?? ''
-    const bytes = readFileSync(join(folder, 'log', name))
+    const bytes = readFileSync(fileOf(kind))
     bytes[10] = (bytes[10] ?? 0) ^ 0x40
-    writeFileSync(join(folder, 'log', name), bytes, { flag: 'r+' })
+    writeFileSync(fileOf(kind), bytes, { flag: 'r+' })
   }
   const mended = async (): Promise<number> => {
     let count = 0
@@ -504,6 +505,8 @@ t.test('the files of an open store are checked, and a write-ahead file is mended
   t.equal(await mended(), 0)
   flip(/\.log$/)
   t.same([await mended(), await mended()], [1, 0])
+  rmSync(fileOf(/\.log$/))
+  t.same([await mended(), await mended()], [1, 0], 'as after somebody has cleaned up logs')
   await store.close()
   store = await disk.open('log')
   t.same(store.get(Uint8Array.of(1)), value, 'nothing is lost')
@@ -512,5 +515,7 @@ t.test('the files of an open store are checked, and a write-ahead file is mended
     await t.rejects(mended(), { code: 'damaged' }, String(kind))
     flip(kind)
   }
+  rmSync(fileOf(/\.ldb$/))
+  await t.rejects(mended(), /it is gone/)
   await store.close()
 })
