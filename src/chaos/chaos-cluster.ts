@@ -1,6 +1,6 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { assert, seededRandom } from '../base/index.ts'
+import { assert, seededRandom, type Random } from '../base/index.ts'
 import { connect, type Client } from '../client/index.ts'
 import { realClock } from '../member/index.ts'
 import { http2Engine } from '../rpc/http2/index.ts'
@@ -10,8 +10,11 @@ import { MemberMachine } from './member-machine.ts'
 import { ATTEMPT_TIMEOUT_MS, START_TIMEOUT_MS } from './limits.ts'
 import { PeerNetwork } from './peer-network.ts'
 
-/** Small ones, so that a member that was away for a second or two needs a snapshot. */
-const SNAPSHOT_FLAGS = ['--snapshot-count=200', '--snapshot-catchup-entries=50']
+/**
+ * Small ones, so that a member that was away for a second or two needs a snapshot. Not as flags: an
+ * old etcd ends over a flag that it does not know, but only warns of such a variable.
+ */
+const SNAPSHOTS = { ETCD_SNAPSHOT_COUNT: '200', ETCD_SNAPSHOT_CATCHUP_ENTRIES: '50' }
 
 /** Member processes whose peer connections all go through proxies, and the ways to talk to them. */
 export class ChaosCluster {
@@ -51,8 +54,8 @@ export class ChaosCluster {
     )
     const processes = await LocalCluster.open(dir, {
       ...options,
-      flags: SNAPSHOT_FLAGS,
       environment: (at, peers) => ({
+        ...SNAPSHOTS,
         ...network.environment(at, peers),
         ...machines[at]?.environment,
       }),
@@ -67,10 +70,20 @@ export class ChaosCluster {
     }
   }
 
-  /** A client of all members with connections of its own. */
-  client(seed: number): Client {
+  /** Where each member serves clients. */
+  get urls(): readonly string[] {
+    return this.processes.members.map(({ spec }) => spec.client)
+  }
+
+  /** One of {@link urls}. */
+  anyUrl(random: Random): string {
+    return this.urls[random.below(this.urls.length)] ?? ''
+  }
+
+  /** A client with connections of its own. */
+  client(seed: number, endpoints = this.urls): Client {
     const client = connect({
-      endpoints: this.processes.members.map(({ spec }) => spec.client),
+      endpoints,
       openChannel: (url) => http2Engine.connect(url),
       clock: realClock,
       random: seededRandom(seed),

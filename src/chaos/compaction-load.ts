@@ -21,7 +21,7 @@ export interface CompactionParts {
   readonly client: Client
   readonly openChannel: () => Promise<Channel>
   /** Hears of each compaction that was acknowledged. */
-  readonly compacted: (revision: number) => void
+  readonly compacted?: (revision: number) => void
 }
 
 /**
@@ -50,7 +50,7 @@ export async function runCompactions(
     compactedAt.push(revision)
     const done = client.compact(revision, { timeoutMs: OPERATION_TIMEOUT_MS }).then(() => true)
     if ((await ignoreFaults(done)) === undefined) continue
-    compacted(revision)
+    compacted?.(revision)
     compactions.push({ revision, returned: clock.now() - zero })
   }
   return { events, compactions, compactedAt }

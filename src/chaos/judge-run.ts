@@ -51,9 +51,18 @@ export interface RunEvidence {
   readonly recovery?: RecoveryRecord & { readonly boundMs: number }
 }
 
+/** How much the judges of leases, locks, elections and compactions were given. */
+export type Judged = Readonly<Record<'leases' | 'locks' | 'leaders' | 'compactions', number>>
+
+/** As a report tells it. */
+export function showJudged({ compactions, leaders, leases, locks }: Judged): string {
+  return `${leases} leases, ${locks} locks, ${leaders} observed leaders, ${compactions} compactions`
+}
+
 /** What the judges say, a text for each violation. */
 export interface RunVerdict {
   readonly violations: readonly string[]
+  readonly judged: Judged
   /** Keys whose search without revisions was given up. */
   readonly keysUndecided: readonly string[]
 }
@@ -80,5 +89,11 @@ export function judgeRun(evidence: RunEvidence): RunVerdict {
     ...judgeRevisions(revisions),
     ...(recovery === undefined ? [] : judgeRecovery(recovery, recovery.boundMs)),
   ]
-  return { violations: all.map(({ rule, text }) => `${rule}: ${text}`), keysUndecided }
+  const judged = {
+    leases: leases.length,
+    locks: claims.length,
+    leaders: observers.flatMap(({ seen }) => seen).length,
+    compactions: compactions.length,
+  }
+  return { violations: all.map(({ rule, text }) => `${rule}: ${text}`), judged, keysUndecided }
 }

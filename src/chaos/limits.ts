@@ -22,8 +22,17 @@ export const ATTEMPT_TIMEOUT_MS = 700
 /** Between two operations of one client, at most; so that a minute can still be judged. */
 export const THINK_MS = 16
 
-/** Once all is healed, the cluster must serve and its members must agree within this. */
-export const HEAL_TIMEOUT_MS = 45_000
+/** So many may read and write keys. Those of leases and locks have the numbers above. */
+export const CLIENTS_MAX = 1000
+
+/** Between two leases or two claims of one client, at most. */
+export const SIDE_THINK_MS = 200
+
+/** Mean time between two compactions. */
+export const COMPACT_EVERY_MS = 5000
+
+/** Once all is healed, the cluster must serve, end its leases, and agree within this. */
+export const HEAL_TIMEOUT_MS = 60_000
 
 /** The members' revision must stand still for so long to be the last one. */
 export const QUIET_MS = 1500

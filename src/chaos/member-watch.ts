@@ -26,6 +26,7 @@ export async function tapeMemberWatches(
       const channel = await openChannel()
       for await (const response of openWatches(channel, clock, tapes, signal)) {
         take(response, tapes)
+        if (tapes.every(({ outrun }) => outrun)) return
         await dawdle?.()
       }
     } catch (error) {

@@ -4,6 +4,8 @@ import { join, resolve } from 'node:path'
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander'
 import { errorText } from '../base/index.ts'
 import type { Release } from '../supervisor/index.ts'
+import { showJudged } from './judge-run.ts'
+import { CLIENTS_MAX } from './limits.ts'
 import { hasDesktop, openFile } from './open-file.ts'
 import { rejudge } from './rejudge.ts'
 import { runRounds } from './rounds.ts'
@@ -63,7 +65,7 @@ function program(end: (status: number) => void): Command {
       new Option('--minutes <n>', 'the same in minutes').argParser(minutes).conflicts('seconds'),
     )
     .option('--members <n>', 'size of the cluster', wholeNumber, 3)
-    .option('--clients <n>', 'how many work at the same time', wholeNumber, 6)
+    .option('--clients <n>', 'how many work at the same time', clients, 6)
     .addOption(
       new Option('--faults <kinds>', `with commas between: ${FAULT_KINDS.join(' ')}; or none`)
         .argParser(kinds)
@@ -106,6 +108,11 @@ function wholeNumber(text: string): number {
   throw new InvalidArgumentError('a whole number above 0 is needed')
 }
 
+function clients(text: string): number {
+  if (wholeNumber(text) <= CLIENTS_MAX) return Number(text)
+  throw new InvalidArgumentError(`${CLIENTS_MAX} are the most`)
+}
+
 function minutes(text: string): number {
   if (/^\d{1,6}(\.\d+)?$/.test(text) && Number(text) > 0) return Number(text)
   throw new InvalidArgumentError('a number above 0 is needed')
@@ -128,6 +135,7 @@ function summary(result: ChaosResult): string {
     `operations   ${ok} ok, ${fail} failed, ${unknown} of unknown outcome`,
     `revisions    ${result.revisions}, longest time without a write ${result.longestGapMs} ms`,
     `watches      ${result.watchedEvents} events`,
+    `also judged  ${showJudged(result.judged)}`,
     `faults       ${faults.join(', ') || 'none'}`,
     ...(result.keysUndecided.length === 0 ? [] : [`undecided    ${result.keysUndecided.join()}`]),
     ...result.problems.map((problem) => `PROBLEM ${problem}`),

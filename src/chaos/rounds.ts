@@ -57,6 +57,12 @@ function sumOf(
     revisions: sum(({ revisions }) => revisions),
     longestGapMs: Math.max(0, ...results.map(({ longestGapMs }) => longestGapMs)),
     watchedEvents: sum(({ watchedEvents }) => watchedEvents),
+    judged: {
+      leases: sum(({ judged }) => judged.leases),
+      locks: sum(({ judged }) => judged.locks),
+      leaders: sum(({ judged }) => judged.leaders),
+      compactions: sum(({ judged }) => judged.compactions),
+    },
     faults,
     keysUndecided: told(({ keysUndecided }) => keysUndecided),
     artifacts: results.find(({ artifacts }) => artifacts !== undefined)?.artifacts,

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { errorText, seededRandom } from '../base/index.ts'
@@ -6,13 +7,14 @@ import type { Release } from '../supervisor/index.ts'
 import { Artifacts } from './artifacts.ts'
 import { ChaosCluster } from './chaos-cluster.ts'
 import { FaultRunner } from './fault-runner.ts'
-import { judgeRun } from './judge-run.ts'
+import { judgeRun, type Judged } from './judge-run.ts'
 import { HEAL_TIMEOUT_MS, THINK_MS } from './limits.ts'
 import { Lookout } from './lookout.ts'
 import { readMember } from './member-state.ts'
 import { makeSchedule, type FaultKind } from './schedule.ts'
-import { lengthOf, writeGaps } from './service.ts'
+import { lengthOf, steadyLoad, writeGaps } from './service.ts'
 import { settle } from './settle.ts'
+import { runSideLoads, type SideEvidence } from './side-loads.ts'
 import { TIMELINE_FILE, type TimelineEvidence } from './timeline-evidence.ts'
 import { timelinePage } from './timeline-page.ts'
 import { Watches } from './watches.ts'
@@ -48,6 +50,7 @@ export interface ChaosResult {
   /** The longest time in which no write was acknowledged. */
   readonly longestGapMs: number
   readonly watchedEvents: number
+  readonly judged: Judged
   readonly faults: Readonly<Record<string, number>>
   readonly keysUndecided: readonly string[]
   /** The file of a page that shows what happened when. */
@@ -84,6 +87,7 @@ class ChaosRun {
   #watchRecords: readonly WatchRecord[] = []
   #revisions = 0
   #watchedEvents = 0
+  #judged: Judged = { leases: 0, locks: 0, leaders: 0, compactions: 0 }
   #keysUndecided: readonly string[] = []
 
   constructor(options: ChaosOptions, artifacts: Artifacts) {
@@ -102,6 +106,7 @@ class ChaosRun {
       clock: realClock,
       zero: realClock.now(),
       thinkMs: THINK_MS,
+      sparesEtcd: program !== undefined,
       nextId: () => (ids += 1),
       recorder: (record) => {
         this.#records.push(record)
@@ -114,14 +119,14 @@ class ChaosRun {
       this.#faults = faults
       this.#lookout = new Lookout(cluster.processes, cluster.client(seed), context.zero)
       this.#watches = new Watches(cluster, seed, context.zero)
-      await this.#load(cluster, faults, context)
+      const side = await this.#load(cluster, faults, context)
       faults.note('every client has ended')
       await faults.heal()
       const revision = await settle(cluster.processes, observer, context)
       faults.note(`every member is at revision ${revision}`)
       await this.#watches.end(revision)
       faults.note('every watch has ended')
-      await this.#judge(cluster, revision)
+      await this.#judge(cluster, revision, side)
       faults.note('judged')
     } finally {
       this.#faults?.lookForDeaths()
@@ -139,7 +144,7 @@ class ChaosRun {
   result(artifacts: string | undefined): ChaosResult {
     const { seed, seconds, members } = this.#options
     const operations = { ok: 0, fail: 0, unknown: 0 }
-    for (const { outcome } of this.#records) operations[outcome.type] += 1
+    for (const { outcome } of steadyLoad(this.#records)) operations[outcome.type] += 1
     const gaps = writeGaps(this.#records, 0)
     const longestGap = gaps.reduce((longest, gap) => Math.max(longest, lengthOf(gap)), 0)
     const faults: Record<string, number> = {}
@@ -151,6 +156,7 @@ class ChaosRun {
       revisions: this.#revisions,
       longestGapMs: Math.round(longestGap),
       watchedEvents: this.#watchedEvents,
+      judged: this.#judged,
       keysUndecided: this.#keysUndecided,
     }
   }
@@ -168,41 +174,53 @@ class ChaosRun {
   }
 
   /** Clients and faults side by side; resolves when every client has ended its last operation. */
-  async #load(cluster: ChaosCluster, faults: FaultRunner, context: WorkloadContext): Promise<void> {
+  async #load(
+    cluster: ChaosCluster,
+    faults: FaultRunner,
+    context: WorkloadContext,
+  ): Promise<SideEvidence> {
     const { seed, seconds, clients, kinds, signal } = this.#options
     const lanes = makeSchedule(seed, seconds, kinds)
     await this.#artifacts.write('schedule.jsonl', lanes.flat())
     const stop = new AbortController()
+    setMaxListeners(0, stop.signal)
     signal?.addEventListener('abort', () => stop.abort(), { signal: stop.signal })
     if (signal?.aborted === true) stop.abort()
     const running = Array.from({ length: clients }, (_, at) => {
       const own = seed * 1000 + at
       return runClient(at + 1, cluster.client(own), seededRandom(own), context, stop.signal)
     })
+    const side = runSideLoads(cluster, seed, context, stop.signal)
+    // Its failure is told below, when the faults are undone.
+    side.catch(() => stop.abort())
     const breaking = faults.run(lanes, stop)
     await wait(seconds * 1000, undefined, { signal: stop.signal }).catch(() => undefined)
     stop.abort()
     await Promise.all([...running, breaking])
+    return side
   }
 
-  async #judge(cluster: ChaosCluster, revision: number): Promise<void> {
+  async #judge(cluster: ChaosCluster, revision: number, side: SideEvidence): Promise<void> {
+    const { events: archived, ...promises } = side
     const tapes = this.#watches?.tapes ?? []
-    for (const { wish, error, startRevision } of tapes) {
+    for (const { wish, error, startRevision } of tapes.filter(({ outrun }) => !outrun)) {
       if (error !== undefined) this.problems.push(`watch ${wish.name} ended: ${error}`)
       else if (startRevision === 0) this.problems.push(`watch ${wish.name} never began`)
     }
     const members = await Promise.all(
       cluster.processes.members.map(({ spec }, at) =>
-        readMember(spec.name, cluster.channel(at), revision, HEAL_TIMEOUT_MS),
+        readMember(spec.name, cluster.channel(at), revision, HEAL_TIMEOUT_MS, archived),
       ),
     )
     const watches = tapes.map((tape) => tape.record(revision))
     this.#watchRecords = watches
     await this.#artifacts.write('watches.jsonl', watches)
     await this.#artifacts.write('events.jsonl', [...(members[0]?.events ?? [])])
-    const { violations, keysUndecided } = judgeRun({ records: this.#records, members, watches })
-    this.problems.push(...violations)
-    this.#keysUndecided = keysUndecided
+    await this.#artifacts.write('promises.json', promises)
+    const verdict = judgeRun({ ...promises, records: this.#records, members, watches })
+    this.problems.push(...verdict.violations)
+    this.#judged = verdict.judged
+    this.#keysUndecided = verdict.keysUndecided
     this.#revisions = revision
     this.#watchedEvents = watches
       .flatMap(({ deliveries }) => deliveries)

@@ -1,4 +1,5 @@
 import { hasEffect, isOk, type OperationRecord } from '../judge/index.ts'
+import { CLIENTS_MAX } from './limits.ts'
 
 /** The number of the client that makes the last change of a history. */
 export const LAST_CLIENT = 0
@@ -23,14 +24,21 @@ export function lengthOf({ fromMs, toMs }: Stretch): number {
 }
 
 /**
- * Times longer than `longerThanMs` in which no write was acknowledged though clients asked. The
- * put that ends a history comes after them, and does not count.
+ * What tells how the cluster served. Not the put that ends a history; not what clients of leases
+ * and locks record, who mostly wait; not what was rightly refused for being compacted.
  */
+export function steadyLoad(records: readonly OperationRecord[]): readonly OperationRecord[] {
+  return records
+    .filter(({ client }) => client !== LAST_CLIENT && client <= CLIENTS_MAX)
+    .filter(({ outcome }) => outcome.type === 'ok' || !outcome.error.includes('compacted'))
+}
+
+/** Times longer than `longerThanMs` in which no write was acknowledged though clients asked. */
 export function writeGaps(
   records: readonly OperationRecord[],
   longerThanMs: number,
 ): readonly Stretch[] {
-  const load = records.filter(({ client }) => client !== LAST_CLIENT)
+  const load = steadyLoad(records)
   if (load.length === 0) return []
   const writes = load.filter(isOk).filter(hasEffect)
   const begin = load.reduce((first, { invoked }) => Math.min(first, invoked), Infinity)
@@ -49,7 +57,8 @@ export function serviceSlices(
 ): readonly ServiceSlice[] {
   const widthMs = endMs / count
   const ended = Array.from({ length: count }, (): OperationRecord[] => [])
-  for (const record of records) ended[Math.floor(record.returned / widthMs)]?.push(record)
+  for (const record of steadyLoad(records))
+    ended[Math.floor(record.returned / widthMs)]?.push(record)
   return ended.map((all, at) => {
     const answered = all.filter(isOk)
     const took = answered

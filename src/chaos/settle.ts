@@ -3,17 +3,19 @@ import { KeelsonError } from '../base/index.ts'
 import type { Client } from '../client/index.ts'
 import { isOk } from '../judge/index.ts'
 import type { LocalCluster } from '../supervisor/index.ts'
+import { ignoreFaults } from './lease-load.ts'
 import { HEAL_TIMEOUT_MS, LOOK_INTERVAL_MS, QUIET_MS } from './limits.ts'
 import { lookAtMembers } from './look-at-members.ts'
 import { LAST_CLIENT } from './service.ts'
 import { recorded, type WorkloadContext } from './workload.ts'
 
-/** With every fault undone, the cluster does not serve, or its members do not agree. */
-export class NotSettledError extends KeelsonError<'silent' | 'apart'> {}
+/** With every fault undone, the cluster does not serve, keeps leases, or its members differ. */
+export class NotSettledError extends KeelsonError<'silent' | 'leased' | 'apart'> {}
 
 /**
- * Waits until a healed cluster serves and its members have come to one revision that stands still;
- * answers that revision. One more put, recorded as all others, shows that it serves.
+ * Waits until a healed cluster serves, its leases have run out, and its members have come to one
+ * revision that stands still; answers that revision. One more put, recorded as all others, shows
+ * that it serves.
  */
 export async function settle(
   cluster: LocalCluster,
@@ -22,6 +24,7 @@ export async function settle(
 ): Promise<number> {
   const end = performance.now() + HEAL_TIMEOUT_MS
   await putOnce(client, context, end)
+  await outliveLeases(client, end)
   let revision = 0
   let since = performance.now()
   for (;;) {
@@ -40,6 +43,16 @@ export async function settle(
           : `${name} at revision ${status.revision}, term ${status.raftTerm}`
       })
       throw new NotSettledError('apart', `members do not agree after healing: ${told.join('; ')}`)
+    }
+    await wait(LOOK_INTERVAL_MS)
+  }
+}
+
+/** The end of a lease is a write. */
+async function outliveLeases(client: Client, end: number): Promise<void> {
+  while ((await ignoreFaults(client.lease.list()))?.length !== 0) {
+    if (performance.now() > end) {
+      throw new NotSettledError('leased', 'leases that nobody renews do not end after healing')
     }
     await wait(LOOK_INTERVAL_MS)
   }

@@ -9,20 +9,20 @@ import { WatchTape, type WatchWish } from './watch-tape.ts'
 
 /** The watches of a run: one at each member, and several of the client's own. */
 export class Watches {
-  readonly tapes: readonly WatchTape[]
+  readonly tapes: WatchTape[] = []
+  readonly #now: () => number
   readonly #running: Promise<unknown>
   readonly #stop = new AbortController()
 
   /** Begins them all. `zero` is the time of `performance.now()` that the history counts from. */
   constructor(cluster: ChaosCluster, seed: number, zero: number) {
     const { signal } = this.#stop
-    const now = (): number => performance.now() - zero
-    const members = cluster.processes.members.map(({ spec }, at) => {
-      const startRevision = at === 0 ? 1 : 0
-      const tape = new WatchTape(wish(`at ${spec.name}`, { startRevision }), now)
-      const open = () => cluster.channel(at)
-      return { tape, running: tapeMemberWatches(open, realClock, [tape], signal) }
-    })
+    this.#now = () => performance.now() - zero
+    const members = cluster.processes.members.map(({ spec }, at) =>
+      this.#keep(wish(`at ${spec.name}`, { startRevision: at === 0 ? 1 : 0 }), (tape) =>
+        tapeMemberWatches(() => cluster.channel(at), realClock, [tape], signal),
+      ),
+    )
     const wishes = [
       wish('of all from the start', { startRevision: 1 }),
       wish('of all from now', { previousAsked: false }),
@@ -30,15 +30,10 @@ export class Watches {
       wish('of some keys', { span: { key: KEYS[1], end: KEYS[4] } }),
     ]
     const clients = wishes.map((each, slot) => {
-      const tape = new WatchTape(each, now)
-      return {
-        tape,
-        running: tapeClientWatch(cluster.client(seed + slot), realClock, tape, signal),
-      }
+      const client = cluster.client(seed + slot)
+      return this.#keep(each, (tape) => tapeClientWatch(client, realClock, tape, signal))
     })
-    const all = [...members, ...clients]
-    this.tapes = all.map(({ tape }) => tape)
-    this.#running = Promise.all(all.map(({ running }) => running))
+    this.#running = Promise.all([...members, ...clients])
     // Whoever waits for the end hears of a failure.
     this.#running.catch(() => undefined)
   }
@@ -46,9 +41,8 @@ export class Watches {
   /** Gives each the time to tell of all up to `revision`, then ends them. */
   async end(revision: number): Promise<void> {
     const end = performance.now() + WATCH_TIMEOUT_MS
-    while (performance.now() < end && this.tapes.some(({ passed }) => passed < revision)) {
-      await wait(LOOK_INTERVAL_MS)
-    }
+    const isBehind = ({ outrun, passed }: WatchTape): boolean => !outrun && passed < revision
+    while (performance.now() < end && this.tapes.some(isBehind)) await wait(LOOK_INTERVAL_MS)
     await this.close()
   }
 
@@ -56,6 +50,15 @@ export class Watches {
   async close(): Promise<void> {
     this.#stop.abort()
     await this.#running
+  }
+
+  /** A watch that a compaction has ended is followed by one of just what that has left. */
+  async #keep(wanted: WatchWish, run: (tape: WatchTape) => Promise<void>): Promise<void> {
+    const tape = new WatchTape(wanted, this.#now)
+    this.tapes.push(tape)
+    await run(tape)
+    if (tape.compactedAt === undefined || this.#stop.signal.aborted) return
+    await this.#keep({ ...wanted, startRevision: tape.compactedAt }, run)
   }
 }
 

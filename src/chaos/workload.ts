@@ -15,6 +15,11 @@ export interface WorkloadContext {
   readonly zero: number
   /** Between two operations of one client, at most. */
   readonly thinkMs: number
+  /**
+   * No transaction reads a past revision. Where that is compacted, most releases of etcd refuse it
+   * at one member and apply it at the others (etcd-io/etcd#18667): no history is left to judge by.
+   */
+  readonly sparesEtcd?: boolean
   /** A number for each operation of the run. */
   readonly nextId: () => number
 }
@@ -32,7 +37,7 @@ export async function runClient(
     const id = context.nextId()
     const operation = randomOperation(random, memory, `v${id}`)
     const [nested, looksBack] = [random.below(4) === 0, random.below(8) === 0]
-    const past = looksBack ? pastRevision(random, memory) : 0
+    const past = looksBack && context.sparesEtcd !== true ? pastRevision(random, memory) : 0
     const options = { tells: random.below(2) === 0, nested, past }
     const record = await recorded(number, id, client, operation, options, context)
     memory = remember(memory, record)

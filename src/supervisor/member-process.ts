@@ -197,9 +197,10 @@ export class MemberProcess {
 /** What the last line of a log says, without its JSON. */
 function lastMessage(log: string): string {
   const lines = log.trim().split('\n')
-  // A crash of the runtime ends with its version; the line that names the error says more.
-  const crash = lines.find((line) => /^(Uncaught )?\w*Error\b/.test(line))
-  const line = crash ?? lines.at(-1) ?? ''
+  // A crash of the runtime ends with its version, and etcd's refusal of a flag with its usage; the
+  // line that names the error says more.
+  const cause = lines.find((line) => /^((Uncaught )?\w*Error|flag provided but)\b/.test(line))
+  const line = cause ?? lines.at(-1) ?? ''
   return parseLine(line)?.text ?? line
 }
 

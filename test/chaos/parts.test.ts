@@ -268,7 +268,11 @@ t.test('what a run has left can be judged again, and bad input is told', async (
   write('history.jsonl', records)
   write('events.jsonl', events)
   write('watches.jsonl', [randomWatch(random, events)])
+  write('promises.json', [{}])
   t.same(run('judge', dir), { status: 0, text: 'nothing was violated\n' })
+  const claim = { name: 'lock', key: 'lock/1', revision: 2, wonAt: 2, writes: [] }
+  write('promises.json', [{ claims: [claim] }])
+  t.match(run('judge', dir), { status: 1, text: /^PROBLEM lockShared: / })
   write('events.jsonl', events.slice(0, events.length / 2))
   const { status, text } = run('judge', dir)
   t.equal(status, 1)

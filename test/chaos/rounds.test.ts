@@ -23,6 +23,10 @@ t.test('a long run is rounds that can each be replayed, and are told together', 
   t.equal(whole.seconds, 5)
   const [first, second] = rounds.map(({ operations }) => operations.ok)
   t.ok(first && second && whole.operations.ok === first + second)
+  // Here, where no fault can keep a load from its work.
+  for (const [what, count] of Object.entries(whole.judged)) {
+    t.ok(count > 0, `the judges were given ${count} ${what}`)
+  }
   const page = readFileSync(whole.timeline, 'utf8')
   for (const [, file = ''] of page.matchAll(/href="([^"]+)"/g)) t.ok(existsSync(join(dir, file)))
   t.match(page, /seed 5<.*seed 6</s)
@@ -39,6 +43,7 @@ t.test('a Ctrl-C ends a run early, and what has happened is judged', async (t) =
   program.signal('SIGINT')
   const { code } = await ended
   t.equal(code, 0, program.stdout)
+  t.match(program.stdout, /^also judged +\d+ leases, \d+ locks, /m)
   t.match(program.stdout, /nothing was violated/)
   t.same(
     runningCommands().filter((command) => command.includes(dir)),
