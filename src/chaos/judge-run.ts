@@ -1,14 +1,16 @@
 import {
   EventHistory,
   judgeAccess,
+  judgeByRevision,
   judgeClaims,
   judgeCompactions,
   judgeHashes,
   judgeLeases,
-  judgeLinearizability,
   judgeMembers,
+  judgeObjects,
   judgeObserver,
   judgeRecovery,
+  judgeRegisters,
   judgeRevisions,
   judgeWatch,
   type AccessRecord,
@@ -18,6 +20,7 @@ import {
   type HashRecord,
   type LeaseRecord,
   type MemberState,
+  type ObjectEvidence,
   type ObserverRecord,
   type OperationRecord,
   type RecoveryRecord,
@@ -46,6 +49,7 @@ export interface RunEvidence {
   /** Of all compactions, also of those that may have been done. */
   readonly compactedAt?: readonly number[]
   readonly access?: AccessEvidence
+  readonly objects?: ObjectEvidence | undefined
   readonly revisions?: readonly RevisionSeen[]
   /** With the time that the cluster was given. */
   readonly recovery?: RecoveryRecord & { readonly boundMs: number }
@@ -72,12 +76,14 @@ export function judgeRun(evidence: RunEvidence): RunVerdict {
   const { records, members, watches } = evidence
   const { claims = [], compactions = [], drift = 0, hashes = [], leases = [] } = evidence
   const { access = { records: [], terms: [] }, observers = [] } = evidence
-  const { compactedAt = [], recovery, revisions = [] } = evidence
+  const { compactedAt = [], objects, recovery, revisions = [] } = evidence
   const events = members[0]?.events ?? []
   const history = new EventHistory(events)
-  const { violations, keysUndecided } = judgeLinearizability(records, events)
+  // Without the writes of objects: too many of their outcomes are unknown for a search.
+  const { violations, keysUndecided } = judgeRegisters(records)
   const all = [
     ...judgeMembers(members),
+    ...judgeByRevision([...records, ...(objects?.writes ?? [])], events),
     ...violations,
     ...watches.flatMap((watch) => judgeWatch(watch, history, compactedAt)),
     ...judgeLeases(leases, records, history, drift),
@@ -86,6 +92,7 @@ export function judgeRun(evidence: RunEvidence): RunVerdict {
     ...judgeHashes(hashes),
     ...judgeCompactions(compactions, records),
     ...judgeAccess(access.records, access.terms),
+    ...(objects === undefined ? [] : judgeObjects(objects, history)),
     ...judgeRevisions(revisions),
     ...(recovery === undefined ? [] : judgeRecovery(recovery, recovery.boundMs)),
   ]

@@ -3,7 +3,7 @@
  *
  * Records of client operations and watch streams come in, violations with their evidence go out:
  * linearizability by revisions and, apart from them, by values and times; watch streams, members,
- * locks and leases against the final history; and the contract that every disk must keep.
+ * locks, leases and objects against the final history; and the contract that every disk must keep.
  * Invariants owned: a history that an atomic store can have made is never blamed, whatever the
  * outcomes that clients do not know; an undecided search is told as such, never as a pass. It must
  * never talk to a cluster, read a clock, or know how a history came about.
@@ -49,6 +49,7 @@ export {
   type LinearizabilityVerdict,
 } from './linearizability.ts'
 export { judgeMembers, type MemberState } from './members-judge.ts'
+export * from './object-judge.ts'
 export { judgeRecovery, type RecoveryRecord } from './recovery-judge.ts'
 export { judgeByRevision } from './revision-order.ts'
 export { judgeRevisions, type RevisionSeen } from './revisions-judge.ts'

@@ -29,11 +29,20 @@ import { CLIENTS } from './fault-kinds.ts'
 import type { SimHost } from './host.ts'
 import type { MemberCluster } from './member-cluster.ts'
 import { MemberTurnover } from './member-turnover.ts'
+import { ObjectLoad } from './object-load.ts'
 import { SimChannel } from './rpc-channel.ts'
 import type { World } from './world.ts'
 
 /** What clients do beside reading and writing a few keys. */
-export const WORKLOADS = ['leases', 'locks', 'compactions', 'access', 'upkeep', 'turnover'] as const
+export const WORKLOADS = [
+  'leases',
+  'locks',
+  'compactions',
+  'access',
+  'upkeep',
+  'turnover',
+  'objects',
+] as const
 
 /** One of {@link WORKLOADS}. */
 export type Workload = (typeof WORKLOADS)[number]
@@ -87,6 +96,7 @@ export class MemberLoad {
   readonly sharedTapes = SHARED_WISHES.map((wish) => new WatchTape(wish))
   readonly context: WorkloadContext
   readonly turnover: MemberTurnover
+  readonly objects: ObjectLoad | undefined
   readonly #host: SimHost
   readonly #cluster: MemberCluster
   /** Auth comes and goes, so all but its own users are root. */
@@ -116,7 +126,13 @@ export class MemberLoad {
     }
     this.#watch()
     this.turnover = new MemberTurnover(cluster, this.#host, this.connect())
-    this.#done = this.#run(world.seed * 1000, plan)
+    const seed = world.seed * 1000
+    if (plan.workloads.includes('objects')) {
+      // One stays with its member, as a member's own server does, and falls behind with it.
+      const servers = [this.connect(), this.connect(['m1'])]
+      this.objects = new ObjectLoad(servers, this.#host.log, seededRandom(seed + 701), this.context)
+    }
+    this.#done = this.#run(seed, plan)
   }
 
   /** A client of its own, which knows these members. */
@@ -195,7 +211,7 @@ export class MemberLoad {
     const kept = has('upkeep')
       ? runUpkeep(this.connect(), randomOf(601), context, signal)
       : undefined
-    await Promise.all([clients, turned, kept])
+    await Promise.all([clients, turned, kept, this.objects?.run(signal)])
     return {
       leases: (await leases).flat(),
       claims: (await claims).flat(),

@@ -1,8 +1,11 @@
-import { seededRandom } from '../base/index.ts'
+import { seededRandom, type Random } from '../base/index.ts'
 import { between, chance, pick } from './draw.ts'
 import { DAMAGING_FAULTS, SAFE_MODE_FAULTS, STEADY_FAULTS } from './fault-kinds.ts'
 import { WORKLOADS } from './member-load.ts'
 import type { MemberRunOptions } from './member-run.ts'
+
+/** Each is in every other run; the others are drawn apart. */
+const COMMON_WORKLOADS = WORKLOADS.filter((kind) => kind !== 'turnover' && kind !== 'objects')
 
 /**
  * Draws all that one seed decides at once: each plays with some faults and workloads, not with all,
@@ -10,12 +13,18 @@ import type { MemberRunOptions } from './member-run.ts'
  */
 export function drawMemberRun(seed: number): MemberRunOptions {
   const random = seededRandom(seed)
+  const drawn = drawWithoutObjects(random)
+  if (!chance(random, 0.25)) return drawn
+  return { ...drawn, load: { ...drawn.load, workloads: [...drawn.load.workloads, 'objects'] } }
+}
+
+function drawWithoutObjects(random: Random): MemberRunOptions {
   const readMode = chance(random, 0.3) ? 'lease' : 'safe'
   const known = readMode === 'lease' ? STEADY_FAULTS : SAFE_MODE_FAULTS
   const share = pick(random, [0.15, 0.3, 0.6])
   const snapshotCount = pick(random, [20, 100, 1_000, 10_000])
   const members = pick(random, [1, 2, 3, 3, 3, 3, 3, 3, 4, 5, 5, 7])
-  const workloads = WORKLOADS.filter((kind) => kind !== 'turnover' && chance(random, 0.5))
+  const workloads = COMMON_WORKLOADS.filter(() => chance(random, 0.5))
   const drawn = {
     members,
     readMode,

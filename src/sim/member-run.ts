@@ -91,6 +91,7 @@ export async function runMemberSeed(
       return state.then((found) => ({ ...found, access: access(name) }))
     }),
   )
+  const objects = load.objects && (await world.settle(load.objects.evidence(revision), QUIET_MS))
   const { records } = load
   const watches = load.tapes.map((tape) => tape.record(revision))
   const { hashes, revisions } = observer
@@ -100,6 +101,7 @@ export async function runMemberSeed(
     compactions,
     hashes,
     members,
+    objects,
     records,
     revisions,
     recovery: { ...recovery, boundMs: RECOVERY_MS },

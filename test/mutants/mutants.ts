@@ -502,6 +502,27 @@ const CLIENT: readonly Mutant[] = [
   },
 ]
 
+const OBJECTS: readonly Mutant[] = [
+  {
+    name: 'writes over an object that has changed since it was seen',
+    patch: patch('object/storage/object-store', '.if(this.#isStill(path, seen),', '.if('),
+    world: members(['objects']),
+    seedsMax: 3,
+  },
+  {
+    name: 'lists the latest objects before its cache has them',
+    patch: patch('object/storage/registry', 'await this.reached(revision)', 'void 0'),
+    world: members(['objects']),
+    seedsMax: 5,
+  },
+  {
+    name: 'keeps the watchers of objects when its cache has lost history',
+    patch: patch('object/rest/watch-feed', 'this.#cache.logs !== this.#logs', 'false'),
+    world: members(['objects', 'compactions'], ['isolate', 'crash']),
+    seedsMax: 10,
+  },
+]
+
 /** All of them, by the room that they break. */
 export const MUTANTS: readonly Mutant[] = [
   ...RAFT,
@@ -511,6 +532,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...ACCESS,
   ...LEASES,
   ...CLIENT,
+  ...OBJECTS,
 ]
 
 /** Throws when there is none of that name. */

@@ -2,7 +2,13 @@ import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import t from 'tap'
 import { aroundStore, type Disk, type DiskStore } from '../../src/base/index.ts'
-import { runMemberSeed, runMemberSeeds, type MemberRunOptions } from '../../src/sim/index.ts'
+import {
+  drawMemberRun,
+  runMemberSeed,
+  runMemberSeeds,
+  type MemberRunOptions,
+  type SeedReport,
+} from '../../src/sim/index.ts'
 import type { Minute } from './minute.ts'
 
 t.setTimeout(600_000)
@@ -58,7 +64,11 @@ t.test('seeds with faults and workloads as they are drawn, some of them twice', 
 t.test('seeds that have found a fault pass', async (t) => {
   // A read that met damage; a watch that was to begin with a write that never came.
   for (const seed of [73_500_031, 73_500_076]) {
-    await runMemberSeeds(seed, 1, 1, ({ problem }) => t.equal(problem, undefined, `seed ${seed}`))
+    // As they were drawn then.
+    const { load, ...drawn } = drawMemberRun(seed)
+    const workloads = load.workloads.filter((kind) => kind !== 'objects')
+    const report = ({ problem }: SeedReport) => t.equal(problem, undefined, `seed ${seed}`)
+    await runMemberSeeds(seed, 1, 1, report, { ...drawn, load: { ...load, workloads } })
   }
 })
 

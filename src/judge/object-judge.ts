@@ -1,0 +1,113 @@
+import type { EventHistory } from './event-history.ts'
+import { inSpan, type KeySpan, type OperationRecord } from './history.ts'
+import { violation, type Violation } from './violation.ts'
+
+/** One version of an object, with its key in the store. */
+export interface ObjectVersion {
+  readonly key: string
+  readonly revision: number
+  readonly text: string
+}
+
+/** What is deleted is told with its last text, and the revision at which it went. */
+export interface ObjectChange extends ObjectVersion {
+  readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
+}
+
+/** All objects in the order of their keys, as a cache had them for who wanted the latest. */
+export interface ObjectList {
+  /** The newest revision that was known when it was asked for. */
+  readonly notBefore: number
+  readonly revision: number
+  readonly objects: readonly ObjectVersion[]
+}
+
+/** One watch at one cache, which owes the changes behind `from` and up to `through`. */
+export interface ObjectWatch {
+  readonly from: number
+  readonly through: number
+  readonly told: readonly ObjectChange[]
+}
+
+/** The word that a version was gone at a revision, by whomever. */
+export interface ObjectRemoval {
+  readonly removed: ObjectVersion
+  readonly revision: number
+}
+
+/** What the users of an object storage did and were told. */
+export interface ObjectEvidence {
+  /** Has all objects, and nothing else. */
+  readonly span: KeySpan
+  /** As the swaps that they promise to be: `judgeByRevision` finds an update that was lost. */
+  readonly writes: readonly OperationRecord[]
+  readonly removals: readonly ObjectRemoval[]
+  readonly lists: readonly ObjectList[]
+  readonly watches: readonly ObjectWatch[]
+}
+
+/** Whether what was removed is gone, and lists and watches have told what the store had. */
+export function judgeObjects(
+  { lists, removals, span, watches }: ObjectEvidence,
+  history: EventHistory,
+): Violation[] {
+  const changes = changesIn(span, history)
+  return [
+    ...removals.flatMap((removal) => judgeRemoval(removal, history)),
+    ...lists.flatMap((list) => judgeList(list, span, history)),
+    ...watches.flatMap((watch) => judgeTold(watch, changes)),
+  ]
+}
+
+function judgeRemoval({ removed, revision }: ObjectRemoval, history: EventHistory): Violation[] {
+  const left = history.get(removed.key, revision)
+  if (left === undefined || left.createRevision > removed.revision) return []
+  return [violation('lostWrite', `a removed object is there at ${revision}`, [show(removed)])]
+}
+
+function judgeList(list: ObjectList, span: KeySpan, history: EventHistory): Violation[] {
+  const { notBefore, objects, revision } = list
+  const what = `a list of objects at revision ${revision}`
+  if (revision < notBefore) return [violation('staleRead', `${what} follows ${notBefore}`, [])]
+  if (revision > history.lastRevision) return [violation('futureRead', `${what} never was`, [])]
+  const told = objects.map(show).join(', ')
+  const due = history
+    .range(span, revision)
+    .map(({ key, modRevision, value }) => show({ key, revision: modRevision, text: value }))
+    .join(', ')
+  if (told === due) return []
+  return [violation('wrongRead', `${what} is not the store's`, [`told ${told}`, `due ${due}`])]
+}
+
+function judgeTold(watch: ObjectWatch, changes: readonly ObjectChange[]): Violation[] {
+  const { from, through } = watch
+  const what = `a watch of objects from revision ${from} to ${through}`
+  const told = watch.told.map(showChange)
+  const due = changes.filter(({ revision }) => revision > from && revision <= through)
+  const lines = due.map(showChange)
+  const missed = lines.filter((line) => !told.includes(line))
+  if (missed.length > 0) return [violation('watchGap', `${what} has missed changes`, missed)]
+  const more = told.filter((line, at) => !lines.includes(line) || told.indexOf(line) < at)
+  if (more.length > 0) return [violation('watchRepeat', `${what} was told too much`, more)]
+  const isInOrder = told.every((line, at) => line === lines[at])
+  return isInOrder ? [] : [violation('watchOrder', `${what} is out of order`, told)]
+}
+
+function changesIn(span: KeySpan, history: EventHistory): ObjectChange[] {
+  return history.events
+    .filter(({ key }) => inSpan(span, key))
+    .map((event) => {
+      const { key, revision } = event
+      const before = history.get(key, revision - 1)?.value
+      if (event.type === 'delete') return { type: 'DELETED', key, revision, text: before ?? '' }
+      return { type: before === undefined ? 'ADDED' : 'MODIFIED', key, revision, text: event.value }
+    })
+}
+
+function showChange(change: ObjectChange): string {
+  return `${change.type} ${show(change)}`
+}
+
+function show({ key, revision, text }: ObjectVersion): string {
+  return `${key} at ${revision}: ${text}`
+}
