@@ -109,10 +109,12 @@ export const SCENARIOS: readonly Scenario[] = [
     'member/membership',
     'S23: ',
   ]),
-  scenario('S24', 'clients with newer revisions than a restored backup (#16028)', [
-    'backup/backup',
-    'a bumped revision rules out all that clients remember',
-  ]),
+  scenario(
+    'S24',
+    'clients with newer revisions than a restored backup (#16028)',
+    ['backup/backup', 'a bumped revision rules out all that clients remember'],
+    ['scenarios/restore', 'S24: '],
+  ),
   scenario('S25', 'the holder of a lock is away for longer than its lease (#11456)', [
     'scenarios/lives',
     'S25: ',
