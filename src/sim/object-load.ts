@@ -99,8 +99,9 @@ export class ObjectLoad {
     const removes = seen !== undefined && chance(random, 0.3)
     const asked = removes ? store.remove(path, seen) : store.write(path, seen, text)
     const result = await ignoreFaults(asked)
-    // A try without an answer may have been done even so, and a removal may be another's.
-    let outcome: Outcome = { type: 'unknown', error: result?.type ?? 'failed' }
+    // That of a removal stays unknown where it is done: it may be another's.
+    let outcome: Outcome = { type: 'unknown', error: 'it may be done' }
+    if (result?.type === 'changed') outcome = { type: 'fail', error: 'it has changed' }
     if (result?.type === 'done') {
       const { revision } = result.stored
       this.#know(revision)

@@ -11,6 +11,7 @@ import {
   RUSH,
   SCANT,
   sleepy,
+  UNANSWERED,
   type MutantWorld,
 } from './worlds.ts'
 
@@ -508,6 +509,16 @@ const OBJECTS: readonly Mutant[] = [
     patch: patch('object/storage/object-store', '.if(this.#isStill(path, seen),', '.if('),
     world: members(['objects']),
     seedsMax: 3,
+  },
+  {
+    name: 'takes an unanswered write of an object for not done when another has followed',
+    patch: patch(
+      'object/storage/object-store',
+      'throw unknown;',
+      "return { type: 'changed', stored };",
+    ),
+    world: UNANSWERED,
+    seedsMax: 80,
   },
   {
     name: 'lists the latest objects before its cache has them',

@@ -39,6 +39,17 @@ export const RUSH: MutantWorld = {
   },
 }
 
+/** Writers of objects whose answers are long on their way, and often lost. */
+export const UNANSWERED: MutantWorld = {
+  type: 'members',
+  options: {
+    ...STORM,
+    lifeMs: 20_000,
+    load: { ...STORM.load, clients: 0, thinkMs: 100, workloads: ['objects'] },
+    faults: { kinds: ['slowNetwork', 'slowDisk', 'crash', 'pause'], everyMs: 700, lastsMs: 4_000 },
+  },
+}
+
 /** Members that need a state again and again, from leaders that change, over slow ways. */
 export const HASTE = {
   ...STORM,

@@ -53,3 +53,12 @@ void t.test('what may be done is not said to have failed', async (t) => {
   t.match(await api.call('PUT', ONE, made('b')), { code: 504, reason: 'Timeout' })
   t.match(await api.call('GET', ONE), { data: { value: 'b' } })
 })
+
+void t.test('nor where another write has followed it, and it is not done again', async (t) => {
+  const { api, loseNext } = await startRig(t)
+  loseNext(() => api.call('PUT', ONE, made('b')))
+  t.match(await api.call('POST', PLACE, made('a')), { code: 504, reason: 'Timeout' })
+  loseNext(() => api.call('PUT', ONE, made('d')))
+  t.match(await api.call('PUT', ONE, made('c')), { code: 504, reason: 'Timeout' })
+  t.match(await api.call('GET', ONE), { data: { value: 'd' } })
+})

@@ -69,8 +69,8 @@ export class ObjectStore implements ObjectAccess {
 
   /**
    * A write that was not answered may be done, or come yet. Where something is replaced it can be
-   * repeated: no version comes twice, so one of them is done at most, and what is there then says
-   * whose it was.
+   * repeated: no version comes twice, so one of them is done at most, and what is there then may
+   * say whose it was.
    */
   async #replace(
     path: string,
@@ -95,12 +95,13 @@ export class ObjectStore implements ObjectAccess {
         const [found] = results
         const kv = found?.type === 'range' ? found.kvs[0] : undefined
         const stored = this.#stored(path, kv)
-        if (attempt === 1) return { type: 'changed', stored }
-        if (text !== undefined) return writtenOrChanged(stored, text)
+        if (unknown === undefined) return { type: 'changed', stored }
+        if (text !== undefined) return doneIfOurs(stored, text, unknown)
         // Where it is gone somebody may have made another by now.
         const isGone = kv === undefined || kv.createRevision > (seen?.revision ?? 0)
         return isGone ? { type: 'done', stored: written } : { type: 'changed', stored }
       } catch (error) {
+        if (error === unknown) throw error
         const isUnknown = error instanceof ClientError && error.code === 'unknownOutcome'
         if (isUnknown) unknown ??= error
         // Whatever ends the others, the first may be done.
@@ -117,8 +118,7 @@ export class ObjectStore implements ObjectAccess {
   /** Where there is nothing, what was new may have been made and deleted: it is not made again. */
   async #look(path: string, text: Buffer, error: ClientError): Promise<WriteResult> {
     const stored = await this.read(path).catch(() => undefined)
-    if (stored === undefined) throw error
-    return writtenOrChanged(stored, text)
+    return doneIfOurs(stored, text, error)
   }
 
   #stored(path: string, kv: KeyValue | undefined): StoredObject | undefined {
@@ -126,8 +126,15 @@ export class ObjectStore implements ObjectAccess {
   }
 }
 
-/** Whose the version is that is there after a write without an answer. */
-function writtenOrChanged(stored: StoredObject | undefined, text: Buffer): WriteResult {
-  const isOurs = stored?.text.equals(text) === true
-  return isOurs ? { type: 'done', stored } : { type: 'changed', stored }
+/**
+ * What is there after a write without an answer. Where it is another's, ours may have come before
+ * it: to say `changed` would have a patch applied twice. So that throws `unknown`.
+ */
+function doneIfOurs(
+  stored: StoredObject | undefined,
+  text: Buffer,
+  unknown: ClientError,
+): WriteResult {
+  if (stored?.text.equals(text) !== true) throw unknown
+  return { type: 'done', stored }
 }
