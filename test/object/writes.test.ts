@@ -138,3 +138,17 @@ void t.test('YAML means what it means to Kubernetes', async (t) => {
   const read = await api.send('GET', `${HOME}/pods/a`, undefined, { accept: 'application/yaml' })
   t.match(await read.text(), /sure: "yes"/)
 })
+
+void t.test('a JSON patch that is made again adds nothing twice', async (t) => {
+  const api = await startApi(t, () => new Promise((go) => setTimeout(go, 20)))
+  await api.call('POST', MAPS, { metadata })
+  const hold = async (value: string): Promise<void> => {
+    const patch = [
+      { op: 'add', path: '/metadata/finalizers', value: [] },
+      { op: 'add', path: '/metadata/finalizers/-', value },
+    ]
+    const reply = await api.call('PATCH', `${MAPS}/a`, patch, 'application/json-patch+json')
+    t.same(partOf(reply, 'metadata')['finalizers'], [value])
+  }
+  await Promise.all(['a.b/c', 'a.b/d', 'a.b/e'].map(hold))
+})

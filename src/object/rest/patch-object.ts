@@ -61,8 +61,9 @@ function applyOperations(live: JsonObject, patch: JsonValue): JsonObject {
   }
   const operations = patch as unknown as Parameters<typeof jsonPatch.applyPatch>[1]
   try {
-    checkCopies(live, operations)
-    return jsonPatch.applyPatch(live, operations, true, false).newDocument
+    // An operation may change what an earlier one has added, and the patch may be made again.
+    checkCopies(live, structuredClone(operations))
+    return jsonPatch.applyPatch(live, structuredClone(operations), true, false).newDocument
   } catch (error) {
     if (error instanceof PatchError) throw error
     throw new PatchError('unfit', errorText(error).split('\n', 1)[0] ?? '')
