@@ -235,3 +235,16 @@ void t.test('bodies that would fill the memory or the stack', async (t) => {
   t.ok(grown < 300, `${Math.round(grown)} MiB more`)
   t.match(await api.call('GET', `${PLACE}/a`), { metadata: { name: 'a' } }, 'others are served')
 })
+
+void t.test('YAML says no more than JSON could', async (t) => {
+  const api = await startApi(t)
+  // The library does not count aliases of what is empty.
+  const levels = Array.from({ length: 40 }, (_, at) => `&a${at + 1} [*a${at}, *a${at}]`)
+  for (const [data, why] of [
+    [`[&a0 [], ${levels.join()}]`, /excessive aliasing/],
+    ['&a {a: *a}', /too deeply/],
+    ['.inf', /unsupported value/],
+  ] as const) {
+    refused(t, await send(api, `data: ${data}`, 'application/yaml'), 400, 'BadRequest', why)
+  }
+})

@@ -12,7 +12,7 @@ import type { JsonValue } from '../../proto/index.ts'
 import { pathText } from '../scheme/canonical.ts'
 import { MalformedObjectError } from '../scheme/errors.ts'
 import { textOf } from '../scheme/json.ts'
-import { checkYamlNesting, parseJson } from '../scheme/nesting.ts'
+import { checkYamlNesting, checkYamlValue, parseJson } from '../scheme/nesting.ts'
 import { duplicateKeys } from './duplicate-keys.ts'
 
 /** Aliases that a person writes; more of them, one within another, would fill the memory. */
@@ -67,6 +67,7 @@ function parsedYaml(text: string): Parsed {
     const [problem] = document.errors
     if (problem !== undefined) throw new MalformedObjectError(`yaml: ${problem.message}`)
     const value = document.toJS({ maxAliasCount: ALIASES_MAX }) as JsonValue
+    checkYamlValue(value)
     return { value, doubles: doublesIn(document) }
   } catch (error) {
     // Of aliases; anything else is no fault of the text.

@@ -8,6 +8,9 @@ import { MalformedObjectError } from './errors.ts'
  */
 const NESTING_MAX = 200
 
+/** More than the longest body holds when it is written out. */
+const VALUES_MAX = 2 << 20
+
 /** What the lexer of YAML says before a scalar. */
 const SCALAR = '\u001f'
 
@@ -56,6 +59,21 @@ export function checkYamlNesting(text: string): void {
     isStart = token === '\n' || token === '\r\n'
     checkDepth(inBrackets + inLine)
   }
+}
+
+/** Aliases make more of a text than it shows, up to a value that holds itself. */
+export function checkYamlValue(whole: unknown): void {
+  let count = 0
+  const check = (value: unknown, depth: number): void => {
+    checkDepth(depth)
+    if (++count > VALUES_MAX) throw new MalformedObjectError('yaml: excessive aliasing')
+    if (typeof value === 'number' && !Number.isFinite(value)) {
+      throw new MalformedObjectError(`json: unsupported value: ${value}`)
+    }
+    if (typeof value !== 'object' || value === null) return
+    for (const inner of Object.values(value)) check(inner, depth + 1)
+  }
+  check(whole, 0)
 }
 
 function checkDepth(depth: number): void {
