@@ -6,7 +6,7 @@ import { isObject, objectsOf, textIn } from '../scheme/json.ts'
 import { isOverBudget, renewBudget } from './budget.ts'
 import { celRule, optional } from './cel.ts'
 import { celValue, schemaOf } from './cel-value.ts'
-import { sameItem } from './unchanged.ts'
+import { formerItems } from './unchanged.ts'
 
 const BROKE =
   'validation failed due to running out of cost budget, no further validation rules will be run'
@@ -44,8 +44,9 @@ function inside(
     // Items without keys have no past of their own: they are unchanged where their list is.
     if (schema['x-kubernetes-list-type'] !== 'map' && isDeepStrictEqual(value, live)) return []
     const items = isObject(schema['items']) ? schema['items'] : {}
+    const former = formerItems(schema, live)
     return (value as readonly JsonValue[]).flatMap((item, index) =>
-      within(items, item, sameItem(schema, item, live), `${at}[${index}]`),
+      within(items, item, former(item), `${at}[${index}]`),
     )
   }
   if (!isObject(value)) return []

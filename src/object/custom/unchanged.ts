@@ -27,8 +27,9 @@ function keptParts(
   if (isDeepStrictEqual(value, live)) return [at]
   if (!isObject(value) || !isObject(live)) {
     const items: readonly JsonValue[] = Array.isArray(value) ? value : []
+    const former = formerItems(schema, live)
     return items.flatMap((item, slot) => {
-      return keptParts(partOf(schema, 'items'), item, sameItem(schema, item, live), `${at}/${slot}`)
+      return keptParts(partOf(schema, 'items'), item, former(item), `${at}/${slot}`)
     })
   }
   return Object.entries(value).flatMap(([name, inner]) => {
@@ -38,13 +39,13 @@ function keptParts(
 }
 
 /** What an item was before is known only where items have keys. */
-export function sameItem(
+export function formerItems(
   schema: JsonObject,
-  item: JsonValue,
   live: JsonValue | undefined,
-): JsonValue | undefined {
+): (item: JsonValue) => JsonValue | undefined {
   const keys = schema['x-kubernetes-list-map-keys']
-  if (!Array.isArray(keys) || !isObject(item)) return undefined
-  const names = keys as readonly string[]
-  return objectsOf(live).find((other) => names.every((key) => other[key] === item[key]))
+  if (!Array.isArray(keys)) return () => undefined
+  const keyOf = (item: JsonObject): string => JSON.stringify(keys.map((key: string) => item[key]))
+  const byKey = new Map(objectsOf(live).map((item) => [keyOf(item), item]))
+  return (item) => (isObject(item) ? byKey.get(keyOf(item)) : undefined)
 }
