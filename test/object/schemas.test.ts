@@ -1,4 +1,6 @@
 import t, { type Test } from 'tap'
+import { structuralType } from '../../src/object/custom/structural-schema.ts'
+import { canonicalObject } from '../../src/object/scheme/canonical.ts'
 import type { JsonObject, JsonValue } from '../../src/proto/index.ts'
 import { startApi, type ApiCaller, type Reply } from './api-rig.ts'
 
@@ -134,3 +136,16 @@ void t.test(
     t.match(await define(api, text, 'v2'), { message: /"v1": must appear in spec.versions/ })
   },
 )
+
+void t.test('pruning loses nothing that may stay, and makes no object of a null', async (t) => {
+  const type = structuralType('Shop', { ...object({ apiVersion: text, kind: text }), ...free })
+  const parts = { spec: { a: 1 }, status: { b: 2 } }
+  t.match(canonicalObject(type, { apiVersion: 'v1', kind: 'Shop', ...parts }), parts)
+
+  const door = object({ color: text })
+  const maybe = { ...door, nullable: true }
+  const api = await withShops(t, object({ a: list(maybe), b: map(maybe), c: list(door) }))
+  const nulls = { a: [null], b: { back: null } }
+  t.strictSame(await tried(api, nulls), nulls)
+  t.match(await tried(api, { c: [null] }), /must be of type object/)
+})

@@ -41,8 +41,8 @@ function fieldOf(path: string, name: string, schema: JsonObject): FieldSchema {
   if (inner === undefined) return field(name, schema, objectIn(path, schema))
   const nested = innerOf(inner) === undefined ? undefined : fieldOf(path, name, inner)
   const many = { ...field(name, schema, nested ? undefined : objectIn(path, inner)), nested }
-  if (schema['type'] === 'array') return { ...many, shape: 'list' }
-  return { ...many, shape: 'map', dropsNullValues: inner['nullable'] !== true }
+  if (schema['type'] === 'array') return { ...many, shape: 'list', nullItems: 'kept' }
+  return { ...many, shape: 'map', nullItems: inner['nullable'] === true ? 'kept' : 'dropped' }
 }
 
 /** The schema of a list's items, or of a map's values. */

@@ -54,7 +54,7 @@ class Reader {
       for (const name of ['kind', 'apiVersion']) {
         const text = given[name]
         if (text === undefined) continue
-        known++
+        if (!type.byName.has(name)) known++
         if (typeof text === 'string' && text !== '') out[name] = text
       }
     }
@@ -124,7 +124,7 @@ class Reader {
     const given = this.#fields(value, `map[string]${goType(field)}`)
     // By key, as Go writes them. A key may be any text, `__proto__` too.
     const entries = Object.keys(given)
-      .filter((key) => given[key] !== null || field.dropsNullValues !== true)
+      .filter((key) => given[key] !== null || field.nullItems !== 'dropped')
       .toSorted()
       .map((key) => {
         const item = given[key] ?? null
@@ -138,7 +138,8 @@ class Reader {
 
   #value(field: FieldSchema, value: JsonValue): JsonValue {
     const { scalar, object, nested } = field
-    if (nested !== undefined && value !== null) return this.#shaped(nested, value)
+    if (value === null && field.nullItems === 'kept') return null
+    if (nested !== undefined) return this.#shaped(nested, value)
     if (object !== undefined) return this.object(object(), value ?? {})
     if (scalar !== undefined && SCHEMA_OR.has(scalar)) return this.#schemaOr(value)
     const form = jsonForms[scalar ?? 'json']

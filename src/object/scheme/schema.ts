@@ -37,8 +37,8 @@ export interface FieldSchema {
   readonly isPointer: boolean
   /** Null is a value of it, and no other word for its absence. */
   readonly keepsNull: boolean
-  /** Of a definition's map: a key whose value is null is not there. */
-  readonly dropsNullValues?: boolean
+  /** What becomes of a null in a definition's list or map; in others it is a zero. */
+  readonly nullItems?: 'kept' | 'dropped'
   /** Written in JSON also when it is empty. */
   readonly isKept: boolean
   readonly isRequired: boolean
