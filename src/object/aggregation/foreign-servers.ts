@@ -4,7 +4,7 @@ import { errorText } from '../../base/index.ts'
 import type { JsonObject } from '../../proto/index.ts'
 import { MASTERS, type User } from '../identity/user.ts'
 import { ApiError } from '../rest/api-error.ts'
-import { readBody } from '../rest/call.ts'
+import { BodyReader } from '../rest/body-reader.ts'
 import type { World } from '../rest/world.ts'
 import { parseJson } from '../scheme/nesting.ts'
 import { ForeignVersions, type ForeignVersion } from './foreign-versions.ts'
@@ -34,9 +34,11 @@ export class ForeignServers {
   readonly #world: Pick<World, 'main' | 'random' | 'frontProxy'>
   /** A connection a call: one that is kept may end just as it is used. */
   readonly #agent = new Agent()
+  readonly #bodies: BodyReader
 
-  constructor(world: Pick<World, 'main' | 'random' | 'frontProxy'>) {
+  constructor(world: Pick<World, 'clock' | 'main' | 'random' | 'frontProxy'>) {
     this.#world = world
+    this.#bodies = new BodyReader(world.clock)
     this.versions = new ForeignVersions(world.main.registry)
   }
 
@@ -80,7 +82,7 @@ export class ForeignServers {
           .on('error', reject)
           .end()
       })
-      const text = (await readBody(answer)).toString()
+      const text = (await this.#bodies.read(answer, DESCRIPTION_MS)).toString()
       if (answer.statusCode === 200) return parseJson(text) as JsonObject
       throw new Error(`bad status: ${answer.statusCode}`)
     })

@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http'
+import { parseDuration } from '../../base/index.ts'
 import type { User } from '../identity/user.ts'
 import type { Kind } from '../scheme/kinds.ts'
 import { objectPath } from '../storage/registry-path.ts'
@@ -27,24 +28,17 @@ export interface Call {
   readonly form: Form
   readonly request: IncomingMessage
   readonly user: User
+  /** Reads the whole body, once. Rejects with `ApiError`. */
+  readonly body: () => Promise<Buffer>
 }
 
-/** Of a request body: as much as the store takes, with room for other forms of the same. */
-const BODY_BYTES_MAX = 3 << 20
+const TIMEOUT_MS_MAX = 60_000
 
-/** The whole body. Throws `ApiError` when it is longer than any object may be. */
-export async function readBody(request: IncomingMessage): Promise<Buffer> {
-  const pieces: Buffer[] = []
-  let size = 0
-  for await (const piece of request as AsyncIterable<Buffer>) {
-    size += piece.length
-    if (size > BODY_BYTES_MAX) {
-      const message = `Request entity too large: limit is ${BODY_BYTES_MAX}`
-      throw new ApiError('RequestEntityTooLarge', message)
-    }
-    pieces.push(piece)
-  }
-  return Buffer.concat(pieces)
+/** Kubernetes' minute, or less where the client says so. Throws `ApiError`. */
+export function timeoutIn(query: URLSearchParams): number {
+  const asked = parseDuration(query.get('timeout') || '0')
+  if (asked !== undefined) return Math.min(asked || Infinity, TIMEOUT_MS_MAX)
+  throw new ApiError('BadRequest', 'invalid timeout specified in the request URL')
 }
 
 /** Where the object of a call is. */

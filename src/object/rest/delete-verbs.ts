@@ -5,7 +5,7 @@ import { isObject, textIn, textOf } from '../scheme/json.ts'
 import { typeSchema } from '../scheme/types.ts'
 import { metaAnswer } from './answer.ts'
 import { ApiError, successStatus } from './api-error.ts'
-import { isDryRun, pathOf, readBody, selectionOf, type Call } from './call.ts'
+import { isDryRun, pathOf, selectionOf, type Call } from './call.ts'
 import { deleteObject, type DeleteOptions } from './delete-object.ts'
 import { isGivenBack } from './given-back.ts'
 import { listAnswer } from './list-answer.ts'
@@ -56,7 +56,7 @@ export async function removeMany(world: World, call: Call): Promise<Outcome> {
 }
 
 async function deleteOptions(world: World, call: Call): Promise<DeleteOptions> {
-  const body = await readBody(call.request)
+  const body = await call.body()
   const encoding = readContentType(call.request.headers['content-type'])
   if (body.length === 0) return readDeleteOptions(world, call, {})
   const schema = typeSchema('meta.v1.DeleteOptions')

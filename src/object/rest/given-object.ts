@@ -3,13 +3,13 @@ import { metadataOf, withMetadata } from '../registry/metadata.ts'
 import { kindSchema } from '../scheme/kind-schema.ts'
 import { textIn } from '../scheme/json.ts'
 import { ApiError } from './api-error.ts'
-import { readBody, validationOf, type Call } from './call.ts'
+import { validationOf, type Call } from './call.ts'
 import { readContentType } from './negotiate.ts'
 import { readObject, type Expected, type ReadObject } from './read-object.ts'
 
 /** The object in the body of a call. Throws `ApiError`. */
 export async function givenObject(call: Call): Promise<ReadObject> {
-  const body = await readBody(call.request)
+  const body = await call.body()
   const encoding = readContentType(call.request.headers['content-type'])
   return readObject(body, encoding, expected(call), validationOf(call))
 }

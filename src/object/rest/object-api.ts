@@ -11,7 +11,8 @@ import { MalformedObjectError } from '../scheme/errors.ts'
 import type { ObjectPlace } from '../storage/object-place.ts'
 import { metaAnswer } from './answer.ts'
 import { ApiError, nothingHere } from './api-error.ts'
-import { queryOf } from './call.ts'
+import { BodyReader } from './body-reader.ts'
+import { queryOf, timeoutIn } from './call.ts'
 import { Conversions } from './conversions.ts'
 import { Health } from './health.ts'
 import { KindTable, type Served } from './kind-table.ts'
@@ -44,6 +45,7 @@ export class ObjectApi {
   readonly #health: Health
   readonly #conversions: Conversions
   readonly #others: ForeignServers
+  readonly #bodies: BodyReader
 
   /** `elsewhere` are the kinds that have a store of their own, by where they would be here. */
   constructor(
@@ -56,6 +58,7 @@ export class ObjectApi {
     this.#elsewhere = elsewhere
     this.#log = log
     this.#prepare = prepare
+    this.#bodies = new BodyReader(world.clock)
     this.#kinds = new KindTable(world.main.registry)
     this.#others = new ForeignServers(world)
     this.#self = new SelfDescription(this.#kinds, this.#others, world)
@@ -72,6 +75,7 @@ export class ObjectApi {
       const refusal = error instanceof ApiError ? error : storeRefusal(error)
       const known = refusal ?? this.#unexpected(request, error)
       if (response.headersSent) return void response.end()
+      if (known.code === 'Timeout' && !request.complete) response.setHeader('connection', 'close')
       const wait = known.details?.['retryAfterSeconds']
       if (typeof wait === 'number') response.setHeader('retry-after', wait)
       const answer = metaAnswer(known.status, known.toStatus(), errorForm(request))
@@ -109,7 +113,8 @@ export class ObjectApi {
     const form = { ...readAccept(request.headers.accept), includes }
     const place = { ...this.#world, ...this.#elsewhere.get(served.home) }
     await loaded(place)
-    const asked = { ...served, target, query, form, request, user }
+    const body = (): Promise<Buffer> => this.#bodies.read(request, timeoutIn(query))
+    const asked = { ...served, target, query, form, request, user, body }
     const { world, call } = this.#conversions.seen(place, asked)
     if (watches) return serveWatch(world, call, response)
     const { answer, warnings } = await routeOf(call)(world, call)

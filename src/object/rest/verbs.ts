@@ -9,7 +9,7 @@ import { convertObject } from '../scheme/convert.ts'
 import { partOf } from '../scheme/json.ts'
 import { objectAnswer, type Answer } from './answer.ts'
 import { ApiError, invalid, notFound } from './api-error.ts'
-import { numberIn, pathOf, readBody, selectionOf, validationOf, type Call } from './call.ts'
+import { numberIn, pathOf, selectionOf, validationOf, type Call } from './call.ts'
 import { checkName, expected, givenObject, inNamespace } from './given-object.ts'
 import { generatedName } from './identity.ts'
 import { listAnswer } from './list-answer.ts'
@@ -136,7 +136,7 @@ function checkVersionNamed({ kind, target }: Call, object: JsonObject): void {
 export async function patch(world: World, call: Call): Promise<Outcome> {
   const { kind, query, request } = call
   const type = readPatchType(request.headers['content-type'])
-  const body = await readBody(request)
+  const body = await call.body()
   const target = writeTarget(world, call)
   if (type !== 'apply') return change(world, call, readPatch(kind, type, body))
   if (query.get('fieldManager') === null) {
