@@ -13,7 +13,7 @@ import { numberIn, pathOf, selectionOf, validationOf, type Call } from './call.t
 import { checkName, expected, givenObject, inNamespace } from './given-object.ts'
 import { generatedName } from './identity.ts'
 import { listAnswer } from './list-answer.ts'
-import { readVersion } from './list-objects.ts'
+import { readVersion, waitFor } from './list-objects.ts'
 import { readPatch, readPatchType } from './patch-object.ts'
 import { checkFields, readObject } from './read-object.ts'
 import {
@@ -38,8 +38,7 @@ export async function get(world: World, call: Call): Promise<Outcome> {
   const { kind, target, query } = call
   const version = query.get('resourceVersion') ?? ''
   const path = pathOf(call)
-  readVersion(version)
-  // What the store has is never older than anything that was asked for.
+  if (version !== '') await waitFor(world.registry, readVersion(version))
   const isAtHand = version === '0' && world.convert === undefined
   const known = isAtHand ? world.registry.index.get(path)?.stored : undefined
   const stored = known ?? (await world.store.read(path))
