@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { deferred, TIMER_MS_MAX } from '../base/index.ts'
 import type { Codec, Encodable, Method } from '../proto/index.ts'
 import { canceled, deadlineExceeded, encodeReply, unknownMethod, wholeReply } from './answers.ts'
@@ -19,6 +20,8 @@ export function localChannel(services: ServiceTable, isTrusted = false): Channel
   const routes = routesOf(services)
   const names = new Set(Object.keys(services))
   const closing = new AbortController()
+  // Each call listens for as long as it runs.
+  setMaxListeners(0, closing.signal)
   const find = (path: string): Route => {
     const route = routes.get(path)
     if (route === undefined) throw unknownMethod(path, names)

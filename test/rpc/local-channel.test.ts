@@ -40,3 +40,12 @@ void t.test('a handler that waits for requests hears that its caller is gone', a
   t.ok(ends[0] instanceof RpcError)
   t.match(ends, [{ code: 'Canceled' }])
 })
+
+void t.test('many calls at once are not taken for a leak, and end with the channel', async (t) => {
+  const warnings = t.capture(process, 'emitWarning')
+  const channel = localChannel(testServices().services)
+  const calls = Array.from({ length: 20 }, () => channel.unary(range, { key: Buffer.from('slow') }))
+  channel.close()
+  await Promise.all(calls.map((call) => t.rejects(call)))
+  t.equal(warnings().length, 0)
+})
