@@ -149,3 +149,33 @@ void t.test('pruning loses nothing that may stay, and makes no object of a null'
   t.strictSame(await tried(api, nulls), nulls)
   t.match(await tried(api, { c: [null] }), /must be of type object/)
 })
+
+void t.test('a default that came later is read with what was stored before', async (t) => {
+  const name = { ...text, default: 'shop' }
+  const api = await withShops(t, object({ name }))
+  await apply(api, {})
+  t.match(await api.call('GET', SHOPS), { items: [{ spec: { name: 'shop' } }] })
+  await define(api, object({ name, color: { ...text, default: 'red' } }))
+  // A list waits until all that was written is known.
+  await api.call('GET', SHOPS)
+  const filled = { metadata: { generation: 1 }, spec: { color: 'red' } }
+  t.match(await api.call('GET', `${SHOPS}/a`), filled)
+  t.match(await api.call('GET', SHOPS), { items: [filled] })
+  t.match(await api.call('GET', `${SHOPS}?watch=1&timeoutSeconds=1`), { object: filled })
+  const label = { metadata: { labels: { a: 'b' } } }
+  t.match(await api.call('PATCH', `${SHOPS}/a`, label, 'application/merge-patch+json'), filled)
+})
+
+void t.test('a default is held to its schema', async (t) => {
+  const api = await startApi(t)
+  const ruled = { ...text, 'x-kubernetes-validations': [{ rule: 'size(self) < 2' }] }
+  for (const [schema, message] of [
+    [{ ...text, default: 1 }, /properties\[spec\]\.default: .* must be of type string/],
+    [{ ...list(text), default: 'a' }, /must be of type array/],
+    [list(object({ a: { ...text, enum: ['b'], default: 'c' } })), /Unsupported value: "c"/],
+    [{ ...object({ a: text }), default: { b: '' } }, /must not have unknown fields/],
+    [{ ...ruled, default: 'long' }, /failed rule/],
+  ] as const) {
+    t.match(await define(api, schema), { code: 422, message })
+  }
+})

@@ -1,5 +1,6 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { nameOf } from '../registry/metadata.ts'
+import { hasDefaults, withDefaults } from '../scheme/defaults.ts'
 import type { Kind, Subresource } from '../scheme/kinds.ts'
 import { structuralType } from './structural-schema.ts'
 import { isObject, objectsOf, partOf, textIn } from '../scheme/json.ts'
@@ -9,13 +10,24 @@ const OF_OBJECT = ['get', 'patch', 'update']
 
 /** The kinds that a CustomResourceDefinition adds, one a served version, the newest first. */
 export function customKinds(definition: JsonObject): readonly CustomKind[] {
+  const kinds = allVersions(definition)
+  const types = new Map(kinds.map(({ apiVersion, schema }) => [apiVersion, schema()]))
+  // By the version in which it is stored, which need not be served.
+  const fill = (stored: JsonObject): JsonObject => {
+    const type = types.get(textIn(stored, 'apiVersion'))
+    return type === undefined ? stored : withDefaults(type, stored)
+  }
+  const filled = [...types.values()].some(hasDefaults) ? fill : undefined
+  return kinds.flatMap((kind) => (kind.isServed ? [{ ...kind, filled }] : []))
+}
+
+function allVersions(definition: JsonObject): readonly CustomKind[] {
   const spec = partOf(definition, 'spec')
   const names = partOf(spec, 'names')
   const group = textIn(spec, 'group')
   const conversion = partOf(spec, 'conversion')
   const stored = objectsOf(spec['versions']).find(({ storage }) => storage === true)
   return objectsOf(spec['versions'])
-    .filter(({ served }) => served === true)
     .toSorted((a, b) => compareVersions(textIn(a, 'name'), textIn(b, 'name')))
     .map((entry): CustomKind => {
       const version = textIn(entry, 'name')
@@ -30,6 +42,7 @@ export function customKinds(definition: JsonObject): readonly CustomKind[] {
         shortNames: textsOf(names['shortNames']),
         categories: textsOf(names['categories']),
         isNamespaced: spec['scope'] === 'Namespaced',
+        isServed: entry['served'] === true,
         verbs: STORED,
         storageVersionHash: undefined,
         subresources: subresourcesOf(apiVersion, kind, partOf(entry, 'subresources')),
@@ -53,6 +66,7 @@ export function customKinds(definition: JsonObject): readonly CustomKind[] {
 export interface CustomKind extends Kind {
   /** The definition's name. */
   readonly definition: string
+  readonly isServed: boolean
   readonly openApi: JsonObject
   readonly columns: readonly JsonObject[]
   /** Where replicas and selector are, for whoever scales. */

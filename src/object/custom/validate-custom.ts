@@ -60,7 +60,7 @@ const UNCHECKED = invalidValue(
  * rules are asked only of what has the right form.
  */
 export function customProblems(
-  { openApi }: CustomKind,
+  { openApi }: Pick<CustomKind, 'openApi'>,
   object: JsonObject,
   live: JsonObject | undefined,
 ): readonly Problem[] {

@@ -1,6 +1,7 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { admitDeletion } from '../admission/lifecycle.ts'
 import { uidOf } from '../registry/metadata.ts'
+import { convertObject } from '../scheme/convert.ts'
 import { isObject, textIn, textOf } from '../scheme/json.ts'
 import { typeSchema } from '../scheme/types.ts'
 import { metaAnswer } from './answer.ts'
@@ -29,7 +30,9 @@ export async function remove(world: World, call: Call): Promise<Outcome> {
   const allocator = allocatorOf(world, kind)
   const place = { kind, path: pathOf(call), name: target.name, allocator }
   const { object, isGone } = await deleteObject(world.store, place, options)
-  if (!isGone || isGivenBack(kind)) return answered(writtenAnswer(world, call, object, false))
+  if (!isGone || isGivenBack(kind)) {
+    return answered(writtenAnswer(world, call, convertObject(object, kind), false))
+  }
   return answered(metaAnswer(200, successStatus(kind, target.name, uidOf(object)), form))
 }
 

@@ -5,6 +5,7 @@ import type { Kind } from '../scheme/kinds.ts'
 import { encodeList } from '../scheme/protobuf.ts'
 import type { StoredObject } from '../storage/stored-object.ts'
 import { encoded, formed, type Answer } from './answer.ts'
+import { lacksDefaults } from './lacks-defaults.ts'
 import type { Listed } from './list-objects.ts'
 import { MEDIA_TYPES, type Form } from './negotiate.ts'
 import { tableOf } from './table.ts'
@@ -88,7 +89,7 @@ function itemWriter(
   const ours = Buffer.from(`{"kind":"${kind.kind}","apiVersion":"${kind.apiVersion}",`)
   return (stored) => {
     // Most are stored in the version that is asked for, and need not be read then.
-    if (ours.equals(stored.text.subarray(0, ours.length))) {
+    if (ours.equals(stored.text.subarray(0, ours.length)) && !lacksDefaults(kind, stored)) {
       const [start, version, rest] = stored.pieces()
       return [OPEN, start.subarray(start.indexOf(METADATA)), version, rest]
     }

@@ -22,6 +22,7 @@ import { validate } from '../registry/validate.ts'
 import { canonicalObject } from '../scheme/canonical.ts'
 import { convertObject } from '../scheme/convert.ts'
 import type { CustomKind } from '../custom/custom-kinds.ts'
+import { defaultProblems } from '../custom/default-rules.ts'
 import { customProblems } from '../custom/validate-custom.ts'
 import type { Kind } from '../scheme/kinds.ts'
 import type { ObjectAccess } from '../storage/object-store.ts'
@@ -265,6 +266,8 @@ function checkIdentity(kind: Kind, name: string, live: JsonObject, given: JsonOb
 function check(kind: Kind, name: string, object: JsonObject, live: JsonObject | undefined): void {
   const own = 'openApi' in kind ? customProblems(kind as CustomKind, object, live) : []
   const causes = [...validate(kind, object, live), ...own]
+  const isSoundDefinition = kind.group === 'apiextensions.k8s.io' && causes.length === 0
+  if (isSoundDefinition) causes.push(...defaultProblems(object, live))
   if (causes.length > 0) throw invalid(kind, name, causes)
 }
 

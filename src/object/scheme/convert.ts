@@ -55,7 +55,8 @@ const CONVERSIONS: Readonly<Record<string, Convert>> = {
 }
 
 /** The object as `kind` has it, which may be another version of its own kind. */
-export function convertObject(object: JsonObject, kind: Kind): JsonObject {
+export function convertObject(given: JsonObject, kind: Kind): JsonObject {
+  const object = kind.filled?.(given) ?? given
   const { apiVersion } = object
   if (apiVersion === kind.apiVersion) return object
   const name = `${textOf(apiVersion)}/${kind.kind} ${kind.apiVersion}/${kind.kind}`

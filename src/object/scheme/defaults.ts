@@ -57,7 +57,7 @@ function withEach(
 const known = new WeakMap<TypeSchema, boolean>()
 
 /** Whether anything is filled in, in it or below. */
-function hasDefaults(type: TypeSchema): boolean {
+export function hasDefaults(type: TypeSchema): boolean {
   const answer = known.get(type)
   if (answer !== undefined) return answer
   // Of a type that holds itself, its other fields decide.

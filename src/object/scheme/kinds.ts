@@ -30,6 +30,8 @@ export interface Kind {
   readonly schema: () => TypeSchema
   /** What its definition says of its objects, where it came by one. */
   readonly openApi?: JsonObject
+  /** A stored object with the defaults that its definition has by now, where that has any. */
+  readonly filled?: ((stored: JsonObject) => JsonObject) | undefined
   /** What its definition lets its objects be selected by. */
   readonly selectableFields?: readonly string[]
 }
