@@ -179,3 +179,13 @@ void t.test('a default is held to its schema', async (t) => {
     t.match(await define(api, schema), { code: 422, message })
   }
 })
+
+void t.test('its objects take no strategic patch, and say their kind in a list', async (t) => {
+  const api = await withShops(t, text)
+  const made = await apply(api, 'a')
+  t.match(await api.call('PATCH', `${SHOPS}/a`, {}, 'application/strategic-merge-patch+json'), {
+    code: 415,
+    message: /json-patch\+json, application\/merge-patch\+json, application\/apply-patch\+yaml$/,
+  })
+  t.same((await api.call('GET', SHOPS))['items'], [made])
+})

@@ -75,7 +75,7 @@ function headOf(kind: Kind, form: Form, metadata: JsonObject): JsonObject {
 
 type WriteItem = (stored: StoredObject) => readonly Uint8Array[]
 
-/** What every item has in common is said once, by the list. */
+/** What every item has in common is said once, by the list; a definition's objects are whole. */
 function itemWriter(
   kind: Kind,
   { as }: Form,
@@ -87,12 +87,15 @@ function itemWriter(
     return (stored) => text((read(stored)['rows'] as readonly JsonObject[])[0])
   }
   const ours = Buffer.from(`{"kind":"${kind.kind}","apiVersion":"${kind.apiVersion}",`)
+  const isWhole = 'definition' in kind
   return (stored) => {
     // Most are stored in the version that is asked for, and need not be read then.
     if (ours.equals(stored.text.subarray(0, ours.length)) && !lacksDefaults(kind, stored)) {
+      if (isWhole) return stored.pieces()
       const [start, version, rest] = stored.pieces()
       return [OPEN, start.subarray(start.indexOf(METADATA)), version, rest]
     }
+    if (isWhole) return text(read(stored))
     const { kind: _, apiVersion: __, ...object } = read(stored)
     return text({ metadata: metadataOf(object), ...object })
   }

@@ -20,10 +20,14 @@ const TYPES: Readonly<Record<string, PatchType | 'apply'>> = {
 }
 
 /** What kind of patch a body is. Throws `ApiError`. */
-export function readPatchType(header: string | undefined): PatchType | 'apply' {
+export function readPatchType(kind: Kind, header: string | undefined): PatchType | 'apply' {
   const type = entryOf(TYPES, header?.split(';', 1)[0]?.trim() ?? '')
-  if (type !== undefined) return type
-  const known = Object.keys(TYPES).join(', ')
+  // A definition cannot say by what its lists would be merged.
+  const refused = 'definition' in kind ? 'strategic' : undefined
+  if (type !== undefined && type !== refused) return type
+  const known = Object.keys(TYPES)
+    .filter((name) => TYPES[name] !== refused)
+    .join(', ')
   const message = `the body of the request was in an unknown format - accepted media types include: ${known}`
   throw new ApiError('UnsupportedMediaType', message)
 }

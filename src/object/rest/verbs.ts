@@ -134,7 +134,7 @@ function checkVersionNamed({ kind, target }: Call, object: JsonObject): void {
 /** A part of the object, in any of the four ways. */
 export async function patch(world: World, call: Call): Promise<Outcome> {
   const { kind, query, request } = call
-  const type = readPatchType(request.headers['content-type'])
+  const type = readPatchType(kind, request.headers['content-type'])
   const body = await call.body()
   const target = writeTarget(world, call)
   if (type !== 'apply') return change(world, call, readPatch(kind, type, body))
