@@ -189,3 +189,14 @@ void t.test('its objects take no strategic patch, and say their kind in a list',
   })
   t.same((await api.call('GET', SHOPS))['items'], [made])
 })
+
+void t.test('no number is rounded in silence, and no integer out of 64 bits', async (t) => {
+  const api = await withShops(t, list({ type: 'integer' }))
+  const send = (number: bigint): Promise<Response> => {
+    const body = `{"spec":[${number}]}`
+    return api.send('PATCH', `${SHOPS}/a?fieldManager=m`, body, { 'content-type': APPLY })
+  }
+  t.equal((await send(2n ** 52n)).headers.get('warning'), null)
+  t.match((await send(2n ** 53n + 1n)).headers.get('warning'), 'spec[0]: kept as 9007199254740992')
+  t.equal((await send(2n ** 63n - 1n)).status, 422)
+})

@@ -31,7 +31,17 @@ const OPTIONS: Options = {
   code: { regExp },
   allErrors: true,
   strict: false,
+  strictNumbers: true,
   formats: textFormats,
+  // One that is rounded out of 64 bits would make the whole list unreadable to clients in Go.
+  keywords: [
+    {
+      keyword: 'int64',
+      type: 'number',
+      schema: false,
+      validate: (value: number) => Math.abs(value) < 2 ** 63,
+    },
+  ],
   // Else 0.3 is no multiple of 0.1.
   multipleOfPrecision: 9,
   // The definition was checked; a schema of schemas would have to be compiled here each time.
@@ -107,6 +117,7 @@ function toJsonSchema(schema: JsonValue): JsonValue {
     .filter(([name]) => !name.startsWith('x-') && name !== 'default' && name !== 'example')
     .map(([name, value]) => [name, partToJsonSchema(name, value)] as const)
   const made = Object.fromEntries(inner)
+  if (made['type'] === 'integer') made['int64'] = true
   if (isEither === true) {
     return { ...made, type: ['integer', 'string', ...(nullable === true ? ['null'] : [])] }
   }

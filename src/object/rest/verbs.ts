@@ -7,6 +7,7 @@ import { viewOf } from '../registry/views.ts'
 import { warningsOf } from '../registry/warnings.ts'
 import { convertObject } from '../scheme/convert.ts'
 import { partOf } from '../scheme/json.ts'
+import { roundedNumbers } from '../scheme/rounded-numbers.ts'
 import { objectAnswer, type Answer } from './answer.ts'
 import { ApiError, invalid, notFound } from './api-error.ts'
 import { numberIn, pathOf, selectionOf, validationOf, type Call } from './call.ts'
@@ -88,7 +89,7 @@ function told(
   warnings: readonly string[],
 ): Outcome {
   const own = target.subresource === '' ? warningsOf(kind, object, before) : []
-  return { answer, warnings: [...warnings, ...own] }
+  return { answer, warnings: [...warnings, ...own, ...roundedNumbers(object)] }
 }
 
 /**

@@ -18,7 +18,8 @@ const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$
 
 function whole(bits: 32 | 64): JsonForm {
   const limit = 2 ** (bits - 1)
-  const fits = (value: number): boolean => value >= -limit && value < limit
+  // The least of 64 bits would be written rounded, as a number that no client can read.
+  const fits = (value: number): boolean => Math.abs(value) < limit || value === -(2 ** 31)
   return {
     read: (value) => (Number.isInteger(value) && fits(Number(value)) ? value : undefined),
     zero: 0,
