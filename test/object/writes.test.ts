@@ -152,3 +152,23 @@ void t.test('a JSON patch that is made again adds nothing twice', async (t) => {
   }
   await Promise.all(['a.b/c', 'a.b/d', 'a.b/e'].map(hold))
 })
+
+void t.test('an update makes what is not there, of the kinds that allow it', async (t) => {
+  const api = await startApi(t, () => new Promise((go) => setTimeout(go, 20)))
+  const put = async (place: string, object: unknown = { metadata }): Promise<number> => {
+    const type = { 'content-type': 'application/json' }
+    return (await api.send('PUT', `${place}/a`, JSON.stringify(object), type)).status
+  }
+  const twice = async (place: string): Promise<readonly number[]> =>
+    (await Promise.all([put(place), put(place)])).toSorted((a, b) => a - b)
+  const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases'
+  t.equal(await put(MAPS), 404)
+  t.equal(await put('/api/v1/namespaces/none/endpoints'), 404)
+  t.equal(await put(leases, { metadata: { ...metadata, uid: 'gone' } }), 409)
+  t.same(await twice(leases), [201, 422])
+  t.same(await twice(`${HOME}/endpoints`), [200, 201])
+  t.equal(await put('/apis/rbac.authorization.k8s.io/v1/clusterroles'), 201)
+  const drivers = '/apis/storage.k8s.io/v1/csidrivers'
+  await api.call('POST', drivers, { metadata })
+  t.equal(await put(drivers), 422, 'not only a lease asks for its version')
+})

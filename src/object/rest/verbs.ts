@@ -2,14 +2,13 @@ import type { JsonObject } from '../../proto/index.ts'
 import { admitNew } from '../admission/lifecycle.ts'
 import { admitServiceAccount } from '../admission/service-account.ts'
 import { metadataOf, nameOf, withMetadata } from '../registry/metadata.ts'
-import { invalidValue } from '../registry/problem.ts'
 import { viewOf } from '../registry/views.ts'
 import { warningsOf } from '../registry/warnings.ts'
 import { convertObject } from '../scheme/convert.ts'
 import { partOf } from '../scheme/json.ts'
 import { roundedNumbers } from '../scheme/rounded-numbers.ts'
 import { objectAnswer, type Answer } from './answer.ts'
-import { ApiError, invalid, notFound } from './api-error.ts'
+import { ApiError, notFound } from './api-error.ts'
 import { numberIn, pathOf, selectionOf, validationOf, type Call } from './call.ts'
 import { checkName, expected, givenObject, inNamespace } from './given-object.ts'
 import { generatedName } from './identity.ts'
@@ -17,6 +16,7 @@ import { listAnswer } from './list-answer.ts'
 import { readVersion, waitFor } from './list-objects.ts'
 import { readPatch, readPatchType } from './patch-object.ts'
 import { checkFields, readObject } from './read-object.ts'
+import { replaceObject } from './replace-object.ts'
 import {
   answered,
   birth,
@@ -115,21 +115,12 @@ export async function update(world: World, call: Call): Promise<Outcome> {
   const target = writeTarget(world, call)
   const whole = inNamespace(call, object)
   const view = viewOf(call.kind, call.target.subresource)
-  const next = (live: JsonObject): JsonObject => {
-    if (view !== undefined) return view.write(live, whole)
-    checkVersionNamed(call, whole)
-    return whole
-  }
-  const written = await changeObject(world.store, target, undefined, next)
-  return told(call, writtenAnswer(world, call, written.object, false), written, warnings)
-}
-
-/** A lease, or an object of a definition, is replaced only by who says what he has seen. */
-function checkVersionNamed({ kind, target }: Call, object: JsonObject): void {
-  const isGuarded = 'definition' in kind || kind.kind === 'Lease'
-  if (!isGuarded || metadataOf(object)['resourceVersion'] !== undefined) return
-  const why = 'must be specified for an update'
-  throw invalid(kind, target.name, [invalidValue('metadata.resourceVersion', 0, why)])
+  const written =
+    view === undefined
+      ? await replaceObject(world.store, target, whole, admission(world, call))
+      : await changeObject(world.store, target, undefined, (live) => view.write(live, whole))
+  const answer = writtenAnswer(world, call, written.object, written.before === undefined)
+  return told(call, answer, written, warnings)
 }
 
 /** A part of the object, in any of the four ways. */

@@ -252,7 +252,7 @@ function textOf({ storedAs }: WriteTarget, object: JsonObject): Buffer {
 }
 
 /** What a client says of the version that it saw must be true; what is new has none yet. */
-function checkIdentity(kind: Kind, name: string, live: JsonObject, given: JsonObject): void {
+export function checkIdentity(kind: Kind, name: string, live: JsonObject, given: JsonObject): void {
   const version = textIn(metadataOf(given), 'resourceVersion')
   const now = textIn(metadataOf(live), 'resourceVersion')
   const isCurrent = version === '' || now === '' || version === now
