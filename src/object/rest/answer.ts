@@ -54,11 +54,11 @@ export function formed(
 }
 
 /** The bytes of any object. */
-export function encoded(object: JsonObject, { encoding }: Form): Uint8Array {
+export function encoded(object: JsonObject, { encoding, isPretty }: Form): Uint8Array {
   // What two fields share is written twice: an object for people holds no references.
   if (encoding === 'yaml')
     return Buffer.from(stringify(object, { aliasDuplicateObjects: false, compat: 'yaml-1.1' }))
-  if (encoding === 'json') return Buffer.from(JSON.stringify(object))
+  if (encoding === 'json') return Buffer.from(JSON.stringify(object, null, isPretty ? 2 : 0))
   const { apiVersion, kind } = object
   const type = kindSchema(textOf(apiVersion), textOf(kind))
   if (type === undefined) {

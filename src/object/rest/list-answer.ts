@@ -103,19 +103,28 @@ function itemWriter(
 
 async function* jsonList(
   head: JsonObject,
-  { as }: Form,
+  { as, isPretty }: Form,
   objects: readonly StoredObject[],
   write: WriteItem,
   turn: Turn,
 ): AsyncGenerator<Uint8Array, void, void> {
-  const text = JSON.stringify({ ...head, [as === 'table' ? 'rows' : 'items']: [] })
-  yield Buffer.from(text.slice(0, -2))
+  const text = JSON.stringify(
+    { ...head, [as === 'table' ? 'rows' : 'items']: [] },
+    null,
+    isPretty ? 2 : 0,
+  )
+  yield Buffer.from(text.slice(0, text.lastIndexOf(']')))
   for (const [at, stored] of objects.entries()) {
     await turn()
     if (at > 0) yield COMMA
-    yield* write(stored)
+    yield* isPretty ? [indented(write(stored))] : write(stored)
   }
-  yield Buffer.from(']}')
+  yield Buffer.from(isPretty ? '\n  ]\n}' : ']}')
+}
+
+function indented(item: readonly Uint8Array[]): Uint8Array {
+  const text = JSON.stringify(JSON.parse(Buffer.concat(item).toString()), null, 2)
+  return Buffer.from(`\n${text}`.replaceAll('\n', '\n    '))
 }
 
 /** Its length stands before it, so that all must be encoded before the first is sent. */

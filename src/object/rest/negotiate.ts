@@ -12,6 +12,8 @@ export interface Form {
   readonly version: string
   /** What comes with each row of a table; the metadata where nothing is said. */
   readonly includes?: 'None' | 'Metadata' | 'Object'
+  /** JSON is indented, for people. */
+  readonly isPretty?: boolean
 }
 
 const ENCODINGS: Readonly<Record<string, Encoding>> = {

@@ -89,6 +89,7 @@ export class ObjectApi {
     const { pathname } = url
     const query = queryOf(url)
     const named = readTarget(pathname)
+    if (named?.isWatched === true) query.set('watch', 'true')
     const watches = isWatch(method, query)
     const user = await this.#userOf(request)
     permit(user, deedOf(method, pathname, named, watches))
@@ -110,7 +111,8 @@ export class ObjectApi {
     if (target === undefined || served === undefined) throw nothingHere()
     checkScope(served.kind, target, method)
     const includes = readIncludes(query.get('includeObject') ?? '')
-    const form = { ...readAccept(request.headers.accept), includes }
+    const isPretty = !watches && /^(1|t|true)$/i.test(query.get('pretty') ?? '')
+    const form = { ...readAccept(request.headers.accept), includes, isPretty }
     const place = { ...this.#world, ...this.#elsewhere.get(served.home) }
     await loaded(place)
     const body = (): Promise<Buffer> => this.#bodies.read(request, timeoutIn(query))

@@ -10,6 +10,8 @@ export interface Target {
   readonly subresource: string
   /** Behind the subresource, as of a proxy. */
   readonly rest: string
+  /** By `/watch/` behind the version, as it was asked before there was a query for it. */
+  readonly isWatched: boolean
 }
 
 /**
@@ -22,12 +24,14 @@ export function readTarget(path: string): Target | undefined {
   if (!isCore && steps[0] !== 'apis') return undefined
   const apiVersion = steps.slice(1, isCore ? 2 : 3).join('/')
   const inside = steps.slice(isCore ? 2 : 3)
+  const isWatched = inside[0] === 'watch'
+  if (isWatched) inside.shift()
   if (inside[0] === undefined || inside[0] === '') return undefined
   const isScoped =
     inside[0] === 'namespaces' && inside.length > 2 && !OF_NAMESPACE.has(inside[2] ?? '')
   const [plural = '', name = '', subresource = '', ...rest] = isScoped ? inside.slice(2) : inside
   const namespace = isScoped ? (inside[1] ?? '') : ''
-  return { apiVersion, plural, namespace, name, subresource, rest: rest.join('/') }
+  return { apiVersion, plural, namespace, name, subresource, rest: rest.join('/'), isWatched }
 }
 
 /** Pods are bound by a part of theirs; before there was one, by an object that names them. */

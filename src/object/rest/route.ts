@@ -45,9 +45,11 @@ export function routeOf(call: Call): Route['run'] {
 
 /**
  * Throws `ApiError` where objects of the kind cannot be: in a namespace or in none. Those of all
- * namespaces can be read together, and nothing else.
+ * namespaces can be read together, and nothing else; so it is with the path of a watch.
  */
 export function checkScope({ isNamespaced }: Kind, target: Target, method: string): void {
+  if (target.isWatched && target.subresource !== '') throw nothingHere()
+  if (target.isWatched && method !== 'GET') throw notAllowed()
   const isInNamespace = target.namespace !== ''
   if (isInNamespace === isNamespaced) return
   if (isInNamespace || target.name !== '') throw nothingHere()
