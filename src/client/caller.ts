@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { errorText, sleep, type Clock } from '../base/index.ts'
 import { method } from '../proto/index.ts'
 import { RpcError, type CallOptions, type Channel } from '../rpc/index.ts'
@@ -55,6 +56,8 @@ export class Caller {
     this.clock = clock
     this.defaults = defaults
     this.credentials = credentials
+    // Each call listens while it waits to be made again.
+    setMaxListeners(0, this.closing)
   }
 
   /** Aborts when the client is closed. */
