@@ -96,7 +96,7 @@ void t.test('an amount that is none is told how amounts are written', async (t) 
 void t.test('a pod acts as somebody who is there', async (t) => {
   const api = await startApi(t)
   const pods = '/api/v1/namespaces/default/pods'
-  const spec = { containers: [{ name: 'c', image: 'i' }] }
+  const spec = { automountServiceAccountToken: false, containers: [{ name: 'c', image: 'i' }] }
   const made = await api.call('POST', pods, { metadata: { name: 'a' }, spec })
   t.match(made, { spec: { serviceAccountName: 'default', serviceAccount: 'default' } })
   const again = await api.call('PUT', `${pods}/a`, { metadata: { name: 'a' }, spec })
@@ -179,7 +179,7 @@ void t.test('bodies that would fill the memory or the stack', async (t) => {
   const before = process.memoryUsage().rss
   const long = `{"metadata":{"name":"a"},"data":{"a":"${'x'.repeat(3 * MIB)}"}}`
   refused(t, await send(api, long), 413, 'RequestEntityTooLarge', /limit is 3145728/)
-  const wide = long.replace('x'.repeat(2 * MIB), '')
+  const wide = long.replace('x'.repeat(2 * MIB), 'x')
   refused(t, await send(api, wide), 422, 'Invalid', /may not be more than 1048576 bytes/)
   const large = `{"metadata":{"name":"a"},"data":{"a":"${'x'.repeat(2 * MIB)}"}}`
   const revisions = ['POST', '/apis/apps/v1/namespaces/default/controllerrevisions'] as const

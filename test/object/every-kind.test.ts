@@ -4,7 +4,7 @@ import { parseYaml } from '../../src/object/rest/parse-body.ts'
 import { builtInKinds, versionPath, type Kind } from '../../src/object/scheme/kinds.ts'
 import type { JsonObject, JsonValue } from '../../src/proto/index.ts'
 import { startApi, type ApiCaller, type Reply } from './api-rig.ts'
-import { leastObject } from './sample-object.ts'
+import { leastObject, SIGNING_REQUEST } from './sample-object.ts'
 
 t.setTimeout(300_000)
 
@@ -28,9 +28,11 @@ const MORE: Readonly<Record<string, JsonObject>> = {
       service: { name: 'x', namespace: 'default' },
     },
   },
+  CertificateSigningRequest: { spec: SIGNING_REQUEST },
   ClusterRoleBinding: {
     roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'x' },
   },
+  ControllerRevision: { data: { a: 1 } },
   CronJob: { spec: { schedule: '* * * * *', jobTemplate: { spec: job } } },
   CustomResourceDefinition: {
     spec: {

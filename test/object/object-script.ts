@@ -13,8 +13,8 @@ const TIME = '2026-01-02T03:04:05Z'
 
 /**
  * What becomes of one object, command by command; objects are YAML on one line. `kind` begins anew,
- * `new` and `change` tell what is wrong, `live` and `merge` are a strategic merge patch, and
- * `apply`, `force` and `update` are followed by who writes.
+ * `new`, `change` and `status` tell what is wrong, `live` and `merge` are a strategic merge patch,
+ * and `apply`, `force` and `update` are followed by who writes.
  */
 export class ObjectScript {
   #kind: Kind | undefined
@@ -55,6 +55,13 @@ export class ObjectScript {
         return this.#problems(this.#live, undefined)
       case 'change':
         return this.#problems(prepareNext(this.#of, this.#live, named(object), ''), this.#live)
+      case 'status': {
+        const before = this.#live
+        const next = prepareNext(this.#of, before, named({ status: object }), 'status')
+        const problems = this.#problems(next, before)
+        if (problems.length === 0) this.#live = next
+        return problems
+      }
       case 'live':
         this.#live = object
         return []

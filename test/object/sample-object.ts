@@ -82,3 +82,15 @@ function leastValue(field: FieldSchema): JsonValue {
   if (shape === 'single' || Array.isArray(one)) return one
   return shape === 'list' ? [one] : { a: one }
 }
+
+/** The spec of a `CertificateSigningRequest`, for a key that nobody has any more. */
+export const SIGNING_REQUEST = {
+  request:
+    'LS0tLS1CRUdJTiBDRVJUSUZJQ0FURSBSRVFVRVNULS0tLS0KTUlHTE1EOENBUUF3RERFS01BZ0dBMVVFQXd3QllU' +
+    'QXFNQVVHQXl0bGNBTWhBTkZUNFJENmNnblhjVFU1TC84V3N1U01JbDUwT2hTdApsdmNVYXEwZTBRKzJvQUF3QlFZ' +
+    'REsyVndBMEVBUmtHZW5xMGFSUExyL1RRbDRBR1d3SkdrNkc0R3NvVzlmUTg1NHpndGtreE5yR3lICkVQQ3lybzli' +
+    'YnZ0c1ZrdSswWThyS1VxVUFkcFFXQ0lTakFoK0NBPT0KLS0tLS1FTkQgQ0VSVElGSUNBVEUgUkVRVUVTVC0tLS0t' +
+    'Cg==',
+  signerName: 'example.com/a',
+  usages: ['client auth'],
+}

@@ -1,6 +1,7 @@
 import t from 'tap'
 import { partOf } from '../../src/object/scheme/json.ts'
 import { startApi } from './api-rig.ts'
+import { SIGNING_REQUEST } from './sample-object.ts'
 
 // What clients count on when they write, though no schema tells of it.
 t.setTimeout(120_000)
@@ -47,7 +48,7 @@ void t.test(
     t.match(await api.call('POST', '/api/v1/nodes', node), node)
 
     const requests = '/apis/certificates.k8s.io/v1/certificatesigningrequests'
-    const spec = { request: 'YQ==', signerName: 'example.com/a', usages: ['client auth'] }
+    const spec = SIGNING_REQUEST
     await api.call('POST', requests, { metadata, spec })
     const conditions = [{ type: 'Approved', status: 'True' }]
     const more = { spec: { request: 'Yg==' }, status: { conditions, certificate: 'YQ==' } }

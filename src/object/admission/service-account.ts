@@ -6,19 +6,21 @@ import type { Call } from '../rest/call.ts'
 import { partOf, textIn } from '../scheme/json.ts'
 import type { ObjectPlace } from '../storage/object-place.ts'
 
-/** A new pod acts as somebody who is there. Throws `ApiError`. */
+/** A new pod acts as somebody who is there: answers his account. Throws `ApiError`. */
 export async function admitServiceAccount(
   { registry, store }: ObjectPlace,
   { kind, target: { namespace } }: Call,
   object: JsonObject,
-): Promise<void> {
-  if (kind.kind !== 'Pod' || kind.group !== '') return
+): Promise<JsonObject | undefined> {
+  if (kind.kind !== 'Pod' || kind.group !== '') return undefined
   const spec = partOf(object, 'spec')
-  const account = textIn(spec, 'serviceAccountName') || textIn(spec, 'serviceAccount')
-  // The default one comes with its namespace, which may have come a moment ago.
-  if (account === '' || account === DEFAULT_ACCOUNT) return
+  const account =
+    textIn(spec, 'serviceAccountName') || textIn(spec, 'serviceAccount') || DEFAULT_ACCOUNT
   const path = `serviceaccounts/${namespace}/${account}`
-  if (registry.index.get(path) !== undefined || (await store.read(path)) !== undefined) return
+  const stored = registry.index.get(path)?.stored ?? (await store.read(path))
+  if (stored !== undefined) return stored.read()
+  // The default one comes with its namespace, which may have come a moment ago.
+  if (account === DEFAULT_ACCOUNT) return {}
   const name = nameOf(object)
   const why = `error looking up service account ${namespace}/${account}`
   const what = `serviceaccount "${account}" not found`

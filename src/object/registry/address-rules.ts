@@ -1,5 +1,6 @@
 import { BlockList, isIP } from 'node:net'
 import { parseNetwork } from '../scheme/addresses.ts'
+import { invalidIf, invalidValue, type Problem } from './problem.ts'
 import { text } from './value-rules.ts'
 
 type Range = readonly [network: string, prefix: number, type: 'ipv4' | 'ipv6']
@@ -60,4 +61,19 @@ export function addressProblem(address: string): string | undefined {
 export function networkProblem(network: string): string | undefined {
   if (parseNetwork(network) !== undefined) return undefined
   return 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)'
+}
+
+/** What is wrong with addresses or networks of which each family has one at the most. */
+export function familyProblems(
+  all: readonly string[],
+  what: 'IP' | 'CIDR',
+  at: string,
+): readonly Problem[] {
+  const rule = what === 'IP' ? addressProblem : networkProblem
+  const families = new Set(all.map((one) => one.includes(':')))
+  const why = `may specify no more than one ${what} for each IP family`
+  return [
+    ...all.flatMap((one, index) => invalidIf(`${at}[${index}]`, one, rule(one))),
+    ...(families.size < all.length ? [invalidValue(at, all, why)] : []),
+  ]
 }

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { isObject, partOf } from '../scheme/json.ts'
 import type { Kind } from '../scheme/kinds.ts'
+import { nodeIsKept } from './node-rules.ts'
 import { podIsKept } from './pod-changes.ts'
 import { forbidden, invalidValue, type Problem } from './problem.ts'
 import { serviceChangeProblems } from './service-rules.ts'
@@ -36,6 +37,7 @@ const KEPT: Readonly<Record<string, readonly string[]>> = {
   'rbac.authorization.k8s.io/ClusterRoleBinding': ['roleRef'],
   'rbac.authorization.k8s.io/RoleBinding': ['roleRef'],
   'scheduling.k8s.io/PriorityClass': ['preemptionPolicy'],
+  'storage.k8s.io/CSIDriver': ['spec.attachRequired', 'spec.volumeLifecycleModes'],
   'storage.k8s.io/StorageClass': [
     ...['parameters', 'provisioner', 'reclaimPolicy', 'volumeBindingMode'],
   ],
@@ -45,6 +47,7 @@ const KEPT: Readonly<Record<string, readonly string[]>> = {
 const RULES: Readonly<Record<string, ChangeRule>> = {
   '/ConfigMap': dataIsKept,
   '/Secret': dataIsKept,
+  '/Node': nodeIsKept,
   '/PersistentVolume': volumeIsKept,
   '/PersistentVolumeClaim': claimIsKept,
   '/Pod': podIsKept,

@@ -1,5 +1,5 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
-import { isObject, objectsOf, partOf, textIn, textOf } from '../scheme/json.ts'
+import { isObject, objectsOf, partOf, textOf } from '../scheme/json.ts'
 import { NANO, nanoOf } from '../scheme/quantity.ts'
 import { forbidden, invalidValue, required, type Problem } from './problem.ts'
 import { repeatedNames } from './repeated-names.ts'
@@ -9,10 +9,7 @@ import type { TypeRule } from './type-rules.ts'
 const HANDLERS = ['exec', 'httpGet', 'tcpSocket', 'grpc', 'sleep']
 
 function containerProblems(container: JsonObject, at: string): readonly Problem[] {
-  const image = textIn(container, 'image')
-  const why = 'must not have leading or trailing whitespace'
   return [
-    ...(image === image.trim() ? [] : [invalidValue(`${at}.image`, image, why)]),
     ...repeatedNames(objectsOf(container['ports']), `${at}.ports`),
     ...probeProblems(container, at),
   ]

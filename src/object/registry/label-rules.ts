@@ -41,6 +41,10 @@ function conditionProblems(condition: JsonObject, at: string): readonly Problem[
     const why = "must be specified when `operator` is 'In' or 'NotIn'"
     return given.length === 0 ? [required(`${at}.values`, why)] : []
   }
+  if (operator === 'Gt' || operator === 'Lt') {
+    const why = "must be specified single value when `operator` is 'Lt' or 'Gt'"
+    return given.length === 1 ? [] : [required(`${at}.values`, why)]
+  }
   const why = "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"
   return given.length > 0 && textOf(operator).includes('Exist')
     ? [forbidden(`${at}.values`, why)]

@@ -29,10 +29,11 @@ const FREE = new Set([
 const HOSTS = new Set(['Namespace', 'Service', 'StatefulSet'])
 
 /** Why an object of this kind cannot have that name; undefined when it can. */
-export function nameProblem({ kind, openApi }: Kind, name: string): string | undefined {
+export function nameProblem({ group, kind, openApi }: Kind, name: string): string | undefined {
   // A definition may call its kind as one of these.
   if (openApi !== undefined) return subdomainProblem(name)
-  if (FREE.has(kind)) return pathSegmentProblem(name)
+  // An event is called after what it tells of.
+  if (FREE.has(kind) || (kind === 'Event' && group === '')) return pathSegmentProblem(name)
   return HOSTS.has(kind) ? labelProblem(name) : subdomainProblem(name)
 }
 

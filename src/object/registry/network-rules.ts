@@ -3,7 +3,8 @@ import { isObject, objectsOf, textOf } from '../scheme/json.ts'
 import { boundsOf, parseNetwork, type Network } from '../scheme/addresses.ts'
 import { endpointAddress, networkProblem } from './address-rules.ts'
 import { labelProblem, subdomainProblem } from './names.ts'
-import { forbidden, invalidValue, required, type Problem } from './problem.ts'
+import { duplicate, forbidden, invalidValue, required, type Problem } from './problem.ts'
+import { repeats } from './repeated-names.ts'
 import { serviceProblems } from './service-rules.ts'
 import type { TypeRule } from './type-rules.ts'
 
@@ -106,11 +107,30 @@ function sliceProblems({ addressType, endpoints }: JsonObject): readonly Problem
   return objectsOf(endpoints).flatMap(({ addresses }, index) => {
     const all = Array.isArray(addresses) ? (addresses as readonly JsonValue[]) : []
     return all.flatMap((address, at) => {
-      const why = endpointAddress(address)
+      const isOther = addressType === (textOf(address).includes(':') ? 'IPv4' : 'IPv6')
+      const why =
+        endpointAddress(address) ??
+        (isOther ? `must be an ${textOf(addressType)} address` : undefined)
       const place = `endpoints[${index}].addresses[${at}]`
       return why === undefined ? [] : [invalidValue(place, address, why)]
     })
   })
+}
+
+/** To have no name is to have one, too. */
+function slicePortProblems({ ports }: JsonObject): readonly Problem[] {
+  const names = objectsOf(ports).map(({ name }) => textOf(name))
+  return repeats(names).map(([at, name]) => duplicate(`ports[${at}].name`, name))
+}
+
+function subsetProblems(subset: JsonObject, at: string): readonly Problem[] {
+  const isSome = 'addresses' in subset || 'notReadyAddresses' in subset
+  return [
+    ...(isSome ? [] : [required(at, 'must specify `addresses` or `notReadyAddresses`')]),
+    ...objectsOf(subset['ports']).flatMap((port, index, all) => {
+      return all.length === 1 || 'name' in port ? [] : [required(`${at}.ports[${index}].name`)]
+    }),
+  ]
 }
 
 function zoneProblems({ name }: JsonObject, at: string): readonly Problem[] {
@@ -119,9 +139,10 @@ function zoneProblems({ name }: JsonObject, at: string): readonly Problem[] {
 }
 
 export const networkRules: Readonly<Record<string, TypeRule>> = {
+  'core.EndpointSubset': subsetProblems,
   'core.ServiceSpec': serviceProblems,
   'discovery.Endpoint': endpointProblems,
-  'discovery.EndpointSlice': sliceProblems,
+  'discovery.EndpointSlice': (slice) => [...sliceProblems(slice), ...slicePortProblems(slice)],
   'discovery.ForZone': zoneProblems,
   'networking.HTTPIngressPath': pathProblems,
   'networking.IngressBackend': backendProblems,

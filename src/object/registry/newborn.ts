@@ -1,10 +1,20 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
-import { isObject, objectsOf, partOf, textOf, withFields } from '../scheme/json.ts'
+import type { User } from '../identity/user.ts'
+import { isObject, objectsOf, partOf, textIn, textOf, textsOf, withFields } from '../scheme/json.ts'
 import { contentFinalizersOf, finalizersOf, metadataOf, nameOf, withMetadata } from './metadata.ts'
+import { equippedSpec } from './pod-account.ts'
 import { withAddressList, withGivenValues } from './service-values.ts'
 
 /** The object with what follows from it. */
 type Complete = (object: JsonObject) => JsonObject
+
+/** What admission has found out about a new object. */
+export interface Origin {
+  /** Who asks for it. */
+  readonly user?: User
+  /** The service account of a pod. */
+  readonly account?: JsonObject | undefined
+}
 
 /** Whom a pod acts as where it names nobody. */
 export const DEFAULT_ACCOUNT = 'default'
@@ -12,30 +22,33 @@ export const DEFAULT_ACCOUNT = 'default'
 const NAMESPACE_LABEL = 'kubernetes.io/metadata.name'
 
 /** What a new object has that nobody writes, by `apiVersion/Kind`. */
-export const newborn: Readonly<Record<string, Complete>> = {
-  'v1/Namespace': (namespace) => {
-    // Until a controller has emptied it, this keeps it from going.
-    const finalizers = [...new Set([...contentFinalizersOf(namespace), 'kubernetes'])]
-    return { ...namespace, spec: { finalizers }, status: { phase: 'Active' } }
-  },
-  'apiextensions.k8s.io/v1/CustomResourceDefinition': established,
-  'apiregistration.k8s.io/v1/APIService': available,
-  'batch/v1/Job': withOwnSelector,
-  'networking.k8s.io/v1/ServiceCIDR': readyNetwork,
-  'v1/Pod': (pod) => {
-    const conditions = heldBack(pod)
-    const spec = withAccount(partOf(pod, 'spec'), DEFAULT_ACCOUNT)
-    return { ...pod, spec, status: { phase: 'Pending', conditions, qosClass: qosClass(pod) } }
-  },
-  'v1/Service': (service) => ({ ...service, spec: withAddressList(partOf(service, 'spec')) }),
-}
+export const newborn: Readonly<Record<string, (draft: JsonObject, origin: Origin) => JsonObject>> =
+  {
+    'v1/Namespace': (namespace) => {
+      // Until a controller has emptied it, this keeps it from going.
+      const finalizers = [...new Set([...contentFinalizersOf(namespace), 'kubernetes'])]
+      return { ...namespace, spec: { finalizers }, status: { phase: 'Active' } }
+    },
+    'apiextensions.k8s.io/v1/CustomResourceDefinition': established,
+    'apiregistration.k8s.io/v1/APIService': available,
+    'batch/v1/Job': withOwnSelector,
+    'certificates.k8s.io/v1/CertificateSigningRequest': withRequestor,
+    'networking.k8s.io/v1/ServiceCIDR': readyNetwork,
+    'v1/Pod': (pod, { account }) => {
+      const conditions = heldBack(pod)
+      const spec = withAccount(equippedSpec(pod, account), DEFAULT_ACCOUNT)
+      return { ...pod, spec, status: { phase: 'Pending', conditions, qosClass: qosClass(pod) } }
+    },
+    'v1/Service': (service) => ({ ...service, spec: withAddressList(partOf(service, 'spec')) }),
+  }
 
 /** What the next version has of the last though its writer does not repeat it, by the same. */
 export const continued: Readonly<
   Record<string, (next: JsonObject, live: JsonObject) => JsonObject>
 > = {
+  'certificates.k8s.io/v1/CertificateSigningRequest': withLastSpec,
   // They go by its `finalize` alone.
-  'v1/Namespace': (next, live) => ({ ...next, spec: partOf(live, 'spec') }),
+  'v1/Namespace': withLastSpec,
   'v1/Pod': (pod, live) => {
     const account = partOf(live, 'spec')['serviceAccountName']
     return { ...pod, spec: withAccount(partOf(pod, 'spec'), account) }
@@ -43,10 +56,20 @@ export const continued: Readonly<
   'v1/Service': withGivenValues,
 }
 
+function withLastSpec(next: JsonObject, live: JsonObject): JsonObject {
+  return { ...next, spec: partOf(live, 'spec') }
+}
+
 /** Whom a pod acts as, by both names that this has. */
 function withAccount(spec: JsonObject, account: JsonValue | undefined): JsonObject {
   const { serviceAccount = account, serviceAccountName = serviceAccount } = spec
   return withFields(spec, { serviceAccountName, serviceAccount: serviceAccountName })
+}
+
+/** Whoever approves a request goes by who made it, so that is not for its writer to say. */
+function withRequestor(request: JsonObject, { user }: Origin): JsonObject {
+  const who = { username: user?.name, uid: user?.uid, groups: user?.groups, extra: user?.extra }
+  return { ...request, spec: withFields(partOf(request, 'spec'), who) }
 }
 
 /** Services are given addresses of it from now on. */
@@ -140,6 +163,17 @@ export const written: Readonly<Record<string, Complete>> = {
     const labels = partOf(metadataOf(namespace), 'labels')
     return withMetadata(namespace, { labels: { ...labels, [NAMESPACE_LABEL]: nameOf(namespace) } })
   },
+  'v1/Node': (node) => {
+    const spec = partOf(node, 'spec')
+    const podCIDRs = ledBy(textIn(spec, 'podCIDR'), textsOf(spec['podCIDRs']))
+    return { ...node, spec: withFields(spec, { podCIDR: podCIDRs[0], podCIDRs }) }
+  },
+  'v1/Pod': (pod) => {
+    const status = partOf(pod, 'status')
+    const listed = objectsOf(status['podIPs']).map((one) => textIn(one, 'ip'))
+    const podIPs = ledBy(textIn(status, 'podIP'), listed).map((ip) => ({ ip }))
+    return { ...pod, status: withFields(status, { podIP: podIPs[0]?.ip, podIPs }) }
+  },
   // Text is for who writes it; what is read is data.
   'v1/Secret': ({ stringData, ...secret }) => {
     if (!isObject(stringData)) return secret
@@ -149,6 +183,11 @@ export const written: Readonly<Record<string, Complete>> = {
     const data = isObject(secret['data']) ? secret['data'] : {}
     return { ...secret, data: { ...data, ...Object.fromEntries(written) } }
   },
+}
+
+/** A list whose first item has an older field of its own, which is right where they differ. */
+function ledBy(first: string, all: readonly string[]): readonly string[] {
+  return first === '' || first === all[0] ? all : [first]
 }
 
 /** How sure a pod is of what it needs: who asks for all that he may use comes last to suffer. */

@@ -1,7 +1,9 @@
+import { isDeepStrictEqual } from 'node:util'
 import type { JsonObject } from '../../proto/index.ts'
-import { objectsOf, partOf, textIn } from '../scheme/json.ts'
+import { objectsOf, partOf, textIn, textsOf } from '../scheme/json.ts'
+import { familyProblems } from './address-rules.ts'
 import { labelValueProblem } from './names.ts'
-import { duplicate, invalidValue, type Problem } from './problem.ts'
+import { duplicate, forbidden, invalidValue, type Problem } from './problem.ts'
 import type { TypeRule } from './type-rules.ts'
 
 /** Kubernetes tells of taints as if they stood in the metadata. */
@@ -21,6 +23,21 @@ function taintProblems(node: JsonObject): readonly Problem[] {
   })
 }
 
+/** Its networks and its machine may be told late, but only once. */
+export function nodeIsKept(node: JsonObject, live: JsonObject): readonly Problem[] {
+  const [now, before] = [partOf(node, 'spec'), partOf(live, 'spec')]
+  const isKept = (name: string): boolean =>
+    !(name in before) || isDeepStrictEqual(now[name], before[name])
+  const moved = 'node updates may not change podCIDR except from "" to valid'
+  const other = `field cannot be ${'providerID' in now ? 'modified' : 'cleared'} once set`
+  return [
+    ...(isKept('podCIDRs') ? [] : [forbidden('spec.podCIDRs', moved)]),
+    ...(isKept('providerID') ? [] : [invalidValue('spec.providerID', null, other)]),
+  ]
+}
+
 export const nodeRules: Readonly<Record<string, TypeRule>> = {
   'core.Node': taintProblems,
+  'core.NodeSpec': ({ podCIDRs }, at) =>
+    familyProblems(textsOf(podCIDRs), 'CIDR', `${at}.podCIDRs`),
 }

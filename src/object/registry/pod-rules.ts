@@ -1,24 +1,65 @@
 import type { JsonObject } from '../../proto/index.ts'
-import { isObject, objectsOf, partOf, textIn, textOf } from '../scheme/json.ts'
+import { isObject, objectsOf, partOf, textIn, textOf, textsOf } from '../scheme/json.ts'
 import { labelProblems } from './label-rules.ts'
-import { forbidden, invalidValue, required, unknownName, type Problem } from './problem.ts'
-import { repeatedNames } from './repeated-names.ts'
+import { metadataOf } from './metadata.ts'
+import {
+  duplicate,
+  forbidden,
+  invalidValue,
+  required,
+  unknownName,
+  type Problem,
+} from './problem.ts'
+import { repeatedNames, repeats } from './repeated-names.ts'
 import type { TypeRule } from './type-rules.ts'
+
+type Placed = readonly [item: JsonObject, at: string]
+
+/** The items of a list, each with its path. */
+function placed(object: JsonObject, list: string, at: string): readonly Placed[] {
+  return objectsOf(object[list]).map((item, index) => [item, `${at}.${list}[${index}]`])
+}
+
+/** In a template a blank may stand for an image that somebody fills in. */
+function imageProblems(pod: JsonObject): readonly Problem[] {
+  const why = 'must not have leading or trailing whitespace'
+  return ['containers', 'initContainers']
+    .flatMap((list) => placed(partOf(pod, 'spec'), list, 'spec'))
+    .filter(([{ image }]) => textOf(image) !== textOf(image).trim())
+    .map(([{ image }, at]) => invalidValue(`${at}.image`, image, why))
+}
+
+/** What a pod gets only once it is stored. */
+function earlyProblems(pod: JsonObject): readonly Problem[] {
+  if ('resourceVersion' in metadataOf(pod)) return []
+  const spec = partOf(pod, 'spec')
+  const why = 'cannot be set until all schedulingGates have been cleared'
+  return [
+    ...('ephemeralContainers' in spec
+      ? [forbidden('spec.ephemeralContainers', 'cannot be set on create')]
+      : []),
+    ...('nodeName' in spec && 'schedulingGates' in spec ? [forbidden('spec.nodeName', why)] : []),
+  ]
+}
 
 function podProblems(spec: JsonObject, at: string): readonly Problem[] {
   const containers = objectsOf(spec['containers'])
   const names = new Set(containers.map((one) => textIn(one, 'name')))
   const volumes = objectsOf(spec['volumes'])
-  const mounted = ['initContainers', 'containers'].flatMap((list) =>
-    objectsOf(spec[list]).flatMap((container, index) =>
-      mountProblems(container, volumes, `${at}.${list}[${index}].volumeMounts`),
-    ),
-  )
+  const [first, main] = [placed(spec, 'initContainers', at), placed(spec, 'containers', at)]
+  const claims = objectsOf(spec['resourceClaims']).map((one) => textIn(one, 'name'))
   return [
     ...repeatedNames(volumes, `${at}.volumes`),
     ...repeatedNames(containers, `${at}.containers`),
     ...repeatedNames(objectsOf(spec['initContainers']), `${at}.initContainers`, names),
-    ...mounted,
+    ...[...first, ...main].flatMap(([container, place]) => [
+      ...mountProblems(container, volumes, `${place}.volumeMounts`),
+      ...claimProblems(partOf(container, 'resources'), claims, `${place}.resources`),
+    ]),
+    // Those that run first do so one after the other.
+    ...first.flatMap((one) => takenPortProblems([one])),
+    ...takenPortProblems(main),
+    ...repeatedNames(objectsOf(spec['schedulingGates']), `${at}.schedulingGates`),
     ...beginningProblems(spec, at),
     ...hostProblems(spec, at),
     ...labelProblems(`${at}.nodeSelector`, spec['nodeSelector']),
@@ -41,6 +82,35 @@ function mountProblems(
       ...(isTaken ? [invalidValue(`${at}[${index}].mountPath`, path, 'must be unique')] : []),
     ]
   })
+}
+
+function claimProblems(
+  resources: JsonObject,
+  known: readonly string[],
+  at: string,
+): readonly Problem[] {
+  const why = 'must be one of the names in pod.spec.resourceClaims'
+  return placed(resources, 'claims', at)
+    .filter(([{ name }]) => !known.includes(textOf(name)))
+    .map(([{ name }, place]) => unknownName(place, textOf(name), why))
+}
+
+/** Of containers that run side by side only one can have a port of the node. */
+function takenPortProblems(containers: readonly Placed[]): readonly Problem[] {
+  const ports = containers
+    .flatMap(([container, at]) => placed(container, 'ports', at))
+    .filter(([port]) => 'hostPort' in port)
+  const names = ports.map(([{ protocol, hostIP, hostPort }]) =>
+    [protocol, hostIP, hostPort].map(textOf).join('/'),
+  )
+  return repeats(names).map(([index, name]) => duplicate(`${ports[index]?.[1]}.hostPort`, name))
+}
+
+function resolverProblems({ nameservers }: JsonObject, at: string): readonly Problem[] {
+  const why = 'must not have more than 3 nameservers'
+  return textsOf(nameservers).length > 3
+    ? [invalidValue(`${at}.nameservers`, nameservers, why)]
+    : []
 }
 
 /** What runs first ends by itself, unless it stays beside the others. */
@@ -124,6 +194,8 @@ function seccompProblems({ type, localhostProfile }: JsonObject, at: string): re
 }
 
 export const podRules: Readonly<Record<string, TypeRule>> = {
+  'core.Pod': (pod) => [...imageProblems(pod), ...earlyProblems(pod)],
+  'core.PodDNSConfig': resolverProblems,
   'core.PodSpec': podProblems,
   'core.SeccompProfile': seccompProblems,
   'core.Toleration': tolerationProblems,

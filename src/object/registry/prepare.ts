@@ -5,7 +5,7 @@ import { withDefaults } from '../scheme/defaults.ts'
 import { partOf } from '../scheme/json.ts'
 import type { Kind } from '../scheme/kinds.ts'
 import { metadataOf, withMetadata } from './metadata.ts'
-import { continued, newborn, written } from './newborn.ts'
+import { continued, newborn, written, type Origin } from './newborn.ts'
 
 /** Built-in kinds whose changes Kubernetes counts. */
 const COUNTED: ReadonlySet<string> = new Set([
@@ -20,7 +20,7 @@ const COUNTED: ReadonlySet<string> = new Set([
 ])
 
 /** What only a server knows of a new object. */
-export interface Birth {
+export interface Birth extends Origin {
   readonly uid: string
   /** RFC 3339, in seconds. */
   readonly time: string
@@ -28,7 +28,7 @@ export interface Birth {
 
 /** A new object as it is stored. */
 export function prepareNew(kind: Kind, object: JsonObject, birth: Birth): JsonObject {
-  return finishNew(kind, draftNew(kind, object, birth))
+  return finishNew(kind, draftNew(kind, object, birth), birth)
 }
 
 /** A new object as its writer has it: with defaults, and with what clients may not say left out. */
@@ -48,9 +48,9 @@ export function draftNew(kind: Kind, object: JsonObject, { uid, time }: Birth): 
 }
 
 /** A draft with what the server adds to it, which no writer owns. */
-export function finishNew(kind: Kind, draft: JsonObject): JsonObject {
+export function finishNew(kind: Kind, draft: JsonObject, origin: Origin = {}): JsonObject {
   const finish = newborn[nameOf(kind)]
-  return finish === undefined ? draft : complete(kind, finish(draft))
+  return finish === undefined ? draft : complete(kind, finish(draft, origin))
 }
 
 /**

@@ -15,6 +15,15 @@ export function invalidValue(field: string, value: JsonValue | undefined, why: s
   return problem('FieldValueInvalid', field, `Invalid value: ${JSON.stringify(value ?? null)}`, why)
 }
 
+/** The same if a rule has found a reason. */
+export function invalidIf(
+  field: string,
+  value: JsonValue,
+  why: string | undefined,
+): readonly Problem[] {
+  return why === undefined ? [] : [invalidValue(field, value, why)]
+}
+
 /** It is no value of its type. */
 export function wrongType(field: string, type: string, why: string): Problem {
   return problem('FieldValueTypeInvalid', field, `Invalid value: "${type}"`, why)
@@ -40,8 +49,8 @@ export function duplicate(field: string, value: JsonValue, why = ''): Problem {
 }
 
 /** It names something that is not there. */
-export function unknownName(field: string, value: string): Problem {
-  return problem('FieldValueNotFound', field, `Not found: "${value}"`)
+export function unknownName(field: string, value: string, why = ''): Problem {
+  return problem('FieldValueNotFound', field, `Not found: "${value}"`, why)
 }
 
 export function tooLong(field: string, bytesMax: number): Problem {

@@ -16,3 +16,15 @@ export function repeatedNames(
     return []
   })
 }
+
+/** The texts that stand in a list once more, and where. */
+export function repeats(
+  texts: readonly string[],
+): readonly (readonly [at: number, text: string])[] {
+  const seen = new Set<string>()
+  return [...texts.entries()].filter(([, text]) => {
+    const isKnown = seen.has(text)
+    seen.add(text)
+    return isKnown
+  })
+}

@@ -5,8 +5,9 @@ import { typeSchema } from '../scheme/types.ts'
 import { changeProblems } from './change-rules.ts'
 import { annotationProblems, labelProblems } from './label-rules.ts'
 import { finalizersOf, metadataOf } from './metadata.ts'
-import { nameProblem } from './names.ts'
-import { forbidden, invalidValue, required, type Problem } from './problem.ts'
+import { labelKeyProblem, nameProblem } from './names.ts'
+import { forbidden, invalidIf, invalidValue, required, type Problem } from './problem.ts'
+import { statusProblems } from './status-rules.ts'
 import { typeProblems } from './type-problems.ts'
 
 const STANDARD_FINALIZERS = new Set(['foregroundDeletion', 'kubernetes', 'orphan'])
@@ -20,6 +21,7 @@ export function validate(
   return [
     ...metadataProblems(kind, object),
     ...typeProblems(kind.schema(), object),
+    ...statusProblems(kind, object, live),
     ...(live === undefined ? [] : changeProblems(kind, object, live)),
     ...(live === undefined ? [] : lateFinalizerProblems(object, live)),
   ]
@@ -82,6 +84,9 @@ function metadataProblems(kind: Kind, object: JsonObject): readonly Problem[] {
     ...(why === undefined ? [] : [invalidValue('metadata.name', name, why)]),
     ...labelProblems('metadata.labels', metadata['labels']),
     ...annotationProblems('metadata.annotations', metadata['annotations']),
+    ...finalizersOf(object).flatMap((one) =>
+      invalidIf('metadata.finalizers', one, labelKeyProblem(one)),
+    ),
     ...(isExtension(kind) ? [] : finalizerProblems(object)),
     ...ownershipProblems(object),
     ...objectsOf(metadata['ownerReferences']).flatMap((reference, at) => {

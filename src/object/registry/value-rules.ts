@@ -1,7 +1,7 @@
 import type { JsonValue } from '../../proto/index.ts'
 import { textOf } from '../scheme/json.ts'
 import { parseQuantity } from '../scheme/quantity.ts'
-import { labelKeyProblem } from './names.ts'
+import { labelKeyProblem, subdomainProblem } from './names.ts'
 
 /** Why a value will not do; undefined when it will. */
 export type ValueRule = (value: JsonValue) => string | undefined
@@ -83,7 +83,7 @@ export function ownPathProblem(path: string): string | undefined {
 }
 
 /** A number, or a share of what there is. */
-export const countOrPercent: ValueRule = (value) => {
+export const countOrAnyPercent: ValueRule = (value) => {
   if (typeof value !== 'string') return atLeast(0)(value)
   if (!/^[0-9]+%$/.test(value)) {
     return (
@@ -91,7 +91,13 @@ export const countOrPercent: ValueRule = (value) => {
       "'93%', regex used for validation is '[0-9]+%')"
     )
   }
-  return Number.parseInt(value, 10) > 100 ? 'must not be greater than 100%' : undefined
+  return undefined
+}
+
+/** The same where it cannot be more than all. */
+export const countOrPercent: ValueRule = (value) => {
+  const isMore = typeof value === 'string' && Number.parseInt(value, 10) > 100
+  return countOrAnyPercent(value) ?? (isMore ? 'must not be greater than 100%' : undefined)
 }
 
 /** An amount of which there cannot be less than nothing. */
@@ -109,18 +115,16 @@ export function limitTypeProblem(type: string): string | undefined {
   return labelKeyProblem(type) ?? why
 }
 
-/** The five fields of cron, or one of its words. */
-export function scheduleProblem(schedule: string): string | undefined {
-  if (/^@(yearly|annually|monthly|weekly|daily|midnight|hourly)$/.test(schedule)) return undefined
-  if (/^@every \d+(\.\d+)?(ns|us|µs|ms|s|m|h)/.test(schedule)) return undefined
-  if (/TZ=/.test(schedule))
-    return 'cannot use TZ or CRON_TZ in schedule, use timeZone field instead'
-  const fields = schedule.trim().split(/\s+/)
-  if (fields.length !== 5) {
-    return `expected exactly 5 fields, found ${fields.length}: [${fields.join(' ')}]`
-  }
-  const wrong = fields.find((field) => !/^[\w*?/,-]+$/.test(field))
-  return wrong === undefined ? undefined : `failed to parse int from ${wrong}`
+/** Who does something, as `example.com/controller`. */
+export function domainPathProblem(name: string): string | undefined {
+  const [, domain] = /^([^/]+)\/./.exec(name) ?? []
+  return domain === undefined
+    ? 'must be a domain-prefixed path (such as "acme.io/foo")'
+    : subdomainProblem(domain)
+}
+
+export function apiVersionProblem(name: string): string | undefined {
+  return /^([^/]*\/)?[^/]+$/.test(name) ? undefined : 'must be <group>/<version> or <version>'
 }
 
 /** A name of the IANA's, as `Europe/Berlin`. */

@@ -1,8 +1,8 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
-import { entryOf, isObject, partOf, textIn } from '../scheme/json.ts'
+import { entryOf, isObject, partOf, textIn, textOf } from '../scheme/json.ts'
 import { nanoOf } from '../scheme/quantity.ts'
 import { metadataOf } from './metadata.ts'
-import { forbidden, invalidValue, required, tooLong, type Problem } from './problem.ts'
+import { forbidden, invalidValue, required, tooLong, unsupported, type Problem } from './problem.ts'
 import type { TypeRule } from './type-rules.ts'
 import { dataKeyProblem } from './value-rules.ts'
 
@@ -61,7 +61,7 @@ function persistentProblems(spec: JsonObject, at: string): readonly Problem[] {
   ]
 }
 
-function dataProblems(object: JsonObject): readonly Problem[] {
+function dataProblems(object: JsonObject, encoded: 'data' | 'binaryData'): readonly Problem[] {
   const found: Problem[] = []
   let size = 0
   for (const field of ['data', 'binaryData']) {
@@ -70,7 +70,7 @@ function dataProblems(object: JsonObject): readonly Problem[] {
       const isTwice = partOf(object, other)[key] !== undefined
       const why = isTwice ? `duplicate of key present in ${other}` : dataKeyProblem(key)
       if (why !== undefined) found.push(invalidValue(`${field}[${key}]`, key, why))
-      size += key.length + (typeof value === 'string' ? Buffer.byteLength(value) : 0)
+      size += Buffer.byteLength(textOf(value), field === encoded ? 'base64' : 'utf8')
     }
   }
   return size <= DATA_BYTES_MAX ? found : [...found, tooLong('data', DATA_BYTES_MAX)]
@@ -88,13 +88,37 @@ function secretProblems(secret: JsonObject): readonly Problem[] {
   if (type === 'kubernetes.io/service-account-token' && textIn(annotations, ACCOUNT) === '') {
     missing.push(`metadata.annotations[${ACCOUNT}]`)
   }
-  return [...dataProblems(secret), ...missing.map((field) => required(field))]
+  const unread = keys.filter(
+    (key) => key.startsWith('.docker') && key in data && !isJson(textIn(data, key)),
+  )
+  return [
+    ...dataProblems(secret, 'data'),
+    ...missing.map((field) => required(field)),
+    ...unread.map((key) =>
+      invalidValue(`data[${key}]`, '<secret contents redacted>', 'must be a JSON object'),
+    ),
+  ]
+}
+
+/** Whether Go reads it into a map. */
+function isJson(base64: string): boolean {
+  try {
+    const value = JSON.parse(Buffer.from(base64, 'base64').toString()) as JsonValue
+    return value === null || isObject(value)
+  } catch {
+    return false
+  }
+}
+
+function classProblems({ reclaimPolicy: policy }: JsonObject): readonly Problem[] {
+  return policy === 'Recycle' ? [unsupported('reclaimPolicy', policy, ['Delete', 'Retain'])] : []
 }
 
 export const volumeRules: Readonly<Record<string, TypeRule>> = {
   'core.Volume': sourceProblems,
   'core.PersistentVolumeClaimSpec': claimProblems,
   'core.PersistentVolumeSpec': persistentProblems,
-  'core.ConfigMap': dataProblems,
+  'core.ConfigMap': (map) => dataProblems(map, 'binaryData'),
   'core.Secret': secretProblems,
+  'storage.StorageClass': classProblems,
 }

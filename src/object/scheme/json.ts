@@ -16,6 +16,11 @@ export function objectsOf(value: JsonValue | undefined): readonly JsonObject[] {
   return Array.isArray(value) ? (value as readonly JsonValue[]).filter(isObject) : []
 }
 
+/** The texts of a list; none where it is no list. */
+export function textsOf(value: JsonValue | undefined): readonly string[] {
+  return Array.isArray(value) ? (value as readonly JsonValue[]).map(textOf) : []
+}
+
 /** The object with some fields replaced; undefined takes one away. */
 export function withFields(
   object: JsonObject,
