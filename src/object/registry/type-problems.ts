@@ -5,6 +5,7 @@ import type { FieldSchema, TypeSchema } from '../scheme/schema.ts'
 import { alsoRequired, fieldRules, mayBeEmpty } from './field-rules.ts'
 import { invalidValue, required, unsupported, type Problem } from './problem.ts'
 import { typeRules } from './type-rules.ts'
+import { withMadePods } from './workload-rules.ts'
 
 /** What the server writes, or what is looked at by itself. */
 const NOT_HERE = new Set(['metadata', 'status'])
@@ -13,8 +14,9 @@ const NOT_HERE = new Set(['metadata', 'status'])
  * All that is wrong in an object, which stands at the path `at`. What is asked hangs on the types
  * of its parts, so it is the same wherever such a part stands.
  */
-export function typeProblems(type: TypeSchema, object: JsonObject, at = ''): readonly Problem[] {
+export function typeProblems(type: TypeSchema, given: JsonObject, at = ''): readonly Problem[] {
   const name = rulesOf(type)
+  const object = name === 'apps.StatefulSetSpec' ? withMadePods(given) : given
   const found: Problem[] = []
   for (const field of type.byName.values()) {
     if (type.isKind && NOT_HERE.has(field.name)) continue

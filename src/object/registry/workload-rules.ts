@@ -1,6 +1,7 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
-import { isObject, partOf, textIn, textOf } from '../scheme/json.ts'
+import { isObject, objectsOf, partOf, textIn, textOf } from '../scheme/json.ts'
 import { labelsMatch } from './label-selector.ts'
+import { nameOf } from './metadata.ts'
 import { forbidden, invalidValue, required, unsupported, type Problem } from './problem.ts'
 import type { TypeRule } from './type-rules.ts'
 
@@ -40,6 +41,18 @@ function isEmptySelector(selector: JsonValue | undefined): boolean {
   return ['matchLabels', 'matchExpressions'].every((name) => {
     return Object.keys(selector[name] ?? {}).length === 0
   })
+}
+
+/** The spec of a stateful set with its pods as they are made: named by it, with its claims. */
+export function withMadePods(spec: JsonObject): JsonObject {
+  const template = partOf(spec, 'template')
+  const { hostname: _, subdomain: __, ...pod } = partOf(template, 'spec')
+  const claims = new Set(objectsOf(spec['volumeClaimTemplates']).map(nameOf))
+  const volumes = [
+    ...objectsOf(pod['volumes']).filter((one) => !claims.has(textIn(one, 'name'))),
+    ...[...claims].map((name) => ({ name, persistentVolumeClaim: { claimName: name } })),
+  ]
+  return { ...spec, template: { ...template, spec: { ...pod, volumes } } }
 }
 
 /** The oldest controller selects by labels alone. */
