@@ -5,6 +5,7 @@ import { validate } from '../../src/object/registry/validate.ts'
 import { objectsOf, partOf } from '../../src/object/scheme/json.ts'
 import { builtInKinds } from '../../src/object/scheme/kinds.ts'
 import type { JsonObject, JsonValue } from '../../src/proto/index.ts'
+import { startApi } from './api-rig.ts'
 import { SIGNING_REQUEST } from './sample-object.ts'
 
 /** A new object's spec, and the fields that are wrong. */
@@ -65,4 +66,22 @@ void t.test('a secret is measured by its bytes, not by their base64', async (t) 
   const secret = (bytes: number) => born('Secret', { stringData: { a: 'x'.repeat(bytes) } })
   t.same(secret(2 ** 20).wrong, [])
   t.same(secret(2 ** 20 + 1).wrong, ['data'])
+})
+
+void t.test('admission tells of the account and of who asks', async (t) => {
+  const api = await startApi(t)
+  const metadata = { name: 'a' }
+  const pods = '/api/v1/namespaces/default/pods'
+  const pod = { apiVersion: 'v1', kind: 'Pod', spec: { containers } }
+  const apply = () =>
+    api.call('PATCH', `${pods}/b?fieldManager=a`, pod, 'application/apply-patch+yaml')
+  const applied = await apply()
+  for (const made of [applied, await api.call('POST', pods, { ...pod, metadata })]) {
+    t.match(made, { spec: { volumes: [{ name: /^kube-api-access-\w{5}$/ }] } })
+    t.notMatch(JSON.stringify(made['metadata']), /volume/, 'nobody owns it')
+  }
+  t.same(await apply(), applied)
+  const requests = '/apis/certificates.k8s.io/v1/certificatesigningrequests'
+  const request = await api.call('POST', requests, { metadata, spec: SIGNING_REQUEST })
+  t.match(request, { spec: { username: 'system:unsecured' } })
 })

@@ -48,7 +48,7 @@ export function draftNew(kind: Kind, object: JsonObject, { uid, time }: Birth): 
 }
 
 /** A draft with what the server adds to it, which no writer owns. */
-export function finishNew(kind: Kind, draft: JsonObject, origin: Origin = {}): JsonObject {
+export function finishNew(kind: Kind, draft: JsonObject, origin: Origin): JsonObject {
   const finish = newborn[nameOf(kind)]
   return finish === undefined ? draft : complete(kind, finish(draft, origin))
 }

@@ -100,11 +100,11 @@ function admission(world: World, call: Call): (object: JsonObject) => Promise<Ad
   let isOutdated = false
   return async (object) => {
     const admitting = await admitNew(world.main, call, isOutdated)
-    await admitServiceAccount(world.main, call, object)
+    const account = await admitServiceAccount(world.main, call, object)
     isOutdated = true
     // No condition spans two stores.
     const within = world.client === world.main.client ? admitting : []
-    return { ...birth(world), within }
+    return { ...birth(world), within, account, user: call.user }
   }
 }
 

@@ -84,7 +84,7 @@ export async function createObject(
     const draft = draftNew(kind, given, admitted)
     const noted = noteUpdate(kind.schema(), emptyObject(kind), draft, writer)
     const place = { ...target, within: admitted.within }
-    const result = await put(store, place, undefined, undefined, finishNew(kind, noted))
+    const result = await put(store, place, undefined, undefined, finishNew(kind, noted, admitted))
     if (result.type === 'done') return { object: result.object, before: undefined }
     if (result.stored !== undefined) throw alreadyExists(kind, name)
   }
