@@ -32,7 +32,8 @@ function reviewProblems(versions: JsonValue | undefined, at: string): readonly P
   return [invalidValue(at, given, why)]
 }
 
-function clientProblems(config: JsonObject, at: string): readonly Problem[] {
+/** What is wrong with how a webhook is reached. */
+export function clientProblems(config: JsonObject, at: string): readonly Problem[] {
   const { url, service, caBundle } = config
   if ((url === undefined) === (service === undefined)) {
     return [required(at, 'exactly one of url or service is required')]

@@ -1,9 +1,9 @@
-import type { JsonObject, JsonValue } from '../../proto/index.ts'
+import type { JsonObject } from '../../proto/index.ts'
 import { nameOf } from '../registry/metadata.ts'
 import { hasDefaults, withDefaults } from '../scheme/defaults.ts'
 import type { Kind, Subresource } from '../scheme/kinds.ts'
 import { structuralType } from './structural-schema.ts'
-import { isObject, objectsOf, partOf, textIn } from '../scheme/json.ts'
+import { isObject, objectsOf, partOf, textIn, textsOf } from '../scheme/json.ts'
 
 const STORED = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch']
 const OF_OBJECT = ['get', 'patch', 'update']
@@ -104,8 +104,4 @@ function rank(version: string): readonly number[] {
   const [, major, stage, minor] = /^v(\d+)(?:(alpha|beta)(\d+))?$/.exec(version) ?? []
   if (major === undefined) return [-1]
   return [stage === undefined ? 2 : stage === 'beta' ? 1 : 0, Number(major), Number(minor ?? 0)]
-}
-
-function textsOf(value: JsonValue | undefined): readonly string[] {
-  return Array.isArray(value) ? (value as readonly string[]) : []
 }

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../../proto/index.ts'
-import { conversionProblems, REVIEW_VERSIONS } from '../custom/conversion-rules.ts'
+import { clientProblems, REVIEW_VERSIONS } from '../custom/conversion-rules.ts'
 import { objectsOf, textIn, textsOf } from '../scheme/json.ts'
 import { subdomainProblem } from './names.ts'
 import { invalidIf, invalidValue, required, unsupported, type Problem } from './problem.ts'
@@ -50,12 +50,9 @@ function versionProblems(versions: readonly string[], at: string): readonly Prob
 }
 
 /** It is reached as one that converts is, but whom it trusts may be filled in later. */
-function clientProblems(config: JsonObject, at: string): readonly Problem[] {
+function reachProblems(config: JsonObject, at: string): readonly Problem[] {
   const { caBundle: _, ...clientConfig } = config
-  const webhook = { clientConfig, conversionReviewVersions: REVIEW_VERSIONS }
-  return conversionProblems({ strategy: 'Webhook', webhook }, at).map((problem) => {
-    return { ...problem, field: problem.field.replace('.webhookClientConfig', '') }
-  })
+  return clientProblems(clientConfig, at)
 }
 
 function ruleProblems(rule: JsonObject, at: string): readonly Problem[] {
@@ -77,5 +74,5 @@ export const webhookRules: Readonly<Record<string, TypeRule>> = {
   'admissionregistration.RuleWithOperations': ruleProblems,
   'admissionregistration.ValidatingWebhook': webhookProblems,
   'admissionregistration.ValidatingWebhookConfiguration': configurationProblems,
-  'admissionregistration.WebhookClientConfig': clientProblems,
+  'admissionregistration.WebhookClientConfig': reachProblems,
 }

@@ -1,8 +1,8 @@
-import type { JsonObject, JsonValue } from '../../proto/index.ts'
+import type { JsonObject } from '../../proto/index.ts'
 import type { Authorizer, Deed } from '../identity/authorize.ts'
 import { ISSUER, type ServiceAccountTokens } from '../identity/tokens.ts'
 import type { User } from '../identity/user.ts'
-import { isObject, partOf, textIn } from '../scheme/json.ts'
+import { isObject, partOf, textIn, textsOf } from '../scheme/json.ts'
 
 /** Who asks, and what his question is answered by. */
 export interface Asker {
@@ -95,8 +95,4 @@ function userInfo({ name, uid = '', groups, extra }: User): JsonObject {
     groups,
     ...(extra === undefined ? {} : { extra }),
   }
-}
-
-function textsOf(value: JsonValue | undefined): readonly string[] {
-  return Array.isArray(value) ? (value as readonly string[]) : []
 }
