@@ -13,7 +13,11 @@ const PARTS = [
   ['chaos', 'dist/src/chaos/main.js --minutes 30 --no-open'],
   ['overload', 'dist/src/chaos/measure.js overload'],
   ['foreign API server', 'test/run.mjs sample-apiserver', { SAMPLE_APISERVER: 'build' }],
-  ['objects over etcd', 'test/run.mjs kubectl client-node object-', { OBJECT_STORE: 'etcd' }],
+  [
+    'objects over etcd',
+    'test/run.mjs kubectl helm -client client-node object',
+    { OBJECT_STORE: 'etcd' },
+  ],
   ['fuzz, a million inputs each', 'test/run.mjs fuzz', { FUZZ_EACH: '1000000' }],
 ]
 

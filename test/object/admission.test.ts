@@ -2,7 +2,7 @@ import { request } from 'node:http'
 import { networkInterfaces } from 'node:os'
 import t from 'tap'
 import { method, type JsonObject } from '../../src/proto/index.ts'
-import { localChannel, type ServiceTable } from '../../src/rpc/index.ts'
+import type { Channel } from '../../src/rpc/index.ts'
 import { startApi, startUnloaded, type Reply } from './api-rig.ts'
 
 void t.test('nothing is said of objects before they are loaded', async (t) => {
@@ -327,8 +327,7 @@ void t.test('nothing begins for who may not ask', async (t) => {
 })
 
 /** As `etcdctl auth enable` and what it needs before. */
-async function enableAuth(services: ServiceTable): Promise<void> {
-  const store = localChannel(services)
+async function enableAuth(store: Channel): Promise<void> {
   const auth = 'etcdserverpb.Auth'
   await store.unary(method(auth, 'UserAdd'), { name: 'root', password: 'secret' })
   await store.unary(method(auth, 'RoleAdd'), { name: 'root' })
@@ -337,8 +336,8 @@ async function enableAuth(services: ServiceTable): Promise<void> {
 }
 
 void t.test('auth in the store does not shut its own API out', async (t) => {
-  const { caller: api, load, services } = await startUnloaded(t)
-  await enableAuth(services)
+  const { caller: api, load, openStore } = await startUnloaded(t, { isTrusted: true })
+  await enableAuth(openStore())
   await load()
   const metadata = { name: 'later' }
   t.match(await api.call('POST', '/api/v1/namespaces', { metadata }), { metadata })
@@ -346,11 +345,11 @@ void t.test('auth in the store does not shut its own API out', async (t) => {
 })
 
 void t.test('but one that asks nobody who he is', async (t) => {
-  const { caller: api, load, services } = await startUnloaded(t, { isTrusted: false })
+  const { caller: api, load, openStore } = await startUnloaded(t, { isTrusted: false })
   await load()
-  await enableAuth(services)
+  await enableAuth(openStore())
   const body = Buffer.from('{"metadata":{"name":"later"}}')
   const sent = await api.send('POST', '/api/v1/namespaces', body)
   t.ok(sent.status >= 400, `${sent.status}`)
-  await t.rejects(localChannel(services).unary(method('etcdserverpb.KV', 'Range'), {}))
+  await t.rejects(openStore().unary(method('etcdserverpb.KV', 'Range'), {}))
 })

@@ -14,10 +14,15 @@ import {
   ServiceAccountTokens,
 } from '../../src/object/index.ts'
 import type { JsonObject } from '../../src/proto/index.ts'
+import { http2Engine } from '../../src/rpc/http2/index.ts'
 import { localChannel, type Channel, type ServiceTable } from '../../src/rpc/index.ts'
 import { CLUSTER_VERSION, createServices } from '../../src/server/index.ts'
 import { MemoryDisk } from '../../src/sim/index.ts'
+import { freePlace, serve } from '../cluster/lone-member.ts'
+import { temporaryDir } from '../cluster/processes.ts'
 
+/** A program to be the store instead, as `etcd`. */
+const FOREIGN = process.env['OBJECT_STORE']
 const ROOT = '/registry/'
 const AT_ONCE = [0, 0] as const
 
@@ -51,7 +56,7 @@ interface RigOptions {
   readonly onAnswer?: OnAnswer | undefined
   readonly host?: string
   readonly prepare?: () => Promise<void>
-  /** Whether its store takes it at its word for who asks. */
+  /** Whether its store, which is then always ours, takes it at its word for who asks. */
   readonly isTrusted?: boolean
   /** Of services: their networks and the ports of nodes. */
   readonly ranges?: Parameters<typeof readRanges>
@@ -63,7 +68,8 @@ interface RigOptions {
 interface Unloaded {
   readonly caller: ApiCaller
   readonly load: () => Promise<void>
-  readonly services: ServiceTable
+  /** Another way to its store. */
+  readonly openStore: OpenStore
 }
 
 /** The same before it has read what is in the store, which `load` has it do. */
@@ -73,17 +79,18 @@ export async function startUnloaded(
     onAnswer = async () => {},
     host = '127.0.0.1',
     prepare = async () => {},
-    isTrusted = true,
+    isTrusted,
     ranges = [],
     frontProxy = { cert: '', key: '' },
   }: RigOptions = {},
 ): Promise<Unloaded> {
   const [clock, random, log] = [realClock, realRandom(), SILENT_LOG]
-  const services = await startStore(t)
+  const openStore = await startStore(t, isTrusted === undefined ? FOREIGN : undefined)
   const openChannel = (): Channel => {
-    const channel = localChannel(services, isTrusted)
+    const channel = openStore(isTrusted ?? true)
     return {
-      ...channel,
+      stream: (method, options) => channel.stream(method, options),
+      close: () => channel.close(),
       unary: async (method, request, options) => {
         const reply = await channel.unary(method, request, options)
         await onAnswer(method.path)
@@ -105,10 +112,26 @@ export async function startUnloaded(
     here.registry.close()
     client.close()
   })
-  return { caller: new ApiCaller(server.url), load: () => here.registry.open(), services }
+  return { caller: new ApiCaller(server.url), load: () => here.registry.open(), openStore }
 }
 
-async function startStore(t: Test): Promise<ServiceTable> {
+type OpenStore = (isTrusted?: boolean) => Channel
+
+async function startStore(t: Test, program: string | undefined): Promise<OpenStore> {
+  if (program === undefined) {
+    const services = await startServices(t)
+    return (isTrusted) => localChannel(services, isTrusted)
+  }
+  const hasty = ['--heartbeat-interval=20', '--election-timeout=100']
+  const { url } = await serve(t, program, temporaryDir(t), await freePlace(), hasty)
+  return () => {
+    const channel = http2Engine.connect(url)
+    t.teardown(() => channel.close())
+    return channel
+  }
+}
+
+async function startServices(t: Test): Promise<ServiceTable> {
   const [clock, random, log] = [realClock, realRandom(), SILENT_LOG]
   const disk = new MemoryDisk({ clock, random, writeMs: AT_ONCE, syncMs: AT_ONCE })
   const world = { clock, random, log, disk, network: ALONE, sha1 }

@@ -184,7 +184,7 @@ void t.test('bodies that would fill the memory or the stack', async (t) => {
   const large = `{"metadata":{"name":"a"},"data":{"a":"${'x'.repeat(2 * MIB)}"}}`
   const revisions = ['POST', '/apis/apps/v1/namespaces/default/controllerrevisions'] as const
   const stored = await send(api, large, 'application/json', revisions)
-  refused(t, stored, 413, 'RequestEntityTooLarge', /request is too large/)
+  refused(t, stored, 413, 'RequestEntityTooLarge', /request is too large|larger than max/)
 
   const levels = Array.from({ length: 30 }, (_, at) => {
     return `a${at + 1}: &a${at + 1} [${Array.from({ length: 9 }, () => `*a${at}`).join()}]`

@@ -3,17 +3,16 @@ import { SILENT_LOG, sleep } from '../../src/base/index.ts'
 import { connect, type Client } from '../../src/client/index.ts'
 import { realClock, realRandom } from '../../src/member/index.ts'
 import { compactHistory } from '../../src/object/index.ts'
-import { localChannel } from '../../src/rpc/index.ts'
 import { ManualClock } from '../base/manual-clock.ts'
 import { startUnloaded } from './api-rig.ts'
 
 const INTERVAL_MS = 300_000
 
 void t.test('what is older than the interval is forgotten, by one server at a time', async (t) => {
-  const { services } = await startUnloaded(t)
+  const { openStore } = await startUnloaded(t)
   const open = (): Client => {
     const [clock, random] = [realClock, realRandom()]
-    const openChannel = () => localChannel(services)
+    const openChannel = () => openStore()
     const client = connect({ endpoints: ['127.0.0.1:1'], openChannel, clock, random })
     t.teardown(() => client.close())
     return client

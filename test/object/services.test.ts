@@ -6,7 +6,7 @@ import type { InformerWorld } from '../../src/object/controllers/informer.ts'
 import { ServiceClaims } from '../../src/object/controllers/service-claims.ts'
 import { ServiceNetworks } from '../../src/object/controllers/service-networks.ts'
 import { method, type JsonObject } from '../../src/proto/index.ts'
-import { localChannel, type Channel } from '../../src/rpc/index.ts'
+import type { Channel } from '../../src/rpc/index.ts'
 import { startUnloaded, type ApiCaller, type Reply } from './api-rig.ts'
 
 t.setTimeout(60_000)
@@ -49,11 +49,11 @@ class Services {
 
 async function start(t: Test, ...ranges: readonly string[]): Promise<Services> {
   const [networks, nodePorts] = ranges
-  const { caller, load, services } = await startUnloaded(t, { ranges: [networks, nodePorts] })
+  const { caller, load, openStore } = await startUnloaded(t, { ranges: [networks, nodePorts] })
   await load()
   await caller.call('POST', '/api/v1/namespaces', { metadata: { name: 'default' } })
   await caller.call('POST', '/api/v1/namespaces', { metadata: { name: 'kube-system' } })
-  return new Services(caller, localChannel(services))
+  return new Services(caller, openStore())
 }
 
 function specOf({ spec }: Reply): Readonly<Record<string, unknown>> {

@@ -1,6 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { errorText, type Log } from '../../base/index.ts'
-import { ClientError } from '../../client/index.ts'
 import { ForeignServers } from '../aggregation/foreign-servers.ts'
 import { authenticate, impersonated } from '../identity/authenticate.ts'
 import { deedOf, onlyMasters, refusalText, type Deed } from '../identity/authorize.ts'
@@ -147,9 +146,6 @@ export class ObjectApi {
 
   #unexpected({ url = '' }: IncomingMessage, error: unknown): ApiError {
     if (error instanceof MalformedObjectError) return new ApiError('BadRequest', error.message)
-    if (error instanceof ClientError && error.message.endsWith('request is too large')) {
-      return new ApiError('RequestEntityTooLarge', error.message)
-    }
     const [path = ''] = url.split('?', 1)
     this.#log.error('a request for objects failed', { path, error: errorText(error) })
     return new ApiError('InternalError', 'Internal error occurred: see the log of the server')

@@ -10,6 +10,6 @@ export function storeRefusal(error: unknown): ApiError | undefined {
   if (code === 'unknownOutcome') return new ApiError('Timeout', `the store: ${message}`)
   if (code !== 'refused')
     return new ApiError('ServiceUnavailable', `the store: ${message}`, details)
-  const isTooLarge = message.includes('request is too large')
+  const isTooLarge = /request is too large|message larger than max/.test(message)
   return new ApiError(isTooLarge ? 'RequestEntityTooLarge' : 'InternalError', message)
 }
