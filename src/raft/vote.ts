@@ -22,6 +22,7 @@ export function handleVoteRequest(node: RaftNode, message: VoteRequest): void {
     return
   }
   node.vote = from
-  node.electionElapsed = 0
+  // Where all must agree only the longest log wins: those who refused this one stand first.
+  node.electionElapsed = isUnsure(node) ? -node.config.electionTicks : 0
   node.promises.push({ type: 'voteReply', ...reply })
 }

@@ -144,3 +144,8 @@ for (const { does, wound: wrap, seedsMax, finding, profile } of BUGS) {
     return t.end()
   })
 }
+
+t.test('seven that must all agree find the longest log soon, without pre-votes too', (t) => {
+  t.equal(runRaftSeed(2286624230).type, 'passed')
+  t.end()
+})
