@@ -39,7 +39,9 @@ t.test('servers are measured in turn, judged by marks, and shown', async (t) => 
     { ...one, name: 'start', prepare: startUp(), marks: { serving: atMost(60_000) } },
   ]
   const told: string[] = []
-  const result = await compare(contenders, cases, times, (text) => told.push(text))
+  // In its first second a member's CPU is mostly the compiler's, whichever engine it has.
+  const warm = { ...times, warmMs: 1500, measureMs: 1000 }
+  const result = await compare(contenders, cases, warm, (text) => told.push(text))
   t.same(result.failed, [])
   t.ok(told.some((text) => text.includes('swap') && text.includes('reference')))
   const found = byName(result)
