@@ -134,10 +134,11 @@ function choose(found: readonly (Candidate | Unreadable)[]): Finding {
 }
 
 const ALONE: readonly string[] = ['it is the only member already: start it as before']
+const LOSS_STANDS: readonly string[] = ['nothing was changed: --apply goes on without what is lost']
 
 function proposal({ survivor }: Candidate): readonly string[] {
   const others = survivor.members.filter(({ ID }) => ID !== survivor.memberId)
-  if (others.length === 0) return ALONE
+  if (others.length === 0) return survivor.loss === undefined ? ALONE : LOSS_STANDS
   const names = others.map(({ ID, name }) => called(ID, name)).join(', ')
   return [
     `nothing was changed: --apply makes it the only member, without ${names}`,
@@ -182,11 +183,12 @@ function jsonOf(each: Candidate | Unreadable): object {
 
 function describe(each: Candidate | Unreadable): string {
   if ('error' in each) return `${each.dir}: ${each.fault}`
-  const { memberId, lastTerm, lastIndex, revision, applied } = each.survivor
+  const { memberId, lastTerm, lastIndex, revision, applied, loss } = each.survivor
   const who = called(memberId, nameOf(each))
   const more = lastIndex > applied ? ` and what ${lastIndex - applied} entries more add to it` : ''
   const state = `term ${lastTerm}, index ${lastIndex}, revision ${revision}${more}`
-  return `${each.dir}: ${who}, ${state}, last written ${each.writtenAt.toISOString()}`
+  const lost = loss === undefined ? '' : `; ${loss}`
+  return `${each.dir}: ${who}, ${state}, last written ${each.writtenAt.toISOString()}${lost}`
 }
 
 /** Who was added and never ran has told nobody its name. */

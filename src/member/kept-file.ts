@@ -8,7 +8,8 @@ export function sealLine(line: string): Uint8Array {
   return latin1ToBytes(`${line}\n${sumOf(line)}\n`)
 }
 
-function unsealLine(bytes: Uint8Array): string | undefined {
+/** The inverse; undefined when the sum is not right. */
+export function unsealLine(bytes: Uint8Array): string | undefined {
   const [line = '', sum, rest] = bytesToLatin1(bytes).split('\n')
   return sum === sumOf(line) && rest === '' ? line : undefined
 }

@@ -4,11 +4,12 @@ import { DiskError, assert } from '../base/index.ts'
 import type { Disk, DiskStore, Log, VisitRecord } from '../base/index.ts'
 import { asDiskError } from './level-error.ts'
 import { REMOVING, isMissing, makeFolder, namesIn, replaceFile, syncFolder } from './level-files.ts'
+import { endIn, EndNote, readNotedEnd, type NotedEnd } from './level-log-end.ts'
 import { linkedFolder } from './level-log-folder.ts'
-import { openLevelStore } from './level-store.ts'
+import { openLevelStore, type LevelStore } from './level-store.ts'
 import { readLevelTables } from './level-tables.ts'
 import { checkLevelWal } from './level-wal-check.ts'
-import { noteCut } from './log-cut.ts'
+import { noteCut, readCut } from './log-cut.ts'
 
 /** The store whose every batch may have been promised to somebody. */
 const LOG = 'log'
@@ -16,7 +17,8 @@ const LOG = 'log'
 /**
  * The directories of one member under `root`, made when it is first written to: stores are LevelDB,
  * small files are files. Opening a store checks its files first: the torn end of a last write is
- * cut and said in `log`, damage anywhere else is refused.
+ * cut and said in `log`, damage anywhere else is refused. A log that may have lost what it had
+ * reported as durable is noted as cut.
  */
 export function createLevelDisk(root: string, log: Log, options: LevelDiskOptions = {}): Disk {
   return new LevelDisk(root, log, options)
@@ -145,20 +147,41 @@ class LevelDisk implements Disk {
     await sweep(dirname(folder))
     const torn = await checkLevelWal(folder, path === LOG)
     await readLevelTables(folder, visit)
+    const noted = path === LOG ? await readNotedEnd(this, path) : undefined
+    const isAccountedFor = torn === undefined || (torn.how === 'short' && noted?.isExact === true)
     // Before LevelDB cuts it: nothing tells of it any more then.
-    if (path === LOG && torn?.how === 'zeroed') await noteCut(this)
+    if (path === LOG && !isAccountedFor && (await readCut(this)) === undefined) await noteCut(this)
     const store = await openLevelStore(folder, {
       onClose: () => this.#opened.delete(path),
       neverSync: this.#neverSync,
     })
-    // LevelDB syncs what it writes, but not all the names that it makes.
-    await syncFolder(folder)
+    try {
+      // LevelDB syncs what it writes, but not all the names that it makes.
+      await syncFolder(folder)
+      if (path === LOG) await this.#followEnd(store, folder, noted)
+    } catch (error) {
+      await store.close()
+      throw error
+    }
     if (torn !== undefined) {
       this.#log.warn('cut the torn end of a write-ahead file: the last write before the stop', {
         ...torn,
       })
     }
     return store
+  }
+
+  /** Holds a log against the note of its last life, and begins that of this one. */
+  async #followEnd(store: LevelStore, folder: string, noted: NotedEnd | undefined): Promise<void> {
+    const end = endIn(store)
+    if (noted !== undefined && noted.batches > end.batches) {
+      const lost = `${noted.batches - end.batches} of its synced writes`
+      await noteCut(this, `the log has lost ${lost}, which reached index ${noted.index}`)
+    }
+    const note = await EndNote.begin(folder, end)
+    // Without syncs the note could reach the disk before its batch.
+    if (this.#neverSync) await note.close()
+    else store.endNote = note
   }
 
   #resolve(path: string): string {

@@ -12,6 +12,7 @@ import type {
 import { compactParts, type Compactable } from './level-compaction.ts'
 import { asDiskError, levelError } from './level-error.ts'
 import { namesIn, syncFile, syncFolder, walFiles } from './level-files.ts'
+import type { EndNote } from './level-log-end.ts'
 import { scrubLevelFiles } from './level-scrub.ts'
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -75,6 +76,8 @@ async function writeBatch(db: Db, writes: readonly DiskWrite[], sync: boolean): 
 
 /** One LevelDB directory as a {@link DiskStore}. */
 export class LevelStore implements DiskStore {
+  /** Of the store of a raft log; closed with it. */
+  endNote: EndNote | undefined
   readonly #db: Db
   readonly #folder: string
   readonly #options: LevelStoreOptions
@@ -176,7 +179,7 @@ export class LevelStore implements DiskStore {
   async #close(): Promise<void> {
     await this.#last
     await this.#compacted
-    await asDiskError(this.#folder, () => this.#db.close())
+    await asDiskError(this.#folder, () => Promise.all([this.#db.close(), this.endNote?.close()]))
     this.#options.onClose()
   }
 
@@ -186,7 +189,8 @@ export class LevelStore implements DiskStore {
       // A synced batch syncs its own file only, and LevelDB may have gone on to a new one since.
       if (sync && this.#unsynced)
         for (const file of await walFiles(this.#folder)) await syncFile(file)
-      if (writes.length > 0) await writeBatch(this.#db, writes, sync)
+      const write = (all: readonly DiskWrite[]) => writeBatch(this.#db, all, sync)
+      if (writes.length > 0) await (this.endNote?.around(writes, write) ?? write(writes))
       this.#unsynced = !sync && (this.#unsynced || writes.length > 0)
     } catch (error) {
       this.#failure = levelError(error, this.#folder)

@@ -1,9 +1,11 @@
 import type { Disk } from '../base/index.ts'
 import { NOBODY, type RaftStatus } from '../raft/index.ts'
-import { sealLine } from './kept-file.ts'
+import { readSealed, sealLine } from './kept-file.ts'
 import type { World } from './options.ts'
 
 const CUT = 'cut'
+/** What that file says where no more is known. */
+const TORN = 'the log has lost its end'
 
 /** So often a member says why no leader is elected. */
 const EXPLAIN_MS = 10_000
@@ -11,17 +13,21 @@ const EXPLANATION =
   'the end of the log was cut, so the vote of this member counts only where all members vote: ' +
   'start those that are down; if one is gone for good or has lost its log, use keelson recover'
 
-/**
- * The end of the log reads as zeros, and is cut next: a last write that was never whole, or one
- * that was, and has been lost since. Nobody can tell. Durable when this resolves.
- */
-export function noteCut(disk: Disk): Promise<void> {
-  return disk.writeFile(CUT, sealLine('the log has lost its end'))
+/** The member may have acknowledged more than its log has. */
+export interface Cut {
+  /** What is surely gone, in words. Undefined: a torn end, which may never have been whole. */
+  readonly loss: string | undefined
 }
 
-/** Whether that was so in this life, or in one that ended before the log was whole again. */
-export function wasCut(disk: Disk): Promise<boolean> {
-  return disk.exists(CUT)
+/** Keeps a {@link Cut} for later lives. Durable when this resolves. */
+export function noteCut(disk: Disk, loss?: string): Promise<void> {
+  return disk.writeFile(CUT, sealLine(loss ?? TORN))
+}
+
+/** That of this life, or of one that ended before the log was whole again; else undefined. */
+export async function readCut(disk: Disk): Promise<Cut | undefined> {
+  const found = await readSealed(disk, CUT)
+  return found && { loss: found.line === TORN ? undefined : found.line }
 }
 
 /** The member has all again that it may have acknowledged. */

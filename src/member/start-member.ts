@@ -1,4 +1,5 @@
 import { DiskError, type Disk } from '../base/index.ts'
+import { hasVote } from '../membership/index.ts'
 import { createRaft, type RaftConfig, type SnapshotMeta } from '../raft/index.ts'
 import { DAMAGE_ADVICE, openRaftLog } from '../raftlog/index.ts'
 import { createPeerTransport } from '../transport/index.ts'
@@ -11,7 +12,7 @@ import { foundCluster, type Newcomer } from './found-cluster.ts'
 import { joinCluster } from './join-cluster.ts'
 import { damagedFiles } from './kept-file.ts'
 import { LIMITS } from './limits.ts'
-import { wasCut } from './log-cut.ts'
+import { readCut } from './log-cut.ts'
 import { membersAtEnd } from './members-at-end.ts'
 import { isDamage, LOG_PATH, openMember, type OpenedMember } from './open-member.ts'
 import type { MemberOptions, World } from './options.ts'
@@ -110,7 +111,12 @@ async function assemble(
   const free = options.preVote && options.readMode !== 'lease'
   const advance = options.initialElectionTickAdvance && free
   const electionElapsed = advance ? config.electionTicks - 1 : 0
-  const isCut = await wasCut(world.disk)
+  const cut = await readCut(world.disk)
+  const isCut = cut !== undefined
+  if (cut?.loss !== undefined) {
+    if (!options.forceNewCluster) checkOthersVote(cut.loss, identity.memberId, { raftLog, state })
+    world.log.warn(`${cut.loss}: check the disk`)
+  }
   if (isCut) await checkVoteKnown(world.disk, { raftLog, state })
   const start = { ...raftLog.start({ applied, conf }), electionElapsed, isCut }
   const raft = createRaft(config, raftLog, start)
@@ -152,6 +158,14 @@ async function assemble(
     await transport.close()
     throw error
   }
+}
+
+/** The only voter has nobody who brings a loss back: to go on without it is a person's decision. */
+function checkOthersVote(loss: string, self: bigint, { raftLog, state }: OpenedMember): void {
+  const voters = [...membersAtEnd(raftLog, state.machine).members.values()].filter(hasVote)
+  if (voters.length !== 1 || voters[0]?.ID !== self) return
+  const advice = 'restore a backup, or go on without them: keelson recover --apply DATA-DIR'
+  throw new DiskError('damaged', `${loss}; ${advice}`)
 }
 
 /** Term and vote may have been in the end that a log has lost: their copy is all that tells. */

@@ -1,13 +1,15 @@
 import { SILENT_LOG, type Disk } from '../base/index.ts'
 import type { Member as MemberRecord } from '../proto/index.ts'
+import { NOBODY } from '../raft/index.ts'
 import { openRaftLog, type RaftLog } from '../raftlog/index.ts'
 import { DataDirError, type DataDirIdentity } from './data-dir.ts'
 import { forgetDoubt } from './doubt.ts'
 import { finishInstall } from './finish-install.ts'
+import { forgetCut, readCut } from './log-cut.ts'
 import { membersAtEnd } from './members-at-end.ts'
-import { forgetPromised } from './promises.ts'
+import { endOf, forgetPromised, isNewer } from './promises.ts'
 import { standAlone } from './stand-alone.ts'
-import { loadState, readCurrent, type State } from './state.ts'
+import { loadState, readCurrent, stateMeta, type State } from './state.ts'
 import { readMember } from './upgrade-data.ts'
 
 /** What the directory of a member that does not run holds. */
@@ -21,6 +23,8 @@ export interface Survivor extends DataDirIdentity {
   /** Who belongs to the cluster, and who no longer does, if all of that log counts. */
   readonly members: readonly MemberRecord[]
   readonly removed: ReadonlySet<bigint>
+  /** What its log is known to have lost, in words. */
+  readonly loss: string | undefined
 }
 
 /** Looks into a member's disk, and changes nothing of what it says. */
@@ -37,6 +41,7 @@ export function readSurvivor(disk: Disk): Promise<Survivor> {
       applied,
       members: [...members.values()],
       removed,
+      loss: (await readCut(disk))?.loss,
     }
   })
 }
@@ -45,12 +50,23 @@ export function readSurvivor(disk: Disk): Promise<Survivor> {
 export function recoverAlone(disk: Disk): Promise<readonly bigint[]> {
   return withParts(disk, async ({ identity, raftLog, state }) => {
     await finishInstall(state, raftLog, SILENT_LOG)
+    await catchUpWithState(raftLog, state)
     const removed = await standAlone(raftLog, state.machine, identity.memberId)
     // Its next start must not wait for the others to bring back what they alone had.
     await forgetDoubt(disk)
+    await forgetCut(disk)
     await forgetPromised(disk)
     return removed
   })
+}
+
+/** A state that is ahead of a log which has lost its end is the best that is left. */
+async function catchUpWithState(raftLog: RaftLog, state: State): Promise<void> {
+  const snapshot = stateMeta(state)
+  if (!isNewer(snapshot, endOf(raftLog)) && snapshot.index <= raftLog.lastIndex()) return
+  const term = Math.max(raftLog.hardState().term, snapshot.term) + 1
+  const hardState = { term, vote: NOBODY, commit: snapshot.index }
+  await raftLog.append([{ entries: [], hardState, snapshot, replies: [] }])
 }
 
 interface Parts {

@@ -20,9 +20,9 @@ const FRAGMENT_TYPES: readonly (FragmentType | undefined)[] = [
 ]
 
 /**
- * - `short`: the file ends within it, so it was being written when all stopped. - `changed`: it was
- *   whole once, and may well have been reported. - `zeroed`: it reads as zeros, which were never
- *   written, or are what a disk has made of it since: nobody can tell.
+ * - `short`: the file ends within it, as when it was being written when all stopped.
+ * - `changed`: it was whole once, and may well have been reported.
+ * - `zeroed`: it reads as zeros, which were never written, or are what a disk has made of it since.
  */
 export type TornHow = 'short' | 'zeroed' | 'changed'
 

@@ -9,6 +9,9 @@ export const HEAD_KEY: Uint8Array = Uint8Array.of('h'.charCodeAt(0))
 /** Where the position before the first entry is. */
 export const START_KEY: Uint8Array = Uint8Array.of('m'.charCodeAt(0))
 
+/** Left to the disk, which numbers the batches there to notice when it has lost some. */
+export const NOTE_KEY: Uint8Array = Uint8Array.of('i'.charCodeAt(0))
+
 /** All packed records, and nothing else. */
 export const RECORD_RANGE = { gte: Uint8Array.of(RECORD), lt: Uint8Array.of(RECORD + 1) } as const
 

@@ -168,8 +168,8 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * Up to `count` of the newest batches of the log read as zeros from now on; the process that used
-   * the disk is down.
+   * Up to `count` of the newest batches of the log are lost, to zeros or with the length of their
+   * file; the process that used the disk is down.
    */
   tearLog(count: number): void {
     this.#stores.get(LOG)?.tear(count)

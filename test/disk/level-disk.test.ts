@@ -7,7 +7,7 @@ import { concatBytes, DiskError, latin1ToBytes, seededRandom } from '../../src/b
 import { createLevelDisk } from '../../src/member/level-disk.ts'
 import { levelError } from '../../src/member/level-error.ts'
 import { checkLevelWal } from '../../src/member/level-wal-check.ts'
-import { wasCut } from '../../src/member/log-cut.ts'
+import { readCut } from '../../src/member/log-cut.ts'
 import { openStateStore } from '../../src/member/summed-store.ts'
 import { inspectWal, openRaftLog, tableFault } from '../../src/raftlog/index.ts'
 import { LevelFactory, newFolder, warningLog } from './disk-kinds.ts'
@@ -160,6 +160,13 @@ t.test('a last batch whose length was changed is not taken for one that was begu
       .subarray(0, start + 200)
     t.match(inspectWal(foreign).verdict, { how: 'changed' }, `a foreign block of ${byte}s`)
   }
+})
+
+t.test('a header whose sum and length are both wrong hides no batch behind it', async (t) => {
+  const first = walBatch(1, 1)
+  const bytes = concatBytes([first, walBatch(2, 1), walBatch(3, 1)])
+  bytes.fill(0x33, first.length, first.length + 6)
+  t.match(inspectWal(bytes).verdict, { type: 'damaged', offset: first.length })
 })
 
 t.test('write-ahead files follow one another, or a hole is refused', async (t) => {
@@ -463,7 +470,7 @@ async function openLeft(
   const store = await disk.open('log')
   const found = prefixOf(store, batches)
   await store.close()
-  const isCut = await wasCut(disk)
+  const isCut = (await readCut(disk)) !== undefined
   rmSync(folder, { recursive: true })
   return { found, warnings, isCut }
 }

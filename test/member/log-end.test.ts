@@ -1,7 +1,7 @@
 // What becomes of a member whose log has lost its end, and of the others.
 import t, { type Test } from 'tap'
 import { seededRandom, type Disk } from '../../src/base/index.ts'
-import { noteCut, wasCut } from '../../src/member/log-cut.ts'
+import { noteCut, readCut } from '../../src/member/log-cut.ts'
 import type { MemberClusterOptions, MemoryDisk } from '../../src/sim/index.ts'
 import { seedsOf } from '../mvcc/seeds.ts'
 import { MemberRig } from './member-rig.ts'
@@ -69,7 +69,7 @@ t.test('who lost the end of the log waits for who has it, however long', async (
     await rig.led()
     for (const name of rig.cluster.names) t.strictSame(await rig.faults(name), [], `seed ${seed}`)
     await rig.world.runFor(1_000)
-    t.notOk(await rig.world.settle(wasCut(disk)))
+    t.notOk(await rig.world.settle(readCut(disk)))
     rig.crash(whole)
     await rig.led()
     t.strictSame(await rig.faults(cut), [], 'its vote counts again')

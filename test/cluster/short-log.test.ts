@@ -1,0 +1,81 @@
+import { readFileSync, statSync, truncateSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { walFiles } from '../../src/member/level-files.ts'
+import { startKeelson } from './processes.ts'
+import { persistently, present, startCluster } from './test-cluster.ts'
+
+t.setTimeout(300_000)
+
+/** Leaves some bytes more of the log. The state is not synced, and need not tell of more. */
+type Truncate = (bytesLeft: number, keepsState?: boolean) => void
+
+/** Answers how to bring a member's files back to their lengths of now. */
+async function rememberLengths(dataDir: string): Promise<Truncate> {
+  const newestIn = async (store: string): Promise<string> =>
+    present((await walFiles(join(dataDir, 'member', store))).at(-1))
+  const [log, state] = [await newestIn('log'), await newestIn('state-1')]
+  const [stateBytes, logBytes] = [statSync(state).size, statSync(log).size]
+  return (bytesLeft, keepsState = false) => {
+    truncateSync(log, logBytes + bytesLeft)
+    if (!keepsState) truncateSync(state, stateBytes)
+  }
+}
+
+for (const [where, bytesLeft] of [
+  ['between two batches', 0],
+  ['within a batch', 30],
+] as const) {
+  t.test(`an acknowledged put outlives a log that is truncated ${where}`, async (t) => {
+    const cluster = await startCluster(t, 3)
+    const holder = await cluster.leader()
+    const [loser, away] = [(holder + 1) % 3, (holder + 2) % 3]
+    await persistently(() => cluster.get(away, 'key'))
+    await cluster.member(away).kill()
+    const truncate = await rememberLengths(cluster.member(loser).spec.dataDir)
+    await persistently(() => cluster.put(holder, 'key', 'promised'))
+    await Promise.all([holder, loser].map((at) => cluster.member(at).kill()))
+    truncate(bytesLeft)
+
+    for (const at of [loser, away]) cluster.member(at).launch()
+    await t.rejects(
+      persistently(() => cluster.get(away, 'key'), 5000),
+      'those who lack it wait',
+    )
+    cluster.member(holder).launch()
+    for (const at of [loser, away, holder]) {
+      t.equal(await persistently(() => cluster.value(at, 'key'), 60_000), 'promised')
+    }
+  })
+}
+
+t.test('a lone member goes on without what it has lost only when it is told to', async (t) => {
+  const cluster = await startCluster(t, 1)
+  const member = cluster.member(0)
+  const { dataDir, logFile } = member.spec
+  const recover = async (...flags: string[]): Promise<string> => {
+    const program = startKeelson(t, ['recover', dataDir, ...flags])
+    await program.exited
+    return program.stdout
+  }
+  await cluster.put(0, 'key', 'kept')
+  const truncate = await rememberLengths(dataDir)
+  await cluster.put(0, 'key', 'lost')
+  await member.kill()
+  truncate(0)
+  t.match(await recover(), /of its synced writes.*--apply goes on without/s)
+  member.launch()
+  await t.rejects(member.ready(60_000))
+  t.match(readFileSync(logFile, 'utf8'), /of its synced writes.*keelson recover --apply/)
+  await recover('--apply')
+  member.launch()
+  t.equal(await persistently(() => cluster.value(0, 'key'), 60_000), 'kept')
+
+  const truncateAgain = await rememberLengths(dataDir)
+  await cluster.put(0, 'key', 'in the state')
+  await member.stop(60_000)
+  truncateAgain(0, true)
+  await recover('--apply')
+  member.launch()
+  t.equal(await persistently(() => cluster.value(0, 'key'), 60_000), 'in the state')
+})
