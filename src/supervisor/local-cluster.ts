@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs'
-import { mkdir, readFile, readdir, rename, stat, writeFile } from 'node:fs/promises'
+import { readFile, readdir, stat } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { KeelsonError } from '../base/index.ts'
+import { makeFolderNow, replaceText } from './durable-names.ts'
 import { freePort } from './free-port.ts'
 import { MemberProcess, type OnWarning } from './member-process.ts'
 
@@ -134,8 +135,7 @@ export class LocalCluster {
       const file = join(this.dir, RECORD)
       const text = `${JSON.stringify(this.record(leader))}\n`
       if (text === this.#written) return
-      await writeFile(`${file}.new`, text)
-      await rename(`${file}.new`, file)
+      await replaceText(file, text)
       this.#written = text
     }
     const written = this.#lastWrite.then(write)
@@ -176,14 +176,14 @@ function asRecord(value: unknown): ClusterRecord {
   return record
 }
 
-/** Node's own recursion never ends where a new name is refused as missing, such as in /proc. */
+/** Throws `notDirectory` where a file is in the way. */
 async function makeDirectory(path: string): Promise<void> {
   if (existsSync(path)) {
     if ((await stat(path)).isDirectory()) return
     throw new ClusterRecordError('notDirectory', `${path} is a file: give a directory`)
   }
   await makeDirectory(dirname(path))
-  await mkdir(path, { mode: 0o700 })
+  makeFolderNow(path)
 }
 
 /** Undefined for a directory in which no cluster lives yet. */

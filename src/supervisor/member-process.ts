@@ -1,8 +1,9 @@
 import { spawn, type ChildProcess } from 'node:child_process'
-import { closeSync, fstatSync, mkdirSync, openSync } from 'node:fs'
+import { closeSync, fstatSync, openSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { KeelsonError } from '../base/index.ts'
+import { makeFolderNow } from './durable-names.ts'
 
 /** The line that a member logs once it serves (etcd's own words, which harnesses wait for). */
 const READY = 'ready to serve client requests'
@@ -76,7 +77,7 @@ export class MemberProcess {
   launch(release: Release = this.#release): void {
     if (this.#child !== undefined) return
     this.#release = release
-    mkdirSync(this.spec.dataDir, { recursive: true, mode: 0o700 })
+    makeFolderNow(this.spec.dataDir)
     const log = openSync(this.spec.logFile, 'a')
     this.#logOffset = fstatSync(log).size
     const { ownGroup = false, program } = this.spec
