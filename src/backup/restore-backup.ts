@@ -59,6 +59,8 @@ export async function restoreBackup(
     await clearDataDir(dataDir)
     const folder = await mkdtemp(join(dataDir, UNFINISHED))
     try {
+      // Only this name tells of a restore that was cut short, and leads to what it left in walDir.
+      await syncFolder(dataDir)
       if (walDir !== '') await placeLog(folder, walDir)
       const disk = createLevelDisk(folder, SILENT_LOG)
       const content = contentId(sum, bumpRevision)
