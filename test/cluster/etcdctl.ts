@@ -14,7 +14,11 @@ export function etcdMissing(): string | undefined {
   return etcdctlMissing() ?? missing(['etcd', '--version'], 'etcd-server')
 }
 
-function missing([program, ...args]: readonly [string, string], name: string): string | undefined {
+/** The same for any program, by a call that must succeed and the name of its package. */
+export function missing(
+  [program, ...args]: readonly [string, string],
+  name: string,
+): string | undefined {
   const works = (): boolean => spawnSync(program, args, { stdio: 'ignore' }).status === 0
   if (works()) return undefined
   if (process.getuid?.() !== 0) return `${program} is not installed and only root may install it`
