@@ -31,7 +31,7 @@ t.test('a member that crashes at any event of its founding is founded in the end
   }
 })
 
-t.test('a lone member that crashes at any event keeps what it acknowledged', async (t) => {
+t.test('S1, S2: a lone member that crashes at any event keeps what it acknowledged', async (t) => {
   for (const seed of seedsOf(t, 1)) {
     const faults: string[] = []
     let promised = 0

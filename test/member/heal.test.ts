@@ -203,7 +203,7 @@ function lose(store: DiskStore, [key]: Records[number]): Promise<void> {
 }
 
 t.test(
-  'a leader whose disk hangs hands over, for its log within two election timeouts',
+  'S17: a leader whose disk hangs hands over, for its log within two election timeouts',
   async (t) => {
     for (const seed of seedsOf(t, 2)) {
       for (const logHangs of [true, false]) {

@@ -281,40 +281,42 @@ t.test('a member is added whether the leader crashes meanwhile or the newcomer',
 })
 
 t.test('S23: after a lost quorum one member goes on alone, and others join it', async (t) => {
-  const settings = { forceNewCluster: true }
-  const rig = await ledRig(1, { settings })
-  await rig.putAll('m1', 30)
-  const restart = async (flag: boolean): Promise<number> => {
-    rig.crash('m1')
-    settings.forceNewCluster = flag
-    rig.restart('m1')
-    await rig.up('m1')
-    return rig.member('m1').members().length
+  for (const seed of seedsOf(t, 1)) {
+    const settings = { forceNewCluster: true }
+    const rig = await ledRig(seed, { settings })
+    await rig.putAll('m1', 30)
+    const restart = async (flag: boolean): Promise<number> => {
+      rig.crash('m1')
+      settings.forceNewCluster = flag
+      rig.restart('m1')
+      await rig.up('m1')
+      return rig.member('m1').members().length
+    }
+    t.equal(await restart(false), 3)
+    await rig.led()
+    t.equal(await restart(true), 3, 'it is not forced while another runs')
+    for (const name of ['m2', 'm3']) rig.crash(name)
+    t.equal(await restart(true), 3, 'a power cut is no reason, where the flag was left')
+    await restart(false)
+    await restart(true)
+    for (const name of ['m2', 'm3']) rig.cluster.forget(name)
+    await rig.led()
+    t.equal(rig.member('m1').members().length, 1)
+    t.strictSame(await rig.faults('m1'), [])
+    await rig.putAll('m1', 10)
+    settings.forceNewCluster = false
+    rig.restart('m2')
+    await rig.world.runUntil(() => !rig.cluster.process('m2').running, 10_000)
+    await rig.grow('m1', 'm4')
+    t.strictSame(await rig.faults('m4'), [])
+    rig.crash('m4')
+    await restart(true)
+    rig.restart('m4')
+    await rig.up('m4')
+    await rig.led()
+    await rig.putAll('m1', 10)
+    t.equal(rig.member('m1').members().length, 2, 'a flag that was left works once')
   }
-  t.equal(await restart(false), 3)
-  await rig.led()
-  t.equal(await restart(true), 3, 'it is not forced while another runs')
-  for (const name of ['m2', 'm3']) rig.crash(name)
-  t.equal(await restart(true), 3, 'a power cut is no reason, where the flag was left')
-  await restart(false)
-  await restart(true)
-  for (const name of ['m2', 'm3']) rig.cluster.forget(name)
-  await rig.led()
-  t.equal(rig.member('m1').members().length, 1)
-  t.strictSame(await rig.faults('m1'), [])
-  await rig.putAll('m1', 10)
-  settings.forceNewCluster = false
-  rig.restart('m2')
-  await rig.world.runUntil(() => !rig.cluster.process('m2').running, 10_000)
-  await rig.grow('m1', 'm4')
-  t.strictSame(await rig.faults('m4'), [])
-  rig.crash('m4')
-  await restart(true)
-  rig.restart('m4')
-  await rig.up('m4')
-  await rig.led()
-  await rig.putAll('m1', 10)
-  t.equal(rig.member('m1').members().length, 2, 'a flag that was left works once')
 })
 
 t.test('who is to go on alone asks also those of whom only its log knows', async (t) => {

@@ -11,6 +11,9 @@ t.setTimeout(600_000)
 // Scenarios that are a kind of fault: members, clients and watches live with nothing but that for a
 // while, and all judges look at what came of it.
 
+/** Where a life was spared one of its kinds of fault, the next seed has a turn. */
+const LIVES_MAX = 5
+
 interface Life {
   readonly title: string
   readonly kinds: readonly MemberFault[]
@@ -32,6 +35,15 @@ const LIVES: readonly Life[] = [
     title: 'S25: holders of a lock are away for longer than its lease, and write nothing then',
     kinds: ['pause', 'isolate'],
     workloads: ['locks'],
+  },
+  {
+    title: 'S28: the power is cut, and any number of logs end in zeros that were never written',
+    kinds: ['powerCut'],
+  },
+  {
+    title: 'S28: all crash, and one log has lost an end that it had synced',
+    kinds: ['lostEnd'],
+    options: { settings: { mendsDisk: true } },
   },
   {
     title: 'S29: records of a minority rot or vanish, and the others bring them back',
@@ -88,6 +100,7 @@ for (const { title, kinds, options, workloads = [] } of LIVES) {
       faults: { kinds, everyMs: 1_500, lastsMs: 4_000 },
       ...options,
     }
+    const spared = new Set<string>(kinds)
     // In threads of their own, since tap traces every promise of its thread.
     const report = ({ faults, operations, problem, seed }: SeedReport): void => {
       t.equal(
@@ -95,8 +108,13 @@ for (const { title, kinds, options, workloads = [] } of LIVES) {
         undefined,
         `seed ${seed}: ${operations} operations (SEED=${seed} repeats it)`,
       )
-      t.ok(faults.size > 0, JSON.stringify([...faults]))
+      t.comment(JSON.stringify([...faults]))
+      for (const kind of faults.keys()) spared.delete(kind)
     }
-    await runMemberSeeds(Number(process.env['SEED'] ?? 1), 1, 1, report, life)
+    const first = Number(process.env['SEED'] ?? 1)
+    for (let seed = first; spared.size > 0 && seed < first + LIVES_MAX; seed++) {
+      await runMemberSeeds(seed, 1, 1, report, life)
+    }
+    t.strictSame([...spared], [], 'every kind of fault has struck')
   })
 }

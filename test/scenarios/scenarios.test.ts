@@ -9,7 +9,8 @@ t.test('forty scenarios, each with tests that are there', (t) => {
     Array.from({ length: 40 }, (_, at) => `S${at + 1}`),
   )
   for (const { id, tests } of SCENARIOS) {
-    t.ok(tests.length > 0, `${id} has a test`)
+    const named = tests.flatMap(([, title]) => /^[S\d, ]+(?=: )/.exec(title)?.[0].split(', ') ?? [])
+    t.ok(named.includes(id), `${id} has a test that is named after it`)
     for (const [file, title] of tests) {
       const text = readFileSync(`test/${file}.test.ts`, 'utf8')
       const found = [`'${title}`, `"${title}`, `\`${title}`].some((begin) => text.includes(begin))

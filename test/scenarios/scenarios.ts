@@ -3,7 +3,7 @@ export interface Scenario {
   readonly id: string
   /** What happens, and who met it: numbers are issues of etcd unless another project is named. */
   readonly what: string
-  /** Files under `test/`, each with the beginning of a title in it. */
+  /** Files under `test/`, each with the beginning of a title in it; one bears the id. */
   readonly tests: readonly (readonly [file: string, title: string])[]
 }
 
@@ -17,11 +17,11 @@ export const SCENARIOS: readonly Scenario[] = [
     'S1',
     'a crash between saving the applied index and its data (#13766)',
     ['apply/determinism', 'S1: '],
-    ['member/crash', 'a lone member that crashes at any event'],
+    ['member/crash', 'S1, S2: '],
   ),
   scenario('S2', 'a lone member acknowledges before its log is synced, then dies (#14370)', [
     'member/crash',
-    'a lone member that crashes at any event keeps what it acknowledged',
+    'S1, S2: ',
   ]),
   scenario('S3', 'a crash while the store is defragmented (#14685)', ['scenarios/crashes', 'S3: ']),
   scenario('S4', 'a crash in a compaction when the newest revision is a delete (#17780)', [
@@ -83,7 +83,7 @@ export const SCENARIOS: readonly Scenario[] = [
   scenario(
     'S17',
     "the leader's disk hangs (#13527)",
-    ['member/heal', 'a leader whose disk hangs hands over'],
+    ['member/heal', 'S17: '],
     ['scenarios/lives', 'S17, S36: '],
   ),
   scenario('S18', 'auth is enabled while a member lags (#14571, #13984, #11651)', [
@@ -94,17 +94,27 @@ export const SCENARIOS: readonly Scenario[] = [
     'S19',
     'a promoted learner, after a restart and a snapshot (#19557, #20793)',
     ['membership/membership', 'S19, S20, S21: '],
+    ['scenarios/members', 'S19, S20, S21: '],
     ['apply/state-machine', 'S19: '],
   ),
-  scenario('S20', 'an update of a learner makes it no voter (#21694)', [
-    'membership/membership',
-    'S19, S20, S21: ',
-  ]),
-  scenario('S21', 'removed members come back (#20967)', [
-    'membership/membership',
-    'S19, S20, S21: ',
-  ]),
-  scenario('S22', 'a member is added with a wrong URL (#6114)', ['member/membership', 'S22: ']),
+  scenario(
+    'S20',
+    'an update of a learner makes it no voter (#21694)',
+    ['membership/membership', 'S19, S20, S21: '],
+    ['scenarios/members', 'S19, S20, S21: '],
+  ),
+  scenario(
+    'S21',
+    'removed members come back (#20967)',
+    ['membership/membership', 'S19, S20, S21: '],
+    ['scenarios/members', 'S19, S20, S21: '],
+  ),
+  scenario(
+    'S22',
+    'a member is added with a wrong URL (#6114)',
+    ['member/membership', 'S22: '],
+    ['scenarios/members', 'S22: '],
+  ),
   scenario('S23', 'a new cluster is forced, and others join it (#14009)', [
     'member/membership',
     'S23: ',
@@ -129,10 +139,17 @@ export const SCENARIOS: readonly Scenario[] = [
     ['lease/lessor-property', 'S27: '],
     ['apply/state-machine', 'S27: '],
   ),
-  scenario('S28', 'a torn end of the log, a sector of zeros in it (#5230, #6515)', [
-    'disk/level-disk',
-    'a sector of zeros is a torn end in the last batch, damage before it (S28)',
-  ]),
+  scenario(
+    'S28',
+    'a torn end of the log, a sector of zeros in it (#5230, #6515)',
+    [
+      'disk/level-disk',
+      'a sector of zeros is a torn end in the last batch, damage before it (S28)',
+    ],
+    ['disk/level-disk', 'LevelDB opens with a prefix wherever its file is cut'],
+    ['scenarios/members', 'S28: '],
+    ['scenarios/lives', 'S28: '],
+  ),
   scenario(
     'S29',
     'a bit flips in the log, its head or the state (Protocol-Aware Recovery)',
@@ -154,7 +171,7 @@ export const SCENARIOS: readonly Scenario[] = [
     ['member/heal', 'a full disk takes no writes, and serves again when there is room'],
     ['scenarios/lives', 'S31: '],
   ),
-  scenario('S32', 'a rename that was never synced (#6368)', ['disk/contract', 'in memory: ']),
+  scenario('S32', 'a rename that was never synced (#6368)', ['cluster/synced-names', 'S32: ']),
   scenario(
     'S33',
     'what was not synced is gone after a kill (#14143)',
@@ -183,6 +200,7 @@ export const SCENARIOS: readonly Scenario[] = [
   scenario(
     'S39',
     'members that differ are found after compactions, restarts and lags (#13766)',
+    ['scenarios/members', 'S39: '],
     ['member/upkeep', 'a member whose data differs is found'],
     ['member/heal', 'a member whose history differs takes that of the others'],
     ['mvcc/history-hash', 'the hash is the same however far a compaction is'],
