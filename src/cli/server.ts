@@ -12,6 +12,7 @@ import {
 } from '../base/index.ts'
 import {
   createLevelDisk,
+  logDeviceOf,
   DEBUG_SOCKET,
   IDENTITY,
   isInitialised,
@@ -208,10 +209,9 @@ async function serve(
   const world = {
     clock: realClock,
     disk: around.disk(createLevelDisk(folder, log, { neverSync })),
+    logDevice: await logDeviceOf(folder, log),
     network: around.network(network),
-    random: realRandom(),
-    log,
-    sha1,
+    ...{ random: realRandom(), log, sha1 },
   }
   const options = { ...memberOptions(flags), ...(await foundCluster(flags, world.disk, log)) }
   const member = await startMember(world, options, onFatal)

@@ -1,4 +1,5 @@
 import type { Disk } from '../base/index.ts'
+import type { World } from './options.ts'
 
 const MIB = 1024 * 1024
 /** The reserve: files of 16 MiB in all, so that a disk with little room can at least keep some. */
@@ -56,6 +57,11 @@ export class DiskSpace {
     }
     return free + kept
   }
+}
+
+/** What a member writes to; each has its own reserve. */
+export function devicesOf({ disk, logDevice }: Pick<World, 'disk' | 'logDevice'>): readonly Disk[] {
+  return logDevice === undefined ? [disk] : [disk, logDevice]
 }
 
 /** Before anything is opened: gives the reserve back where it is needed. */

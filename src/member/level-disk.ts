@@ -1,4 +1,4 @@
-import { access, readFile, readdir, rename, rm, statfs } from 'node:fs/promises'
+import { access, readFile, readdir, rename, rm, stat, statfs } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { DiskError, assert } from '../base/index.ts'
 import type { Disk, DiskStore, Log, VisitRecord } from '../base/index.ts'
@@ -22,6 +22,15 @@ const LOG = 'log'
  */
 export function createLevelDisk(root: string, log: Log, options: LevelDiskOptions = {}): Disk {
   return new LevelDisk(root, log, options)
+}
+
+/** `World.logDevice` of the member under `root`. */
+export async function logDeviceOf(root: string, log: Log): Promise<Disk | undefined> {
+  const around = dirname(await linkedFolder(join(root, LOG)))
+  // What keeps it from being looked at is told when the log is opened.
+  const found = await stat(around).catch(() => undefined)
+  const isApart = found !== undefined && found.dev !== (await stat(root)).dev
+  return isApart ? createLevelDisk(around, log) : undefined
 }
 
 export interface LevelDiskOptions {
@@ -133,12 +142,7 @@ class LevelDisk implements Disk {
   }
 
   async freeBytes(): Promise<number> {
-    return asDiskError(this.#root, async () => {
-      // The log may be linked to a device of its own.
-      const places = [this.#root, await linkedFolder(join(this.#root, LOG))]
-      const free = await Promise.all(places.map(freeAt))
-      return Math.min(...free)
-    })
+    return asDiskError(this.#root, () => freeAt(this.#root))
   }
 
   async #open(path: string, named: string, visit?: VisitRecord): Promise<DiskStore> {

@@ -5,6 +5,8 @@ export interface World {
   readonly clock: Clock
   /** Rooted at the member's own directory. */
   readonly disk: Disk
+  /** The folder around the log, where that is on a device of its own, which runs full by itself. */
+  readonly logDevice?: Disk | undefined
   readonly network: Network
   readonly random: Random
   readonly log: Log

@@ -6,7 +6,7 @@ import { createPeerTransport } from '../transport/index.ts'
 import { Admission } from './admission.ts'
 import { readBirth, writeBirth } from './birth.ts'
 import { clearUnfinished, IDENTITY, type DataDirIdentity } from './data-dir.ts'
-import { useReserve } from './disk-space.ts'
+import { devicesOf, useReserve } from './disk-space.ts'
 import { forgetDoubt, readDoubt } from './doubt.ts'
 import { foundCluster, type Newcomer } from './found-cluster.ts'
 import { joinCluster } from './join-cluster.ts'
@@ -39,7 +39,7 @@ export async function startMember(
   onFatal: (error: Error) => void,
 ): Promise<RunningMember> {
   if (options.mendsDisk) {
-    await useReserve(world.disk)
+    for (const device of devicesOf(world)) await useReserve(device)
     for (const file of await damagedFiles(world.disk, [IDENTITY, CURRENT, PROMISES])) {
       world.log.warn('a small file does not check: its other copy counts', { file })
     }

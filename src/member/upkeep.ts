@@ -6,7 +6,7 @@ import type { PeerTransport } from '../transport/index.ts'
 import type { Caller, MemberIdentity, ProposedRequest } from './api.ts'
 import { AutoCompactor } from './auto-compaction.ts'
 import { CorruptionCheck } from './corruption-check.ts'
-import { DiskSpace } from './disk-space.ts'
+import { devicesOf, DiskSpace } from './disk-space.ts'
 import { noteDoubt } from './doubt.ts'
 import { hashHistory, hashState } from './hashes.ts'
 import type { Housekeeper } from './housekeeper.ts'
@@ -52,7 +52,7 @@ export class Upkeep {
   readonly #compactor: AutoCompactor | undefined
   readonly #check: CorruptionCheck
   readonly #trails: TrailCheck
-  readonly #space: DiskSpace
+  readonly #spaces: readonly DiskSpace[]
   /** By what they are for. */
   readonly #timers = new Map<() => void, Timer>()
   /** What the last compaction left was equal on all members at this revision. */
@@ -69,11 +69,11 @@ export class Upkeep {
     const { transport } = parts
     const self = member.identity.id
     const propose = (request: ProposedRequest) => member.propose(request, NOBODY_WAITS)
-    this.#space = new DiskSpace(world.disk)
+    this.#spaces = devicesOf(world).map((device) => new DiskSpace(device))
     this.quota = new Quota(options, self, world, {
       machine: () => this.#machine,
       leading: () => member.leading,
-      diskIsLow: () => this.#space.isLow,
+      diskIsLow: () => this.#spaces.some(({ isLow }) => isLow),
       isDown: (id) =>
         transport.peers().some((peer) => peer.id === id && peer.upSince === undefined),
       propose,
@@ -195,7 +195,7 @@ export class Upkeep {
     this.quota.start()
     this.#compactor?.start()
     this.#every(LIMITS.upkeepMs, async () => {
-      if (this.#options.mendsDisk) await this.#space.look()
+      if (this.#options.mendsDisk) for (const space of this.#spaces) await space.look()
       this.quota.look()
       await this.#agreeOnVersion()
     })

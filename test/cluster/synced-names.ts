@@ -6,8 +6,8 @@ export const STRACE_FLAGS = [
   '--trace=/^(rename|(sym|un)?link|mkdir|f(data)?sync|p?write)',
 ]
 
-/** LevelDB's diary, and the mark of a log's end: both may lag behind. */
-const NEVER_SYNCED = /\/(LOG|LOG\.old|MARK)$/
+/** LevelDB's diary, and the note of a log's end: both may lag behind. */
+const NEVER_SYNCED = /\/(LOG|LOG\.old|END)$/
 
 /** A call to the system. Only a rename and a link have two paths that differ. */
 export interface FileCall {

@@ -149,6 +149,7 @@ export const SCENARIOS: readonly Scenario[] = [
     ['disk/level-disk', 'LevelDB opens with a prefix wherever its file is cut'],
     ['scenarios/members', 'S28: '],
     ['scenarios/lives', 'S28: '],
+    ['disk/level-log-end', 'S28: '],
   ),
   scenario(
     'S29',
@@ -170,6 +171,7 @@ export const SCENARIOS: readonly Scenario[] = [
     'the disk is full, and then is not (#3591, #7944)',
     ['member/heal', 'a full disk takes no writes, and serves again when there is room'],
     ['scenarios/lives', 'S31: '],
+    ['cluster/full-device', 'S31: '],
   ),
   scenario('S32', 'a rename that was never synced (#6368)', ['cluster/synced-names', 'S32: ']),
   scenario(
