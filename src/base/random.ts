@@ -1,3 +1,5 @@
+import { assert } from './assert.ts'
+
 /**
  * Where all randomness comes from: seeded in tests and simulation, the system's at the real edge.
  */
@@ -47,4 +49,16 @@ export function randomFrom(next32: () => number): Random {
     below: (bound) => Math.floor((next32() / 0x1_0000_0000) * bound),
     next64: () => (BigInt(next32()) << 32n) | BigInt(next32()),
   }
+}
+
+/** True with probability `rate`. */
+export function chance(random: Random, rate: number): boolean {
+  return random.next() < rate
+}
+
+/** One of `items`, which must not be empty. */
+export function pick<Item>(random: Random, items: readonly Item[]): Item {
+  const item = items[random.below(items.length)]
+  assert(item !== undefined, 'something can be picked')
+  return item
 }

@@ -1,20 +1,23 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { assert, seededRandom, type Random } from '../base/index.ts'
-import { connect, type Client } from '../client/index.ts'
+import { connect, Credentials, type Client } from '../client/index.ts'
 import { realClock } from '../member/index.ts'
 import { http2Engine } from '../rpc/http2/index.ts'
 import type { Channel } from '../rpc/index.ts'
 import { LocalCluster, type LocalClusterOptions } from '../supervisor/index.ts'
 import { MemberMachine } from './member-machine.ts'
-import { ATTEMPT_TIMEOUT_MS, START_TIMEOUT_MS } from './limits.ts'
+import { ATTEMPT_TIMEOUT_MS, OPERATION_TIMEOUT_MS, START_TIMEOUT_MS } from './limits.ts'
 import { PeerNetwork } from './peer-network.ts'
+import { PASSWORD, ROOT } from './permission-load.ts'
 
 /**
  * Small ones, so that a member that was away for a second or two needs a snapshot. Not as flags: an
  * old etcd ends over a flag that it does not know, but only warns of such a variable.
  */
 const SNAPSHOTS = { ETCD_SNAPSHOT_COUNT: '200', ETCD_SNAPSHOT_CATCHUP_ENTRIES: '50' }
+/** The cheapest: every client logs in anew at each member that has started again. */
+const PASSWORDS = { ETCD_BCRYPT_COST: '4' }
 
 /** Member processes whose peer connections all go through proxies, and the ways to talk to them. */
 export class ChaosCluster {
@@ -22,6 +25,8 @@ export class ChaosCluster {
   readonly network: PeerNetwork
   /** What each member stands on, in their order. */
   readonly machines: readonly MemberMachine[]
+  /** Auth comes and goes, so all clients log in. */
+  readonly auth: boolean
   readonly #channels: readonly Channel[]
   readonly #clients: Client[] = []
   readonly #letLive: () => void
@@ -30,7 +35,9 @@ export class ChaosCluster {
     processes: LocalCluster,
     network: PeerNetwork,
     machines: readonly MemberMachine[],
+    auth: boolean,
   ) {
+    this.auth = auth
     this.processes = processes
     this.network = network
     this.machines = machines
@@ -45,6 +52,7 @@ export class ChaosCluster {
   static async start(
     dir: string,
     options: Pick<LocalClusterOptions, 'members' | 'ownGroup' | 'program'>,
+    auth: boolean,
   ): Promise<ChaosCluster> {
     const { members } = options
     const network = await PeerNetwork.open(members)
@@ -56,11 +64,12 @@ export class ChaosCluster {
       ...options,
       environment: (at, peers) => ({
         ...SNAPSHOTS,
+        ...PASSWORDS,
         ...network.environment(at, peers),
         ...machines[at]?.environment,
       }),
     })
-    const cluster = new ChaosCluster(processes, network, machines)
+    const cluster = new ChaosCluster(processes, network, machines, auth)
     try {
       await processes.start(START_TIMEOUT_MS)
       return cluster
@@ -81,8 +90,9 @@ export class ChaosCluster {
   }
 
   /** A client with connections of its own. */
-  client(seed: number, endpoints = this.urls): Client {
+  client(seed: number, endpoints = this.urls, user: string = ROOT.user): Client {
     const client = connect({
+      login: this.auth ? { user, password: PASSWORD } : undefined,
       endpoints,
       openChannel: (url) => http2Engine.connect(url),
       clock: realClock,
@@ -93,11 +103,12 @@ export class ChaosCluster {
     return client
   }
 
-  /** The one connection to a member that is kept for looking at it alone. */
-  channel(at: number): Channel {
+  /** The one connection to a member that is kept for looking at it alone, as root. */
+  async channel(at: number, loginMs = OPERATION_TIMEOUT_MS): Promise<Channel> {
     const channel = this.#channels[at]
     assert(channel !== undefined, 'every member has a channel')
-    return channel
+    const root = this.auth ? new Credentials(ROOT) : undefined
+    return lent(channel, (await root?.metadata(channel, { deadlineMs: loginMs })) ?? new Map())
   }
 
   /** Ends everything; what is on the disk stays. */
@@ -107,5 +118,14 @@ export class ChaosCluster {
     await Promise.all(this.processes.members.map((member) => member.kill()))
     await this.network.close()
     this.#letLive()
+  }
+}
+
+/** The same channel with `metadata` on each call; who closes it leaves the connection open. */
+function lent(channel: Channel, metadata: ReadonlyMap<string, string>): Channel {
+  return {
+    unary: (method, request, options) => channel.unary(method, request, { ...options, metadata }),
+    stream: (method, options) => channel.stream(method, { ...options, metadata }),
+    close: () => undefined,
   }
 }

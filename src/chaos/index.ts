@@ -24,6 +24,7 @@ export {
   type FaultStep,
   type Lane,
 } from './schedule.ts'
+export { Sightings } from './sightings.ts'
 export { TcpProxy, type Direction } from './tcp-proxy.ts'
 export { tapeClientWatch } from './client-watch.ts'
 export { tapeMemberWatches } from './member-watch.ts'

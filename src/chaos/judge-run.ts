@@ -27,6 +27,7 @@ import {
   type RevisionSeen,
   type WatchRecord,
 } from '../judge/index.ts'
+import { countJudged, type Judged } from './judged.ts'
 
 /** What users asked for, and who might do what. */
 export interface AccessEvidence {
@@ -53,14 +54,6 @@ export interface RunEvidence {
   readonly revisions?: readonly RevisionSeen[]
   /** With the time that the cluster was given. */
   readonly recovery?: RecoveryRecord & { readonly boundMs: number }
-}
-
-/** How much the judges of leases, locks, elections and compactions were given. */
-export type Judged = Readonly<Record<'leases' | 'locks' | 'leaders' | 'compactions', number>>
-
-/** As a report tells it. */
-export function showJudged({ compactions, leaders, leases, locks }: Judged): string {
-  return `${leases} leases, ${locks} locks, ${leaders} observed leaders, ${compactions} compactions`
 }
 
 /** What the judges say, a text for each violation. */
@@ -96,11 +89,6 @@ export function judgeRun(evidence: RunEvidence): RunVerdict {
     ...judgeRevisions(revisions),
     ...(recovery === undefined ? [] : judgeRecovery(recovery, recovery.boundMs)),
   ]
-  const judged = {
-    leases: leases.length,
-    locks: claims.length,
-    leaders: observers.flatMap(({ seen }) => seen).length,
-    compactions: compactions.length,
-  }
+  const judged = countJudged(evidence)
   return { violations: all.map(({ rule, text }) => `${rule}: ${text}`), judged, keysUndecided }
 }

@@ -13,6 +13,9 @@ export const LOOK_INTERVAL_MS = 100
 /** A member that does not say how it stands within this is taken for silent. */
 export const LOOK_TIMEOUT_MS = 300
 
+/** Members are asked for their hashes, and for the revision of their users, this often. */
+export const SAMPLE_INTERVAL_MS = 1000
+
 /** A client gives an operation up after this: under a fault its outcome is unknown then. */
 export const OPERATION_TIMEOUT_MS = 2500
 
@@ -31,7 +34,13 @@ export const SIDE_THINK_MS = 200
 /** Mean time between two compactions. */
 export const COMPACT_EVERY_MS = 5000
 
-/** Once all is healed, the cluster must serve, end its leases, and agree within this. */
+/**
+ * After the last fault a write succeeds and all members agree within this. Twice the simulator's
+ * bound: here processes have to start, on a machine that may be busy.
+ */
+export const RECOVERY_MS = 30_000
+
+/** Once all is healed, a run waits so long for the cluster to serve, end its leases, or agree. */
 export const HEAL_TIMEOUT_MS = 60_000
 
 /** The members' revision must stand still for so long to be the last one. */

@@ -6,17 +6,19 @@ import { LOOK_TIMEOUT_MS } from './limits.ts'
 export async function lookAtMembers(
   cluster: LocalCluster,
   client: Client,
+  timeoutMs = LOOK_TIMEOUT_MS,
 ): Promise<readonly (MemberStatus | undefined)[]> {
-  return Promise.all(cluster.members.map((member) => lookAtMember(member, client)))
+  return Promise.all(cluster.members.map((member) => lookAtMember(member, client, timeoutMs)))
 }
 
 /** How one member stands; undefined when it does not say. */
 export async function lookAtMember(
   { spec, pid, paused }: MemberProcess,
   client: Client,
+  timeoutMs = LOOK_TIMEOUT_MS,
 ): Promise<MemberStatus | undefined> {
   if (pid === undefined || paused) return undefined
-  return client.status(spec.client, { timeoutMs: LOOK_TIMEOUT_MS }).catch(() => undefined)
+  return client.status(spec.client, { timeoutMs }).catch(() => undefined)
 }
 
 /** The position of the leader: of those that say they lead, the one of the highest term. */

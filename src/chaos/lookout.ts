@@ -1,8 +1,21 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Client } from '../client/index.ts'
-import type { LocalCluster, MemberProcess } from '../supervisor/index.ts'
-import { LOOK_INTERVAL_MS } from './limits.ts'
+import type { HashRecord } from '../judge/index.ts'
+import { method } from '../proto/index.ts'
+import type { MemberProcess } from '../supervisor/index.ts'
+import type { ChaosCluster } from './chaos-cluster.ts'
+import { ignoreFaults } from './lease-load.ts'
+import {
+  HEAL_TIMEOUT_MS,
+  LOOK_INTERVAL_MS,
+  OPERATION_TIMEOUT_MS,
+  SAMPLE_INTERVAL_MS,
+} from './limits.ts'
 import { lookAtMember } from './look-at-members.ts'
+import { Sightings } from './sightings.ts'
+
+const hashKv = method('etcdserverpb.Maintenance', 'HashKV')
+const authStatus = method('etcdserverpb.Auth', 'AuthStatus')
 
 /** How a member is found. `silent`: its process runs, and does not say how it stands. */
 export type Condition = 'leader' | 'follower' | 'silent' | 'paused' | 'down'
@@ -16,15 +29,43 @@ export interface Stand {
   readonly term: number | undefined
 }
 
-/** Looks at every member all the time, and keeps what changes. */
+/** A member, and a client that knows no other: none waits for a login at one that is silent. */
+interface Post {
+  readonly member: MemberProcess
+  readonly client: Client
+}
+
+/** Looks at every member all the time, keeps what changes, and has them hash their history. */
 export class Lookout {
   readonly stands: Stand[] = []
+  readonly hashes: HashRecord[] = []
+  readonly sightings = new Sightings()
+  readonly #posts: readonly Post[]
+  readonly #zero: number
+  /** Of the members that answered when they were last asked. */
+  readonly #revisions = new Map<Post, number>()
   readonly #running: Promise<unknown>
   readonly #stop = new AbortController()
 
   /** `zero` is the time of `performance.now()` that the history counts from. */
-  constructor(cluster: LocalCluster, client: Client, zero: number) {
-    this.#running = Promise.all(cluster.members.map((member) => this.#watch(member, client, zero)))
+  constructor(cluster: ChaosCluster, seed: number, zero: number) {
+    this.#zero = zero
+    this.#posts = cluster.processes.members.map((member) => {
+      return { member, client: cluster.client(seed, [member.spec.client]) }
+    })
+    const guarded = cluster.auth ? this.#posts : []
+    this.#running = Promise.all([
+      ...this.#posts.map((post) => this.#every(LOOK_INTERVAL_MS, () => this.#look(post))),
+      ...guarded.map((post) => this.#every(SAMPLE_INTERVAL_MS, () => this.#lookAtAuth(post))),
+      this.#every(SAMPLE_INTERVAL_MS, () => this.#hashCommon()),
+    ])
+    // Whoever waits for the end hears of a failure.
+    this.#running.catch(() => undefined)
+  }
+
+  /** Has all members hash their history once more, now that it rests at `revision`. */
+  async hashLast(revision: number): Promise<void> {
+    await Promise.all(this.#posts.map((post) => this.#hash(post, revision, HEAL_TIMEOUT_MS)))
   }
 
   async end(): Promise<void> {
@@ -32,21 +73,60 @@ export class Lookout {
     await this.#running
   }
 
-  async #watch(member: MemberProcess, client: Client, zero: number): Promise<void> {
+  async #every(intervalMs: number, act: () => Promise<void>): Promise<void> {
     const { signal } = this.#stop
-    let last: Stand | undefined
     while (!signal.aborted) {
-      const atMs = performance.now() - zero
-      const status = await lookAtMember(member, client)
-      const stand = { atMs, member: member.spec.name, term: status?.raftTerm }
-      const told = status?.isLeader === true ? 'leader' : 'follower'
-      const condition = status === undefined ? silence(member) : told
-      if (last?.condition !== condition || last.term !== stand.term) {
-        last = { ...stand, condition }
-        this.stands.push(last)
-      }
-      await wait(LOOK_INTERVAL_MS, undefined, { signal }).catch(() => undefined)
+      await act()
+      await wait(intervalMs, undefined, { signal }).catch(() => undefined)
     }
+  }
+
+  async #look(post: Post): Promise<void> {
+    const { client, member } = post
+    const { name } = member.spec
+    const atMs = performance.now() - this.#zero
+    const see = this.#beginSighting('the store', member)
+    const status = await lookAtMember(member, client)
+    see(status?.revision)
+    if (status === undefined) this.#revisions.delete(post)
+    else this.#revisions.set(post, status.revision)
+    const told = status?.isLeader === true ? 'leader' : 'follower'
+    const condition = status === undefined ? silence(member) : told
+    const term = status?.raftTerm
+    const last = this.stands.findLast((stand) => stand.member === name)
+    if (last?.condition === condition && last.term === term) return
+    this.stands.push({ atMs, member: name, condition, term })
+  }
+
+  async #lookAtAuth({ client, member }: Post): Promise<void> {
+    const see = this.#beginSighting('auth', member)
+    const options = { timeoutMs: OPERATION_TIMEOUT_MS, signal: this.#stop.signal }
+    see((await ignoreFaults(client.call(authStatus, {}, options)))?.authRevision)
+  }
+
+  /** An answer counts only where one process was there from the question on. */
+  #beginSighting(what: 'the store' | 'auth', member: MemberProcess) {
+    const { pid, spec } = member
+    return (revision: number | undefined): void => {
+      if (revision === undefined || pid === undefined || member.pid !== pid) return
+      const life = `${spec.name} in process ${pid}`
+      this.sightings.see(what, life, revision, performance.now() - this.#zero)
+    }
+  }
+
+  async #hashCommon(): Promise<void> {
+    const revision = Math.min(...this.#revisions.values())
+    const posts = revision < 2 ? [] : [...this.#revisions.keys()]
+    await Promise.all(posts.map((post) => this.#hash(post, revision, OPERATION_TIMEOUT_MS)))
+  }
+
+  /** Nothing comes of it where the member has ended or compacted meanwhile. */
+  async #hash({ client, member }: Post, revision: number, timeoutMs: number): Promise<void> {
+    const options = { timeoutMs, signal: this.#stop.signal }
+    const found = await ignoreFaults(client.call(hashKv, { revision }, options))
+    if (found === undefined) return
+    const { compactRevision, hash } = found
+    this.hashes.push({ member: member.spec.name, revision, compactRevision, hash })
   }
 }
 

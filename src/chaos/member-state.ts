@@ -5,6 +5,10 @@ import { eventOfWire, stateOf } from './wire-state.ts'
 
 const rangeMethod = method('etcdserverpb.KV', 'Range')
 const watchMethod = method('etcdserverpb.Watch', 'Watch')
+const userList = method('etcdserverpb.Auth', 'UserList')
+const userGet = method('etcdserverpb.Auth', 'UserGet')
+const roleList = method('etcdserverpb.Auth', 'RoleList')
+const roleGet = method('etcdserverpb.Auth', 'RoleGet')
 /** As key and as end: every key there is. */
 const ALL = Uint8Array.of(0)
 
@@ -25,6 +29,26 @@ export async function readMember(
   const events = from > revision ? [] : await readEvents(channel, from, revision, deadlineMs)
   const all = [...known, ...events]
   return { name, revision: header?.revision ?? 0, kvs: kvs.map(stateOf), events: all }
+}
+
+/** What a member tells of users and roles, a line each. */
+export async function readAccess(channel: Channel, deadlineMs: number): Promise<string[]> {
+  const options = { deadlineMs }
+  const lines: string[] = []
+  for (const name of (await channel.unary(userList, {}, options)).users) {
+    const { roles } = await channel.unary(userGet, { name }, options)
+    lines.push(JSON.stringify({ name, roles }))
+  }
+  for (const role of (await channel.unary(roleList, {}, options)).roles) {
+    const { perm } = await channel.unary(roleGet, { role }, options)
+    const permissions = perm.map(({ key, permType, rangeEnd }) => [
+      permType,
+      [...key],
+      [...rangeEnd],
+    ])
+    lines.push(JSON.stringify({ role, permissions }))
+  }
+  return lines
 }
 
 /** The events of a member's store in [from, revision]. Rejects when the member ends the watch. */

@@ -206,7 +206,7 @@ class PermissionOffice {
         const { header } = await this.#client.call(method, request, options)
         return { asked, done: this.#now(), revision: header?.revision ?? Infinity, clean }
       } catch (error) {
-        if (!(error instanceof ClientError)) throw error
+        if (!(error instanceof ClientError) || error.code === 'closed') throw error
         const done = { asked, done: this.#now(), revision: Infinity, clean: false }
         if (!clean && HAD_BEEN.test(error.message)) return done
       }

@@ -4,8 +4,8 @@ import { join, resolve } from 'node:path'
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander'
 import { errorText } from '../base/index.ts'
 import type { Release } from '../supervisor/index.ts'
-import { showJudged } from './judge-run.ts'
-import { CLIENTS_MAX } from './limits.ts'
+import { showJudged, type Judged } from './judged.ts'
+import { CLIENTS_MAX, RECOVERY_MS } from './limits.ts'
 import { hasDesktop, openFile } from './open-file.ts'
 import { rejudge } from './rejudge.ts'
 import { runRounds } from './rounds.ts'
@@ -33,6 +33,7 @@ interface Flags {
   readonly report: string
   readonly peerBin?: string
   readonly otherBuild?: string
+  readonly auth?: boolean
   readonly keep?: true
   readonly open?: boolean
   readonly output: 'text' | 'json'
@@ -82,6 +83,8 @@ function program(end: (status: number) => void): Command {
       'upgrade to that build of Keelson, and back (default: other flags)',
       keelsonBuild,
     )
+    .option('--auth', 'with users whose permissions change (default: even seeds, not on an etcd)')
+    .option('--no-auth', 'without them')
     .option('--keep', 'keep history and data of a good run, too')
     .option('--open', 'show the timeline in the browser (default: where there is a desktop)')
     .option('--no-open', 'leave that to whoever reads the result')
@@ -130,18 +133,26 @@ function kinds(text: string): readonly FaultKind[] {
 function summary(result: ChaosResult): string {
   const { ok, fail, unknown } = result.operations
   const faults = Object.entries(result.faults).map(([kind, count]) => `${kind} ${count}`)
+  const { recoveryMs } = result
+  const recovery =
+    recoveryMs === undefined ? 'not seen' : `within ${recoveryMs} ms of the last fault`
   return [
     `seed ${result.seed}: ${result.members} members, ${result.seconds} s under load`,
     `operations   ${ok} ok, ${fail} failed, ${unknown} of unknown outcome`,
     `revisions    ${result.revisions}, longest time without a write ${result.longestGapMs} ms`,
     `watches      ${result.watchedEvents} events`,
-    `also judged  ${showJudged(result.judged)}`,
+    alsoJudged(result.judged),
+    `recovery     ${recovery}, ${RECOVERY_MS} ms are allowed`,
     `faults       ${faults.join(', ') || 'none'}`,
     ...(result.keysUndecided.length === 0 ? [] : [`undecided    ${result.keysUndecided.join()}`]),
     ...result.problems.map((problem) => `PROBLEM ${problem}`),
     result.problems.length === 0 ? 'nothing was violated' : `evidence in ${result.artifacts}`,
     `timeline     ${resolve(result.timeline)}`,
   ].join('\n')
+}
+
+function alsoJudged(judged: Judged): string {
+  return `also judged  ${showJudged(judged).join(',\n             ')}`
 }
 
 async function run(flags: Flags): Promise<number> {
@@ -162,6 +173,7 @@ async function run(flags: Flags): Promise<number> {
         : flags.faults.filter((kind) => PROCESS_FAULTS.some((known) => known === kind)),
     program: flags.peerBin,
     other: flags.otherBuild === undefined ? OTHER_RELEASE : { program: flags.otherBuild },
+    auth: flags.auth,
     dir: flags.report,
     keep: flags.keep === true,
     signal: stop,
@@ -203,7 +215,8 @@ async function onEvidence(dir: string, act: (dir: string) => Promise<number>): P
 }
 
 async function judgeAgain(dir: string): Promise<number> {
-  const { keysUndecided, violations } = await rejudge(dir)
+  const { judged, keysUndecided, violations } = await rejudge(dir)
+  console.log(alsoJudged(judged))
   for (const text of violations) console.log(`PROBLEM ${text}`)
   if (keysUndecided.length > 0) console.log(`undecided    ${keysUndecided.join()}`)
   if (violations.length === 0) console.log('nothing was violated')

@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { element, escapeMarkup } from '../base/index.ts'
+import { showJudged, sumJudged } from './judged.ts'
 import { runChaos, type ChaosOptions, type ChaosResult } from './run.ts'
 import { STYLE } from './timeline-style.ts'
 
@@ -46,6 +47,7 @@ function sumOf(
   }
   const told = (of: (result: ChaosResult) => readonly string[]): readonly string[] =>
     results.flatMap((result) => of(result).map((text) => `seed ${result.seed}: ${text}`))
+  const recoveries = results.flatMap(({ recoveryMs }) => recoveryMs ?? [])
   return {
     seconds: sum(({ seconds }) => seconds),
     problems: told(({ problems }) => problems),
@@ -57,12 +59,8 @@ function sumOf(
     revisions: sum(({ revisions }) => revisions),
     longestGapMs: Math.max(0, ...results.map(({ longestGapMs }) => longestGapMs)),
     watchedEvents: sum(({ watchedEvents }) => watchedEvents),
-    judged: {
-      leases: sum(({ judged }) => judged.leases),
-      locks: sum(({ judged }) => judged.locks),
-      leaders: sum(({ judged }) => judged.leaders),
-      compactions: sum(({ judged }) => judged.compactions),
-    },
+    judged: sumJudged(results.map(({ judged }) => judged)),
+    recoveryMs: recoveries.length < results.length ? undefined : Math.max(0, ...recoveries),
     faults,
     keysUndecided: told(({ keysUndecided }) => keysUndecided),
     artifacts: results.find(({ artifacts }) => artifacts !== undefined)?.artifacts,
@@ -89,6 +87,7 @@ function roundsPage(results: readonly ChaosResult[], dir: string): string {
     '<meta name="viewport" content="width=device-width">',
     `<title>${title}</title><style>${STYLE}</style>`,
     element('h1', { class: isGood ? 'good' : 'bad' }, title),
+    element('p', {}, `Also judged: ${showJudged(sumOf(results).judged).join(', ')}`),
     element('table', {}, element('tr', {}, head), ...rows),
   ].join('\n')
 }

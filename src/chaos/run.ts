@@ -1,19 +1,21 @@
 import { setMaxListeners } from 'node:events'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
-import { errorText, seededRandom } from '../base/index.ts'
-import type { OperationRecord, WatchRecord } from '../judge/index.ts'
+import { errorText, seededRandom, SILENT_LOG } from '../base/index.ts'
+import type { MemberState, OperationRecord, WatchRecord } from '../judge/index.ts'
 import type { Release } from '../supervisor/index.ts'
 import { Artifacts } from './artifacts.ts'
 import { ChaosCluster } from './chaos-cluster.ts'
 import { FaultRunner } from './fault-runner.ts'
-import { judgeRun, type Judged } from './judge-run.ts'
-import { HEAL_TIMEOUT_MS, THINK_MS } from './limits.ts'
+import { judgeRun, type RunEvidence } from './judge-run.ts'
+import { sumJudged, type Judged } from './judged.ts'
+import { HEAL_TIMEOUT_MS, RECOVERY_MS, SIDE_THINK_MS, THINK_MS } from './limits.ts'
 import { Lookout } from './lookout.ts'
-import { readMember } from './member-state.ts'
+import { readAccess, readMember } from './member-state.ts'
+import type { ObjectLoad } from './objects/index.ts'
 import { makeSchedule, type FaultKind } from './schedule.ts'
 import { lengthOf, steadyLoad, writeGaps } from './service.ts'
-import { settle } from './settle.ts'
+import { inTime, recover, settle } from './settle.ts'
 import { runSideLoads, type SideEvidence } from './side-loads.ts'
 import { TIMELINE_FILE, type TimelineEvidence } from './timeline-evidence.ts'
 import { timelinePage } from './timeline-page.ts'
@@ -31,6 +33,11 @@ export interface ChaosOptions {
   readonly dir: string
   /** An etcd to try the judges on. No fault of the network reaches it: ask for none. */
   readonly program?: string | undefined
+  /**
+   * Whether auth comes and goes, with users whose permissions change. Unless told it does with even
+   * seeds, so in every other round; not on an etcd, whose old releases have known holes there.
+   */
+  readonly auth?: boolean | undefined
   /** What members are replaced by in an upgrade, and back in the next. */
   readonly other: Release
   /** Keep the history and the data of a run that went well, too, and not its timeline alone. */
@@ -49,6 +56,8 @@ export interface ChaosResult {
   readonly revisions: number
   /** The longest time in which no write was acknowledged. */
   readonly longestGapMs: number
+  /** From the last fault until it was seen to serve and agree; undefined when it never was. */
+  readonly recoveryMs: number | undefined
   readonly watchedEvents: number
   readonly judged: Judged
   readonly faults: Readonly<Record<string, number>>
@@ -76,6 +85,9 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
   return result
 }
 
+/** What the loads and the lookout found beside operations and watches. */
+type Findings = SideEvidence & Pick<RunEvidence, 'hashes' | 'objects' | 'recovery' | 'revisions'>
+
 class ChaosRun {
   readonly problems: string[] = []
   readonly #options: ChaosOptions
@@ -87,7 +99,8 @@ class ChaosRun {
   #watchRecords: readonly WatchRecord[] = []
   #revisions = 0
   #watchedEvents = 0
-  #judged: Judged = { leases: 0, locks: 0, leaders: 0, compactions: 0 }
+  #recoveryMs: number | undefined
+  #judged = sumJudged([])
   #keysUndecided: readonly string[] = []
 
   constructor(options: ChaosOptions, artifacts: Artifacts) {
@@ -100,7 +113,9 @@ class ChaosRun {
     // Who ends a run early by Ctrl-C wants it judged, and not the members to be gone.
     const ownGroup = signal !== undefined
     const dir = join(this.#artifacts.dir, 'cluster')
-    const cluster = await ChaosCluster.start(dir, { members, program, ownGroup })
+    const { auth = program === undefined && seed % 2 === 0 } = this.#options
+    const { ObjectLoad } = await import('./objects/index.ts')
+    const cluster = await ChaosCluster.start(dir, { members, program, ownGroup }, auth)
     let ids = 0
     const context: WorkloadContext = {
       clock: realClock,
@@ -113,25 +128,36 @@ class ChaosRun {
         this.#artifacts.record(record)
       },
     }
+    const slowly = { ...context, thinkMs: SIDE_THINK_MS }
+    // One stays with its member, as a member's own server does, and falls behind with it. None on
+    // an etcd: over an old one a server writes marks of progress, which nobody has recorded.
+    const known = program === undefined ? [cluster.urls, cluster.urls.slice(0, 1)] : []
+    const servers = known.map((urls) => cluster.client(seed, urls))
+    const objectLoad = new ObjectLoad(servers, SILENT_LOG, seededRandom(seed), slowly)
     try {
       const observer = cluster.client(seed)
       const faults = new FaultRunner(cluster, this.#options.other, observer, context.zero)
       this.#faults = faults
-      this.#lookout = new Lookout(cluster.processes, cluster.client(seed), context.zero)
+      const lookout = new Lookout(cluster, seed, context.zero)
+      this.#lookout = lookout
       this.#watches = new Watches(cluster, seed, context.zero)
-      const side = await this.#load(cluster, faults, context)
+      const side = await this.#load(cluster, faults, objectLoad, context)
       faults.note('every client has ended')
-      await faults.heal()
-      const revision = await settle(cluster.processes, observer, context)
+      const revision = await settle(cluster.processes, observer)
       faults.note(`every member is at revision ${revision}`)
       await this.#watches.end(revision)
       faults.note('every watch has ended')
-      await this.#judge(cluster, revision, side)
+      const objects = await inTime('lists of objects', objectLoad.evidence(revision))
+      await lookout.hashLast(revision)
+      await lookout.end()
+      const { hashes, sightings } = lookout
+      await this.#judge(cluster, revision, { ...side, objects, hashes, revisions: sightings.seen })
       faults.note('judged')
     } finally {
+      objectLoad.close()
       this.#faults?.lookForDeaths()
       this.problems.push(...(this.#faults?.deaths ?? []))
-      await this.#lookout?.end()
+      await this.#lookout?.end().catch(() => undefined)
       // Of a run that failed: else they would try to go on for ever, and this process with them.
       await this.#watches?.close().catch(() => undefined)
       await this.#artifacts.write('notes.jsonl', this.#faults?.notes ?? [])
@@ -155,6 +181,7 @@ class ChaosRun {
       problems: this.problems,
       revisions: this.#revisions,
       longestGapMs: Math.round(longestGap),
+      recoveryMs: this.#recoveryMs,
       watchedEvents: this.#watchedEvents,
       judged: this.#judged,
       keysUndecided: this.#keysUndecided,
@@ -173,12 +200,13 @@ class ChaosRun {
     }
   }
 
-  /** Clients and faults side by side; resolves when every client has ended its last operation. */
+  /** Clients and faults side by side; resolves when all is healed and every client has ended. */
   async #load(
     cluster: ChaosCluster,
     faults: FaultRunner,
+    objects: ObjectLoad,
     context: WorkloadContext,
-  ): Promise<SideEvidence> {
+  ): Promise<Findings> {
     const { seed, seconds, clients, kinds, signal } = this.#options
     const lanes = makeSchedule(seed, seconds, kinds)
     await this.#artifacts.write('schedule.jsonl', lanes.flat())
@@ -191,16 +219,25 @@ class ChaosRun {
       return runClient(at + 1, cluster.client(own), seededRandom(own), context, stop.signal)
     })
     const side = runSideLoads(cluster, seed, context, stop.signal)
+    const loads = Promise.all([side, objects.run(stop.signal), ...running])
     // Its failure is told below, when the faults are undone.
-    side.catch(() => stop.abort())
+    loads.catch(() => stop.abort())
     const breaking = faults.run(lanes, stop)
     await wait(seconds * 1000, undefined, { signal: stop.signal }).catch(() => undefined)
     stop.abort()
-    await Promise.all([...running, breaking])
-    return side
+    const stoppedMs = realClock.now() - context.zero
+    await breaking
+    await faults.heal()
+    // Not from now on: members that were started again have been waited for.
+    const healedMs = Math.max(stoppedMs, ...faults.hits.map(({ toMs }) => toMs ?? 0))
+    const recovery = await recover(cluster.processes, cluster.client(seed), context, healedMs)
+    this.#recoveryMs = recovery.agreedMs
+    faults.note('it serves, and its members agree')
+    const [found] = await inTime('clients', loads)
+    return { ...found, recovery: { ...recovery, boundMs: RECOVERY_MS } }
   }
 
-  async #judge(cluster: ChaosCluster, revision: number, side: SideEvidence): Promise<void> {
+  async #judge(cluster: ChaosCluster, revision: number, side: Findings): Promise<void> {
     const { events: archived, ...promises } = side
     const tapes = this.#watches?.tapes ?? []
     for (const { wish, error, startRevision } of tapes.filter(({ outrun }) => !outrun)) {
@@ -208,14 +245,18 @@ class ChaosRun {
       else if (startRevision === 0) this.problems.push(`watch ${wish.name} never began`)
     }
     const members = await Promise.all(
-      cluster.processes.members.map(({ spec }, at) =>
-        readMember(spec.name, cluster.channel(at), revision, HEAL_TIMEOUT_MS, archived),
-      ),
+      cluster.processes.members.map(async ({ spec }, at): Promise<MemberState> => {
+        const channel = await cluster.channel(at, HEAL_TIMEOUT_MS)
+        const state = await readMember(spec.name, channel, revision, HEAL_TIMEOUT_MS, archived)
+        return { ...state, access: await readAccess(channel, HEAL_TIMEOUT_MS) }
+      }),
     )
+    const [first, ...others] = members
     const watches = tapes.map((tape) => tape.record(revision))
     this.#watchRecords = watches
     await this.#artifacts.write('watches.jsonl', watches)
-    await this.#artifacts.write('events.jsonl', [...(members[0]?.events ?? [])])
+    await this.#artifacts.write('events.jsonl', first?.events ?? [])
+    await this.#artifacts.write('states.jsonl', [{ ...first, events: undefined }, ...others])
     await this.#artifacts.write('promises.json', promises)
     const verdict = judgeRun({ ...promises, records: this.#records, members, watches })
     this.problems.push(...verdict.violations)

@@ -4,37 +4,69 @@ import type { Client } from '../client/index.ts'
 import { isOk } from '../judge/index.ts'
 import type { LocalCluster } from '../supervisor/index.ts'
 import { ignoreFaults } from './lease-load.ts'
-import { HEAL_TIMEOUT_MS, LOOK_INTERVAL_MS, QUIET_MS } from './limits.ts'
+import { HEAL_TIMEOUT_MS, LOOK_INTERVAL_MS, OPERATION_TIMEOUT_MS, QUIET_MS } from './limits.ts'
 import { lookAtMembers } from './look-at-members.ts'
 import { LAST_CLIENT } from './service.ts'
 import { recorded, type WorkloadContext } from './workload.ts'
 
 /** With every fault undone, the cluster does not serve, keeps leases, or its members differ. */
-export class NotSettledError extends KeelsonError<'silent' | 'leased' | 'apart'> {}
+export class NotSettledError extends KeelsonError<'silent' | 'leased' | 'apart' | 'stuck'> {}
 
 /**
- * Waits until a healed cluster serves, its leases have run out, and its members have come to one
- * revision that stands still; answers that revision. One more put, recorded as all others, shows
- * that it serves.
+ * How long after `healedMs` (as in the history) a cluster served, and its members had one revision.
+ * One more put, recorded as all others, shows that it serves. Waits longer than it may take.
  */
-export async function settle(
+export async function recover(
   cluster: LocalCluster,
   client: Client,
   context: WorkloadContext,
-): Promise<number> {
+  healedMs: number,
+): Promise<{ readonly servedMs: number; readonly agreedMs: number }> {
   const end = performance.now() + HEAL_TIMEOUT_MS
+  const passedMs = (): number => Math.round(performance.now() - context.zero - healedMs)
   await putOnce(client, context, end)
+  const servedMs = passedMs()
+  await agree(cluster, client, 0, end)
+  return { servedMs, agreedMs: passedMs() }
+}
+
+/**
+ * Waits until the leases of a cluster without load have run out, and its members have come to one
+ * revision that stands still; answers that revision.
+ */
+export async function settle(cluster: LocalCluster, client: Client): Promise<number> {
+  const end = performance.now() + HEAL_TIMEOUT_MS
   await outliveLeases(client, end)
+  return agree(cluster, client, QUIET_MS, end)
+}
+
+/** Waits for what has no deadline of its own, as long as a healed cluster may take. */
+export async function inTime<Value>(what: string, work: Promise<Value>): Promise<Value> {
+  const done = new AbortController()
+  const late = wait(HEAL_TIMEOUT_MS, undefined, { signal: done.signal }).then(() => {
+    throw new NotSettledError('stuck', `${what} do not end after healing`)
+  })
+  return Promise.race([work, late]).finally(() => done.abort())
+}
+
+/** Answers the revision that all members have had for `quietMs`. */
+async function agree(
+  cluster: LocalCluster,
+  client: Client,
+  quietMs: number,
+  end: number,
+): Promise<number> {
   let revision = 0
   let since = performance.now()
   for (;;) {
-    const statuses = await lookAtMembers(cluster, client)
+    const statuses = await lookAtMembers(cluster, client, OPERATION_TIMEOUT_MS)
     const revisions = new Set(statuses.map((status) => status?.revision ?? 0))
     const [only = 0] = revisions.size === 1 ? revisions : []
-    if (only !== revision || only === 0) {
+    if (only !== revision) {
       revision = only
       since = performance.now()
-    } else if (performance.now() - since > QUIET_MS) return revision
+    }
+    if (revision > 0 && performance.now() - since >= quietMs) return revision
     if (performance.now() > end) {
       const told = statuses.map((status, at) => {
         const name = cluster.members[at]?.spec.name

@@ -1,21 +1,26 @@
 import { seededRandom, type Clock } from '../base/index.ts'
 import type { ClaimRecord, LeaseRecord, ObserverRecord } from '../judge/index.ts'
-import { http2Engine } from '../rpc/http2/index.ts'
+import type { OpenLeases } from './access-leases.ts'
+import { runUser } from './access-load.ts'
+import type { AccessSeat } from './access-seat.ts'
 import type { ChaosCluster } from './chaos-cluster.ts'
 import { runContender, runObserver } from './claim-load.ts'
 import { runCompactions, type Archive } from './compaction-load.ts'
+import type { AccessEvidence } from './judge-run.ts'
 import { runLeases } from './lease-load.ts'
 import { CLIENTS_MAX, COMPACT_EVERY_MS, SIDE_THINK_MS } from './limits.ts'
+import { runPermissions, USERS } from './permission-load.ts'
 import type { WorkloadContext } from './workload.ts'
 
 const LEASE_HOLDERS = 6
 const CONTENDERS = 3
 
-/** What those found who hold leases, want a lock, observe who has it, and compact. */
+/** What those found who hold leases, want a lock, observe who has it, compact, and log in. */
 export interface SideEvidence extends Archive {
   readonly leases: readonly LeaseRecord[]
   readonly claims: readonly ClaimRecord[]
   readonly observers: readonly ObserverRecord[]
+  readonly access: AccessEvidence
 }
 
 /** What clients do beside reading and writing a few keys, until `signal` aborts. */
@@ -25,30 +30,56 @@ export async function runSideLoads(
   shared: WorkloadContext,
   signal: AbortSignal,
 ): Promise<SideEvidence> {
-  const context = { ...shared, thinkMs: SIDE_THINK_MS, clock: hurried(shared.clock, signal) }
+  const context = sideContext(shared, signal)
   let last = CLIENTS_MAX
-  const seat = () => {
+  const seat = (user?: string) => {
     const number = (last += 1)
     const own = seed * 1000 + number
-    return { number, client: cluster.client(own), random: seededRandom(own) }
+    return { number, client: cluster.client(own, cluster.urls, user), random: seededRandom(own) }
   }
-  const holding = Array.from({ length: LEASE_HOLDERS }, seat).map(({ client, number, random }) => {
-    // Some know one member only, and ask it again however long it is silent.
-    const renewer = number % 2 === 0 ? client : cluster.client(seed, [cluster.anyUrl(random)])
-    return runLeases(number, { client, renewer }, random, context, signal)
-  })
-  const contending = Array.from({ length: CONTENDERS }, seat).map(({ client, number, random }) =>
-    runContender(number, client, random, context, signal),
+  const holding = Array.from({ length: LEASE_HOLDERS }, () => seat()).map(
+    ({ client, number, random }) => {
+      // Some know one member only, and ask it again however long it is silent.
+      const renewer = number % 2 === 0 ? client : cluster.client(seed, [cluster.anyUrl(random)])
+      return runLeases(number, { client, renewer }, random, context, signal)
+    },
+  )
+  const contending = Array.from({ length: CONTENDERS }, () => seat()).map(
+    ({ client, number, random }) => runContender(number, client, random, context, signal),
   )
   const { client, random } = seat()
-  const openChannel = async () => http2Engine.connect(cluster.anyUrl(random))
-  const [leases, claims, observer, archive] = await Promise.all([
+  const openChannel = () => cluster.channel(random.below(cluster.urls.length))
+  const [leases, claims, observer, archive, access] = await Promise.all([
     Promise.all(holding),
     Promise.all(contending),
     runObserver(seat().client, signal),
     runCompactions({ client, openChannel }, random, context, COMPACT_EVERY_MS, signal),
+    cluster.auth ? runAccess(seat, shared, signal) : { records: [], terms: [] },
   ])
-  return { ...archive, leases: leases.flat(), claims: claims.flat(), observers: [observer] }
+  return { ...archive, access, leases: leases.flat(), claims: claims.flat(), observers: [observer] }
+}
+
+/** Users whose permissions change while they do things. */
+async function runAccess(
+  seat: (user?: string) => Pick<AccessSeat, 'client' | 'number' | 'random'>,
+  shared: WorkloadContext,
+  signal: AbortSignal,
+): Promise<AccessEvidence> {
+  const context = sideContext(shared, signal)
+  const leases: OpenLeases = []
+  const users = USERS.map((user) => runUser({ ...seat(user), user, context }, leases, signal))
+  // Permissions outlast the users, so nobody needs to wait for a change that may still come.
+  const gone = new AbortController()
+  const { client, random } = seat()
+  const [records, terms] = await Promise.all([
+    Promise.all(users).finally(() => gone.abort()),
+    runPermissions(client, random, sideContext(shared, gone.signal), gone.signal),
+  ])
+  return { records: records.flat(), terms }
+}
+
+function sideContext(shared: WorkloadContext, signal: AbortSignal): WorkloadContext {
+  return { ...shared, thinkMs: SIDE_THINK_MS, clock: hurried(shared.clock, signal) }
 }
 
 /** Tells the same time, but all waiting is over once `signal` aborts: these seconds are real. */

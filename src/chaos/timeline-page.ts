@@ -1,5 +1,5 @@
 import { element, escapeMarkup } from '../base/index.ts'
-import { showJudged } from './judge-run.ts'
+import { showJudged } from './judged.ts'
 import { OPERATION_TIMEOUT_MS } from './limits.ts'
 import { lengthOf, serviceSlices, type ServiceSlice, type Stretch } from './service.ts'
 import { seconds, timelineOf, type Happening, type Lane, type Timeline } from './timeline.ts'
@@ -56,9 +56,11 @@ function facts({ result }: TimelineEvidence): string {
     Operations: `${count(ok)} answered, ${count(fail)} failed, ${count(unknown)} unknown`,
     Revisions: count(result.revisions),
     'Watched events': count(result.watchedEvents),
-    'Also judged': showJudged(result.judged),
+    'Also judged': showJudged(result.judged).join(', '),
     Faults: String(faults),
     'Longest time without a write': seconds(result.longestGapMs),
+    'Recovered after the last fault':
+      result.recoveryMs === undefined ? 'not seen' : `within ${seconds(result.recoveryMs)}`,
     ...(result.keysUndecided.length === 0 ? {} : { Undecided: result.keysUndecided.join(', ') }),
   }
   const pairs = Object.entries(all).map(([name, value]) =>

@@ -149,10 +149,12 @@ function latePhases(
   return phases
 }
 
-/** When that happened which a problem tells of: its evidence names operations or revisions. */
+/** When a problem happened: its evidence names times, operations or revisions. */
 function placeOf(problem: string, { notes, records }: TimelineEvidence): number | undefined {
   const note = notes.find(({ what }) => problem.startsWith(what))
   if (note !== undefined) return note.atMs
+  const told = /(?:between|from) ([\d.]+) (?:and|to) [\d.]+ ms/.exec(problem)?.[1]
+  if (told !== undefined && /^(revisionFell|access)/.test(problem)) return Number(told)
   const ids = new Set(Array.from(problem.matchAll(/client \d+ #(\d+)/g), ([, id]) => Number(id)))
   const operation = records.find(({ id }) => ids.has(id))
   if (operation !== undefined) return operation.invoked

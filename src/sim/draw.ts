@@ -1,21 +1,10 @@
-import { assert } from '../base/index.ts'
 import type { Random } from '../base/index.ts'
+
+export { chance, pick } from '../base/index.ts'
 
 /** A uniform integer in [min, max]. */
 export function between(random: Random, min: number, max: number): number {
   return min + random.below(max - min + 1)
-}
-
-/** True with probability `rate`. */
-export function chance(random: Random, rate: number): boolean {
-  return random.next() < rate
-}
-
-/** One of `items`, which must not be empty. */
-export function pick<Item>(random: Random, items: readonly Item[]): Item {
-  const item = items[random.below(items.length)]
-  assert(item !== undefined, 'something can be picked')
-  return item
 }
 
 /** `items` in a random order. */

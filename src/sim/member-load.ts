@@ -22,6 +22,7 @@ import {
   type WatchWish,
   type WorkloadContext,
 } from '../chaos/index.ts'
+import { ObjectLoad } from '../chaos/objects/index.ts'
 import { connect, Credentials, type Client } from '../client/index.ts'
 import type { ClaimRecord, LeaseRecord, ObserverRecord, OperationRecord } from '../judge/index.ts'
 import { pick } from './draw.ts'
@@ -29,7 +30,6 @@ import { CLIENTS } from './fault-kinds.ts'
 import type { SimHost } from './host.ts'
 import type { MemberCluster } from './member-cluster.ts'
 import { MemberTurnover } from './member-turnover.ts'
-import { ObjectLoad } from './object-load.ts'
 import { SimChannel } from './rpc-channel.ts'
 import type { World } from './world.ts'
 

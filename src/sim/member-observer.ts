@@ -1,5 +1,6 @@
 import { KeelsonError } from '../base/index.ts'
-import type { HashRecord, RevisionSeen } from '../judge/index.ts'
+import { Sightings } from '../chaos/index.ts'
+import type { HashRecord } from '../judge/index.ts'
 import type { RunningMember } from '../member/index.ts'
 import type { MemberCluster } from './member-cluster.ts'
 import type { World } from './world.ts'
@@ -16,9 +17,9 @@ export class MemberObserver {
   readonly hashes: HashRecord[] = []
   readonly #world: World
   readonly #cluster: MemberCluster
+  readonly #sightings = new Sightings()
   /** What each member was at, whenever that had changed. */
-  readonly revisions: RevisionSeen[] = []
-  readonly #newest = new Map<string, number>()
+  readonly revisions = this.#sightings.seen
   readonly #lives = new WeakMap<RunningMember, string>()
   #lifeCount = 0
 
@@ -54,12 +55,6 @@ export class MemberObserver {
     })
   }
 
-  #see(observer: string, revision: number): void {
-    if (this.#newest.get(observer) === revision) return
-    this.#newest.set(observer, revision)
-    this.revisions.push({ observer, revision, atMs: this.#world.clock.now() })
-  }
-
   #lifeOf(member: RunningMember, name: string): string {
     const known = this.#lives.get(member) ?? `${name} in life ${(this.#lifeCount += 1)}`
     this.#lives.set(member, known)
@@ -71,8 +66,9 @@ export class MemberObserver {
       const member = this.#cluster.member(name)
       if (member === undefined) continue
       const life = this.#lifeOf(member, name)
-      this.#see(`the store of ${life}`, member.store.revision)
-      this.#see(`auth of ${life}`, member.auth.revision)
+      const atMs = this.#world.clock.now()
+      this.#sightings.see('the store', life, member.store.revision, atMs)
+      this.#sightings.see('auth', life, member.auth.revision, atMs)
     }
     this.#world.clock.after(LOOK_MS, () => this.#look())
   }

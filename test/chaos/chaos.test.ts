@@ -1,7 +1,10 @@
 import { randomInt } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import t from 'tap'
 import { FAULT_KINDS, OTHER_FLAGS, runChaos } from '../../src/chaos/index.ts'
+import { rejudge } from '../../src/chaos/rejudge.ts'
+import { findsPlanted } from './planted.ts'
 
 // Real processes, real disks, real sockets. SEED replays a schedule (the timing is the machine's),
 // KEELSON_CHAOS_SECONDS lengthens the run.
@@ -13,7 +16,7 @@ t.test('under faults nothing is lost, stale or out of order, and all comes back'
   console.error(`chaos seed ${seed} (replay it with SEED=${seed})`)
   const result = await runChaos({
     ...{ seed, seconds, members: 3, clients: 6, kinds: FAULT_KINDS },
-    ...{ dir: 'artifacts', keep: false, other: { flags: OTHER_FLAGS } },
+    ...{ dir: 'artifacts', keep: true, auth: true, other: { flags: OTHER_FLAGS } },
   })
   t.comment(JSON.stringify(result))
   t.same(result.problems, [], `seed ${seed}, evidence kept: ${result.artifacts ?? 'none'}`)
@@ -22,7 +25,20 @@ t.test('under faults nothing is lost, stale or out of order, and all comes back'
   t.ok(result.operations.ok > seconds, `${result.operations.ok} operations were answered`)
   t.ok(result.revisions > seconds / 2, `${result.revisions} revisions were made`)
   t.ok(result.watchedEvents > result.revisions, `${result.watchedEvents} events were watched`)
-  t.ok(result.judged.leases > 0, `${result.judged.leases} leases were judged`)
+  // Faults may keep these three from all their work: the test of rounds asks for them.
+  const hindered = ['locks', 'observed leaders', 'compactions']
+  for (const [what, count] of Object.entries(result.judged)) {
+    if (!hindered.includes(what)) t.ok(count > 0, `the judges were given ${count} ${what}`)
+  }
+  t.ok(result.judged['compared hashes'] > 2, 'hashes were compared before the end, too')
   const faults = Object.values(result.faults).reduce((sum, count) => sum + count, 0)
   t.ok(faults >= seconds / 10, `${faults} faults hit someone`)
+  if (!t.passing()) return
+  const dir = dirname(result.timeline)
+  const { judged, violations } = await rejudge(dir)
+  t.same({ judged, violations }, { judged: result.judged, violations: [] }, 'all of it was saved')
+  await findsPlanted(t, dir)
+  if (!t.passing()) return
+  const evidence = readdirSync(dir).filter((name) => !name.endsWith('.html'))
+  for (const name of evidence) rmSync(join(dir, name), { recursive: true })
 })

@@ -18,6 +18,7 @@ t.test('the judges can be tried on an etcd', { skip }, async (t) => {
   const others = problems.filter((problem) => !problem.startsWith('watchProgress: '))
   t.same(others, [])
   t.ok(watchedEvents > 0 && judged.leases > 0 && judged.locks > 0, JSON.stringify(judged))
+  t.ok(judged['compared hashes'] > 0 && judged['seen revisions'] > 0 && judged.recoveries === 1)
 })
 
 t.test('a flag that etcd refuses is named', { skip }, async (t) => {

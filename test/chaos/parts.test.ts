@@ -268,11 +268,17 @@ t.test('what a run has left can be judged again, and bad input is told', async (
   write('history.jsonl', records)
   write('events.jsonl', events)
   write('watches.jsonl', [randomWatch(random, events)])
-  write('promises.json', [{}])
-  t.same(run('judge', dir), { status: 0, text: 'nothing was violated\n' })
+  write('states.jsonl', [{ name: 'm1', revision: 0, kvs: [] }])
+  // Nobody knows at which revision this permission ended, and JSON has no word for that.
+  const [span, change] = [{ key: 'a' }, { asked: 0, done: 1, revision: Infinity }]
+  const terms = [{ kinds: ['read'], span, began: change, ended: change }]
+  const given = { invoked: 2, returned: 3, outcome: 'given', laggedAt: 5 }
+  const access = { terms, records: [{ ...given, needs: [{ kind: 'read', span }] }] }
+  write('promises.json', [{ access }])
+  t.match(run('judge', dir), { status: 0, text: /1 given accesses.*\nnothing was violated\n$/s })
   const claim = { name: 'lock', key: 'lock/1', revision: 2, wonAt: 2, writes: [] }
   write('promises.json', [{ claims: [claim] }])
-  t.match(run('judge', dir), { status: 1, text: /^PROBLEM lockShared: / })
+  t.match(run('judge', dir), { status: 1, text: /^PROBLEM lockShared: /m })
   write('events.jsonl', events.slice(0, events.length / 2))
   const { status, text } = run('judge', dir)
   t.equal(status, 1)

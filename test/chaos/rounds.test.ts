@@ -24,9 +24,12 @@ t.test('a long run is rounds that can each be replayed, and are told together', 
   const [first, second] = rounds.map(({ operations }) => operations.ok)
   t.ok(first && second && whole.operations.ok === first + second)
   // Here, where no fault can keep a load from its work.
-  for (const [what, count] of Object.entries(whole.judged)) {
-    t.ok(count > 0, `the judges were given ${count} ${what}`)
+  for (const what of ['leases', 'locks', 'observed leaders', 'compactions'] as const) {
+    t.ok(whole.judged[what] > 0, `the judges were given ${whole.judged[what]} ${what}`)
   }
+  t.match(whole.judged, { recoveries: 2, 'compared hashes': 0 }, 'a lone member has no equal')
+  const asked = rounds.map(({ judged }) => judged['given accesses'] + judged['refused accesses'])
+  t.same(asked.map(Boolean), [false, true], 'every other round has auth')
   const page = readFileSync(whole.timeline, 'utf8')
   for (const [, file = ''] of page.matchAll(/href="([^"]+)"/g)) t.ok(existsSync(join(dir, file)))
   t.match(page, /seed 5<.*seed 6</s)

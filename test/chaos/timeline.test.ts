@@ -51,7 +51,7 @@ const result = {
   ...{ seed: 42, seconds: 10, members: 2, problems: [lost, 'members do not agree'] },
   ...{ operations: { ok: 4, fail: 0, unknown: 0 }, revisions: 5, longestGapMs: 6010 },
   ...{ watchedEvents: 2, faults: { killLeader: 1, splitPair: 1 }, keysUndecided: [] },
-  judged: { leases: 4, locks: 3, leaders: 2, compactions: 1 },
+  judged: { leases: 4, locks: 3, 'observed leaders': 2, compactions: 1 },
 }
 
 function keelson(...args: readonly string[]): { status: number | null; text: string } {

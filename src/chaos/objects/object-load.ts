@@ -1,6 +1,5 @@
-import { sleep, type Log, type Random } from '../base/index.ts'
-import { ignoreFaults, type WorkloadContext } from '../chaos/index.ts'
-import type { Client } from '../client/index.ts'
+import { chance, pick, sleep, type Log, type Random } from '../../base/index.ts'
+import type { Client } from '../../client/index.ts'
 import type {
   ObjectChange,
   ObjectEvidence,
@@ -11,7 +10,7 @@ import type {
   Operation,
   OperationRecord,
   Outcome,
-} from '../judge/index.ts'
+} from '../../judge/index.ts'
 import {
   ApiError,
   objectPlace,
@@ -20,8 +19,9 @@ import {
   WatchFeed,
   type ObjectPlace,
   type StoredObject,
-} from '../object/index.ts'
-import { chance, pick } from './draw.ts'
+} from '../../object/index.ts'
+import { ignoreFaults } from '../lease-load.ts'
+import type { WorkloadContext } from '../workload.ts'
 
 const ROOT = '/registry/'
 const SPAN = { key: ROOT, end: '/registry0' }
@@ -45,6 +45,7 @@ export class ObjectLoad {
   readonly #watches: ObjectWatch[] = []
   /** The newest revision that a write or a list was answered with. */
   #known = 0
+  #closed = false
 
   /** Each client is that of one server. */
   constructor(clients: readonly Client[], log: Log, random: Random, context: WorkloadContext) {
@@ -85,6 +86,12 @@ export class ObjectLoad {
       lists: this.#lists,
       watches: this.#watches,
     }
+  }
+
+  /** The caches follow the store no more, and nothing is tried again. */
+  close(): void {
+    this.#closed = true
+    for (const { registry } of this.#places) registry.close()
   }
 
   /** Creates, updates or deletes what it has seen a while ago, in the cache or in the store. */
@@ -166,7 +173,7 @@ export class ObjectLoad {
   }
 
   async #insist(call: () => Promise<boolean | number>): Promise<void> {
-    while ((await ignoreFaults(call())) === undefined) await this.#rest(RETRY_MS)
+    while ((await ignoreFaults(call())) === undefined && !this.#closed) await this.#rest(RETRY_MS)
   }
 
   #rest(millisecondsMax: number): Promise<void> {
