@@ -1,8 +1,8 @@
 import { writeFile } from 'node:fs/promises'
 import { request } from 'node:http'
 import { freePort } from '../supervisor/index.ts'
+import { CLOCK_FILE } from './clock-file.ts'
 import type { CrashPoint } from './crash-points.ts'
-import { CLOCK_FILE } from './shifted-clock.ts'
 
 const CLOCK = new URL('./shifted-clock.js', import.meta.url).href
 /** The member may be gone, or stand still. */

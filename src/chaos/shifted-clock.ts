@@ -1,11 +1,9 @@
 import { readFileSync, watchFile } from 'node:fs'
+import { CLOCK_FILE } from './clock-file.ts'
 
-/**
- * Loaded into a process before all else (`--import`), so that its clock is wrong by as many
- * milliseconds as a file says, from whenever the file says so on. Time that only passes, as timers
- * and `performance.now` have it, goes on as it does when somebody sets the clock of a machine.
- */
-export const CLOCK_FILE = 'KEELSON_CLOCK_FILE'
+// Loaded into a process before all else (`--import`), so that its clock is wrong by as many
+// milliseconds as a file says, from whenever the file says so on. Time that only passes, as timers
+// and `performance.now` have it, goes on as it does when somebody sets the clock of a machine.
 
 const LOOK_MS = 100
 

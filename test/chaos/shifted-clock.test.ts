@@ -1,8 +1,10 @@
 import { spawn } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import t from 'tap'
+import { ChaosCluster } from '../../src/chaos/chaos-cluster.ts'
+import { temporaryDir } from '../cluster/processes.ts'
 
 const HOUR_MS = 3_600_000
 const CLOCK = new URL('../../src/chaos/shifted-clock.js', import.meta.url).href
@@ -25,5 +27,20 @@ t.test('a process whose clock is set while it runs', async (t) => {
     writeFileSync(file, String(next))
     if (Math.abs(offset - next) < 10_000) wanted.shift()
     if (wanted.length === 0) break
+  }
+})
+
+t.test('the clock of a member is shifted once', { timeout: 120_000 }, async (t) => {
+  const cluster = await ChaosCluster.start(temporaryDir(t), { members: 1 }, false)
+  const [member] = cluster.processes.members
+  try {
+    await cluster.machines[0]?.shiftClock(HOUR_MS)
+    await member?.kill()
+    member?.launch()
+    await member?.ready(60_000)
+    const times = readFileSync(member?.spec.logFile ?? '', 'utf8').match(/(?<="ts":")[^"]+/g)
+    t.equal(Math.round((Date.parse(times?.at(-1) ?? '') - Date.now()) / HOUR_MS), 1)
+  } finally {
+    await cluster.close()
   }
 })
