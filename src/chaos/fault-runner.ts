@@ -5,6 +5,7 @@ import type { ChaosCluster } from './chaos-cluster.ts'
 import {
   CLOCK_MS_MAX,
   LOOK_INTERVAL_MS,
+  OPERATION_TIMEOUT_MS,
   READY_PATIENCE_MS,
   SLOW_DISK_MS_MAX,
   SLOW_MS_MAX,
@@ -251,7 +252,8 @@ export class FaultRunner {
 
   /** Whom a step hits: nobody when it asks for a leader and there is none, or nobody runs. */
   async #choose({ kind, pick }: FaultStep): Promise<readonly MemberProcess[]> {
-    const statuses = await lookAtMembers(this.#cluster, this.#client)
+    // Time enough for a login: a leader that is overlooked is spared its fault.
+    const statuses = await lookAtMembers(this.#cluster, this.#client, OPERATION_TIMEOUT_MS)
     const leader = leaderOf(statuses)
     const running = this.#running()
     // One that another fault is about to end does not count.

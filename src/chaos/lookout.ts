@@ -8,6 +8,7 @@ import { ignoreFaults } from './lease-load.ts'
 import {
   HEAL_TIMEOUT_MS,
   LOOK_INTERVAL_MS,
+  LOOK_TIMEOUT_MS,
   OPERATION_TIMEOUT_MS,
   SAMPLE_INTERVAL_MS,
 } from './limits.ts'
@@ -42,6 +43,7 @@ export class Lookout {
   readonly sightings = new Sightings()
   readonly #posts: readonly Post[]
   readonly #zero: number
+  readonly #patienceMs: number
   /** Of the members that answered when they were last asked. */
   readonly #revisions = new Map<Post, number>()
   readonly #running: Promise<unknown>
@@ -50,6 +52,8 @@ export class Lookout {
   /** `zero` is the time of `performance.now()` that the history counts from. */
   constructor(cluster: ChaosCluster, seed: number, zero: number) {
     this.#zero = zero
+    // A login goes through the log.
+    this.#patienceMs = cluster.auth ? OPERATION_TIMEOUT_MS : LOOK_TIMEOUT_MS
     this.#posts = cluster.processes.members.map((member) => {
       return { member, client: cluster.client(seed, [member.spec.client]) }
     })
@@ -63,9 +67,10 @@ export class Lookout {
     this.#running.catch(() => undefined)
   }
 
-  /** Has all members hash their history once more, now that it rests at `revision`. */
+  /** Has all members hash their history once more, now that it rests at `revision`, or throws. */
   async hashLast(revision: number): Promise<void> {
-    await Promise.all(this.#posts.map((post) => this.#hash(post, revision, HEAL_TIMEOUT_MS)))
+    // As the newest: by its number an old etcd refuses one that a compaction stands at.
+    await Promise.all(this.#posts.map((post) => this.#hash(post, revision, HEAL_TIMEOUT_MS, 0)))
   }
 
   async end(): Promise<void> {
@@ -86,7 +91,7 @@ export class Lookout {
     const { name } = member.spec
     const atMs = performance.now() - this.#zero
     const see = this.#beginSighting('the store', member)
-    const status = await lookAtMember(member, client)
+    const status = await lookAtMember(member, client, this.#patienceMs)
     see(status?.revision)
     if (status === undefined) this.#revisions.delete(post)
     else this.#revisions.set(post, status.revision)
@@ -117,15 +122,20 @@ export class Lookout {
   async #hashCommon(): Promise<void> {
     const revision = Math.min(...this.#revisions.values())
     const posts = revision < 2 ? [] : [...this.#revisions.keys()]
-    await Promise.all(posts.map((post) => this.#hash(post, revision, OPERATION_TIMEOUT_MS)))
+    // Nothing comes of it where a member has ended or compacted meanwhile.
+    await Promise.all(
+      posts.map((post) => ignoreFaults(this.#hash(post, revision, OPERATION_TIMEOUT_MS))),
+    )
   }
 
-  /** Nothing comes of it where the member has ended or compacted meanwhile. */
-  async #hash({ client, member }: Post, revision: number, timeoutMs: number): Promise<void> {
+  async #hash(
+    { client, member }: Post,
+    revision: number,
+    timeoutMs: number,
+    asked = revision,
+  ): Promise<void> {
     const options = { timeoutMs, signal: this.#stop.signal }
-    const found = await ignoreFaults(client.call(hashKv, { revision }, options))
-    if (found === undefined) return
-    const { compactRevision, hash } = found
+    const { compactRevision, hash } = await client.call(hashKv, { revision: asked }, options)
     this.hashes.push({ member: member.spec.name, revision, compactRevision, hash })
   }
 }

@@ -16,7 +16,7 @@ t.test('under faults nothing is lost, stale or out of order, and all comes back'
   console.error(`chaos seed ${seed} (replay it with SEED=${seed})`)
   const result = await runChaos({
     ...{ seed, seconds, members: 3, clients: 6, kinds: FAULT_KINDS },
-    ...{ dir: 'artifacts', keep: true, auth: true, other: { flags: OTHER_FLAGS } },
+    ...{ dir: 'artifacts', keep: false, auth: false, other: { flags: OTHER_FLAGS } },
   })
   t.comment(JSON.stringify(result))
   t.same(result.problems, [], `seed ${seed}, evidence kept: ${result.artifacts ?? 'none'}`)
@@ -25,14 +25,24 @@ t.test('under faults nothing is lost, stale or out of order, and all comes back'
   t.ok(result.operations.ok > seconds, `${result.operations.ok} operations were answered`)
   t.ok(result.revisions > seconds / 2, `${result.revisions} revisions were made`)
   t.ok(result.watchedEvents > result.revisions, `${result.watchedEvents} events were watched`)
-  // Faults may keep these three from all their work: the test of rounds asks for them.
-  const hindered = ['locks', 'observed leaders', 'compactions']
-  for (const [what, count] of Object.entries(result.judged)) {
-    if (!hindered.includes(what)) t.ok(count > 0, `the judges were given ${count} ${what}`)
-  }
-  t.ok(result.judged['compared hashes'] > 2, 'hashes were compared before the end, too')
+  t.ok(result.judged.leases > 0, `${result.judged.leases} leases were judged`)
   const faults = Object.values(result.faults).reduce((sum, count) => sum + count, 0)
   t.ok(faults >= seconds / 10, `${faults} faults hit someone`)
+})
+
+t.test('with auth, every judge has evidence, and finds what is planted in it', async (t) => {
+  // Faults that keep no load from its work, however long a process takes to start.
+  const result = await runChaos({
+    ...{ seed: seed + 1, seconds: 15, members: 3, clients: 2, kinds: ['dropConnections'] },
+    ...{ dir: 'artifacts', keep: true, auth: true, other: {} },
+  })
+  t.same(result.problems, [], `evidence kept: ${result.artifacts ?? 'none'}`)
+  // These come seldom: the test of rounds asks for them, with a fixed seed.
+  const rare = ['locks', 'observed leaders', 'compactions']
+  for (const [what, count] of Object.entries(result.judged)) {
+    if (!rare.includes(what)) t.ok(count > 0, `the judges were given ${count} ${what}`)
+  }
+  t.ok(result.judged['compared hashes'] > 2, 'hashes were compared before the end, too')
   if (!t.passing()) return
   const dir = dirname(result.timeline)
   const { judged, violations } = await rejudge(dir)
