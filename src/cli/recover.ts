@@ -134,7 +134,8 @@ function choose(found: readonly (Candidate | Unreadable)[]): Finding {
 }
 
 const ALONE: readonly string[] = ['it is the only member already: start it as before']
-const LOSS_STANDS: readonly string[] = ['nothing was changed: --apply goes on without what is lost']
+const LOSS_STANDS: readonly string[] = ['nothing was changed: --apply goes on with what is left']
+const LOSS_ACCEPTED: readonly string[] = ['done: it goes on with what is left; start it as before']
 
 function proposal({ survivor }: Candidate): readonly string[] {
   const others = survivor.members.filter(({ ID }) => ID !== survivor.memberId)
@@ -146,10 +147,10 @@ function proposal({ survivor }: Candidate): readonly string[] {
   ]
 }
 
-async function recover({ dir }: Candidate): Promise<readonly string[]> {
+async function recover({ dir, survivor }: Candidate): Promise<readonly string[]> {
   const { recoverAlone } = await import('../member/index.ts')
   const removed = await recoverAlone(await diskOf(dir))
-  if (removed.length === 0) return ALONE
+  if (removed.length === 0) return survivor.loss === undefined ? ALONE : LOSS_ACCEPTED
   return [
     `done: it is the only member now, without ${removed.map(showId).join(', ')}`,
     'start it as before, then add others anew on empty directories: keelson member add',

@@ -154,7 +154,7 @@ class LevelDisk implements Disk {
     const noted = path === LOG ? await readNotedEnd(this, path) : undefined
     const isAccountedFor = torn === undefined || (torn.how === 'short' && noted?.isExact === true)
     // Before LevelDB cuts it: nothing tells of it any more then.
-    if (path === LOG && !isAccountedFor && (await readCut(this)) === undefined) await noteCut(this)
+    if (path === LOG && !isAccountedFor) await this.#doubtEnd()
     const store = await openLevelStore(folder, {
       onClose: () => this.#opened.delete(path),
       neverSync: this.#neverSync,
@@ -181,11 +181,16 @@ class LevelDisk implements Disk {
     if (noted !== undefined && noted.batches > end.batches) {
       const lost = `${noted.batches - end.batches} of its synced writes`
       await noteCut(this, `the log has lost ${lost}, which reached index ${noted.index}`)
+    } else if (noted === undefined && end.batches > 0) {
+      this.#log.warn('the note of how far the log had come does not read', { folder })
+      await this.#doubtEnd()
     }
-    const note = await EndNote.begin(folder, end)
-    // Without syncs the note could reach the disk before its batch.
-    if (this.#neverSync) await note.close()
-    else store.endNote = note
+    store.endNote = await EndNote.begin(folder, end)
+  }
+
+  /** A loss that is known already stays known. */
+  async #doubtEnd(): Promise<void> {
+    if ((await readCut(this)) === undefined) await noteCut(this)
   }
 
   #resolve(path: string): string {

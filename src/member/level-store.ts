@@ -190,7 +190,9 @@ export class LevelStore implements DiskStore {
       if (sync && this.#unsynced)
         for (const file of await walFiles(this.#folder)) await syncFile(file)
       const write = (all: readonly DiskWrite[]) => writeBatch(this.#db, all, sync)
-      if (writes.length > 0) await (this.endNote?.around(writes, write) ?? write(writes))
+      // Without a sync the note could reach the disk before its batch.
+      const note = sync ? this.endNote : undefined
+      if (writes.length > 0) await (note?.around(writes, write) ?? write(writes))
       this.#unsynced = !sync && (this.#unsynced || writes.length > 0)
     } catch (error) {
       this.#failure = levelError(error, this.#folder)

@@ -1,4 +1,4 @@
-import type { Disk } from '../base/index.ts'
+import { DiskError, type Disk } from '../base/index.ts'
 import { NOBODY, type RaftStatus } from '../raft/index.ts'
 import { readSealed, sealLine } from './kept-file.ts'
 import type { World } from './options.ts'
@@ -28,6 +28,12 @@ export function noteCut(disk: Disk, loss?: string): Promise<void> {
 export async function readCut(disk: Disk): Promise<Cut | undefined> {
   const found = await readSealed(disk, CUT)
   return found && { loss: found.line === TORN ? undefined : found.line }
+}
+
+/** The only voter has nobody who brings a loss back: to go on without it is a person's decision. */
+export function lossOfLoneMember(loss: string): DiskError {
+  const advice = 'restore a backup, or go on with what is left: keelson recover --apply DATA-DIR'
+  return new DiskError('damaged', `${loss}; ${advice}`)
 }
 
 /** The member has all again that it may have acknowledged. */

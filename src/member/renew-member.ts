@@ -19,7 +19,7 @@ import {
 import { MemberError, type Caller, type ProposedRequest } from './api.ts'
 import type { DataDirIdentity } from './data-dir.ts'
 import { findCluster } from './join-cluster.ts'
-import { forgetCut } from './log-cut.ts'
+import { forgetCut, lossOfLoneMember, readCut } from './log-cut.ts'
 import { isDamage, keepPromises, LOG_PATH, openMember } from './open-member.ts'
 import type { MemberOptions, World } from './options.ts'
 import type { OwnMembership } from './own-membership.ts'
@@ -82,6 +82,8 @@ export async function renewMember(
   const raftLog = keepsLog ? await openWholeLog(disk, promised) : undefined
   await raftLog?.close()
   const wanted = raftLog === undefined ? stateToCome(promised) : stateBefore(raftLog)
+  const loss = urls.length === 0 ? (await readCut(disk))?.loss : undefined
+  if (loss !== undefined) throw lossOfLoneMember(loss)
   if (wanted === undefined || urls.length === 0) throw fault
   log.warn('damage that this member cannot mend: its peers are asked', { error: damageText(fault) })
   const inbox = new Inbox(world, options, self, wanted)

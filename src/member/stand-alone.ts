@@ -3,6 +3,7 @@ import { hasVote, MembershipError } from '../membership/index.ts'
 import { NOBODY, type ConfStep, type Entry } from '../raft/index.ts'
 import type { RaftLog } from '../raftlog/index.ts'
 import { findCluster } from './join-cluster.ts'
+import { forgetCut } from './log-cut.ts'
 import { membersAtEnd } from './members-at-end.ts'
 import type { MemberOptions, World } from './options.ts'
 import type { State } from './state.ts'
@@ -35,6 +36,7 @@ export async function forceNewCluster(
       log.warn(`${text}, or stop the others and use keelson recover`)
     } else {
       const removed = await standAlone(raftLog, machine, self)
+      await forgetCut(disk)
       log.warn('forced a new cluster of this member alone: leave --force-new-cluster out now', {
         removed: removed.map((id) => id.toString(16)).join(','),
       })

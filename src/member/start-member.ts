@@ -12,7 +12,7 @@ import { foundCluster, type Newcomer } from './found-cluster.ts'
 import { joinCluster } from './join-cluster.ts'
 import { damagedFiles } from './kept-file.ts'
 import { LIMITS } from './limits.ts'
-import { readCut } from './log-cut.ts'
+import { lossOfLoneMember, readCut } from './log-cut.ts'
 import { membersAtEnd } from './members-at-end.ts'
 import { isDamage, LOG_PATH, openMember, type OpenedMember } from './open-member.ts'
 import type { MemberOptions, World } from './options.ts'
@@ -114,7 +114,7 @@ async function assemble(
   const cut = await readCut(world.disk)
   const isCut = cut !== undefined
   if (cut?.loss !== undefined) {
-    if (!options.forceNewCluster) checkOthersVote(cut.loss, identity.memberId, { raftLog, state })
+    if (isOnlyVoter(identity.memberId, { raftLog, state })) throw lossOfLoneMember(cut.loss)
     world.log.warn(`${cut.loss}: check the disk`)
   }
   if (isCut) await checkVoteKnown(world.disk, { raftLog, state })
@@ -160,12 +160,9 @@ async function assemble(
   }
 }
 
-/** The only voter has nobody who brings a loss back: to go on without it is a person's decision. */
-function checkOthersVote(loss: string, self: bigint, { raftLog, state }: OpenedMember): void {
+function isOnlyVoter(self: bigint, { raftLog, state }: OpenedMember): boolean {
   const voters = [...membersAtEnd(raftLog, state.machine).members.values()].filter(hasVote)
-  if (voters.length !== 1 || voters[0]?.ID !== self) return
-  const advice = 'restore a backup, or go on without them: keelson recover --apply DATA-DIR'
-  throw new DiskError('damaged', `${loss}; ${advice}`)
+  return voters.length === 1 && voters[0]?.ID === self
 }
 
 /** Term and vote may have been in the end that a log has lost: their copy is all that tells. */

@@ -50,7 +50,8 @@ for (const [where, bytesLeft] of [
 }
 
 t.test('a lone member goes on without what it has lost only when it is told to', async (t) => {
-  const cluster = await startCluster(t, 1)
+  // A flag that was left in a unit file is nobody's decision.
+  const cluster = await startCluster(t, 1, ['--force-new-cluster'])
   const member = cluster.member(0)
   const { dataDir, logFile } = member.spec
   const recover = async (...flags: string[]): Promise<string> => {
@@ -58,15 +59,19 @@ t.test('a lone member goes on without what it has lost only when it is told to',
     await program.exited
     return program.stdout
   }
+  const isRefused = async (): Promise<void> => {
+    truncateSync(logFile)
+    member.launch()
+    await t.rejects(member.ready(60_000))
+    t.match(readFileSync(logFile, 'utf8'), /of its synced writes.*keelson recover --apply/)
+  }
   await cluster.put(0, 'key', 'kept')
   const truncate = await rememberLengths(dataDir)
   await cluster.put(0, 'key', 'lost')
   await member.kill()
   truncate(0)
-  t.match(await recover(), /of its synced writes.*--apply goes on without/s)
-  member.launch()
-  await t.rejects(member.ready(60_000))
-  t.match(readFileSync(logFile, 'utf8'), /of its synced writes.*keelson recover --apply/)
+  t.match(await recover(), /of its synced writes.*--apply goes on with/s)
+  await isRefused()
   await recover('--apply')
   member.launch()
   t.equal(await persistently(() => cluster.value(0, 'key'), 60_000), 'kept')
@@ -75,6 +80,7 @@ t.test('a lone member goes on without what it has lost only when it is told to',
   await cluster.put(0, 'key', 'in the state')
   await member.stop(60_000)
   truncateAgain(0, true)
+  await isRefused()
   await recover('--apply')
   member.launch()
   t.equal(await persistently(() => cluster.value(0, 'key'), 60_000), 'in the state')

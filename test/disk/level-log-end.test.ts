@@ -71,9 +71,11 @@ t.test('a process that is killed while it writes stays sure', { skip: noBootId }
 })
 
 t.test('without an exact note, an unfinished batch may have been promised', async (t) => {
-  for (const note of [ofAnotherBoot(second.note), new Uint8Array(third.note.length), undefined]) {
-    t.strictSame((await openWith(third.length - 1, note)).cut, { loss: undefined })
-    t.notOk((await openWith(third.length, note)).cut, 'a whole log is not doubted')
+  const stale = ofAnotherBoot(second.note)
+  t.strictSame((await openWith(third.length - 1, stale)).cut, { loss: undefined })
+  t.notOk((await openWith(third.length, stale)).cut, 'a whole log is not doubted')
+  for (const lost of [new Uint8Array(third.note.length), undefined]) {
+    t.strictSame((await openWith(second.length, lost)).cut, { loss: undefined }, 'but without one')
   }
   t.ok((await openWith(second.length, ofAnotherBoot(third.note))).cut, 'any note shows a loss')
 })
