@@ -8,8 +8,7 @@ export function sealLine(line: string): Uint8Array {
   return latin1ToBytes(`${line}\n${sumOf(line)}\n`)
 }
 
-/** The inverse; undefined when the sum is not right. */
-export function unsealLine(bytes: Uint8Array): string | undefined {
+function unsealLine(bytes: Uint8Array): string | undefined {
   const [line = '', sum, rest] = bytesToLatin1(bytes).split('\n')
   return sum === sumOf(line) && rest === '' ? line : undefined
 }

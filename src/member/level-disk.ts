@@ -4,7 +4,7 @@ import { DiskError, assert } from '../base/index.ts'
 import type { Disk, DiskStore, Log, VisitRecord } from '../base/index.ts'
 import { asDiskError } from './level-error.ts'
 import { REMOVING, isMissing, makeFolder, namesIn, replaceFile, syncFolder } from './level-files.ts'
-import { endIn, EndNote, readNotedEnd, type NotedEnd } from './level-log-end.ts'
+import { batchesIn, EndNote, readNotedEnd, type NotedEnd } from './level-log-end.ts'
 import { linkedFolder } from './level-log-folder.ts'
 import { openLevelStore, type LevelStore } from './level-store.ts'
 import { readLevelTables } from './level-tables.ts'
@@ -151,7 +151,7 @@ class LevelDisk implements Disk {
     await sweep(dirname(folder))
     const torn = await checkLevelWal(folder, path === LOG)
     await readLevelTables(folder, visit)
-    const noted = path === LOG ? await readNotedEnd(this, path) : undefined
+    const noted = path === LOG ? await readNotedEnd(folder) : undefined
     const isAccountedFor = torn === undefined || (torn.how === 'short' && noted?.isExact === true)
     // Before LevelDB cuts it: nothing tells of it any more then.
     if (path === LOG && !isAccountedFor) await this.#doubtEnd()
@@ -177,15 +177,14 @@ class LevelDisk implements Disk {
 
   /** Holds a log against the note of its last life, and begins that of this one. */
   async #followEnd(store: LevelStore, folder: string, noted: NotedEnd | undefined): Promise<void> {
-    const end = endIn(store)
-    if (noted !== undefined && noted.batches > end.batches) {
-      const lost = `${noted.batches - end.batches} of its synced writes`
-      await noteCut(this, `the log has lost ${lost}, which reached index ${noted.index}`)
-    } else if (noted === undefined && end.batches > 0) {
+    const batches = batchesIn(store)
+    if (noted !== undefined && noted.batches > batches) {
+      await noteCut(this, `the log has lost ${noted.batches - batches} of its synced writes`)
+    } else if (noted === undefined && batches > 0) {
       this.#log.warn('the note of how far the log had come does not read', { folder })
       await this.#doubtEnd()
     }
-    store.endNote = await EndNote.begin(folder, end)
+    store.endNote = await EndNote.begin(folder, batches)
   }
 
   /** A loss that is known already stays known. */

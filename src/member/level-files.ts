@@ -116,6 +116,14 @@ export async function readIfThere(
   }
 }
 
+/** The same; undefined also where the device cannot read it any more. */
+export function readIfReadable(path: string): Promise<Uint8Array | undefined> {
+  return readIfThere(path).catch((error: unknown) => {
+    if (hasCode(error, 'EIO')) return undefined
+    throw error
+  })
+}
+
 /** Answers less only where the file has become shorter meanwhile. */
 async function readWhole(file: FileHandle, bytes: Uint8Array): Promise<Uint8Array> {
   let at = 0

@@ -1,11 +1,10 @@
-import { close, fdatasync, open, write } from 'node:fs'
+import { close, fdatasync, open, write, writeSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import type { Disk, DiskStore, DiskWrite } from '../base/index.ts'
-import { endAfter, NOTE_KEY } from '../raftlog/index.ts'
-import { readSealed, sealLine, unsealLine } from './kept-file.ts'
-import { replaceFile } from './level-files.ts'
+import { crc32c, equalBytes, type DiskStore, type DiskWrite } from '../base/index.ts'
+import { HEAD_KEY, NOTE_KEY } from '../raftlog/index.ts'
+import { readIfReadable, replaceFile } from './level-files.ts'
 
 // A log that has lost its last batches looks like one to which they were never written. So each
 // batch carries its number, which is noted in another file once the batch is synced, and before
@@ -16,62 +15,60 @@ import { replaceFile } from './level-files.ts'
 const END = 'END'
 /** So long a note is in the kernel's cache alone. */
 const SYNC_AFTER_MS = 100
-/** Of the largest number, so that each note covers the one before it. */
-const DIGITS = 16
+/**
+ * After a batch that took less, the note is written in this thread: to wake another would cost a
+ * lone put a fifth more. A slower disk may be busy, and hold up even a write to its cache.
+ */
+const QUICK_MS = 5
+/** The number of the batch (8), the boot (36), CRC-32C (4). */
+const [BOOT_AT, SUM_AT, NOTE_BYTES] = [8, 44, 48]
 const BOOT_ID = '/proc/sys/kernel/random/boot_id'
 
 const [openFd, closeFd] = [promisify(open), promisify(close)]
 const [writeAt, syncFd] = [promisify(write), promisify(fdatasync)]
 
-/** How far a log has come. */
-export interface LogEnd {
-  /** Counts all that was ever written, and so grows even where a leader takes entries back. */
-  readonly batches: number
-  /** Of its last entry. */
-  readonly index: number
-}
-
 /** What was noted of a log. */
-export interface NotedEnd extends LogEnd {
+export interface NotedEnd {
+  /** Counts all that was ever synced, and so grows even where a leader takes entries back. */
+  readonly batches: number
   /** The machine has been up since, so that no later batch was reported as durable. */
   readonly isExact: boolean
 }
 
-/** Of the log at `path`; undefined when there is no note, or it does not read. */
-export async function readNotedEnd(disk: Disk, path: string): Promise<NotedEnd | undefined> {
-  const line = (await readSealed(disk, `${path}/${END}`))?.line
-  if (line === undefined) return undefined
-  const { boot, ...end } = decode(line)
-  return { ...end, isExact: boot !== '' && boot === (await bootId()) }
+/** Of the log in `folder`; undefined when there is no note, or it does not read. */
+export async function readNotedEnd(folder: string): Promise<NotedEnd | undefined> {
+  const note = decode(await readIfReadable(join(folder, END)))
+  return note && { batches: note.batches, isExact: note.boot === (await bootId()) }
 }
 
-/** What the last batch in `store` says; zeros without one. */
-export function endIn(store: Pick<DiskStore, 'get'>): LogEnd {
-  const record = store.get(NOTE_KEY)
-  return decode((record && unsealLine(record)) ?? '0 0')
+/** The number of the last batch in `store`; 0 without one. */
+export function batchesIn(store: Pick<DiskStore, 'get'>): number {
+  return decode(store.get(NOTE_KEY))?.batches ?? 0
 }
 
 /** Keeps the note of a log that is open. */
 export class EndNote {
   readonly #fd: number
-  readonly #boot: string
+  /** The same bytes for every batch: new ones cost more than to write them. */
+  readonly #note: Buffer
   #batches: number
   #timer: NodeJS.Timeout | undefined
   #syncing: Promise<void> | undefined
   #isDirty = false
   #failure: Error | undefined
 
-  private constructor(fd: number, boot: string, batches: number) {
+  private constructor(fd: number, note: Buffer, batches: number) {
     this.#fd = fd
-    this.#boot = boot
+    this.#note = note
     this.#batches = batches
   }
 
   /** Replaces the note in `folder` durably: what the old one told must have been acted on. */
-  static async begin(folder: string, end: LogEnd): Promise<EndNote> {
-    const [path, boot] = [join(folder, END), await bootId()]
-    await replaceFile(path, encode(end, boot))
-    return new EndNote(await openFd(path, 'r+'), boot, end.batches)
+  static async begin(folder: string, batches: number): Promise<EndNote> {
+    const [path, note] = [join(folder, END), Buffer.alloc(NOTE_BYTES)]
+    note.write((await bootId()) ?? '', BOOT_AT, 'latin1')
+    await replaceFile(path, numbered(note, batches))
+    return new EndNote(await openFd(path, 'r+'), note, batches)
   }
 
   /**
@@ -83,13 +80,13 @@ export class EndNote {
     persist: (writes: readonly DiskWrite[]) => Promise<void>,
   ): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure
-    const index = endAfter(writes)?.index
-    if (index === undefined) return persist(writes)
+    if (!writes.some(({ key }) => equalBytes(key, HEAD_KEY))) return persist(writes)
     this.#batches += 1
-    const note = encode({ batches: this.#batches, index }, this.#boot)
+    const note = numbered(this.#note, this.#batches)
+    const began = performance.now()
     await persist([...writes, { type: 'put', key: NOTE_KEY, value: note }])
-    // In another thread: on a busy disk even a write to the cache was seen to take 100 ms.
-    await writeAt(this.#fd, note, 0, note.length, 0)
+    if (performance.now() - began < QUICK_MS) writeSync(this.#fd, note, 0, note.length, 0)
+    else await writeAt(this.#fd, note, 0, note.length, 0)
     this.#isDirty = true
     this.#syncSoon()
   }
@@ -115,17 +112,20 @@ export class EndNote {
   }
 }
 
-function encode({ batches, index }: LogEnd, boot: string): Uint8Array {
-  const numbers = [batches, index].map((number) => String(number).padStart(DIGITS, '0'))
-  return sealLine([...numbers, boot].join(' '))
+function numbered(note: Buffer, batches: number): Buffer {
+  note.writeDoubleBE(batches)
+  note.writeUInt32BE(crc32c(note.subarray(0, SUM_AT)), SUM_AT)
+  return note
 }
 
-function decode(line: string): LogEnd & { readonly boot: string } {
-  const [batches, index, boot = ''] = line.split(' ')
-  return { batches: Number(batches), index: Number(index), boot }
+function decode(bytes: Uint8Array | undefined): { batches: number; boot: string } | undefined {
+  if (bytes?.length !== NOTE_BYTES) return undefined
+  const note = Buffer.from(bytes)
+  if (note.readUInt32BE(SUM_AT) !== crc32c(note.subarray(0, SUM_AT))) return undefined
+  return { batches: note.readDoubleBE(), boot: note.toString('latin1', BOOT_AT, SUM_AT) }
 }
 
-/** Differs after each start of the machine; empty where the system does not tell. */
-async function bootId(): Promise<string> {
-  return (await readFile(BOOT_ID, 'latin1').catch(() => '')).trim()
+/** Differs after each start of the machine; undefined where the system does not tell. */
+async function bootId(): Promise<string | undefined> {
+  return (await readFile(BOOT_ID, 'latin1').catch(() => undefined))?.trim()
 }

@@ -1,6 +1,6 @@
 import type { ScrubbedFile } from '../base/index.ts'
 import { inspectWal, isSound, tableFault, type LiveFiles } from '../raftlog/index.ts'
-import { hasCode, readIfThere } from './level-files.ts'
+import { readIfReadable, readIfThere } from './level-files.ts'
 import { damage, pathOf, readManifest } from './level-tables.ts'
 
 /**
@@ -15,10 +15,7 @@ export async function* scrubLevelFiles(
   const { firstLog } = await liveIn(folder)
   const wal = pathOf(folder, firstLog, 'log')
   const isNeeded = async () => (await liveIn(folder)).firstLog === firstLog
-  const written = await readIfThere(wal).catch((error: unknown) => {
-    if (hasCode(error, 'EIO')) return undefined
-    throw error
-  })
+  const written = await readIfReadable(wal)
   const isDamaged = written === undefined ? await isNeeded() : !isSound(inspectWal(written).verdict)
   if (isDamaged) await flush()
   // LevelDB does not say when that fails.

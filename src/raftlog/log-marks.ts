@@ -1,6 +1,5 @@
-import { concatBytes, crc32c, equalBytes, type DiskWrite } from '../base/index.ts'
+import { concatBytes, crc32c } from '../base/index.ts'
 import type { HardState } from '../raft/index.ts'
-import { HEAD_KEY } from './log-key.ts'
 
 /** An entry by its place and term, which name it. Zeros are before the first. */
 export interface Position {
@@ -31,12 +30,6 @@ export function decodeHead(bytes: Uint8Array): LogHead | undefined {
     hardState: { term: Number(term), vote, commit: Number(commit) },
     end: { index: Number(index), term: Number(endTerm) },
   }
-}
-
-/** The last entry of a log after a batch of its store; undefined when that has no head. */
-export function endAfter(writes: readonly DiskWrite[]): Position | undefined {
-  const head = writes.findLast(({ key }) => equalBytes(key, HEAD_KEY))
-  return head?.type === 'put' ? decodeHead(head.value)?.end : undefined
 }
 
 /** Version (1), index (8), term (8), CRC-32C (4). */

@@ -1,15 +1,14 @@
 import fs, { cpSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { setTimeout as wait } from 'node:timers/promises'
 import t from 'tap'
-import { SILENT_LOG } from '../../src/base/index.ts'
-import { sealLine } from '../../src/member/kept-file.ts'
+import { crc32c, SILENT_LOG } from '../../src/base/index.ts'
 import { createLevelDisk } from '../../src/member/level-disk.ts'
 import { walFiles } from '../../src/member/level-files.ts'
 import type * as logEnd from '../../src/member/level-log-end.ts'
 import { forgetCut, readCut } from '../../src/member/log-cut.ts'
 import { openRaftLog } from '../../src/raftlog/index.ts'
 import { HEAD_KEY } from '../../src/raftlog/log-key.ts'
-import { encodeHead } from '../../src/raftlog/log-marks.ts'
 import { until } from '../cluster/processes.ts'
 import { newFolder } from './disk-kinds.ts'
 
@@ -52,13 +51,15 @@ async function openWith(length: number, note: Uint8Array | undefined) {
 }
 
 function ofAnotherBoot(note: Buffer): Uint8Array {
-  return sealLine([...note.toString().split(' ', 2), 'another'].join(' '))
+  const other = Buffer.from(note).fill('0', 8, 44)
+  other.writeUInt32BE(crc32c(other.subarray(0, 44)), 44)
+  return other
 }
 
 t.test('S28: a file that has lost its synced length is found, at every byte', async (t) => {
   for (let length = 0; length < third.length; length++) {
     const lost = length < second.length ? 2 : 1
-    const loss = `the log has lost ${lost} of its synced writes, which reached index 3`
+    const loss = `the log has lost ${lost} of its synced writes`
     t.same((await openWith(length, third.note)).cut, { loss }, `at ${length}`)
   }
 })
@@ -109,13 +110,15 @@ t.test('the note follows its batch, and a sync that fails ends all writing', asy
     { 'node:fs': { ...fs, fdatasync } },
   )
   const folder = newFolder()
-  cpSync(whole, folder, { recursive: true })
-  const noted = () => readNotedEnd(createLevelDisk(folder, SILENT_LOG), 'log')
-  const note = await EndNote.begin(join(folder, 'log'), { batches: 3, index: 3 })
-  const value = encodeHead({ hardState, end: { index: 9, term: 1 } })
-  const batch = [{ type: 'put', key: HEAD_KEY, value } as const]
-  await note.around(batch, async () => void t.match(await noted(), { batches: 3 }))
-  t.match(await noted(), { batches: 4, index: 9 })
+  const noted = () => readNotedEnd(folder)
+  const note = await EndNote.begin(folder, 3)
+  const batch = [{ type: 'put', key: HEAD_KEY, value: new Uint8Array(1) } as const]
+  await note.around(batch, async () => {
+    // As on a slow disk.
+    await wait(10)
+    t.match(await noted(), { batches: 3 })
+  })
+  t.match(await noted(), { batches: 4 })
   await until('the note is synced unasked', () => syncs > 0)
   await t.rejects(
     note.around(batch, async () => {}),
