@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Client } from '../client/index.ts'
 import type { HashRecord } from '../judge/index.ts'
@@ -51,6 +52,7 @@ export class Lookout {
 
   /** `zero` is the time of `performance.now()` that the history counts from. */
   constructor(cluster: ChaosCluster, seed: number, zero: number) {
+    setMaxListeners(0, this.#stop.signal)
     this.#zero = zero
     // A login goes through the log.
     this.#patienceMs = cluster.auth ? OPERATION_TIMEOUT_MS : LOOK_TIMEOUT_MS

@@ -75,7 +75,8 @@ function program(end: (status: number) => void): Command {
     .option('--report <dir>', 'where the folder chaos-<seed> with the timeline goes', 'artifacts')
     .option(
       '--peer-bin <etcd>',
-      'try the judges on that etcd; its network is left alone',
+      'try the judges on that etcd, with faults of processes only; an old one fails by its own ' +
+        'bugs, such as watchProgress (etcd #15220)',
       etcdProgram,
     )
     .option(
@@ -210,6 +211,7 @@ async function onEvidence(dir: string, act: (dir: string) => Promise<number>): P
     return await act(dir)
   } catch (error) {
     console.error(`keelson chaos: ${dir} is not what a run leaves: ${errorText(error)}`)
+    console.error('a run that went well leaves its evidence only with --keep')
     return EXIT_USAGE
   }
 }

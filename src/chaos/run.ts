@@ -97,6 +97,8 @@ class ChaosRun {
   #lookout: Lookout | undefined
   #watches: Watches | undefined
   #watchRecords: readonly WatchRecord[] = []
+  /** Under load: fewer than were asked for where the run was ended early. */
+  #seconds = 0
   #revisions = 0
   #watchedEvents = 0
   #recoveryMs: number | undefined
@@ -168,7 +170,7 @@ class ChaosRun {
   }
 
   result(artifacts: string | undefined): ChaosResult {
-    const { seed, seconds, members } = this.#options
+    const { seed, members } = this.#options
     const operations = { ok: 0, fail: 0, unknown: 0 }
     for (const { outcome } of steadyLoad(this.#records)) operations[outcome.type] += 1
     const gaps = writeGaps(this.#records, 0)
@@ -176,7 +178,7 @@ class ChaosRun {
     const faults: Record<string, number> = {}
     for (const { kind } of this.#faults?.hits ?? []) faults[kind] = (faults[kind] ?? 0) + 1
     return {
-      ...{ seed, seconds, members, operations, faults, artifacts },
+      ...{ seed, seconds: this.#seconds, members, operations, faults, artifacts },
       timeline: join(this.#artifacts.dir, TIMELINE_FILE),
       problems: this.problems,
       revisions: this.#revisions,
@@ -226,6 +228,7 @@ class ChaosRun {
     await wait(seconds * 1000, undefined, { signal: stop.signal }).catch(() => undefined)
     stop.abort()
     const stoppedMs = realClock.now() - context.zero
+    this.#seconds = Math.min(seconds, Math.round(stoppedMs / 1000))
     await breaking
     await faults.heal()
     // Not from now on: members that were started again have been waited for.
