@@ -1,5 +1,6 @@
+import { existsSync } from 'node:fs'
 import { readdir, stat, utimes } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { Command } from 'commander'
 import { errorText, KeelsonError, SILENT_LOG, type Disk } from '../base/index.ts'
 import type { Survivor } from '../member/index.ts'
@@ -37,6 +38,7 @@ interface Unreadable {
 /** Said of a directory. */
 const REMOVED = ', removed from the cluster'
 const KEEP = 'keep it, since it may be the best that is left'
+const STATE_ALONE = 'with member/log moved aside its state counts, which may lack the last writes'
 
 /** `keelson recover`: after a quorum is lost for good, goes on from the best data that is left. */
 export function recoverCommand(): Command {
@@ -63,7 +65,7 @@ async function look(dir: string): Promise<Candidate | Unreadable> {
   const { readSurvivor } = await import('../member/index.ts')
   const log = join(dir, 'member', 'log')
   try {
-    const writtenAt = await lastWrite(log)
+    const writtenAt = await lastWrite(existsSync(log) ? log : dirname(log))
     const survivor = await readSurvivor(await diskOf(dir))
     // LevelDB writes its files anew when it is opened: the next look shall find the same time.
     for (const file of await filesIn(log)) await utimes(file, writtenAt, writtenAt)
@@ -77,7 +79,8 @@ async function look(dir: string): Promise<Candidate | Unreadable> {
 async function faultOf(error: unknown): Promise<string> {
   if (!(error instanceof KeelsonError) || error.code !== 'damaged') return errorText(error)
   const { damageText } = await import('../raftlog/index.ts')
-  return `${damageText(error)}; ${KEEP}`
+  const isOfLog = /\/log\b/.test(error.message)
+  return [damageText(error), ...(isOfLog ? [STATE_ALONE] : []), KEEP].join('; ')
 }
 
 async function diskOf(dir: string): Promise<Disk> {

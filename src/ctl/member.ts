@@ -80,7 +80,7 @@ const rejoinCommand = command('rejoin', {
     )
     await showMembers(ctl, 'etcdserverpb.MemberAddResponse', reply, [
       `Member ${padded(ID)} left, and is now ${padded(reply.member?.ID ?? 0n)}`,
-      'Start it with an empty data directory and the flags that it had: it fetches all else.',
+      'Start it with its old flags, and --data-dir and --wal-dir empty: it fetches all else.',
     ])
   },
 })

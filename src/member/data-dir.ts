@@ -2,6 +2,7 @@ import { bytesToLatin1, DiskError, EMPTY_BYTES, KeelsonError } from '../base/ind
 import type { Disk } from '../base/index.ts'
 import { DAMAGE_ADVICE } from '../raftlog/index.ts'
 import { readKept, writeKept } from './kept-file.ts'
+import { PROMISES } from './promises.ts'
 
 /**
  * Of what the directory holds as a whole; raised when an older Keelson could not read it. Format 1
@@ -77,7 +78,7 @@ export async function writeIdentity(disk: Disk, identity: DataDirIdentity): Prom
 
 /**
  * Empties a directory that was never wholly initialised: what is in it was promised to nobody.
- * Throws `foreign` for what no Keelson has written.
+ * Throws `foreign` for what no Keelson has written, and `damaged` where a member has run.
  */
 export async function clearUnfinished(disk: Disk): Promise<void> {
   const names = await disk.list('')
@@ -95,6 +96,8 @@ export async function clearUnfinished(disk: Disk): Promise<void> {
       `the data directory holds "${foreign}", which is not Keelson's: give an empty --data-dir`,
     )
   }
+  // Written only once the identity is.
+  if (names.length > 0 && (await disk.exists(PROMISES))) throw damaged()
   for (const name of names) await disk.remove(name)
 }
 
@@ -127,7 +130,7 @@ function parseRecord(text: string): { format: number; memberId: bigint; clusterI
   }
 }
 
-function damaged(cause: unknown): DataDirError {
+function damaged(cause?: unknown): DataDirError {
   return new DataDirError(
     'damaged',
     `${IDENTITY} in the data directory does not read, nor does its copy; ${DAMAGE_ADVICE}`,

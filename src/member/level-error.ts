@@ -19,8 +19,9 @@ export function levelError(error: unknown, path: string): DiskError {
     const full = `no space left for ${path}: free or add some`
     return new DiskError('noSpace', full, { cause })
   }
-  // A file that LevelDB's manifest names and that is gone shows as an I/O error as well.
-  if (has(/LEVEL_CORRUPTION/) || (has(/LEVEL_/) && has(/No such file/i))) {
+  // A file that LevelDB's manifest names and that is gone shows as an I/O error as well; one of
+  // `getSync` has no code.
+  if (has(/LEVEL_CORRUPTION/) || (has(/LEVEL_|IO error: /) && has(/No such file/i))) {
     return new DiskError('damaged', `${path} is damaged (${text}); ${DAMAGE_ADVICE}`, { cause })
   }
   const failed = `the device failed at ${path} (${text}): check it, then start this member again`

@@ -1,6 +1,6 @@
 import { DiskError, KeelsonError, type Disk } from '../base/index.ts'
 import type { SnapshotMeta } from '../raft/index.ts'
-import { damageText, openRaftLog, type RaftLog } from '../raftlog/index.ts'
+import { DAMAGE_ADVICE, damageText, openRaftLog, type RaftLog } from '../raftlog/index.ts'
 import { noteDoubt } from './doubt.ts'
 import { finishInstall } from './finish-install.ts'
 import type { MemberOptions, World } from './options.ts'
@@ -50,7 +50,9 @@ export async function openMember(
       await state.store.batch([], { sync: true })
     }
     // A log that has begun has a term; without it a member would forget its votes.
-    if (raftLog.hardState().term === 0) throw lost('is empty, but the member was initialised')
+    if (raftLog.hardState().term === 0) {
+      throw lost('is empty, but the member was initialised (is its --wal-dir mounted?)')
+    }
     await finishInstall(state, raftLog, log)
     if (mends && applied > raftLog.lastIndex()) {
       await doubtLog(disk, promised, lost(`has lost its end: the state is at index ${applied}`))
@@ -127,7 +129,7 @@ async function doubtLog(
 }
 
 function lost(what: string): DiskError {
-  return new DiskError('damaged', `the log in ${LOG_PATH} ${what}`)
+  return new DiskError('damaged', `the log in ${LOG_PATH} ${what}; ${DAMAGE_ADVICE}`)
 }
 
 async function emptyState(disk: Disk, prefixes: readonly string[]): Promise<State> {

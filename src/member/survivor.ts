@@ -41,7 +41,8 @@ export function readSurvivor(disk: Disk): Promise<Survivor> {
       applied,
       members: [...members.values()],
       removed,
-      loss: (await readCut(disk))?.loss,
+      loss:
+        (await readCut(disk))?.loss ?? (logIsLast ? undefined : 'its log ends before its state'),
     }
   })
 }

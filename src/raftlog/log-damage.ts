@@ -2,8 +2,8 @@ import { DiskError } from '../base/index.ts'
 
 /** What a person does about a store that is damaged. */
 export const DAMAGE_ADVICE =
-  'delete the data directory of this member, and start it after keelson member rejoin; ' +
-  'with no healthy peers left, restore a snapshot'
+  'with healthy peers, delete the data directory of this member and start it after keelson ' +
+  'member rejoin; with none, keep it and try keelson recover, or restore a snapshot'
 
 /** What is wrong, for who needs no advice. */
 export function damageText({ message }: Error): string {

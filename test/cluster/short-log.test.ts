@@ -1,4 +1,4 @@
-import { readFileSync, statSync, truncateSync } from 'node:fs'
+import { readFileSync, renameSync, rmSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { walFiles } from '../../src/member/level-files.ts'
@@ -57,13 +57,15 @@ t.test('a lone member goes on without what it has lost only when it is told to',
   const recover = async (...flags: string[]): Promise<string> => {
     const program = startKeelson(t, ['recover', dataDir, ...flags])
     await program.exited
-    return program.stdout
+    return program.stdout + program.stderr
   }
-  const isRefused = async (): Promise<void> => {
+  const isRefused = async (
+    why = /of its synced writes.*keelson recover --apply/,
+  ): Promise<void> => {
     truncateSync(logFile)
     member.launch()
     await t.rejects(member.ready(60_000))
-    t.match(readFileSync(logFile, 'utf8'), /of its synced writes.*keelson recover --apply/)
+    t.match(readFileSync(logFile, 'utf8'), why)
   }
   await cluster.put(0, 'key', 'kept')
   const truncate = await rememberLengths(dataDir)
@@ -82,6 +84,21 @@ t.test('a lone member goes on without what it has lost only when it is told to',
   truncateAgain(0, true)
   await isRefused()
   await recover('--apply')
+  member.launch()
+  t.equal(await persistently(() => cluster.value(0, 'key'), 60_000), 'in the state')
+
+  await member.stop(60_000)
+  const folder = join(dataDir, 'member')
+  const identity = ['member.json', 'member.json.copy']
+  for (const name of identity) renameSync(join(folder, name), join(dataDir, name))
+  await isRefused(/member.json in the data directory does not read/)
+  for (const name of identity) renameSync(join(dataDir, name), join(folder, name))
+
+  rmSync(join(folder, 'log', 'CURRENT'))
+  await isRefused(/keep it and try keelson recover/)
+  t.match(await recover(), /with member\/log moved aside its state counts/)
+  renameSync(join(folder, 'log'), join(dataDir, 'log'))
+  t.match(await recover('--apply'), /done: it goes on with what is left/)
   member.launch()
   t.equal(await persistently(() => cluster.value(0, 'key'), 60_000), 'in the state')
 })

@@ -403,8 +403,9 @@ t.test('errors say what failed and what to do', (t) => {
     [
       coded('LEVEL_CORRUPTION', 'Corruption: bad block'),
       'damaged',
-      /\(Corruption: bad block\); del/,
+      /\(Corruption: bad block\); with/,
     ],
+    [new Error('IO error: /d/3.ldb: No such file or directory'), 'damaged', ADVICE],
     [coded('LEVEL_IO_ERROR', 'IO error: /d/3.ldb: No such file or directory'), 'damaged', ADVICE],
     [
       coded('LEVEL_IO_ERROR', 'IO error: /d/4.log: No space left on device'),

@@ -71,7 +71,7 @@ t.test(
           t.strictSame(await rig.faults('m1'), [], `${path} ${at}`)
           mended.push(`${path} ${at}`)
         } catch (error) {
-          t.match(String(error), /damaged: .*; with no healthy peers left, restore a snapshot/)
+          t.match(String(error), /damaged: .*; with none, keep it and try keelson recover/)
           refused.push(`${path} ${at}`)
         }
       }
