@@ -14,6 +14,7 @@ import type { DiskFactory } from '../../src/judge/disk-contract.ts'
 import type { ConfChange, Entry, HardState, Write } from '../../src/raft/index.ts'
 import {
   DELETES_MAX,
+  NOTE_KEY,
   RECORD_BYTES_MAX,
   decodeConfChange,
   encodeConfChange,
@@ -95,7 +96,9 @@ for (const [kind, factory] of kinds) {
     await again.close()
     const store = await disk.open('log')
     let keys = 0
-    for await (const slice of store.scan({})) keys += slice.length
+    for await (const slice of store.scan({})) {
+      keys += slice.filter(([key]) => !equalBytes(key, NOTE_KEY)).length
+    }
     t.equal(keys, 3, 'hard state, start and one record are all that is left')
     await store.close()
   })
