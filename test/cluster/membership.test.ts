@@ -37,6 +37,13 @@ function initialIn(text: string): string {
   return found
 }
 
+/** A second try. The first, of unknown outcome, may yet come before it: then it is refused so. */
+async function retried(change: Promise<unknown>, refusal: string): Promise<void> {
+  await change.catch((error: Error) => {
+    if (error.message !== `etcdserver: ${refusal}`) throw error
+  })
+}
+
 async function endOf(cluster: GrowingCluster, name: string): Promise<Ending | undefined> {
   const { program } = cluster.place(name)
   await until(`${name} ends`, () => program?.ending !== undefined)
@@ -89,7 +96,9 @@ t.test('kill -9 of the leader and of the newcomer while members change', async (
     await cluster.kill(victim)
     await changed
     // Its outcome may be unknown: then it is looked at, as an operator would.
-    if ((await cluster.idOf(name)) === '') await cluster.client.membership.add([peer], { learner })
+    if ((await cluster.idOf(name)) === '') {
+      await retried(cluster.client.membership.add([peer], { learner }), 'Peer URLs already exists')
+    }
     const initial = cluster.initial('m1', 'm2', 'm3', ...['m4', 'm5'].slice(0, at + 1))
     cluster.start(name, initial, 'existing')
     await wait(random.below(900))
@@ -112,7 +121,9 @@ t.test('kill -9 of the leader and of the newcomer while members change', async (
     await wait(random.below(20))
     await cluster.kill(`m${at + 1}`)
     await removed
-    if ((await cluster.idOf(`m${at + 1}`)) !== '') await cluster.client.membership.remove(old)
+    if ((await cluster.idOf(`m${at + 1}`)) !== '') {
+      await retried(cluster.client.membership.remove(old), 'member not found')
+    }
     cluster.start(`m${at + 1}`, founders, 'new')
     t.same(
       await endOf(cluster, `m${at + 1}`),
