@@ -1,7 +1,10 @@
 import t from 'tap'
-import type { RunningMember } from '../../src/member/index.ts'
+import { latin1ToBytes } from '../../src/base/index.ts'
+import type { ProposedRequest, RunningMember } from '../../src/member/index.ts'
+import { range } from '../../src/mvcc/index.ts'
 import type { MemberClusterOptions } from '../../src/sim/index.ts'
 import { MemberRig } from '../member/member-rig.ts'
+import { rangeOf } from '../mvcc/requests.ts'
 import { seedsOf } from '../mvcc/seeds.ts'
 
 t.setTimeout(300_000)
@@ -80,6 +83,42 @@ t.test('S26: a lease ends in its time, though its leader changes three times', a
     const lived = world.clock.now() - granted
     // Each change of leader may give it an election timeout and what the last checkpoint missed.
     t.ok(lived >= 60_000 && lived < 60_000 + 3 * (ELECTION_MS + 7_000), `${lived.toFixed(0)} ms`)
+  }
+})
+
+t.test('S27: 500 leases end a second, and one of 100,000 keys, as the leader dies', async (t) => {
+  const [small, keys, batch] = [2_000, 100_000, 1_000]
+  const put = (name: string, lease: bigint) => ({ key: latin1ToBytes(name), lease })
+  for (const seed of seedsOf(t, 0)) {
+    const { leader, rig } = await leased(seed, 10)
+    const { cluster, world } = rig
+    const ask = (request: ProposedRequest) => leader.propose(request, FOREVER)
+    for (let from = 0; from < keys; from += batch) {
+      const puts = Array.from({ length: batch }, (_, at) => put(`large/${from + at}`, LEASE))
+      await world.settle(ask({ txn: { success: puts.map((requestPut) => ({ requestPut })) } }))
+    }
+    const ids = Array.from({ length: small }, (_, at) => BigInt(100 + at))
+    const grants = ids.map(async (ID, at) => {
+      await ask({ leaseGrant: { ID, TTL: 8 + (at % 4) } })
+      await ask({ put: put(`small/${ID}`, ID) })
+    })
+    await world.settle(Promise.all(grants))
+    await world.settle(leader.renewLease(LEASE, FOREVER))
+    const { revision } = leader.store
+    await world.runFor(8_000 + world.random.below(3_000))
+    const crashed = cluster.crashLeader() ?? ''
+    const heir = rig.member(await succeeded(rig, crashed))
+    rig.restart(crashed)
+    // A lease that may just have been renewed begins anew under the next leader.
+    await world.runUntil(() => heir.lessor.size === 0, 11_000 + 2 * ELECTION_MS)
+    await rig.up(crashed)
+    for (const name of cluster.names) {
+      await world.settle(rig.member(name).linearizable())
+      const { store } = rig.member(name)
+      const left = range(store, rangeOf({ key: 'a', rangeEnd: 'z', countOnly: true })).count
+      t.equal(left, 0, `seed ${seed}: ${name} has no key left`)
+      t.equal(store.revision, revision + small + 1, 'each lease went in one revision')
+    }
   }
 })
 

@@ -28,36 +28,50 @@ export const SCENARIOS: readonly Scenario[] = [
     'scenarios/crashes',
     'S4: ',
   ]),
-  scenario('S5', 'a transaction that reads a compacted revision (#18667)', [
-    'apply/determinism',
-    'S5, S6: ',
-  ]),
-  scenario('S6', 'the same, applied by a member that has restarted (PR #21432)', [
-    'apply/determinism',
-    'S5, S6: ',
-  ]),
-  scenario('S7', 'progress ahead of events that are still owed (#15220)', ['server/watch', 'S7: ']),
+  scenario(
+    'S5',
+    'a transaction that reads a compacted revision (#18667)',
+    ['apply/determinism', 'S5, S6: '],
+    ['scenarios/planted', 'S5, S6: '],
+  ),
+  scenario(
+    'S6',
+    'the same, applied by a member that has restarted (PR #21432)',
+    ['apply/determinism', 'S5, S6: '],
+    ['scenarios/planted', 'S5, S6: '],
+  ),
+  scenario(
+    'S7',
+    'progress ahead of events that are still owed (#15220)',
+    ['server/watch', 'S7: '],
+    ['scenarios/planted', 'S7: '],
+  ),
   scenario(
     'S8',
     'a watcher of a cut-off member after a snapshot (#15271, #9775)',
     ['mvcc/watch', 'S8: '],
     ['server/watch', 'S8: '],
+    ['scenarios/planted', 'S8: '],
   ),
   scenario(
     'S9',
     'many watchers with previous values on one stream (#17529)',
     ['mvcc/watch', 'S9: '],
     ['server/watch', 'S9: '],
+    ['scenarios/planted', 'S9: '],
   ),
-  scenario('S10', 'a watch and a compaction exactly on a delete (#18089, #19179)', [
-    'mvcc/watch',
-    'S10: ',
-  ]),
+  scenario(
+    'S10',
+    'a watch and a compaction exactly on a delete (#18089, #19179)',
+    ['mvcc/watch', 'S10: '],
+    ['scenarios/planted', 'S10: '],
+  ),
   scenario(
     'S11',
     'a watch of a future revision (#20221)',
     ['mvcc/watch', 'S11: '],
     ['server/watch', 'S11: '],
+    ['scenarios/planted', 'S11: '],
   ),
   scenario('S12', 'events told twice after a transaction that also reads (#17247)', [
     'scenarios/state',
@@ -138,6 +152,7 @@ export const SCENARIOS: readonly Scenario[] = [
     'hundreds of expiries a second, a lease with 100,000 keys (#9360, kubernetes #96836)',
     ['lease/lessor-property', 'S27: '],
     ['apply/state-machine', 'S27: '],
+    ['scenarios/leadership', 'S27: '],
   ),
   scenario(
     'S28',
