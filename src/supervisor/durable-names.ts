@@ -9,7 +9,12 @@ import { dirname } from 'node:path'
 export function makeFolderNow(path: string): void {
   if (existsSync(path)) return
   makeFolderNow(dirname(path))
-  mkdirSync(path, { mode: 0o700 })
+  try {
+    mkdirSync(path, { mode: 0o700 })
+  } catch (error) {
+    // Another process may have come before this one.
+    if (!existsSync(path)) throw error
+  }
   const above = openSync(dirname(path), 'r')
   try {
     fsyncSync(above)
