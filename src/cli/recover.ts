@@ -62,24 +62,33 @@ export function recoverCommand(): Command {
 }
 
 async function look(dir: string): Promise<Candidate | Unreadable> {
-  const { readSurvivor } = await import('../member/index.ts')
+  const { linkedFolder, readSurvivor } = await import('../member/index.ts')
   const log = join(dir, 'member', 'log')
+  const linked = await linkedFolder(log)
   try {
+    if (linked !== log && !existsSync(linked)) throw notMounted(linked)
     const writtenAt = await lastWrite(existsSync(log) ? log : dirname(log))
     const survivor = await readSurvivor(await diskOf(dir))
+    if (linked !== log && survivor.isLogEmpty) throw notMounted(linked)
     // LevelDB writes its files anew when it is opened: the next look shall find the same time.
     for (const file of await filesIn(log)) await utimes(file, writtenAt, writtenAt)
     return { dir, writtenAt, survivor }
   } catch (error) {
-    return { dir, error, fault: await faultOf(error) }
+    return { dir, error, fault: await faultOf(error, linked) }
   }
 }
 
+/** The log may be whole on its device: a start that did not find it has left an empty one. */
+function notMounted(logFolder: string): RecoverError {
+  const advice = `mount its --wal-dir; if that is gone for good, ${STATE_ALONE}`
+  return new RecoverError('unreadable', `there is no log in ${logFolder}: ${advice}`)
+}
+
 /** A member is told to delete what is damaged; here its peers may be gone. */
-async function faultOf(error: unknown): Promise<string> {
+async function faultOf(error: unknown, logFolder: string): Promise<string> {
   if (!(error instanceof KeelsonError) || error.code !== 'damaged') return errorText(error)
   const { damageText } = await import('../raftlog/index.ts')
-  const isOfLog = /\/log\b/.test(error.message)
+  const isOfLog = [logFolder, 'member/log'].some((path) => error.message.includes(path))
   return [damageText(error), ...(isOfLog ? [STATE_ALONE] : []), KEEP].join('; ')
 }
 

@@ -9,9 +9,16 @@ import { stateMeta, type State } from './state.ts'
 export async function finishInstall(state: State, raftLog: RaftLog, log: Log): Promise<void> {
   const snapshot = stateMeta(state)
   // A log behind a state that was not just received has lost entries: `start` refuses it.
-  if (snapshot.index !== state.receivedAt) return
-  const truncated = snapshot.index < raftLog.firstIndex() - 1
-  if (truncated || raftLog.term(snapshot.index) === snapshot.term) return
+  if (snapshot.index !== state.receivedAt || !isAheadOfLog(state.machine, raftLog)) return
   log.info('Recovering from snapshot backend', { 'snapshot-index': snapshot.index })
   await raftLog.append([{ entries: [], hardState: undefined, snapshot, replies: [] }])
+}
+
+/** Whether a state has an entry that the log never had, or has lost: it outdates all the log. */
+export function isAheadOfLog(
+  { appliedIndex, appliedTerm }: State['machine'],
+  raftLog: RaftLog,
+): boolean {
+  const isTruncated = appliedIndex < raftLog.firstIndex() - 1
+  return !isTruncated && raftLog.term(appliedIndex) !== appliedTerm
 }

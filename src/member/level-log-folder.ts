@@ -15,9 +15,9 @@ export async function placeLog(folder: string, walDir: string): Promise<void> {
   if (linked === target) return
   const names = await namesIn(folder)
   if (linked !== link || names.includes('log')) {
-    const place = dirname(linked)
-    const text = `the log of this member is in ${place}: start it as before, or move the log there`
-    throw new DataDirError('logElsewhere', text)
+    const flag = linked === link ? 'without --wal-dir' : `with --wal-dir ${dirname(linked)}`
+    const advice = `start it ${flag}, or move the log to ${target} and make ${link} a link to that`
+    throw new DataDirError('logElsewhere', `the log of this member is in ${linked}: ${advice}`)
   }
   if ((await namesIn(target)).length > 0) {
     const text = `${walDir} holds the log of a member whose data directory is not this one`

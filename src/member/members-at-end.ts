@@ -1,6 +1,7 @@
 import { changeMembers, MembershipError, type MemberSet } from '../membership/index.ts'
 import { codec } from '../proto/index.ts'
 import type { RaftLog } from '../raftlog/index.ts'
+import { isAheadOfLog } from './finish-install.ts'
 import type { State } from './state.ts'
 
 const SCAN_BYTES = 1024 * 1024
@@ -8,14 +9,13 @@ const SCAN_BYTES = 1024 * 1024
 const contextCodec = codec('keelson.membership.ChangeContext')
 
 /** Who belongs to the cluster, and who no longer does, if all that is in the log counts. */
-export function membersAtEnd(
-  raftLog: RaftLog,
-  { appliedIndex, cluster }: State['machine'],
-): MemberSet {
+export function membersAtEnd(raftLog: RaftLog, machine: State['machine']): MemberSet {
+  const { appliedIndex, cluster } = machine
   let set: MemberSet = {
     members: new Map(cluster.members().map((member) => [member.ID, member])),
     removed: new Set(cluster.removed()),
   }
+  if (isAheadOfLog(machine, raftLog)) return set
   const end = raftLog.lastIndex() + 1
   for (let index = Math.max(appliedIndex + 1, raftLog.firstIndex()); index < end;) {
     const entries = raftLog.entries(index, end, SCAN_BYTES)

@@ -29,11 +29,6 @@ export async function readPromised(disk: Disk): Promise<Promised | undefined> {
   return record === undefined ? undefined : decode(record)
 }
 
-/** Whom this member has promised something is gone for good. */
-export function forgetPromised(disk: Disk): Promise<void> {
-  return disk.remove(PROMISES)
-}
-
 function decode({ term, vote, end, committed, peerUrls }: JsonRecord): Promised {
   return {
     term: Number(term),

@@ -33,6 +33,7 @@ const RENEW = 'state/renew'
 const COPY = 'state/copy'
 const ASK_MS = 5_000
 const RETRY_MS = 500
+const NOBODY_LEFT = 'if the others are gone for good, stop this member and use keelson recover'
 
 /** What a member has lost. */
 export interface Loss {
@@ -134,7 +135,7 @@ async function askAll(
     const found = await findCluster(world, urls, needsQuorum, ASK_MS)
     if (found === undefined) {
       const who = needsQuorum ? 'no quorum of the other members' : 'no other member'
-      log.warn(`${who} answers yet: waiting for it`, { urls: urls.join() })
+      log.warn(`${who} answers yet: waiting for it; ${NOBODY_LEFT}`, { urls: urls.join() })
       await sleep(clock, RETRY_MS)
       continue
     }

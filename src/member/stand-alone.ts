@@ -2,11 +2,12 @@ import type { Disk } from '../base/index.ts'
 import { hasVote, MembershipError } from '../membership/index.ts'
 import { NOBODY, type ConfStep, type Entry } from '../raft/index.ts'
 import type { RaftLog } from '../raftlog/index.ts'
+import { isAheadOfLog } from './finish-install.ts'
 import { findCluster } from './join-cluster.ts'
 import { forgetCut } from './log-cut.ts'
 import { membersAtEnd } from './members-at-end.ts'
 import type { MemberOptions, World } from './options.ts'
-import type { State } from './state.ts'
+import { stateMeta, type State } from './state.ts'
 
 /** So long a member that is to go on alone looks whether any other runs. */
 const ASK_MS = 5_000
@@ -22,12 +23,12 @@ export async function forceNewCluster(
   world: World,
   options: MemberOptions,
   raftLog: RaftLog,
-  { machine }: State,
+  state: State,
   self: bigint,
 ): Promise<void> {
   const { disk, log } = world
   if (options.forceNewCluster) {
-    const others = [...membersAtEnd(raftLog, machine).members.values()]
+    const others = [...membersAtEnd(raftLog, state.machine).members.values()]
     const urls = others.flatMap(({ ID, peerURLs }) => (ID === self ? [] : peerURLs))
     if (await disk.exists(FORCED)) {
       log.warn('--force-new-cluster is ignored, since the last start had it too: leave it out')
@@ -35,7 +36,7 @@ export async function forceNewCluster(
       const text = '--force-new-cluster is ignored, since another member runs: leave it out'
       log.warn(`${text}, or stop the others and use keelson recover`)
     } else {
-      const removed = await standAlone(raftLog, machine, self)
+      const removed = await standAlone(raftLog, state, self)
       await forgetCut(disk)
       log.warn('forced a new cluster of this member alone: leave --force-new-cluster out now', {
         removed: removed.map((id) => id.toString(16)).join(','),
@@ -58,18 +59,20 @@ export async function noteForced(
 /**
  * Makes `self` the only member of its cluster, once the others are lost: its log gets an entry for
  * each of them that removes it, and all of it counts as committed. What is in the log and was never
- * committed stays too, since this member cannot tell it from what was. Answers who is removed.
+ * committed stays too, since this member cannot tell it from what was. A state that is ahead of
+ * the log is the best that is left, and takes its place. Answers who is removed.
  * Throws MembershipError `removed` when this member was, and `notFound` when it has not heard yet
  * that it was added: nothing would let it go on.
  *
- * One synced write, so that a crash leaves the cluster as it was, or as it is to be.
+ * One synced write, so that a crash leaves the cluster as it was, or as it is to be: a log that
+ * had only been brought up to the state would look whole, and vote without what it has lost.
  */
 export async function standAlone(
   raftLog: RaftLog,
-  machine: State['machine'],
+  state: State,
   self: bigint,
 ): Promise<readonly bigint[]> {
-  const { members, removed: gone } = membersAtEnd(raftLog, machine)
+  const { members, removed: gone } = membersAtEnd(raftLog, state.machine)
   const own = members.get(self)
   if (own === undefined) {
     const [code, what] = gone.has(self)
@@ -82,15 +85,16 @@ export async function standAlone(
   // Before the others leave, since somebody must have a vote.
   if (!hasVote(own)) steps.unshift({ type: 'addVoter', id: self })
   const { commit, term: termBefore } = raftLog.hardState()
-  const last = raftLog.lastIndex()
-  if (steps.length === 0 && commit === last) return removed
+  const snapshot = isAheadOfLog(state.machine, raftLog) ? stateMeta(state) : undefined
+  const last = snapshot?.index ?? raftLog.lastIndex()
+  if (steps.length === 0 && snapshot === undefined && commit === last) return removed
   // A new term: whatever the others have at these indexes is not this.
-  const term = termBefore + 1
+  const term = Math.max(termBefore, state.machine.appliedTerm) + 1
   const entries = steps.map((step, at): Entry => {
     const change = { transition: 'auto', steps: [step] } as const
     return { type: 'conf', index: last + 1 + at, term, change, data: new Uint8Array(0) }
   })
   const hardState = { term, vote: NOBODY, commit: last + entries.length }
-  await raftLog.append([{ entries, hardState, snapshot: undefined, replies: [] }])
+  await raftLog.append([{ entries, hardState, snapshot, replies: [] }])
   return removed
 }

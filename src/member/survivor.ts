@@ -1,15 +1,14 @@
-import { SILENT_LOG, type Disk } from '../base/index.ts'
+import type { Disk } from '../base/index.ts'
 import type { Member as MemberRecord } from '../proto/index.ts'
-import { NOBODY } from '../raft/index.ts'
 import { openRaftLog, type RaftLog } from '../raftlog/index.ts'
 import { DataDirError, type DataDirIdentity } from './data-dir.ts'
 import { forgetDoubt } from './doubt.ts'
-import { finishInstall } from './finish-install.ts'
+import { isAheadOfLog } from './finish-install.ts'
 import { forgetCut, readCut } from './log-cut.ts'
 import { membersAtEnd } from './members-at-end.ts'
-import { endOf, forgetPromised, isNewer } from './promises.ts'
+import { Promises } from './promises.ts'
 import { standAlone } from './stand-alone.ts'
-import { loadState, readCurrent, stateMeta, type State } from './state.ts'
+import { loadState, readCurrent, type State } from './state.ts'
 import { readMember } from './upgrade-data.ts'
 
 /** What the directory of a member that does not run holds. */
@@ -25,6 +24,8 @@ export interface Survivor extends DataDirIdentity {
   readonly removed: ReadonlySet<bigint>
   /** What its log is known to have lost, in words. */
   readonly loss: string | undefined
+  /** Nothing at all is in its log, or it has none. */
+  readonly isLogEmpty: boolean
 }
 
 /** Looks into a member's disk, and changes nothing of what it says. */
@@ -32,17 +33,18 @@ export function readSurvivor(disk: Disk): Promise<Survivor> {
   return withParts(disk, async ({ identity, raftLog, state }) => {
     const { appliedIndex: applied, appliedTerm, store } = state.machine
     const { members, removed } = membersAtEnd(raftLog, state.machine)
-    const logIsLast = raftLog.lastIndex() >= applied
+    const logIsLast = !isAheadOfLog(state.machine, raftLog)
     return {
       ...identity,
       lastTerm: logIsLast ? (raftLog.term(raftLog.lastIndex()) ?? 0) : appliedTerm,
-      lastIndex: Math.max(raftLog.lastIndex(), applied),
+      lastIndex: logIsLast ? raftLog.lastIndex() : applied,
       revision: store.revision,
       applied,
       members: [...members.values()],
       removed,
       loss:
         (await readCut(disk))?.loss ?? (logIsLast ? undefined : 'its log ends before its state'),
+      isLogEmpty: raftLog.hardState().term === 0,
     }
   })
 }
@@ -50,24 +52,13 @@ export function readSurvivor(disk: Disk): Promise<Survivor> {
 /** Makes the member that lives there the only one of its cluster; answers who is removed. */
 export function recoverAlone(disk: Disk): Promise<readonly bigint[]> {
   return withParts(disk, async ({ identity, raftLog, state }) => {
-    await finishInstall(state, raftLog, SILENT_LOG)
-    await catchUpWithState(raftLog, state)
-    const removed = await standAlone(raftLog, state.machine, identity.memberId)
+    const removed = await standAlone(raftLog, state, identity.memberId)
     // Its next start must not wait for the others to bring back what they alone had.
+    await new Promises(disk, raftLog).begin()
     await forgetDoubt(disk)
     await forgetCut(disk)
-    await forgetPromised(disk)
     return removed
   })
-}
-
-/** A state that is ahead of a log which has lost its end is the best that is left. */
-async function catchUpWithState(raftLog: RaftLog, state: State): Promise<void> {
-  const snapshot = stateMeta(state)
-  if (!isNewer(snapshot, endOf(raftLog)) && snapshot.index <= raftLog.lastIndex()) return
-  const term = Math.max(raftLog.hardState().term, snapshot.term) + 1
-  const hardState = { term, vote: NOBODY, commit: snapshot.index }
-  await raftLog.append([{ entries: [], hardState, snapshot, replies: [] }])
 }
 
 interface Parts {

@@ -1,8 +1,9 @@
 import { readFileSync, renameSync, rmSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { walFiles } from '../../src/member/level-files.ts'
-import { startKeelson } from './processes.ts'
+import { freePlace, serve } from './lone-member.ts'
+import { startKeelson, temporaryDir } from './processes.ts'
 import { persistently, present, startCluster } from './test-cluster.ts'
 
 t.setTimeout(300_000)
@@ -22,6 +23,15 @@ async function rememberLengths(dataDir: string): Promise<Truncate> {
   }
 }
 
+/** Runs `keelson recover` on a directory, and answers all that it says. */
+function recoverer(t: Test, dataDir: string): (...flags: string[]) => Promise<string> {
+  return async (...flags) => {
+    const program = startKeelson(t, ['recover', dataDir, ...flags])
+    await program.exited
+    return program.stdout + program.stderr
+  }
+}
+
 for (const [where, bytesLeft] of [
   ['between two batches', 0],
   ['within a batch', 30],
@@ -38,6 +48,7 @@ for (const [where, bytesLeft] of [
     truncate(bytesLeft)
 
     for (const at of [loser, away]) cluster.member(at).launch()
+    for (const at of [loser, away]) await persistently(() => cluster.status(at), 60_000)
     await t.rejects(
       persistently(() => cluster.get(away, 'key'), 5000),
       'those who lack it wait',
@@ -54,11 +65,7 @@ t.test('a lone member goes on without what it has lost only when it is told to',
   const cluster = await startCluster(t, 1, ['--force-new-cluster'])
   const member = cluster.member(0)
   const { dataDir, logFile } = member.spec
-  const recover = async (...flags: string[]): Promise<string> => {
-    const program = startKeelson(t, ['recover', dataDir, ...flags])
-    await program.exited
-    return program.stdout + program.stderr
-  }
+  const recover = recoverer(t, dataDir)
   const isRefused = async (
     why = /of its synced writes.*keelson recover --apply/,
   ): Promise<void> => {
@@ -101,4 +108,24 @@ t.test('a lone member goes on without what it has lost only when it is told to',
   t.match(await recover('--apply'), /done: it goes on with what is left/)
   member.launch()
   t.equal(await persistently(() => cluster.value(0, 'key'), 60_000), 'in the state')
+})
+
+t.test('a --wal-dir that is not mounted is given up only by hand', async (t) => {
+  const root = temporaryDir(t)
+  const [dataDir, wal, place] = [join(root, 'data'), join(root, 'wal'), await freePlace()]
+  const recover = recoverer(t, dataDir)
+  const live = async (...flags: string[]): Promise<void> => {
+    const { program } = await serve(t, 'keelson', dataDir, place, flags)
+    await program.stop()
+  }
+  await live(`--wal-dir=${wal}`)
+  renameSync(wal, join(root, 'device'))
+  const refusal = `there is no log in ${wal}/log: mount its --wal-dir`
+  t.match(await recover('--apply'), refusal)
+  await t.rejects(live(`--wal-dir=${wal}`), /is its --wal-dir mounted/)
+  t.match(await recover('--apply'), refusal, 'also where a start has left an empty one')
+  renameSync(join(dataDir, 'member', 'log'), join(root, 'link'))
+  t.match(await recover('--apply'), /done: it goes on with what is left/)
+  await t.rejects(live(`--wal-dir=${wal}`), /start it without --wal-dir/)
+  await live()
 })

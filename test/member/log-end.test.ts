@@ -1,6 +1,7 @@
 // What becomes of a member whose log has lost its end, and of the others.
 import t, { type Test } from 'tap'
 import { seededRandom, type Disk } from '../../src/base/index.ts'
+import { recoverAlone } from '../../src/member/index.ts'
 import { noteCut, readCut } from '../../src/member/log-cut.ts'
 import type { MemberClusterOptions, MemoryDisk } from '../../src/sim/index.ts'
 import { seedsOf } from '../mvcc/seeds.ts'
@@ -35,7 +36,7 @@ t.test('a log that lost its end, and reads well, is found out by the leader', as
 })
 
 /** All are down. Two had the last key, and one of them has lost it with no trace in its state. */
-async function withLostKey(seed: number) {
+async function withLostKey(seed: number, loss: Loss = (disk) => disk.tearLog(1)) {
   const rig = new MemberRig(seed, MENDS)
   await rig.led()
   await rig.putAll('m1', 20)
@@ -46,7 +47,7 @@ async function withLostKey(seed: number) {
   await rig.putAll(whole, 1, 1)
   for (const name of [cut, whole]) rig.crash(name)
   const { disk } = rig.cluster.process(cut)
-  disk.tearLog(1)
+  loss(disk)
   return { rig, disk, whole, behind, cut }
 }
 
@@ -74,6 +75,46 @@ t.test('who lost the end of the log waits for who has it, however long', async (
     await rig.led()
     t.strictSame(await rig.faults(cut), [], 'its vote counts again')
   }
+})
+
+t.test('a recovery that is cut short leaves no voter who has forgotten', async (t) => {
+  let isDone = false
+  for (let events = 1; !isDone; events++) {
+    const { rig, disk, whole, behind, cut } = await withLostKey(1, (own) => own.lose('log'))
+    const { cluster, world } = rig
+    void recoverAlone(disk).then(
+      () => (isDone = true),
+      () => {},
+    )
+    await rig.events(events)
+    disk.crash(world.random)
+    for (const name of [behind, cut]) rig.restart(name)
+    await world.runFor(10_000)
+    if (cluster.member(cut)?.members().length === 1) continue
+    rig.restart(whole)
+    await rig.up(cut)
+    await rig.led()
+    t.strictSame(await rig.faults(cut), [], `after ${events} events`)
+  }
+})
+
+t.test('a state that has just come is recovered from, without any log', async (t) => {
+  const rig = new MemberRig(1, MENDS)
+  const leader = await rig.led()
+  await rig.putAll('m1', 20)
+  const name = rig.cluster.names.find((each) => each !== leader.identity.name) ?? ''
+  const { disk } = rig.cluster.process(name)
+  rig.crash(name)
+  disk.lose('log')
+  rig.restart(name)
+  await rig.up(name)
+  for (const each of rig.cluster.names) rig.crash(each)
+  disk.lose('log')
+  await rig.world.settle(recoverAlone(disk))
+  rig.restart(name)
+  await rig.up(name)
+  await rig.led()
+  t.strictSame(await rig.faults(name), [])
 })
 
 t.test('who comes back to its leader with a cut log has the rest by the log', async (t) => {
