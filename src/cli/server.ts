@@ -108,12 +108,12 @@ async function run(flags: ServerFlags, warnings: readonly string[]): Promise<num
   // Where nobody lives any more, there is nothing to mend: the next start would found another.
   const identity = join(dataDirOf(flags), 'member', IDENTITY)
   while (reason instanceof Mendable && existsSync(identity)) {
-    log.error('the disk has failed this member: it starts anew', { error: damageText(reason) })
+    log.error('this member starts anew', { error: damageText(reason) })
     // What does not close keeps its lock, and so ends the next life.
     await Promise.race([closeAll(opened, log), sleep(realClock, CLOSE_LIMIT_MS)])
     opened = []
     // Damage is mended at once; room comes when it comes.
-    if (!reason.isDamage) await Promise.race([signal, sleep(realClock, FULL_RETRY_MS)])
+    if (reason.waitsForRoom) await Promise.race([signal, sleep(realClock, FULL_RETRY_MS)])
     reason = await live(flags, log, opened, signal)
   }
   if (reason instanceof MembershipError && reason.code === 'removed') {
@@ -142,11 +142,12 @@ async function run(flags: ServerFlags, warnings: readonly string[]): Promise<num
 
 /** What ended a member, and its next start may find mended. */
 class Mendable extends Error {
-  readonly isDamage: boolean
+  /** It found no room to start. One that served has waited for room already. */
+  readonly waitsForRoom: boolean
 
-  constructor({ code, message }: KeelsonError) {
+  constructor({ code, message }: KeelsonError, hasServed: boolean) {
     super(message)
-    this.isDamage = code !== 'noSpace'
+    this.waitsForRoom = code === 'noSpace' && !hasServed
   }
 }
 
@@ -160,11 +161,11 @@ function live(
   return new Promise((resolve) => {
     let isServing = false
     const onFatal = (error: Error): void => {
-      const fault = isMendable(error) ? new Mendable(error) : undefined
+      const fault = isMendable(error) ? new Mendable(error, isServing) : undefined
       // A leader may say so while the member still opens its ports; the next start heeds it.
-      if (error instanceof LostLogError) void begun.then(() => resolve(new Mendable(error)))
+      if (error instanceof LostLogError) void begun.then(() => resolve(new Mendable(error, true)))
       // Damage that a start does not mend will not be mended by another.
-      else resolve(fault !== undefined && (isServing || !fault.isDamage) ? fault : error)
+      else resolve(fault !== undefined && (isServing || fault.waitsForRoom) ? fault : error)
     }
     void signal.then(resolve)
     const begun = serve(flags, log, opened, onFatal).then(() => {

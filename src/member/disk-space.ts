@@ -13,7 +13,7 @@ const RESERVE_BYTES = 16 * MIB
 const AMPLE = 4
 /** With less room than this nothing grows any more, until there is so much more again. */
 const LOW_BYTES = 64 * MIB + RESERVE_BYTES
-const BACK = 1.25
+const BACK_BYTES = LOW_BYTES + 8 * MIB
 /** A member that lives for moments is not worth a reserve, unless the disk may be full by then. */
 const SETTLED_LOOKS = 20
 const PLENTY_BYTES = 2 * 1024 * MIB
@@ -25,6 +25,8 @@ const PLENTY_BYTES = 2 * 1024 * MIB
  */
 export class DiskSpace {
   isLow = false
+  /** So much more room it takes not to be low any more. */
+  lacksBytes = 0
   readonly #disk: Disk
   readonly #kept = new Set<(typeof PIECES)[number]>()
   #looks = 0
@@ -38,7 +40,8 @@ export class DiskSpace {
     let room = await this.#disk.freeBytes()
     this.#looks += 1
     if (this.#looks >= SETTLED_LOOKS || room < PLENTY_BYTES) room = await this.#keepBack(room)
-    this.isLow = room < (this.isLow ? BACK : 1) * LOW_BYTES
+    this.isLow = room < (this.isLow ? BACK_BYTES : LOW_BYTES)
+    this.lacksBytes = this.isLow ? BACK_BYTES - room : 0
   }
 
   /** Answers the room with the reserve in it: so it is the same before and after that is taken. */

@@ -43,6 +43,11 @@ export class LogWriter {
     return Math.max(this.#clock.now() - this.#since, 0)
   }
 
+  /** It takes no more writes: one has failed, or it was told to. */
+  get stopped(): boolean {
+    return this.#stopped
+  }
+
   /** Queues one write; its turn comes in the order of the calls. */
   enqueue(write: Write): void {
     if (this.#stopped) return

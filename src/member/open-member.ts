@@ -3,6 +3,7 @@ import type { SnapshotMeta } from '../raft/index.ts'
 import { DAMAGE_ADVICE, damageText, openRaftLog, type RaftLog } from '../raftlog/index.ts'
 import { noteDoubt } from './doubt.ts'
 import { finishInstall } from './finish-install.ts'
+import { isNoSpace } from './full-disk.ts'
 import type { MemberOptions, World } from './options.ts'
 import { endOf, isNewer, type Promised } from './promises.ts'
 import { freeStatePath, loadState, makeCurrent, openState, type State } from './state.ts'
@@ -84,7 +85,7 @@ export function isDamage(error: unknown): error is KeelsonError {
  */
 export function isMendable(error: unknown): error is KeelsonError {
   const isRead = !(error instanceof DiskError) || error.code !== 'io'
-  return (isRead && isDamage(error)) || (error instanceof DiskError && error.code === 'noSpace')
+  return (isRead && isDamage(error)) || isNoSpace(error)
 }
 
 /**

@@ -20,6 +20,8 @@ export interface QuotaHost {
   leading(): boolean
   /** Whether the disk has only left what deletes and compactions may need. */
   diskIsLow(): boolean
+  /** So many bytes are to be freed on it then. */
+  diskLacks(): number
   /** Whether a member does not answer this one. */
   isDown(member: bigint): boolean
   /** Proposes what the member wants for itself. */
@@ -150,14 +152,15 @@ export class Quota {
   async #propose(action: number, memberID: bigint): Promise<void> {
     const alarm = { action, alarm: AlarmType.NOSPACE, memberID }
     const why = memberID === this.#self ? 'space is back' : 'its member is gone'
-    const fields = { 'quota-size-bytes': this.#limit, 'disk-full': this.#host.diskIsLow() }
+    const disk = { 'disk-full': this.#host.diskIsLow(), 'disk-lacks-bytes': this.#host.diskLacks() }
+    const fields = { 'quota-size-bytes': this.#limit, ...disk }
     try {
       await this.#host.propose({ alarm })
       if (action === AlarmAction.ACTIVATE) {
         this.#log.warn('out of space: raised the alarm NOSPACE', fields)
       } else this.#log.info(`${why}: ended the alarm NOSPACE`, fields)
     } catch (error) {
-      this.#log.warn('failed to change the alarm NOSPACE', { error: errorText(error) })
+      this.#refusals.warn('failed to change the alarm NOSPACE', { error: errorText(error) })
     }
   }
 

@@ -13,6 +13,7 @@ import type { PeerHandlers, PeerTransport } from '../transport/index.ts'
 import { MemberError, type Caller, type Member, type ProposedRequest } from './api.ts'
 import type { MemberIdentity, MemberStatus, MembersChanged, MembershipWish } from './api.ts'
 import { storeFigures, type MemberFigures } from './figures.ts'
+import { FullDisk, isNoSpace } from './full-disk.ts'
 import { HandOver } from './hand-over.ts'
 import { Housekeeper } from './housekeeper.ts'
 import { LeaderCalls } from './leader-calls.ts'
@@ -22,7 +23,8 @@ import type { MemberOptions, World } from './options.ts'
 import { OwnMembership } from './own-membership.ts'
 import { PeerCounts } from './peer-counts.ts'
 import { peerEvents } from './peer-events.ts'
-import { Proposals, TOO_MANY_REQUESTS } from './proposals.ts'
+import { Proposals } from './proposals.ts'
+import { propose, type WayIn } from './propose.ts'
 import { Promises } from './promises.ts'
 import { RaftLoop } from './raft-loop.ts'
 import { ReadQueue } from './read-queue.ts'
@@ -59,7 +61,8 @@ export class RunningMember implements Member {
   readonly upkeep: Upkeep
   readonly #parts: Omit<MemberParts, 'state'>
   readonly #proposals: Proposals
-  readonly #encoder = new RequestEncoder()
+  readonly #wayIn: WayIn
+  readonly #full: FullDisk
   readonly #reads: ReadQueue
   readonly #loop: RaftLoop
   readonly #leases: LeaseKeeper
@@ -140,6 +143,9 @@ export class RunningMember implements Member {
     const { membership, snapshots, upkeep } = this
     const heard = { raft, loop, handOver, leaderCalls, membership, upkeep, snapshots }
     this.peerEvents = peerEvents({ ...heard, source: this })
+    const [proposals, { maxRequestBytes }, { quota }] = [this.#proposals, options, upkeep]
+    this.#wayIn = { loop, proposals, quota, maxRequestBytes, encoder: new RequestEncoder() }
+    this.#full = new FullDisk(world, { loop, proposals, end: (error) => this.#die(error) })
   }
 
   get store(): Store {
@@ -195,7 +201,8 @@ export class RunningMember implements Member {
 
   propose(request: ProposedRequest, caller: Caller): Later<ApplyReply> {
     try {
-      return this.#propose(request, caller)
+      if (this.#stopped) throw stopping()
+      return propose(this.#wayIn, request, caller, this.auth.enabled ? caller.author : undefined)
     } catch (error) {
       return Later.failed(error)
     }
@@ -288,23 +295,6 @@ export class RunningMember implements Member {
     this.#keeper.met(error)
   }
 
-  #propose(request: ProposedRequest, caller: Caller): Later<ApplyReply> {
-    if (this.#stopped) throw stopping()
-    if (this.#loop.backlog > LIMITS.applyBacklogEntries || this.#proposals.crowded) {
-      return Later.failed(TOO_MANY_REQUESTS)
-    }
-    const refused = this.upkeep.quota.refuse(request)
-    if (refused !== undefined) return refused
-    const id = this.#proposals.newId()
-    const data = this.#encoder.encode(request, id, this.auth.enabled ? caller.author : undefined)
-    if (data.length > this.#parts.options.maxRequestBytes) {
-      throw new MemberError('requestTooLarge', `a request of ${data.length} bytes is too large`)
-    }
-    const applied = this.#proposals.add(data, caller)
-    this.#loop.schedule()
-    return applied
-  }
-
   #applied(): void {
     this.#leases.applied()
     this.#keeper.applied()
@@ -313,7 +303,8 @@ export class RunningMember implements Member {
   #ticked(): void {
     this.#peerCounts.sample()
     this.#keeper.ticked()
-    this.membership.ticked()
+    // An heir whose disk is full too would depose this leader, and never be elected.
+    if (this.#full.error === undefined) this.membership.ticked()
   }
 
   #leaseKeeper(clock: Clock, log: Log, checkpoints: boolean): LeaseKeeper {
@@ -353,7 +344,7 @@ export class RunningMember implements Member {
   /** Also after a fault, when only what was opened is left to be closed. */
   async #close(): Promise<void> {
     const { transport, raftLog } = this.#parts
-    const told = this.#failure
+    const told = (this.#failure ??= this.#full.error)
     await this.resign()
     this.#end('the member is stopping')
     const steps = [
@@ -374,6 +365,11 @@ export class RunningMember implements Member {
   }
 
   #fatal(error: unknown): void {
+    if (isNoSpace(error) && !this.#stopped) this.#full.met(error)
+    else this.#die(error)
+  }
+
+  #die(error: unknown): void {
     if (this.#failure !== undefined) return
     this.#failure = error instanceof Error ? error : new Error(errorText(error))
     // `stop` tells it then.
@@ -387,6 +383,7 @@ export class RunningMember implements Member {
     this.membership.stop()
     this.#loop.halt()
     this.#keeper.halt()
+    this.#full.halt()
     this.upkeep.stop()
     this.#proposals.failAll(new MemberError('stopped', why))
     this.#reads.failAll(new MemberError('stopped', why))

@@ -80,6 +80,8 @@ export class StateBackend implements Backend {
   async flush(sync: boolean): Promise<boolean> {
     while (this.#busy !== undefined) await this.#busy
     if (this.#closed) return false
+    // Also with nothing new: the store lacks what it has failed to take.
+    if (this.#failure !== undefined) throw this.#failure.error
     // Nothing is applied between this and the write, so that all of it is of one moment.
     for (const save of this.#saves) save()
     if (this.#fresh.size === 0 && !sync) return false

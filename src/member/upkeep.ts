@@ -36,6 +36,9 @@ export interface UpkeepParts {
 /** A member whose data is in doubt goes on for so long. */
 const STEP_ASIDE_MS = 100
 
+/** Less than this LevelDB keeps in its write-ahead file anyway. */
+const WORTH_FREEING_BYTES = 4 * 1024 * 1024
+
 /** For what a member does by itself: only its time ends it. */
 const NOBODY_WAITS: Caller = { aborted: false }
 
@@ -57,6 +60,8 @@ export class Upkeep {
   readonly #timers = new Map<() => void, Timer>()
   /** What the last compaction left was equal on all members at this revision. */
   #checkedRevision = 0
+  /** What the compaction at this revision took away was given back to a disk that is low. */
+  #freedRevision = 0
   #defragmenting: Promise<void> | undefined
   #stopped = false
 
@@ -74,6 +79,7 @@ export class Upkeep {
       machine: () => this.#machine,
       leading: () => member.leading,
       diskIsLow: () => this.#spaces.some(({ isLow }) => isLow),
+      diskLacks: () => Math.max(...this.#spaces.map(({ lacksBytes }) => lacksBytes)),
       isDown: (id) =>
         transport.peers().some((peer) => peer.id === id && peer.upSince === undefined),
       propose,
@@ -199,6 +205,8 @@ export class Upkeep {
       this.quota.look()
       await this.#agreeOnVersion()
     })
+    this.#freedRevision = this.#machine.store.compactRevision
+    this.#every(LIMITS.upkeepMs, () => this.#freeCompacted())
     this.#every(LIMITS.compareTrailsMs, async () => {
       if (this.#mayCompare()) await this.#trails.run()
     })
@@ -269,10 +277,23 @@ export class Upkeep {
     return this.#member.leading && !this.#machine.alarms.has(AlarmType.CORRUPT)
   }
 
+  /** LevelDB gives room back as more is written, and on a disk that is low nothing is. */
+  async #freeCompacted(): Promise<void> {
+    const { compactFinished, compactRevision } = this.#machine.store
+    const isLow = this.#spaces[0]?.isLow === true
+    if (!isLow || !compactFinished || compactRevision <= this.#freedRevision) return
+    this.#freedRevision = compactRevision
+    await this.#defragmentFrom(WORTH_FREEING_BYTES)
+  }
+
   /** Where it was asked for, and is worth it. Calls are served meanwhile. */
   async #defragmentAtStart(): Promise<void> {
     const { defragmentAtStartBytes: threshold } = this.#options
-    if (threshold === 0) return
+    if (threshold > 0) await this.#defragmentFrom(threshold)
+  }
+
+  /** Where at least so many bytes are to be gained. */
+  async #defragmentFrom(threshold: number): Promise<void> {
     const { keeper } = this.#parts
     await keeper.measure()
     const { dbSize, dbSizeInUse } = keeper.sizes()

@@ -325,11 +325,15 @@ t.test('a log that fails to sync ends the member, which still closes all it open
   t.equal(fatal.length, 1)
 })
 
-t.test('state that cannot be written ends the member', async (t) => {
+t.test('state that finds no room is pinned for nobody, and ends the member later', async (t) => {
   const { world, fatal, member } = await startLone()
   await world.settle(member().propose(PUT, FOREVER))
-  world.member('lone').disk.fill()
-  await world.runFor(500)
+  const makeRoom = world.member('lone').disk.fill()
+  await world.runFor(5_000)
+  t.strictSame(fatal, [])
+  await t.rejects(world.settle(member().pinState()), { code: 'noSpace' }, 'the store is behind')
+  makeRoom()
+  await world.runFor(1_500)
   t.match(fatal, [{ code: 'noSpace' }])
   await world.settle(member().stop())
   await staysQuiet(t, world)

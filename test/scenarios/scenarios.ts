@@ -186,6 +186,7 @@ export const SCENARIOS: readonly Scenario[] = [
     'the disk is full, and then is not (#3591, #7944)',
     ['member/heal', 'a full disk takes no writes, and serves again when there is room'],
     ['scenarios/lives', 'S31: '],
+    ['scenarios/full-disk', 'S31: '],
     ['cluster/full-device', 'S31: '],
   ),
   scenario('S32', 'a rename that was never synced (#6368)', ['cluster/synced-names', 'S32: ']),

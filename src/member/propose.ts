@@ -1,0 +1,41 @@
+import type { ApplyReply } from '../apply/index.ts'
+import { Later } from '../base/index.ts'
+import { MemberError, type Caller, type ProposedRequest } from './api.ts'
+import { LIMITS } from './limits.ts'
+import { TOO_MANY_REQUESTS, type Proposals } from './proposals.ts'
+import type { Quota } from './quota.ts'
+import type { RaftLoop } from './raft-loop.ts'
+import type { RequestEncoder } from './request-encoder.ts'
+
+/** What a request passes on its way to the log. */
+export interface WayIn {
+  readonly loop: Pick<RaftLoop, 'backlog' | 'schedule' | 'writer'>
+  readonly proposals: Proposals
+  readonly quota: Quota
+  readonly encoder: RequestEncoder
+  readonly maxRequestBytes: number
+}
+
+/** Queues a request for raft's next turn, or refuses it at once: then it will never be done. */
+export function propose(
+  { encoder, loop, maxRequestBytes, proposals, quota }: WayIn,
+  request: ProposedRequest,
+  caller: Caller,
+  author: Caller['author'],
+): Later<ApplyReply> {
+  // Of all that fails a log, a member outlives only this.
+  if (loop.writer.stopped) return Later.failed(new MemberError('noSpace', 'the disk is full'))
+  if (loop.backlog > LIMITS.applyBacklogEntries || proposals.crowded) {
+    return Later.failed(TOO_MANY_REQUESTS)
+  }
+  const refused = quota.refuse(request)
+  if (refused !== undefined) return refused
+  const data = encoder.encode(request, proposals.newId(), author)
+  if (data.length > maxRequestBytes) {
+    const text = `a request of ${data.length} bytes is too large`
+    return Later.failed(new MemberError('requestTooLarge', text))
+  }
+  const applied = proposals.add(data, caller)
+  loop.schedule()
+  return applied
+}
