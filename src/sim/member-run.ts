@@ -108,17 +108,22 @@ export async function runMemberSeed(
     watches,
     drift: driftOf(options.faults.kinds),
   })
+  const trace = world.trace.recent(TRACE_LINES)
   return {
-    ...{ seed, records, revision, recoveryMs: recovery.agreedMs },
-    violations: judged.violations,
+    ...{ seed, records, trace, revision, recoveryMs: recovery.agreedMs },
+    violations: [...judged.violations, ...accusations(trace)],
     replaced: load.turnover.replaced,
     watchedEvents: watches.reduce((sum, { deliveries }) => sum + deliveries.length, 0),
     faults: faults.counts,
     events: world.events,
     livedMs: world.clock.now(),
     digest: world.trace.digest(),
-    trace: world.trace.recent(TRACE_LINES),
   }
+}
+
+/** No fault makes members differ, and who is told so mends itself before any judge could see it. */
+function accusations(trace: readonly string[]): readonly string[] {
+  return trace.filter((line) => line.includes(' of the members differ'))
 }
 
 /** Adds a member, and waits until it has its vote. */
