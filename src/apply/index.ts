@@ -19,6 +19,7 @@ export { readStateMeta, type StateMeta } from './state-meta.ts'
 export {
   createStateMachine,
   type MemberChange,
+  type RecordMark,
   type StateMachine,
   type StateMachineOptions,
 } from './state-machine.ts'

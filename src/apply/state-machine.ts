@@ -40,6 +40,17 @@ import {
 import type { ApplyOutcome, ApplyReply } from './reply.ts'
 import { runRequest } from './run-request.ts'
 
+/** Entries between two marks: members under load are never asked at the same index. */
+const MARK_EVERY = 256
+/** They reach as far back as the marks of history do. */
+const MARKS_KEPT = 128
+
+/** What users, roles, leases and members came to with the entry at `index` applied. */
+export interface RecordMark {
+  readonly index: number
+  readonly sum: number
+}
+
 /** What the state machine stands on. */
 export interface StateMachineOptions {
   readonly backend: Backend
@@ -77,6 +88,8 @@ export class StateMachine {
   #conf: ConfState = EMPTY_CONF
   /** As found on the disk. */
   #trail: StoredTrail | undefined
+  /** Of this life alone: the sums are of what there is, so a start finds them again. */
+  readonly #marks: RecordMark[] = []
   /** An entry is applied just now; for good once a fault came in between. */
   #within = false
 
@@ -103,6 +116,12 @@ export class StateMachine {
   /** Raft's configuration at the applied index. */
   get confState(): ConfState {
     return this.#conf
+  }
+
+  /** At some indexes that other members know as well, and now. */
+  get recordMarks(): readonly RecordMark[] {
+    // What a fault has left of an entry belongs to no index.
+    return this.#within ? [...this.#marks] : [...this.#marks, this.#mark()]
   }
 
   /**
@@ -205,6 +224,13 @@ export class StateMachine {
   #reach(position: Position): void {
     this.#position = position
     this.#within = false
+    if (position.index % MARK_EVERY !== 0) return
+    if (this.#marks.push(this.#mark()) > MARKS_KEPT) this.#marks.shift()
+  }
+
+  #mark(): RecordMark {
+    const sum = (this.auth.sum + this.lessor.sum + this.cluster.sum) >>> 0
+    return { index: this.#position.index, sum }
   }
 
   #attempt(run: () => ApplyReply): ApplyOutcome {

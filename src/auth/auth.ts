@@ -1,4 +1,4 @@
-import { compareBytes, encodeJson, textToBytes, type Backend } from '../base/index.ts'
+import { compareBytes, encodeJson, SummedMap, textToBytes, type Backend } from '../base/index.ts'
 import type {
   AuthRoleRevokePermissionRequest,
   AuthUserAddRequest,
@@ -15,6 +15,8 @@ import {
   encodeRole,
   RecordKind,
   recordKey,
+  sumOfRole,
+  sumOfUser,
   type AuthRole,
   type AuthState,
   type AuthUser,
@@ -33,8 +35,8 @@ export class Auth {
   /** Who is logged in here by a simple token: this member's alone. */
   readonly logins = new Logins()
   readonly #backend: Backend
-  readonly #users = new Map<string, AuthUser>()
-  readonly #roles = new Map<string, AuthRole>()
+  readonly #users = new SummedMap<string, AuthUser>(sumOfUser)
+  readonly #roles = new SummedMap<string, AuthRole>(sumOfRole)
   /** Of each user who was asked about since the last change. */
   readonly #spans = new Map<string, GrantedSpans>()
   #state: AuthState = { enabled: false, revision: 1 }
@@ -51,6 +53,11 @@ export class Auth {
   /** Grows with every change of users and roles, from 1. */
   get revision(): number {
     return this.#state.revision
+  }
+
+  /** Of all but the logins: equal on members that have applied the same. */
+  get sum(): number {
+    return (this.#users.sum + this.#roles.sum + this.revision * 2 + Number(this.enabled)) >>> 0
   }
 
   user(name: string): AuthUser | undefined {

@@ -1,6 +1,7 @@
 import {
   bytesToLatin1,
   concatBytes,
+  crc32c,
   decodeJson,
   encodeJson,
   latin1ToBytes,
@@ -83,6 +84,16 @@ export function decodeState(value: Uint8Array): AuthState {
   const { enabled, revision } = decodeJson(value) ?? {}
   if (typeof enabled !== 'boolean' || typeof revision !== 'number') throw damaged('state')
   return { enabled, revision }
+}
+
+/** What members compare of a user. */
+export function sumOfUser({ name, passwordHash, noPassword, roles }: AuthUser): number {
+  return crc32c(encodeJson([name, passwordHash, noPassword, roles]))
+}
+
+/** What members compare of a role. */
+export function sumOfRole(role: AuthRole): number {
+  return crc32c(encodeRole(role))
 }
 
 /** The error for a record that is not what was written; `part` says which. */

@@ -1,4 +1,4 @@
-import { assert, KeyRun, type Backend } from '../base/index.ts'
+import { assert, KeyRun, SummedMap, type Backend } from '../base/index.ts'
 import type { Init, LeaseCheckpoint } from '../proto/messages.ts'
 import type { EndOf, Span } from './attached-keys.ts'
 import { refuseTooLarge } from './check-grant.ts'
@@ -6,7 +6,7 @@ import { Deadlines } from './deadlines.ts'
 import { LeaseError } from './errors.ts'
 import { LeaseList } from './lease-list.ts'
 import { Lease } from './lease.ts'
-import { decodeLease, encodeLease, leaseKey } from './record.ts'
+import { decodeLease, encodeLease, leaseKey, sumOfLease } from './record.ts'
 
 /** How long a lease that was named as expired is given to be revoked before it is named again. */
 export const EXPIRED_RETRY_MS = 3_000
@@ -37,7 +37,7 @@ export interface Renewal {
  */
 export class Lessor {
   readonly #backend: Backend
-  readonly #leases = new Map<bigint, Lease>()
+  readonly #leases = new SummedMap<bigint, Lease>(sumOfLease)
   readonly #deadlines = new Deadlines()
   /** Granted or checkpointed, and the time is still to be brought. */
   readonly #fresh = new Set<Lease>()
@@ -55,6 +55,11 @@ export class Lessor {
 
   get size(): number {
     return this.#leases.size
+  }
+
+  /** Of all ids and granted times: equal on members that have applied the same. */
+  get sum(): number {
+    return this.#leases.sum
   }
 
   /** Whether this member keeps the deadlines. The leader's calls are for then only. */

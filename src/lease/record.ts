@@ -1,3 +1,4 @@
+import { crc32c } from '../base/index.ts'
 import { LeaseError } from './errors.ts'
 
 /** First byte of the backend keys of this room: `l`, then the id in 8 bytes, big endian. */
@@ -5,6 +6,9 @@ export const LEASE_PREFIX = 0x6c
 
 const KEY_BYTES = 9
 const VALUE_BYTES = 16
+/** One for all sums: to make it takes longer than a sum does. */
+const SUMMED = new Uint8Array(16)
+const SUMMED_VIEW = new DataView(SUMMED.buffer)
 
 /** What is stored of a lease; both in seconds, `remaining` 0 without a checkpoint. */
 export interface LeaseRecord {
@@ -41,6 +45,13 @@ export function decodeLease(key: Uint8Array, value: Uint8Array): LeaseRecord {
   if (id === 0n || !Number.isSafeInteger(ttl) || ttl < 1) throw damaged('time to live')
   if (!Number.isSafeInteger(remaining) || remaining < 0) throw damaged('remaining time')
   return { id, ttl, remaining }
+}
+
+/** What members compare of a lease: as it was granted, without what hangs on time. */
+export function sumOfLease({ id, ttl }: Pick<LeaseRecord, 'id' | 'ttl'>): number {
+  SUMMED_VIEW.setBigInt64(0, id)
+  SUMMED_VIEW.setFloat64(8, ttl)
+  return crc32c(SUMMED)
 }
 
 function damaged(part: string): LeaseError {

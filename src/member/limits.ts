@@ -44,7 +44,7 @@ export const LIMITS = {
   quotaMarginBytes: 1024 * 1024,
   /** How often a member looks after its quota, and the leader after the cluster's version. */
   upkeepMs: 500,
-  /** How often the leader compares what the members have ever written to history. */
+  /** How often the leader compares the sums that the members keep of their state. */
   compareTrailsMs: 5_000,
 } as const
 

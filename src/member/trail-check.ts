@@ -1,3 +1,4 @@
+import type { RecordMark } from '../apply/index.ts'
 import { decodeJson, EMPTY_BYTES, encodeJson, errorText, type Log } from '../base/index.ts'
 import type { TrailMark } from '../mvcc/index.ts'
 import { MemberError } from './api.ts'
@@ -6,11 +7,24 @@ import { membersAtOdds } from './corruption-check.ts'
 /** What the leader asks the others, and what it tells one that differs. */
 const MARKS = 'trail/marks'
 const DOUBT = 'trail/doubt'
+const WHY = 'its state differs from that of the majority'
 
 /** What a member's history came to at some revisions, the last of them with this index applied. */
 export interface Trail {
   readonly applied: number
   readonly marks: readonly TrailMark[]
+  /**
+   * The same for users, roles, leases and members; none from an earlier version. A version that
+   * sums them in another way must send them by another name, or it is taken to differ.
+   */
+  readonly records: readonly RecordMark[]
+}
+
+/** What members have at one point, where it must be equal. */
+interface Comparison {
+  readonly what: string
+  readonly at: { readonly revision: number } | { readonly index: number }
+  readonly sums: ReadonlyMap<bigint, number>
 }
 
 export interface TrailCheckHost {
@@ -31,11 +45,11 @@ export interface TrailCheckHost {
 }
 
 /**
- * Compares what the members have ever written to history, by a sum that each keeps as it writes:
- * always on, since it costs a message every few seconds. Who differs from a majority steps aside
- * and takes the state of the others, and has the alarm CORRUPT until it agrees with them again.
- * They go on meanwhile: the alarm ends all writing only where there is no majority, or the odd one
- * does not mend itself.
+ * Compares what the members have ever written to history, and the users, roles, leases and members
+ * that they have, by sums that each keeps as it writes: always on, since it costs a message every
+ * few seconds. Who differs from a majority steps aside and takes the state of the others, and has
+ * the alarm CORRUPT until it agrees with them again. They go on meanwhile: the alarm ends all
+ * writing only where there is no majority, or the odd one does not mend itself.
  */
 export class TrailCheck {
   readonly #log: Log
@@ -61,19 +75,20 @@ export class TrailCheck {
       }),
     )
     trails.set(self, this.#host.trail())
-    const { revision, sums } = comparable(trails)
-    const odd = membersAtOdds(sums, peers.length + 1)
-    if (odd.length === 0) return this.#welcomeBack([self, ...peers], sums)
-    // Two that differ do not say who is right: the others are waited for.
-    if (odd[0] === 0n && sums.size <= peers.length) return
-    const why = `its history differs from that of the majority at revision ${revision}`
-    this.#log.error('the histories of the members differ', {
-      ...{ revision, members: odd.map((id) => id.toString(16)).join() },
-    })
-    const left: bigint[] = []
-    for (const id of odd) if (!(await this.#tell(id, why))) left.push(id)
-    if (left.length > 0) await this.#host.raise(left)
-    for (const id of odd) if (!left.includes(id)) await this.#host.setAside(id, true)
+    const [history, records] = [compareHistories(trails), compareRecords(trails)]
+    let isEqual = true
+    for (const comparison of [history, records]) {
+      const odd = membersAtOdds(comparison.sums, peers.length + 1)
+      if (odd.length === 0) continue
+      isEqual = false
+      // Two that differ do not say who is right: the others are waited for.
+      if (odd[0] !== 0n || comparison.sums.size > peers.length)
+        return this.#sendAside(odd, comparison)
+    }
+    if (!isEqual) return
+    const equal = [...history.sums.keys()]
+    const isCleared = (id: bigint) => records.sums.has(id) || trails.get(id)?.records.length === 0
+    await this.#welcomeBack([self, ...peers], equal, isCleared)
   }
 
   /** Answers a leader that compares; undefined when it asks for something else. */
@@ -82,33 +97,47 @@ export class TrailCheck {
     return method === DOUBT ? this.#answerDoubt() : undefined
   }
 
+  async #sendAside(odd: readonly bigint[], { what, at }: Comparison): Promise<void> {
+    const members = odd.map((id) => id.toString(16)).join()
+    this.#log.error(`the ${what} of the members differ`, { ...at, members })
+    const left: bigint[] = []
+    for (const id of odd) if (!(await this.#tell(id))) left.push(id)
+    if (left.length > 0) await this.#host.raise(left)
+    for (const id of odd) if (!left.includes(id)) await this.#host.setAside(id, true)
+  }
+
   /** Ends the alarm of who has the same as a majority again, or is a member no more. */
   async #welcomeBack(
     members: readonly bigint[],
-    equal: ReadonlyMap<bigint, number>,
+    equal: readonly bigint[],
+    isCleared: (id: bigint) => boolean,
   ): Promise<void> {
     for (const id of this.#host.aside()) {
-      const agrees = equal.has(id) && equal.size > members.length / 2
+      const agrees = equal.includes(id) && equal.length > members.length / 2 && isCleared(id)
       if (agrees || !members.includes(id)) await this.#host.setAside(id, false)
     }
   }
 
   async #answerMarks(): Promise<Uint8Array> {
     await this.#host.caughtUp()
-    const { applied, marks } = this.#host.trail()
-    return encodeJson({ applied, marks: marks.map(({ revision, sum }) => [revision, sum]) })
+    const { applied, marks, records } = this.#host.trail()
+    return encodeJson({
+      applied,
+      marks: marks.map(({ revision, sum }) => [revision, sum]),
+      records: records.map(({ index, sum }) => [index, sum]),
+    })
   }
 
   async #answerDoubt(): Promise<Uint8Array> {
-    await this.#doubt('its history differs from that of the majority')
+    await this.#doubt()
     return EMPTY_BYTES
   }
 
   /** Whether the member that differs will mend itself. */
-  async #tell(id: bigint, why: string): Promise<boolean> {
+  async #tell(id: bigint): Promise<boolean> {
     if (id === 0n) return false
     try {
-      if (id === this.#host.self) await this.#doubt(why)
+      if (id === this.#host.self) await this.#doubt()
       else await this.#host.ask(id, DOUBT, EMPTY_BYTES)
       return true
     } catch (error) {
@@ -118,11 +147,26 @@ export class TrailCheck {
     }
   }
 
-  async #doubt(why: string): Promise<void> {
+  async #doubt(): Promise<void> {
     const { doubt } = this.#host
     if (doubt === undefined) throw new MemberError('corrupt', 'this member does not mend its disk')
-    await doubt(why)
+    await doubt(WHY)
   }
+}
+
+function compareHistories(trails: ReadonlyMap<bigint, Trail>): Comparison {
+  const { revision, sums } = comparable(trails)
+  return { what: 'histories', at: { revision }, sums }
+}
+
+/** Only at one index of the log: these records change without a revision. */
+function compareRecords(trails: ReadonlyMap<bigint, Trail>): Comparison {
+  const marks = [...trails].map(
+    ([id, { records }]) =>
+      [id, records.map(({ index, sum }) => ({ revision: index, sum }))] as const,
+  )
+  const { revision: index, sums } = newestCommon(new Map(marks))
+  return { what: 'users, roles, leases or membership records', at: { index }, sums }
 }
 
 /**
@@ -155,9 +199,13 @@ export function newestCommon(trails: ReadonlyMap<bigint, readonly TrailMark[]>):
 }
 
 function decodeTrail(bytes: Uint8Array): Trail {
-  const { applied, marks } = decodeJson(bytes) ?? {}
-  // An earlier version does not say how far it is, and is left out.
-  return { applied: Number(applied), marks: applied === undefined ? [] : decodeMarks(marks) }
+  const { applied, marks, records } = decodeJson(bytes) ?? {}
+  return {
+    applied: Number(applied),
+    // An earlier version does not say how far it is, and is left out.
+    marks: applied === undefined ? [] : decodeMarks(marks),
+    records: decodeMarks(records).map(({ revision: index, sum }) => ({ index, sum })),
+  }
 }
 
 function decodeMarks(marks: unknown): readonly TrailMark[] {

@@ -109,6 +109,7 @@ export class Upkeep {
       trail: () => ({
         applied: this.#machine.appliedIndex,
         marks: this.#machine.store.trail.marks,
+        records: this.#machine.recordMarks,
       }),
       raise: (odd) => this.#check.raise(odd, this.#machine.store),
       aside: () => this.#machine.alarms.aside,

@@ -23,6 +23,7 @@ import {
   memberKey,
   parseMemberKey,
   REMOVED_PREFIX,
+  sumOfMembers,
   VERSION_PREFIX,
 } from './record.ts'
 
@@ -38,6 +39,8 @@ const VERSION_FORM = /^\d+\.\d+\.\d+$/
 export class Cluster {
   readonly #backend: Backend
   #set: MemberSet = { members: new Map(), removed: new Set() }
+  /** A set is never changed, only replaced. */
+  #summed = { set: this.#set, sum: 0 }
   #version: string | undefined
   #downgrade: string | undefined
 
@@ -53,6 +56,13 @@ export class Cluster {
   /** The version that the cluster is to go back to; undefined when no downgrade is under way. */
   get downgrade(): string | undefined {
     return this.#downgrade
+  }
+
+  /** Of the members and the removed ids: equal on members that have applied the same. */
+  get sum(): number {
+    const set = this.#set
+    if (this.#summed.set !== set) this.#summed = { set, sum: sumOfMembers(set) }
+    return this.#summed.sum
   }
 
   /** All members, sorted by id. */

@@ -1,5 +1,5 @@
-import { bytesToLatin1, latin1ToBytes } from '../base/index.ts'
-import type { StoredMember } from './change.ts'
+import { bytesToLatin1, crc32c, encodeJson, latin1ToBytes } from '../base/index.ts'
+import type { MemberSet, StoredMember } from './change.ts'
 import { MembershipError } from './errors.ts'
 
 /** First byte of a member's backend key: `m`, then the id in 8 bytes, big endian. */
@@ -41,6 +41,22 @@ export function decodeMember(id: bigint, value: Uint8Array): StoredMember {
   if (!isTexts(peerURLs) || !isTexts(clientURLs)) throw damaged('list of URLs')
   const member = { ID: id, name, peerURLs, clientURLs, isLearner }
   return joining === true ? { ...member, joining } : member
+}
+
+/** What members compare of their records, in whatever order those came. */
+export function sumOfMembers({ members, removed }: MemberSet): number {
+  const lines = [...[...members.values()].map(comparedOf), ...[...removed].map(String)]
+  return lines.reduce((sum, line) => (sum + crc32c(encodeJson(line))) >>> 0, 0)
+}
+
+/**
+ * Each founder writes the first records from its own flags, and only what makes the ids must agree:
+ * neither the order of peer URLs, nor a name until its member has told it with its client URLs.
+ */
+function comparedOf(member: StoredMember): readonly unknown[] {
+  const { ID, name, peerURLs, clientURLs, isLearner, joining } = member
+  const told = clientURLs.length > 0 ? [name, clientURLs] : []
+  return [String(ID), peerURLs.toSorted(), isLearner, joining === true, ...told]
 }
 
 /** The error for a record that is not what was written; `part` says where. */
