@@ -28,5 +28,6 @@ export type { RangeOptions, RangeOrder, RangeResult, RangeSortBy } from './range
 export type { RevisionBatch, WatchEvent, WatchMessage } from './revision-batches.ts'
 export type { SnapshotPiece } from './snapshot.ts'
 export type { Txn, TxnResult } from './txn.ts'
+export { UNHEALTHY } from './verdict.ts'
 export type { Watch, WatchOptions } from './watch.ts'
 export type { WireCallOptions } from './wire-call.ts'

@@ -24,7 +24,7 @@ const DECIDED: ReadonlySet<StatusName> = new Set([
 ])
 
 /** Said of a change of members before it is proposed, though with the status of a lost call. */
-const UNHEALTHY = 'etcdserver: unhealthy cluster'
+export const UNHEALTHY = 'etcdserver: unhealthy cluster'
 
 /** A learner's no is its own, not the cluster's. */
 const LEARNERS_REFUSAL = 'etcdserver: rpc not supported for learner'

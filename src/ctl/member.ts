@@ -1,12 +1,17 @@
+import { errorText, sleep } from '../base/index.ts'
+import { UNHEALTHY } from '../client/index.ts'
 import {
   method,
+  type Encodable,
   type Member,
   type MemberAddResponse,
   type MessageTypes,
+  type Method,
   type ResponseHeader,
 } from '../proto/index.ts'
 import { command, commandGroup, type CtlCommand } from './command.ts'
 import { badArguments } from './ctl-error.ts'
+import { callFailure } from './failure.ts'
 import { bool, text } from './flags.ts'
 import { CONSISTENCY, isSerializable } from './get.ts'
 import { quote } from './go-text.ts'
@@ -25,6 +30,9 @@ const statusMethod = method('etcdserverpb.Maintenance', 'Status')
 
 /** A member that runs answers within this. */
 const ANSWER_MS = 2_000
+/** Twice what a leader wants a member to have been connected for, before it counts on it. */
+const STEADYING_MS = 10_000
+const AGAIN_MS = 500
 
 const addCommand = command('add', {
   usage: '<memberName> [options]',
@@ -65,18 +73,17 @@ const rejoinCommand = command('rejoin', {
     if (given === undefined || more.length > 0) throw badArguments('member name not provided')
     const { members } = await ctl.call(listMethod, { linearizable: true }, { kind: 'read' })
     const member = members.find(({ ID, name }) => name === given || ID.toString(16) === given)
-    if (member === undefined) throw badArguments(`there is no member ${given}`)
+    if (member === undefined) throw badArguments(noMemberText(given, members))
     await refuseRunning(ctl, member)
     const { ID, isLearner, name, peerURLs } = member
-    await ctl.call(removeMethod, { ID })
+    await changeWhenHealthy(ctl, removeMethod, { ID })
     const urls = peerURLs.join(',')
-    const reply = await ctl.call(
+    const reply = await changeWhenHealthy(
+      ctl,
       addMethod,
       { peerURLs, isLearner },
-      {
-        says: (text) =>
-          `${text}: the member was removed; add it with member add ${name} --peer-urls=${urls}`,
-      },
+      (text) =>
+        `${text}: the member was removed; add it with member add ${name} --peer-urls=${urls}`,
     )
     await showMembers(ctl, 'etcdserverpb.MemberAddResponse', reply, [
       `Member ${padded(ID)} left, and is now ${padded(reply.member?.ID ?? 0n)}`,
@@ -84,6 +91,48 @@ const rejoinCommand = command('rejoin', {
     ])
   },
 })
+
+/** A member has no name until it has started: it may be one that has rejoined already. */
+function noMemberText(given: string, members: readonly Member[]): string {
+  const unstarted = members
+    .filter(({ name }) => name === '')
+    .map(({ ID, peerURLs }) => `${ID.toString(16)} at ${peerURLs.join(',')}`)
+  if (unstarted.length === 0) return `there is no member ${given}`
+  return (
+    `there is no member ${given}; added but not started, and so without a name: ` +
+    `${unstarted.join(' and ')}. If ${given} is among them, all that is left is to start it`
+  )
+}
+
+/**
+ * Makes a change that the leader refuses for some seconds after any member's start. That refusal
+ * has changed nothing, so it is safe to ask again. --command-timeout holds for each call, and adds
+ * to the wait: alone it would by default be over just too soon.
+ */
+async function changeWhenHealthy<Req, Res>(
+  ctl: Session,
+  change: Method<Req, Res>,
+  request: Encodable<Req>,
+  says?: (text: string) => string,
+): Promise<Res> {
+  const client = await ctl.client()
+  const { clock } = ctl.world
+  const waitMs = STEADYING_MS + ctl.globals.commandTimeout
+  const end = clock.now() + waitMs
+  for (let isFirst = true; ; isFirst = false) {
+    try {
+      return await client.call(change, request)
+    } catch (error) {
+      if (errorText(error) !== UNHEALTHY || clock.now() >= end)
+        throw callFailure(error, 'failed', says)
+    }
+    if (isFirst) {
+      const why = 'as for some seconds after a member has started'
+      ctl.io.warn(`${UNHEALTHY}, ${why}: trying again for up to ${waitMs / 1000} s\n`)
+    }
+    await sleep(clock, AGAIN_MS)
+  }
+}
 
 /** Who still runs has lost nothing, and would end for good. */
 async function refuseRunning(ctl: Session, { ID, clientURLs, name }: Member): Promise<void> {

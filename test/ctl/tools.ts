@@ -1,5 +1,6 @@
 import { PassThrough, type Readable } from 'node:stream'
 import type { Test } from 'tap'
+import type { Clock } from '../../src/base/index.ts'
 import { runCtl, type Io } from '../../src/ctl/index.ts'
 import { realClock, realRandom } from '../../src/member/index.ts'
 import { startProgram } from '../cluster/processes.ts'
@@ -25,8 +26,8 @@ export type Tool = (run: Run) => Promise<Ran>
 const lineCount = (text: string): number => text.split('\n').length - 1
 
 /** `keelson ctl`, in this process. */
-export function ctlTool(endpoint: string): Tool {
-  const world = { clock: realClock, random: realRandom() }
+export function ctlTool(endpoint: string, clock: Clock = realClock): Tool {
+  const world = { clock, random: realRandom() }
   return async ({ args, stdin, linesMax = Infinity }) => {
     const stopping = new AbortController()
     if (linesMax === 0) stopping.abort(2)
