@@ -89,7 +89,10 @@ export interface Disk {
   remove(path: string): Promise<void>
   /** A small file, whole. Undefined if it does not exist. */
   readFile(path: string): Promise<Uint8Array | undefined>
-  /** Replaces a small file atomically and durably (write aside, sync, rename, sync the folder). */
+  /**
+   * Replaces a small file atomically and durably (write aside, sync, rename, sync the folder), in
+   * the order of the calls.
+   */
   writeFile(path: string, bytes: Uint8Array): Promise<void>
   /** Bytes that can still be written, about. */
   freeBytes(): Promise<number>

@@ -15,8 +15,8 @@ import { othersSuffice } from './join-cluster.ts'
 import type { MemberOptions, World } from './options.ts'
 import { rehearse } from './rehearse.ts'
 import { Scrubber } from './scrubber.ts'
+import { smallFiles, type SmallFilesHost } from './small-files.ts'
 import { FLUSH_BYTES } from './state-backend.ts'
-import type { State } from './state.ts'
 
 /** Keys that one step of removing compacted history looks at. */
 const COMPACT_STEP_KEYS = 500
@@ -43,9 +43,7 @@ const COMPACT_AHEAD_BYTES = 4 * FLUSH_BYTES
 const REHEARSE_FROM_KEYS = 10_000
 const SIZE_REFRESH_MS = 2_000
 
-export interface HousekeeperHost {
-  readonly self: bigint
-  state(): State
+export interface HousekeeperHost extends SmallFilesHost {
   readonly raftLog: RaftLog
   readonly hub: WatchHub
   readonly transport: Pick<PeerTransport, 'peers'>
@@ -98,8 +96,9 @@ export class Housekeeper {
     this.#needs = new LogNeeds(host.transport)
     this.#scrubber = new Scrubber(world, {
       raftLog: host.raftLog,
+      smallFiles: smallFiles(world.disk, host),
       state: () => host.state(),
-      isSpare: () => othersSuffice(world, host.state().machine, host.self),
+      isSpare: () => othersSuffice(world, host.state().machine, host.identity.id),
       fatal: (error) => host.fatal(error),
       forgetLog: (to) => this.#forgetLog(to),
     })

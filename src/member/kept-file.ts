@@ -30,20 +30,30 @@ export async function readKept(disk: Disk, name: string): Promise<string | undef
   return line
 }
 
-/** Those of these small files, and of their copies, that are there and do not read. */
-export async function damagedFiles(disk: Disk, names: readonly string[]): Promise<string[]> {
-  const damaged: string[] = []
-  for (const name of names.flatMap((each) => [each, each + COPY])) {
-    const found = await readSealed(disk, name)
-    if (found !== undefined && found.line === undefined) damaged.push(name)
+/** The names of both copies of such a file. */
+export function copiesOf(name: string): readonly string[] {
+  return [name, name + COPY]
+}
+
+/** A small file that does not check, or is not there. */
+export interface Flaw {
+  readonly file: string
+  readonly isMissing: boolean
+}
+
+/** Those of these sealed files that do not read. */
+export async function flawsOf(disk: Disk, files: readonly string[]): Promise<Flaw[]> {
+  const flaws: Flaw[] = []
+  for (const file of files) {
+    const found = await readSealed(disk, file)
+    if (found?.line === undefined) flaws.push({ file, isMissing: found === undefined })
   }
-  return damaged
+  return flaws
 }
 
 /** Replaces such a file; both copies are durable when this resolves. */
 export async function writeKept(disk: Disk, name: string, line: string): Promise<void> {
-  await disk.writeFile(name, sealLine(line))
-  await disk.writeFile(name + COPY, sealLine(line))
+  for (const file of copiesOf(name)) await disk.writeFile(file, sealLine(line))
 }
 
 /**

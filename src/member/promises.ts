@@ -77,12 +77,12 @@ export class Promises {
     // Else a crash behind the write would leave a log that seems to have lost its end.
     if (isNewer(this.#record.end, end)) {
       this.#record = { ...this.#record, end }
-      await this.#save()
+      await this.save()
     }
     if (!this.#isNews(hardState) && snapshot === undefined) return this.#raftLog.append(writes)
     const { term, vote } = hardState ?? this.#record
     this.#record = { ...this.#record, term, vote, end }
-    const done = await Promise.allSettled([this.#save(), this.#raftLog.append(writes)])
+    const done = await Promise.allSettled([this.save(), this.#raftLog.append(writes)])
     for (const each of done) if (each.status === 'rejected') throw each.reason
   }
 
@@ -92,13 +92,13 @@ export class Promises {
     const committed = applied.index > known.committed.index ? applied : known.committed
     const isNews = committed === applied || peerUrls.join() !== known.peerUrls.join()
     this.#record = { ...known, committed, peerUrls }
-    if (isNews && this.#isBegun) await this.#save()
+    if (isNews && this.#isBegun) await this.save()
   }
 
   /** Makes what is known so far durable, before the first promise of this life. */
   async begin(): Promise<void> {
     this.#isBegun = true
-    await this.#save()
+    await this.save()
   }
 
   /**
@@ -111,10 +111,14 @@ export class Promises {
     const end = endOf(this.#raftLog)
     if (!isNewer(end, this.#record.end)) return
     this.#record = { ...this.#record, end }
-    await this.#save()
+    await this.save()
   }
 
-  #save(): Promise<void> {
+  /**
+   * Writes the file as it is known now. The disk keeps the order of these writes, so that an older
+   * record never replaces a newer one.
+   */
+  save(): Promise<void> {
     const { term, vote, end, committed, peerUrls } = this.#record
     const places = { end: [end.index, end.term], committed: [committed.index, committed.term] }
     const line = JSON.stringify({ term, vote: String(vote), ...places, peerUrls })

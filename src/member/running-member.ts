@@ -2,11 +2,7 @@ import type { ApplyReply } from '../apply/index.ts'
 import { errorText, Later, type Clock, type DiskSnapshot, type Log } from '../base/index.ts'
 import type { Lessor } from '../lease/index.ts'
 import { WatchHub, type Store } from '../mvcc/index.ts'
-import {
-  type Encodable,
-  type LeaseTimeToLiveResponse,
-  type Member as MemberRecord,
-} from '../proto/index.ts'
+import type { Encodable, LeaseTimeToLiveResponse, Member as MemberRecord } from '../proto/index.ts'
 import { type LogReader, type Raft, type SnapshotMeta } from '../raft/index.ts'
 import type { RaftLog } from '../raftlog/index.ts'
 import type { PeerHandlers, PeerTransport } from '../transport/index.ts'
@@ -95,15 +91,16 @@ export class RunningMember implements Member {
       applied: () => this.#state.machine.appliedIndex,
     })
     this.#leases = this.#leaseKeeper(clock, log, options.leaseCheckpoint)
+    const promises = (this.#promises = new Promises(world.disk, raftLog))
     this.#keeper = new Housekeeper(world, options, {
       state: () => this.#state,
-      ...{ raftLog, transport, self: parts.identity.id, hub: this.watchHub },
+      ...{ raftLog, transport, promises, identity: parts.identity, hub: this.watchHub },
+      rewriteCurrent: () => this.snapshots.rewriteCurrent(),
       raftStatus: () => this.#loop.status,
       drained: () => this.#loop.resumeApplying(),
       fatal: (error) => this.#fatal(error),
     })
     this.#peerCounts = new PeerCounts(transport)
-    const promises = (this.#promises = new Promises(world.disk, raftLog))
     this.snapshots = new SnapshotTransfer(world, {
       state: () => this.#state,
       transport,

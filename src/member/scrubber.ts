@@ -4,12 +4,15 @@ import {
   EMPTY_BYTES,
   errorText,
   sleep,
+  type Disk,
   type DiskStore,
   type Log,
 } from '../base/index.ts'
 import { damageText, type RaftLog } from '../raftlog/index.ts'
+import { flawsOf } from './kept-file.ts'
 import { isDamage } from './open-member.ts'
 import type { World } from './options.ts'
+import type { SmallFile } from './small-files.ts'
 import type { State } from './state.ts'
 
 /**
@@ -24,9 +27,12 @@ const FILE_BYTES_A_MS = 2_000
 /** Between two looks through everything. */
 const REST_MS = 600_000
 
+const MENDED = 'found damage in a file, and wrote it anew'
+
 export interface ScrubberHost {
   state(): State
   readonly raftLog: RaftLog
+  readonly smallFiles: readonly SmallFile[]
   /** Whether the others have a quorum while this member is away. */
   isSpare(): Promise<boolean>
   /** The log is to forget everything up to this index, which is applied. */
@@ -36,19 +42,21 @@ export interface ScrubberHost {
 
 /**
  * Reads all that a member has on its disk, again and again and slowly: so damage is found while the
- * others still have what it took. What is damaged in the log is let go of where the state has it;
- * any other damage ends the member, whose next start mends it. Without whom there is no quorum goes
- * on with what is whole, and says what is not.
+ * others still have what it took. What is damaged in the log is let go of where the state has it,
+ * and a small file is written anew; any other damage ends the member, whose next start mends it.
+ * Without whom there is no quorum goes on with what is whole, and says what is not.
  */
 export class Scrubber {
   readonly #clock: World['clock']
+  readonly #disk: Disk
   readonly #log: Log
   readonly #host: ScrubberHost
   readonly #stop = new AbortController()
   #work: Promise<void> | undefined
 
-  constructor({ clock, log }: World, host: ScrubberHost) {
+  constructor({ clock, disk, log }: World, host: ScrubberHost) {
     this.#clock = clock
+    this.#disk = disk
     this.#log = log
     this.#host = host
   }
@@ -84,8 +92,28 @@ export class Scrubber {
       await this.#lookAtState()
       await sleep(this.#clock, REST_MS, this.#stop.signal)
       // Last, since the start has checked them.
+      for (const file of this.#host.smallFiles) await this.#lookAtSmallFile(file)
       await this.#lookAtFiles(() => this.#host.raftLog)
       await this.#lookAtFiles(() => this.#host.state().store)
+    }
+  }
+
+  async #lookAtSmallFile(small: SmallFile): Promise<void> {
+    // Asked first: one that is written meanwhile was not lost.
+    const isWritten = small.isWritten()
+    try {
+      const found = await flawsOf(this.#disk, small.copies)
+      const flaws = found.filter(({ isMissing }) => isWritten || !isMissing)
+      if (flaws.length === 0 || this.#stop.signal.aborted) return
+      await small.rewrite()
+      for (const { file, isMissing } of flaws) this.#log.error(MENDED, { file, missing: isMissing })
+    } catch (error) {
+      // As on a full disk. The member needs none of them before its next start.
+      const [file] = small.copies
+      this.#log.warn('could not check a small file, or write it anew', {
+        file,
+        error: errorText(error),
+      })
     }
   }
 
@@ -93,7 +121,7 @@ export class Scrubber {
     const store = current()
     try {
       for await (const { bytes, file, isMended } of store.scrubFiles()) {
-        if (isMended) this.#log.error('found damage in a file, and wrote it anew', { file })
+        if (isMended) this.#log.error(MENDED, { file })
         await sleep(this.#clock, PAUSE_MS + bytes / FILE_BYTES_A_MS, this.#stop.signal)
         if (current() !== store) return
       }

@@ -41,6 +41,8 @@ export class SnapshotTransfer {
   #receiving: Promise<void> | undefined
   #received: State | undefined
   #installing = false
+  /** Settles when `CURRENT` is not being written anew for the state that is in use. */
+  #rewritten: Promise<unknown> = Promise.resolve()
 
   constructor(world: World, host: SnapshotTransferHost) {
     this.#world = world
@@ -120,6 +122,7 @@ export class SnapshotTransfer {
     assert(next.machine.appliedIndex === write.snapshot?.index, 'raft takes the received state')
     const old = this.#host.state()
     await old.backend.flush(false)
+    await this.#rewritten
     await makeCurrent(this.#world.disk, next)
     this.#host.swapped(next)
     this.#received = undefined
@@ -128,6 +131,17 @@ export class SnapshotTransfer {
     // From here on this member leads no one, and what it still sends is read from the old state.
     await this.#endSends()
     await this.#discard(old)
+  }
+
+  /**
+   * Writes `CURRENT` anew, unless an install is about to. The two never overlap: a copy that named
+   * the old state after the new one would name what is removed.
+   */
+  async rewriteCurrent(): Promise<void> {
+    if (this.#installing) return
+    const written = makeCurrent(this.#world.disk, this.#host.state())
+    this.#rewritten = Promise.allSettled([written])
+    await written
   }
 
   /** Called while raft's write with the snapshot is queued: the state will be wanted. */

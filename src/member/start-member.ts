@@ -5,22 +5,21 @@ import { DAMAGE_ADVICE, openRaftLog } from '../raftlog/index.ts'
 import { createPeerTransport } from '../transport/index.ts'
 import { Admission } from './admission.ts'
 import { readBirth, writeBirth } from './birth.ts'
-import { clearUnfinished, IDENTITY, type DataDirIdentity } from './data-dir.ts'
+import { clearUnfinished, type DataDirIdentity } from './data-dir.ts'
 import { devicesOf, useReserve } from './disk-space.ts'
 import { forgetDoubt, readDoubt } from './doubt.ts'
 import { foundCluster, type Newcomer } from './found-cluster.ts'
 import { joinCluster } from './join-cluster.ts'
-import { damagedFiles } from './kept-file.ts'
 import { LIMITS } from './limits.ts'
 import { lossOfLoneMember, readCut } from './log-cut.ts'
 import { membersAtEnd } from './members-at-end.ts'
 import { isDamage, LOG_PATH, openMember, type OpenedMember } from './open-member.ts'
 import type { MemberOptions, World } from './options.ts'
-import { PROMISES, readPromised } from './promises.ts'
+import { readPromised } from './promises.ts'
 import { renewMember } from './renew-member.ts'
 import { RunningMember } from './running-member.ts'
+import { nameFlawedFiles, nameMissingPromises } from './small-files.ts'
 import { forceNewCluster, noteForced } from './stand-alone.ts'
-import { CURRENT } from './state.ts'
 import { readMember } from './upgrade-data.ts'
 
 /**
@@ -40,9 +39,7 @@ export async function startMember(
 ): Promise<RunningMember> {
   if (options.mendsDisk) {
     for (const device of devicesOf(world)) await useReserve(device)
-    for (const file of await damagedFiles(world.disk, [IDENTITY, CURRENT, PROMISES])) {
-      world.log.warn('a small file does not check: its other copy counts', { file })
-    }
+    await nameFlawedFiles(world.disk, world.log)
   }
   const known = await readMember(world.disk)
   const newcomer = known === undefined ? await initialise(world, options) : { identity: known }
@@ -51,6 +48,7 @@ export async function startMember(
   const opened = await openOrRenew(world, options, newcomer.identity, snapshot)
   try {
     if (known !== undefined) {
+      if (options.mendsDisk) await nameMissingPromises(world.disk, world.log, opened.raftLog)
       await forceNewCluster(world, options, opened.raftLog, opened.state, known.memberId)
     }
     running.member = await assemble(world, options, newcomer, opened, onFatal)

@@ -1,0 +1,115 @@
+import t from 'tap'
+import type { Disk } from '../../src/base/index.ts'
+import { readSealed } from '../../src/member/kept-file.ts'
+import { readPromised } from '../../src/member/promises.ts'
+import { MemberRig } from './member-rig.ts'
+
+t.setTimeout(300_000)
+
+/** The log is so small that whoever was away for a moment is sent a state. */
+const OPTIONS = { settings: { mendsDisk: true }, snapshotCount: 20, snapshotCatchupEntries: 5 }
+const FILES = ['member.json', 'member.json.copy', 'CURRENT', 'CURRENT.copy', 'promises']
+/** Of the scrub, with its rest. */
+const ROUND_MS = 620_000
+
+/** A cluster whose m2 has been sent a state, and so has all of the files. */
+async function withAllFiles(throughDisk = (disk: Disk): Disk => disk): Promise<MemberRig> {
+  const rig = new MemberRig(1, { ...OPTIONS, throughDisk })
+  await rig.led()
+  rig.crash('m2')
+  await rig.led()
+  await rig.putAll('m1', 60)
+  rig.restart('m2')
+  await rig.up('m2')
+  await rig.led()
+  await rig.world.runFor(1000)
+  return rig
+}
+
+/** Lets time pass; answers all that was said of files in it. */
+async function saidWithin({ world }: MemberRig, ms: number): Promise<readonly string[]> {
+  const said = new Set<string>()
+  for (let passed = 0; passed < ms; passed += 1000) {
+    await world.runFor(1000)
+    for (const line of world.trace.recent(1000)) if (/ a (small )?file/.test(line)) said.add(line)
+  }
+  return [...said]
+}
+
+const named = (lines: readonly string[]) => lines.map((line) => /"file":"(.*?)"/.exec(line)?.[1])
+
+t.test(
+  'the scrub names the small files that are zeroed or gone, and writes them anew',
+  async (t) => {
+    const rig = await withAllFiles()
+    const { disk } = rig.cluster.process('m2')
+    const read = () => rig.world.settle(Promise.all(FILES.map((file) => disk.readFile(file))))
+    const [member, whole] = [rig.member('m2'), await read()]
+    for (const file of ['member.json', 'CURRENT.copy']) disk.lose(file)
+    for (const file of ['member.json.copy', 'promises']) {
+      await rig.world.settle(disk.writeFile(file, new Uint8Array(60)))
+    }
+    t.strictSame(
+      named(await saidWithin(rig, ROUND_MS)),
+      FILES.filter((file) => file !== 'CURRENT'),
+      'and nothing of the others, who never had a CURRENT',
+    )
+    t.strictSame(await read(), whole)
+    t.equal(rig.member('m2'), member, 'it has gone on')
+    t.equal((await rig.world.settle(readPromised(disk)))?.term, member.term())
+  },
+)
+
+t.test('CURRENT is never written anew for a state that is being replaced', async (t) => {
+  for (const heldFor of ['the scrub', 'the install']) {
+    // The next write of the second copy waits until it is let go.
+    const held: (() => void)[] = []
+    let isHolding = false
+    const rig = await withAllFiles((disk) => {
+      const writeFile: Disk['writeFile'] = async (path, bytes) => {
+        if (isHolding && path === 'CURRENT.copy') {
+          isHolding = false
+          await new Promise<void>((resolve) => held.push(resolve))
+        }
+        return disk.writeFile(path, bytes)
+      }
+      return new Proxy(disk, {
+        get: (_, name: keyof Disk) => (name === 'writeFile' ? writeFile : disk[name].bind(disk)),
+      })
+    })
+    const { snapshots } = rig.member('m2')
+    rig.world.partition([['m2'], ['m1', 'm3']])
+    // Until the links have broken: else they would bring the entries late.
+    await rig.world.runFor(30_000)
+    await rig.putAll('m1', 60)
+    isHolding = true
+    const rewrites = heldFor === 'the scrub' ? [snapshots.rewriteCurrent()] : []
+    rig.world.heal()
+    await rig.world.runUntil(() => snapshots.applying && held.length > 0, 30_000)
+    if (heldFor === 'the install') rewrites.push(snapshots.rewriteCurrent())
+    await rig.world.runFor(200)
+    for (const letGo of held) letGo()
+    await rig.world.settle(Promise.all(rewrites))
+    t.strictSame(await rig.faults('m2'), [])
+    const { disk } = rig.cluster.process('m2')
+    for (const file of ['CURRENT', 'CURRENT.copy']) {
+      const found = await rig.world.settle(readSealed(disk, file))
+      t.match(found?.line, /^state-3 /, `${heldFor} is slow: ${file}`)
+    }
+  }
+})
+
+t.test('a start names a copy that is missing, unless there never was one', async (t) => {
+  t.strictSame(await saidWithin(new MemberRig(1, OPTIONS), 3000), [], 'new members')
+  for (const file of FILES) {
+    const rig = await withAllFiles()
+    for (const name of ['m1', 'm2']) rig.crash(name)
+    const { disk } = rig.cluster.process('m2')
+    disk.lose(file)
+    for (const name of ['m1', 'm2']) rig.restart(name)
+    const said = await saidWithin(rig, 3000)
+    t.strictSame(named(said), [file])
+    t.match(said[0], 'm2 warn: a small file is missing')
+    t.ok(await rig.world.settle(disk.exists(file)))
+  }
+})
