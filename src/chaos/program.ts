@@ -29,7 +29,7 @@ interface Flags {
   readonly minutes?: number
   readonly members: number
   readonly clients: number
-  readonly faults: readonly FaultKind[]
+  readonly faults?: readonly FaultKind[]
   readonly report: string
   readonly peerBin?: string
   readonly otherBuild?: string
@@ -67,10 +67,10 @@ function program(end: (status: number) => void): Command {
     )
     .option('--members <n>', 'size of the cluster', wholeNumber, 3)
     .option('--clients <n>', 'how many work at the same time', clients, 6)
-    .addOption(
-      new Option('--faults <kinds>', `with commas between: ${FAULT_KINDS.join(' ')}; or none`)
-        .argParser(kinds)
-        .default(FAULT_KINDS, 'all'),
+    .option(
+      '--faults <kinds>',
+      `with commas between: ${FAULT_KINDS.join(' ')}; or none (default: all that apply)`,
+      kinds,
     )
     .option('--report <dir>', 'where the folder chaos-<seed> with the timeline goes', 'artifacts')
     .option(
@@ -157,6 +157,14 @@ function alsoJudged(judged: Judged): string {
 }
 
 async function run(flags: Flags): Promise<number> {
+  const possible: readonly FaultKind[] = flags.peerBin === undefined ? FAULT_KINDS : PROCESS_FAULTS
+  const { faults = possible } = flags
+  const impossible = faults.filter((kind) => !possible.includes(kind))
+  if (impossible.length > 0) {
+    const text = `${impossible.join()} cannot be done to an etcd; these can: ${possible.join()}`
+    console.error(`keelson chaos: --faults: ${text}`)
+    return EXIT_USAGE
+  }
   const wrong = refuseFolder(flags.report)
   if (wrong !== undefined) {
     console.error(`keelson chaos: --report: ${wrong}`)
@@ -168,10 +176,7 @@ async function run(flags: Flags): Promise<number> {
     seconds: flags.minutes === undefined ? flags.seconds : Math.ceil(flags.minutes * 60),
     members: flags.members,
     clients: flags.clients,
-    kinds:
-      flags.peerBin === undefined
-        ? flags.faults
-        : flags.faults.filter((kind) => PROCESS_FAULTS.some((known) => known === kind)),
+    kinds: faults,
     program: flags.peerBin,
     other: flags.otherBuild === undefined ? OTHER_RELEASE : { program: flags.otherBuild },
     auth: flags.auth,

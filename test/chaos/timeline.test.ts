@@ -120,3 +120,15 @@ t.test('what is not understood ends with 2', (t) => {
   t.match(keelson('--help'), { status: 0, text: /keelson chaos \[options\]/ })
   t.end()
 })
+
+t.test('a fault that is asked for and cannot be done to an etcd is not dropped', (t) => {
+  const dir = t.testdir()
+  const etcd = join(dir, 'etcd')
+  writeFileSync(etcd, '#!/bin/sh\necho etcd Version: 3.6.0\n', { mode: 0o700 })
+  const faults = '--faults=slowDisk,killLeader,isolateLeader'
+  t.match(keelson('--peer-bin', etcd, faults, '--report', dir, '--no-open'), {
+    status: 2,
+    text: /--faults: slowDisk,isolateLeader cannot be done to an etcd; these can: killLeader,/,
+  })
+  t.end()
+})
