@@ -12,6 +12,7 @@ import { grpcJsEngine } from '../../src/rpc/grpc-js/index.ts'
 import { http2Engine } from '../../src/rpc/http2/index.ts'
 import { threadedEngine } from '../../src/rpc/threads/index.ts'
 import { RpcError } from '../../src/rpc/index.ts'
+import { commandLine } from '../../src/server/http/debug-vars.ts'
 import {
   CallTraces,
   countCalls,
@@ -400,6 +401,15 @@ t.test('who looks into the process', async (t) => {
   const refused = await fetch(`${server.url}/debug/pprof/heap`)
   t.match(`${refused.status} ${await refused.text()}`, /^403 The heap holds private keys/)
   t.equal((await fetch(`${server.url}/debug/vars`, { method: 'POST' })).status, 405)
+})
+
+t.test("the command line is shown without passwords and the cluster's token", (t) => {
+  for (const flag of ['--initial-cluster-token', '--discovery-token', '--discovery-password']) {
+    t.strictSame(commandLine([`${flag}=secret`, '--name=m1']), [`${flag}=***`, '--name=m1'])
+    t.strictSame(commandLine([flag, 'secret', '--name', 'm1']), [flag, '***', '--name', 'm1'])
+  }
+  t.strictSame(commandLine(['--initial-cluster', 'm1=a']), ['--initial-cluster', 'm1=a'])
+  t.end()
 })
 
 t.test("HTTP/1 at the clients' address, under all engines", async (t) => {

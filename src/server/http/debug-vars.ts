@@ -1,8 +1,8 @@
 import type { Member } from '../../member/index.ts'
 import { fileDescriptors } from './file-descriptors.ts'
 
-/** Flags whose value is a password, or may hold one. */
-const SECRET = /^--?(?:[\w-]*password|discovery-user)(?==|$)/
+/** Flags whose value is a password, may hold one, or is the token of a cluster. */
+const SECRET = /^--?(?:[\w-]*password|discovery-user|(?:initial-cluster|discovery)-token)(?==|$)/
 
 /** How this process was started, without secrets. */
 export function commandLine(argv: readonly string[] = process.argv): readonly string[] {
