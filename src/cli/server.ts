@@ -47,7 +47,7 @@ import { openClientSite } from './client-site.ts'
 import { surroundings } from './crash-points.ts'
 import { doorOptions } from './door-options.ts'
 import { featuresOf } from './feature-gates.ts'
-import { warnOfOpenFolder } from './open-folder.ts'
+import { warnOfOpenFolders } from './open-folder.ts'
 import { parseServerFlags } from './parse-server-flags.ts'
 import { peerNetwork } from './peer-network.ts'
 import { refuseFlags } from './refuse-flags.ts'
@@ -197,7 +197,7 @@ async function serve(
   const auth = await authOptions(flags, log)
   const folder = join(dataDir, 'member')
   await makeFolder(folder)
-  await warnOfOpenFolder(folder, log)
+  await warnOfOpenFolders(dataDir, folder, log)
   if (flags.text('wal-dir') !== '') await placeLog(folder, flags.text('wal-dir'))
   log.info('starting', { name, 'data-dir': dataDir, version: KEELSON_VERSION, ...pace(flags) })
   const engine = await loadEngine(flags)

@@ -39,10 +39,16 @@ t.test('nobody but the owner may read what a member writes', async (t) => {
   chmodSync(join(dataDir, 'member'), 0o755)
   const opened = await serve(t, 'keelson', dataDir, place, flags)
   t.match(warnings(opened.program.stderr), [{ mode: '755', path: join(dataDir, 'member') }])
+  await opened.program.end('SIGTERM')
+
+  chmodSync(join(dataDir, 'member'), 0o700)
+  chmodSync(dataDir, 0o777)
+  const around = await serve(t, 'keelson', dataDir, place, flags)
+  t.match(warnings(around.program.stderr), [{ msg: /may replace/, mode: '777', path: dataDir }])
 })
 
 const warnings = (stderr: string) =>
-  parseLog(stderr).filter(({ msg }) => /owner may read/.test(msg))
+  parseLog(stderr).filter(({ msg }) => /than the owner may/.test(msg))
 
 t.test('the address for peers takes nothing from who is no member', async (t) => {
   const cluster = await startCluster(t, 3)
