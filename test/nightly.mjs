@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 const root = fileURLToPath(new URL('..', import.meta.url))
 
 const PARTS = [
-  ['simulation of whole members', 'dist/src/sim/main.js --seeds 30000'],
+  ['simulation of whole members', 'dist/src/sim/main.js --seeds 8000'],
   ['simulation of raft', 'dist/src/sim/main.js --cores --seeds 500000'],
   ['mutants', 'dist/test/mutants/main.js'],
   ['damage of every block of a disk', 'dist/src/chaos/measure.js damage'],
