@@ -46,7 +46,7 @@ export class FullDisk {
     if (loop.writer.stopped) proposals.failAll(new MemberError('timeout', error.message))
     if (this.error !== undefined) return
     this.error = error
-    const text = 'the disk is full: reads are served until there is room'
+    const text = 'the disk is full: this member only reads until there is room'
     this.#world.log.error(text, { error: error.message })
     void this.#outlast().then(() => this.#host.end(error))
   }

@@ -2,6 +2,7 @@ import type { ApplyReply } from '../apply/index.ts'
 import { Later } from '../base/index.ts'
 import { MemberError, type Caller, type ProposedRequest } from './api.ts'
 import { LIMITS } from './limits.ts'
+import type { MemberOptions } from './options.ts'
 import { TOO_MANY_REQUESTS, type Proposals } from './proposals.ts'
 import type { Quota } from './quota.ts'
 import type { RaftLoop } from './raft-loop.ts'
@@ -13,12 +14,12 @@ export interface WayIn {
   readonly proposals: Proposals
   readonly quota: Quota
   readonly encoder: RequestEncoder
-  readonly maxRequestBytes: number
+  readonly options: Pick<MemberOptions, 'maxRequestBytes'>
 }
 
 /** Queues a request for raft's next turn, or refuses it at once: then it will never be done. */
 export function propose(
-  { encoder, loop, maxRequestBytes, proposals, quota }: WayIn,
+  { encoder, loop, options, proposals, quota }: WayIn,
   request: ProposedRequest,
   caller: Caller,
   author: Caller['author'],
@@ -31,7 +32,7 @@ export function propose(
   const refused = quota.refuse(request)
   if (refused !== undefined) return refused
   const data = encoder.encode(request, proposals.newId(), author)
-  if (data.length > maxRequestBytes) {
+  if (data.length > options.maxRequestBytes) {
     const text = `a request of ${data.length} bytes is too large`
     return Later.failed(new MemberError('requestTooLarge', text))
   }

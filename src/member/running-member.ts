@@ -108,7 +108,8 @@ export class RunningMember implements Member {
       step: (message) => this.#loop.stepNow(message),
       report: (id, ok) => this.#loop.tell((raft) => raft.reportSnapshot(id, ok)),
       swapped: (next) => this.#swap(next),
-      met: (fault) => this.fail(fault),
+      // Who has no state to give must not lead on: those who need one may be the quorum.
+      met: (fault) => (isNoSpace(fault) ? this.#die(fault) : this.fail(fault)),
     })
     this.#loop = new RaftLoop(
       {
@@ -129,7 +130,7 @@ export class RunningMember implements Member {
       },
     )
     const [loop, self] = [this.#loop, this.identity.id]
-    const ways = { world, options, transport, loop }
+    const ways = { world, options, transport, loop, proposals: this.#proposals }
     const handOver = (this.#handOver = new HandOver({ self, ...ways }))
     const leaderCalls = (this.#leaderCalls = new LeaderCalls(this, ways))
     this.upkeep = new Upkeep(world, options, this, {
@@ -140,9 +141,8 @@ export class RunningMember implements Member {
     const { membership, snapshots, upkeep } = this
     const heard = { raft, loop, handOver, leaderCalls, membership, upkeep, snapshots }
     this.peerEvents = peerEvents({ ...heard, source: this })
-    const [proposals, { maxRequestBytes }, { quota }] = [this.#proposals, options, upkeep]
-    this.#wayIn = { loop, proposals, quota, maxRequestBytes, encoder: new RequestEncoder() }
-    this.#full = new FullDisk(world, { loop, proposals, end: (error) => this.#die(error) })
+    this.#wayIn = { ...ways, quota: upkeep.quota, encoder: new RequestEncoder() }
+    this.#full = new FullDisk(world, { ...ways, end: (error) => this.#die(error) })
   }
 
   get store(): Store {
@@ -341,9 +341,10 @@ export class RunningMember implements Member {
   /** Also after a fault, when only what was opened is left to be closed. */
   async #close(): Promise<void> {
     const { transport, raftLog } = this.#parts
-    const told = (this.#failure ??= this.#full.error)
+    let told = this.#failure
     await this.resign()
     this.#end('the member is stopping')
+    if (this.#failure === undefined) told = this.#failure = this.#full.error
     const steps = [
       () => transport.close(),
       () => this.#loop.stop(),

@@ -1,5 +1,5 @@
 import { CORRUPT_ASIDE, type ApplyReply, type StateMachine } from '../apply/index.ts'
-import { DiskError, errorText, sleep, type Later, type Timer } from '../base/index.ts'
+import { DiskError, errorText, sleep, ThrottledLog, type Later, type Timer } from '../base/index.ts'
 import type { HistoryHash } from '../mvcc/index.ts'
 import { AlarmAction, AlarmType, type Init, type LeaseCheckpoint } from '../proto/index.ts'
 import type { PeerTransport } from '../transport/index.ts'
@@ -132,6 +132,7 @@ export class Upkeep {
     const memberID = this.#member.identity.id
     const attributes = { memberID, memberAttributes: { name, clientUrls } }
     const propose = (request: ProposedRequest) => this.#member.propose(request, NOBODY_WAITS)
+    const failures = new ThrottledLog(clock, log)
     while (!this.#stopped) {
       try {
         await propose({ clusterMemberAttrSet: attributes })
@@ -142,7 +143,7 @@ export class Upkeep {
         return true
       } catch (error) {
         const fields = { error: errorText(error) }
-        if (!this.#stopped) log.warn('failed to publish this member, trying again', fields)
+        if (!this.#stopped) failures.warn('failed to publish this member, trying again', fields)
         await sleep(clock, heartbeatMs)
       }
     }

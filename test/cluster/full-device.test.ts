@@ -85,7 +85,8 @@ t.test(
   async (t) => {
     const { channel, put, remove } = await onDevice(t)
     // Slowly: the member looks at its room twice a second.
-    while (!NO_SPACE.test(await put('large', 'x'.repeat(200_000)))) await wait(20)
+    const isRefused = async () => NO_SPACE.test(await put('large', 'x'.repeat(200_000)))
+    await until('puts are refused', isRefused, 120_000)
     t.equal(await remove('large'), 'done')
     const { header } = await channel.unary(RANGE, { key: bytes('large') })
     await channel.unary(COMPACT, { revision: header?.revision ?? 0 })

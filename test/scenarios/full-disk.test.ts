@@ -58,3 +58,21 @@ t.test('S31: a full member that the others leave behind sends its clients away',
     }
   }
 })
+
+t.test('S31: a full leader makes way where the quorum needs a state from it', async (t) => {
+  for (const seed of seedsOf(t, 3)) {
+    const rig = new MemberRig(seed, { snapshotCount: 20, snapshotCatchupEntries: 5 })
+    const { cluster, world } = rig
+    const leader = (await rig.led()).identity.name
+    const [behind = '', other = ''] = cluster.names.filter((name) => name !== leader)
+    rig.crash(behind)
+    await rig.putAll(leader, 100)
+    cluster.process(leader).disk.fill()
+    rig.put(leader)
+    await world.runFor(2_000)
+    rig.restart(behind)
+    await world.runFor(15_000)
+    t.equal(await deleteAt(rig, other), 'done', `seed ${seed}`)
+    t.strictSame(await rig.faults(behind), [])
+  }
+})
