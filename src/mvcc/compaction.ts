@@ -59,6 +59,13 @@ export class Compaction {
     return this.#scheduled
   }
 
+  /** From here on all is still there: below `revision` where a pin holds the compaction up. */
+  get keptRevision(): number {
+    let kept = this.#scheduled
+    for (const { revision } of this.#pins) kept = Math.min(kept, revision)
+    return kept
+  }
+
   /** Where the store stood when it was restored from a backup; 0 when it never was. */
   get restoredRevision(): number {
     return this.#restored
@@ -74,7 +81,7 @@ export class Compaction {
     return !this.finished && this.#nextKey !== undefined
   }
 
-  /** Keeps what is needed to read at `revision`, which is not compacted now, until released. */
+  /** Keeps what is needed to read at `revision`, which is still kept now, until released. */
   pin(revision: number): RevisionPin {
     const pins = this.#pins
     const pin: RevisionPin = {
@@ -95,8 +102,7 @@ export class Compaction {
 
   /** Whether a pin keeps the scheduled compaction from going on. */
   get held(): boolean {
-    for (const { revision } of this.#pins) if (revision < this.#scheduled) return true
-    return false
+    return this.keptRevision < this.#scheduled
   }
 
   /** Takes one of the marks found on the disk. Throws `damaged` for what is none. */

@@ -58,11 +58,12 @@ export class StoredEvent {
 
   /**
    * The key just before this event's revision, read when asked. Undefined for a create, and when
-   * that revision is compacted by now (etcd).
+   * that revision is compacted by now (etcd) and not pinned.
    */
   prevKv(): KeyValue | undefined {
     const { modRevision } = this
-    if (modRevision - 1 < this.#store.compactRevision) return undefined
+    const isCompacted = modRevision - 1 < this.#store.compactRevision
+    if (isCompacted && modRevision - 1 < this.#store.keptRevision) return undefined
     if (createsAt(this.#page, this.#at)) return undefined
     return readKey(this.#store, this.key, modRevision - 1)
   }

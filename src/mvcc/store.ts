@@ -74,6 +74,10 @@ export class Store implements View {
     return this.#compaction.revision
   }
 
+  get keptRevision(): number {
+    return this.#compaction.keptRevision
+  }
+
   /** Where it stood when it was restored from a backup; 0 when it never was. */
   get restoredRevision(): number {
     return this.#compaction.restoredRevision

@@ -15,6 +15,8 @@ export interface View {
   readonly revision: number
   /** Revisions below are gone. -1: nothing was ever compacted. */
   readonly compactRevision: number
+  /** From here on they are still there, for who began to read before they were compacted. */
+  readonly keptRevision: number
   /** Up to here revisions may be without records, since a backup had none; 0 without a backup. */
   readonly restoredRevision: number
   /** Where operations through the view are counted. */

@@ -112,6 +112,14 @@ export class WatchHub {
   }
 
   /**
+   * Keeps the events from `revision` on, with their previous values as far as those are still
+   * there: a compaction would else take them from a watcher whom it does not end.
+   */
+  pinFrom(revision: number): RevisionPin {
+    return this.#store.pin(Math.max(revision - 1, this.#store.keptRevision))
+  }
+
+  /**
    * Works on watchers that are behind while `mayGoOn` says so, and a little in any case. Answers
    * whether more waits: then call again soon, after other work had its turn.
    */
@@ -234,7 +242,7 @@ export class WatchHub {
     const index = new WatchIndex()
     const cohort = new Map(this.#cohort(from).map((watcher) => [watcher, index.add(watcher)]))
     const reading = new PastReading(this.#store, index, from, this.#limits)
-    return { reading, cohort, pin: this.#store.pin(from) }
+    return { reading, cohort, pin: this.pinFrom(from) }
   }
 
   #endCatchUp(): void {

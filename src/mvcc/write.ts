@@ -45,6 +45,10 @@ export class RevisionWrite implements View {
     return this.#store.compactRevision
   }
 
+  get keptRevision(): number {
+    return this.#store.keptRevision
+  }
+
   get restoredRevision(): number {
     return this.#store.restoredRevision
   }

@@ -128,13 +128,19 @@ export class WatchStream {
   }
 
   async #sendLater(watch: StreamWatch, batch: WatchBatch): Promise<void> {
-    while (!this.#closed) {
-      await new Promise<void>((resolve) => this.#options.clock.defer(resolve))
-      const events = wireEvents(batch, watch.prevKv)
-      if (events === undefined || this.#closed) continue
-      this.#sendEncoded(watch, batch, events)
-      return this.#replies.drained()
+    const pin = this.#member.watchHub.pinFrom(batch.events[0]?.modRevision ?? batch.revision)
+    try {
+      while (!this.#closed) {
+        await new Promise<void>((resolve) => this.#options.clock.defer(resolve))
+        const events = wireEvents(batch, watch.prevKv)
+        if (events === undefined || this.#closed) continue
+        this.#sendEncoded(watch, batch, events)
+        break
+      }
+    } finally {
+      pin.release()
     }
+    if (!this.#closed) await this.#replies.drained()
   }
 
   #sendEncoded(

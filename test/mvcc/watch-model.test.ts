@@ -113,7 +113,7 @@ class Probe implements WatchSink {
     const { modRevision } = event
     const known = this.model.events.find((e) => e.revision === modRevision && e.key === event.key)
     const previous = event.prevKv()
-    const compacted = modRevision - 1 < this.world.store.compactRevision
+    const compacted = modRevision - 1 < this.world.store.keptRevision
     const expected = compacted ? undefined : known?.previous
     if ((previous && bytesToLatin1(previous.value)) !== expected) {
       throw new Error(`previous value of ${eventLine(event)}: ${expected} expected`)

@@ -409,6 +409,29 @@ t.test('S11: a watcher of the future hears of nothing before its start', async (
   t.same(later.sink.lines, ['put k=1@7', 'put k=2@8'])
 })
 
+t.test('a compaction amid a reading of the past takes no previous value from it', async (t) => {
+  const world = new HubWorld({ readRevisions: 8 })
+  fill(world, 50)
+  const previous: (string | undefined)[] = []
+  const sink: WatchSink = {
+    ready: true,
+    deliver: ({ events }) => {
+      for (const event of events) previous.push(event.prevKv()?.modRevision.toString())
+    },
+    compacted: () => t.fail('it had begun before'),
+  }
+  world.hub.watch({ span: ALL, startRevision: 10, without: EVERYTHING, sink })
+  t.ok(world.hub.pump(() => false))
+  world.store.compact(51)
+  world.store.compactStep(1e6)
+  world.pump()
+  t.same(
+    previous,
+    Array.from({ length: 42 }, (_, at) => `${9 + at}`),
+  )
+  t.equal(world.store.pins, 0)
+})
+
 t.test('a compaction ends a watcher that is behind it, and none that is level', async (t) => {
   const world = new HubWorld()
   fill(world, 8)

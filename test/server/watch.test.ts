@@ -177,6 +177,27 @@ t.test('very many events are encoded in turns of their own, and come as one repl
   t.equal(events.filter((event) => event.prev_kv !== undefined).length, 3500)
 })
 
+t.test('a compaction between those turns takes no previous value from them', async (t) => {
+  const rig = new Rig()
+  const { store } = rig.world
+  const keys = Array.from({ length: 3500 }, (_, at) => `g${at}`)
+  write(store, ...keys.map((key) => ({ type: 'put' as const, key, value: '1' })))
+  const call = rig.open()
+  await call.create('g', { ...PREFIX_G, prev_kv: true })
+  write(store, { type: 'delete', key: 'g', end: 'h' })
+  put(store, 'x', '1')
+  const replies = [...(await call.next())]
+  t.same(replies, [], 'it is under way')
+  store.compact(store.revision)
+  for (let turn = 0; turn < 10; turn++, rig.clock.advance(0)) {
+    store.compactStep(1e6)
+    replies.push(...(await call.next()))
+  }
+  const events = replies.flatMap((reply) => reply['events'] as { prev_kv?: unknown }[])
+  t.equal(events.filter((event) => event.prev_kv !== undefined).length, 3500)
+  t.ok(store.compactFinished)
+})
+
 t.test('filters drop events, and a batch without events is not sent', async (t) => {
   const rig = new Rig()
   const call = rig.open()
