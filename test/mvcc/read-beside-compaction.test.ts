@@ -41,8 +41,9 @@ t.test('a long revision is told whole while the page where it begins is written 
     hub.watch({ span: ALL, startRevision: 0, without: EVERYTHING, sink })
     write(store, { type: 'delete', key: 'k', end: 'l' })
     const { revision } = store
-    hub.pump(() => false)
+    // First: one that came later would wait for the reading, which wants the previous values.
     store.compact(revision)
+    hub.pump(() => false)
     while (!store.compactStep(1000));
     while (hub.pump(() => false));
     t.strictSame(
