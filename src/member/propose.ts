@@ -25,7 +25,11 @@ export function propose(
   author: Caller['author'],
 ): Later<ApplyReply> {
   // Of all that fails a log, a member outlives only this.
-  if (loop.writer.stopped) return Later.failed(new MemberError('noSpace', 'the disk is full'))
+  if (loop.writer.stopped) {
+    // A login is no write to its client, who would give up a watch for it: he is to ask another.
+    const code = request.authenticate === undefined ? 'noSpace' : 'stopped'
+    return Later.failed(new MemberError(code, 'the disk is full'))
+  }
   if (loop.backlog > LIMITS.applyBacklogEntries || proposals.crowded) {
     return Later.failed(TOO_MANY_REQUESTS)
   }

@@ -30,6 +30,8 @@ t.test('S31: while all disks are full to the last byte, all members serve reads'
         for (const name of cluster.names) t.strictSame(await rig.faults(name), [], `seed ${seed}`)
       }
       for (const name of cluster.names) t.equal(await deleteAt(rig, name), 'noSpace')
+      const login = leader.propose({ authenticate: { name: 'root' } }, { aborted: false })
+      await t.rejects(Promise.resolve(login), { code: 'stopped' }, 'clients try a login again')
       for (const undo of makeRoom) undo()
       await world.runFor(15_000)
       await rig.led()
