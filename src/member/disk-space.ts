@@ -24,7 +24,6 @@ const PLENTY_BYTES = 2 * 1024 * MIB
  * finds the disk full at a start removes them, and can serve again.
  */
 export class DiskSpace {
-  isLow = false
   /** So much more room it takes not to be low any more. */
   lacksBytes = 0
   readonly #disk: Disk
@@ -35,13 +34,16 @@ export class DiskSpace {
     this.#disk = disk
   }
 
+  get isLow(): boolean {
+    return this.lacksBytes > 0
+  }
+
   /** To be called now and then. */
   async look(): Promise<void> {
     let room = await this.#disk.freeBytes()
     this.#looks += 1
     if (this.#looks >= SETTLED_LOOKS || room < PLENTY_BYTES) room = await this.#keepBack(room)
-    this.isLow = room < (this.isLow ? BACK_BYTES : LOW_BYTES)
-    this.lacksBytes = this.isLow ? BACK_BYTES - room : 0
+    this.lacksBytes = room < (this.isLow ? BACK_BYTES : LOW_BYTES) ? BACK_BYTES - room : 0
   }
 
   /** Answers the room with the reserve in it: so it is the same before and after that is taken. */
