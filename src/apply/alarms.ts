@@ -1,4 +1,11 @@
-import { concatBytes, EMPTY_BYTES, equalBytes, latin1ToBytes, type Backend } from '../base/index.ts'
+import {
+  concatBytes,
+  crc32c,
+  EMPTY_BYTES,
+  equalBytes,
+  latin1ToBytes,
+  type Backend,
+} from '../base/index.ts'
 import { AlarmAction, AlarmType, type AlarmMember, type AlarmRequest } from '../proto/messages.ts'
 import { APPLY_PREFIX, damaged } from './position.ts'
 
@@ -33,6 +40,11 @@ export class Alarms {
   /** The members that have {@link CORRUPT_ASIDE}. */
   get aside(): readonly bigint[] {
     return this.#all.filter(({ alarm }) => alarm === CORRUPT_ASIDE).map(({ memberID }) => memberID)
+  }
+
+  /** Of all that are on, in any order: equal on members that have applied the same. */
+  get sum(): number {
+    return this.#all.reduce((sum, alarm) => (sum + crc32c(alarmKey(alarm))) >>> 0, 0)
   }
 
   /** Whether one of that type is on: of that member, or of any where none is named. */

@@ -45,7 +45,7 @@ const MARK_EVERY = 256
 /** They reach as far back as the marks of history do. */
 const MARKS_KEPT = 128
 
-/** What users, roles, leases and members came to with the entry at `index` applied. */
+/** What all records beside history came to with the entry at `index` applied. */
 export interface RecordMark {
   readonly index: number
   readonly sum: number
@@ -229,7 +229,7 @@ export class StateMachine {
   }
 
   #mark(): RecordMark {
-    const sum = (this.auth.sum + this.lessor.sum + this.cluster.sum) >>> 0
+    const sum = (this.auth.sum + this.lessor.sum + this.cluster.sum + this.alarms.sum) >>> 0
     return { index: this.#position.index, sum }
   }
 

@@ -1,6 +1,7 @@
 /**
  * A map that keeps a sum of its values as they come and go: the same for the same values, in
- * whatever order and by whatever way they came. What `sumOf` reads of a value must not change.
+ * whatever order and by whatever way they came. What `sumOf` reads of a value must not change,
+ * unless by `change`.
  */
 export class SummedMap<Key, Value extends object> extends Map<Key, Value> {
   readonly #sumOf: (value: Value) => number
@@ -19,6 +20,13 @@ export class SummedMap<Key, Value extends object> extends Map<Key, Value> {
   override set(key: Key, value: Value): this {
     this.#sum = (this.#sum - this.#sumAt(key) + this.#sumOf(value)) | 0
     return super.set(key, value)
+  }
+
+  /** Has `alter` change what is summed of a value of this map, which keeps its place. */
+  change(value: Value, alter: () => void): void {
+    const before = this.#sumOf(value)
+    alter()
+    this.#sum = (this.#sum - before + this.#sumOf(value)) | 0
   }
 
   override delete(key: Key): boolean {

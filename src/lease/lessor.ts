@@ -57,7 +57,7 @@ export class Lessor {
     return this.#leases.size
   }
 
-  /** Of all ids and granted times: equal on members that have applied the same. */
+  /** Of all ids, granted times and checkpoints: equal on members that have applied the same. */
   get sum(): number {
     return this.#leases.sum
   }
@@ -134,7 +134,9 @@ export class Lessor {
   checkpoint(id: bigint, remaining: number): void {
     const lease = this.#leases.get(id)
     if (lease === undefined) return
-    lease.remaining = Math.min(Math.max(remaining, 0), lease.ttl)
+    this.#leases.change(lease, () => {
+      lease.remaining = Math.min(Math.max(remaining, 0), lease.ttl)
+    })
     // A shorter time that is on its way is taken back now, and not when a renewal asked for it.
     if (lease.remaining === 0) lease.checkpointing = false
     lease.sinceMs = Infinity

@@ -7,7 +7,7 @@ export const LEASE_PREFIX = 0x6c
 const KEY_BYTES = 9
 const VALUE_BYTES = 16
 /** One for all sums: to make it takes longer than a sum does. */
-const SUMMED = new Uint8Array(16)
+const SUMMED = new Uint8Array(24)
 const SUMMED_VIEW = new DataView(SUMMED.buffer)
 
 /** What is stored of a lease; both in seconds, `remaining` 0 without a checkpoint. */
@@ -47,10 +47,11 @@ export function decodeLease(key: Uint8Array, value: Uint8Array): LeaseRecord {
   return { id, ttl, remaining }
 }
 
-/** What members compare of a lease: as it was granted, without what hangs on time. */
-export function sumOfLease({ id, ttl }: Pick<LeaseRecord, 'id' | 'ttl'>): number {
+/** What members compare of a lease: all that is stored of it. */
+export function sumOfLease({ id, remaining, ttl }: LeaseRecord): number {
   SUMMED_VIEW.setBigInt64(0, id)
   SUMMED_VIEW.setFloat64(8, ttl)
+  SUMMED_VIEW.setFloat64(16, remaining)
   return crc32c(SUMMED)
 }
 

@@ -14,7 +14,7 @@ export interface Trail {
   readonly applied: number
   readonly marks: readonly TrailMark[]
   /**
-   * The same for users, roles, leases and members; none from an earlier version. A version that
+   * The same for all other records; none from an earlier version. A version that
    * sums them in another way must send them by another name, or it is taken to differ.
    */
   readonly records: readonly RecordMark[]
@@ -45,11 +45,11 @@ export interface TrailCheckHost {
 }
 
 /**
- * Compares what the members have ever written to history, and the users, roles, leases and members
- * that they have, by sums that each keeps as it writes: always on, since it costs a message every
- * few seconds. Who differs from a majority steps aside and takes the state of the others, and has
- * the alarm CORRUPT until it agrees with them again. They go on meanwhile: the alarm ends all
- * writing only where there is no majority, or the odd one does not mend itself.
+ * Compares what the members have ever written to history, and all their other records, by sums
+ * that each keeps as it writes: always on, since it costs a message every few seconds. Who differs
+ * from a majority steps aside and takes the state of the others, and has the alarm CORRUPT until it
+ * agrees with them again. They go on meanwhile: the alarm ends all writing only where there is no
+ * majority, or the odd one does not mend itself.
  */
 export class TrailCheck {
   readonly #log: Log
@@ -124,7 +124,7 @@ export class TrailCheck {
     return encodeJson({
       applied,
       marks: marks.map(({ revision, sum }) => [revision, sum]),
-      records: records.map(({ index, sum }) => [index, sum]),
+      allRecords: records.map(({ index, sum }) => [index, sum]),
     })
   }
 
@@ -166,7 +166,7 @@ function compareRecords(trails: ReadonlyMap<bigint, Trail>): Comparison {
       [id, records.map(({ index, sum }) => ({ revision: index, sum }))] as const,
   )
   const { revision: index, sums } = newestCommon(new Map(marks))
-  return { what: 'users, roles, leases or membership records', at: { index }, sums }
+  return { what: 'users, roles, leases, alarms or membership records', at: { index }, sums }
 }
 
 /**
@@ -199,12 +199,12 @@ export function newestCommon(trails: ReadonlyMap<bigint, readonly TrailMark[]>):
 }
 
 function decodeTrail(bytes: Uint8Array): Trail {
-  const { applied, marks, records } = decodeJson(bytes) ?? {}
+  const { allRecords, applied, marks } = decodeJson(bytes) ?? {}
   return {
     applied: Number(applied),
     // An earlier version does not say how far it is, and is left out.
     marks: applied === undefined ? [] : decodeMarks(marks),
-    records: decodeMarks(records).map(({ revision: index, sum }) => ({ index, sum })),
+    records: decodeMarks(allRecords).map(({ revision: index, sum }) => ({ index, sum })),
   }
 }
 

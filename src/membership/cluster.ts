@@ -1,6 +1,7 @@
 import {
   assert,
   bytesToLatin1,
+  crc32c,
   EMPTY_BYTES,
   equalBytes,
   latin1ToBytes,
@@ -58,11 +59,11 @@ export class Cluster {
     return this.#downgrade
   }
 
-  /** Of the members and the removed ids: equal on members that have applied the same. */
+  /** Of members, removed ids and versions: equal on members that have applied the same. */
   get sum(): number {
     const set = this.#set
     if (this.#summed.set !== set) this.#summed = { set, sum: sumOfMembers(set) }
-    return this.#summed.sum
+    return crc32c(latin1ToBytes(`${this.#version} ${this.#downgrade}`), this.#summed.sum)
   }
 
   /** All members, sorted by id. */

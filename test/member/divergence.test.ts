@@ -1,8 +1,9 @@
 import t from 'tap'
-import { encodeJson, SILENT_LOG } from '../../src/base/index.ts'
+import { decodeJson, EMPTY_BYTES, encodeJson, SILENT_LOG } from '../../src/base/index.ts'
 import type { ProposedRequest } from '../../src/member/api.ts'
 import type { RunningMember } from '../../src/member/index.ts'
 import { TrailCheck } from '../../src/member/trail-check.ts'
+import { AlarmAction, AlarmType } from '../../src/proto/index.ts'
 import type { StoredMember } from '../../src/membership/index.ts'
 import { sumOfMembers } from '../../src/membership/record.ts'
 import { seedsOf } from '../mvcc/seeds.ts'
@@ -68,6 +69,38 @@ for (const [what, { plant, request, isLeft }] of Object.entries(FAULTS)) {
     })
   }
 }
+
+t.test(
+  'alarms, versions and checkpoints of leases are in the sum, also after a start',
+  async (t) => {
+    const rig = await prepared(1, { members: 1 })
+    const alarm = { action: AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE, memberID: 5n }
+    const requests: readonly ProposedRequest[] = [
+      { leaseCheckpoint: { checkpoints: [{ ID: LEASE, remainingTTL: 3_000 }] } },
+      { downgradeInfoSet: { enabled: true, ver: '3.5.0' } },
+      { clusterVersionSet: { ver: '3.5.0' } },
+      { alarm },
+    ]
+    const sum = async (): Promise<unknown> => {
+      const asked = rig.member('m1').upkeep.answer('trail/marks', EMPTY_BYTES)
+      const answer = decodeJson(await rig.world.settle(asked ?? Promise.reject(new Error('none'))))
+      return (answer?.['allRecords'] as number[][] | undefined)?.at(-1)?.[1]
+    }
+    await rig.world.runFor(100)
+    const sums = [await sum()]
+    for (const request of requests) {
+      await propose(rig, 'm1', request)
+      sums.push(await sum())
+    }
+    t.equal(new Set(sums).size, requests.length + 1)
+    // So that it is read from the state, and not applied again.
+    await rig.world.settle(rig.member('m1').stop())
+    rig.crash('m1')
+    rig.restart('m1')
+    await rig.led()
+    t.equal(await sum(), sums.at(-1))
+  },
+)
 
 t.test('sound members agree under load, whichever way they came to their state', async (t) => {
   for (const seed of seedsOf(t, 1)) {
@@ -147,7 +180,7 @@ async function told(...answers: readonly (number[][] | undefined)[]): Promise<re
     trail: () => ({ applied: 256, marks: [], records: [{ index: 256, sum: 1 }] }),
     caughtUp: async () => {},
     ask: async (peer) =>
-      encodeJson({ applied: 256, marks: [], records: answers[Number(peer) - 2] }),
+      encodeJson({ applied: 256, marks: [], allRecords: answers[Number(peer) - 2] }),
     raise: async (ids) => void odd.push(...ids),
     aside: () => [],
     setAside: async (id) => odd.push(id),
