@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs'
 import { constants } from 'node:os'
 import { join } from 'node:path'
 import { refuseHalfRestored } from '../backup/index.ts'
@@ -14,7 +13,6 @@ import {
   createLevelDisk,
   logDeviceOf,
   DEBUG_SOCKET,
-  IDENTITY,
   isInitialised,
   isMendable,
   makeFolder,
@@ -106,8 +104,8 @@ async function run(flags: ServerFlags, warnings: readonly string[]): Promise<num
   let opened: Closable[] = []
   let reason = await live(flags, log, opened, signal)
   // Where nobody lives any more, there is nothing to mend: the next start would found another.
-  const identity = join(dataDirOf(flags), 'member', IDENTITY)
-  while (reason instanceof Mendable && existsSync(identity)) {
+  const disk = createLevelDisk(join(dataDirOf(flags), 'member'), log)
+  while (reason instanceof Mendable && (await isInitialised(disk).catch(() => false))) {
     log.error('this member starts anew', { error: damageText(reason) })
     // What does not close keeps its lock, and so ends the next life.
     await Promise.race([closeAll(opened, log), sleep(realClock, CLOSE_LIMIT_MS)])

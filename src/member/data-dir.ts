@@ -1,7 +1,7 @@
 import { bytesToLatin1, DiskError, EMPTY_BYTES, KeelsonError } from '../base/index.ts'
 import type { Disk } from '../base/index.ts'
 import { DAMAGE_ADVICE } from '../raftlog/index.ts'
-import { readKept, writeKept } from './kept-file.ts'
+import { copiesOf, readKept, writeKept } from './kept-file.ts'
 import { PROMISES } from './promises.ts'
 
 /**
@@ -62,8 +62,9 @@ export async function readIdentity(disk: Disk): Promise<FoundIdentity | undefine
 }
 
 /** Whether a member lives here, so that it need not be told of its cluster. */
-export function isInitialised(disk: Disk): Promise<boolean> {
-  return disk.exists(IDENTITY)
+export async function isInitialised(disk: Disk): Promise<boolean> {
+  for (const copy of copiesOf(IDENTITY)) if (await disk.exists(copy)) return true
+  return false
 }
 
 /** Marks the directory as initialised. */

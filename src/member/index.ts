@@ -10,7 +10,7 @@
  * time, randomness, files or sockets but through `World`.
  */
 export * from './api.ts'
-export { DataDirError, IDENTITY, isInitialised, type DataDirErrorCode } from './data-dir.ts'
+export { DataDirError, isInitialised, type DataDirErrorCode } from './data-dir.ts'
 export { DEBUG_SOCKET, serveDebugSocket, type DebugTarget } from './debug-socket.ts'
 export { doubling, Durations } from './durations.ts'
 export { createLevelDisk, logDeviceOf } from './level-disk.ts'
