@@ -198,7 +198,7 @@ export class RunningMember implements Member {
 
   propose(request: ProposedRequest, caller: Caller): Later<ApplyReply> {
     try {
-      if (this.#stopped) throw stopping()
+      if (this.#sendsAway) throw this.#whyAway()
       return propose(this.#wayIn, request, caller, this.auth.enabled ? caller.author : undefined)
     } catch (error) {
       return Later.failed(error)
@@ -206,7 +206,7 @@ export class RunningMember implements Member {
   }
 
   linearizable(): Later<void> {
-    if (this.#stopped) return Later.failed(stopping())
+    if (this.#sendsAway) return Later.failed(this.#whyAway())
     const read = this.#reads.add()
     this.#loop.schedule()
     return read
@@ -290,6 +290,15 @@ export class RunningMember implements Member {
   /** An invariant broke, or damage was met, outside of the member: see `Housekeeper.met`. */
   fail(error: Error): void {
     this.#keeper.met(error)
+  }
+
+  get #sendsAway(): boolean {
+    return this.#stopped || this.snapshots.lacksRoom
+  }
+
+  #whyAway(): MemberError {
+    const why = this.#stopped ? 'is stopping' : "has no room for the leader's state"
+    return new MemberError('stopped', `the member ${why}`)
   }
 
   #applied(): void {
@@ -388,8 +397,4 @@ export class RunningMember implements Member {
     this.#leases.follow()
     this.snapshots.stop()
   }
-}
-
-function stopping(): MemberError {
-  return new MemberError('stopped', 'the member is stopping')
 }

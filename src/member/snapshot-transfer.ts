@@ -1,10 +1,12 @@
 import { readStateMeta } from '../apply/index.ts'
-import { assert, DiskError, errorText } from '../base/index.ts'
+import { assert, DiskError, errorText, sleep } from '../base/index.ts'
 import type { Message, Write } from '../raft/index.ts'
 import type { PeerTransport } from '../transport/index.ts'
 import { Durations, SNAPSHOT_BUCKETS } from './durations.ts'
+import { isNoSpace } from './full-disk.ts'
 import type { World } from './options.ts'
 import type { PeerCounts } from './peer-counts.ts'
+import { ResendPauses } from './resend-pauses.ts'
 import { packRecords } from './snapshot-chunks.ts'
 import { makeCurrent, nextStatePath, type State } from './state.ts'
 import { discardState, SnapshotRefused, storeState } from './store-state.ts'
@@ -36,11 +38,14 @@ export class SnapshotTransfer {
   readonly #world: World
   readonly #host: SnapshotTransferHost
   readonly #sending = new Map<bigint, Promise<void>>()
+  readonly #pauses = new ResendPauses()
   #sends = new AbortController()
   #stopped = false
   #receiving: Promise<void> | undefined
   #received: State | undefined
   #installing = false
+  /** The index of the newest state that the disk had no room for. */
+  #unstored = 0
   /** Settles when `CURRENT` is not being written anew for the state that is in use. */
   #rewritten: Promise<unknown> = Promise.resolve()
 
@@ -54,35 +59,20 @@ export class SnapshotTransfer {
     return this.#installing
   }
 
+  /** Whether there is no room for the state that this member needs: callers would wait in vain. */
+  get lacksRoom(): boolean {
+    return this.#unstored > 0 && this.#unstored > this.#host.state().machine.appliedIndex
+  }
+
   /** Starts to stream the state to the follower that raft names; tells raft how it ended. */
   send(message: SnapshotMessage): void {
     // Raft sends nothing else before it hears of this: it is to try again.
     if (this.#sending.has(message.to)) return this.#host.report(message.to, false)
-    const counts = this.#host.counts.sent(message.to)
-    counts.inFlight += 1
-    const { clock } = this.#world
-    const begun = clock.now()
-    const sent = this.#stream(message, this.#sends.signal)
-      .then(() => {
-        counts.succeeded += 1
-        counts.times.note(clock.now() - begun)
-        this.#host.report(message.to, true)
-      })
-      .catch((error: unknown) => {
-        counts.failed += 1
-        this.#world.log.warn('failed to send a snapshot', {
-          to: message.to.toString(16),
-          error: errorText(error),
-        })
-        this.#host.report(message.to, false)
-        // A peer's failure is none of this disk's.
-        if (error instanceof DiskError) this.#host.met(error)
-      })
-      .finally(() => {
-        counts.inFlight -= 1
-        this.#sending.delete(message.to)
-      })
-    this.#sending.set(message.to, sent)
+    const sent = this.#sendCounted(message, this.#sends.signal)
+    this.#sending.set(
+      message.to,
+      sent.finally(() => this.#sending.delete(message.to)),
+    )
   }
 
   /**
@@ -183,6 +173,30 @@ export class SnapshotTransfer {
     throw new SnapshotRefused('stale', 'the snapshot holds nothing new')
   }
 
+  async #sendCounted(message: SnapshotMessage, signal: AbortSignal): Promise<void> {
+    const { to } = message
+    const { clock, log } = this.#world
+    const counts = this.#host.counts.sent(to)
+    counts.inFlight += 1
+    const begun = clock.now()
+    try {
+      await this.#stream(message, signal).finally(() => (counts.inFlight -= 1))
+      counts.succeeded += 1
+      counts.times.note(clock.now() - begun)
+      this.#pauses.reset(to)
+      this.#host.report(to, true)
+    } catch (error) {
+      counts.failed += 1
+      log.warn('failed to send a snapshot', { to: to.toString(16), error: errorText(error) })
+      const pauseMs = this.#pauses.after(to, error, clock.now() - begun)
+      // Raft waits for the report; the end of all sending cuts the pause short.
+      if (pauseMs > 0) await Promise.allSettled([sleep(clock, pauseMs, signal)])
+      this.#host.report(to, false)
+      // A peer's failure is none of this disk's.
+      if (error instanceof DiskError) this.#host.met(error)
+    }
+  }
+
   async #stream(message: SnapshotMessage, signal: AbortSignal): Promise<void> {
     const pinned = await this.#host.state().backend.snapshot()
     try {
@@ -216,10 +230,17 @@ export class SnapshotTransfer {
       return state
     } catch (error) {
       counts.failed += 1
+      if (isNoSpace(error)) this.#noteUnstored(message.snapshot.index, error)
       throw error
     } finally {
       counts.inFlight -= 1
     }
+  }
+
+  #noteUnstored(index: number, { message: error }: DiskError): void {
+    const text = "no room for the leader's state beside this member's own: free some on its disk"
+    if (!this.lacksRoom) this.#world.log.error(text, { error })
+    this.#unstored = Math.max(this.#unstored, index)
   }
 
   #discard(state: State): Promise<void> {

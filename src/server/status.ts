@@ -1,6 +1,6 @@
 import { ApplyError } from '../apply/index.ts'
 import { AuthError, type AuthErrorCode } from '../auth/index.ts'
-import { NetworkError } from '../base/index.ts'
+import { DiskError, NetworkError } from '../base/index.ts'
 import { LeaseError, type LeaseErrorCode } from '../lease/index.ts'
 import { MemberError, type MemberErrorCode } from '../member/index.ts'
 import { MembershipError, type MembershipErrorCode } from '../membership/index.ts'
@@ -147,6 +147,7 @@ function answerTo(error: unknown): Answer | undefined {
   if (error instanceof LeaseError) return LEASE[error.code]
   if (error instanceof AuthError) return AUTH[error.code]
   if (error instanceof NetworkError) return networkAnswer(error)
+  if (error instanceof DiskError && error.code === 'noSpace') return MEMBER.noSpace
   if (error instanceof ApplyError) {
     const known = error.code === 'noSpace' || error.code === 'corrupt'
     return known ? MEMBER[error.code] : ['FailedPrecondition', `etcdserver: ${error.message}`]

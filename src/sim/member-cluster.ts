@@ -41,6 +41,8 @@ export class MemberCluster {
   readonly #moved = new Map<string, string>()
   /** Members whose disk has damaged what it kept. */
   readonly #damaged = new Set<string>()
+  /** Members whose removal is asked for, and which may take their own vote. */
+  readonly #leaving = new Set<string>()
   #names: readonly string[]
 
   constructor(world: World, options: Partial<MemberClusterOptions> = {}) {
@@ -67,6 +69,14 @@ export class MemberCluster {
   forget(name: string): void {
     this.#names = this.#names.filter((each) => each !== name)
     this.#damaged.delete(name)
+  }
+
+  /** Forgets a member while `remove` is at work: until then its process is kept running. */
+  async dismiss(name: string, remove: () => Promise<void>): Promise<void> {
+    this.forget(name)
+    this.#leaving.add(name)
+    await remove()
+    this.#leaving.delete(name)
   }
 
   /** Whether nobody is coming or going: one member at least knows all, each with its vote. */
@@ -182,7 +192,8 @@ export class MemberCluster {
   /** Unless it belongs to the cluster no more, or somebody was faster. */
   #restartLater(name: string): void {
     this.#world.clock.after(RESTART_MS, () => {
-      if (this.names.includes(name) && !this.process(name).running) this.process(name).restart()
+      const belongs = this.names.includes(name) || this.#leaving.has(name)
+      if (belongs && !this.process(name).running) this.process(name).restart()
     })
   }
 }

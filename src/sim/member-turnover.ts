@@ -37,10 +37,11 @@ export class MemberTurnover {
   async #replace(name: string): Promise<void> {
     const { membership } = this.#client
     const at = (member: string) => this.#cluster.peerUrl(member)
-    this.#cluster.forget(name)
-    await this.#until(
-      (members) => find(members, at(name)) === undefined,
-      (members) => membership.remove(find(members, at(name))?.id ?? 0n),
+    await this.#cluster.dismiss(name, () =>
+      this.#until(
+        (members) => find(members, at(name)) === undefined,
+        (members) => membership.remove(find(members, at(name))?.id ?? 0n),
+      ),
     )
     this.#lastNumber += 1
     const successor = `m${this.#lastNumber}`

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { ApplyError } from '../../src/apply/index.ts'
-import { Later, NetworkError, SILENT_LOG, type LogFields } from '../../src/base/index.ts'
+import { DiskError, Later, NetworkError, SILENT_LOG, type LogFields } from '../../src/base/index.ts'
 import { AuthError, type AuthErrorCode } from '../../src/auth/index.ts'
 import { LeaseError, type LeaseErrorCode } from '../../src/lease/index.ts'
 import { MemberError, type MemberErrorCode } from '../../src/member/index.ts'
@@ -103,6 +103,7 @@ t.test('every refusal is one of the statuses that etcd has', (t) => {
   check(new NetworkError('refused', 'why', { peerCode: 'odd' }), member.timeoutConnectionLost)
   check(new NetworkError('unreachable', 'why'), member.timeoutConnectionLost)
   check(new NetworkError('cancelled', 'why'), member.cancelled)
+  check(new DiskError('noSpace', 'why'), member.noSpace)
   t.equal(
     told(new ApplyError('unsupported', 'this version does not serve x')),
     'FailedPrecondition: etcdserver: this version does not serve x',
