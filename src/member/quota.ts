@@ -22,6 +22,8 @@ export interface QuotaHost {
   diskIsLow(): boolean
   /** So many bytes are to be freed on it then. */
   diskLacks(): number
+  /** Whether a state is on its way to this member, or is needed and has no room. */
+  awaitsState(): boolean
   /** Whether a member does not answer this one. */
   isDown(member: bigint): boolean
   /** Proposes what the member wants for itself. */
@@ -46,6 +48,8 @@ export class Quota {
   readonly #looseBytes: number
   /** What was in use when this member raised the alarm that is on. */
   #raisedAt: number | undefined
+  /** It was raised and is not seen yet: one that lags sees it long after its request has ended. */
+  #mayCome = false
   #changing: Promise<void> | undefined
   /** The least that was in use since history was compacted near the quota. */
   #leastBytes = 0
@@ -79,8 +83,8 @@ export class Quota {
   look(): void {
     const { alarms, store } = this.#host.machine()
     const used = store.historyBytes
-    // Not while it is being raised: it is not on yet, and would never end by itself.
-    if (!this.#isOn() && this.#changing === undefined) this.#raisedAt = undefined
+    if (this.#isOn()) this.#mayCome = false
+    else if (!this.#mayCome) this.#raisedAt = undefined
     const isFull = used >= this.#limit || this.#host.diskIsLow()
     if (isFull && !alarms.has(AlarmType.NOSPACE)) void this.#raise()
     else if (this.#mayEnd(used)) void this.#change(AlarmAction.DEACTIVATE)
@@ -116,8 +120,11 @@ export class Quota {
   }
 
   #raise(): Promise<void> {
+    // Two states fill its disk for a while only, and it could neither see its alarm nor end it.
+    if (this.#host.awaitsState()) return Promise.resolve()
+    this.#mayCome = true
     // What is in use has no part in it where the disk is full of other things.
-    this.#raisedAt ??= this.#host.diskIsLow() ? Infinity : this.#host.machine().store.historyBytes
+    this.#raisedAt = this.#host.diskIsLow() ? Infinity : this.#host.machine().store.historyBytes
     return this.#change(AlarmAction.ACTIVATE)
   }
 
@@ -157,6 +164,7 @@ export class Quota {
     try {
       await this.#host.propose({ alarm })
       if (action === AlarmAction.ACTIVATE) {
+        this.#mayCome = false
         this.#log.warn('out of space: raised the alarm NOSPACE', fields)
       } else this.#log.info(`${why}: ended the alarm NOSPACE`, fields)
     } catch (error) {

@@ -11,16 +11,16 @@ export class ResendPauses {
   readonly #lastMs = new Map<bigint, number>()
 
   /**
-   * The pause after a send that took so long and failed so: it doubles with each refusal in a row,
-   * and a large state is on its way half of the time at most. 0 where it was not the peer's disk.
+   * The pause after a send that took so long and failed so: as long as the send, and twice the
+   * last one, up to 10 s. 0 where it was not the peer's disk.
    */
   after(peer: bigint, error: unknown, tookMs: number): number {
     const code = error instanceof NetworkError ? error.peerCode : undefined
     if (code !== 'noSpace' && code !== 'io') return 0
-    const last = this.#lastMs.get(peer)
-    const pauseMs = last === undefined ? FIRST_MS : Math.min(2 * last, LONGEST_MS)
+    const doubled = 2 * (this.#lastMs.get(peer) ?? 0)
+    const pauseMs = Math.min(Math.max(FIRST_MS, doubled, tookMs), LONGEST_MS)
     this.#lastMs.set(peer, pauseMs)
-    return Math.max(pauseMs, tookMs)
+    return pauseMs
   }
 
   /** The peer has taken a state. */

@@ -64,6 +64,11 @@ export class SnapshotTransfer {
     return this.#unstored > 0 && this.#unstored > this.#host.state().machine.appliedIndex
   }
 
+  /** Whether this member applies nothing until it has another state. */
+  get awaited(): boolean {
+    return this.#receiving !== undefined || this.#installing || this.lacksRoom
+  }
+
   /** Starts to stream the state to the follower that raft names; tells raft how it ended. */
   send(message: SnapshotMessage): void {
     // Raft sends nothing else before it hears of this: it is to try again.

@@ -20,19 +20,14 @@ export async function storeState(
   prefixes: readonly string[] = [],
 ): Promise<State> {
   await disk.remove(path)
-  const store = await openStateStore(disk, path)
+  let state: State
   try {
-    for await (const chunk of chunks) {
-      await store.batch(unpackRecords(chunk), { sync: false, more: true })
-    }
-    await store.batch([], { sync: true })
+    await writeChunks(disk, path, chunks)
+    state = await loadState(disk, path, meta.index, prefixes)
   } catch (error) {
-    await store.close()
     await disk.remove(path)
     throw error
   }
-  await store.close()
-  const state = await loadState(disk, path, meta.index, prefixes)
   if (state.machine.appliedIndex === meta.index && state.machine.appliedTerm === meta.term) {
     return state
   }
@@ -44,4 +39,20 @@ export async function storeState(
 export async function discardState(disk: Disk, state: State): Promise<void> {
   await state.backend.close()
   await disk.remove(state.path)
+}
+
+async function writeChunks(
+  disk: Disk,
+  path: string,
+  chunks: AsyncIterable<Uint8Array>,
+): Promise<void> {
+  const store = await openStateStore(disk, path)
+  try {
+    for await (const chunk of chunks) {
+      await store.batch(unpackRecords(chunk), { sync: false, more: true })
+    }
+    await store.batch([], { sync: true })
+  } finally {
+    await store.close()
+  }
 }

@@ -13,6 +13,7 @@ import type { Housekeeper } from './housekeeper.ts'
 import { LIMITS } from './limits.ts'
 import type { MemberOptions, World } from './options.ts'
 import { Quota } from './quota.ts'
+import type { SnapshotTransfer } from './snapshot-transfer.ts'
 import type { State } from './state.ts'
 import { TrailCheck } from './trail-check.ts'
 
@@ -21,6 +22,7 @@ export interface UpkeepMember {
   readonly identity: MemberIdentity
   /** Whether it keeps the deadlines of leases now. */
   readonly leading: boolean
+  readonly snapshots: Pick<SnapshotTransfer, 'awaited'>
   linearizable(): Later<void>
   propose(request: ProposedRequest, caller: Caller): Later<ApplyReply>
   resign(): Promise<void>
@@ -80,6 +82,7 @@ export class Upkeep {
       leading: () => member.leading,
       diskIsLow: () => this.#spaces.some(({ isLow }) => isLow),
       diskLacks: () => Math.max(...this.#spaces.map(({ lacksBytes }) => lacksBytes)),
+      awaitsState: () => member.snapshots.awaited,
       isDown: (id) =>
         transport.peers().some((peer) => peer.id === id && peer.upSince === undefined),
       propose,

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { DiskError, latin1ToBytes, type Disk } from '../../src/base/index.ts'
+import { DiskError, latin1ToBytes } from '../../src/base/index.ts'
 import type { MemberError } from '../../src/member/index.ts'
 import { MemberRig } from '../member/member-rig.ts'
 import { seedsOf } from '../mvcc/seeds.ts'
@@ -76,41 +76,6 @@ t.test('S31: a full leader makes way where the quorum needs a state from it', as
     await world.runFor(15_000)
     t.equal(await deleteAt(rig, other), 'done', `seed ${seed}`)
     t.strictSame(await rig.faults(behind), [])
-  }
-})
-
-t.test('S31: who has no room for a state sends its clients away, and is left alone', async (t) => {
-  for (const seed of seedsOf(t, 3)) {
-    let hasRoom = true
-    // What is open still takes writes: there is room for one state, and not for two.
-    const throughDisk = (disk: Disk): Disk => {
-      const open = disk.open.bind(disk)
-      const refuse = () => Promise.reject(new DiskError('noSpace', 'no room for another store'))
-      return Object.assign(disk, {
-        open: (...asked: Parameters<Disk['open']>) => (hasRoom ? open(...asked) : refuse()),
-      })
-    }
-    const rig = new MemberRig(seed, { throughDisk, snapshotCount: 20, snapshotCatchupEntries: 5 })
-    const { cluster, world } = rig
-    const leader = (await rig.led()).identity.name
-    const [behind = ''] = cluster.names.filter((name) => name !== leader)
-    rig.crash(behind)
-    await rig.putAll(leader, 100)
-    rig.restart(behind)
-    await rig.up(behind)
-    const full = rig.member(behind)
-    hasRoom = false
-    await world.runFor(60_000)
-    const sends = world.trace.recent(Infinity).filter((line) => line.includes('sending database'))
-    t.ok(sends.length > 1 && sends.length < 20, `seed ${seed}: sent ${sends.length} times`)
-    await t.rejects(world.settle(full.linearizable()), { code: 'stopped' })
-    t.equal(await deleteAt(rig, behind), 'stopped')
-    t.equal(await deleteAt(rig, leader), 'done')
-    hasRoom = true
-    await world.runFor(11_000)
-    t.ok(rig.member(behind) === full, 'it has not started anew')
-    t.strictSame(await rig.faults(behind), [])
-    t.equal(await deleteAt(rig, behind), 'done')
   }
 })
 

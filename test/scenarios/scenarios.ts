@@ -187,6 +187,7 @@ export const SCENARIOS: readonly Scenario[] = [
     ['member/heal', 'a full disk takes no writes, and serves again when there is room'],
     ['scenarios/lives', 'S31: '],
     ['scenarios/full-disk', 'S31: '],
+    ['scenarios/no-room-for-state', 'S31: '],
     ['cluster/full-device', 'S31: '],
   ),
   scenario('S32', 'a rename that was never synced (#6368)', ['cluster/synced-names', 'S32: ']),
