@@ -5,7 +5,7 @@ import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'n
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
 import { rolldown } from 'rolldown'
-import { packDocuments } from '../dist/src/object/rest/own-documents.js'
+import { packDocuments } from '../dist/src/kube/apiserver/openapi/built-in-documents.js'
 
 const dist = fileURLToPath(new URL('../dist/', import.meta.url))
 const folder = `${dist}bundle/`

@@ -6,12 +6,12 @@ import { fileURLToPath } from 'node:url'
 const root = fileURLToPath(new URL('..', import.meta.url))
 
 const PARTS = [
-  ['simulation of whole members', 'dist/src/sim/main.js --seeds 8000'],
-  ['simulation of raft', 'dist/src/sim/main.js --cores --seeds 500000'],
-  ['mutants', 'dist/test/mutants/main.js'],
-  ['damage of every block of a disk', 'dist/src/chaos/measure.js damage'],
-  ['chaos', 'dist/src/chaos/main.js --minutes 30 --no-open'],
-  ['overload', 'dist/src/chaos/measure.js overload'],
+  ['simulation of whole members', 'dist/src/verify/sim/main.js --seeds 8000'],
+  ['simulation of raft', 'dist/src/verify/sim/main.js --cores --seeds 500000'],
+  ['mutants', 'dist/test/verify/mutants/main.js'],
+  ['damage of every block of a disk', 'dist/src/verify/chaos/measure/main.js damage'],
+  ['chaos', 'dist/src/verify/chaos/main.js --minutes 30 --no-open'],
+  ['overload', 'dist/src/verify/chaos/measure/main.js overload'],
   ['foreign API server', 'test/run.mjs sample-apiserver', { SAMPLE_APISERVER: 'build' }],
   [
     'objects over etcd',

@@ -1,6 +1,6 @@
-import { AuthError, type Auth, type AuthRole, type AuthUser } from '../auth/index.ts'
+import { AuthError, type Auth, type AuthRole, type AuthUser } from '../state/auth/index.ts'
 import { textToBytes } from '../base/index.ts'
-import type { BoltWriter } from '../bolt/index.ts'
+import type { BoltWriter } from './bolt/index.ts'
 import { codec, type Role, type User } from '../proto/index.ts'
 import { Bucket, MetaKey, numberBytes } from './buckets.ts'
 import { damagedBackup } from './errors.ts'

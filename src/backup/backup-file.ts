@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { readSync } from 'node:fs'
 import { open, type FileHandle } from 'node:fs/promises'
 import { equalBytes } from '../base/index.ts'
-import type { BoltSource } from '../bolt/index.ts'
+import type { BoltSource } from './bolt/index.ts'
 import { BackupError } from './errors.ts'
 
 /** Behind the database, whose pages fill sectors of a disk: so it shows in the size (etcd). */

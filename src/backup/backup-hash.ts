@@ -1,5 +1,5 @@
 import { bytesToLatin1, crc32c, latin1ToBytes } from '../base/index.ts'
-import type { HistoryHash } from '../mvcc/index.ts'
+import type { HistoryHash } from '../state/mvcc/index.ts'
 import { Bucket, parseRevision } from './buckets.ts'
 import { BackupError, damagedBackup } from './errors.ts'
 import type { BackupWrite, EtcdBackup } from './etcd-backup.ts'

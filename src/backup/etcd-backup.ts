@@ -1,6 +1,6 @@
 import { bytesToLatin1, EMPTY_BYTES, equalBytes } from '../base/index.ts'
-import { BoltReader, type BoltItem, type BoltSource } from '../bolt/index.ts'
-import type { KeyValue, Lease, Role, User } from '../proto/messages.ts'
+import { BoltReader, type BoltItem, type BoltSource } from './bolt/index.ts'
+import type { KeyValue, Lease, Role, User } from '../proto/generated/messages.ts'
 import { Bucket, MetaKey, parseRevision, readNumber } from './buckets.ts'
 import { decodeStored } from './decode-stored.ts'
 import { damagedBackup } from './errors.ts'

@@ -1,4 +1,4 @@
-import type { ConfState, Member } from '../proto/messages.ts'
+import type { ConfState, Member } from '../proto/generated/messages.ts'
 
 const encoder = new TextEncoder()
 

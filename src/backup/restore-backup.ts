@@ -19,7 +19,7 @@ import { BackupError } from './errors.ts'
 import { EtcdBackup } from './etcd-backup.ts'
 import { growHeapFreely } from './heap-growth.ts'
 import { restoreState, type RestoredState } from './restore-state.ts'
-import { stepAside } from './step-aside.ts'
+import { stepAside } from './lower-priority.ts'
 
 /** What the directory of a member that is not whole yet is called, with more behind. */
 const UNFINISHED = 'member.restoring-'

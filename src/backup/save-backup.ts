@@ -3,12 +3,12 @@ import { open, rename, rm, stat, type FileHandle } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { equalBytes } from '../base/index.ts'
 import { syncFolder } from '../member/index.ts'
-import type { SnapshotResponse } from '../proto/messages.ts'
+import type { SnapshotResponse } from '../proto/generated/messages.ts'
 import { SUM_BYTES, type OnProgress } from './backup-file.ts'
 import { BackupError } from './errors.ts'
 import { growHeapFreely } from './heap-growth.ts'
-import { SteadyFile } from './steady-file.ts'
-import { stepAside } from './step-aside.ts'
+import { SteadyFile } from './synced-writer.ts'
+import { stepAside } from './lower-priority.ts'
 
 /** A snapshot on its way from a member. */
 export type SentBackup = AsyncIterable<

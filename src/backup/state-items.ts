@@ -1,4 +1,4 @@
-import { createStateMachine, type StateMachine } from '../apply/index.ts'
+import { createStateMachine, type StateMachine } from '../state/apply/index.ts'
 import {
   compareBytes,
   EMPTY_BYTES,
@@ -8,9 +8,9 @@ import {
   type Backend,
   type DiskSnapshot,
 } from '../base/index.ts'
-import type { BoltWriter } from '../bolt/index.ts'
-import { decodeLease, LEASE_PREFIX } from '../lease/index.ts'
-import { DEAD_PREFIX, visitStoredPage } from '../mvcc/index.ts'
+import type { BoltWriter } from './bolt/index.ts'
+import { decodeLease, LEASE_PREFIX } from '../state/lease/index.ts'
+import { DEAD_PREFIX, visitStoredPage } from '../state/mvcc/index.ts'
 import { codec } from '../proto/index.ts'
 import { addAuth } from './auth-items.ts'
 import { Bucket, MetaKey, numberBytes, RevisionKey } from './buckets.ts'

@@ -1,5 +1,5 @@
 import { compareBytes, type DiskSnapshot } from '../base/index.ts'
-import { DEAD_PREFIX, RECORD_PREFIX, type StoredPage } from '../mvcc/index.ts'
+import { DEAD_PREFIX, RECORD_PREFIX, type StoredPage } from '../state/mvcc/index.ts'
 
 type Entry = readonly [Uint8Array, Uint8Array]
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { Turns, type Clock, type DiskSnapshot } from '../base/index.ts'
-import { BoltWriter, PAGE_BYTES } from '../bolt/index.ts'
+import { BoltWriter, PAGE_BYTES } from './bolt/index.ts'
 import { addState } from './state-items.ts'
 
 /** Of one message on the way to a client (etcd). */

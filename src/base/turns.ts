@@ -1,5 +1,5 @@
 import type { Clock } from './clock.ts'
-import { Fifo } from './fifo.ts'
+import { Fifo } from './collections/fifo.ts'
 
 /** Of the time that others took in the last round of the event loop. */
 const SHARE = 1 / 3

@@ -45,10 +45,7 @@ const placeOf: PlaceOf = (file) => pathToFileURL(dist + file).href
 /** Whether the bundle is of the modules as they are. */
 export function isBundled(): boolean {
   const bundled = builtAt(`${folder}entry`)
-  const rooms = readdirSync(`${dist}src`, { withFileTypes: true }).filter((room) =>
-    room.isDirectory(),
-  )
-  return rooms.every(({ name }) => builtAt(`${dist}src/${name}/.tsbuildinfo`) < bundled)
+  return readdirSync(`${dist}build`).every((name) => builtAt(`${dist}build/${name}`) < bundled)
 }
 
 /** 0 where the file is not there. */

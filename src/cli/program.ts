@@ -1,12 +1,12 @@
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander'
-import { clusterCommand } from './cluster.ts'
-import { debugCommand } from './debug.ts'
+import { clusterCommand } from './commands/cluster.ts'
+import { debugCommand } from './commands/debug.ts'
 import { explain } from './explain.ts'
 import { OUTPUT_FORMS } from './printer.ts'
-import { gatewayCommand } from './gateway.ts'
-import { objectCommand } from './object.ts'
-import { recoverCommand } from './recover.ts'
-import { upCommand } from './up.ts'
+import { gatewayCommand } from './commands/gateway.ts'
+import { objectCommand } from './commands/object.ts'
+import { recoverCommand } from './commands/recover.ts'
+import { upCommand } from './commands/up.ts'
 
 const EXIT_FAILED = 1
 const EXIT_USAGE = 2

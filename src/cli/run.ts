@@ -20,16 +20,17 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
   const [first = ''] = args
   if (first === 'server') {
     // Its flags are etcd's, and read in etcd's way.
-    return (await import('./server.ts')).runServer(args.slice(1))
+    return (await import('./commands/server.ts')).runServer(args.slice(1))
   }
   if (first === '--version' || first === '-V') {
-    return (await import('./server.ts')).runServer(['--version'])
+    return (await import('./commands/server.ts')).runServer(['--version'])
   }
   if (first === 'ctl' || isForCtl(args)) {
-    return (await import('./ctl.ts')).runCtlHere(first === 'ctl' ? args.slice(1) : args)
+    return (await import('./commands/ctl.ts')).runCtlHere(first === 'ctl' ? args.slice(1) : args)
   }
-  if (first === 'sim') return (await import('../sim/index.ts')).runSim(args.slice(1))
-  if (first === 'chaos') return (await import('../chaos/index.ts')).runChaosProgram(args.slice(1))
+  if (first === 'sim') return (await import('../verify/sim/index.ts')).runSim(args.slice(1))
+  if (first === 'chaos')
+    return (await import('../verify/chaos/index.ts')).runChaosProgram(args.slice(1))
   return (await import('./program.ts')).runProgram(args)
 }
 

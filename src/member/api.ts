@@ -1,5 +1,5 @@
-import type { ApplyReply } from '../apply/index.ts'
-import type { Auth, Author } from '../auth/index.ts'
+import type { ApplyReply } from '../state/apply/index.ts'
+import type { Auth, Author } from '../state/auth/index.ts'
 import { KeelsonError, type DiskSnapshot, type Later } from '../base/index.ts'
 import type {
   AlarmMember,
@@ -9,18 +9,18 @@ import type {
   LeaseTimeToLiveResponse,
   Member as MemberRecord,
   MemberListResponse,
-} from '../proto/messages.ts'
-import type { Lessor } from '../lease/index.ts'
-import type { Store, WatchHub } from '../mvcc/index.ts'
-import type { RaftStatus } from '../raft/index.ts'
-import type { MemberFigures } from './figures.ts'
-import type { Upkeep } from './upkeep.ts'
+} from '../proto/generated/messages.ts'
+import type { Lessor } from '../state/lease/index.ts'
+import type { Store, WatchHub } from '../state/mvcc/index.ts'
+import type { RaftStatus } from '../raft/core/index.ts'
+import type { MemberFigures } from './metrics/figures.ts'
+import type { Upkeep } from './upkeep/upkeep.ts'
 
-export type { ApplyReply } from '../apply/index.ts'
-export type { OperationFigures } from './apply-times.ts'
-export type { DurationFigures } from './durations.ts'
-export type { MemberFigures } from './figures.ts'
-export type { PeerFigures } from './peer-counts.ts'
+export type { ApplyReply } from '../state/apply/index.ts'
+export type { OperationFigures } from './metrics/apply-times.ts'
+export type { DurationFigures } from './metrics/durations.ts'
+export type { MemberFigures } from './metrics/figures.ts'
+export type { PeerFigures } from './metrics/peer-counts.ts'
 
 /** Why a member could not serve a call. The state's own refusals are MvccError and LeaseError. */
 export type MemberErrorCode =

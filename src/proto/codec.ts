@@ -1,7 +1,12 @@
-import { decoders } from './decoders.ts'
-import { encoders } from './encoders.ts'
+import { decoders } from './generated/decoders.ts'
+import { encoders } from './generated/encoders.ts'
 import { DecodeError } from './errors.ts'
-import { zeros, type EncodableMessage, type MessageName, type MessageTypes } from './messages.ts'
+import {
+  zeros,
+  type EncodableMessage,
+  type MessageName,
+  type MessageTypes,
+} from './generated/messages.ts'
 import { allocate } from './slab.ts'
 import { WireReader } from './wire-reader.ts'
 import { WireWriter } from './wire-writer.ts'

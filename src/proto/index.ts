@@ -10,7 +10,7 @@
  * It must never know what a message means, open a socket, or let messages.ts import anything: pure
  * rooms import that file alone.
  */
-export * from './messages.ts'
+export * from './generated/messages.ts'
 export { codec, type Codec } from './codec.ts'
 export * from './errors.ts'
 export { fromJson } from './from-json.ts'

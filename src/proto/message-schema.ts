@@ -1,6 +1,6 @@
-import type { MessageName } from './messages.ts'
+import type { MessageName } from './generated/messages.ts'
 import type { MessageSchema } from './schema.ts'
-import { messageFields } from './schemas.ts'
+import { messageFields } from './generated/schemas.ts'
 
 const schemas = new Map<string, MessageSchema>()
 

@@ -1,7 +1,7 @@
 import { codec, type Codec } from './codec.ts'
-import type { MessageName, Services } from './messages.ts'
+import type { MessageName, Services } from './generated/messages.ts'
 import type { MethodSchema } from './schema.ts'
-import { methodSchemas } from './schemas.ts'
+import { methodSchemas } from './generated/schemas.ts'
 
 /** The full proto name of a service, e.g. `etcdserverpb.KV`. */
 export type ServiceName = keyof Services

@@ -1,7 +1,7 @@
 import { never } from '../base/index.ts'
 import { JsonError } from './errors.ts'
 import { nestingMax } from './limits.ts'
-import { zeros, type Init, type MessageName, type MessageTypes } from './messages.ts'
+import { zeros, type Init, type MessageName, type MessageTypes } from './generated/messages.ts'
 import { messageSchema } from './message-schema.ts'
 import type { FieldSchema } from './schema.ts'
 

@@ -1,7 +1,7 @@
 import { DecodeError } from './errors.ts'
 import { setHalves, signedId, unsignedId } from './id-halves.ts'
 import { anyParts, nestingMax } from './limits.ts'
-import { noBytes, noItems } from './messages.ts'
+import { noBytes, noItems } from './generated/messages.ts'
 import { copyOf } from './slab.ts'
 
 /** A message that is being read: its fields may still be set. */

@@ -2,7 +2,7 @@ import { assert } from '../base/index.ts'
 import { EncodeError } from './errors.ts'
 import { highHalf, lowHalf, signedId } from './id-halves.ts'
 import { nestingMax } from './limits.ts'
-import { noBytes, type EncodedMessage } from './messages.ts'
+import { noBytes, type EncodedMessage } from './generated/messages.ts'
 import { textSize, varintSize } from './wire-sizes.ts'
 
 /**

@@ -1,8 +1,8 @@
 import type { Duplex } from 'node:stream'
-import type { Encodable } from '../proto/messages.ts'
+import type { Encodable } from '../proto/generated/messages.ts'
 import type { Method } from '../proto/index.ts'
 import type { ServiceTable } from './handler.ts'
-import type { ClientTls, DoorEvent, ServerTls } from './tls.ts'
+import type { ClientTls, DoorEvent, ServerTls } from './tls/options.ts'
 
 /** Server-side limits of one engine. */
 export interface ServerOptions {

@@ -1,5 +1,5 @@
 import type { Later } from '../base/index.ts'
-import type { Encodable, Services } from '../proto/messages.ts'
+import type { Encodable, Services } from '../proto/generated/messages.ts'
 import type { EncodedPieces } from './encoded-pieces.ts'
 
 /** What a handler knows of the call beside its messages. */

@@ -2,7 +2,7 @@ import { errorText, type Log } from '../base/index.ts'
 import { MemberError, type Member } from '../member/index.ts'
 import type { Method, RangeRequest } from '../proto/index.ts'
 import { RpcError, type ServiceTable } from '../rpc/index.ts'
-import { aroundCalls } from './around.ts'
+import { aroundCalls } from './interceptors.ts'
 import { asksForLeader } from './require-leader.ts'
 import { toRpcError } from './status.ts'
 

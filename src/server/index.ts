@@ -7,11 +7,11 @@
  * at one place (`status.ts`); no reply is given before what it says is so on this member. It must
  * never know the gRPC library, write the state, or hold state of its own beyond an open stream.
  */
-export { bcryptHasher } from './bcrypt-hasher.ts'
-export type { SignedTokens } from './callers.ts'
+export { bcryptHasher } from './auth/bcrypt-hasher.ts'
+export type { SignedTokens } from './auth/callers.ts'
 export { createServices } from './create-services.ts'
-export { jwtTokens } from './jwt.ts'
+export { jwtTokens } from './auth/jwt.ts'
 export type { ServiceOptions } from './options.ts'
-export type { PasswordHasher } from './password-checks.ts'
+export type { PasswordHasher } from './auth/password-checks.ts'
 export { API_VERSION, CLUSTER_VERSION } from './version.ts'
 export { WorkTimes } from './work-times.ts'

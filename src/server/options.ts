@@ -1,6 +1,6 @@
 import type { Clock, Log, Random } from '../base/index.ts'
-import type { CallerOptions } from './callers.ts'
-import type { PasswordHasher } from './password-checks.ts'
+import type { CallerOptions } from './auth/callers.ts'
+import type { PasswordHasher } from './auth/password-checks.ts'
 import type { WorkTimes } from './work-times.ts'
 
 /** What the services are told; names are those of etcd's flags. Times are milliseconds. */

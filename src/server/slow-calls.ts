@@ -1,6 +1,6 @@
 import { durationText, ThrottledLog, type Clock, type Log, type LogFields } from '../base/index.ts'
 import type { ServiceTable } from '../rpc/index.ts'
-import { aroundCalls } from './around.ts'
+import { aroundCalls } from './interceptors.ts'
 
 /** Whoever calls these wants to wait. */
 const MADE_TO_WAIT: ReadonlySet<string> = new Set([

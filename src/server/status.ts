@@ -1,10 +1,10 @@
-import { ApplyError } from '../apply/index.ts'
-import { AuthError, type AuthErrorCode } from '../auth/index.ts'
+import { ApplyError } from '../state/apply/index.ts'
+import { AuthError, type AuthErrorCode } from '../state/auth/index.ts'
 import { DiskError, NetworkError } from '../base/index.ts'
-import { LeaseError, type LeaseErrorCode } from '../lease/index.ts'
+import { LeaseError, type LeaseErrorCode } from '../state/lease/index.ts'
 import { MemberError, type MemberErrorCode } from '../member/index.ts'
-import { MembershipError, type MembershipErrorCode } from '../membership/index.ts'
-import { MvccError, type MvccErrorCode } from '../mvcc/index.ts'
+import { MembershipError, type MembershipErrorCode } from '../state/membership/index.ts'
+import { MvccError, type MvccErrorCode } from '../state/mvcc/index.ts'
 import { RpcError, type StatusName } from '../rpc/index.ts'
 
 type Answer = readonly [StatusName, string]

@@ -1,11 +1,11 @@
-import { createStateMachine, type StateMachine } from '../../src/apply/index.ts'
+import { createStateMachine, type StateMachine } from '../../src/state/apply/index.ts'
 import { EtcdBackup, writeBackup } from '../../src/backup/index.ts'
 import { restoreState, type RestoredState } from '../../src/backup/restore-state.ts'
 import { equalBytes, latin1ToBytes, type Clock, type DiskSnapshot } from '../../src/base/index.ts'
 import { realClock } from '../../src/member/real-world/index.ts'
-import { copyOf, restoredMachine } from '../apply/machine-world.ts'
-import { sourceOf } from '../bolt/random-database.ts'
-import { MemoryBackend } from '../mvcc/memory-world.ts'
+import { copyOf, restoredMachine } from '../state/apply/machine-world.ts'
+import { sourceOf } from './bolt/random-database.ts'
+import { MemoryBackend } from '../state/mvcc/memory-world.ts'
 
 /** Behind the database. */
 export const SUM_BYTES = 32

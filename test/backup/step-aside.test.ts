@@ -1,6 +1,6 @@
 import { constants, getPriority, setPriority } from 'node:os'
 import t from 'tap'
-import { stepAside } from '../../src/backup/step-aside.ts'
+import { stepAside } from '../../src/backup/lower-priority.ts'
 
 const { PRIORITY_BELOW_NORMAL, PRIORITY_LOW } = constants.priority
 

@@ -24,6 +24,7 @@ t.test('a bundle counts until a module is built after it', async (t) => {
   const cli = join(dist, 'src/cli')
   mkdirSync(cli, { recursive: true })
   mkdirSync(join(dist, 'bundle'))
+  mkdirSync(join(dist, 'build'))
   writeFileSync(join(dist, 'package.json'), '{ "type": "module" }')
   cpSync(built, join(cli, 'bundle.js'))
   const { isBundled, loadBundle } = (await import(
@@ -34,12 +35,12 @@ t.test('a bundle counts until a module is built after it', async (t) => {
     writeFileSync(join(dist, file), '')
     utimesSync(join(dist, file), seconds, seconds)
   }
-  touch('src/cli/.tsbuildinfo', 1000)
+  touch('build/cli.tsbuildinfo', 1000)
   t.notOk(isBundled(), 'there is none')
   t.equal(loadBundle(), undefined, 'and the modules are loaded')
   touch('bundle/entry', 1001)
   t.ok(isBundled())
-  touch('src/cli/.tsbuildinfo', 1002)
+  touch('build/cli.tsbuildinfo', 1002)
   t.notOk(isBundled(), 'it is not of these modules')
 })
 

@@ -6,7 +6,7 @@ import t, { type Test } from 'tap'
 import { connect, type Client } from '../../src/client/index.ts'
 import { realClock, realRandom } from '../../src/member/index.ts'
 import { http2Engine } from '../../src/rpc/http2/index.ts'
-import { freePorts } from '../../src/supervisor/index.ts'
+import { freePorts } from '../../src/member/supervisor/index.ts'
 import {
   MAIN,
   startKeelson,
@@ -15,7 +15,7 @@ import {
   until,
   type Program,
 } from '../cluster/processes.ts'
-import { ctlTool } from '../ctl/tools.ts'
+import { ctlTool } from './ctl/tools.ts'
 import { keelson } from './run-keelson.ts'
 
 // The commands and the client over a real socket, against one member.

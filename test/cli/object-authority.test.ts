@@ -2,7 +2,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { ObjectAuthority } from '../../src/cli/object-authority.ts'
+import { ObjectAuthority } from '../../src/kube/apiserver/pki/authority.ts'
 
 void t.test('members that start at once on one folder have one authority', async (t) => {
   const folder = join(t.testdir(), 'keys')

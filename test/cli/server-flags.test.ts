@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { SILENT_LOG } from '../../src/base/index.ts'
-import { authOptions } from '../../src/cli/auth-flags.ts'
-import { portsCanBeShared } from '../../src/cli/client-engine.ts'
-import { parseServerFlags } from '../../src/cli/parse-server-flags.ts'
-import { refuseFlags } from '../../src/cli/refuse-flags.ts'
-import { SERVER_FLAGS, type ServerFlags } from '../../src/cli/server-flags.ts'
-import { upkeepOptions } from '../../src/cli/upkeep-flags.ts'
+import { authOptions } from '../../src/cli/flags/auth-flags.ts'
+import { portsCanBeShared } from '../../src/cli/server/client-engine.ts'
+import { parseServerFlags } from '../../src/cli/flags/parse-server-flags.ts'
+import { refuseFlags } from '../../src/cli/flags/validate-flags.ts'
+import { SERVER_FLAGS, type ServerFlags } from '../../src/cli/flags/server-flags.ts'
+import { upkeepOptions } from '../../src/cli/flags/upkeep-flags.ts'
 
 // What `keelson server` makes of flags, variables and etcd's file.
 

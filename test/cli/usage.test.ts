@@ -1,8 +1,8 @@
 import t from 'tap'
 import { ClientError } from '../../src/client/index.ts'
-import { completeOwn } from '../../src/cli/complete.ts'
+import { completeOwn } from '../../src/cli/commands/complete.ts'
 import { explain } from '../../src/cli/explain.ts'
-import { clusterPicture, linesOnScreen, type MemberView } from '../../src/cli/up-screen.ts'
+import { clusterPicture, linesOnScreen, type MemberView } from '../../src/cli/local/up-screen.ts'
 import { temporaryDir } from '../cluster/processes.ts'
 import { keelson } from './run-keelson.ts'
 

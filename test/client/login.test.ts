@@ -2,8 +2,8 @@ import t from 'tap'
 import { connect, type Client, type Login } from '../../src/client/index.ts'
 import { method } from '../../src/proto/index.ts'
 import type { Channel } from '../../src/rpc/index.ts'
-import { createWorld, MemberCluster } from '../../src/sim/index.ts'
-import { SimChannel } from '../../src/sim/rpc-channel.ts'
+import { createWorld, MemberCluster } from '../../src/verify/sim/index.ts'
+import { SimChannel } from '../../src/verify/sim/network/rpc-channel.ts'
 
 // Clients of a cluster that wants to know who they are, on virtual time.
 

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { delimiter } from 'node:path'
 import t from 'tap'
 import { check, step } from './command-steps.ts'
-import { startObjects } from './object-client.ts'
+import { startObjects } from './kube/object-client.ts'
 import { temporaryDir } from './processes.ts'
 
 // With the Python that PYTHON names, else the one on PATH.

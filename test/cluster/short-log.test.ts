@@ -1,7 +1,7 @@
 import { readFileSync, renameSync, rmSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { walFiles } from '../../src/member/level-files.ts'
+import { walFiles } from '../../src/member/disk/level/files.ts'
 import { freePlace, serve } from './lone-member.ts'
 import { startKeelson, temporaryDir } from './processes.ts'
 import { persistently, present, startCluster } from './test-cluster.ts'

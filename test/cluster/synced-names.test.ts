@@ -5,8 +5,8 @@ import t, { type Test } from 'tap'
 import { seededRandom } from '../../src/base/index.ts'
 import { method } from '../../src/proto/index.ts'
 import { http2Engine } from '../../src/rpc/http2/index.ts'
-import { putOf } from '../mvcc/requests.ts'
-import { seedsOf } from '../mvcc/seeds.ts'
+import { putOf } from '../state/mvcc/requests.ts'
+import { seedsOf } from '../state/mvcc/seeds.ts'
 import { missing } from './etcdctl.ts'
 import { freePlace } from './lone-member.ts'
 import { MAIN, startProgram, temporaryDir, type Program } from './processes.ts'
@@ -84,8 +84,8 @@ t.test('S32: so are the folders, record and keys of a local cluster', { skip }, 
   const root = realpathSync(temporaryDir(t))
   const source = (path: string) => JSON.stringify(new URL(`../../src/${path}`, import.meta.url))
   const script = `
-    import { ObjectAuthority } from ${source('cli/object-authority.js')}
-    import { LocalCluster } from ${source('supervisor/index.js')}
+    import { ObjectAuthority } from ${source('kube/apiserver/pki/authority.js')}
+    import { LocalCluster } from ${source('member/supervisor/index.js')}
     const cluster = await LocalCluster.open(process.argv[1], { members: 1 })
     await ObjectAuthority.tokenKey(cluster.dir + '/keys')
     await cluster.start(60_000).finally(() => cluster.stop(10_000))`

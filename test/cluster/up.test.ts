@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { method } from '../../src/proto/index.ts'
 import { http2Engine } from '../../src/rpc/http2/index.ts'
-import { freePorts, type ClusterRecord } from '../../src/supervisor/index.ts'
+import { freePorts, type ClusterRecord } from '../../src/member/supervisor/index.ts'
 import { countOf, errorsIn, readLog } from './log-lines.ts'
 import {
   isAlive,

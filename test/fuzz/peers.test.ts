@@ -7,15 +7,15 @@ import {
   type PeerHandler,
   type PeerLink,
 } from '../../src/base/index.ts'
-import { unpackRecords } from '../../src/member/snapshot-chunks.ts'
+import { unpackRecords } from '../../src/member/loop/snapshot-chunks.ts'
 import { realClock } from '../../src/member/real-world/index.ts'
-import { createRaft, LostLogError, type Raft, type Ready } from '../../src/raft/index.ts'
-import { createPeerTransport, type PeerHandlers } from '../../src/transport/index.ts'
-import { encodeEnvelope, packMessages } from '../../src/transport/peer-envelope.ts'
-import { encodeMessage } from '../../src/transport/raft-wire.ts'
-import { encodeSnapshot } from '../../src/transport/snapshot-stream.ts'
-import { MemoryLog } from '../raft/memory-log.ts'
-import { MessageMaker } from '../transport/random-message.ts'
+import { createRaft, LostLogError, type Raft, type Ready } from '../../src/raft/core/index.ts'
+import { createPeerTransport, type PeerHandlers } from '../../src/raft/transport/index.ts'
+import { encodeEnvelope, packMessages } from '../../src/raft/transport/peer-envelope.ts'
+import { encodeMessage } from '../../src/raft/transport/raft-wire.ts'
+import { encodeSnapshot } from '../../src/raft/transport/snapshot-stream.ts'
+import { MemoryLog } from '../raft/core/memory-log.ts'
+import { MessageMaker } from '../raft/transport/random-message.ts'
 import { fuzz, inputsAt, mutated, pick, random } from './fuzzing.ts'
 
 // What comes in at a member's address for peers: frames, calls and states, from members and from

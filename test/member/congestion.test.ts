@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Congestion } from '../../src/member/congestion.ts'
+import { Congestion } from '../../src/member/loop/congestion.ts'
 
 const WAIT_MS = 1000
 

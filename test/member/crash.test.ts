@@ -1,9 +1,9 @@
 import t from 'tap'
 import { latin1ToBytes } from '../../src/base/index.ts'
 import type { RunningMember } from '../../src/member/index.ts'
-import { range } from '../../src/mvcc/index.ts'
-import { rangeOf } from '../mvcc/requests.ts'
-import { seedsOf } from '../mvcc/seeds.ts'
+import { range } from '../../src/state/mvcc/index.ts'
+import { rangeOf } from '../state/mvcc/requests.ts'
+import { seedsOf } from '../state/mvcc/seeds.ts'
 import { MemberRig } from './member-rig.ts'
 
 t.setTimeout(300_000)

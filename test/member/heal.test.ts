@@ -8,11 +8,11 @@ import {
   type Disk,
   type DiskStore,
 } from '../../src/base/index.ts'
-import { noteDoubt } from '../../src/member/doubt.ts'
-import { noteCut } from '../../src/member/log-cut.ts'
+import { noteDoubt } from '../../src/member/repair/rebuild-marker.ts'
+import { noteCut } from '../../src/member/repair/log-cut.ts'
 import { AlarmType } from '../../src/proto/index.ts'
-import { shownAlarms } from '../../src/server/shown-alarms.ts'
-import { seedsOf } from '../mvcc/seeds.ts'
+import { shownAlarms } from '../../src/server/services/shown-alarms.ts'
+import { seedsOf } from '../state/mvcc/seeds.ts'
 import { MemberRig } from './member-rig.ts'
 
 t.setTimeout(300_000)

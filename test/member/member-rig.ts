@@ -1,13 +1,13 @@
 import { equalBytes, latin1ToBytes } from '../../src/base/index.ts'
 import type { MembershipWish, RunningMember } from '../../src/member/index.ts'
-import { range } from '../../src/mvcc/index.ts'
+import { range } from '../../src/state/mvcc/index.ts'
 import {
   createWorld,
   MemberCluster,
   type MemberClusterOptions,
   type World,
-} from '../../src/sim/index.ts'
-import { plainKv, rangeOf } from '../mvcc/requests.ts'
+} from '../../src/verify/sim/index.ts'
+import { plainKv, rangeOf } from '../state/mvcc/requests.ts'
 
 const START_MS = 30_000
 

@@ -1,10 +1,10 @@
 import t from 'tap'
 import { KeelsonError, NetworkError } from '../../src/base/index.ts'
-import { noteDoubt } from '../../src/member/doubt.ts'
+import { noteDoubt } from '../../src/member/repair/rebuild-marker.ts'
 import { readSurvivor, recoverAlone } from '../../src/member/index.ts'
-import { sealLine } from '../../src/member/kept-file.ts'
-import type { MemberClusterOptions } from '../../src/sim/index.ts'
-import { seedsOf } from '../mvcc/seeds.ts'
+import { sealLine } from '../../src/member/disk/checksummed-file.ts'
+import type { MemberClusterOptions } from '../../src/verify/sim/index.ts'
+import { seedsOf } from '../state/mvcc/seeds.ts'
 import { MemberRig } from './member-rig.ts'
 
 t.setTimeout(300_000)

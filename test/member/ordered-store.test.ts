@@ -11,13 +11,13 @@ import {
   type DiskWrite,
   type Random,
 } from '../../src/base/index.ts'
-import { openOrdered } from '../../src/member/ordered-store.ts'
-import { openStateStore } from '../../src/member/summed-store.ts'
-import { pageKey } from '../../src/mvcc/page.ts'
-import { MemoryDisk } from '../../src/sim/memory-disk.ts'
-import { LevelFactory, rushingClock } from '../disk/disk-kinds.ts'
-import { oneOf } from '../mvcc/random-requests.ts'
-import { seedsOf } from '../mvcc/seeds.ts'
+import { openOrdered } from '../../src/member/disk/ordered-store.ts'
+import { openStateStore } from '../../src/member/disk/summed-store.ts'
+import { pageKey } from '../../src/state/mvcc/history/page.ts'
+import { MemoryDisk } from '../../src/verify/sim/disk/memory-disk.ts'
+import { LevelFactory, rushingClock } from './disk/disk-kinds.ts'
+import { oneOf } from '../state/mvcc/random-requests.ts'
+import { seedsOf } from '../state/mvcc/seeds.ts'
 
 const POSITION = latin1ToBytes('aposition')
 /** What a flush saves each time, and a rare one beside. */

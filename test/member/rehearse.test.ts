@@ -1,6 +1,6 @@
 import t from 'tap'
 // No one else's business, so the door does not show it.
-import { rehearse } from '../../src/member/rehearse.ts'
+import { rehearse } from '../../src/member/upkeep/warm-up.ts'
 
 t.test('a rehearsal gives way to others all the time, and ends', async (t) => {
   const rounds: (() => void)[] = []

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { latin1ToBytes } from '../../src/base/index.ts'
-import { RequestEncoder } from '../../src/member/request-encoder.ts'
+import { RequestEncoder } from '../../src/member/loop/request-encoder.ts'
 import { codec } from '../../src/proto/index.ts'
 
 const requestCodec = codec('etcdserverpb.InternalRaftRequest')

@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { Disk } from '../../src/base/index.ts'
-import { readSealed } from '../../src/member/kept-file.ts'
-import { readPromised } from '../../src/member/promises.ts'
+import { readSealed } from '../../src/member/disk/checksummed-file.ts'
+import { readPromised } from '../../src/member/disk/vote-file.ts'
 import { MemberRig } from './member-rig.ts'
 
 t.setTimeout(300_000)

@@ -7,8 +7,8 @@ import {
   type MemberOptions,
   type RunningMember,
 } from '../../src/member/index.ts'
-import { createWorld, type World } from '../../src/sim/index.ts'
-import { seedsOf } from '../mvcc/seeds.ts'
+import { createWorld, type World } from '../../src/verify/sim/index.ts'
+import { seedsOf } from '../state/mvcc/seeds.ts'
 import { MemberRig } from './member-rig.ts'
 
 t.setTimeout(300_000)

@@ -7,8 +7,8 @@ import {
   type DiskWrite,
   type VisitRecord,
 } from '../../src/base/index.ts'
-import { makeCurrent } from '../../src/member/state.ts'
-import { openStateStore } from '../../src/member/summed-store.ts'
+import { makeCurrent } from '../../src/member/disk/state.ts'
+import { openStateStore } from '../../src/member/disk/summed-store.ts'
 import { MemberRig } from './member-rig.ts'
 
 t.setTimeout(100_000)

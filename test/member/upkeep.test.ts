@@ -1,7 +1,7 @@
 import t from 'tap'
 import { aroundStore, latin1ToBytes, sleep, type Disk } from '../../src/base/index.ts'
-import { compactionPlan } from '../../src/member/auto-compaction.ts'
-import { membersAtOdds, type Finding } from '../../src/member/corruption-check.ts'
+import { compactionPlan } from '../../src/member/upkeep/auto-compaction.ts'
+import { membersAtOdds, type Finding } from '../../src/member/repair/corruption-check.ts'
 import type { RunningMember } from '../../src/member/index.ts'
 import { MemberRig } from './member-rig.ts'
 

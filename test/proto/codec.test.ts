@@ -28,8 +28,8 @@ import {
   type Services,
   type TxnRequest,
 } from '../../src/proto/index.ts'
-import { generatedTexts } from '../../src/proto/generated-texts.ts'
-import { loadRoot } from '../../src/proto/root.ts'
+import { generatedTexts } from '../../src/proto/generator/generated-texts.ts'
+import { loadRoot } from '../../src/proto/generator/root.ts'
 import {
   fromReflection,
   randomBytes,
@@ -388,7 +388,7 @@ void t.test('id-fields names 64-bit fields that exist', (t) => {
 
 void t.test('the generated files are what the .proto files give', async (t) => {
   for (const [file, text] of await generatedTexts()) {
-    const path = fileURLToPath(new URL(`../../../src/proto/${file}`, import.meta.url))
+    const path = fileURLToPath(new URL(`../../../src/proto/generated/${file}`, import.meta.url))
     t.ok(readFileSync(path, 'utf8') === text, `${file}, else: npm run proto`)
   }
 })

@@ -1,7 +1,7 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import t from 'tap'
 import { method } from '../../src/proto/index.ts'
-import { ReadTurns } from '../../src/rpc/read-turns.ts'
+import { ReadTurns } from '../../src/rpc/listener/read-turns.ts'
 import { connectOptions, listenUrl, serverOptions, threaded } from './test-services.ts'
 
 const CHUNK_BYTES = 64 * 1024

@@ -2,7 +2,7 @@ import t from 'tap'
 import { seededRandom } from '../../src/base/index.ts'
 import { codec, method, type RangeResponse } from '../../src/proto/index.ts'
 import { http2Engine } from '../../src/rpc/http2/index.ts'
-import { Http2Server } from '../../src/rpc/http2/server.ts'
+import { Http2Server } from '../../src/rpc/http2/server/server.ts'
 import {
   EncodedPieces,
   RpcError,
@@ -18,7 +18,7 @@ import { Outbox } from '../../src/rpc/threads/outbox.ts'
 import { Down, errorBytes, errorOf, originText, Up } from '../../src/rpc/threads/records.ts'
 import { Collector } from '../../src/rpc/threads/collector.ts'
 import { ConnectionThread } from '../../src/rpc/threads/thread.ts'
-import { ReadTurns } from '../../src/rpc/read-turns.ts'
+import { ReadTurns } from '../../src/rpc/listener/read-turns.ts'
 import { routesOf } from '../../src/rpc/route.ts'
 import { RawPeer, settings, wholeCall } from './http2/raw-peer.ts'
 import { serverOptions, testServices, threaded, until } from './test-services.ts'

@@ -1,11 +1,11 @@
 import t from 'tap'
 import { latin1ToBytes } from '../../src/base/index.ts'
 import type { ProposedRequest, RunningMember } from '../../src/member/index.ts'
-import { range } from '../../src/mvcc/index.ts'
-import type { MemberClusterOptions } from '../../src/sim/index.ts'
+import { range } from '../../src/state/mvcc/index.ts'
+import type { MemberClusterOptions } from '../../src/verify/sim/index.ts'
 import { MemberRig } from '../member/member-rig.ts'
-import { rangeOf } from '../mvcc/requests.ts'
-import { seedsOf } from '../mvcc/seeds.ts'
+import { rangeOf } from '../state/mvcc/requests.ts'
+import { seedsOf } from '../state/mvcc/seeds.ts'
 
 t.setTimeout(300_000)
 

@@ -4,7 +4,7 @@ import {
   type MemberFault,
   type MemberRunOptions,
   type SeedReport,
-} from '../../src/sim/index.ts'
+} from '../../src/verify/sim/index.ts'
 
 t.setTimeout(600_000)
 

@@ -1,6 +1,6 @@
 import t from 'tap'
-import { findMutant, passesSound } from '../mutants/find-mutant.ts'
-import { MUTANTS } from '../mutants/mutants.ts'
+import { findMutant, passesSound } from '../verify/mutants/find-mutant.ts'
+import { MUTANTS } from '../verify/mutants/mutants.ts'
 
 t.setTimeout(600_000)
 

@@ -1,7 +1,10 @@
 import t from 'tap'
 import { restoreState } from '../../src/backup/restore-state.ts'
 import { sleep } from '../../src/base/index.ts'
-import { ALL_KEYS, ignoreFaults, judgeRun, readMember } from '../../src/chaos/index.ts'
+import { ALL_KEYS } from '../../src/verify/workloads/random-operation.ts'
+import { ignoreFaults } from '../../src/verify/workloads/lease-load.ts'
+import { judgeRun } from '../../src/verify/judge/judge-run.ts'
+import { readMember } from '../../src/verify/workloads/member-state.ts'
 import type { Client } from '../../src/client/index.ts'
 import {
   EventHistory,
@@ -9,13 +12,13 @@ import {
   judgeRevisions,
   type MemberState,
   type RevisionSeen,
-} from '../../src/judge/index.ts'
+} from '../../src/verify/judge/index.ts'
 import { restoreMember, sha1 } from '../../src/member/index.ts'
-import { between } from '../../src/sim/index.ts'
-import { MemberLoad } from '../../src/sim/member-load.ts'
+import { between } from '../../src/verify/sim/index.ts'
+import { MemberLoad } from '../../src/verify/sim/members/load.ts'
 import { openBackup } from '../backup/memory-backup.ts'
 import { MemberRig } from '../member/member-rig.ts'
-import { seedsOf } from '../mvcc/seeds.ts'
+import { seedsOf } from '../state/mvcc/seeds.ts'
 
 t.setTimeout(300_000)
 

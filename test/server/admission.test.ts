@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { ApplyError } from '../../src/apply/index.ts'
+import { ApplyError } from '../../src/state/apply/index.ts'
 import { DiskError, Later, NetworkError, SILENT_LOG, type LogFields } from '../../src/base/index.ts'
-import { AuthError, type AuthErrorCode } from '../../src/auth/index.ts'
-import { LeaseError, type LeaseErrorCode } from '../../src/lease/index.ts'
+import { AuthError, type AuthErrorCode } from '../../src/state/auth/index.ts'
+import { LeaseError, type LeaseErrorCode } from '../../src/state/lease/index.ts'
 import { MemberError, type MemberErrorCode } from '../../src/member/index.ts'
-import { MvccError, type MvccErrorCode } from '../../src/mvcc/index.ts'
+import { MvccError, type MvccErrorCode } from '../../src/state/mvcc/index.ts'
 import { codec } from '../../src/proto/index.ts'
 import {
   EncodedPieces,

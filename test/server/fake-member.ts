@@ -5,8 +5,8 @@ import {
   type MemberFigures,
   type MemberStatus,
 } from '../../src/member/index.ts'
-import { storeFigures } from '../../src/member/figures.ts'
-import { HubWorld } from '../mvcc/watch-fixture.ts'
+import { storeFigures } from '../../src/member/metrics/figures.ts'
+import { HubWorld } from '../state/mvcc/watch-fixture.ts'
 
 const milliseconds = (first: number, count: number) =>
   new Durations(doubling(first, count)).figures()

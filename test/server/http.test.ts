@@ -21,7 +21,7 @@ import {
   HttpSite,
   startHttpServer,
 } from '../../src/server/http/index.ts'
-import { put } from '../mvcc/watch-fixture.ts'
+import { put } from '../state/mvcc/watch-fixture.ts'
 import { FakeMember } from './fake-member.ts'
 
 async function start(t: Test) {

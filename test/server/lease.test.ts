@@ -1,6 +1,6 @@
 import t from 'tap'
 import { latin1ToBytes, seededRandom, type Clock } from '../../src/base/index.ts'
-import { Lessor } from '../../src/lease/index.ts'
+import { Lessor } from '../../src/state/lease/index.ts'
 import type { Member } from '../../src/member/index.ts'
 import {
   codec,
@@ -8,9 +8,9 @@ import {
   type LeaseTimeToLiveResponse,
 } from '../../src/proto/index.ts'
 import type { CallContext, EncodedPieces } from '../../src/rpc/index.ts'
-import type { Callers } from '../../src/server/callers.ts'
-import { createLeaseService } from '../../src/server/lease.ts'
-import { MemoryBackend } from '../mvcc/memory-world.ts'
+import type { Callers } from '../../src/server/auth/callers.ts'
+import { createLeaseService } from '../../src/server/services/lease.ts'
+import { MemoryBackend } from '../state/mvcc/memory-world.ts'
 import { SlowClock } from './slow-clock.ts'
 
 const LEASES = 3000

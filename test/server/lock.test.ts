@@ -11,10 +11,10 @@ import {
 } from '../../src/base/index.ts'
 import type { RunningMember } from '../../src/member/index.ts'
 import { method } from '../../src/proto/index.ts'
-import { CreationQueue } from '../../src/server/creation-queue.ts'
-import { createWorld, MemberCluster, type World } from '../../src/sim/index.ts'
-import { SimChannel } from '../../src/sim/rpc-channel.ts'
-import { del, HubWorld, put } from '../mvcc/watch-fixture.ts'
+import { CreationQueue } from '../../src/server/services/creation-queue.ts'
+import { createWorld, MemberCluster, type World } from '../../src/verify/sim/index.ts'
+import { SimChannel } from '../../src/verify/sim/network/rpc-channel.ts'
+import { del, HubWorld, put } from '../state/mvcc/watch-fixture.ts'
 
 const LOCK = method('v3lockpb.Lock', 'Lock')
 const UNLOCK = method('v3lockpb.Lock', 'Unlock')

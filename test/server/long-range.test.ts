@@ -1,7 +1,7 @@
 import t from 'tap'
 import { seededRandom, Turns, type Clock, type Random } from '../../src/base/index.ts'
 import { MemberError, type Member } from '../../src/member/index.ts'
-import { range, type Store } from '../../src/mvcc/index.ts'
+import { range, type Store } from '../../src/state/mvcc/index.ts'
 import {
   codec,
   type RangeRequest,
@@ -9,11 +9,11 @@ import {
   type RangeStreamResponse,
 } from '../../src/proto/index.ts'
 import type { CallContext, EncodedPieces, ReplySink } from '../../src/rpc/index.ts'
-import { createKvService } from '../../src/server/kv.ts'
-import { isLongRange, longRange } from '../../src/server/long-range.ts'
-import { MemoryBackend, MemoryLeases, restoredStore } from '../mvcc/memory-world.ts'
-import { allKeys, deleteOf, putOf, rangeOf } from '../mvcc/requests.ts'
-import { seedsOf } from '../mvcc/seeds.ts'
+import { createKvService } from '../../src/server/services/kv.ts'
+import { isLongRange, longRange } from '../../src/server/services/long-range.ts'
+import { MemoryBackend, MemoryLeases, restoredStore } from '../state/mvcc/memory-world.ts'
+import { allKeys, deleteOf, putOf, rangeOf } from '../state/mvcc/requests.ts'
+import { seedsOf } from '../state/mvcc/seeds.ts'
 import { SlowClock } from './slow-clock.ts'
 
 const reply = codec('etcdserverpb.RangeResponse')

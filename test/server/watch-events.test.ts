@@ -1,11 +1,11 @@
 import t from 'tap'
 import { seededRandom } from '../../src/base/index.ts'
-import { readHistory } from '../../src/mvcc/index.ts'
+import { readHistory } from '../../src/state/mvcc/index.ts'
 import { codec } from '../../src/proto/index.ts'
-import { joinReply, wireEvents } from '../../src/server/watch-events.ts'
-import { fragments } from '../../src/server/watch-fragments.ts'
-import { seedsOf } from '../mvcc/seeds.ts'
-import { HubWorld, write } from '../mvcc/watch-fixture.ts'
+import { joinReply, wireEvents } from '../../src/server/services/watch/events.ts'
+import { fragments } from '../../src/server/services/watch/fragments.ts'
+import { seedsOf } from '../state/mvcc/seeds.ts'
+import { HubWorld, write } from '../state/mvcc/watch-fixture.ts'
 
 const replyCodec = codec('etcdserverpb.WatchResponse')
 

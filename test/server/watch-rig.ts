@@ -10,9 +10,12 @@ import {
   type WatchResponse,
 } from '../../src/proto/index.ts'
 import type { CallContext, ReplySink } from '../../src/rpc/index.ts'
-import { createWatchService, type WatchServiceOptions } from '../../src/server/watch.ts'
+import {
+  createWatchService,
+  type WatchServiceOptions,
+} from '../../src/server/services/watch/watch.ts'
 import { ManualClock } from '../base/manual-clock.ts'
-import { HubWorld } from '../mvcc/watch-fixture.ts'
+import { HubWorld } from '../state/mvcc/watch-fixture.ts'
 
 /** Requests that a test sends one by one. */
 export class Requests implements AsyncIterable<WatchRequest> {

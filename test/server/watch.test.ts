@@ -2,9 +2,9 @@ import t from 'tap'
 import { seededRandom } from '../../src/base/index.ts'
 import { codec, EncodedMessage, type Event, type Init } from '../../src/proto/index.ts'
 import { RpcError } from '../../src/rpc/index.ts'
-import { fragments, type EventsReply } from '../../src/server/watch-fragments.ts'
-import { seedsOf } from '../mvcc/seeds.ts'
-import { copyStore, del, HubWorld, put, write } from '../mvcc/watch-fixture.ts'
+import { fragments, type EventsReply } from '../../src/server/services/watch/fragments.ts'
+import { seedsOf } from '../state/mvcc/seeds.ts'
+import { copyStore, del, HubWorld, put, write } from '../state/mvcc/watch-fixture.ts'
 import { base64, Rig, type Call } from './watch-rig.ts'
 
 const PREFIX_G = { range_end: base64('h') }

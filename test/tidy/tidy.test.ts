@@ -3,94 +3,84 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import t from 'tap'
 
-// The rules of the house that neither the compiler nor the linter can see.
+// Rules of the tree that neither the compiler nor the linter checks.
 
 const sources = files('src')
 const tests = files('test')
 
-/** Room -> rooms it may import. `*` is all but cli. */
-const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
-  base: [],
-  proto: ['base'],
-  raft: ['base'],
-  mvcc: ['base', 'proto'],
-  lease: ['base', 'proto'],
-  membership: ['base', 'proto'],
-  auth: ['mvcc', 'base', 'proto'],
-  apply: ['mvcc', 'lease', 'membership', 'auth', 'base', 'proto'],
-  raftlog: ['raft', 'base', 'proto'],
-  rpc: ['base', 'proto'],
-  transport: ['raft', 'raftlog', 'rpc', 'proto', 'base'],
-  member: [
-    ...['base', 'proto', 'raft', 'mvcc', 'lease', 'membership', 'auth'],
-    ...['apply', 'raftlog', 'rpc', 'transport'],
-  ],
-  bolt: ['base'],
-  backup: ['bolt', 'member', 'apply', 'auth', 'mvcc', 'lease', 'proto', 'base'],
-  server: [
-    'backup',
-    'member',
-    'mvcc',
-    'lease',
-    'membership',
-    'auth',
-    'apply',
-    'rpc',
-    'proto',
-    'base',
-  ],
-  client: ['proto', 'rpc', 'base'],
-  migrate: ['client', 'proto', 'base'],
-  object: ['client', 'proto', 'base'],
-  ctl: ['backup', 'migrate', 'client', 'proto', 'rpc', 'base'],
-  supervisor: ['base'],
-  judge: ['base', 'proto', 'client'],
-  bench: ['base', 'proto', 'rpc', 'supervisor'],
-  chaos: ['*'],
-  sim: ['*'],
-  cli: ['*', 'cli'],
-}
+/** The top-level folders of src/. Each imports only from those before it. */
+const LAYERS = [
+  'base',
+  'proto',
+  'rpc',
+  'raft',
+  'state',
+  'member',
+  'backup',
+  'server',
+  'client',
+  'kube',
+  'verify',
+  'cli',
+]
 
-const PURE = new Set(['bolt', 'raft', 'mvcc', 'lease', 'membership', 'auth', 'apply'])
+/** Folders without clock, randomness, I/O or promises. */
+const PURE = ['src/raft/core/', 'src/state/', 'src/backup/bolt/']
+const MESSAGE_TYPES = 'src/proto/generated/messages.ts'
 
-t.test('rooms import only what they may', (t) => {
-  for (const file of sources) {
-    const room = roomOf(file)
-    const allowed = MAY_IMPORT[room]
-    t.ok(allowed, `${room} is in the import table`)
-    for (const target of imports(file)) {
-      if (!target.startsWith('src/')) continue
-      const other = roomOf(target)
-      const all = allowed?.includes('*') === true && other !== 'cli'
-      if (other === room || all || allowed?.includes(other) === true) continue
-      t.fail(`${file} imports ${target}: ${room} may not know ${other}`)
+t.test('a folder imports only from the folders before it', (t) => {
+  t.strictSame([...new Set(sources.map(layerOf))].toSorted(), LAYERS.toSorted())
+  const upward = edges().filter(
+    ([file, target]) => LAYERS.indexOf(layerOf(target)) > LAYERS.indexOf(layerOf(file)),
+  )
+  t.strictSame(upward, [])
+  t.end()
+})
+
+t.test('a project imports only from the projects that its tsconfig.json references', (t) => {
+  const unlisted = edges().filter(([file, target]) => {
+    const project = projectOf(file)
+    const { references = [] } = JSON.parse(readFileSync(`${project}/tsconfig.json`, 'utf8')) as {
+      references?: { path: string }[]
     }
+    const allowed = [project, ...references.map(({ path }) => join(project, path))]
+    return !allowed.includes(projectOf(target))
+  })
+  t.strictSame(unlisted, [])
+  t.end()
+})
+
+t.test('a folder of the store is imported through an index.ts', (t) => {
+  // kube/ is imported file by file, so that a member loads the API only on first use.
+  const direct = edges().filter(
+    ([file, target]) =>
+      projectOf(file) !== projectOf(target) &&
+      layerOf(target) !== 'kube' &&
+      !target.endsWith('/index.ts') &&
+      target !== MESSAGE_TYPES,
+  )
+  t.strictSame(direct, [])
+  t.end()
+})
+
+t.test('pure folders use no library, no Node module and no codec', (t) => {
+  for (const file of sources.filter((name) => PURE.some((folder) => name.startsWith(folder)))) {
+    const impure = imports(file).filter(
+      (target) => !['src/base/', MESSAGE_TYPES, ...PURE].some((start) => target.startsWith(start)),
+    )
+    t.strictSame(impure, [], `${file} imports only pure code`)
+    t.notMatch(readFileSync(file, 'utf8'), /\basync\b|\bawait\b/, `${file} is synchronous`)
   }
   t.end()
 })
 
-t.test('a room is entered by its door', (t) => {
-  for (const file of sources) {
-    for (const target of imports(file)) {
-      if (!target.startsWith('src/') || roomOf(target) === roomOf(file)) continue
-      // Pure rooms take the message types alone, which import nothing.
-      const isDoor = /(^|\/)index\.ts$/.test(target) || target === 'src/proto/messages.ts'
-      if (!isDoor) t.fail(`${file} imports ${target}, past the door of that room`)
-    }
+t.test('no folder holds more than 32 files', (t) => {
+  const counts = new Map<string, number>()
+  for (const file of [...sources, ...tests]) {
+    counts.set(dirname(file), (counts.get(dirname(file)) ?? 0) + 1)
   }
-  t.pass('every import was looked at')
-  t.end()
-})
-
-t.test('pure rooms take no library, no Node module and no codec', (t) => {
-  for (const file of sources.filter((name) => PURE.has(roomOf(name)))) {
-    for (const target of imports(file)) {
-      const pure = target.startsWith('src/') && (roomOf(target) !== 'proto' || isTypes(target))
-      if (!pure) t.fail(`${file} imports ${target}`)
-    }
-    const text = readFileSync(file, 'utf8')
-    t.notMatch(text, /\basync\b|\bawait\b/, `${file} waits for nothing`)
-  }
+  const crowded = [...counts].filter(([, count]) => count > 32)
+  t.strictSame(crowded, [])
   t.end()
 })
 
@@ -108,33 +98,21 @@ t.test('no command but those that sign certificates loads what does', (t) => {
   for (const file of loaded) {
     if (file.startsWith('src/')) for (const target of loads(file)) loaded.add(target)
   }
-  t.ok(loaded.has('src/cli/up.ts'))
+  t.ok(loaded.has('src/cli/commands/up.ts'))
   t.notOk(loaded.has('@peculiar/x509'))
   t.end()
 })
 
-t.test('every room has a door that says what it is for, and a line in the architecture', (t) => {
+t.test('ARCHITECTURE.md names every top-level folder', (t) => {
   const architecture = readFileSync('ARCHITECTURE.md', 'utf8')
-  for (const room of readdirSync('src', { withFileTypes: true })) {
-    if (!room.isDirectory()) continue
-    if (room.name !== 'cli') {
-      const door = join('src', room.name, 'index.ts')
-      t.ok(existsSync(door), `${door} exists`)
-      if (existsSync(door)) {
-        const comment = /^\/\*\*[\s\S]*?\*\//.exec(readFileSync(door, 'utf8'))?.[0] ?? ''
-        t.ok(comment.split('\n').length >= 5, `${door} opens with its purpose`)
-      }
-    }
-    t.match(architecture, `src/${room.name}/`, `ARCHITECTURE.md names src/${room.name}/`)
-  }
+  for (const layer of LAYERS) t.match(architecture, `src/${layer}/`)
   t.end()
 })
 
 t.test('every source file is used', (t) => {
   const used = new Set([...sources, ...tests].flatMap(imports))
   // Started by their path, not imported.
-  const programs =
-    /(^|\/)(index|main|generate|generator|measure|put-thread|shifted-clock|sync-loop)\.ts$/
+  const programs = /(^|\/)(index|main|generate|generator|put-thread|shifted-clock|sync-loop)\.ts$/
   for (const file of sources) {
     if (!programs.test(file) && !used.has(file)) t.fail(`nothing imports ${file}`)
   }
@@ -149,7 +127,7 @@ t.test('nobody but the two who make certificates for tests has a private key in 
   })
   t.equal(found.error, undefined)
   t.strictSame(found.stdout.split('\n').filter(Boolean), [
-    'src/cli/certificates.ts',
+    'src/kube/apiserver/pki/certificates.ts',
     'test/rpc/certificates.ts',
   ])
   t.end()
@@ -185,12 +163,23 @@ function files(folder: string): string[] {
     .toSorted()
 }
 
-function roomOf(file: string): string {
+function layerOf(file: string): string {
   return file.split('/')[1] ?? ''
 }
 
-function isTypes(file: string): boolean {
-  return file === 'src/proto/messages.ts'
+/** The nearest folder that has a tsconfig.json. */
+function projectOf(path: string): string {
+  const folder = dirname(path)
+  return existsSync(`${folder}/tsconfig.json`) ? folder : projectOf(folder)
+}
+
+/** Every import of one source file by another, including imports of types. */
+function edges(): [file: string, target: string][] {
+  return sources.flatMap((file) =>
+    imports(file)
+      .filter((target) => sources.includes(target))
+      .map((target): [string, string] => [file, target]),
+  )
 }
 
 /** What comes with a file at once: neither types nor what it imports where it needs it. */

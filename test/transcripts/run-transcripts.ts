@@ -14,7 +14,8 @@ export type RunCommand = (command: string) => readonly string[]
  * happened. `begin` makes a new script for each. With REWRITE=1 the answers are recorded anew.
  */
 export function runTranscripts(folder: string, countMin: number, begin: () => RunCommand): void {
-  const files = readdirSync(`${root}${folder}`).filter((file) => file.endsWith('.txt'))
+  const names = readdirSync(`${root}${folder}`, { recursive: true, encoding: 'utf8' })
+  const files = names.filter((file) => file.endsWith('.txt'))
   t.ok(files.length >= countMin, 'there are transcripts')
   for (const file of files) {
     t.test(`what ${folder}/${file} says`, (t) => {

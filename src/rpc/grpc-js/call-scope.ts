@@ -1,6 +1,6 @@
 import type { Metadata } from '@grpc/grpc-js'
 import type { PeerCertificate } from 'node:tls'
-import { commonNameIn } from '../common-name.ts'
+import { commonNameIn } from '../tls/common-name.ts'
 import type { CallContext } from '../handler.ts'
 import { RpcError } from '../status.ts'
 import { plainMetadata } from './metadata.ts'

@@ -19,9 +19,9 @@ import {
   resolveAgainMs,
   streamWindowBytes,
 } from '../limits.ts'
-import { identityCheck } from '../server-identity.ts'
+import { identityCheck } from '../tls/server-identity.ts'
 import { RpcError } from '../status.ts'
-import type { ClientTls } from '../tls.ts'
+import type { ClientTls } from '../tls/options.ts'
 import { asBuffer, sameBytes } from './bytes.ts'
 import { GrpcJsClientStream } from './client-stream.ts'
 import { rpcErrorOf } from './incoming-status.ts'

@@ -2,12 +2,12 @@ import { Server, ServerCredentials, type ServerOptions as LibraryOptions } from 
 import { constants, type ServerHttp2Session } from 'node:http2'
 import type { Socket } from 'node:net'
 import type { RpcServer, ServerOptions, Traffic } from '../engine.ts'
-import { FrontDoor } from '../front-door.ts'
+import { FrontDoor } from '../listener/acceptor.ts'
 import type { ServiceTable } from '../handler.ts'
 import { connectionWindowBytes, streamWindowBytes } from '../limits.ts'
 import { PingPolicy } from '../ping-policy.ts'
 import { routesOf, type Route } from '../route.ts'
-import { TrafficCount } from '../traffic-count.ts'
+import { TrafficCount } from '../listener/traffic-count.ts'
 import { asBuffer, sameBytes } from './bytes.ts'
 import {
   answerUnknown,

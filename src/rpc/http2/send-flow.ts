@@ -7,8 +7,8 @@ import {
   FrameType,
   WINDOW_DEFAULT,
   WINDOW_MAX,
-} from './frames.ts'
-import type { FrameWriter } from './frame-writer.ts'
+} from './frames/frames.ts'
+import type { FrameWriter } from './frames/frame-writer.ts'
 import type { Holding } from '../held-bytes.ts'
 import type { Stream } from './stream.ts'
 

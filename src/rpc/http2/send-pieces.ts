@@ -1,6 +1,6 @@
 import type { EncodedPieces } from '../encoded-pieces.ts'
 import type { Connection } from './connection.ts'
-import type { ServerCall } from './server-call.ts'
+import type { ServerCall } from './server/server-call.ts'
 
 /** Sends a reply that comes in pieces, and takes them no faster than the peer does. */
 export async function sendPieces(

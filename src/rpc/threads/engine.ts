@@ -1,6 +1,6 @@
 import type { RpcEngine } from '../engine.ts'
 import { http2Engine } from '../http2/index.ts'
-import { ReadTurns } from '../read-turns.ts'
+import { ReadTurns } from '../listener/read-turns.ts'
 import type { RpcError } from '../status.ts'
 import { ThreadedServer } from './server.ts'
 import { ConnectionThread } from './thread.ts'

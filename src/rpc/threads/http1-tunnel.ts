@@ -2,7 +2,7 @@ import { Duplex } from 'node:stream'
 import { methods, type Method } from '../../proto/index.ts'
 import type { BidiHandler, ReplySink } from '../handler.ts'
 import type { Route } from '../route.ts'
-import { describeSocket, factsOf, type SocketFacts } from '../socket-facts.ts'
+import { describeSocket, factsOf, type SocketFacts } from '../listener/socket-facts.ts'
 import { bytesMethod } from './bytes-method.ts'
 import type { Origin } from './records.ts'
 

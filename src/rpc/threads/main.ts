@@ -2,7 +2,7 @@
 import { parentPort, type MessagePort } from 'node:worker_threads'
 import { assert, NetworkError } from '../../base/index.ts'
 import type { ServerOptions } from '../engine.ts'
-import { Http2Server } from '../http2/server.ts'
+import { Http2Server } from '../http2/server/server.ts'
 import { RpcError } from '../status.ts'
 import { Collector } from './collector.ts'
 import { Forwarder } from './forwarder.ts'

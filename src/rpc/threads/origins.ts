@@ -1,5 +1,5 @@
 import type { Field } from '../http2/hpack/field.ts'
-import type { ServerCall } from '../http2/server-call.ts'
+import type { ServerCall } from '../http2/server/server-call.ts'
 import type { Outbox } from './outbox.ts'
 import { originText, textBytes, Up } from './records.ts'
 

@@ -1,6 +1,6 @@
 import type { NetworkErrorCode } from '../../base/index.ts'
 import type { ServerOptions, Traffic } from '../engine.ts'
-import type { DoorEvent } from '../tls.ts'
+import type { DoorEvent } from '../tls/options.ts'
 
 /** What a thread of connections is told first. */
 export interface ThreadSetup {

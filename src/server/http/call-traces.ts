@@ -1,6 +1,6 @@
 import type { Method } from '../../proto/index.ts'
 import { RpcError, type CallContext, type ServiceTable } from '../../rpc/index.ts'
-import { aroundCalls } from '../around.ts'
+import { aroundCalls } from '../interceptors.ts'
 import { html, type Answer } from './answer.ts'
 
 /** Of each method, of the newest and of the slowest calls. */

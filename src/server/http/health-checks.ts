@@ -1,7 +1,7 @@
 import { errorText } from '../../base/index.ts'
 import { MemberError, type Member } from '../../member/index.ts'
 import { AlarmType } from '../../proto/index.ts'
-import { alarmName } from '../alarm-name.ts'
+import { alarmName } from '../services/alarm-name.ts'
 import { toRpcError } from '../status.ts'
 
 /** What the checks look at. */

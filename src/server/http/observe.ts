@@ -1,7 +1,7 @@
 import { Durations } from '../../member/index.ts'
 import { methods, type Method } from '../../proto/index.ts'
 import { RpcError, type CallContext, type ServiceTable } from '../../rpc/index.ts'
-import { aroundCalls } from '../around.ts'
+import { aroundCalls } from '../interceptors.ts'
 
 /** What came of the calls of one method since the start. */
 export interface MethodCounts {

@@ -5,9 +5,9 @@ import t from 'tap'
 import { seededRandom } from '../../../src/base/index.ts'
 import { codec } from '../../../src/proto/index.ts'
 import { decodeRequest } from '../../../src/rpc/answers.ts'
-import { HeadBudget } from '../../../src/rpc/http2/head-budget.ts'
-import { FrameReader } from '../../../src/rpc/http2/frame-reader.ts'
-import { FrameWriter } from '../../../src/rpc/http2/frame-writer.ts'
+import { HeadBudget } from '../../../src/rpc/http2/server/head-budget.ts'
+import { FrameReader } from '../../../src/rpc/http2/frames/frame-reader.ts'
+import { FrameWriter } from '../../../src/rpc/http2/frames/frame-writer.ts'
 import {
   formatTimeout,
   parseTimeout,
@@ -15,11 +15,11 @@ import {
   percentEncode,
 } from '../../../src/rpc/http2/grpc-text.ts'
 import { HeldBytes } from '../../../src/rpc/held-bytes.ts'
-import { Keepalive } from '../../../src/rpc/http2/keepalive.ts'
+import { Keepalive } from '../../../src/rpc/http2/client/keepalive.ts'
 import { MessageQueue } from '../../../src/rpc/http2/message-queue.ts'
 import { MessageReader, type MessageSource } from '../../../src/rpc/http2/message-reader.ts'
 import { ReceiveBudget } from '../../../src/rpc/http2/receive-budget.ts'
-import { TokenBucket } from '../../../src/rpc/http2/token-bucket.ts'
+import { TokenBucket } from '../../../src/rpc/http2/server/token-bucket.ts'
 import { until } from '../test-services.ts'
 import { frame, message, parseFrames, type Frame } from './raw-peer.ts'
 

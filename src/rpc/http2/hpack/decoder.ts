@@ -1,5 +1,5 @@
 import { ConnectionError } from '../errors.ts'
-import type { HeaderBlock } from '../header-block.ts'
+import type { HeaderBlock } from '../frames/header-block.ts'
 import { DynamicTable } from './dynamic-table.ts'
 import { createField, fieldSize, type Field } from './field.ts'
 import { huffmanDecode } from './huffman.ts'

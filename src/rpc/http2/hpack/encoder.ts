@@ -1,4 +1,4 @@
-import type { OutBuffer } from '../out-buffer.ts'
+import type { OutBuffer } from '../frames/out-buffer.ts'
 import { fieldSize, type Field } from './field.ts'
 import { staticFields } from './static-table.ts'
 

@@ -1,4 +1,4 @@
-import type { HeaderBlock } from '../header-block.ts'
+import type { HeaderBlock } from '../frames/header-block.ts'
 
 /**
  * A longer block is not remembered. A reference to a table is a byte; some clients, as nghttp2's,

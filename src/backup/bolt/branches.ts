@@ -1,0 +1,100 @@
+import { assert } from '../../base/index.ts'
+import {
+  ITEM_HEAD_BYTES,
+  PAGE_BYTES,
+  PAGE_HEAD_BYTES,
+  PageKind,
+  viewOf,
+  writePageHead,
+} from './page.ts'
+
+/** A page as its parent knows it: by its first key. */
+export interface Child {
+  readonly key: Uint8Array
+  readonly id: number
+}
+
+/** A branch that is given up has so many children at least; one goes over to the next. */
+const CHILDREN_MIN = 3
+
+interface OpenBranch {
+  readonly children: Child[]
+  bytes: number
+}
+
+/**
+ * The pages above the leaves of one tree, from the lowest up. Each leaves as soon as it is full, so
+ * that one a level is in memory.
+ */
+export class Branches {
+  readonly #levels: OpenBranch[] = []
+  /** Gives a full page away and answers the id that it got. */
+  readonly #end: (children: readonly Child[], bytes: number) => number
+
+  constructor(end: (children: readonly Child[], bytes: number) => number) {
+    this.#end = end
+  }
+
+  /** Adds a page that has been written behind all others of its level. */
+  add(child: Child, level = 0): void {
+    const branch = (this.#levels[level] ??= emptyBranch())
+    const full = branch.bytes + bytesOf(child) > PAGE_BYTES
+    if (full && branch.children.length >= CHILDREN_MIN) {
+      // bbolt cannot delete below a page with a single child, which the last one would be.
+      const last = branch.children.pop()
+      assert(last !== undefined, 'a full branch has children')
+      branch.bytes -= bytesOf(last)
+      this.#levels[level] = emptyBranch()
+      this.#close(branch, level)
+      this.add(last, level)
+      return this.add(child, level)
+    }
+    branch.children.push(child)
+    branch.bytes += bytesOf(child)
+  }
+
+  /** Ends the tree, whose last leaf is `leaf`: answers the id of its root. */
+  finish(leaf: Child): number {
+    if (this.#levels.length === 0) return leaf.id
+    this.add(leaf)
+    for (let level = 0; ; level++) {
+      const branch = this.#levels[level]
+      assert(branch !== undefined, 'a tree ends at its root')
+      if (level === this.#levels.length - 1) return this.#end(branch.children, branch.bytes)
+      this.#close(branch, level)
+    }
+  }
+
+  #close({ children, bytes }: OpenBranch, level: number): void {
+    const [first] = children
+    assert(first !== undefined, 'a branch has children')
+    this.add({ key: first.key, id: this.#end(children, bytes) }, level + 1)
+  }
+}
+
+/** A branch as it is written. */
+export function branchPage(id: number, children: readonly Child[], pages: number): Uint8Array {
+  const page = new Uint8Array(pages * PAGE_BYTES)
+  const view = viewOf(page)
+  const count = children.length
+  writePageHead(view, { id, kind: PageKind.branch, count, overflow: pages - 1 })
+  let at = PAGE_HEAD_BYTES
+  let keyAt = at + count * ITEM_HEAD_BYTES
+  for (const child of children) {
+    view.setUint32(at, keyAt - at, true)
+    view.setUint32(at + 4, child.key.length, true)
+    view.setBigUint64(at + 8, BigInt(child.id), true)
+    page.set(child.key, keyAt)
+    at += ITEM_HEAD_BYTES
+    keyAt += child.key.length
+  }
+  return page
+}
+
+function emptyBranch(): OpenBranch {
+  return { children: [], bytes: PAGE_HEAD_BYTES }
+}
+
+function bytesOf(child: Child): number {
+  return ITEM_HEAD_BYTES + child.key.length
+}

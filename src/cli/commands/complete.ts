@@ -1,0 +1,30 @@
+import type { Command } from 'commander'
+import { buildProgram } from '../program.ts'
+import { SERVER_FLAGS } from '../flags/server-flags.ts'
+
+/**
+ * What may stand for the last of `words`, a line each with its meaning behind a tab, among the
+ * commands that are not ctl's. Undefined: the words are ctl's.
+ */
+export function completeOwn(words: readonly string[]): readonly string[] | undefined {
+  const begun = words.at(-1) ?? ''
+  const before = words.slice(0, -1)
+  let command = buildProgram()
+  for (const word of before) {
+    const child = command.commands.find((each) => each.name() === word)
+    if (child?.name() === 'ctl' || (child === undefined && command.parent === null))
+      return undefined
+    command = child ?? command
+  }
+  const found = begun.startsWith('-') ? flagsOf(command) : commandsOf(command)
+  return found.filter((line) => line.startsWith(begun))
+}
+
+function commandsOf({ commands }: Command): readonly string[] {
+  return commands.map((command) => `${command.name()}\t${command.description()}`)
+}
+
+function flagsOf(command: Command): readonly string[] {
+  if (command.name() === 'server') return Object.keys(SERVER_FLAGS).map((name) => `--${name}`)
+  return command.options.map(({ long, description }) => `${long}\t${description}`)
+}

@@ -1,0 +1,367 @@
+import { constants } from 'node:os'
+import { join } from 'node:path'
+import { refuseHalfRestored } from '../../backup/index.ts'
+import {
+  errorText,
+  sleep,
+  type Disk,
+  type KeelsonError,
+  type Log,
+  type LogFields,
+} from '../../base/index.ts'
+import {
+  createLevelDisk,
+  logDeviceOf,
+  DEBUG_SOCKET,
+  isInitialised,
+  isMendable,
+  makeFolder,
+  MEMBER_DEFAULTS,
+  placeLog,
+  realClock,
+  realRandom,
+  serveDebugSocket,
+  sha1,
+  startMember,
+  switchable,
+  type MemberOptions,
+} from '../../member/index.ts'
+import { LostLogError } from '../../raft/core/index.ts'
+import { damageText } from '../../raft/log/index.ts'
+import { MembershipError } from '../../state/membership/index.ts'
+import {
+  FrontDoor,
+  type DoorOptions,
+  type RpcServer,
+  type ServerOptions,
+  type ServiceTable,
+} from '../../rpc/index.ts'
+import { countCalls, createMetrics, startHttpServer } from '../../server/http/index.ts'
+import { createServices, API_VERSION, CLUSTER_VERSION, WorkTimes } from '../../server/index.ts'
+import { announce, letBegin } from '../server/announce.ts'
+import { authOptions } from '../flags/auth-flags.ts'
+import { clientEngine, loadEngine } from '../server/client-engine.ts'
+import { openClientSite } from '../server/client-http.ts'
+import { surroundings } from '../server/crash-points.ts'
+import { doorOptions } from '../server/listener-options.ts'
+import { featuresOf } from '../flags/feature-gates.ts'
+import { warnOfOpenFolders } from '../server/folder-permissions.ts'
+import { parseServerFlags } from '../flags/parse-server-flags.ts'
+import { peerNetwork } from '../server/peer-network.ts'
+import { refuseFlags } from '../flags/validate-flags.ts'
+import type { ServerFlags } from '../flags/server-flags.ts'
+import { createServerLog } from '../server/server-log.ts'
+import { collectYoungAtOnce, tuneEngine } from '../tune-engine.ts'
+import { upkeepOptions } from '../flags/upkeep-flags.ts'
+import { KEELSON_VERSION } from '../version.ts'
+
+/** A gRPC message may be larger than a request by this much (etcd), to be refused with its text. */
+const RECEIVE_OVERHEAD_BYTES = 512 * 1024
+/** Calls that are still open when the member stops get so long to end; long answers get more. */
+const CLOSE_GRACE_MS = 250
+/** After a fault all is closed within this, or left to the end of the process. */
+const CLOSE_LIMIT_MS = 5_000
+/** A signal to this very process comes within this. */
+const SIGNAL_LIMIT_MS = 1_000
+/** Between two starts on a disk that is full. */
+const FULL_RETRY_MS = 5_000
+const EXIT_FAILED = 1
+const EXIT_USAGE = 2
+
+type Closable = { close(): Promise<void> }
+
+/** `keelson server`: runs one member until it is signalled. Resolves with the exit status. */
+export async function runServer(args: readonly string[]): Promise<number> {
+  const ask = await parseServerFlags(args, process.env)
+  switch (ask.type) {
+    case 'version':
+      console.log(`etcd Version: ${API_VERSION}\nKeelson Version: ${KEELSON_VERSION}`)
+      return 0
+    case 'help':
+      console.log(ask.text)
+      return 0
+    case 'refused':
+      console.error(`keelson server: ${ask.message} (see keelson server --help)`)
+      return EXIT_USAGE
+    case 'run':
+      return run(ask.flags, ask.warnings)
+  }
+}
+
+async function run(flags: ServerFlags, warnings: readonly string[]): Promise<number> {
+  const wrong = refuseFlags(flags)
+  if (wrong !== undefined) {
+    console.error(`keelson server: ${wrong}`)
+    return EXIT_USAGE
+  }
+  tuneEngine()
+  const log = openLog(flags)
+  if (log === undefined) return EXIT_FAILED
+  for (const warning of warnings) log.warn(warning)
+  const signal = new Promise<NodeJS.Signals>((resolve) => {
+    process.once('SIGTERM', resolve).once('SIGINT', resolve)
+  })
+  let opened: Closable[] = []
+  let reason = await live(flags, log, opened, signal)
+  // Where nobody lives any more, there is nothing to mend: the next start would found another.
+  const disk = createLevelDisk(join(dataDirOf(flags), 'member'), log)
+  while (reason instanceof Mendable && (await isInitialised(disk).catch(() => false))) {
+    log.error('this member starts anew', { error: damageText(reason) })
+    // What does not close keeps its lock, and so ends the next life.
+    await Promise.race([closeAll(opened, log), sleep(realClock, CLOSE_LIMIT_MS)])
+    opened = []
+    // Damage is mended at once; room comes when it comes.
+    if (reason.waitsForRoom) await Promise.race([signal, sleep(realClock, FULL_RETRY_MS)])
+    reason = await live(flags, log, opened, signal)
+  }
+  if (reason instanceof MembershipError && reason.code === 'removed') {
+    // No failure: a supervisor that restarts what fails need not do so.
+    log.warn(reason.message)
+    log.warn('data-dir used by this member must be removed', { 'data-dir': dataDirOf(flags) })
+    await closeAll(opened, log)
+    process.exit(0)
+  }
+  if (reason instanceof Error) {
+    log.error('the member cannot go on', { error: errorText(reason) })
+    // A close that waits for a broken disk must not keep it either.
+    setTimeout(() => process.exit(EXIT_FAILED), CLOSE_LIMIT_MS)
+    await closeAll(opened, log)
+    // What a fault has left open must not keep a process that serves nothing.
+    process.exit(EXIT_FAILED)
+  }
+  log.info('stopping', { signal: reason })
+  await closeAll(opened, log)
+  log.info('stopped')
+  // Dies by the signal, so that a supervisor sees what ended it; it may take a moment to come.
+  process.kill(process.pid, reason)
+  await sleep(realClock, SIGNAL_LIMIT_MS)
+  return 128 + constants.signals[reason]
+}
+
+/** What ended a member, and its next start may find mended. */
+class Mendable extends Error {
+  /** It found no room to start. One that served has waited for room already. */
+  readonly waitsForRoom: boolean
+
+  constructor({ code, message }: KeelsonError, hasServed: boolean) {
+    super(message)
+    this.waitsForRoom = code === 'noSpace' && !hasServed
+  }
+}
+
+/** One life of the member; resolves with what ended it. */
+function live(
+  flags: ServerFlags,
+  log: Log,
+  opened: Closable[],
+  signal: Promise<NodeJS.Signals>,
+): Promise<NodeJS.Signals | Error> {
+  return new Promise((resolve) => {
+    let isServing = false
+    const onFatal = (error: Error): void => {
+      const fault = isMendable(error) ? new Mendable(error, isServing) : undefined
+      // A leader may say so while the member still opens its ports; the next start heeds it.
+      if (error instanceof LostLogError) void begun.then(() => resolve(new Mendable(error, true)))
+      // Damage that a start does not mend will not be mended by another.
+      else resolve(fault !== undefined && (isServing || fault.waitsForRoom) ? fault : error)
+    }
+    void signal.then(resolve)
+    const begun = serve(flags, log, opened, onFatal).then(() => {
+      isServing = true
+    }, onFatal)
+  })
+}
+
+/** Undefined, with the reason said, when it cannot be written where it shall. */
+function openLog(flags: ServerFlags): Log | undefined {
+  try {
+    return createServerLog(flags).with({ caller: 'keelson/server' })
+  } catch (error) {
+    console.error(`keelson server: --log-outputs: ${errorText(error)}`)
+    return undefined
+  }
+}
+
+/** Starts everything, adding what to close on the way; resolves when clients are served. */
+async function serve(
+  flags: ServerFlags,
+  log: Log,
+  opened: Closable[],
+  onFatal: (error: Error) => void,
+): Promise<void> {
+  const name = flags.text('name')
+  const dataDir = dataDirOf(flags)
+  await refuseHalfRestored(dataDir)
+  const auth = await authOptions(flags, log)
+  const folder = join(dataDir, 'member')
+  await makeFolder(folder)
+  await warnOfOpenFolders(dataDir, folder, log)
+  if (flags.text('wal-dir') !== '') await placeLog(folder, flags.text('wal-dir'))
+  log.info('starting', { name, 'data-dir': dataDir, version: KEELSON_VERSION, ...pace(flags) })
+  const engine = await loadEngine(flags)
+  // Early, since threads take a while to start.
+  const forClients = await clientEngine(flags, engine, onFatal)
+  const door = await doorOptions(flags, 'client', dataDir, log)
+  const network = switchable(await peerNetwork(flags, engine, dataDir, log))
+  const around = await surroundings(process.env)
+  const neverSync = flags.bool('unsafe-no-fsync')
+  const world = {
+    clock: realClock,
+    disk: around.disk(createLevelDisk(folder, log, { neverSync })),
+    logDevice: await logDeviceOf(folder, log),
+    network: around.network(network),
+    ...{ random: realRandom(), log, sha1 },
+  }
+  const options = { ...memberOptions(flags), ...(await foundCluster(flags, world.disk, log)) }
+  const member = await startMember(world, options, onFatal)
+  // Of a state that is read at a start nearly all stays.
+  collectYoungAtOnce()
+  opened.push({ close: () => member.stop() })
+  const debug = { raftLog: member.raftLog, commit: () => member.status().raft.commit, network }
+  opened.push(await serveDebugSocket(join(folder, DEBUG_SOCKET), debug, log))
+
+  const workTimes = flags.text('metrics') === 'extensive' ? new WorkTimes(world.clock) : undefined
+  const services = createServices(member, {
+    ...{ clock: world.clock, random: world.random, log, workTimes },
+    ...{ ...callLimits(flags), ...auth },
+    onFatal: (error) => member.fail(error),
+  })
+  const metrics = createMetrics(member, {
+    workTimes,
+    features: featuresOf(flags.gates()),
+    traffic: () => rpc.traffic(),
+  })
+  const shown = { member, metrics, log }
+  const limits = serverOptions(flags)
+  const counted = countCalls(around.services(services, member), metrics.calls)
+  const clients = openClientSite(flags, counted, shown, limits.receiveBytesMax)
+  opened.push({ close: async () => clients.site.close() })
+  const web = { ...door, onHttp1: clients.site.accept }
+  const webUrls = flags.list('listen-client-http-urls')
+  // As in etcd, the clients' address answers HTTP/1 as well, unless that has one of its own.
+  const rpc = forClients.createServer(clients.services, {
+    ...limits,
+    ...(webUrls.length === 0 ? web : door),
+  })
+  opened.push({ close: () => rpc.close(CLOSE_GRACE_MS) })
+  if (webUrls.length > 0) opened.push(await listenForWeb(webUrls, web, log))
+  for (const url of flags.list('listen-metrics-urls')) {
+    const http = await startHttpServer(url, shown, door)
+    log.info('serving metrics and health', { address: http.url })
+    opened.push(http)
+  }
+  const published = await letBegin(member, flags.number('election-timeout'))
+  await listenAll(rpc, flags.list('listen-client-urls'), log)
+  // Before the store ends, so that clients can still call while leadership moves.
+  opened.push({ close: () => member.resign() })
+  opened.push(...(await listenForObjects(flags, clients.services, log)))
+  void announce(member, published.done, log)
+}
+
+/** Loaded where it is asked for. */
+async function listenForObjects(
+  flags: ServerFlags,
+  services: ServiceTable,
+  log: Log,
+): Promise<readonly Closable[]> {
+  if (flags.list('listen-object-urls').length === 0) return []
+  const { serveOwnObjects } = await import('../server/member-objects.ts')
+  const keysDir = flags.text('object-keys-dir') || join(dataDirOf(flags), 'object-keys')
+  return [await serveOwnObjects(flags, keysDir, services, log)]
+}
+
+function dataDirOf(flags: ServerFlags): string {
+  return flags.text('data-dir') || `${flags.text('name')}.etcd`
+}
+
+/** What an operator looks for first when a member behaves in another way than its peers. */
+function pace(flags: ServerFlags): LogFields {
+  const names = [
+    ...(['heartbeat-interval', 'election-timeout', 'snapshot-count'] as const),
+    ...(['snapshot-catchup-entries', 'quota-backend-bytes', 'max-request-bytes'] as const),
+  ]
+  return Object.fromEntries(names.map((name) => [name, flags.number(name)]))
+}
+
+/** Where flags only say how to look for the cluster that a new member founds: what was found. */
+async function foundCluster(flags: ServerFlags, disk: Disk, log: Log): Promise<object> {
+  const isAsked = flags.text('discovery-srv') !== '' || flags.text('discovery-token') !== ''
+  if (!isAsked || (await isInitialised(disk))) return {}
+  return (await import('../server/discover-cluster.ts')).discoverCluster(flags, log)
+}
+
+async function listenForWeb(
+  urls: readonly string[],
+  options: DoorOptions,
+  log: Log,
+): Promise<Closable> {
+  const door = new FrontDoor(options)
+  for (const url of urls) log.info('serving HTTP to clients', { address: await door.listen(url) })
+  return { close: async () => door.close() }
+}
+
+async function listenAll(rpc: RpcServer, urls: readonly string[], log: Log): Promise<void> {
+  for (const url of urls) log.info('serving client traffic', { address: await rpc.listen(url) })
+}
+
+function memberOptions(flags: ServerFlags): MemberOptions {
+  const advertised = flags.list('initial-advertise-peer-urls')
+  const fallback = advertised.map((url) => `${flags.text('name')}=${url}`).join(',')
+  return {
+    ...upkeepOptions(flags),
+    name: flags.text('name'),
+    initialCluster: flags.text('initial-cluster') || fallback,
+    initialClusterToken: flags.text('initial-cluster-token'),
+    initialClusterState: flags.text('initial-cluster-state') === 'existing' ? 'existing' : 'new',
+    forceNewCluster: flags.bool('force-new-cluster'),
+    strictReconfigCheck: flags.bool('strict-reconfig-check'),
+    maxLearners: flags.number('max-learners'),
+    autoPromoteLearners: flags.bool('auto-promote-learners'),
+    listenPeerUrls: flags.list('listen-peer-urls'),
+    initialAdvertisePeerUrls: advertised,
+    advertiseClientUrls: flags.list('advertise-client-urls'),
+    heartbeatMs: flags.number('heartbeat-interval'),
+    electionMs: flags.number('election-timeout'),
+    preVote: flags.bool('pre-vote'),
+    readMode: flags.text('read-mode') === 'lease' ? 'lease' : 'safe',
+    initialElectionTickAdvance: flags.bool('initial-election-tick-advance'),
+    snapshotCount: flags.number('snapshot-count'),
+    snapshotCatchupEntries: flags.number('snapshot-catchup-entries'),
+    quotaBackendBytes: flags.number('quota-backend-bytes'),
+    maxRequestBytes: flags.number('max-request-bytes'),
+    warningApplyMs: flags.number('warning-apply-duration'),
+    authTokenTtlMs: 1000 * flags.number('auth-token-ttl') || MEMBER_DEFAULTS.authTokenTtlMs,
+    clusterVersion: CLUSTER_VERSION,
+    mendsDisk: true,
+  }
+}
+
+function callLimits(flags: ServerFlags) {
+  return {
+    heartbeatMs: flags.number('heartbeat-interval'),
+    electionMs: flags.number('election-timeout'),
+    maxTxnOps: flags.number('max-txn-ops'),
+    maxRequestBytes: flags.number('max-request-bytes'),
+    slowCallMs: flags.number('warning-unary-request-duration'),
+    progressNotifyMs: flags.number('watch-progress-notify-interval'),
+  }
+}
+
+function serverOptions(flags: ServerFlags): ServerOptions {
+  return {
+    receiveBytesMax: flags.number('max-request-bytes') + RECEIVE_OVERHEAD_BYTES,
+    concurrentStreamsMax: flags.number('max-concurrent-streams'),
+    keepaliveMinTimeMs: flags.number('grpc-keepalive-min-time'),
+    keepaliveIntervalMs: flags.number('grpc-keepalive-interval'),
+    keepaliveTimeoutMs: flags.number('grpc-keepalive-timeout'),
+  }
+}
+
+/** What was opened last goes first: calls under way are answered before the member stops. */
+async function closeAll(opened: readonly Closable[], log: Log): Promise<void> {
+  for (const part of opened.toReversed()) {
+    await part.close().catch((error: unknown) => {
+      log.warn('failed to close', { error: errorText(error) })
+    })
+  }
+}

@@ -1,0 +1,63 @@
+import type { CtlCommand } from '../command.ts'
+import { flagName } from './flags.ts'
+import { findFlag, parse } from './parse.ts'
+
+/** One word that may stand next, and what it means. */
+export interface Candidate {
+  readonly word: string
+  readonly about: string
+}
+
+/**
+ * What may stand for the last of `words`, which has only begun. Nothing: the shell knows better.
+ */
+export function complete(program: CtlCommand, words: readonly string[]): readonly Candidate[] {
+  const last = words.at(-1) ?? ''
+  const [, flag] = /^(--[^=]+)=/.exec(last) ?? []
+  if (flag !== undefined) {
+    const split = [...words.slice(0, -1), flag, last.slice(flag.length + 1)]
+    return complete(program, split).map(({ word, about }) => ({ word: `${flag}=${word}`, about }))
+  }
+  return wordsFor(program, words.slice(0, -1), last)
+}
+
+function wordsFor(
+  program: CtlCommand,
+  before: readonly string[],
+  begun: string,
+): readonly Candidate[] {
+  const found = before.includes('--') ? [] : candidates(program, before, begun)
+  return found.filter(({ word }) => word.startsWith(begun))
+}
+
+function candidates(
+  program: CtlCommand,
+  before: readonly string[],
+  begun: string,
+): readonly Candidate[] {
+  const [, name = ''] = /^--([^=]+)$/.exec(before.at(-1) ?? '') ?? []
+  const [, letter = ''] = /^-([^-])$/.exec(before.at(-1) ?? '') ?? []
+  const path = pathOf(program, name + letter === '' ? before : before.slice(0, -1))
+  const [, asked] =
+    (name + letter === '' ? undefined : findFlag(path, name || undefined, letter)) ?? []
+  if (asked !== undefined && asked.kind !== 'bool') {
+    return (asked.choices ?? []).map((word) => ({ word, about: '' }))
+  }
+  if (begun.startsWith('-')) {
+    const flags = path.toReversed().flatMap((command) => Object.entries(command.flags))
+    return flags.map(([flag, { about }]) => ({ word: `--${flagName(flag)}`, about }))
+  }
+  const children = path.at(-1)?.children ?? []
+  return children
+    .filter(({ hidden }) => hidden !== true)
+    .map(({ name: word, about }) => ({ word, about }))
+}
+
+/** The commands that the words name; none but the program where they do not read. */
+function pathOf(program: CtlCommand, words: readonly string[]): readonly CtlCommand[] {
+  try {
+    return parse(program, words).path
+  } catch {
+    return [program]
+  }
+}

@@ -1,0 +1,99 @@
+import { parseDuration } from '../../../base/index.ts'
+import { CtlError } from '../ctl-error.ts'
+import { parseCount } from './go-number.ts'
+
+/** How a flag's text becomes a value; a duration is in milliseconds. */
+export type FlagKind = 'bool' | 'text' | 'int' | 'uint' | 'duration' | 'list'
+
+/** One flag as plain data. `Value` is what a command gets for it. */
+export interface Flag<Value = unknown> {
+  readonly kind: FlagKind
+  readonly about: string
+  readonly fallback: Value
+  /** The letter that stands for it. */
+  readonly short?: string
+  /** What completion offers for its value. */
+  readonly choices?: readonly string[]
+}
+
+/** Flags by name, in camel case: `prevKv` is `--prev-kv`. */
+export type Flags = Readonly<Record<string, Flag>>
+
+/** What a command gets for its flags. */
+export type FlagValues<F extends Flags> = {
+  readonly [Name in keyof F]: F[Name] extends Flag<infer Value> ? Value : never
+}
+
+type Traits = Pick<Flag, 'short' | 'choices'>
+
+/** A flag that is there or not; `--name=false` is understood too. */
+export function bool(about: string, fallback = false, traits: Traits = {}): Flag<boolean> {
+  return { kind: 'bool', about, fallback, ...traits }
+}
+
+export function text(about: string, fallback = '', traits: Traits = {}): Flag<string> {
+  return { kind: 'text', about, fallback, ...traits }
+}
+
+export function int(about: string, fallback = 0): Flag<number> {
+  return { kind: 'int', about, fallback }
+}
+
+/** A whole number from 0 on. */
+export function uint(about: string, fallback = 0): Flag<number> {
+  return { kind: 'uint', about, fallback }
+}
+
+/** `fallback` is in milliseconds. */
+export function duration(about: string, fallback: number): Flag<number> {
+  return { kind: 'duration', about, fallback }
+}
+
+/** Values separated by commas; to give it again adds more. */
+export function list(about: string, fallback: readonly string[]): Flag<readonly string[]> {
+  return { kind: 'list', about, fallback }
+}
+
+/** `prevKv` as it is written: `prev-kv`. */
+export function flagName(name: string): string {
+  return name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
+}
+
+/** A flag's value, or the error that etcdctl has for its text. */
+export function readFlag(name: string, flag: Flag, given: string, before: unknown): unknown {
+  switch (flag.kind) {
+    case 'bool':
+      return readBool(given) ?? refuse(name, flag, given, notBool(given))
+    case 'int':
+    case 'uint': {
+      const value = parseCount(given, 0, flag.kind === 'int' ? 'ParseInt' : 'ParseUint')
+      return typeof value === 'number' ? value : refuse(name, flag, given, value)
+    }
+    case 'duration':
+      return parseDuration(given) ?? refuse(name, flag, given, `time: invalid duration "${given}"`)
+    case 'list': {
+      const values = given === '' ? [] : given.split(',')
+      return before === flag.fallback ? values : [...(before as readonly string[]), ...values]
+    }
+    case 'text':
+      return given
+  }
+}
+
+function refuse(name: string, { short }: Flag, given: string, why: string): never {
+  const shown = short === undefined ? `--${name}` : `-${short}, --${name}`
+  throw new CtlError('failed', `invalid argument "${given}" for "${shown}" flag: ${why}`)
+}
+
+function notBool(given: string): string {
+  return `strconv.ParseBool: parsing "${given}": invalid syntax`
+}
+
+const BOOLS: Readonly<Record<string, boolean>> = {
+  ...{ 1: true, t: true, T: true, true: true, TRUE: true, True: true },
+  ...{ 0: false, f: false, F: false, false: false, FALSE: false, False: false },
+}
+
+function readBool(given: string): boolean | undefined {
+  return BOOLS[given]
+}

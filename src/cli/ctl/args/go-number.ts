@@ -1,0 +1,47 @@
+// Whole numbers of 64 bits as Go's strconv reads them, and why it does not, in its words.
+
+import { quote } from '../output/go-text.ts'
+
+/** With base 0 the text itself tells: `0x1f`, `0b11`, `0o17` and `017`, and it may have `1_000`. */
+type Base = 0 | 10 | 16
+
+/** `ParseInt` takes a sign, `ParseUint` none. */
+type Parser = 'ParseInt' | 'ParseUint'
+
+const DIGITS: Readonly<Record<Base, RegExp>> = {
+  0: /^(?:0x(?:_?[\da-f])+|0b(?:_?[01])+|0o?(?:_?[0-7])+|0|[1-9](?:_?\d)*)$/i,
+  10: /^\d+$/,
+  16: /^[\da-f]+$/i,
+}
+
+/** The number, or as a text why it is none. */
+export function parseWhole(
+  given: string,
+  base: Base,
+  parser: Parser = 'ParseInt',
+): bigint | string {
+  const [, sign = '', digits = ''] = /^([+-]?)(.*)$/s.exec(given) ?? []
+  const refuse = (why: string): string => `strconv.${parser}: parsing ${quote(given)}: ${why}`
+  const signed = parser === 'ParseInt'
+  if ((sign !== '' && !signed) || !DIGITS[base].test(digits)) return refuse('invalid syntax')
+  const value = BigInt(toLiteral(digits, base))
+  const end = 1n << (signed ? 63n : 64n)
+  if (value >= (sign === '-' ? end + 1n : end)) return refuse('value out of range')
+  return sign === '-' ? -value : value
+}
+
+/**
+ * The same for revisions, limits and times, which never come near 2^53: what is beyond it becomes
+ * the last number that a `number` holds.
+ */
+export function parseCount(given: string, base: 0 | 10, parser?: Parser): number | string {
+  const value = parseWhole(given, base, parser)
+  if (typeof value === 'string') return value
+  const most = Number.MAX_SAFE_INTEGER
+  return Math.min(Math.max(Number(value), -most), most)
+}
+
+function toLiteral(digits: string, base: Base): string {
+  if (base !== 0) return base === 16 ? `0x${digits}` : digits
+  return digits.replaceAll('_', '').replace(/^0(?=\d)/, '0o')
+}

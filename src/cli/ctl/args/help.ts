@@ -1,0 +1,59 @@
+import { Command, Option } from 'commander'
+import { durationText } from '../../../base/index.ts'
+import type { CtlCommand } from '../command.ts'
+import { flagName, type Flag, type Flags } from './flags.ts'
+
+/** What `--help` says of the last command of `path`. */
+export function helpText(path: readonly CtlCommand[]): string {
+  const command = path.at(-1)
+  if (command === undefined) return ''
+  const shown = describe(command, path.map(({ name }) => name).join(' '))
+  for (const child of command.children) {
+    shown.addCommand(describe(child, child.name), { hidden: child.hidden === true })
+  }
+  if (path.length > 1) {
+    shown.addHelpText('after', `\nFlags for every command: ${path[0]?.name} options`)
+  }
+  let text = ''
+  // With what was added by `addHelpText`, which `helpInformation` leaves out.
+  shown.configureOutput({ writeOut: (part) => (text += part) }).outputHelp()
+  return text
+}
+
+/** All flags that every command takes. */
+export function flagsText(flags: Flags): string {
+  const shown = new Command('').helpOption(false)
+  for (const option of optionsOf(flags)) shown.addOption(option)
+  const help = shown.createHelp()
+  return help.formatHelp(shown, help)
+}
+
+function describe(command: CtlCommand, name: string): Command {
+  const shown = new Command(name).summary(command.about).usage(command.usage)
+  shown.description(`${command.about}\n${command.details ?? ''}`.trim())
+  if (command.group !== undefined) shown.helpGroup(command.group)
+  shown.helpCommand(false)
+  // Those of the program are many, and have a page of their own.
+  if (command.group !== undefined || command.run !== undefined) {
+    for (const option of optionsOf(command.flags)) shown.addOption(option)
+  }
+  return shown
+}
+
+function optionsOf(flags: Flags): Option[] {
+  return Object.entries(flags).map(([name, flag]) => {
+    const letter = flag.short === undefined ? '' : `-${flag.short}, `
+    const value = flag.kind === 'bool' ? '' : ` <${flag.kind}>`
+    const option = new Option(`${letter}--${flagName(name)}${value}`, flag.about)
+    // To commander `--no-password` would be the opposite of `--password`.
+    option.negate = false
+    const known = fallbackText(flag)
+    return known === '' ? option : option.default(flag.fallback, known)
+  })
+}
+
+/** What a flag is when it is not given; empty where that goes without saying. */
+function fallbackText({ kind, fallback }: Flag): string {
+  if (kind === 'duration') return durationText(Number(fallback))
+  return fallback === false || fallback === 0 ? '' : String(fallback)
+}

@@ -1,0 +1,18 @@
+import { badArguments } from '../ctl-error.ts'
+import { parseWhole } from './go-number.ts'
+
+/** A lease's id as it is written, in hexadecimal. `what` begins the error for any other text. */
+export function readLease(given: string, what: string): bigint {
+  return readHex(given, what, 'ParseInt')
+}
+
+/** A member's id as it is written, in hexadecimal. */
+export function readMember(given: string, what = 'bad member ID arg'): bigint {
+  return readHex(given, what, 'ParseUint')
+}
+
+function readHex(given: string, what: string, parser: 'ParseInt' | 'ParseUint'): bigint {
+  const id = parseWhole(given, 16, parser)
+  if (typeof id !== 'string') return id
+  throw badArguments(what === '' ? id : `${what} (${id}), expecting ID in Hex`)
+}

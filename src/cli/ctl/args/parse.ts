@@ -1,0 +1,138 @@
+import type { CtlCommand } from '../command.ts'
+import { CtlError } from '../ctl-error.ts'
+import { flagName, readFlag, type Flag, type Flags } from './flags.ts'
+
+/** What a line of arguments asks for. */
+export interface Parsed {
+  /** The command with those above it, the program first. */
+  readonly path: readonly CtlCommand[]
+  readonly args: readonly string[]
+  readonly afterDashes: readonly string[] | undefined
+  /** Of all flags of the path; with their fallbacks. */
+  readonly flags: Readonly<Record<string, unknown>>
+  readonly given: ReadonlySet<string>
+  /** Somebody wants to read about it instead. */
+  readonly help: boolean
+}
+
+/**
+ * Reads arguments as etcdctl's parser (Go's pflag and cobra) does, which takes flags anywhere, also
+ * before the command that has them, `--flag=false`, `-w=json`, values that begin with a dash, and a
+ * command by the unmistakable beginning of its name. Throws CtlError with its texts.
+ */
+export function parse(program: CtlCommand, given: readonly string[]): Parsed {
+  const { asked, path, rest } = findCommand(program, given)
+  const args: string[] = []
+  const values = new Map<string, unknown>()
+  let afterDashes: readonly string[] | undefined
+  let help = asked
+  const words = rest[Symbol.iterator]()
+  for (const word of words) {
+    if (word === '--') afterDashes = [...words]
+    else if (isHelp(word)) help = true
+    else if (word.startsWith('-') && word !== '-') readWord(path, word, words, values)
+    else args.push(word)
+  }
+  const flags = Object.assign({}, ...path.map((each) => fallbacks(each.flags)))
+  return {
+    ...{ path, afterDashes, help, given: new Set(values.keys()) },
+    args: [...args, ...(afterDashes ?? [])],
+    flags: { ...(flags as object), ...Object.fromEntries(values) },
+  }
+}
+
+/** The command that is meant, whether the word `help` was before it, and all other words. */
+function findCommand(
+  program: CtlCommand,
+  given: readonly string[],
+): { readonly path: readonly CtlCommand[]; readonly asked: boolean; readonly rest: string[] } {
+  const path = [program]
+  const rest = [...given]
+  let asked = false
+  for (;;) {
+    const at = placeOfCommand(path, rest)
+    const word = rest[at] ?? ''
+    const child = childOf(path.at(-1), word)
+    if (child !== undefined) path.push(child)
+    else if (word === 'help' && path.length === 1 && !asked) asked = true
+    else return { path, asked, rest }
+    rest.splice(at, 1)
+  }
+}
+
+/**
+ * Where the first word is that is no flag, nor the value of one. What the commands so far do not
+ * know is taken for a flag with a value, as cobra does.
+ */
+function placeOfCommand(path: readonly CtlCommand[], words: readonly string[]): number {
+  for (let at = 0; at < words.length; at++) {
+    const word = words[at] ?? ''
+    if (word === '--') break
+    if (!word.startsWith('-')) return at
+    const [, long, letter] = /^(?:--([^=]+)|-([^-=]))$/s.exec(word) ?? []
+    const hasValue = (long ?? letter) !== undefined && !isHelp(word)
+    if (hasValue && findFlag(path, long, letter)?.[1].kind !== 'bool') at += 1
+  }
+  return -1
+}
+
+function isHelp(word: string): boolean {
+  return word === '--help' || word === '-h'
+}
+
+function fallbacks(flags: Flags): object {
+  return Object.fromEntries(Object.entries(flags).map(([name, flag]) => [name, flag.fallback]))
+}
+
+function childOf(command: CtlCommand | undefined, word: string): CtlCommand | undefined {
+  if (word === '') return undefined
+  const children = command?.children ?? []
+  const exact = children.find(({ name }) => name === word)
+  if (exact !== undefined) return exact
+  const [first, ...more] = children.filter(({ name }) => name.startsWith(word))
+  return more.length === 0 ? first : undefined
+}
+
+/** Reads `--name`, `--name=value`, `--name value` or the same with a letter. */
+function readWord(
+  path: readonly CtlCommand[],
+  word: string,
+  rest: Iterator<string>,
+  values: Map<string, unknown>,
+): void {
+  const [, long, letter = '', text] = /^(?:--([^=]*)|-(.))=?(.*)$/s.exec(word) ?? []
+  const found = findFlag(path, long, letter)
+  if (found === undefined) {
+    throw new CtlError(
+      'failed',
+      long === undefined
+        ? `unknown shorthand flag: '${letter}' in ${word}`
+        : `unknown flag: --${long}`,
+    )
+  }
+  const [name, flag] = found
+  const isAlone = word.length === (long === undefined ? 2 : 2 + long.length)
+  let value = isAlone ? undefined : text
+  if (isAlone && flag.kind === 'bool') value = 'true'
+  if (value === undefined) {
+    const next = rest.next()
+    if (next.done === true) {
+      const shown = long === undefined ? `'${letter}' in ${word}` : word
+      throw new CtlError('failed', `flag needs an argument: ${shown}`)
+    }
+    value = next.value
+  }
+  values.set(name, readFlag(flagName(name), flag, value, values.get(name) ?? flag.fallback))
+}
+
+/** The flag of that name, or letter, which a command or one above it has. */
+export function findFlag(
+  path: readonly CtlCommand[],
+  long: string | undefined,
+  letter = '',
+): readonly [string, Flag] | undefined {
+  const known = path.toReversed().flatMap(({ flags }) => Object.entries(flags))
+  return known.find(([name, { short }]) => {
+    return long === undefined ? short === letter : flagName(name) === long
+  })
+}

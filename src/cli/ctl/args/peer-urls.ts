@@ -1,0 +1,18 @@
+import { CtlError } from '../ctl-error.ts'
+
+/** URLs separated by commas. Throws CtlError, as etcd's client does, for one that no peer has. */
+export function readPeerUrls(given: string): string[] {
+  const urls = given.split(',')
+  for (const url of urls) {
+    const [, scheme = '', host = '', path = ''] = /^(\w+):\/\/([^/]*)(.*)$/.exec(url.trim()) ?? []
+    if (scheme === 'unix' || scheme === 'unixs') continue
+    if (scheme !== 'http' && scheme !== 'https') {
+      throw new CtlError('failed', `URL scheme must be http, https, unix, or unixs: ${url}`)
+    }
+    if (!/:\d*$/.test(host)) {
+      throw new CtlError('failed', `URL address does not have the form "host:port": ${url}`)
+    }
+    if (path !== '') throw new CtlError('failed', `URL must not contain a path: ${url}`)
+  }
+  return urls
+}

@@ -1,0 +1,100 @@
+import {
+  CompareResult,
+  CompareTarget,
+  type Compare,
+  type Init,
+  type RequestOp,
+} from '../../../proto/index.ts'
+import { commandGroup } from '../command.ts'
+import { CtlError } from '../ctl-error.ts'
+import { delCommand, readDel, type DEL_FLAGS } from '../commands/del.ts'
+import type { FlagValues } from './flags.ts'
+import { getCommand, readGet, type GET_FLAGS } from '../commands/get.ts'
+import { parseCount } from './go-number.ts'
+import { bytesOf, quote, textOf, unquote } from '../output/go-text.ts'
+import { parse } from './parse.ts'
+import { putCommand, readPut, type PUT_FLAGS } from '../commands/put.ts'
+import { splitWords } from './words.ts'
+
+type Wanted = (text: string) => Partial<Init<Compare>> | undefined
+
+/** A number in the field of that name. */
+function count(field: 'version' | 'createRevision' | 'modRevision'): Wanted {
+  return (text) => {
+    const number = parseCount(text, 10)
+    return typeof number === 'string' ? undefined : { [field]: number }
+  }
+}
+
+/** etcdctl dies at any lease; here it is hexadecimal, as everywhere. */
+const leaseId: Wanted = (text) =>
+  /^[\da-f]{1,16}$/i.test(text) ? { lease: BigInt.asIntN(64, BigInt(`0x${text}`)) } : undefined
+
+const TARGETS: readonly (readonly [string, string, number, Wanted])[] = [
+  ['ver', 'version', CompareTarget.VERSION, count('version')],
+  ['c', 'create', CompareTarget.CREATE, count('createRevision')],
+  ['m', 'mod', CompareTarget.MOD, count('modRevision')],
+  ['val', 'value', CompareTarget.VALUE, (text) => ({ value: bytesOf(text) })],
+  ['lease', 'lease', CompareTarget.LEASE, leaseId],
+]
+
+const RESULTS: Readonly<Record<string, number>> = {
+  ...{ '=': CompareResult.EQUAL, '!=': CompareResult.NOT_EQUAL },
+  ...{ '>': CompareResult.GREATER, '<': CompareResult.LESS },
+}
+
+/** What stands behind the first parenthesis, as far as it reads. */
+const COMPARISON = /^("(?:[^"\\]|\\.)*")?(?:\)\s*(\S+)(?:\s+("(?:[^"\\]|\\.)*"))?)?/
+
+/** A condition such as `mod("key") > "0"`. Throws CtlError with etcdctl's texts. */
+export function readCompare(line: string): Init<Compare> {
+  const malformed = (why: string): CtlError => {
+    return new CtlError('badInput', `malformed comparison: ${line}${why}`)
+  }
+  const [, name, rest] = /^([^(]*)\((.*)$/s.exec(line) ?? []
+  if (name === undefined || rest === undefined) throw malformed('')
+  const [, quotedKey = '""', relation = '', quotedValue] = COMPARISON.exec(rest) ?? []
+  const key = unquote(quotedKey)
+  const value = unquote(quotedValue ?? '')
+  if (key === undefined || value === undefined) {
+    throw malformed(`; got ${name}(${quote(key ?? '')}) ${relation} ${quote(value ?? '')}`)
+  }
+  const known = TARGETS.find(([short, long]) => name === short || name === long)
+  if (known === undefined) throw malformed(` (unknown target ${name})`)
+  const result = RESULTS[relation]
+  if (result === undefined) throw malformed(` (unknown result ${relation})`)
+  const [, , target, read] = known
+  const wanted = read(textOf(value))
+  if (wanted === undefined) throw new CtlError('badInput', `invalid txn compare request: ${line}`)
+  return { key, target, result, ...wanted }
+}
+
+const REQUESTS = commandGroup('txn', '', [putCommand, getCommand, delCommand])
+
+/** A request such as `put key "value"`, with the flags that the command has. Throws CtlError. */
+export async function readRequest(line: string): Promise<Init<RequestOp>> {
+  const words = splitWords(line)
+  if (words.length < 2) throw new CtlError('badInput', `invalid txn compare request: ${line}`)
+  const { path, args, flags } = parseRequest(line, words)
+  // The flags are those of the command that was found.
+  switch (path.at(-1)) {
+    case putCommand: {
+      const read = flags as FlagValues<typeof PUT_FLAGS>
+      return { requestPut: await readPut(args, read, () => Promise.resolve(Buffer.of())) }
+    }
+    case getCommand:
+      return { requestRange: readGet(args, flags as FlagValues<typeof GET_FLAGS>) }
+    case delCommand:
+      return { requestDeleteRange: readDel(args, flags as FlagValues<typeof DEL_FLAGS>) }
+    default:
+      throw new CtlError('badInput', `invalid txn request: ${line}`)
+  }
+}
+
+function parseRequest(line: string, words: readonly string[]): ReturnType<typeof parse> {
+  try {
+    return parse(REQUESTS, words)
+  } catch (error) {
+    throw new CtlError('badInput', `invalid txn request: ${line}`, { cause: error })
+  }
+}

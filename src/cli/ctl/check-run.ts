@@ -1,0 +1,56 @@
+import { prefix, type Client } from '../../client/index.ts'
+import { method } from '../../proto/index.ts'
+import { CtlError } from './ctl-error.ts'
+import { quote } from './output/go-text.ts'
+import type { LoadReport } from './put-load.ts'
+import type { Session } from './session.ts'
+
+const defragmentMethod = method('etcdserverpb.Maintenance', 'Defragment')
+
+/** Deleting, compacting and defragmenting what was written may take so long. */
+const CLEANUP_MS = 30_000
+
+/** What a check does with the cluster beside its puts. */
+export interface CheckWays {
+  readonly prefix: string
+  readonly clients: number
+  readonly autoCompact: boolean
+  readonly autoDefrag: boolean
+}
+
+/** Runs `load` with as many clients on keys that are not there yet, and removes them again. */
+export async function runCheck(
+  ctl: Session,
+  ways: CheckWays,
+  load: (clients: readonly Client[]) => Promise<LoadReport>,
+): Promise<LoadReport> {
+  const client = await ctl.client()
+  const found = await client.range(prefix(ways.prefix), { limit: 1 })
+  if (found.kvs.length > 0) {
+    const hint = `Delete with 'etcdctl del --prefix ${ways.prefix}' first`
+    throw new CtlError('badInput', `prefix ${quote(ways.prefix)} has keys. ${hint}`)
+  }
+  const opened = Array.from({ length: ways.clients }, () => ctl.connect())
+  const connections = await Promise.all(opened)
+  try {
+    return await load(connections.map((connection) => connection.client))
+  } finally {
+    for (const connection of connections) connection.client.close()
+    await cleanUp(ctl, client, ways)
+  }
+}
+
+async function cleanUp(ctl: Session, client: Client, ways: CheckWays): Promise<void> {
+  const { revision } = await client.delete(prefix(ways.prefix), { timeoutMs: CLEANUP_MS })
+  if (ways.autoCompact) {
+    await ctl.say(`Compacting with revision ${revision}`)
+    await client.compact(revision, { physical: true, timeoutMs: CLEANUP_MS })
+    await ctl.say(`Compacted with revision ${revision}`)
+  }
+  if (!ways.autoDefrag) return
+  for (const endpoint of await ctl.endpoints()) {
+    await ctl.say(`Defragmenting ${quote(endpoint)}`)
+    await ctl.call(defragmentMethod, {}, { endpoint, timeoutMs: CLEANUP_MS })
+    await ctl.say(`Defragmented ${quote(endpoint)}`)
+  }
+}

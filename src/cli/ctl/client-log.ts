@@ -1,0 +1,18 @@
+import type { Clock, Log, LogFields } from '../../base/index.ts'
+import type { Io } from './io.ts'
+
+/** What a client tells beside what a command says: JSON lines on stderr, as etcd's writes them. */
+export function clientLog(io: Io, clock: Clock, bound: LogFields = {}): Log {
+  const writer = (level: string) => {
+    return (msg: string, fields?: LogFields): void => {
+      const ts = new Date(clock.wallTime()).toISOString().replace('Z', '000Z')
+      const line = { level, ts, logger: 'etcd-client', msg, ...bound, ...fields }
+      io.warn(`${JSON.stringify(line)}\n`)
+    }
+  }
+  return {
+    ...{ debug: writer('debug'), info: writer('info') },
+    ...{ warn: writer('warn'), error: writer('error') },
+    with: (fields) => clientLog(io, clock, { ...bound, ...fields }),
+  }
+}

@@ -1,0 +1,37 @@
+import { durationText } from '../../../base/index.ts'
+import { method } from '../../../proto/index.ts'
+import { CLUSTER, clusterEndpoints } from '../cluster-endpoints.ts'
+import { command } from '../command.ts'
+import { CtlError } from '../ctl-error.ts'
+import { text } from '../args/flags.ts'
+
+const defragmentMethod = method('etcdserverpb.Maintenance', 'Defragment')
+
+/** `defrag`: gives free space back to the disk, one member after another. */
+export const defragCommand = command('defrag', {
+  about: 'Defragments the storage of the etcd members with given endpoints',
+  flags: { ...CLUSTER, dataDir: text('of a member that does not run, instead of endpoints') },
+  run: async ({ flags, ctl }) => {
+    const { clock } = ctl.world
+    if (flags.dataDir !== '') {
+      const { defragmentData } = await import('../../../backup/index.ts')
+      await defragmentData(flags.dataDir)
+      return ctl.say(`finished defragmenting directory ${flags.dataDir}`)
+    }
+    let failures = 0
+    for (const endpoint of await clusterEndpoints(ctl, flags.cluster)) {
+      const begin = clock.now()
+      const took = (): string => durationText(clock.now() - begin)
+      try {
+        await ctl.call(defragmentMethod, {}, { endpoint })
+        await ctl.say(`Finished defragmenting etcd member[${endpoint}]. took ${took()}`)
+      } catch (error) {
+        if (!(error instanceof CtlError)) throw error
+        failures += 1
+        const failure = `Failed to defragment etcd member[${endpoint}]. took ${took()}. `
+        ctl.io.warn(`${failure}(${error.message})\n`)
+      }
+    }
+    if (failures > 0) throw new CtlError('failed', '')
+  },
+})

@@ -1,0 +1,33 @@
+import { command } from '../command.ts'
+import { badArguments } from '../ctl-error.ts'
+import { int } from '../args/flags.ts'
+
+/** `hashkv`: etcdutl's, beside `endpoint hashkv`, which asks members for the same number. */
+export const hashKvCommand = command('hashkv', {
+  usage: '<filename>',
+  about: 'Prints the KV history hash of a given file',
+  flags: { rev: int('maximum revision to hash (default: latest revision)') },
+  run: async ({ args, ctl, flags }) => {
+    const [path] = args
+    if (path === undefined || args.length > 1) {
+      throw badArguments('hashkv requires exactly one argument')
+    }
+    const { BackupFile, backupHash, EtcdBackup } = await import('../../../backup/index.ts')
+    const file = await BackupFile.open(path)
+    try {
+      const { hash, revision, compactRevision } = backupHash(new EtcdBackup(file), flags.rev)
+      const row = [hash, revision, compactRevision].map(String)
+      await ctl.show({
+        simple: () => [row.join(', ')],
+        table: () => ({ head: ['hash', 'hash revision', 'compact revision'], rows: [row] }),
+        json: () => ({ hash, hashRevision: revision, compactRevision }),
+        fields: () => [
+          ...[`"Hash" : ${hash}`, `"Hash revision" : ${revision}`],
+          `"Compact revision" : ${compactRevision}`,
+        ],
+      })
+    } finally {
+      await file.close()
+    }
+  },
+})

@@ -1,0 +1,63 @@
+import { claim, release } from '../../../client/index.ts'
+import { method } from '../../../proto/index.ts'
+import { command } from '../command.ts'
+import { badArguments, CtlError } from '../ctl-error.ts'
+import { int } from '../args/flags.ts'
+import { rangeView } from './get.ts'
+import { bytesOf } from '../output/go-text.ts'
+import { withLease, type Tenure } from '../with-lease.ts'
+import { runProgram } from '../run-program.ts'
+import type { Session } from '../session.ts'
+
+const rangeMethod = method('etcdserverpb.KV', 'Range')
+
+/** `lock`: holds a name while a program runs, or until it is interrupted. */
+export const lockCommand = command('lock', {
+  usage: '<lockname> [exec-command arg1 arg2 ...]',
+  about: 'Acquires a named lock',
+  details: 'The program has ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment.',
+  flags: { ttl: int('timeout for session', 10) },
+  run: async ({ args, flags, ctl }) => {
+    const [given, ...program] = args
+    if (given === undefined) {
+      throw badArguments('lock takes a lock name argument and an optional command to execute')
+    }
+    const name = claimName(given)
+    await withLease(ctl, flags.ttl, async (tenure) => {
+      const { client, lease, signal } = tenure
+      const held = await claim(client, name, lease, { signal })
+      try {
+        if (program.length === 0) await hold(ctl, tenure, held.key)
+        else await runLocked(ctl, program, held)
+      } finally {
+        await release(client, held)
+      }
+    })
+  },
+})
+
+/** A name is text here: under another one, nobody with another tool would be kept out. */
+export function claimName(given: string): string {
+  if (bytesOf(given).equals(Buffer.from(given))) return given
+  throw badArguments('the name of a lock or an election must be UTF-8')
+}
+
+/** The program ends by itself, also when the lock is lost: what it does then is its to decide. */
+async function runLocked(
+  ctl: Session,
+  program: readonly string[],
+  { key, wonAt }: { readonly key: string; readonly wonAt: number },
+): Promise<void> {
+  const { exitCode, text } = await runProgram(ctl.io, program, {
+    ...{ ETCD_LOCK_KEY: key, ETCD_LOCK_REV: String(wonAt) },
+  })
+  if (text !== '') throw new CtlError('failed', text, { exitCode })
+}
+
+/** Shows the key that holds a name, and waits for the end. */
+export async function hold(ctl: Session, tenure: Tenure, key: string): Promise<void> {
+  const reply = await ctl.call(rangeMethod, { key: Buffer.from(key) }, { kind: 'read' })
+  if (reply.kvs.length === 0) throw new CtlError('failed', 'lock lost on init')
+  await ctl.show(rangeView(reply, ctl.globals.hex))
+  await tenure.ended
+}

@@ -1,0 +1,157 @@
+import { sleep, type Clock } from '../../../base/index.ts'
+import { ClientError, type Client } from '../../../client/index.ts'
+import {
+  attachLeases,
+  compareKeys,
+  copyUsers,
+  lookAt,
+  MigrateError,
+  Migration,
+} from '../../../client/migrate/index.ts'
+import { command } from '../command.ts'
+import { openOther, OTHER_FLAGS } from '../other-cluster.ts'
+import { badArguments, CtlError, interrupted } from '../ctl-error.ts'
+import { bool, text } from '../args/flags.ts'
+import { quote } from '../output/go-text.ts'
+import { showProgress } from '../output/progress.ts'
+import type { Session } from '../session.ts'
+
+/** How often it looks whether all has come. */
+const LOOK_MS = 250
+/** A cluster that is away is asked again after so long. */
+const TROUBLE_MS = 1000
+/** Whether the source is there is asked so often, and so long waited for. */
+const SILENCE_MS = 2000
+/** The source must have stood still for so long before the cut-over. */
+const STILL_MS = 1000
+
+const DETAILS = `
+Copies keys, and goes on with every change until Ctrl-C; the same command goes
+on from there, whatever was restarted meanwhile. When all has come, stop the
+writers and add --cut-over: leases, roles and users follow, both sides are
+compared, and the target is free to be used. Revisions begin anew there.
+`
+
+/** `migrate`, of our own: moves into this cluster from another etcd, or out to one. */
+export const migrateCommand = command('migrate', {
+  usage: '--from <endpoint> | --to <endpoint>',
+  about: 'Moves all keys, leases, roles and users from or to another running etcd',
+  details: DETAILS,
+  flags: {
+    cutOver: bool('end the migration once all has come and nobody writes any more'),
+    from: text('an endpoint of the cluster to move from'),
+    to: text('an endpoint of the cluster to move to'),
+    ...OTHER_FLAGS,
+  },
+  run: async ({ args, flags, ctl }) => {
+    if (args.length > 0 || (flags.from === '') === (flags.to === '')) {
+      throw badArguments('migrate takes either --from or --to')
+    }
+    const own = await ctl.client()
+    const other = await openOther(ctl, flags.from || flags.to, flags)
+    const [source, target] = flags.from === '' ? [own, other] : [other, own]
+    try {
+      await migrate(ctl, source, target, flags.cutOver)
+    } catch (error) {
+      if (flags.cutOver && (await isDone(error, source, target))) {
+        return await ctl.say('nothing is left to do: both hold the same keys')
+      }
+      // That time ran out, as etcdctl says it, would not tell which of the two is away.
+      if (!(error instanceof ClientError) || error.code !== 'unavailable') throw error
+      throw new CtlError('failed', error.message, { cause: error })
+    } finally {
+      other.close()
+    }
+  },
+})
+
+/** Whether a target is only refused since it was cut over before. */
+async function isDone(error: unknown, source: Client, target: Client): Promise<boolean> {
+  if (!(error instanceof MigrateError) || error.code !== 'notEmpty') return false
+  return (await compareKeys(source, target)).differs === undefined
+}
+
+async function migrate(
+  ctl: Session,
+  source: Client,
+  target: Client,
+  cutOver: boolean,
+): Promise<void> {
+  const { clock } = ctl.world
+  const interruption = ctl.io.interruption()
+  const ending = new AbortController()
+  interruption.addEventListener('abort', () => ending.abort())
+  const progress = await showProgress(ctl.io, String)
+  const warn = (text: string): void => {
+    progress.end()
+    ctl.io.warn(text)
+  }
+  const migration = await Migration.open(source, target, {
+    onCopied: (keys, all) => progress.set(keys, all),
+    onFollow: (revision) => {
+      progress.end()
+      void ctl.say(`all keys of revision ${revision} are there; following`)
+    },
+    onTrouble: (error) => warn(`${error.message}: trying on\n`),
+  })
+  void tellSilence(ctl.world.clock, source, warn, ending.signal)
+  const running = migration.run(ending.signal, () => sleep(clock, TROUBLE_MS))
+  try {
+    // The copying ends by itself only when it fails, or was interrupted.
+    await (cutOver ? Promise.race([running, stillness(ctl, migration, source)]) : running)
+  } finally {
+    ending.abort()
+    progress.end()
+    await running.catch(() => undefined)
+  }
+  if (interruption.aborted) throw interrupted(interruption)
+  await finish(ctl, migration, source)
+}
+
+/** To follow is to wait: whether there is nothing new, or nobody there, is told by asking. */
+async function tellSilence(
+  clock: Clock,
+  source: Client,
+  warn: (text: string) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  let isThere = true
+  while (!signal.aborted) {
+    const seen = lookAt(source, { signal, timeoutMs: SILENCE_MS }).then(() => true)
+    const answers = await seen.catch(() => false)
+    if (signal.aborted) return
+    if (answers !== isThere) warn(`the source ${answers ? 'answers again' : 'is silent'}\n`)
+    isThere = answers
+    await sleep(clock, SILENCE_MS, signal).catch(() => undefined)
+  }
+}
+
+/** Resolves once the source has stood still for a while and the target is where it is. */
+async function stillness(ctl: Session, migration: Migration, source: Client): Promise<void> {
+  const { clock } = ctl.world
+  let last = { revision: 0, since: 0 }
+  for (;;) {
+    await sleep(clock, LOOK_MS)
+    // A source that is away is the copying's trouble.
+    const { revision } = await lookAt(source).catch(() => ({ revision: Infinity }))
+    if (revision !== last.revision) last = { revision, since: clock.now() }
+    else if (migration.reached >= revision && clock.now() - last.since >= STILL_MS) return
+  }
+}
+
+async function finish(ctl: Session, migration: Migration, source: Client): Promise<void> {
+  const { target } = migration
+  const leases = await attachLeases(source, target)
+  const { roles, users, enabled } = await copyUsers(source, target.client)
+  const { alike, differs } = await compareKeys(source, target.client)
+  if (differs !== undefined) {
+    const where = `${alike} keys are alike, then ${quote(differs)} differs`
+    throw new CtlError('failed', `${where}: was the source written to? Run the same command again`)
+  }
+  await target.finish()
+  await ctl.say(
+    `moved ${alike} keys, ${leases} leases, ${roles.length} roles, ${users.length} users`,
+  )
+  if (users.length > 0) await ctl.say(`give each a password (user passwd): ${users.join(' ')}`)
+  if (enabled) await ctl.say('the source asks who calls: auth enable, once root has a password')
+}

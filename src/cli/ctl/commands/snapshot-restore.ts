@@ -1,0 +1,77 @@
+import { command } from '../command.ts'
+import { badArguments } from '../ctl-error.ts'
+import { bool, text, uint } from '../args/flags.ts'
+import { bytesText } from '../output/go-text.ts'
+import { showProgress } from '../output/progress.ts'
+
+/**
+ * What a restored store goes on above the backup: more revisions than are written between a backup
+ * and its loss (the figure of etcd's own guide).
+ */
+const BUMP_REVISIONS = 1_000_000_000
+const PEER_URL = 'http://localhost:2380'
+
+/** `snapshot restore`: a data directory for a new cluster's member. */
+export const restoreCommand = command('restore', {
+  usage: '<filename> --data-dir <dir> [options]',
+  about: 'Makes a data directory of a snapshot file, or of a copy of member/snap/db',
+  flags: {
+    bumpRevision: uint('how much to increase the latest revision after restore', BUMP_REVISIONS),
+    dataDir: text('path to the output data directory; missing or empty (NAME.etcd)'),
+    initialAdvertisePeerUrls: text("this member's peer URLs", PEER_URL),
+    initialCluster: text(`all members of the new cluster (NAME=${PEER_URL})`),
+    initialClusterToken: text('keeps like clusters apart', 'etcd-cluster'),
+    initialMemoryMapSize: uint("etcd's own: has no effect, and harms nobody"),
+    markCompacted: bool('refuse reads below the new revision', true),
+    name: text("this member's name", 'default'),
+    skipHashCheck: bool('take a file without its checksum'),
+    walDir: text('where its log shall live (in the data directory)'),
+  },
+  run: async ({ args, flags, given, ctl }) => {
+    const [file] = args
+    if (file === undefined || args.length > 1) {
+      throw badArguments('snapshot restore requires exactly one argument')
+    }
+    const { name, initialClusterToken, initialAdvertisePeerUrls: urls } = flags
+    const peerUrls = urls.split(',')
+    const dataDir = flags.dataDir || `${name}.etcd`
+    const initialCluster = flags.initialCluster || peerUrls.map((url) => `${name}=${url}`).join()
+    const bumpRevision = readBump(flags, given)
+    const { restoreBackup } = await import('../../../backup/index.ts')
+    const { skipHashCheck, walDir } = flags
+    const cluster = { name, initialCluster, initialClusterToken }
+    const backup = { file, dataDir, walDir, skipHashCheck, bumpRevision }
+    const progress = await showProgress(ctl.io, bytesText)
+    const restoring = restoreBackup(
+      { ...cluster, ...backup, initialAdvertisePeerUrls: peerUrls },
+      progress.set,
+    )
+    const restored = await restoring.finally(progress.end)
+    const { compactRevision, leases, revision, writes } = restored
+    await ctl.show({
+      simple: () => [
+        ...initialCluster.split(',').map((member) => `added member ${member}`),
+        `Restored ${writes} writes and ${leases} leases to ${dataDir}, at revision ${revision}`,
+        `Next: keelson server --name ${name} --data-dir ${dataDir} ...`,
+      ],
+      table: () => ({
+        head: ['data dir', 'revision', 'compact revision', 'writes', 'leases'],
+        rows: [[dataDir, ...[revision, compactRevision, writes, leases].map(String)]],
+      }),
+      json: () => ({ dataDir, revision, compactRevision, writes, leases }),
+    })
+  },
+})
+
+/** A bump and its mark go together: either alone would let clients see a revision twice. */
+function readBump(
+  { bumpRevision, markCompacted }: { bumpRevision: number; markCompacted: boolean },
+  given: ReadonlySet<string>,
+): number {
+  const bump = given.has('bumpRevision') || markCompacted ? bumpRevision : 0
+  if (bump > 0 && !markCompacted) {
+    throw badArguments('--bump-revision above 0 needs --mark-compacted')
+  }
+  if (bump > 0 || !given.has('markCompacted') || !markCompacted) return bump
+  throw badArguments('--mark-compacted needs a --bump-revision above 0')
+}

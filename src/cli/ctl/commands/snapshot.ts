@@ -1,0 +1,82 @@
+import { ClientError } from '../../../client/index.ts'
+import { command, commandGroup, type CtlCommand } from '../command.ts'
+import { badArguments, CtlError } from '../ctl-error.ts'
+import { callFailure, faultText, statusText } from '../failure.ts'
+import { bytesText } from '../output/go-text.ts'
+import { showProgress } from '../output/progress.ts'
+import { restoreCommand } from './snapshot-restore.ts'
+
+const saveCommand = command('save', {
+  usage: '<filename>',
+  about: 'Stores an etcd node backend snapshot to a given file',
+  run: async ({ args, given, ctl }) => {
+    const [path] = args
+    if (path === undefined || args.length > 1) {
+      throw badArguments('snapshot save expects one argument <filename>')
+    }
+    const endpoints = await ctl.endpoints()
+    if (endpoints.length !== 1) {
+      const text = `not multiple [${endpoints.join(' ')}]`
+      throw new CtlError('interrupted', `snapshot must be requested to one selected node, ${text}`)
+    }
+    // It takes as long as it takes, unless somebody says.
+    const isTimed = given.has('commandTimeout')
+    const signal = isTimed ? AbortSignal.timeout(ctl.globals.commandTimeout) : undefined
+    const client = await ctl.client()
+    const { saveBackup } = await import('../../../backup/index.ts')
+    const progress = await showProgress(ctl.io, bytesText)
+    try {
+      const saving = saveBackup(client.snapshot({ signal }), path, progress.set)
+      const { version } = await saving.finally(progress.end)
+      await ctl.say(`Snapshot saved at ${path}`)
+      if (version !== '') await ctl.say(`Server version ${version}`)
+    } catch (error) {
+      if (error instanceof ClientError && error.code === 'refused') {
+        throw callFailure(error, 'interrupted', () => statusText(error))
+      }
+      const { syscall, path: place } = error as NodeJS.ErrnoException
+      const text = faultText(error)
+      const said = syscall === 'open' ? `could not open ${place} (${text})` : text
+      throw new CtlError('interrupted', said, { cause: error })
+    }
+  },
+})
+
+const statusCommand = command('status', {
+  usage: '<filename>',
+  about: 'Gets backend snapshot status of a given file',
+  run: async ({ args, ctl }) => {
+    const [path] = args
+    if (path === undefined || args.length > 1) {
+      throw badArguments('snapshot status requires exactly one argument')
+    }
+    const { BackupFile, backupStatus, EtcdBackup } = await import('../../../backup/index.ts')
+    const file = await BackupFile.open(path)
+    try {
+      const { hash, revision, totalKey, totalSize, version } = backupStatus(new EtcdBackup(file))
+      const counts = [revision, totalKey].map(String)
+      const row = [hash.toString(16), ...counts, bytesText(totalSize), version]
+      await ctl.show({
+        simple: () => [row.join(', ')],
+        table: () => ({
+          head: ['hash', 'revision', 'total keys', 'total size', 'version'],
+          rows: [row],
+        }),
+        json: () => ({ hash, revision, totalKey, totalSize, version }),
+        fields: () => [
+          ...[`"Hash" : ${hash}`, `"Revision" : ${revision}`, `"Keys" : ${totalKey}`],
+          ...[`"Size" : ${totalSize}`, `"Version" : ${version}`],
+        ],
+      })
+    } finally {
+      await file.close()
+    }
+  },
+})
+
+/** `snapshot`: backups in etcd's own form; those of either are backups of both. */
+export const snapshotCommand: CtlCommand = commandGroup(
+  'snapshot',
+  'Manages backups, in the form of etcd',
+  [saveCommand, statusCommand, restoreCommand],
+)

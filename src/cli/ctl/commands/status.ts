@@ -1,0 +1,83 @@
+import { createColors } from 'picocolors'
+import { errorText } from '../../../base/index.ts'
+import type { MemberStatus, RequestOptions } from '../../../client/index.ts'
+import { CLUSTER, clusterEndpoints } from '../cluster-endpoints.ts'
+import { command } from '../command.ts'
+import { CtlError } from '../ctl-error.ts'
+import type { GoObject } from '../output/go-json.ts'
+import { bytesText } from '../output/go-text.ts'
+import type { Session } from '../session.ts'
+
+/** One endpoint, and how the member there stands or why that is not known. */
+export interface EndpointReport {
+  readonly endpoint: string
+  readonly status?: MemberStatus
+  readonly error?: string
+}
+
+const HEAD = [
+  ...['endpoint', 'id', 'version', 'db size', 'role', 'term', 'index', 'applied'],
+  ...['revision', 'errors'],
+]
+
+/** `status`, of our own: how each member stands, also those that are silent. */
+export const statusCommand = command('status', {
+  about: 'Shows how each member stands, also those that do not answer',
+  flags: CLUSTER,
+  run: async ({ flags, ctl }) => {
+    const endpoints = await clusterEndpoints(ctl, flags.cluster)
+    const reports = await Promise.all(endpoints.map((endpoint) => askStatus(ctl, endpoint)))
+    const rows = reports.map((report) => reportRow(report, ctl.io.colors))
+    await ctl.show({
+      simple: () => rows.map((row) => row.filter((cell) => cell !== '').join(', ')),
+      table: () => ({ head: HEAD, rows }),
+      json: () => ({ endpoints: reports.map(reportJson) }),
+    })
+    const silent = reports.filter(({ status }) => status === undefined)
+    if (silent.length === 0) return
+    const names = silent.map(({ endpoint }) => endpoint).join(', ')
+    throw new CtlError('failed', `${names} did not answer: is the member up?`)
+  },
+})
+
+/** Asks one member. Never rejects. */
+export async function askStatus(
+  ctl: Session,
+  endpoint: string,
+  options: RequestOptions = {},
+): Promise<EndpointReport> {
+  try {
+    const { client, urlOf } = await ctl.connection()
+    return { endpoint, status: await client.status(urlOf(endpoint), options) }
+  } catch (error) {
+    return { endpoint, error: errorText(error) }
+  }
+}
+
+function reportJson({ endpoint, status, error }: EndpointReport): GoObject {
+  if (status === undefined) return { endpoint, error }
+  const { memberId, clusterId, leader } = status
+  const ids = { memberId, clusterId, leader }
+  const texts = Object.entries(ids).map(([name, id]) => [name, id.toString(16).padStart(16, '0')])
+  return { endpoint, ...status, ...(Object.fromEntries(texts) as GoObject) }
+}
+
+function reportRow({ endpoint, status }: EndpointReport, colors: boolean): string[] {
+  if (status === undefined) {
+    return [endpoint, '', '', '', createColors(colors).red('silent'), '', '', '', '', '']
+  }
+  return [
+    ...[endpoint, status.memberId.toString(16), status.version, bytesText(status.dbBytes)],
+    roleText(status, colors),
+    ...[status.raftTerm, status.raftIndex, status.raftAppliedIndex, status.revision].map(String),
+    status.errors.join(' '),
+  ]
+}
+
+/** What a member is to the cluster, in one word. */
+export function roleText({ isLeader, isLearner, leader }: MemberStatus, colors: boolean): string {
+  const paint = createColors(colors)
+  if (isLeader) return paint.green('leader')
+  if (leader === 0n) return paint.red('no leader')
+  return isLearner ? 'learner' : 'follower'
+}

@@ -1,0 +1,94 @@
+import { method, type ResponseOp, type TxnResponse } from '../../../proto/index.ts'
+import { command } from '../command.ts'
+import { CtlError } from '../ctl-error.ts'
+import { deleteView } from './del.ts'
+import { bool } from '../args/flags.ts'
+import { rangeView } from './get.ts'
+import { openLines, type Lines } from '../lines.ts'
+import { putView } from './put.ts'
+import { readCompare, readRequest } from '../args/txn-script.ts'
+import { headerFields, wireView, type Line, type View } from '../output/view.ts'
+
+const txnMethod = method('etcdserverpb.KV', 'Txn')
+
+const DETAILS = `
+Reads from stdin: conditions, an empty line, what to do when all hold, an empty
+line, what to do when not, an empty line. For example:
+
+  mod("key1") > "0"
+
+  put key1 "overwrote-key1"
+
+  put key1 "created-key1"
+  put key2 "some extra key"
+`
+
+/** `txn`: all at one revision, or nothing. */
+export const txnCommand = command('txn', {
+  usage: '[options]',
+  about: 'Txn processes all the requests in one transaction',
+  details: DETAILS,
+  flags: { interactive: bool('Input transaction in interactive mode', false, { short: 'i' }) },
+  run: async ({ args, flags, ctl }) => {
+    if (args.length > 0) throw new CtlError('badArguments', 'txn command does not accept argument')
+    // Flags that make no sense are told before anybody has typed anything.
+    await ctl.connection()
+    const lines = openLines(ctl.io)
+    const part = async <T>(
+      prompt: string,
+      read: (line: string) => T | Promise<T>,
+    ): Promise<T[]> => {
+      if (flags.interactive) await ctl.say(prompt)
+      return readPart(lines, read)
+    }
+    try {
+      const compare = await part('compares:', readCompare)
+      const success = await part('success requests (get, put, del):', readRequest)
+      const failure = await part('failure requests (get, put, del):', readRequest)
+      const reads = [...success, ...failure].every(({ requestRange }) => requestRange !== undefined)
+      const ways = { kind: reads ? 'read' : 'write' } as const
+      const reply = await ctl.call(txnMethod, { compare, success, failure }, ways)
+      await ctl.show(txnView(reply, ctl.globals.hex))
+    } finally {
+      lines.close()
+    }
+  },
+})
+
+/** What `read` makes of all lines up to an empty one. */
+async function readPart<T>(lines: Lines, read: (line: string) => T | Promise<T>): Promise<T[]> {
+  const found: T[] = []
+  for (;;) {
+    const line = (await lines.next())?.trim()
+    if (line === undefined) throw new CtlError('badInput', 'EOF')
+    if (line === '') return found
+    found.push(await read(line))
+  }
+}
+
+/** The answer to a transaction. */
+export function txnView(reply: TxnResponse, hex: boolean): View {
+  const { header, succeeded, responses } = reply
+  const views = responses.map((response) => responseView(response, hex))
+  return {
+    ...wireView('etcdserverpb.TxnResponse', reply),
+    simple: () => [
+      succeeded ? 'SUCCESS' : 'FAILURE',
+      ...views.flatMap((view): readonly Line[] => ['', ...view.simple()]),
+    ],
+    fields: () => [
+      ...headerFields(header, hex),
+      `"Succeeded" : ${succeeded}`,
+      ...views.flatMap((view) => view.fields?.() ?? []),
+    ],
+  }
+}
+
+function responseView(response: ResponseOp, hex: boolean): View {
+  const { responseRange, responsePut, responseDeleteRange, responseTxn } = response
+  if (responseRange !== undefined) return rangeView(responseRange, hex)
+  if (responsePut !== undefined) return putView(responsePut, hex)
+  if (responseDeleteRange !== undefined) return deleteView(responseDeleteRange, hex)
+  if (responseTxn !== undefined) return txnView(responseTxn, hex)
+  return { simple: () => [] }
+}

@@ -1,0 +1,42 @@
+import type { CtlCommand } from './command.ts'
+import { GLOBAL_FLAGS } from './args/globals.ts'
+import { findFlag } from './args/parse.ts'
+
+/** What scripts call again and again. To load all commands takes as long again as such a call. */
+const FREQUENT: Readonly<Record<string, () => Promise<CtlCommand>>> = {
+  del: async () => (await import('./commands/del.ts')).delCommand,
+  endpoint: async () => (await import('./commands/endpoint.ts')).endpointCommand,
+  get: async () => (await import('./commands/get.ts')).getCommand,
+  lease: async () => (await import('./commands/lease.ts')).leaseCommand,
+  lock: async () => (await import('./commands/lock.ts')).lockCommand,
+  member: async () => (await import('./commands/member.ts')).memberCommand,
+  put: async () => (await import('./commands/put.ts')).putCommand,
+  txn: async () => (await import('./commands/txn.ts')).txnCommand,
+  watch: async () => (await import('./commands/watch.ts')).watchCommand,
+}
+
+/** The program without its commands. */
+export const ROOT: CtlCommand = {
+  name: 'keelson ctl',
+  usage: '[command]',
+  about: 'Everything that etcdctl does, for Keelson and any other etcd v3.',
+  flags: GLOBAL_FLAGS,
+  children: [],
+}
+
+/** The program with the command that `args` name, at least. */
+export async function loadProgram(args: readonly string[]): Promise<CtlCommand> {
+  const load = new Map(Object.entries(FREQUENT)).get(firstWord(args))
+  const isHelp = args.includes('--help') || args.includes('-h')
+  if (load === undefined || isHelp) return (await import('./program.ts')).PROGRAM
+  return { ...ROOT, children: [await load()] }
+}
+
+/** The first that is no flag, nor the value of one; empty where only flags are there. */
+function firstWord(args: readonly string[]): string {
+  const [word = '', ...rest] = args
+  if (!word.startsWith('-')) return word
+  const [, long, letter] = /^(?:--(.+)|-(.))$/s.exec(word) ?? []
+  const [, flag] = findFlag([ROOT], long, letter) ?? []
+  return firstWord(flag === undefined || flag.kind === 'bool' ? rest : rest.slice(1))
+}

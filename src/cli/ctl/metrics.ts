@@ -1,0 +1,53 @@
+import { get } from 'node:http'
+import { get as getSecure } from 'node:https'
+import type { ClientTls } from '../../rpc/index.ts'
+
+/** The metrics of the member at a client URL, in Prometheus' text form. */
+export function readMetrics(
+  url: string,
+  tls: ClientTls | undefined,
+  timeoutMs = 5000,
+): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const { trustsAnybody, ...trust } = tls ?? {}
+    const options = { ...trust, rejectUnauthorized: trustsAnybody !== true, timeout: timeoutMs }
+    const ask = url.startsWith('https:') ? getSecure : get
+    const request = ask(`${url}/metrics`, { ...options, agent: false }, (response) => {
+      let text = ''
+      response.setEncoding('utf8')
+      response.on('data', (part: string) => (text += part)).on('error', reject)
+      response.on('end', () => {
+        if (response.statusCode === 200) resolve(text)
+        else reject(new Error(`${url}/metrics answers ${response.statusCode}`))
+      })
+    })
+    request.on('error', reject).on('timeout', () => request.destroy(new Error('no answer in time')))
+  })
+}
+
+/** The sum of a metric over all of its labels; undefined where there is none. */
+export function metricValue(metrics: string, name: string): number | undefined {
+  const values = metrics
+    .split('\n')
+    .filter((line) => line.startsWith(`${name} `) || line.startsWith(`${name}{`))
+    .map((line) => Number(line.slice(line.lastIndexOf(' ') + 1)))
+  return values.length === 0 ? undefined : values.reduce((sum, value) => sum + value, 0)
+}
+
+/** The upper bounds of a histogram's buckets with how often each was not exceeded. */
+export type Buckets = readonly (readonly [number, number])[]
+
+/** A histogram without labels of its own. */
+export function metricBuckets(metrics: string, name: string): Buckets {
+  const found = metrics.matchAll(new RegExp(`^${name}_bucket{.*?le="([^"]+)".*?} (\\S+)$`, 'gm'))
+  return Array.from(found, ([, bound = '', count]) => {
+    return [bound === '+Inf' ? Infinity : Number(bound), Number(count)]
+  })
+}
+
+/** The bound that a share of what came between two readings stayed below; undefined: none came. */
+export function quantile(before: Buckets, after: Buckets, share: number): number | undefined {
+  const counts = after.map(([bound, count], at) => [bound, count - (before[at]?.[1] ?? 0)] as const)
+  const all = counts.at(-1)?.[1] ?? 0
+  return all <= 0 ? undefined : counts.find(([, count]) => count >= all * share)?.[0]
+}

@@ -1,0 +1,34 @@
+import type { Client } from '../../client/index.ts'
+import { openConnection } from './connection.ts'
+import { bool, text, type FlagValues } from './args/flags.ts'
+import { readLogin, type Session } from './session.ts'
+
+/** How to speak to a second cluster. */
+export const OTHER_FLAGS = {
+  destCacert: text('Verify certificates of the other cluster using this CA bundle'),
+  destCert: text('Identify secure client using this TLS certificate file for the other cluster'),
+  destInsecureTransport: bool('Disable transport security for client connections', true),
+  destKey: text('Identify secure client using this TLS key file'),
+  destPassword: text('Password for the other cluster (--dest-user then has none)'),
+  destUser: text('username[:password] for the other cluster'),
+} as const
+
+/** A client of the cluster there; all but {@link OTHER_FLAGS} is as for the first. */
+export async function openOther(
+  ctl: Session,
+  endpoint: string,
+  flags: FlagValues<typeof OTHER_FLAGS>,
+): Promise<Client> {
+  const login = await readLogin(
+    ctl.io,
+    { user: flags.destUser, password: flags.destPassword, authJwtToken: '' },
+    'Destination Password: ',
+  )
+  const target = {
+    ...ctl.globals,
+    endpoints: [endpoint],
+    ...{ cert: flags.destCert, key: flags.destKey, cacert: flags.destCacert },
+    ...{ insecureTransport: flags.destInsecureTransport, insecureSkipTlsVerify: false },
+  }
+  return (await openConnection(target, login, ctl.world)).client
+}

@@ -1,0 +1,25 @@
+import type { KeyValue } from '../../../proto/index.ts'
+import { quote } from './go-text.ts'
+import { leaseText, type Line } from './view.ts'
+
+/** A key and its value, each a line of its own; the value alone by wish. */
+export function keyValueLines(kv: KeyValue, hex: boolean, valueOnly = false): Line[] {
+  const shown = valueOnly ? [kv.value] : [kv.key, kv.value]
+  return hex ? shown.map(hexText) : shown
+}
+
+/** All of a key-value in the `fields` form. */
+export function keyValueFields(kv: KeyValue, hex: boolean, prefix = ''): string[] {
+  return [
+    `"${prefix}Key" : ${quote(kv.key)}`,
+    `"${prefix}CreateRevision" : ${kv.createRevision}`,
+    `"${prefix}ModRevision" : ${kv.modRevision}`,
+    `"${prefix}Version" : ${kv.version}`,
+    `"${prefix}Value" : ${quote(kv.value)}`,
+    `"${prefix}Lease" : ${hex ? leaseText(kv.lease) : kv.lease}`,
+  ]
+}
+
+function hexText(bytes: Uint8Array): string {
+  return Array.from(bytes, (byte) => `\\x${byte.toString(16).padStart(2, '0')}`).join('')
+}

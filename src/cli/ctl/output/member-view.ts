@@ -1,0 +1,68 @@
+import type { Member, ResponseHeader } from '../../../proto/index.ts'
+import { goObject, type GoObject, type GoValue } from './go-json.ts'
+import { headerFields, idText, type View } from './view.ts'
+
+interface MembersAnswer {
+  readonly header: ResponseHeader | undefined
+  readonly members: readonly Member[]
+  /** The one that was added. */
+  readonly member?: Member | undefined
+}
+
+/** The JSON of an answer with members; with `hex` their ids are text. */
+export function membersJson(answer: MembersAnswer, hex: boolean): GoValue {
+  const { header, member, members } = answer
+  const one = hex ? hexMember : (each: Member) => goObject('etcdserverpb.Member', each)
+  const shown = hex
+    ? hexHeader
+    : (each: ResponseHeader) => goObject('etcdserverpb.ResponseHeader', each)
+  return {
+    header: header && shown(header),
+    member: member && one(member),
+    members: members.length === 0 && !hex ? undefined : members.map(one),
+  }
+}
+
+function hexHeader({ clusterId, memberId, revision, raftTerm }: ResponseHeader): GoObject {
+  return {
+    ...{ cluster_id: clusterId.toString(16), member_id: memberId.toString(16) },
+    ...{ revision: revision || undefined, raft_term: raftTerm || undefined },
+  }
+}
+
+function hexMember(member: Member): GoObject {
+  const { ID: _, ...rest } = goObject('etcdserverpb.Member', member)
+  return { ID: member.ID.toString(16), ...rest }
+}
+
+/** All members: id, whether it has ever started, name, URLs, whether it is a learner. */
+export function memberListView(answer: MembersAnswer, hex: boolean): Omit<View, 'protobuf'> {
+  const rows = answer.members.map(({ ID, name, peerURLs, clientURLs, isLearner }) => [
+    ...[ID.toString(16), name === '' ? 'unstarted' : 'started', name],
+    ...[peerURLs.join(','), clientURLs.join(','), String(isLearner)],
+  ])
+  return {
+    simple: () => rows.map((row) => row.join(', ')),
+    table: () => ({
+      head: ['ID', 'Status', 'Name', 'Peer Addrs', 'Client Addrs', 'Is Learner'],
+      rows,
+    }),
+    fields: () => [
+      ...headerFields(answer.header, hex),
+      ...answer.members.flatMap((member) => memberFields(member, hex)),
+    ],
+    json: () => membersJson(answer, hex),
+  }
+}
+
+function memberFields(member: Member, hex: boolean): string[] {
+  const { ID, name, peerURLs, clientURLs, isLearner } = member
+  return [
+    `"ID" : ${idText(ID, hex)}`,
+    `"Name" : "${name}"`,
+    ...peerURLs.map((url) => `"PeerURL" : "${url}"`),
+    ...clientURLs.map((url) => `"ClientURL" : "${url}"`),
+    `"IsLearner" : ${isLearner}`,
+    '',
+  ]
+}

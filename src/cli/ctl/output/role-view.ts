@@ -1,0 +1,42 @@
+import { prefix } from '../../../client/index.ts'
+import { PermissionType, type AuthRoleGetResponse, type Permission } from '../../../proto/index.ts'
+import { quote } from './go-text.ts'
+import { enumName, headerFields, lineOf, wireView, type Line, type View } from './view.ts'
+
+const OPEN_END = Buffer.of(0)
+
+/** What a role may read and write. */
+export function roleView(role: string, reply: AuthRoleGetResponse, hex: boolean): View {
+  const { header, perm } = reply
+  const keysOf = (type: number): Line[] => {
+    // Whatever the role root is given, it may do everything.
+    if (role === 'root' && perm.length === 0) return ['\t[, <open ended>']
+    const types = [type, PermissionType.READWRITE]
+    return perm.filter(({ permType }) => types.includes(permType)).map(permissionLine)
+  }
+  return {
+    ...wireView('etcdserverpb.AuthRoleGetResponse', reply),
+    simple: () => [
+      ...[`Role ${role}`, 'KV Read:'],
+      ...keysOf(PermissionType.READ),
+      'KV Write:',
+      ...keysOf(PermissionType.WRITE),
+    ],
+    fields: () => [
+      ...headerFields(header, hex),
+      ...perm.flatMap(({ permType, key, rangeEnd }) => [
+        `"PermType" :  ${enumName(PermissionType, permType)}`,
+        `"Key" : ${quote(key)}`,
+        `"RangeEnd" : ${quote(rangeEnd)}`,
+      ]),
+    ],
+  }
+}
+
+function permissionLine({ key, rangeEnd }: Permission): Line {
+  if (rangeEnd.length === 0) return lineOf('\t', key)
+  const isOpen = OPEN_END.equals(rangeEnd)
+  const span = isOpen ? ['\t[', key, ', <open ended>'] : ['\t[', key, ', ', rangeEnd, ')']
+  const isPrefix = key.length > 0 && Buffer.from(prefix(key).rangeEnd).equals(rangeEnd)
+  return lineOf(...span, ...(isPrefix ? [' (prefix ', key, ')'] : []))
+}

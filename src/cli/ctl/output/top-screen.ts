@@ -1,0 +1,131 @@
+import { createColors } from 'picocolors'
+import type { MemberStatus } from '../../../client/index.ts'
+import { bytesText } from './go-text.ts'
+import { metricBuckets, metricValue, quantile } from '../metrics.ts'
+import { roleText } from '../commands/status.ts'
+
+/** What one member said at one moment. */
+export interface MemberSample {
+  readonly name: string
+  /** Undefined: it is silent. */
+  readonly status: MemberStatus | undefined
+  /** How long it took to answer. */
+  readonly answerMs: number
+  /** Empty where they cannot be had. */
+  readonly metrics: string
+}
+
+/** All members at one moment, of a monotonic clock. */
+export interface Sample {
+  readonly atMs: number
+  readonly members: readonly MemberSample[]
+}
+
+const WIDTH = 80
+const HEAD = ['member', 'role', 'answers', 'reads/s', 'writes/s', 'fsync p99', 'behind', 'db size']
+const WIDTHS = [14, 9, 9, 9, 9, 10, 8, 8]
+const STEPS = ' ▁▂▃▄▅▆▇█'
+
+/** The screen between two moments: the cluster, what it wrote lately, a line a member. */
+export function topScreen(
+  before: Sample,
+  now: Sample,
+  writes: readonly number[],
+  colors: boolean,
+): string[] {
+  const paint = createColors(colors)
+  const newest = now.members.reduce<MemberStatus | undefined>((best, { status }) => {
+    return status === undefined || (best?.revision ?? -1) >= status.revision ? best : status
+  }, undefined)
+  const leader = now.members.find(({ status }) => status?.isLeader === true)
+  const seconds = (now.atMs - before.atMs) / 1000
+  const lines = now.members.map((member) => {
+    const last = before.members.find(({ name }) => name === member.name)
+    return row(memberCells(last, member, seconds, newest?.revision ?? 0, colors))
+  })
+  const errors = new Set(now.members.flatMap(({ status }) => status?.errors ?? []))
+  return [
+    fit(
+      `leader ${leader?.name ?? 'none'}  term ${newest?.raftTerm ?? '-'}  ` +
+        `revision ${newest?.revision ?? '-'}  keys ${keysOf(now)}`,
+    ),
+    fit(`writes ${chart(writes)} ${rate(writes.at(-1))}/s`),
+    fit(errors.size === 0 ? '' : `alarms: ${[...errors].join(', ')}`),
+    paint.bold(row(HEAD.map((name) => name.toUpperCase()))),
+    ...lines,
+  ]
+}
+
+/**
+ * Lines in place of what a terminal shows. Each has its row by number, since a newline at the
+ * bottom of a small one would push out the head.
+ */
+export function repaint(lines: readonly string[]): string {
+  return `\u001b[H\u001b[J${lines.map((line, at) => `\u001b[${at + 1}H\u001b[K${line}`).join('')}`
+}
+
+/** Revisions a second between two moments; each write makes one. */
+export function writeRate(before: Sample, now: Sample): number {
+  const revisionOf = ({ members }: Sample): number =>
+    Math.max(0, ...members.map(({ status }) => status?.revision ?? 0))
+  const [from, to] = [revisionOf(before), revisionOf(now)]
+  return from === 0 ? 0 : Math.max(to - from, 0) / ((now.atMs - before.atMs) / 1000)
+}
+
+function memberCells(
+  before: MemberSample | undefined,
+  { name, status, answerMs, metrics }: MemberSample,
+  seconds: number,
+  revision: number,
+  colors: boolean,
+): string[] {
+  if (status === undefined) return [name, createColors(colors).red('silent')]
+  const rateOf = (metric: string): string => {
+    const [from, to] = [before?.metrics ?? '', metrics].map((text) => metricValue(text, metric))
+    return from === undefined || to === undefined ? '-' : rate(Math.max(to - from, 0) / seconds)
+  }
+  const [old, fresh] = [before?.metrics ?? '', metrics].map((text) =>
+    metricBuckets(text, 'etcd_disk_wal_fsync_duration_seconds'),
+  )
+  const fsync = quantile(old ?? [], fresh ?? [], 0.99)
+  return [
+    ...[name, roleText(status, colors), `${answerMs.toFixed(1)} ms`],
+    ...[rateOf('etcd_mvcc_range_total'), rateOf('etcd_mvcc_put_total')],
+    fsync === undefined ? '-' : `≤${Number((fsync * 1000).toFixed(1))} ms`,
+    ...[String(Math.max(revision - status.revision, 0)), bytesText(status.dbBytes)],
+  ]
+}
+
+function keysOf({ members }: Sample): string {
+  const counts = members.map(({ metrics }) =>
+    metricValue(metrics, 'etcd_debugging_mvcc_keys_total'),
+  )
+  const known = counts.filter((count) => count !== undefined)
+  return known.length === 0 ? '-' : String(Math.max(...known))
+}
+
+function rate(value = 0): string {
+  return value >= 10 || value === 0 ? value.toFixed(0) : value.toFixed(1)
+}
+
+/** The rates as bars, the highest full. */
+function chart(values: readonly number[]): string {
+  const most = Math.max(...values, 1)
+  const steps = STEPS.length - 1
+  return values.map((value) => STEPS[Math.ceil((value / most) * steps)] ?? ' ').join('')
+}
+
+/** The first two columns to the left, numbers to the right. */
+function row(cells: readonly string[]): string {
+  const shown = cells.map((cell, at) => {
+    const width = WIDTHS[at] ?? 0
+    // oxlint-disable-next-line no-control-regex -- colours take no room
+    const room = ' '.repeat(Math.max(width - cell.replaceAll(/\u001b\[\d+m/g, '').length, 0))
+    return at < 2 ? `${cell}${room}` : `${room}${cell}`
+  })
+  return shown.join('')
+}
+
+function fit(line: string): string {
+  return line.slice(0, WIDTH)
+}

@@ -1,0 +1,42 @@
+import { createColors } from 'picocolors'
+import { codec, EventType, type Event, type WatchResponse } from '../../../proto/index.ts'
+import { goObject } from './go-json.ts'
+import { keyValueFields, keyValueLines } from './key-value.ts'
+import { enumName, headerFields, type Line, type View } from './view.ts'
+
+/** A response of a watch. `colors` tells puts and deletes apart on a terminal. */
+export function watchView(response: WatchResponse, hex: boolean, colors: boolean): View {
+  const { header, events, compactRevision, canceled, created, cancelReason } = response
+  const paint = createColors(colors)
+  const typeLine = ({ type }: Event): string =>
+    type === EventType.DELETE ? paint.red('DELETE') : paint.green('PUT')
+  return {
+    simple: () => events.flatMap((event) => [typeLine(event), ...eventLines(event, hex)]),
+    fields: () => [
+      ...headerFields(header, hex),
+      ...events.flatMap((event) => eventFields(event, hex)),
+    ],
+    json: () => ({
+      Header: header === undefined ? null : goObject('etcdserverpb.ResponseHeader', header),
+      Events: events.length === 0 ? null : events.map((event) => goObject('mvccpb.Event', event)),
+      ...{ CompactRevision: compactRevision, Canceled: canceled, Created: created },
+      CancelReason: cancelReason,
+    }),
+    protobuf: () =>
+      codec('etcdserverpb.WatchResponse').encode({
+        ...{ header, events, compactRevision, canceled, created },
+      }),
+  }
+}
+
+function eventLines({ kv, prevKv }: Event, hex: boolean): Line[] {
+  return [prevKv, kv].flatMap((each) => (each === undefined ? [] : keyValueLines(each, hex)))
+}
+
+function eventFields({ type, kv, prevKv }: Event, hex: boolean): string[] {
+  return [
+    `"Type" : ${enumName(EventType, type)}`,
+    ...(prevKv === undefined ? [] : keyValueFields(prevKv, hex, 'Prev')),
+    ...(kv === undefined ? [] : keyValueFields(kv, hex)),
+  ]
+}

@@ -1,0 +1,24 @@
+import { method, type Init, type RangeRequest, type RangeResponse } from '../../proto/index.ts'
+import { callFailure } from './failure.ts'
+import type { Session } from './session.ts'
+
+const rangeStreamMethod = method('etcdserverpb.KV', 'RangeStream')
+
+/** Reads a range in pieces, so that no message is large, and puts them together. */
+export async function joinRange(ctl: Session, request: Init<RangeRequest>): Promise<RangeResponse> {
+  const client = await ctl.client()
+  const pieces: RangeResponse[] = []
+  try {
+    for await (const { rangeResponse } of client.stream(rangeStreamMethod, request)) {
+      if (rangeResponse !== undefined) pieces.push(rangeResponse)
+    }
+  } catch (error) {
+    throw callFailure(error)
+  }
+  return {
+    header: pieces.findLast(({ header }) => header !== undefined)?.header,
+    kvs: pieces.flatMap(({ kvs }) => kvs),
+    more: pieces.some(({ more }) => more),
+    count: pieces.findLast(({ count }) => count > 0)?.count ?? 0,
+  }
+}

@@ -1,0 +1,46 @@
+import type { Log } from '../../base/index.ts'
+import { ClientError } from '../../client/index.ts'
+import type { CtlCommand, Program } from './command.ts'
+import type { World } from './connection.ts'
+import { CtlError } from './ctl-error.ts'
+import { failureText, faultText } from './failure.ts'
+import { withEnvironment, type Globals } from './args/globals.ts'
+import type { Io } from './io.ts'
+import { loadProgram } from './load-program.ts'
+import { parse, type Parsed } from './args/parse.ts'
+import { Session } from './session.ts'
+
+/** Runs one command to its end and resolves with etcdctl's exit code for it. Never rejects. */
+export async function runCtl(args: readonly string[], io: Io, world: World): Promise<number> {
+  try {
+    const root = await loadProgram(args)
+    await run(root, parse(root, args), io, world)
+    return 0
+  } catch (error) {
+    const text = error instanceof ClientError ? failureText(error) : faultText(error)
+    if (text !== '') io.warn(`Error: ${text}\n`)
+    return error instanceof CtlError ? error.exitCode : 1
+  }
+}
+
+async function run(root: CtlCommand, parsed: Parsed, io: Io, world: World): Promise<void> {
+  const { path, args, afterDashes, flags, given, help } = parsed
+  const command = path.at(-1)
+  if (path.length === 1 && args.length > 0) {
+    const hint = `\nRun '${root.name} --help' for usage.`
+    throw new CtlError('failed', `unknown command "${args[0]}" for "${root.name}"${hint}`)
+  }
+  if (help || command?.run === undefined) {
+    // What lays it out is loaded for those who ask.
+    const { helpText } = await import('./args/help.ts')
+    return io.write(helpText(path))
+  }
+  const readGlobals = (log: Log): Globals => withEnvironment(flags, given, io.env, log)
+  const ctl = new Session(io, readGlobals, world)
+  try {
+    const program: Program = { root, run: (words, from) => runCtl(words, from, world) }
+    await command.run({ args, afterDashes, flags, given, ctl, program })
+  } finally {
+    await ctl.close()
+  }
+}

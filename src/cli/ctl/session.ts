@@ -1,0 +1,141 @@
+import type { Client, Login, WireCallOptions } from '../../client/index.ts'
+import type { Log } from '../../base/index.ts'
+import type { Encodable, Method } from '../../proto/index.ts'
+import { RpcError } from '../../rpc/index.ts'
+import { askPassword } from './ask-password.ts'
+import { clientLog } from './client-log.ts'
+import { discover, openConnection, type Connection, type World } from './connection.ts'
+import { CtlError, type Failure } from './ctl-error.ts'
+import { callFailure, statusText } from './failure.ts'
+import { globalsText, type Globals } from './args/globals.ts'
+import type { Io } from './io.ts'
+import { FORMS, joinLines, render, type Form, type Line, type View } from './output/view.ts'
+
+/** What a request may have, unless told (etcd's clients). */
+const REQUEST_BYTES_MAX = 2 * 1024 * 1024
+
+/** How a call is made, and how the command ends when it fails. */
+export interface CallWays extends WireCallOptions {
+  readonly failure?: Failure
+  /** Makes the command's own text of the cluster's. */
+  readonly says?: (text: string) => string
+}
+
+/** What commands run with: the cluster that the flags name, and where to show what it says. */
+export class Session {
+  readonly io: Io
+  readonly world: World
+  readonly #log: Log
+  readonly #readGlobals: () => Globals
+  #globals: Globals | undefined
+  #connection: Promise<Connection> | undefined
+  #login: Promise<Login | undefined> | undefined
+
+  constructor(io: Io, readGlobals: (log: Log) => Globals, world: World) {
+    this.io = io
+    this.#log = clientLog(io, world.clock)
+    this.#readGlobals = () => readGlobals(this.#log)
+    this.world = world
+  }
+
+  /** Read when they are first wanted: who never asks the cluster hears nothing of bad variables. */
+  get globals(): Globals {
+    return (this.#globals ??= this.#readGlobals())
+  }
+
+  /** Asks for a password first, where the flags name a user without one. */
+  connection(): Promise<Connection> {
+    return (this.#connection ??= this.connect())
+  }
+
+  /** One more connection, which is the caller's to close. */
+  async connect(): Promise<Connection> {
+    // Nothing is changed for an answer that could not be shown.
+    readForm(this.globals)
+    this.#login ??= readLogin(this.io, this.globals)
+    const target = { ...this.globals, endpoints: await this.endpoints() }
+    const { debug } = this.globals
+    if (debug) this.io.warn(globalsText(this.globals))
+    return openConnection(target, await this.#login, {
+      ...this.world,
+      ...(debug && { log: this.#log }),
+    })
+  }
+
+  async client(): Promise<Client> {
+    return (await this.connection()).client
+  }
+
+  /** The endpoints as they were given or found, which is how they are shown. */
+  async endpoints(): Promise<readonly string[]> {
+    const { discoverySrv, discoverySrvName, insecureDiscovery, endpoints } = this.globals
+    if (discoverySrv !== '') return discover(discoverySrv, discoverySrvName, insecureDiscovery)
+    // Scripts that join their lists leave a comma behind.
+    return endpoints.map((endpoint) => endpoint.trim()).filter((endpoint) => endpoint !== '')
+  }
+
+  /** Makes one call. Throws CtlError with what etcdctl says of its failure. */
+  async call<Req, Res>(
+    method: Method<Req, Res>,
+    request: Encodable<Req>,
+    { failure, says, endpoint, ...options }: CallWays = {},
+  ): Promise<Res> {
+    const { client, urlOf } = await this.connection()
+    try {
+      const { maxRequestBytes, maxRecvBytes } = this.globals
+      checkSize(
+        'trying to send',
+        method.request.size(request),
+        maxRequestBytes || REQUEST_BYTES_MAX,
+      )
+      const at = endpoint === undefined ? undefined : urlOf(endpoint)
+      const reply = await client.call(method, request, { ...options, endpoint: at })
+      if (maxRecvBytes > 0)
+        checkSize('received', method.response.size(reply as Encodable<Res>), maxRecvBytes)
+      return reply
+    } catch (error) {
+      const facts = { method: method.path, attempt: 0, error: statusText(error) }
+      this.#log.warn('retrying of unary invoker failed', facts)
+      throw callFailure(error, failure, says)
+    }
+  }
+
+  /** Shows an answer in the form that was asked for. */
+  async show(view: View): Promise<void> {
+    await this.io.write(await render(view, readForm(this.globals)))
+  }
+
+  /** Shows lines that are the same in every form. */
+  async say(...lines: readonly Line[]): Promise<void> {
+    await this.io.write(joinLines(lines))
+  }
+
+  async close(): Promise<void> {
+    const connection = await this.#connection?.catch(() => undefined)
+    connection?.client.close()
+  }
+}
+
+function readForm({ writeOut }: Globals): Form {
+  const form = FORMS.find((each) => each === writeOut)
+  if (form === undefined) throw new CtlError('badFeature', 'unsupported output format')
+  return form
+}
+
+function checkSize(what: string, size: number, most: number): void {
+  if (size <= most) return
+  throw new RpcError('ResourceExhausted', `${what} message larger than max (${size} vs. ${most})`)
+}
+
+/** Who the flags say that we are. Asks for a password that is missing. */
+export async function readLogin(
+  io: Io,
+  { user, password, authJwtToken }: Pick<Globals, 'user' | 'password' | 'authJwtToken'>,
+  prompt = 'Password: ',
+): Promise<Login | undefined> {
+  if (authJwtToken !== '') return { token: authJwtToken }
+  if (user === '') return undefined
+  if (password !== '') return { user, password }
+  const [, name = user, given] = /^([^:]*):(.*)$/s.exec(user) ?? []
+  return { user: name, password: given ?? (await askPassword(io, prompt)) }
+}

@@ -1,0 +1,55 @@
+import { refuseAuthFlags } from './auth-flags.ts'
+import { refuseEngine } from '../server/client-engine.ts'
+import type { FlagName, ServerFlags } from './server-flags.ts'
+import { LOG_LEVELS, refuseLogFlags } from '../server/server-log.ts'
+import { refuseTlsFlags } from '../server/server-tls.ts'
+import { refuseUpkeepFlags } from './upkeep-flags.ts'
+
+/** The flags that take one of a few words. */
+const CHOICES: { readonly [Name in FlagName<'text'>]?: readonly string[] } = {
+  'log-level': LOG_LEVELS,
+  'initial-cluster-state': ['new', 'existing'],
+  'read-mode': ['safe', 'lease'],
+  'rpc-engine': ['http2', 'grpc-js'],
+  'log-format': ['json', 'console'],
+  logger: ['zap'],
+  metrics: ['basic', 'extensive'],
+  'auto-compaction-mode': ['periodic', 'revision'],
+}
+
+/** What is wrong with the flags together, in one sentence; undefined: nothing. */
+export function refuseFlags(flags: ServerFlags): string | undefined {
+  const heartbeat = flags.number('heartbeat-interval')
+  const election = flags.number('election-timeout')
+  for (const [name, words] of Object.entries(CHOICES)) {
+    if (words.includes(flags.text(name as keyof typeof CHOICES))) continue
+    return `--${name} is ${words.join(' or ')}`
+  }
+  if (flags.given('listen-client-urls') && !flags.given('advertise-client-urls')) {
+    return '--advertise-client-urls is required when --listen-client-urls is set explicitly'
+  }
+  if (flags.number('max-concurrent-streams') < 1) return '--max-concurrent-streams is at least 1'
+  if (heartbeat < 1) return '--heartbeat-interval must be at least 1 ms'
+  if (election < 5 * heartbeat) {
+    return '--election-timeout must be at least 5 times --heartbeat-interval'
+  }
+  if (election > 50_000) return '--election-timeout must be at most 50000 ms'
+  return (
+    refuseDiscovery(flags) ??
+    refuseEngine(flags) ??
+    refuseTlsFlags(flags) ??
+    refuseLogFlags(flags) ??
+    refuseAuthFlags(flags) ??
+    refuseUpkeepFlags(flags)
+  )
+}
+
+function refuseDiscovery(flags: ServerFlags): string | undefined {
+  const hasToken = flags.text('discovery-token') !== ''
+  if (hasToken !== flags.list('discovery-endpoints').length > 0) {
+    return '--discovery-token and --discovery-endpoints go together'
+  }
+  const ways = [hasToken, flags.text('discovery-srv') !== '', flags.text('initial-cluster') !== '']
+  if (ways.filter(Boolean).length < 2) return undefined
+  return 'give one of --initial-cluster, --discovery-srv and --discovery-token'
+}

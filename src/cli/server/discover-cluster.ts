@@ -1,0 +1,90 @@
+import { lookup, resolveSrv } from 'node:dns/promises'
+import { readFile } from 'node:fs/promises'
+import type { Log } from '../../base/index.ts'
+import { connect, type Client, type Login } from '../../client/index.ts'
+import { realClock, realRandom, sha1, type MemberOptions } from '../../member/index.ts'
+import { memberIdOf } from '../../state/membership/index.ts'
+import { http2Engine } from '../../rpc/http2/index.ts'
+import type { ClientTls } from '../../rpc/index.ts'
+import type { ServerFlags } from '../flags/server-flags.ts'
+import { srvCluster, type NameLookup } from './srv-cluster.ts'
+import { tokenCluster } from './token-cluster.ts'
+
+/** Who founds a cluster, in the words of a member's options. */
+export type FoundCluster = Partial<
+  Pick<MemberOptions, 'initialCluster' | 'initialClusterToken' | 'initialAdvertisePeerUrls'>
+>
+
+const systemDns: NameLookup = {
+  resolveSrv,
+  addresses: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
+}
+
+/** Looks for the founding members in DNS or in a registry, as the flags say. */
+export function discoverCluster(flags: ServerFlags, log: Log): Promise<FoundCluster> {
+  return flags.text('discovery-srv') === '' ? askRegistry(flags, log) : askDns(flags, log)
+}
+
+async function askDns(flags: ServerFlags, log: Log): Promise<FoundCluster> {
+  const name = flags.text('name')
+  const advertised = flags.list('initial-advertise-peer-urls')
+  const domain = flags.text('discovery-srv')
+  const suffix = flags.text('discovery-srv-name')
+  const { cluster, own } = await srvCluster({ domain, suffix, name, advertised }, systemDns)
+  log.info('found the founding members by DNS', { domain, members: cluster })
+  // Its own URLs as the others see them: ids come from them.
+  return { initialCluster: cluster, initialAdvertisePeerUrls: own }
+}
+
+async function askRegistry(flags: ServerFlags, log: Log): Promise<FoundCluster> {
+  const token = flags.text('discovery-token')
+  const advertised = flags.list('initial-advertise-peer-urls')
+  const endpoints = flags.list('discovery-endpoints')
+  const client = await openRegistry(flags, endpoints)
+  try {
+    log.info('waiting for the founding members in a registry', { endpoints })
+    const id = memberIdOf(advertised, token, sha1).toString(16)
+    const own = advertised.map((url) => `${flags.text('name')}=${url}`).join(',')
+    const cluster = await tokenCluster(client, token, id, own)
+    log.info('found the founding members in a registry', { members: cluster })
+    return { initialCluster: cluster, initialClusterToken: token }
+  } finally {
+    client.close()
+  }
+}
+
+async function openRegistry(flags: ServerFlags, endpoints: readonly string[]): Promise<Client> {
+  const tls = await registryTls(flags)
+  const scheme = tls === undefined ? 'http' : 'https'
+  return connect({
+    endpoints: endpoints.map((each) => (each.includes(':/') ? each : `${scheme}://${each}`)),
+    timeoutMs: flags.number('discovery-request-timeout'),
+    openChannel: (url) => http2Engine.connect(url, tls === undefined ? {} : { tls }),
+    clock: realClock,
+    random: realRandom(),
+    login: registryLogin(flags),
+  })
+}
+
+/** The user may have the password behind a colon. */
+function registryLogin(flags: ServerFlags): Login | undefined {
+  const [, user = '', inline] = /^([^:]*)(?::(.*))?$/s.exec(flags.text('discovery-user')) ?? []
+  return user === '' ? undefined : { user, password: inline ?? flags.text('discovery-password') }
+}
+
+/** Undefined: nothing asks for TLS but perhaps an endpoint's own URL. */
+async function registryTls(flags: ServerFlags): Promise<ClientTls | undefined> {
+  const files = {
+    ca: flags.text('discovery-cacert'),
+    cert: flags.text('discovery-cert'),
+    key: flags.text('discovery-key'),
+  }
+  const given = Object.entries(files).filter(([, path]) => path !== '')
+  const trustsAnybody = flags.bool('discovery-insecure-skip-tls-verify')
+  const isPlain = flags.bool('discovery-insecure-transport')
+  if (given.length === 0 && !trustsAnybody && isPlain) return undefined
+  const texts = await Promise.all(
+    given.map(async ([name, path]) => [name, await readFile(path, 'utf8')]),
+  )
+  return { ...Object.fromEntries(texts), trustsAnybody }
+}

@@ -1,0 +1,39 @@
+import { ThrottledLog, type Clock, type Log } from '../../base/index.ts'
+import { realClock } from '../../member/index.ts'
+import type { DoorEvent, DoorOptions } from '../../rpc/index.ts'
+import { portsCanBeShared } from './client-engine.ts'
+import type { ServerFlags } from '../flags/server-flags.ts'
+import { serverTls } from './server-tls.ts'
+
+/** How connections come in at the addresses of one side. */
+export async function doorOptions(
+  flags: ServerFlags,
+  side: 'client' | 'peer',
+  dataDir: string,
+  log: Log,
+): Promise<DoorOptions> {
+  const tls = await serverTls(flags, side, dataDir, log)
+  return {
+    ...(tls === undefined ? {} : { tls }),
+    onDoor: doorLog(side, realClock, log),
+    sharesPorts: flags.bool('socket-reuse-port') && portsCanBeShared(process.versions.node),
+  }
+}
+
+/** Writes down who is refused at the address for clients or peers, in etcd's words. */
+function doorLog(side: 'client' | 'peer', clock: Clock, log: Log): (event: DoorEvent) => void {
+  const throttled = new ThrottledLog(clock, log)
+  const refused = `rejected connection on ${side} endpoint`
+  return (event) => {
+    if (event.type === 'reloaded') return log.info(`read the ${side} endpoint's certificates anew`)
+    if (event.type === 'notReloaded') {
+      const text = `the ${side} endpoint's new certificates are of no use, those of before go on`
+      return log.warn(text, { error: event.reason })
+    }
+    const { peer, reason, detail, silent } = event
+    const error = detail === undefined ? reason : `${reason}: ${detail}`
+    const fields = { 'remote-addr': peer, error }
+    if (silent) log.debug(refused, fields)
+    else throttled.warn(refused, fields, reason)
+  }
+}

@@ -1,0 +1,34 @@
+import { isIP } from 'node:net'
+import type { Log, Network } from '../../base/index.ts'
+import { parseRoutes, realClock, routed } from '../../member/index.ts'
+import type { RpcEngine } from '../../rpc/index.ts'
+import { grpcNetwork } from '../../raft/transport/index.ts'
+import { doorOptions } from './listener-options.ts'
+import type { ServerFlags } from '../flags/server-flags.ts'
+import { peerClientTls } from './server-tls.ts'
+
+/** How this member and its peers reach each other, over TLS where their URLs say so. */
+export async function peerNetwork(
+  flags: ServerFlags,
+  engine: RpcEngine,
+  dataDir: string,
+  log: Log,
+): Promise<Network> {
+  const network = grpcNetwork(engine, realClock, {
+    door: await doorOptions(flags, 'peer', dataDir, log),
+    tls: await peerClientTls(flags, dataDir, log),
+    localAddress: localAddress(flags),
+    log,
+  })
+  return routed(network, parseRoutes(process.env['KEELSON_PEER_ROUTES'] ?? ''))
+}
+
+/** With the gate of that name, peers see the address that this member advertises to them. */
+function localAddress(flags: ServerFlags): string | undefined {
+  if (!flags.gate('SetMemberLocalAddr')) return undefined
+  const hosts = flags.list('initial-advertise-peer-urls').map((url) => new URL(url).hostname)
+  const addresses = hosts
+    .map((host) => host.replace(/^\[|\]$/g, ''))
+    .filter((host) => isIP(host) > 0)
+  return addresses.find((address) => !/^(127\.|0\.0\.0\.0$|::1?$)/.test(address))
+}

@@ -1,0 +1,203 @@
+import { join } from 'node:path'
+import type { Log } from '../../base/index.ts'
+import { FreshFiles, type ClientRules, type ClientTls } from '../../rpc/index.ts'
+import type { ServerTls, TlsRange } from '../../rpc/index.ts'
+import { opensslCiphers, unknownSuite } from '../flags/cipher-suites.ts'
+import type { ServerFlags } from '../flags/server-flags.ts'
+
+/** The flags of an address that may be served over TLS. */
+const SIDES = {
+  client: {
+    urls: ['listen-client-urls', 'listen-client-http-urls', 'listen-metrics-urls'],
+    cert: 'cert-file',
+    key: 'key-file',
+    ca: 'trusted-ca-file',
+    certAuth: 'client-cert-auth',
+    auto: 'auto-tls',
+    crl: 'client-crl-file',
+    names: 'client-cert-allowed-cn',
+    hosts: 'client-cert-allowed-hostname',
+  },
+  peer: {
+    urls: ['listen-peer-urls'],
+    cert: 'peer-cert-file',
+    key: 'peer-key-file',
+    ca: 'peer-trusted-ca-file',
+    certAuth: 'peer-client-cert-auth',
+    auto: 'peer-auto-tls',
+    crl: 'peer-crl-file',
+    names: 'peer-cert-allowed-cn',
+    hosts: 'peer-cert-allowed-hostname',
+  },
+} as const
+
+type Side = keyof typeof SIDES
+
+const VERSIONS = { 'TLS1.2': 'TLSv1.2', 'TLS1.3': 'TLSv1.3' } as const
+
+/** What is wrong or missing of the flags of TLS, in one sentence; undefined: nothing. */
+export function refuseTlsFlags(flags: ServerFlags): string | undefined {
+  return (
+    refuseRange(flags) ??
+    refuseSide(flags, 'client') ??
+    refuseSide(flags, 'peer') ??
+    refusePeerClient(flags)
+  )
+}
+
+function refuseRange(flags: ServerFlags): string | undefined {
+  const suites = flags.list('cipher-suites')
+  const [min, max] = [flags.text('tls-min-version'), flags.text('tls-max-version')]
+  for (const name of ['tls-min-version', 'tls-max-version'] as const) {
+    const version = flags.text(name)
+    if (version !== '' && !Object.hasOwn(VERSIONS, version)) return `--${name} is TLS1.2 or TLS1.3`
+  }
+  if (max !== '' && min > max) return '--tls-min-version is above --tls-max-version'
+  if (suites.length > 0 && min === 'TLS1.3') {
+    return '--cipher-suites is for TLS 1.2, which --tls-min-version leaves out'
+  }
+  const unknown = unknownSuite(suites)
+  return unknown && `--cipher-suites: there is no ${unknown} here`
+}
+
+function refusePeerClient(flags: ServerFlags): string | undefined {
+  const both = ['peer-client-cert-file', 'peer-client-key-file'] as const
+  const given = both.filter((name) => flags.text(name) !== '')
+  return given.length === 1 ? `--${both.join(' and --')} go together` : undefined
+}
+
+function refuseSide(flags: ServerFlags, side: Side): string | undefined {
+  const { cert, key, ca, certAuth, auto, crl, names, hosts } = SIDES[side]
+  const given = flags.text(cert) !== ''
+  if (given !== (flags.text(key) !== '')) return `--${cert} and --${key} go together`
+  const secure = secureUrls(flags, side)[0]
+  if (!given && !flags.bool(auto) && secure !== undefined) {
+    // Etcd's words, which are looked for.
+    if (flags.list('listen-metrics-urls').includes(secure)) {
+      return 'client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url'
+    }
+    return `--${cert} and --${key} are required to listen on ${secure}`
+  }
+  if (flags.list(names).length > 0 && flags.list(hosts).length > 0) {
+    return `--${names} and --${hosts} exclude each other`
+  }
+  if (flags.text(ca) !== '' || flags.bool(certAuth)) return undefined
+  // Whoever shows no certificate would come in all the same.
+  const rule = ([names, hosts] as const).find((name) => flags.list(name).length > 0)
+  const idle = rule ?? (flags.text(crl) === '' ? undefined : crl)
+  return idle && `--${idle} needs --${certAuth} or --${ca}`
+}
+
+function allUrls(flags: ServerFlags, side: Side): readonly string[] {
+  return SIDES[side].urls.flatMap((name) => flags.list(name))
+}
+
+/** Those that the member listens on over TLS. */
+function secureUrls(flags: ServerFlags, side: Side): readonly string[] {
+  return allUrls(flags, side).filter((url) => /^(https|unixs):/i.test(url))
+}
+
+/**
+ * What one side is served with over TLS; undefined where no URL asks for that, as in etcd. A CA, or
+ * `--client-cert-auth`, demands certificates of those who call. Certificates that nobody gave are
+ * made, with `--auto-tls`, and kept in the data directory.
+ */
+export async function serverTls(
+  flags: ServerFlags,
+  side: Side,
+  dataDir: string,
+  log: Log,
+): Promise<ServerTls | undefined> {
+  const { cert, ca, certAuth } = SIDES[side]
+  const secure = secureUrls(flags, side)
+  const plain = allUrls(flags, side).filter((url) => !secure.includes(url))
+  if (flags.text(cert) !== '' && plain.length > 0) {
+    log.warn(`--${cert} is given, and some addresses are served without TLS`, { urls: plain })
+  }
+  if (secure.length === 0) return undefined
+  const caFile = flags.text(ca)
+  const required = caFile !== '' || flags.bool(certAuth)
+  const rules = required ? clientRules(flags, side) : undefined
+  return {
+    ...tlsRange(flags),
+    ...(await ownFiles(flags, side, dataDir, log)),
+    clientCertRequired: required,
+    ...(caFile === '' ? {} : { clientCaFile: caFile }),
+    ...(rules === undefined ? {} : { clientRules: rules }),
+  }
+}
+
+/** Undefined where a good signature is enough. */
+function clientRules(flags: ServerFlags, side: Side): ClientRules | undefined {
+  const names = flags.list(SIDES[side].names)
+  const hosts = flags.list(SIDES[side].hosts)
+  const crlFile = flags.text(SIDES[side].crl)
+  const atItsAddress = side === 'peer' && !flags.bool('peer-skip-client-san-verification')
+  if (names.length === 0 && hosts.length === 0 && crlFile === '' && !atItsAddress) return undefined
+  return { names, hosts, atItsAddress, ...(crlFile === '' ? {} : { crlFile }) }
+}
+
+function tlsRange(flags: ServerFlags): TlsRange {
+  const [min, max] = (['tls-min-version', 'tls-max-version'] as const).map(
+    (name) => VERSIONS[flags.text(name) as keyof typeof VERSIONS],
+  )
+  const ciphers = opensslCiphers(flags.list('cipher-suites'))
+  return {
+    ...(min === undefined ? {} : { minVersion: min }),
+    ...(max === undefined ? {} : { maxVersion: max }),
+    ...(ciphers === undefined ? {} : { ciphers }),
+  }
+}
+
+async function ownFiles(
+  flags: ServerFlags,
+  side: Side,
+  dataDir: string,
+  log: Log,
+): Promise<{ readonly certFile: string; readonly keyFile: string }> {
+  const { cert, key, auto } = SIDES[side]
+  const given = { certFile: flags.text(cert), keyFile: flags.text(key) }
+  if (given.certFile !== '' || !flags.bool(auto)) return given
+  // Loaded by who asks for it only: the library would cost every start a tenth of a second.
+  const { selfSigned } = await import('./self-signed.ts')
+  const years = flags.number('self-signed-cert-validity')
+  return selfSigned(join(dataDir, 'fixtures', side), allUrls(flags, side), years, log)
+}
+
+/**
+ * What a member shows its peers, and whom it trusts, as the files are at that moment; undefined
+ * where the flags say nothing of it.
+ */
+export async function peerClientTls(
+  flags: ServerFlags,
+  dataDir: string,
+  log: Log,
+): Promise<(() => ClientTls) | undefined> {
+  const range = tlsRange(flags)
+  const own = await ownFiles(flags, 'peer', dataDir, log)
+  const isAuto = flags.bool('peer-auto-tls') && flags.text('peer-cert-file') === ''
+  const files = {
+    cert: flags.text('peer-client-cert-file') || own.certFile,
+    key: flags.text('peer-client-key-file') || own.keyFile,
+    ca: flags.text('peer-trusted-ca-file'),
+  }
+  // As in etcd: who may not call may not answer either.
+  const rules = { names: flags.list(SIDES.peer.names), hosts: flags.list(SIDES.peer.hosts) }
+  const given = Object.entries(files).filter(([, path]) => path !== '')
+  // As in etcd: without a CA of its own, a cluster that DNS names is known by its domain.
+  const serverName = files.ca === '' ? flags.text('discovery-srv') : ''
+  if (given.length === 0 && serverName === '') return undefined
+  const fresh = new FreshFiles(
+    given.map(([, path]) => path),
+    (contents): ClientTls => ({
+      ...range,
+      ...(rules.names.length + rules.hosts.length === 0 ? {} : { serverRules: rules }),
+      ...Object.fromEntries(given.map(([name], at) => [name, String(contents[at])])),
+      // As in etcd: who makes its own certificate is known to nobody.
+      ...(isAuto ? { trustsAnybody: true } : {}),
+      ...(serverName === '' ? {} : { serverName }),
+    }),
+    () => {},
+  )
+  return () => fresh.get()
+}

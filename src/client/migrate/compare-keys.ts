@@ -1,0 +1,43 @@
+import { fromKey, pages, type Client, type KeyValue } from '../index.ts'
+import { lookAt } from './inspect.ts'
+import { POSITION_KEY } from './position.ts'
+
+/** Where two clusters differ first, and how many keys were alike before. */
+export interface Comparison {
+  readonly alike: number
+  /** Undefined: nowhere. */
+  readonly differs: Uint8Array | undefined
+}
+
+/** Compares all keys and values of two clusters, each as it stands at the beginning. */
+export async function compareKeys(
+  source: Client,
+  target: Client,
+  onCompared: (keys: number) => void = () => {},
+): Promise<Comparison> {
+  const [ours, theirs] = [keysOf(source), keysOf(target)]
+  let alike = 0
+  for (;;) {
+    const [one, other] = [await ours.next(), await theirs.next()]
+    if (one.done === true && other.done === true) return { alike, differs: undefined }
+    const [mine, its] = [one.value, other.value]
+    if (mine === undefined || its === undefined || !isAlike(mine, its)) {
+      return { alike, differs: mine?.key ?? its?.key }
+    }
+    alike += 1
+    if (alike % 1000 === 0) onCompared(1000)
+  }
+}
+
+async function* keysOf(client: Client): AsyncGenerator<KeyValue, undefined, void> {
+  const { revision } = await lookAt(client)
+  for await (const page of pages(client, fromKey(''), revision)) {
+    for (const kv of page) if (kv.keyText !== POSITION_KEY) yield kv
+  }
+  return undefined
+}
+
+function isAlike(one: KeyValue, other: KeyValue): boolean {
+  const isSame = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) === 0
+  return isSame(one.key, other.key) && isSame(one.value, other.value) && one.lease === other.lease
+}

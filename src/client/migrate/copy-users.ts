@@ -1,0 +1,68 @@
+import { randomBytes } from 'node:crypto'
+import { ClientError, type Client } from '../index.ts'
+import { method } from '../../proto/index.ts'
+
+const service = 'etcdserverpb.Auth'
+const listRoles = method(service, 'RoleList')
+const getRole = method(service, 'RoleGet')
+const addRole = method(service, 'RoleAdd')
+const grantPermission = method(service, 'RoleGrantPermission')
+const listUsers = method(service, 'UserList')
+const getUser = method(service, 'UserGet')
+const addUser = method(service, 'UserAdd')
+const grantRole = method(service, 'UserGrantRole')
+const authStatus = method(service, 'AuthStatus')
+
+/** What was copied, and what is left to do by hand. */
+export interface UsersReport {
+  readonly roles: readonly string[]
+  /** Nobody knows their passwords yet: no cluster tells the old ones. */
+  readonly users: readonly string[]
+  /** The source asks who calls. */
+  readonly enabled: boolean
+}
+
+/** Gives the target the source's roles with their permissions, and its users with their roles. */
+export async function copyUsers(source: Client, target: Client): Promise<UsersReport> {
+  const read = { kind: 'read' } as const
+  const { roles } = await source.call(listRoles, {}, read)
+  for (const role of roles) {
+    await unlessThere(target.call(addRole, { name: role }))
+    const { perm } = await source.call(getRole, { role }, read)
+    // All that root may do is told as a permission without a key, which no role can be given.
+    for (const each of perm.filter(({ key }) => key.length > 0)) {
+      await target.call(grantPermission, { name: role, perm: each })
+    }
+  }
+  const { users } = await source.call(listUsers, {}, read)
+  for (const user of users) {
+    await unlessThere(target.call(addUser, { name: user, password: anyPassword() }))
+    const granted = await source.call(getUser, { name: user }, read)
+    for (const role of granted.roles) await target.call(grantRole, { user, role })
+  }
+  return { roles, users, enabled: await isEnabled(source) }
+}
+
+/** Who is made without a password can never be given one. */
+function anyPassword(): string {
+  return randomBytes(24).toString('base64url')
+}
+
+/** An etcd before 3.5 does not tell, which is taken for a no. */
+async function isEnabled(source: Client): Promise<boolean> {
+  try {
+    return (await source.call(authStatus, {}, { kind: 'read' })).enabled
+  } catch (error) {
+    if (error instanceof ClientError && error.status === 'Unimplemented') return false
+    throw error
+  }
+}
+
+/** An earlier run may have made it. */
+async function unlessThere(made: Promise<unknown>): Promise<void> {
+  try {
+    await made
+  } catch (error) {
+    if (!(error instanceof ClientError) || !error.message.includes('already exists')) throw error
+  }
+}

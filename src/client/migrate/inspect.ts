@@ -1,0 +1,17 @@
+import type { Client, RequestOptions } from '../index.ts'
+import { method } from '../../proto/index.ts'
+
+const rangeMethod = method('etcdserverpb.KV', 'Range')
+
+/** Which cluster a client talks to, by id, and the revision that it has come to. */
+export async function lookAt(
+  client: Client,
+  options: RequestOptions = {},
+): Promise<{ readonly source: string; readonly revision: number }> {
+  const { header } = await client.call(
+    rangeMethod,
+    { key: Buffer.of(0) },
+    { ...options, kind: 'read' },
+  )
+  return { source: (header?.clusterId ?? 0n).toString(16), revision: header?.revision ?? 0 }
+}

@@ -1,0 +1,27 @@
+import { kindsTable } from './generated/kinds-table.ts'
+import type { TypeSchema } from './schema.ts'
+import { isType, typeSchema } from './types.ts'
+
+/** The packages whose types a version's kinds are. */
+let packages: ReadonlyMap<string, readonly string[]> | undefined
+
+/** The type of any built-in kind, its lists and the API's own kinds too; undefined if none is. */
+export function kindSchema(apiVersion: string, kind: string): TypeSchema | undefined {
+  packages ??= readPackages()
+  const home = packages.get(apiVersion)?.find((one) => isType(`${one}.${kind}`))
+  return home === undefined ? undefined : typeSchema(`${home}.${kind}`)
+}
+
+function readPackages(): ReadonlyMap<string, readonly string[]> {
+  const found = new Map<string, readonly string[]>([
+    ['meta.k8s.io/v1', ['meta.v1']],
+    ['meta.k8s.io/v1beta1', ['meta.v1']],
+    ['admission.k8s.io/v1', ['admission.v1']],
+  ])
+  for (const line of kindsTable.split('\n')) {
+    const [, apiVersion = '', home = ''] = /^= (\S+) (\S+)$/.exec(line) ?? []
+    // `Status` and its like have the core group's version.
+    if (home !== '') found.set(apiVersion, apiVersion === 'v1' ? [home, 'meta.v1'] : [home])
+  }
+  return found
+}

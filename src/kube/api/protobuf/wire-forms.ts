@@ -1,0 +1,160 @@
+import type { JsonObject, JsonValue, WireReader } from '../../../proto/index.ts'
+import type { BackWriter } from './back-writer.ts'
+import type { Scalar } from '../schema.ts'
+import { formatTime, parseTime } from '../times.ts'
+import { textOf } from '../json.ts'
+import { parseJson } from '../nesting.ts'
+
+/** How a scalar stands in protobuf. */
+export interface WireForm {
+  /** 0 varint, 1 eight bytes, 2 a length and so many bytes. */
+  readonly wire: 0 | 1 | 2
+  readonly write: (writer: BackWriter, value: JsonValue) => void
+  readonly read: (reader: WireReader) => JsonValue
+}
+
+/** Reads the fields of a message that is here; `take` gets each, and says if it knew it. */
+export function readMessage(reader: WireReader, take: (tag: number) => boolean): void {
+  const end = reader.lengthEnd()
+  const outer = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    if (!take(tag)) reader.skip(tag)
+  }
+  reader.leave(outer)
+}
+
+const number: WireForm = {
+  wire: 0,
+  write: (writer, value) => writer.varint(value as number),
+  read: (reader) => reader.int64(),
+}
+
+const text: WireForm = {
+  wire: 2,
+  write: (writer, value) => writer.text(value as string),
+  read: (reader) => reader.text(),
+}
+
+function moment(digits: 0 | 6): WireForm {
+  return {
+    wire: 2,
+    write: (writer, value) => {
+      const from = writer.size
+      const at = typeof value === 'string' ? parseTime(value) : undefined
+      if (at !== undefined) {
+        writer.varint(digits === 0 ? 0 : at.nanos)
+        writer.tag(0x10)
+        writer.varint(at.seconds)
+        writer.tag(0x08)
+      }
+      writer.length(from)
+    },
+    read: (reader) => {
+      let seconds: number | undefined
+      let nanos = 0
+      readMessage(reader, (tag) => {
+        if (tag === 0x08) seconds = reader.int64()
+        else if (tag === 0x10) nanos = reader.int32()
+        else return false
+        return true
+      })
+      return seconds === undefined ? null : formatTime({ seconds, nanos }, digits)
+    },
+  }
+}
+
+/** A message whose one field is a text that says it all; without it there is `none`. */
+function textMessage(
+  none: JsonValue,
+  write: (value: JsonValue) => string,
+  read: (text: string) => JsonValue,
+): WireForm {
+  return {
+    wire: 2,
+    write: (writer, value) => {
+      const from = writer.size
+      if (value !== null) {
+        writer.text(write(value))
+        writer.tag(0x0a)
+      }
+      writer.length(from)
+    },
+    read: (reader) => {
+      let value = none
+      readMessage(reader, (tag) => {
+        if (tag !== 0x0a) return false
+        value = read(reader.text())
+        return true
+      })
+      return value
+    },
+  }
+}
+
+const jsonText = textMessage(null, JSON.stringify, parseJson)
+
+const intOrString: WireForm = {
+  wire: 2,
+  write: (writer, value) => {
+    const from = writer.size
+    const isText = typeof value === 'string'
+    writer.text(isText ? value : '')
+    writer.tag(0x1a)
+    writer.varint(isText ? 0 : Number(value))
+    writer.tag(0x10)
+    writer.varint(isText ? 1 : 0)
+    writer.tag(0x08)
+    writer.length(from)
+  },
+  read: (reader) => {
+    let isText = false
+    let whole = 0
+    let words = ''
+    readMessage(reader, (tag) => {
+      if (tag === 0x08) isText = reader.int32() === 1
+      else if (tag === 0x10) whole = reader.int32()
+      else if (tag === 0x1a) words = reader.text()
+      else return false
+      return true
+    })
+    return isText ? words : whole
+  },
+}
+
+/** Every scalar's way in protobuf, but for those that hold a schema of CRDs. */
+export const wireForms: { readonly [S in Scalar]?: WireForm } = {
+  string: text,
+  int32: { ...number, read: (reader) => reader.int32() },
+  int64: number,
+  bool: {
+    wire: 0,
+    write: (writer, value) => writer.varint(value === true ? 1 : 0),
+    read: (reader) => reader.bool(),
+  },
+  float64: {
+    wire: 1,
+    write: (writer, value) => writer.float64(value as number),
+    read: (reader) => reader.float64(),
+  },
+  bytes: {
+    wire: 2,
+    write: (writer, value) => writer.bytes(Buffer.from(value as string, 'base64')),
+    read: (reader) => Buffer.from(reader.bytes()).toString('base64'),
+  },
+  time: moment(0),
+  microTime: moment(6),
+  quantity: textMessage('0', textOf, (text) => text),
+  intOrString,
+  raw: jsonText,
+  json: jsonText,
+  fieldsV1: jsonText,
+}
+
+/** A JSON object that is being made. */
+export type Draft = { [name: string]: JsonValue }
+
+/** The object as it may be read. */
+export function asObject(value: JsonValue | undefined): JsonObject {
+  return typeof value === 'object' && value !== null ? (value as JsonObject) : {}
+}

@@ -1,0 +1,138 @@
+import { never } from '../../../base/index.ts'
+import type { JsonValue, WireReader } from '../../../proto/index.ts'
+import type { FieldSchema, Scalar, TypeSchema } from '../schema.ts'
+import { typeSchema } from '../types.ts'
+import { readMessage, wireForms, type Draft } from './wire-forms.ts'
+
+/** Reads the value that is next into the object that holds the field. */
+type Read = (reader: WireReader, into: Draft) => void
+
+const LENGTH = 2
+const known = new Map<TypeSchema, ReadonlyMap<number, Read>>()
+
+/** Reads fields into `object` until `end`, or where a message begins here until it ends. */
+export function readFields(
+  type: TypeSchema,
+  reader: WireReader,
+  object: Draft,
+  end?: number,
+): void {
+  const fields = fieldReaders(type)
+  const take = (tag: number): boolean => {
+    const read = fields.get(tag)
+    if (read !== undefined) read(reader, object)
+    return read !== undefined
+  }
+  if (end === undefined) return readMessage(reader, take)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    if (!take(tag)) reader.skip(tag)
+  }
+}
+
+function fieldReaders(type: TypeSchema): ReadonlyMap<number, Read> {
+  const made = known.get(type)
+  if (made !== undefined) return made
+  const readers = new Map<number, Read>()
+  known.set(type, readers)
+  for (const { number, type: part } of type.parts) {
+    readers.set((number << 3) | LENGTH, (reader, object) => readFields(part, reader, object))
+  }
+  for (const field of type.fields) {
+    const { wire, read } = valueForm(field)
+    const isMessage = field.shape !== 'single' && (field.shape !== 'list' || field.isWrapped)
+    readers.set((field.number << 3) | (isMessage ? LENGTH : wire), fieldReader(field, read))
+  }
+  return readers
+}
+
+function fieldReader(field: FieldSchema, read: (reader: WireReader) => JsonValue): Read {
+  const { name, shape } = field
+  switch (shape) {
+    case 'single':
+      return (reader, object) => {
+        object[name] = read(reader)
+      }
+    case 'list':
+      if (field.isWrapped) {
+        return (reader, object) => {
+          object[name] = readItems(reader, read)
+        }
+      }
+      return (reader, object) => {
+        const items = object[name] as JsonValue[] | undefined
+        if (items === undefined) object[name] = [read(reader)]
+        else items.push(read(reader))
+      }
+    case 'map':
+      return (reader, object) => readEntry(reader, mapOf(object, name), read)
+    case 'mapOfLists':
+      return (reader, object) => {
+        readEntry(reader, mapOf(object, name), (from) => readItems(from, read))
+      }
+    default:
+      return never(shape)
+  }
+}
+
+function mapOf(object: Draft, name: string): Draft {
+  const map = (object[name] ?? {}) as Draft
+  object[name] = map
+  return map
+}
+
+function readEntry(reader: WireReader, map: Draft, read: (reader: WireReader) => JsonValue): void {
+  let key = ''
+  let value: JsonValue = null
+  readMessage(reader, (tag) => {
+    if (tag === 0x0a) key = reader.text()
+    else if (tag >>> 3 === 2) value = read(reader)
+    else return false
+    return true
+  })
+  map[key] = value
+}
+
+function readItems(reader: WireReader, read: (reader: WireReader) => JsonValue): JsonValue {
+  const items: JsonValue[] = []
+  readMessage(reader, (tag) => {
+    if (tag >>> 3 === 1) items.push(read(reader))
+    return tag >>> 3 === 1
+  })
+  return items
+}
+
+function valueForm({ scalar, object }: FieldSchema): {
+  readonly wire: number
+  readonly read: (reader: WireReader) => JsonValue
+} {
+  if (object !== undefined) return { wire: LENGTH, read: (reader) => readObject(reader, object()) }
+  const form = wireForms[scalar ?? 'json']
+  return form ?? { wire: LENGTH, read: (reader) => readSchemaOr(scalar, reader) }
+}
+
+function readObject(reader: WireReader, type: TypeSchema): JsonValue {
+  const object: Draft = {}
+  readFields(type, reader, object)
+  return object
+}
+
+/** What a CRD's schema has either as a schema or in a shorter form. */
+function readSchemaOr(scalar: Scalar | undefined, reader: WireReader): JsonValue {
+  let allows = true
+  let schema: JsonValue | undefined
+  const items: JsonValue[] = []
+  readMessage(reader, (tag) => {
+    const isSecond = tag === 0x12
+    if (tag === 0x08) allows = reader.bool()
+    else if (isSecond && scalar === 'schemaOrStringArray') items.push(reader.text())
+    else if (isSecond && scalar === 'schemaOrArray')
+      items.push(readObject(reader, typeSchema(SCHEMA)))
+    else if (tag === 0x0a || isSecond) schema = readObject(reader, typeSchema(SCHEMA))
+    else return false
+    return true
+  })
+  return schema ?? (scalar === 'schemaOrBool' ? allows : items)
+}
+
+const SCHEMA = 'apiextensions.v1.JSONSchemaProps'

@@ -1,0 +1,140 @@
+import { assert } from '../../base/index.ts'
+import type { FieldSchema, InlinePart, Scalar, TypeSchema } from './schema.ts'
+import { packageOf } from './type-names.ts'
+import { typesTable } from './generated/types-table.ts'
+
+/** The type of that name, as `core.v1.Pod`: an error where there is none, since code names it. */
+export function typeSchema(name: string): TypeSchema {
+  const known = read.get(name)
+  if (known !== undefined) return known
+  const lines = linesOf(name)
+  assert(lines !== undefined, `${name} is a type of the table`)
+  const type = readType(name, lines)
+  read.set(name, type)
+  return type
+}
+
+/** Whether the table has a type of that name. */
+export function isType(name: string): boolean {
+  return linesOf(name) !== undefined
+}
+
+/** Every type of the table. */
+export function typeNames(): readonly string[] {
+  return [...allLines().keys()]
+}
+
+const structScalars: ReadonlySet<string> = new Set<Scalar>([
+  'time',
+  'microTime',
+  'quantity',
+  'intOrString',
+  'raw',
+])
+
+const read = new Map<string, TypeSchema>()
+let table: ReadonlyMap<string, readonly string[]> | undefined
+
+function linesOf(name: string): readonly string[] | undefined {
+  return allLines().get(name)
+}
+
+/** The lines of each type. Types are read when they are asked for: few are, in one life. */
+function allLines(): ReadonlyMap<string, readonly string[]> {
+  if (table !== undefined) return table
+  const found = new Map<string, string[]>()
+  let home = ''
+  let lines: string[] = []
+  for (const line of typesTable.split('\n')) {
+    if (line.startsWith('= ')) home = line.slice(2)
+    else if (line.startsWith(' ')) lines.push(line)
+    else if (line !== '') {
+      lines = [line]
+      found.set(`${home}.${line.split(' ', 1)[0] ?? ''}`, lines)
+    }
+  }
+  table = found
+  return table
+}
+
+function readType(name: string, [head = '', ...lines]: readonly string[]): TypeSchema {
+  const home = packageOf(name)
+  const flags = head.split(' ')
+  const parts: InlinePart[] = []
+  const fields: FieldSchema[] = []
+  const byName = new Map<string, FieldSchema>()
+  for (const line of lines) {
+    const words = line.trim().split(' ')
+    if (words[0] === '~') {
+      const type = typeSchema(absolute(words[2] ?? '', home))
+      parts.push({ number: Number(words[1]), type })
+      for (const [inner, field] of type.byName) byName.set(inner, field)
+      continue
+    }
+    const field = readField(words, home)
+    fields.push(field)
+    byName.set(field.name, field)
+  }
+  const isAtomic = flags.includes('atomic')
+  const isKind = flags.includes('kind')
+  return { name, isKind, isAtomic, keepsUnknown: false, parts, fields, byName }
+}
+
+function readField(words: readonly string[], home: string): FieldSchema {
+  const [name = '', number = '', shaped = '', ...flags] = words
+  const shape = shapeOf(shaped)
+  const type = shaped.replaceAll(/[[\]{}]/g, '')
+  const isObject = /[A-Z.]/.test(type.charAt(0)) || type.includes('.')
+  // Go leaves out empty texts, numbers and lists, never a struct.
+  const isStruct =
+    shape === 'single' && !flags.includes('ptr') && (isObject || structScalars.has(type))
+  const keys = valueOf(flags, 'keys')?.split(',') ?? []
+  const enumName = valueOf(flags, 'enum')
+  const filled = valueOf(flags, 'default')
+  const mergeKey = valueOf(flags, 'merge')
+  return {
+    name,
+    number: Number(number),
+    shape,
+    scalar: isObject ? undefined : (type as Scalar),
+    object: isObject ? () => typeSchema(absolute(type, home)) : undefined,
+    isPointer: flags.includes('ptr'),
+    keepsNull: false,
+    isKept: flags.includes('keep') || (isStruct && !flags.includes('omitZero')),
+    isRequired: flags.includes('req'),
+    isWrapped: flags.includes('wrap'),
+    relation: relationOf(shape, keys, flags),
+    keys,
+    mergeKey,
+    isMerged: mergeKey !== undefined || flags.includes('merge'),
+    retainsKeys: flags.includes('retainKeys'),
+    enumName: enumName === undefined ? undefined : absolute(enumName, home),
+    filled: filled === undefined ? undefined : JSON.parse(filled),
+  }
+}
+
+function shapeOf(type: string): FieldSchema['shape'] {
+  if (type.startsWith('{}[]')) return 'mapOfLists'
+  if (type.startsWith('{}')) return 'map'
+  return type.startsWith('[]') ? 'list' : 'single'
+}
+
+function relationOf(
+  shape: FieldSchema['shape'],
+  keys: readonly string[],
+  flags: readonly string[],
+): FieldSchema['relation'] {
+  if (keys.length > 0) return 'keyed'
+  if (flags.includes('set')) return 'set'
+  if (shape === 'list' || flags.includes('atomic')) return 'atomic'
+  return shape === 'map' || flags.includes('granular') ? 'granular' : undefined
+}
+
+/** The rest of the word that begins with `name=`. */
+function valueOf(flags: readonly string[], name: string): string | undefined {
+  return flags.find((flag) => flag.startsWith(`${name}=`))?.slice(name.length + 1)
+}
+
+function absolute(type: string, home: string): string {
+  return type.includes('.') ? type : `${home}.${type}`
+}

@@ -1,0 +1,30 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { JsonObject } from '../../../proto/index.ts'
+import { partOf } from '../../api/json.ts'
+import type { ForeignServers } from './remote-servers.ts'
+import type { ForeignVersion } from './api-services.ts'
+
+/** Of a Swagger document what is about one version. */
+export interface ForeignTypes {
+  readonly paths: JsonObject
+  readonly definitions: JsonObject
+}
+
+const NOTHING: ForeignTypes = { paths: {}, definitions: {} }
+
+/** How he tells older clients of his types: the same object as long as he says the same. */
+export async function typesOf(
+  servers: ForeignServers,
+  version: ForeignVersion,
+  before = NOTHING,
+): Promise<ForeignTypes> {
+  if (!version.isAvailable) return before
+  const document = await servers.read(version, '/openapi/v2').catch(() => undefined)
+  if (document === undefined) return before
+  const home = `/apis/${version.apiVersion}/`
+  const own = Object.entries(partOf(document, 'paths')).filter(([path]) => {
+    return `${path}/`.startsWith(home)
+  })
+  const types = { paths: Object.fromEntries(own), definitions: partOf(document, 'definitions') }
+  return isDeepStrictEqual(types, before) ? before : types
+}

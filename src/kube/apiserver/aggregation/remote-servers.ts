@@ -1,0 +1,127 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { Agent, request as open, type RequestOptions } from 'node:https'
+import { errorText } from '../../../base/index.ts'
+import type { JsonObject } from '../../../proto/index.ts'
+import { MASTERS, type User } from '../authn/user.ts'
+import { ApiError } from '../api-error.ts'
+import { BodyReader } from '../http/body-reader.ts'
+import type { World } from '../context.ts'
+import { parseJson } from '../../api/nesting.ts'
+import { ForeignVersions, type ForeignVersion } from './api-services.ts'
+import { passedThrough, relay } from './relay.ts'
+import { withUser } from './remote-user.ts'
+import { serviceEndpoint, type Endpoint, type ServicePort } from './service-endpoints.ts'
+
+/** What a server serves is asked of it by many, and should not hold them up. */
+const DESCRIPTION_MS = 5000
+const CALL_MS = 60_000
+
+const PATH = /^(?:\/openapi\/v3)?\/apis\/([^/]+\/[^/]+)(?:\/|$)/
+
+const OURSELVES: User = { name: 'system:kube-aggregator', groups: [MASTERS] }
+
+/** A request as it was judged: the address that was sent may read otherwise elsewhere. */
+interface Forwarded {
+  readonly url: URL
+  readonly user: User
+  /** It takes as long as its client likes. */
+  readonly isLong: boolean
+}
+
+/** Asks those who serve a part of the API, in the name of others or for itself. */
+export class ForeignServers {
+  readonly versions: ForeignVersions
+  readonly #world: Pick<World, 'main' | 'random' | 'frontProxy'>
+  /** A connection a call: one that is kept may end just as it is used. */
+  readonly #agent = new Agent()
+  readonly #bodies: BodyReader
+
+  constructor(world: Pick<World, 'clock' | 'main' | 'random' | 'frontProxy'>) {
+    this.#world = world
+    this.#bodies = new BodyReader(world.clock)
+    this.versions = new ForeignVersions(world.main.registry)
+  }
+
+  /** The version that a path is about, if another server has it. */
+  versionAt(path: string): ForeignVersion | undefined {
+    const [, apiVersion] = PATH.exec(path) ?? []
+    return apiVersion === undefined ? undefined : this.versions.find(apiVersion)
+  }
+
+  /**
+   * Has a request answered by whoever serves the version. Throws `ApiError` where he is away; what
+   * he serves he is asked in any case, since it shows whether he is back.
+   */
+  async forward(
+    version: ForeignVersion,
+    request: IncomingMessage,
+    response: ServerResponse,
+    { url, user, isLong }: Forwarded,
+  ): Promise<void> {
+    const { method = 'GET' } = request
+    const isDescription = url.pathname === `/apis/${version.apiVersion}`
+    if (!version.isAvailable && !isDescription) {
+      throw unavailable('the server is currently unable to handle the request')
+    }
+    const limitMs = isDescription ? DESCRIPTION_MS : CALL_MS
+    await this.#reach(version, url.pathname + url.search, (place) => {
+      return relay(request, response, {
+        ...{ ...place, method, headers: headersOf(withUser(passedThrough(request), user)) },
+        ...(isLong ? {} : { signal: AbortSignal.timeout(limitMs) }),
+      })
+    })
+  }
+
+  /** What is at a path of the server of a version; rejects with `ApiError`. */
+  read(version: ForeignVersion, path: string): Promise<JsonObject> {
+    return this.#reach(version, path, async (place) => {
+      const headers = headersOf(withUser({ accept: ['application/json'] }, OURSELVES))
+      const signal = AbortSignal.timeout(DESCRIPTION_MS)
+      const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+        open({ ...place, headers, signal }, resolve)
+          .on('error', reject)
+          .end()
+      })
+      const text = (await this.#bodies.read(answer, DESCRIPTION_MS)).toString()
+      if (answer.statusCode === 200) return parseJson(text) as JsonObject
+      throw new Error(`bad status: ${answer.statusCode}`)
+    })
+  }
+
+  async #reach<T>(
+    version: ForeignVersion,
+    path: string,
+    ask: (place: RequestOptions) => Promise<T>,
+  ): Promise<T> {
+    const { service, ca, isUnverified } = version
+    const { host, port } = this.#endpoint(service)
+    try {
+      return await ask({
+        ...{ host, port, path, agent: this.#agent, ...this.#world.frontProxy },
+        ...(ca === undefined ? {} : { ca }),
+        servername: `${service.name}.${service.namespace}.svc`,
+        rejectUnauthorized: !isUnverified,
+      })
+    } catch (error) {
+      const place = `https://${host}:${port}${path}`
+      throw unavailable(`failing or missing response from ${place}: ${errorText(error)}`)
+    }
+  }
+
+  #endpoint(place: ServicePort): Endpoint {
+    const { main, random } = this.#world
+    try {
+      return serviceEndpoint(main.registry, random, place)
+    } catch (error) {
+      throw unavailable(errorText(error))
+    }
+  }
+}
+
+function headersOf(headers: ReturnType<typeof withUser>): Record<string, string[]> {
+  return Object.fromEntries(Object.entries(headers).map(([name, values]) => [name, [...values]]))
+}
+
+function unavailable(message: string): ApiError {
+  return new ApiError('ServiceUnavailable', message)
+}

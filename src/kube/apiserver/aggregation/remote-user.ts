@@ -1,0 +1,33 @@
+import { REMOTE } from '../../api/request-headers.ts'
+import type { User } from '../authn/user.ts'
+import { headerText } from '../http/header-text.ts'
+import type { Headers } from './relay.ts'
+
+/** By what others know that it is this server who asks: they take its word for whom. */
+export interface FrontProxy {
+  readonly cert: string
+  readonly key: string
+}
+
+/** What a client may not say of himself, and what is nobody's business but ours. */
+const OWN = /^(x-remote-(user|uid|group|extra-.*)|impersonate-.*|authorization|host|expect)$/
+
+/** The headers of a request as another server gets them: with who asks, and not his secrets. */
+export function withUser(headers: Headers, user: User): Headers {
+  const { name, uid = '', groups, extra = {} } = user
+  const others = Object.entries(headers).filter(([header]) => !OWN.test(header))
+  const more = Object.entries(extra).map(([key, values]) => {
+    return [REMOTE.extra + headerName(key), values.map(headerText)] as const
+  })
+  return {
+    ...Object.fromEntries([...others, ...more]),
+    [REMOTE.user]: [headerText(name)],
+    ...(uid === '' ? {} : { [REMOTE.uid]: [headerText(uid)] }),
+    [REMOTE.group]: groups.map(headerText),
+  }
+}
+
+/** A key with what no name of a header holds escaped, as the other side expects it. */
+function headerName(key: string): string {
+  return encodeURIComponent(key).replaceAll('(', '%28').replaceAll(')', '%29')
+}

@@ -1,0 +1,119 @@
+import type { Random } from '../../../base/index.ts'
+import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+import { objectsOf, partOf, textIn, textOf } from '../../api/json.ts'
+import type { ObjectCache } from '../storage/object-cache.ts'
+
+/** A port of a service. */
+export interface ServicePort {
+  readonly namespace: string
+  readonly name: string
+  readonly port: number
+}
+
+/** Where a server listens. */
+export interface Endpoint {
+  readonly host: string
+  readonly port: number
+}
+
+/** What the API knows of a service. */
+export interface ServiceObjects {
+  readonly service: JsonObject | undefined
+  readonly slices: readonly JsonObject[]
+  /** Of the older kind, for who has made no slices. */
+  readonly endpoints: JsonObject | undefined
+}
+
+/** Where a service is reached, or why it is not, in the words of Kubernetes' aggregator. */
+export type Located =
+  | { readonly type: 'found'; readonly endpoints: readonly Endpoint[] }
+  | { readonly type: 'missing'; readonly reason: string; readonly message: string }
+
+/**
+ * Where those who serve a service listen. They are asked themselves and not its cluster IP, which
+ * leads to them only where something on this machine sees to that.
+ */
+export function locate(place: ServicePort, known: ServiceObjects): Located {
+  const what = `service/${place.name} in "${place.namespace}"`
+  const { service } = known
+  if (service === undefined) return missing('ServiceNotFound', `${what} is not present`)
+  const spec = partOf(service, 'spec')
+  if (textIn(spec, 'type') === 'ExternalName') {
+    const host = textIn(spec, 'externalName').replace(/\.$/, '')
+    return { type: 'found', endpoints: [{ host, port: place.port }] }
+  }
+  const port = objectsOf(spec['ports']).find((one) => one['port'] === place.port)
+  if (port === undefined) {
+    return missing('ServicePortError', `${what} is not listening on port ${place.port}`)
+  }
+  const slices = known.slices.length > 0 ? known.slices : slicesOf(known.endpoints)
+  if (slices.length === 0) {
+    return missing('EndpointsNotFound', `cannot find endpointslices for ${what}`)
+  }
+  const name = textIn(port, 'name')
+  const endpoints = readyEndpoints(slices, name)
+  if (endpoints.length > 0) return { type: 'found', endpoints }
+  const why = `have no addresses with port name "${name}"`
+  return missing('MissingEndpoints', `endpointslices for ${what} ${why}`)
+}
+
+function missing(reason: string, message: string): Located {
+  return { type: 'missing', reason, message }
+}
+
+function readyEndpoints(slices: readonly JsonObject[], portName: string): readonly Endpoint[] {
+  return slices.flatMap(({ ports, endpoints }) => {
+    const named = objectsOf(ports).find((one) => textIn(one, 'name') === portName)
+    const port = Number(named?.['port'] ?? 0)
+    if (port === 0) return []
+    return objectsOf(endpoints)
+      .filter((one) => partOf(one, 'conditions')['ready'] !== false)
+      .map(({ addresses }) => ({ host: firstText(addresses), port }))
+  })
+}
+
+function firstText(list: JsonValue | undefined): string {
+  return Array.isArray(list) ? textOf((list as readonly JsonValue[])[0]) : ''
+}
+
+/** `Endpoints` as the slices that Kubernetes makes of them. */
+function slicesOf(endpoints: JsonObject | undefined): readonly JsonObject[] {
+  return objectsOf(endpoints?.['subsets']).map(({ ports = [], addresses }) => ({
+    ports,
+    endpoints: objectsOf(addresses).map(({ ip = '' }) => ({ addresses: [ip] })),
+  }))
+}
+
+/** Any of those who are ready to serve a port of a service. Throws. */
+export function serviceEndpoint(
+  { index }: ObjectCache,
+  random: Random,
+  place: ServicePort,
+): Endpoint {
+  const located = locate(place, knownOf(index, place))
+  if (located.type === 'missing') throw new Error(refusal(located.reason, place))
+  const { endpoints } = located
+  const chosen = endpoints[random.below(endpoints.length)]
+  if (chosen === undefined) throw new Error(refusal('', place))
+  return chosen
+}
+
+/** As Kubernetes says it to who wants to call the service. */
+function refusal(reason: string, { name, port }: ServicePort): string {
+  if (reason === 'ServiceNotFound') return `service "${name}" not found`
+  if (reason === 'ServicePortError') return `no service port ${port} found for service "${name}"`
+  return `no endpoints available for service "${name}"`
+}
+
+function knownOf(index: ObjectCache['index'], { namespace, name }: ServicePort): ServiceObjects {
+  const read = (path: string): JsonObject | undefined => index.get(path)?.stored.read()
+  const prefix = `endpointslices/${namespace}/`
+  const labels = [{ key: 'kubernetes.io/service-name', operator: 'in', values: [name] }] as const
+  const slices: JsonObject[] = []
+  index.select({ prefix, labels, fields: [] }, prefix, ({ stored }) => {
+    slices.push(stored.read())
+    return true
+  })
+  const service = read(`services/specs/${namespace}/${name}`)
+  return { service, slices, endpoints: read(`services/endpoints/${namespace}/${name}`) }
+}

@@ -1,0 +1,87 @@
+import type { Clock, Random } from '../../../base/index.ts'
+import type { JsonObject } from '../../../proto/index.ts'
+import { newUid } from '../verbs/generate-name.ts'
+import { ApiError } from '../api-error.ts'
+import { createObject, type WriteTarget } from '../verbs/write-object.ts'
+import { canonicalObject } from '../../api/canonical.ts'
+import { textOf } from '../../api/json.ts'
+import { builtInKinds, type Kind } from '../../api/kinds.ts'
+import { timeText } from '../../api/times.ts'
+import { holderOf, type Claim } from './claims.ts'
+import type { ObjectPlace } from '../storage/object-place.ts'
+import type { ServiceRanges } from './service-ranges.ts'
+
+let kinds: ReadonlyMap<string, Kind> | undefined
+
+/** What services are given their addresses and ports by. */
+export interface ServiceWorld {
+  readonly main: ObjectPlace
+  readonly clock: Clock
+  readonly random: Random
+  readonly ranges: ServiceRanges
+}
+
+/** Makes claims for one service, and knows which, so that they can be given back. */
+export class Claimant {
+  readonly #world: ServiceWorld
+  readonly #isDryRun: boolean
+  readonly #taken: Claim[] = []
+
+  constructor(world: ServiceWorld, isDryRun: boolean) {
+    this.#world = world
+    this.#isDryRun = isDryRun
+  }
+
+  /** False when somebody else has it. */
+  async take(claim: Claim): Promise<boolean> {
+    const { main, clock, random } = this.#world
+    const time = timeText(clock.wallTime())
+    const kind = kindOf(claim.object)
+    const writer = { name: 'keelson', apiVersion: kind.apiVersion, subresource: '', time }
+    const target: WriteTarget = {
+      ...{ kind, storedAs: kind, path: claim.path, name: claim.name, subresource: '', writer },
+      isDryRun: this.#isDryRun,
+    }
+    try {
+      const object = canonicalObject(kind.schema(), claim.object)
+      const birth = { uid: newUid(random), time, within: [] }
+      await createObject(main.store, target, object, async () => birth)
+      if (!this.#isDryRun) this.#taken.push(claim)
+      return true
+    } catch (error) {
+      if (error instanceof ApiError && error.code === 'AlreadyExists') return false
+      throw error
+    }
+  }
+
+  /** The same, without asking the store for what is known to be somebody's. */
+  async takeIfFree(claim: Claim): Promise<boolean> {
+    const { registry } = this.#world.main
+    await registry.turn()
+    return registry.index.get(claim.path) === undefined && this.take(claim)
+  }
+
+  giveBack(): Promise<void> {
+    return this.release(this.#taken.splice(0))
+  }
+
+  /** Deletes claims. One that cannot be deleted now is found without its service, and mended. */
+  async release(claims: readonly Claim[]): Promise<void> {
+    for (const claim of claims) await this.#release(claim).catch(() => undefined)
+  }
+
+  /** What is somebody else's by now stays. */
+  async #release({ path, object }: Claim): Promise<void> {
+    const { store } = this.#world.main
+    const stored = await store.read(path)
+    const isOurs = stored !== undefined && holderOf(stored.read()) === holderOf(object)
+    if (isOurs) await store.remove(path, stored)
+  }
+}
+
+function kindOf({ kind, apiVersion }: JsonObject): Kind {
+  kinds ??= new Map(builtInKinds().map((one) => [`${one.apiVersion}/${one.kind}`, one]))
+  const found = kinds.get(`${textOf(apiVersion)}/${textOf(kind)}`)
+  if (found === undefined) throw new Error(`there is a kind for claims: ${textOf(kind)}`)
+  return found
+}

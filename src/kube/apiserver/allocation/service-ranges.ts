@@ -1,0 +1,69 @@
+import {
+  addressText,
+  boundsOf,
+  parseNetwork,
+  type Address,
+  type Family,
+  type Network,
+} from '../../api/addresses.ts'
+import { keptOf, type Pool } from './pool.ts'
+
+/** What the services of a cluster are given addresses and ports of. */
+export interface ServiceRanges {
+  /** The first is of the family that services have who ask for none. */
+  readonly networks: readonly ServiceNetwork[]
+  readonly nodePorts: Pool
+}
+
+/** Addresses of one family. */
+export interface ServiceNetwork extends Pool {
+  readonly family: Family
+  /** As it is written: `10.0.0.0/24`. */
+  readonly text: string
+}
+
+const SHORTEST = { IPv4: 0, IPv6: 64 } as const
+
+/** What Kubernetes' own server takes where it is not told. */
+const DEFAULTS = { networks: '10.0.0.0/24', nodePorts: '30000-32767' }
+
+/** Reads the flags of Kubernetes' own server. Throws where they make no sense. */
+export function readRanges(
+  networks = DEFAULTS.networks,
+  nodePorts = DEFAULTS.nodePorts,
+): ServiceRanges {
+  const read = networks.split(',').map((text) => {
+    const network = parseNetwork(text.trim())
+    if (network !== undefined && network.length >= SHORTEST[network.address.family]) {
+      return serviceNetwork(network)
+    }
+    const why = network === undefined ? 'is no network' : 'is too large: the mask must be >= 64'
+    throw new Error(`--service-cluster-ip-range: ${text} ${why}`)
+  })
+  if (read.length > 2 || (read.length === 2 && read[0]?.family === read[1]?.family)) {
+    throw new Error('--service-cluster-ip-range takes one network of each family')
+  }
+  return { networks: read, nodePorts: readPorts(nodePorts) }
+}
+
+/** All of a network but its first address, and the last where that means everybody. */
+export function serviceNetwork(network: Network): ServiceNetwork {
+  const { family } = network.address
+  const [lowest, highest] = boundsOf(network)
+  const [first, last] = [lowest + 1n, family === 'IPv4' ? highest - 1n : highest]
+  const text = `${addressText({ family, value: lowest })}/${network.length}`
+  return { family, text, first, last, kept: keptOf(highest - lowest + 1n, 16n, 256n) }
+}
+
+export function isWithin({ family, first, last }: ServiceNetwork, address: Address): boolean {
+  return address.family === family && address.value >= first && address.value <= last
+}
+
+function readPorts(text: string): Pool {
+  const [, from, to] = /^(\d{1,5})-(\d{1,5})$/.exec(text) ?? []
+  const [first, last] = [BigInt(from ?? 0), BigInt(to ?? 0)]
+  if (first < 1n || last < first || last > 65_535n) {
+    throw new Error(`--service-node-port-range: ${text} is no range of ports, as 30000-32767`)
+  }
+  return { first, last, kept: keptOf(last - first + 1n, 32n, 128n) }
+}

@@ -1,0 +1,121 @@
+import { KeelsonError } from '../../base/index.ts'
+import type { JsonObject, JsonValue } from '../../proto/index.ts'
+import type { Kind } from '../api/kinds.ts'
+
+/** What is wrong with one field. */
+export interface Cause {
+  readonly reason: string
+  readonly message: string
+  readonly field: string
+}
+
+/** Why a request is refused, by Kubernetes' names; each has its HTTP status. */
+const STATUS = {
+  AlreadyExists: 409,
+  BadRequest: 400,
+  Conflict: 409,
+  Expired: 410,
+  Forbidden: 403,
+  Gone: 410,
+  InternalError: 500,
+  Invalid: 422,
+  MethodNotAllowed: 405,
+  NotAcceptable: 406,
+  NotFound: 404,
+  RequestEntityTooLarge: 413,
+  ServiceUnavailable: 503,
+  Timeout: 504,
+  TooManyRequests: 429,
+  Unauthorized: 401,
+  UnsupportedMediaType: 415,
+} as const
+
+export type Reason = keyof typeof STATUS
+
+/** A refusal, with all that clients read of it. */
+export class ApiError extends KeelsonError<Reason> {
+  readonly details: JsonObject | undefined
+  /** Of a list that ends here: how it can go on. */
+  readonly metadata: JsonObject
+
+  constructor(reason: Reason, message: string, details?: JsonObject, metadata: JsonObject = {}) {
+    super(reason, message)
+    this.details = details
+    this.metadata = metadata
+  }
+
+  get status(): number {
+    return STATUS[this.code]
+  }
+
+  /** The `Status` object that clients are sent. */
+  toStatus(): JsonObject {
+    return {
+      kind: 'Status',
+      apiVersion: 'v1',
+      metadata: this.metadata,
+      status: 'Failure',
+      message: this.message,
+      reason: this.code,
+      ...(this.details === undefined ? {} : { details: this.details }),
+      code: this.status,
+    }
+  }
+}
+
+/** `deployments.apps`, as messages name resources. */
+export function resourceName({ plural, group }: Kind): string {
+  return group === '' ? plural : `${plural}.${group}`
+}
+
+function detailsOf({ group, plural }: Kind, name: string): JsonObject {
+  return { ...(name === '' ? {} : { name }), ...(group === '' ? {} : { group }), kind: plural }
+}
+
+export function notFound(kind: Kind, name: string): ApiError {
+  const message = `${resourceName(kind)} "${name}" not found`
+  return new ApiError('NotFound', message, detailsOf(kind, name))
+}
+
+/** Nobody serves that path. */
+export function nothingHere(): ApiError {
+  return new ApiError('NotFound', 'the server could not find the requested resource')
+}
+
+export function alreadyExists(kind: Kind, name: string): ApiError {
+  const message = `${resourceName(kind)} "${name}" already exists`
+  return new ApiError('AlreadyExists', message, detailsOf(kind, name))
+}
+
+export function conflict(kind: Kind, name: string, why: string): ApiError {
+  const message = `Operation cannot be fulfilled on ${resourceName(kind)} "${name}": ${why}`
+  return new ApiError('Conflict', message, detailsOf(kind, name))
+}
+
+/** The object was read before somebody else wrote it. */
+export const OUTDATED =
+  'the object has been modified; please apply your changes to the latest version and try again'
+
+/** An object that breaks the rules of its kind. */
+export function invalid(
+  kind: Pick<Kind, 'group' | 'kind'>,
+  name: string,
+  causes: readonly Cause[],
+): ApiError {
+  const texts = causes.map(({ field, message }) => `${field}: ${message}`)
+  const what = texts.length === 1 ? texts[0] : `[${texts.join(', ')}]`
+  const { group } = kind
+  const full = group === '' ? kind.kind : `${kind.kind}.${group}`
+  return new ApiError('Invalid', `${full} "${name}" is invalid: ${what}`, {
+    ...(name === '' ? {} : { name }),
+    ...(group === '' ? {} : { group }),
+    kind: kind.kind,
+    causes: causes as unknown as JsonValue,
+  })
+}
+
+/** The answer to what was done and leaves no object to show. */
+export function successStatus(kind: Kind, name: string, uid: string): JsonObject {
+  const details = { ...detailsOf(kind, name), uid }
+  return { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', details }
+}

@@ -1,0 +1,50 @@
+import { Environment, Optional } from '@marcbachmann/cel-js'
+import { costOf, spend } from './budget.ts'
+import { addresses } from './addresses.ts'
+import { formats } from './formats.ts'
+import { register } from './library.ts'
+import { lists } from './lists.ts'
+import { pairs } from './pairs.ts'
+import { quantities } from './quantities.ts'
+import { texts } from './strings.ts'
+import { urls } from './urls.ts'
+import { versions } from './semver.ts'
+import { compiledOnce } from './compiled.ts'
+import { metered } from './metered-rule.ts'
+import { withPlainLoops } from './paired-loops.ts'
+
+/** A rule that can be asked again and again. */
+export type CelRule = (variables: Readonly<Record<string, unknown>>) => unknown
+
+const environment = new Environment({
+  unlistedVariablesAreDyn: true,
+  homogeneousAggregateLiterals: false,
+  enableOptionalTypes: true,
+})
+  .registerFunction('step(): bool', () => spend())
+  .registerFunction('paid(V): V', (value: unknown) => {
+    spend(costOf(value))
+    return value
+  })
+// Rules convert fields that their format has made times already.
+for (const type of ['Duration', 'Timestamp']) {
+  const name = `google.protobuf.${type}`
+  environment.registerFunction(`${type.toLowerCase()}(${name}): ${name}`, (value: unknown) => value)
+}
+for (const library of [addresses, formats, lists, pairs, quantities, texts, urls, versions]) {
+  register(environment, library)
+}
+
+/** Reads a rule of a definition. Throws where it is none, or asks for what is not there. */
+export const celRule = compiledOnce((text): CelRule => {
+  const plain = withPlainLoops(text, environment.parse(text).ast)
+  const rule = environment.parse(metered(plain, environment.parse(plain).ast))
+  const { valid, error } = rule.check()
+  if (!valid) throw error ?? new Error('it does not hold together')
+  return rule
+})
+
+/** A value that a rule may find missing. */
+export function optional(value: unknown): unknown {
+  return value === undefined ? Optional.none() : Optional.of(value)
+}

@@ -1,0 +1,119 @@
+import { spend } from './budget.ts'
+import type { CelLibrary } from './library.ts'
+
+/** As the library has it. */
+interface Duration {
+  addDuration(other: Duration): Duration
+}
+
+/** What has an order among its own kind. */
+export type Comparable = bigint | number | string | boolean | Date
+
+function isSorted(list: readonly Comparable[]): boolean {
+  return list.every((item, at) => at === 0 || (list[at - 1] ?? item) <= item)
+}
+
+/** The first of the least, or of the greatest. */
+function extreme(name: string, isBetter: (a: Comparable, b: Comparable) => boolean) {
+  return (list: readonly Comparable[]): Comparable => {
+    const [first, ...rest] = list
+    if (first === undefined) throw new Error(`${name} called on empty list`)
+    return rest.reduce((best, item) => (isBetter(item, best) ? item : best), first)
+  }
+}
+
+function sum(list: readonly unknown[]): unknown {
+  const [first] = list
+  if (first === undefined) return 0n
+  if (typeof first === 'object') {
+    return (list as readonly Duration[]).reduce((all, one) => all.addDuration(one))
+  }
+  if (typeof first === 'bigint') return (list as readonly bigint[]).reduce((all, one) => all + one)
+  return (list as readonly number[]).reduce((all, one) => all + one)
+}
+
+/** Lists of lists are compared by what is in them. */
+function isSame(a: unknown, b: unknown): boolean {
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return a === b
+  const [left, right] = [Object.entries(a), Object.entries(b)]
+  return (
+    left.length === right.length &&
+    left.every(([name, value]) => isSame(value, (b as Readonly<Record<string, unknown>>)[name]))
+  )
+}
+
+function includes(all: unknown, item: unknown): boolean {
+  return Array.isArray(all) ? all.some((one) => isSame(one, item)) : isSame(all, item)
+}
+
+function isWithin(all: readonly unknown[], some: readonly unknown[]): boolean {
+  return some.every((item) => includes(all, item))
+}
+
+/** In a new list, by what each item goes by; those that are equal stay as they are. */
+export function sorted<T>(list: readonly T[], by: (item: T) => Comparable): readonly T[] {
+  const keyed = list.map((item) => ({ item, key: by(item) }))
+  const types = new Set(keyed.map(({ key }) => (key instanceof Date ? 'date' : typeof key)))
+  if (types.size > 1 || types.has('object')) throw new Error('list elements must have one order')
+  keyed.sort((a, b) => (a.key < b.key ? -1 : Number(a.key > b.key)))
+  return keyed.map(({ item }) => item)
+}
+
+function distinct(list: readonly unknown[]): readonly unknown[] {
+  const found: unknown[] = []
+  for (const item of list) {
+    // Each is compared with all before it.
+    spend(found.length / 100)
+    if (!includes(found, item)) found.push(item)
+  }
+  return found
+}
+
+function flatten(list: readonly unknown[], depth = 1n): readonly unknown[] {
+  if (depth < 0n) throw new Error('level must be non-negative')
+  return list.flat(Number(depth))
+}
+
+function slice(list: readonly unknown[], start: bigint, end: bigint): readonly unknown[] {
+  if (start < 0n || end < start || end > BigInt(list.length)) {
+    throw new Error(`cannot slice(${start}, ${end}), list is length ${list.length}`)
+  }
+  return list.slice(Number(start), Number(end))
+}
+
+/** The numbers below `end`, from 0 on. */
+function range(_: object, end: bigint): readonly bigint[] {
+  const length = Math.max(0, Number(end))
+  // Each takes memory, of which nothing was there before.
+  spend(length)
+  return Array.from({ length }, (_none, at) => BigInt(at))
+}
+
+/** Kubernetes' functions on lists, and CEL's own on lists and sets. */
+export const lists: CelLibrary = {
+  spaces: ['sets', 'lists'],
+  functions: {
+    'list<V>.isSorted(): bool': isSorted,
+    'list<V>.sum(): V': sum,
+    'list<V>.min(): V': extreme('min', (a, b) => a < b),
+    'list<V>.max(): V': extreme('max', (a, b) => a > b),
+    'list<V>.indexOf(V): int': (list: readonly unknown[], item: unknown) =>
+      BigInt(list.findIndex((one) => isSame(one, item))),
+    'list<V>.lastIndexOf(V): int': (list: readonly unknown[], item: unknown) =>
+      BigInt(list.findLastIndex((one) => isSame(one, item))),
+    'dyn.includes(dyn): bool': includes,
+    'list<V>.distinct(): list<V>': distinct,
+    'list<V>.reverse(): list<V>': (list: readonly unknown[]) => list.toReversed(),
+    'list<V>.slice(int, int): list<V>': slice,
+    'list<V>.sort(): list<V>': (list: readonly Comparable[]) => sorted(list, (item) => item),
+    'list.flatten(): list<dyn>': flatten,
+    'list.flatten(int): list<dyn>': flatten,
+    'ListsFunctions.range(int): list<int>': range,
+    'SetsFunctions.contains(list, list): bool': (_: object, all: [], some: []) =>
+      isWithin(all, some),
+    'SetsFunctions.equivalent(list, list): bool': (_: object, a: [], b: []) =>
+      isWithin(a, b) && isWithin(b, a),
+    'SetsFunctions.intersects(list, list): bool': (_: object, a: [], b: []) =>
+      a.some((item) => includes(b, item)),
+  },
+}

@@ -1,0 +1,58 @@
+import type { CelLibrary } from './library.ts'
+import { parseQuantity } from '../../api/quantity.ts'
+
+const NANO = 1_000_000_000n
+const INT_MAX = 2n ** 63n - 1n
+
+/** An amount of a resource, as rules compare them. */
+class Amount {
+  readonly nano: bigint
+
+  constructor(nano: bigint) {
+    this.nano = nano
+  }
+
+  get isInteger(): boolean {
+    const whole = this.nano / NANO
+    return this.nano % NANO === 0n && whole <= INT_MAX && whole >= -INT_MAX - 1n
+  }
+}
+
+function amountOf(text: string): Amount {
+  const quantity = parseQuantity(text)
+  if (quantity !== undefined) return new Amount(quantity.nano)
+  throw new Error(
+    "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'",
+  )
+}
+
+function wholeOf(amount: Amount): bigint {
+  if (amount.isInteger) return amount.nano / NANO
+  throw new Error('cannot convert value to integer')
+}
+
+function compare({ nano: a }: Amount, { nano: b }: Amount): bigint {
+  return a === b ? 0n : a < b ? -1n : 1n
+}
+
+/** Kubernetes' functions on amounts of resources. */
+export const quantities: CelLibrary = {
+  types: { Quantity: Amount },
+  functions: {
+    'quantity(string): Quantity': amountOf,
+    'isQuantity(string): bool': (text: string) => parseQuantity(text) !== undefined,
+    'sign(Quantity): int': (one: Amount) => compare(one, new Amount(0n)),
+    'Quantity.sign(): int': (one: Amount) => compare(one, new Amount(0n)),
+    'Quantity.isLessThan(Quantity): bool': (a: Amount, b: Amount) => a.nano < b.nano,
+    'Quantity.isGreaterThan(Quantity): bool': (a: Amount, b: Amount) => a.nano > b.nano,
+    'Quantity.compareTo(Quantity): int': compare,
+    'Quantity.isInteger(): bool': ({ isInteger }: Amount) => isInteger,
+    'Quantity.asInteger(): int': wholeOf,
+    'Quantity.asApproximateFloat(): double': ({ nano }: Amount) => Number(nano) / Number(NANO),
+    'Quantity.add(Quantity): Quantity': (a: Amount, b: Amount) => new Amount(a.nano + b.nano),
+    'Quantity.add(int): Quantity': (a: Amount, b: bigint) => new Amount(a.nano + b * NANO),
+    'Quantity.sub(Quantity): Quantity': (a: Amount, b: Amount) => new Amount(a.nano - b.nano),
+    'Quantity.sub(int): Quantity': (a: Amount, b: bigint) => new Amount(a.nano - b * NANO),
+  },
+  operators: { 'Quantity == Quantity': (a: Amount, b: Amount) => a.nano === b.nano },
+}

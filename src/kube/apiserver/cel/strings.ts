@@ -1,0 +1,84 @@
+import type { CelLibrary } from './library.ts'
+import { spend } from './budget.ts'
+import { linearPattern, type LinearPattern } from './linear-pattern.ts'
+
+/** A pattern, paid for by its length and that of the text: it is tried at each letter. */
+function paidPattern(text: string, pattern: string): LinearPattern {
+  spend(1 + (text.length * pattern.length) / 4000)
+  return linearPattern(pattern)
+}
+
+function findAll(text: string, pattern: string, most = -1n): readonly string[] {
+  return paidPattern(text, pattern).findAll(text, most < 0n ? Infinity : Number(most))
+}
+
+function replace(text: string, from: string, to: string, most = -1n): string {
+  const parts = text.split(from)
+  const count = most < 0n ? parts.length - 1 : Math.min(Number(most), parts.length - 1)
+  spend((count * to.length) / 1000)
+  return [parts.slice(0, count + 1).join(to), ...parts.slice(count + 1)].join(from)
+}
+
+function charAt(text: string, at: bigint): string {
+  const letters = Array.from(text)
+  if (at < 0n || at > letters.length) throw new Error(`index out of range: ${at}`)
+  return letters[Number(at)] ?? ''
+}
+
+const VERB = /%(?:%|(?:\.(\d{1,2}))?([sdfebxXo]))/g
+
+/** Writes values into a text as Go does: `"%s has %d".format([name, count])`. */
+function format(text: string, values: readonly unknown[]): string {
+  let next = 0
+  const whole = text.replace(VERB, (verb, precision: string | undefined, letter?: string) => {
+    if (letter === undefined) return '%'
+    if (next >= values.length) throw new Error(`index ${next} out of range`)
+    return written(values[next++], letter, Number(precision ?? 6), verb)
+  })
+  if (next < values.length) throw new Error('there are more values than places for them')
+  return whole
+}
+
+const RADIX: Readonly<Record<string, number>> = { d: 10, b: 2, o: 8, x: 16, X: 16 }
+
+function written(value: unknown, letter: string, precision: number, verb: string): string {
+  if (letter === 's') return plain(value)
+  const radix = RADIX[letter]
+  if (radix === undefined) {
+    const number = Number(value)
+    return letter === 'f' ? number.toFixed(precision) : number.toExponential(precision)
+  }
+  if (typeof value === 'string' && radix === 16) {
+    const hex = Buffer.from(value).toString('hex')
+    return letter === 'X' ? hex.toUpperCase() : hex
+  }
+  if (typeof value !== 'bigint') throw new Error(`${verb} wants a whole number`)
+  const digits = value.toString(radix)
+  return letter === 'X' ? digits.toUpperCase() : digits
+}
+
+function plain(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(plain).join(', ')}]`
+  if (typeof value !== 'object' || value === null) return String(value)
+  // Times and the like have a text of their own.
+  const { toString } = value as { readonly toString: () => string }
+  if (toString !== Object.prototype.toString) return toString.call(value)
+  const entries = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1))
+  return `{${entries.map(([key, one]) => `${key}: ${plain(one)}`).join(', ')}}`
+}
+
+/** Kubernetes' functions on patterns, and those of CEL on texts that the library lacks. */
+export const texts: CelLibrary = {
+  functions: {
+    'string.matchesInTime(string): bool': (text: string, pattern: string) =>
+      paidPattern(text, pattern).test(text),
+    'string.find(string): string': (text: string, pattern: string) =>
+      findAll(text, pattern, 1n)[0] ?? '',
+    'string.findAll(string): list<string>': findAll,
+    'string.findAll(string, int): list<string>': findAll,
+    'string.replace(string, string): string': replace,
+    'string.replace(string, string, int): string': replace,
+    'string.charAt(int): string': charAt,
+    'string.format(list): string': format,
+  },
+}

@@ -1,0 +1,129 @@
+import type { CelLibrary } from './library.ts'
+import { parseAddress } from '../../api/addresses.ts'
+
+/** An address of the web in its parts, as rules have it. */
+class Link {
+  readonly scheme: string
+  /** With the port. */
+  readonly host: string
+  readonly path: string
+  readonly query: string
+
+  constructor(scheme: string, host: string, path: string, query: string) {
+    this.scheme = scheme
+    this.host = host
+    this.path = path
+    this.query = query
+  }
+}
+
+const WHOLE = /^(?:([a-z][a-z0-9+.-]*):)?([^?]*)\??(.*)$/is
+const AUTHORITY = /^\/\/([^/]*)(.*)$/s
+const USER = /^[\w\-.:~!$&'()*+,;=%@]*$/
+const HOST = /^(?:[\w\-.~!$&'()*+,;=:<>"]|\P{ASCII}|%25|%[89a-f][0-9a-f])*$/iu
+const BAD_ESCAPE = /%(?![0-9a-f]{2})/i
+const PLAIN_PATH = /^[\w\-.~!$&'()*+,;=:@/%[\]]*$/
+
+/**
+ * Reads a whole address, or a path from the root, as Go's `ParseRequestURI` does, which says what
+ * is one in Kubernetes. Throws.
+ */
+export function readLink(text: string): Link {
+  const fail = (why: string): never => {
+    throw new Error(`parse ${JSON.stringify(text)}: ${why}`)
+  }
+  if (Array.from(text).some((letter) => letter < ' ' || letter === '\u007F')) {
+    fail('net/url: invalid control character in URL')
+  }
+  if (text === '') fail('empty url')
+  if (text.startsWith(':')) fail('missing protocol scheme')
+  const [, scheme = '', rest = '', query = ''] = WHOLE.exec(text) ?? []
+  if (!rest.startsWith('/')) {
+    if (scheme === '' && text !== '*') fail('invalid URI for request')
+    return new Link(scheme.toLowerCase(), '', '', query)
+  }
+  const [, authority = '', path = rest] = scheme === '' ? [] : (AUTHORITY.exec(rest) ?? [])
+  const user = authority.slice(0, Math.max(0, authority.lastIndexOf('@')))
+  const host = authority.slice(authority.lastIndexOf('@') + 1)
+  if (!USER.test(user)) fail('net/url: invalid userinfo')
+  if (!isHost(host, /^https?$/i.test(scheme))) fail(`invalid host ${JSON.stringify(host)}`)
+  const escape = BAD_ESCAPE.exec(path)
+  if (escape !== null) {
+    fail(`invalid URL escape ${JSON.stringify(path.slice(escape.index, escape.index + 3))}`)
+  }
+  return new Link(scheme.toLowerCase(), host, path, query)
+}
+
+/** Of the web a port is all that may follow a colon; lists of hosts have several. */
+function isHost(text: string, isWeb: boolean): boolean {
+  const [, inside, behind = ''] = /^\[([^\]]*)\](.*)$/.exec(text) ?? []
+  if (inside !== undefined) {
+    const family = parseAddress(inside.replace(/%25.*$/, ''))?.family
+    return family === 'IPv6' && /^(?::\d*)?$/.test(behind)
+  }
+  const colon = isWeb ? text.indexOf(':') : text.lastIndexOf(':')
+  return HOST.test(text) && (colon < 0 || /^:\d*$/.test(text.slice(colon)))
+}
+
+/** What follows `#` is no part of what is asked for, but must not make it another address. */
+function url(text: string): Link {
+  readLink(text)
+  return readLink(text.split('#', 1)[0] ?? '')
+}
+
+function isUrl(text: string): boolean {
+  try {
+    return readLink(text) !== undefined
+  } catch {
+    return false
+  }
+}
+
+function hostname({ host }: Link): string {
+  return host.replace(/:\d*$/, '').replace(/^\[(.*)\]$/, '$1')
+}
+
+function escapedPath({ path }: Link): string {
+  if (PLAIN_PATH.test(path)) return path
+  return encodeURIComponent(unescaped(path) ?? path)
+    .replace(/%(?:24|26|2B|2C|2F|3A|3B|3D|40)/g, decodeURIComponent)
+    .replace(/[!'()*]/g, (letter) => `%${letter.charCodeAt(0).toString(16).toUpperCase()}`)
+}
+
+/** Undefined for what is malformed. */
+function unescaped(text: string): string | undefined {
+  try {
+    return decodeURIComponent(text)
+  } catch {
+    return undefined
+  }
+}
+
+function queryOf({ query }: Link): ReadonlyMap<string, readonly string[]> {
+  const found = new Map<string, string[]>()
+  for (const pair of query.split('&')) {
+    if (pair === '' || pair.includes(';')) continue
+    const [, ...parts] = /^([^=]*)=?(.*)$/s.exec(pair) ?? []
+    const [key, value] = parts.map((part) => unescaped(part.replaceAll('+', ' ')))
+    if (key !== undefined && value !== undefined) found.set(key, [...(found.get(key) ?? []), value])
+  }
+  return found
+}
+
+/** Kubernetes' functions on addresses of the web. */
+export const urls: CelLibrary = {
+  types: { URL: Link },
+  functions: {
+    'url(string): URL': url,
+    'isURL(string): bool': isUrl,
+    'URL.getScheme(): string': ({ scheme }: Link) => scheme,
+    'URL.getHost(): string': ({ host }: Link) => host,
+    'URL.getHostname(): string': hostname,
+    'URL.getPort(): string': ({ host }: Link) => /:(\d*)$/.exec(host)?.[1] ?? '',
+    'URL.getEscapedPath(): string': escapedPath,
+    'URL.getQuery(): map<string, list<string>>': queryOf,
+  },
+  operators: {
+    'URL == URL': (a: Link, b: Link) => Object.values(a).join('\n') === Object.values(b).join('\n'),
+  },
+}

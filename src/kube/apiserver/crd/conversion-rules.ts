@@ -1,0 +1,95 @@
+import { X509Certificate } from 'node:crypto'
+import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+import { subdomainProblem } from '../validation/names.ts'
+import { forbidden, invalidValue, required, type Problem } from '../validation/problem.ts'
+import { isObject, partOf, textIn, textOf } from '../../api/json.ts'
+
+/** The forms of a review that are spoken here, the one that is liked best first. */
+export const REVIEW_VERSIONS = ['v1', 'v1beta1']
+
+/** What is wrong with how a definition has its objects converted. */
+export function conversionProblems(conversion: JsonObject, at: string): readonly Problem[] {
+  const place = `${at}.webhookClientConfig`
+  const { webhook } = conversion
+  if (conversion['strategy'] !== 'Webhook') {
+    const why = 'should not be set when strategy is not set to Webhook'
+    return isObject(webhook) ? [forbidden(place, why)] : []
+  }
+  const { clientConfig, conversionReviewVersions: versions } = isObject(webhook) ? webhook : {}
+  return [
+    ...(isObject(clientConfig)
+      ? clientProblems(clientConfig, place)
+      : [required(place, 'required when strategy is set to Webhook')]),
+    ...reviewProblems(versions, `${at}.conversionReviewVersions`),
+  ]
+}
+
+function reviewProblems(versions: JsonValue | undefined, at: string): readonly Problem[] {
+  const given = Array.isArray(versions) ? (versions as readonly string[]) : []
+  if (given.length === 0) return [required(at)]
+  if (given.some((one) => REVIEW_VERSIONS.includes(one))) return []
+  const why = `must include at least one of ${REVIEW_VERSIONS.join(', ')}`
+  return [invalidValue(at, given, why)]
+}
+
+/** What is wrong with how a webhook is reached. */
+export function clientProblems(config: JsonObject, at: string): readonly Problem[] {
+  const { url, service, caBundle } = config
+  if ((url === undefined) === (service === undefined)) {
+    return [required(at, 'exactly one of url or service is required')]
+  }
+  const isTrust = caBundle === undefined || isCertificate(textOf(caBundle))
+  const why = 'unable to load root certificates: unable to parse bytes as PEM block'
+  return [
+    ...(url === undefined
+      ? serviceProblems(partOf(config, 'service'), `${at}.service`)
+      : urlProblems(textOf(url), `${at}.url`)),
+    ...(isTrust ? [] : [invalidValue(`${at}.caBundle`, caBundle, why)]),
+  ]
+}
+
+function isCertificate(bundle: string): boolean {
+  const pem = Buffer.from(bundle, 'base64').toString()
+  if (pem.trim() === '') return true
+  try {
+    return new X509Certificate(pem).subject !== undefined
+  } catch {
+    return false
+  }
+}
+
+function urlProblems(text: string, at: string): readonly Problem[] {
+  const form = '; desired format: https://host[/path]'
+  if (!URL.canParse(text)) return [required(at, `url must be a valid URL: ${text}${form}`)]
+  const { protocol, username, hash, search } = new URL(text)
+  const scheme = protocol.slice(0, -1)
+  const wrong: readonly (readonly [value: string, why: string])[] = [
+    [scheme === 'https' ? '' : scheme, `'https' is the only allowed URL scheme${form}`],
+    [username, 'user information is not permitted in the URL'],
+    [hash.slice(1), 'fragments are not permitted in the URL'],
+    [search.slice(1), 'query parameters are not permitted in the URL'],
+  ]
+  return wrong.filter(([value]) => value !== '').map(([value, why]) => invalidValue(at, value, why))
+}
+
+function serviceProblems(service: JsonObject, at: string): readonly Problem[] {
+  const { path = '/', port = 443 } = service
+  const missing = ['name', 'namespace'].filter((name) => textIn(service, name) === '')
+  const isPort = Number(port) > 0 && Number(port) < 65_536
+  const why = 'port is not valid: must be between 1 and 65535, inclusive'
+  return [
+    ...missing.map((name) => required(`${at}.${name}`)),
+    ...(isPort ? [] : [invalidValue(`${at}.port`, port, why)]),
+    ...pathProblems(textOf(path), `${at}.path`),
+  ]
+}
+
+function pathProblems(path: string, at: string): readonly Problem[] {
+  if (path === '/' || path === '') return []
+  if (!path.startsWith('/')) return [invalidValue(at, path, "must start with a '/'")]
+  const steps = path.slice(1).replace(/\/$/, '').split('/')
+  return steps.flatMap((step, index) => {
+    const why = step === '' ? ' may not be empty' : subdomainProblem(step)?.replace(/^/, ': ')
+    return why === undefined ? [] : [invalidValue(at, path, `segment[${index}]${why}`)]
+  })
+}

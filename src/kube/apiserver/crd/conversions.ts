@@ -1,0 +1,127 @@
+import type { Random } from '../../../base/index.ts'
+import type { JsonObject } from '../../../proto/index.ts'
+import { serviceEndpoint } from '../aggregation/service-endpoints.ts'
+import { convertByWebhook } from './convert-custom.ts'
+import type { CustomKind } from './custom-kinds.ts'
+import { askWebhook, type WebhookPlace } from './webhook.ts'
+import { withMetadata } from '../../api/metadata.ts'
+import { canonicalObject } from '../../api/canonical.ts'
+import { withDefaults } from '../../api/defaults.ts'
+import { partOf, textIn, textOf } from '../../api/json.ts'
+import type { Kind } from '../../api/kinds.ts'
+import type { ObjectCache } from '../storage/object-cache.ts'
+import { StoredObject, textToStore, unshared } from '../storage/stored-object.ts'
+import { ApiError } from '../api-error.ts'
+import type { Call } from '../http/request.ts'
+import { ConvertingStore } from './converting-store.ts'
+import { newUid } from '../verbs/generate-name.ts'
+import type { World } from '../context.ts'
+
+/**
+ * Objects in the version of a kind, whatever version they are stored in. Rejects with `ApiError`.
+ */
+export type Convert = (
+  objects: readonly StoredObject[],
+  kind: Kind,
+) => Promise<readonly StoredObject[]>
+
+/** Of what is sent at a time. */
+const QUESTION_BYTES = 1 << 20
+
+/**
+ * Has webhooks convert what only they can. An object is sent once for each version that is asked
+ * for, and its other forms are kept as long as it is: lists and watches share them.
+ */
+export class Conversions {
+  readonly #registry: ObjectCache
+  readonly #random: Random
+  /** By the memory of an object's text, and by the version. */
+  readonly #known = new WeakMap<ArrayBufferLike, Map<string, Buffer>>()
+
+  constructor(registry: ObjectCache, random: Random) {
+    this.#registry = registry
+    this.#random = random
+  }
+
+  /** The same call, where its objects are seen in its own version. */
+  seen(world: World, call: Call): { readonly world: World; readonly call: Call } {
+    const { kind, storedAs } = call
+    const convert = this.of(kind)
+    if (convert === undefined) return { world, call }
+    const store = new ConvertingStore(world.store, convert, kind, storedAs)
+    return { world: { ...world, store, convert }, call: { ...call, storedAs: kind } }
+  }
+
+  /** Undefined for a kind whose versions differ in nothing but their name. */
+  of(kind: Kind): Convert | undefined {
+    const { webhook } = kind as Partial<CustomKind>
+    if (webhook === undefined) return undefined
+    return async (objects, wanted) => {
+      const left = objects.filter((one) => this.#find(one, wanted) === undefined)
+      for (const some of portions(left)) await this.#ask(webhook, some, wanted)
+      return objects.map((one) => {
+        const text = this.#find(one, wanted) ?? one.text
+        const isSame = text.buffer === one.text.buffer
+        return isSame ? one : new StoredObject(one.path, one.revision, text)
+      })
+    }
+  }
+
+  #find({ text }: StoredObject, { kind, apiVersion }: Kind): Buffer | undefined {
+    const own = Buffer.from(`{"kind":"${kind}","apiVersion":"${apiVersion}",`)
+    if (own.equals(text.subarray(0, own.length))) return text
+    return this.#known.get(text.buffer)?.get(apiVersion)
+  }
+
+  async #ask(webhook: JsonObject, some: readonly StoredObject[], wanted: Kind): Promise<void> {
+    const { conversionReviewVersions: spoken = [] } = webhook
+    // What is only about to be stored has no version yet.
+    const objects = some.map((one) =>
+      one.revision > 0 ? one.read() : withMetadata(one.read(), { resourceVersion: undefined }),
+    )
+    const uid = newUid(this.#random)
+    const ask = async (review: JsonObject): Promise<JsonObject> =>
+      askWebhook(this.#placeOf(partOf(webhook, 'clientConfig')), review)
+    const made = await convertByWebhook(
+      ask,
+      spoken as readonly string[],
+      uid,
+      objects,
+      wanted.apiVersion,
+    ).catch((error: unknown) => {
+      throw new ApiError('InternalError', (error as Error).message)
+    })
+    const type = wanted.schema()
+    for (const [at, { text }] of some.entries()) {
+      const whole = withDefaults(type, canonicalObject(type, made[at] ?? {}))
+      const forms = this.#known.get(text.buffer) ?? new Map<string, Buffer>()
+      forms.set(wanted.apiVersion, unshared(textToStore(canonicalObject(type, whole))))
+      this.#known.set(text.buffer, forms)
+    }
+  }
+
+  /** Throws where a service has nobody who serves it. */
+  #placeOf(config: JsonObject): WebhookPlace {
+    const ca = Buffer.from(textIn(config, 'caBundle'), 'base64').toString().trim()
+    const { url, service } = config
+    if (service === undefined) return { url: new URL(textOf(url)), ca }
+    const { name = '', namespace = '', path = '', port = 443 } = partOf(config, 'service')
+    const place = { name: textOf(name), namespace: textOf(namespace), port: Number(port) }
+    const endpoint = serviceEndpoint(this.#registry, this.#random, place)
+    const host = `${place.name}.${place.namespace}.svc:${place.port}`
+    return { url: new URL(textOf(path), `https://${host}`), ca, ...endpoint }
+  }
+}
+
+function* portions(objects: readonly StoredObject[]): Generator<readonly StoredObject[]> {
+  let some: StoredObject[] = []
+  let size = 0
+  for (const one of objects) {
+    some.push(one)
+    size += one.text.length
+    if (size < QUESTION_BYTES) continue
+    yield some
+    ;[some, size] = [[], 0]
+  }
+  if (some.length > 0) yield some
+}

@@ -1,0 +1,48 @@
+import type { Kind } from '../../api/kinds.ts'
+import type { ObjectAccess, WriteResult } from '../storage/object-store.ts'
+import { StoredObject } from '../storage/stored-object.ts'
+import type { Convert } from './conversions.ts'
+
+/** A store whose objects are read and written in one version, though they are kept in another. */
+export class ConvertingStore implements ObjectAccess {
+  readonly #store: ObjectAccess
+  readonly #convert: Convert
+  readonly #kind: Kind
+  readonly #storedAs: Kind
+
+  constructor(store: ObjectAccess, convert: Convert, kind: Kind, storedAs: Kind) {
+    this.#store = store
+    this.#convert = convert
+    this.#kind = kind
+    this.#storedAs = storedAs
+  }
+
+  async read(path: string): Promise<StoredObject | undefined> {
+    return this.#seen(await this.#store.read(path))
+  }
+
+  async write(
+    path: string,
+    seen: StoredObject | undefined,
+    text: Buffer,
+    within?: readonly StoredObject[],
+  ): Promise<WriteResult> {
+    const [kept] = await this.#convert([new StoredObject(path, 0, text)], this.#storedAs)
+    return this.#told(await this.#store.write(path, seen, kept?.text ?? text, within))
+  }
+
+  async remove(path: string, seen: StoredObject): Promise<WriteResult> {
+    return this.#told(await this.#store.remove(path, seen))
+  }
+
+  async #told(result: WriteResult): Promise<WriteResult> {
+    const stored = await this.#seen(result.stored)
+    return result.type === 'done'
+      ? { type: 'done', stored: stored ?? result.stored }
+      : { ...result, stored }
+  }
+
+  async #seen(stored: StoredObject | undefined): Promise<StoredObject | undefined> {
+    return stored === undefined ? undefined : (await this.#convert([stored], this.#kind))[0]
+  }
+}

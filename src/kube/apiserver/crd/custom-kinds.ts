@@ -1,0 +1,107 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import { nameOf } from '../../api/metadata.ts'
+import { hasDefaults, withDefaults } from '../../api/defaults.ts'
+import type { Kind, Subresource } from '../../api/kinds.ts'
+import { structuralType } from './structural-schema.ts'
+import { isObject, objectsOf, partOf, textIn, textsOf } from '../../api/json.ts'
+
+const STORED = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch']
+const OF_OBJECT = ['get', 'patch', 'update']
+
+/** The kinds that a CustomResourceDefinition adds, one a served version, the newest first. */
+export function customKinds(definition: JsonObject): readonly CustomKind[] {
+  const kinds = allVersions(definition)
+  const types = new Map(kinds.map(({ apiVersion, schema }) => [apiVersion, schema()]))
+  // By the version in which it is stored, which need not be served.
+  const fill = (stored: JsonObject): JsonObject => {
+    const type = types.get(textIn(stored, 'apiVersion'))
+    return type === undefined ? stored : withDefaults(type, stored)
+  }
+  const filled = [...types.values()].some(hasDefaults) ? fill : undefined
+  return kinds.flatMap((kind) => (kind.isServed ? [{ ...kind, filled }] : []))
+}
+
+function allVersions(definition: JsonObject): readonly CustomKind[] {
+  const spec = partOf(definition, 'spec')
+  const names = partOf(spec, 'names')
+  const group = textIn(spec, 'group')
+  const conversion = partOf(spec, 'conversion')
+  const stored = objectsOf(spec['versions']).find(({ storage }) => storage === true)
+  return objectsOf(spec['versions'])
+    .toSorted((a, b) => compareVersions(textIn(a, 'name'), textIn(b, 'name')))
+    .map((entry): CustomKind => {
+      const version = textIn(entry, 'name')
+      const apiVersion = `${group}/${version}`
+      const kind = textIn(names, 'kind')
+      const openApi = partOf(partOf(entry, 'schema'), 'openAPIV3Schema')
+      const type = structuralType(`${group}.${version}.${kind}`, openApi)
+      const plural = textIn(names, 'plural')
+      return {
+        ...{ group, version, apiVersion, kind, plural },
+        singular: textIn(names, 'singular') || kind.toLowerCase(),
+        shortNames: textsOf(names['shortNames']),
+        categories: textsOf(names['categories']),
+        isNamespaced: spec['scope'] === 'Namespaced',
+        isServed: entry['served'] === true,
+        verbs: STORED,
+        storageVersionHash: undefined,
+        subresources: subresourcesOf(apiVersion, kind, partOf(entry, 'subresources')),
+        schema: () => type,
+        definition: nameOf(definition),
+        openApi,
+        columns: objectsOf(entry['additionalPrinterColumns']),
+        selectableFields: objectsOf(entry['selectableFields']).map((field) => {
+          return textIn(field, 'jsonPath').replace(/^\./, '')
+        }),
+        scale: isObject(partOf(entry, 'subresources')['scale'])
+          ? partOf(partOf(entry, 'subresources'), 'scale')
+          : undefined,
+        storageVersion: `${group}/${textIn(stored ?? {}, 'name')}`,
+        webhook: conversion['strategy'] === 'Webhook' ? partOf(conversion, 'webhook') : undefined,
+      }
+    })
+}
+
+/** A kind that came by a definition. */
+export interface CustomKind extends Kind {
+  /** The definition's name. */
+  readonly definition: string
+  readonly isServed: boolean
+  readonly openApi: JsonObject
+  readonly columns: readonly JsonObject[]
+  /** Where replicas and selector are, for whoever scales. */
+  readonly scale: JsonObject | undefined
+  readonly storageVersion: string
+  /** Who converts its objects; undefined where its versions differ in nothing but their names. */
+  readonly webhook: JsonObject | undefined
+}
+
+function subresourcesOf(
+  apiVersion: string,
+  kind: string,
+  said: JsonObject,
+): readonly Subresource[] {
+  const verbs = OF_OBJECT
+  return [
+    ...(said['status'] === undefined ? [] : [{ name: 'status', apiVersion, kind, verbs }]),
+    ...(said['scale'] === undefined
+      ? []
+      : [{ name: 'scale', apiVersion: 'autoscaling/v1', kind: 'Scale', verbs }]),
+  ]
+}
+
+/** Kubernetes' order: released versions before betas before alphas, later ones first. */
+export function compareVersions(a: string, b: string): number {
+  const [left, right] = [rank(a), rank(b)]
+  for (const [at, value] of left.entries()) {
+    const difference = (right[at] ?? 0) - value
+    if (difference !== 0) return difference
+  }
+  return a < b ? -1 : 1
+}
+
+function rank(version: string): readonly number[] {
+  const [, major, stage, minor] = /^v(\d+)(?:(alpha|beta)(\d+))?$/.exec(version) ?? []
+  if (major === undefined) return [-1]
+  return [stage === undefined ? 2 : stage === 'beta' ? 1 : 0, Number(major), Number(minor ?? 0)]
+}

@@ -1,0 +1,40 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { JsonObject } from '../../../proto/index.ts'
+import { forbidden, type Problem } from '../validation/problem.ts'
+import { canonicalObject } from '../../api/canonical.ts'
+import { withDefaults } from '../../api/defaults.ts'
+import { isObject, objectsOf, partOf } from '../../api/json.ts'
+import { structuralType } from './structural-schema.ts'
+import { customProblems } from './validate-custom.ts'
+
+/**
+ * What is wrong with the defaults of a definition whose schemas are sound. They are judged as one
+ * object with a field for each, called after its place: one schema to compile, one budget of steps.
+ */
+export function defaultProblems(definition: JsonObject, live: JsonObject = {}): readonly Problem[] {
+  const { versions } = partOf(definition, 'spec')
+  if (isDeepStrictEqual(versions, partOf(live, 'spec')['versions'])) return []
+  const places = objectsOf(versions).flatMap((version, at) => {
+    const schema = partOf(partOf(version, 'schema'), 'openAPIV3Schema')
+    return [...withDefault(schema, `spec.versions[${at}].schema.openAPIV3Schema`)]
+  })
+  if (places.length === 0) return []
+  const openApi = { type: 'object', properties: Object.fromEntries(places) }
+  const type = structuralType('defaults', openApi)
+  const defaults = withDefaults(type, {})
+  const found = [...customProblems({ openApi }, defaults, undefined)]
+  const unknown = (at: string): unknown => found.push(forbidden(at, 'must not have unknown fields'))
+  if (found.length === 0) canonicalObject(type, defaults, { unknown })
+  return found
+}
+
+/** The schemas that have a default, by its place. Kubernetes does not look into maps either. */
+function* withDefault(schema: JsonObject, at: string): Generator<readonly [string, JsonObject]> {
+  const { default: value = null, items } = schema
+  if (value !== null) yield [`${at}.default`, schema]
+  if (isObject(items)) yield* withDefault(items, `${at}.items`)
+  for (const [name, inner] of Object.entries(partOf(schema, 'properties'))) {
+    const isMetadata = name === 'metadata' && schema['x-kubernetes-embedded-resource'] === true
+    if (isObject(inner) && !isMetadata) yield* withDefault(inner, `${at}.properties[${name}]`)
+  }
+}

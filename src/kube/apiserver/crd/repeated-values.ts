@@ -1,0 +1,48 @@
+import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+import { duplicate, type Problem } from '../validation/problem.ts'
+import { isObject } from '../../api/json.ts'
+import { schemaOf } from '../cel/values.ts'
+
+/** Items that lists have twice though their schema says that they are sets, or have keys. */
+export function repeatedValues(schema: JsonObject, value: JsonValue, at = ''): readonly Problem[] {
+  if (Array.isArray(value)) {
+    const list: readonly JsonValue[] = value
+    const items = isObject(schema['items']) ? schema['items'] : {}
+    const inner = list.flatMap((item, index) => repeatedValues(items, item, `${at}[${index}]`))
+    return [...repeated(list.map(identityIn(schema)), at), ...inner]
+  }
+  if (!isObject(value)) return []
+  return Object.entries(value).flatMap(([name, inner]) => {
+    return repeatedValues(schemaOf(schema, name), inner, at === '' ? name : `${at}.${name}`)
+  })
+}
+
+/** What of an item no other may have; undefined where all may be alike. */
+function identityIn(schema: JsonObject): (item: JsonValue) => JsonValue | undefined {
+  const keys = schema['x-kubernetes-list-map-keys']
+  switch (schema['x-kubernetes-list-type']) {
+    case 'set':
+      return (item) => item
+    case 'map': {
+      const names = new Set(Array.isArray(keys) ? (keys as readonly string[]) : [])
+      return (item) => {
+        const fields = Object.entries(isObject(item) ? item : {})
+        return Object.fromEntries(fields.filter(([name]) => names.has(name)))
+      }
+    }
+    default:
+      return () => undefined
+  }
+}
+
+/** The second of each, as Kubernetes tells it. */
+function repeated(identities: readonly (JsonValue | undefined)[], at: string): readonly Problem[] {
+  const times = new Map<string, number>()
+  return identities.flatMap((identity, index) => {
+    if (identity === undefined) return []
+    const text = JSON.stringify(identity)
+    const before = times.get(text) ?? 0
+    times.set(text, before + 1)
+    return before === 1 ? [duplicate(`${at}[${index}]`, identity)] : []
+  })
+}

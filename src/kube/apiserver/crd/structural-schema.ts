@@ -1,0 +1,91 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import type { FieldSchema, TypeSchema } from '../../api/schema.ts'
+import { typeSchema } from '../../api/types.ts'
+import { isObject, textOf } from '../../api/json.ts'
+
+const KEEPS_UNKNOWN = 'x-kubernetes-preserve-unknown-fields'
+
+/**
+ * The type that a structural schema describes. Objects of it keep every value as it was given:
+ * unlike Go's types it knows no zero that could be left out.
+ */
+export function structuralType(name: string, schema: JsonObject): TypeSchema {
+  const type = objectType(name, schema)
+  const metadata = field('metadata', { type: 'object' }, () => typeSchema('meta.v1.ObjectMeta'))
+  const byName = new Map([['metadata', metadata], ...type.byName])
+  byName.set('metadata', { ...metadata, isPointer: false, isKept: true, keepsNull: false })
+  return { ...type, isKind: true, fields: [...byName.values()], byName }
+}
+
+function objectType(name: string, schema: JsonObject): TypeSchema {
+  const properties = isObject(schema['properties']) ? schema['properties'] : {}
+  const isKind = schema['x-kubernetes-embedded-resource'] === true
+  // An object within another has its metadata, whatever the schema says of that.
+  const all = isKind ? { ...properties, metadata: {} } : properties
+  const fields = Object.entries(all).map(([key, inner]) => {
+    return fieldOf(`${name}.${key}`, key, isObject(inner) ? inner : {})
+  })
+  return {
+    name,
+    isKind,
+    isAtomic: schema['x-kubernetes-map-type'] === 'atomic',
+    keepsUnknown: schema[KEEPS_UNKNOWN] === true,
+    parts: [],
+    fields,
+    byName: new Map(fields.map((one) => [one.name, one])),
+  }
+}
+
+function fieldOf(path: string, name: string, schema: JsonObject): FieldSchema {
+  const inner = innerOf(schema)
+  if (inner === undefined) return field(name, schema, objectIn(path, schema))
+  const nested = innerOf(inner) === undefined ? undefined : fieldOf(path, name, inner)
+  const many = { ...field(name, schema, nested ? undefined : objectIn(path, inner)), nested }
+  if (schema['type'] === 'array') return { ...many, shape: 'list', nullItems: 'kept' }
+  return { ...many, shape: 'map', nullItems: inner['nullable'] === true ? 'kept' : 'dropped' }
+}
+
+/** The schema of a list's items, or of a map's values. */
+function innerOf(schema: JsonObject): JsonObject | undefined {
+  const { type, items, additionalProperties: values } = schema
+  if (type === 'object' && isObject(values)) return values
+  if (type !== 'array' || !isObject(items)) return undefined
+  return schema[KEEPS_UNKNOWN] === true ? { ...items, [KEEPS_UNKNOWN]: true } : items
+}
+
+/** Undefined for what is kept as it is: scalars, and objects that may hold anything. */
+function objectIn(path: string, schema: JsonObject): (() => TypeSchema) | undefined {
+  const isFree = schema[KEEPS_UNKNOWN] === true || schema['additionalProperties'] === true
+  if (schema['type'] !== 'object' || (isFree && !isObject(schema['properties']))) return undefined
+  let type: TypeSchema | undefined
+  return () => (type ??= objectType(path, schema))
+}
+
+function field(
+  name: string,
+  schema: JsonObject,
+  object: (() => TypeSchema) | undefined,
+): FieldSchema {
+  const keys = schema['x-kubernetes-list-map-keys']
+  return {
+    ...{
+      name,
+      number: 0,
+      shape: 'single',
+      scalar: object === undefined ? 'raw' : undefined,
+      object,
+    },
+    ...{ isPointer: true, isKept: false, isRequired: false, isWrapped: false },
+    keepsNull: schema['nullable'] === true,
+    relation: relationOf(schema),
+    keys: Array.isArray(keys) ? (keys as readonly string[]) : [],
+    ...{ mergeKey: undefined, isMerged: false, retainsKeys: false, enumName: undefined },
+    filled: schema['default'],
+  }
+}
+
+function relationOf(schema: JsonObject): FieldSchema['relation'] {
+  const LISTS: Readonly<Record<string, FieldSchema['relation']>> = { map: 'keyed', set: 'set' }
+  if (schema['type'] === 'array') return LISTS[textOf(schema['x-kubernetes-list-type'])] ?? 'atomic'
+  return schema['x-kubernetes-map-type'] === 'atomic' ? 'atomic' : 'granular'
+}

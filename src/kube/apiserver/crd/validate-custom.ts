@@ -1,0 +1,226 @@
+import { Ajv, type ErrorObject, type Options, type ValidateFunction } from 'ajv'
+import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+import {
+  invalidValue,
+  required,
+  tooLong,
+  tooMany,
+  unsupported,
+  wrongType,
+  type Problem,
+} from '../validation/problem.ts'
+import type { CustomKind } from './custom-kinds.ts'
+import { linearPattern } from '../cel/linear-pattern.ts'
+import { repeatedValues } from './repeated-values.ts'
+import { ruleProblems } from './rule-problems.ts'
+import { textFormats } from './text-formats.ts'
+import { unchangedIn } from './unchanged.ts'
+import { isObject, textOf, withFields } from '../../api/json.ts'
+
+/**
+ * What ajv asks of an engine. It takes patterns that are the same text for the same: without one of
+ * their own all fields of a schema would be held to its first. Only code that it would write to a
+ * file needs the name.
+ */
+const regExp = Object.assign(
+  (source: string) => ({ ...linearPattern(source), toString: () => source }),
+  { code: 'linearPattern' },
+)
+
+const OPTIONS: Options = {
+  code: { regExp },
+  allErrors: true,
+  strict: false,
+  strictNumbers: true,
+  formats: textFormats,
+  // One that is rounded out of 64 bits would make the whole list unreadable to clients in Go.
+  keywords: [
+    {
+      keyword: 'int64',
+      type: 'number',
+      schema: false,
+      validate: (value: number) => Math.abs(value) < 2 ** 63,
+    },
+  ],
+  // Else 0.3 is no multiple of 0.1.
+  multipleOfPrecision: 9,
+  // The definition was checked; a schema of schemas would have to be compiled here each time.
+  validateSchema: false,
+  meta: false,
+  logger: false,
+  verbose: true,
+}
+const compiled = new WeakMap<JsonObject, ValidateFunction>()
+
+/** Mistakes with which an object has not the form that rules are written for. */
+const FORMLESS = new Set([
+  ...['FieldValueNotSupported', 'FieldValueRequired', 'FieldValueTooLong', 'FieldValueTooMany'],
+  'FieldValueTypeInvalid',
+])
+
+const UNCHECKED = invalidValue(
+  '<nil>',
+  null,
+  'some validation rules were not checked because the object was invalid; ' +
+    'correct the existing errors to complete validation',
+)
+
+/**
+ * What the definition's schema says is wrong with an object, in the words that clients know; its
+ * rules are asked only of what has the right form.
+ */
+export function customProblems(
+  { openApi }: Pick<CustomKind, 'openApi'>,
+  object: JsonObject,
+  live: JsonObject | undefined,
+): readonly Problem[] {
+  let validate = compiled.get(openApi)
+  if (validate === undefined) {
+    // A compiler keeps all that it has ever compiled.
+    validate = new Ajv(OPTIONS).compile(toJsonSchema(openApi) as object)
+    compiled.set(openApi, validate)
+  }
+  const errors = validate(object)
+    ? []
+    : newErrors(validate.errors ?? [], unchangedIn(openApi, object, live))
+  const wrong = errors.flatMap((one) => problemOf(one))
+  // What was there twice before anybody looked can still be changed otherwise.
+  const wasRepeated = live !== undefined && repeatedValues(openApi, live).length > 0
+  const found = [...wrong, ...(wasRepeated ? [] : repeatedValues(openApi, object))]
+  if (!found.some(({ reason }) => FORMLESS.has(reason))) {
+    return [...found, ...ruleProblems(openApi, object, live)]
+  }
+  return hasRules(openApi) ? [...found, UNCHECKED] : found
+}
+
+/** What was right by an earlier schema may stay, or not even a finalizer could be taken away. */
+function newErrors(
+  errors: readonly ErrorObject[],
+  isUnchanged: (pointer: string) => boolean,
+): readonly ErrorObject[] {
+  const found = errors.filter(({ instancePath }) => !isUnchanged(instancePath))
+  // That is told by the errors of its choices, which may all be about unchanged fields.
+  return found.some(({ keyword }) => keyword === 'anyOf') ? errors : found
+}
+
+function hasRules(schema: JsonValue): boolean {
+  if (!isObject(schema)) return false
+  return 'x-kubernetes-validations' in schema || Object.values(schema).some(hasRules)
+}
+
+/** OpenAPI's own words as JSON schema has them. */
+function toJsonSchema(schema: JsonValue): JsonValue {
+  if (Array.isArray(schema)) return schema.map((one: JsonValue) => toJsonSchema(one))
+  if (!isObject(schema)) return schema
+  const { nullable, 'x-kubernetes-int-or-string': isEither, ...rest } = schema
+  const inner = Object.entries(withBounds(rest))
+    .filter(([name]) => !name.startsWith('x-') && name !== 'default' && name !== 'example')
+    .map(([name, value]) => [name, partToJsonSchema(name, value)] as const)
+  const made = Object.fromEntries(inner)
+  if (made['type'] === 'integer') made['int64'] = true
+  if (isEither === true) {
+    return { ...made, type: ['integer', 'string', ...(nullable === true ? ['null'] : [])] }
+  }
+  return nullable === true && typeof made['type'] === 'string'
+    ? { ...made, type: [made['type'], 'null'] }
+    : made
+}
+
+/** OpenAPI says beside a bound that it is left out, JSON schema by another name of the bound. */
+function withBounds(schema: JsonObject): JsonObject {
+  const { minimum, maximum, exclusiveMinimum, exclusiveMaximum, ...rest } = schema
+  return withFields(rest, {
+    [exclusiveMinimum === true ? 'exclusiveMinimum' : 'minimum']: minimum,
+    [exclusiveMaximum === true ? 'exclusiveMaximum' : 'maximum']: maximum,
+  })
+}
+
+function partToJsonSchema(word: string, value: JsonValue): JsonValue {
+  if (word === 'enum') return value
+  if (word !== 'properties' || !isObject(value)) return toJsonSchema(value)
+  // Fields may be called as words of a schema are.
+  const fields = Object.entries(value).map(([name, one]) => [name, toJsonSchema(one)] as const)
+  return Object.fromEntries(fields)
+}
+
+function problemOf({ keyword, instancePath, params, data }: ErrorObject): readonly Problem[] {
+  const field = pathOf(instancePath)
+  const value = data as JsonValue
+  const body = `${field} in body`
+  const given = params as Readonly<Record<string, unknown>>
+  const limit = String(given['limit'])
+  switch (keyword) {
+    case 'required': {
+      const name = String(given['missingProperty'])
+      return [required(field === '' ? name : `${field}.${name}`)]
+    }
+    case 'enum':
+      return [
+        unsupported(
+          field,
+          textOf(value),
+          (given['allowedValues'] as readonly unknown[]).map(String),
+        ),
+      ]
+    case 'type':
+      return [
+        wrongType(
+          field,
+          typeOf(value),
+          `${body} must be of type ${String(given['type'])}: "${typeOf(value)}"`,
+        ),
+      ]
+    case 'pattern':
+      return [invalidValue(field, value, `${body} should match '${String(given['pattern'])}'`)]
+    case 'format': {
+      const wanted = `${body} must be of type ${String(given['format'])}: "${textOf(value)}"`
+      return [invalidValue(field, value, wanted)]
+    }
+    case 'minimum':
+      return [invalidValue(field, value, `${body} should be greater than or equal to ${limit}`)]
+    case 'maximum':
+      return [invalidValue(field, value, `${body} should be less than or equal to ${limit}`)]
+    case 'exclusiveMinimum':
+      return [invalidValue(field, value, `${body} should be greater than ${limit}`)]
+    case 'exclusiveMaximum':
+      return [invalidValue(field, value, `${body} should be less than ${limit}`)]
+    case 'minLength':
+      return [invalidValue(field, value, `${body} should be at least ${limit} chars long`)]
+    case 'maxLength':
+      return [tooLong(field, Number(limit))]
+    case 'minItems':
+      return [
+        invalidValue(
+          field,
+          (value as readonly unknown[]).length,
+          `${body} should have at least ${limit} items`,
+        ),
+      ]
+    case 'maxItems':
+      return [tooMany(field, (value as readonly unknown[]).length, Number(limit))]
+    // What follows from others that are told.
+    case 'anyOf':
+    case 'if':
+      return []
+    default:
+      return [invalidValue(field, value, `${body} must fulfil ${keyword}`)]
+  }
+}
+
+/** `/spec/items/0/name` as Kubernetes writes it. */
+function pathOf(pointer: string): string {
+  return pointer
+    .split('/')
+    .slice(1)
+    .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'))
+    .reduce((path, step) => {
+      if (/^\d+$/.test(step)) return `${path}[${step}]`
+      return path === '' ? step : `${path}.${step}`
+    }, '')
+}
+
+function typeOf(value: JsonValue): string {
+  if (value === null) return 'null'
+  if (Array.isArray(value)) return 'array'
+  return Number.isInteger(value) ? 'integer' : typeof value
+}

@@ -1,0 +1,65 @@
+import { finished, type Readable } from 'node:stream'
+import { deferred, type Clock } from '../../../base/index.ts'
+import { ApiError } from '../api-error.ts'
+
+/** Of one body: as much as the store takes, with room for other forms of the same. */
+const BODY_BYTES_MAX = 3 << 20
+/** Of all that are on their way. */
+const HELD_BYTES_MAX = 64 << 20
+/** There is always room for so little: large bodies must not cost anybody his lease. */
+const SMALL_BYTES = 64 << 10
+/** What it takes to keep a piece, though it be a single byte. */
+const PIECE_BYTES = 256
+
+/** Reads bodies whole, in bounded time and memory however they are sent. */
+export class BodyReader {
+  readonly #clock: Clock
+  #heldBytes = 0
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** Rejects with `ApiError`; what comes after that is dropped. */
+  async read(body: Readable, timeoutMs: number): Promise<Buffer> {
+    const { promise, resolve, reject } = deferred<void>()
+    const pieces: Buffer[] = []
+    let [size, held] = [0, 0]
+    const take = (piece: Buffer): void => {
+      pieces.push(piece)
+      size += piece.length
+      held += piece.length + PIECE_BYTES
+      this.#heldBytes += piece.length + PIECE_BYTES
+      if (size > BODY_BYTES_MAX) reject(tooLarge())
+      else if (held > SMALL_BYTES && this.#heldBytes > HELD_BYTES_MAX) reject(tooMany())
+    }
+    const timer = this.#clock.after(timeoutMs, () => reject(tooSlow()))
+    const forget = finished(body.on('data', take), (error) => {
+      if (error) reject(new ApiError('BadRequest', `the body is cut short: ${error.message}`))
+      else resolve()
+    })
+    try {
+      await promise
+      return Buffer.concat(pieces, size)
+    } finally {
+      forget()
+      timer.cancel()
+      body.off('data', take)
+      this.#heldBytes -= held
+    }
+  }
+}
+
+function tooLarge(): ApiError {
+  const message = `Request entity too large: limit is ${BODY_BYTES_MAX}`
+  return new ApiError('RequestEntityTooLarge', message)
+}
+
+function tooMany(): ApiError {
+  const message = 'Too many requests, please try again later.'
+  return new ApiError('TooManyRequests', message, { retryAfterSeconds: 1 })
+}
+
+function tooSlow(): ApiError {
+  return new ApiError('Timeout', 'Timeout: request did not complete within the allotted timeout')
+}

@@ -1,0 +1,103 @@
+import type { ServerResponse } from 'node:http'
+import { sleep, type Clock } from '../../../base/index.ts'
+import type { ObjectPlace } from '../storage/object-place.ts'
+
+/** As long as Kubernetes' own server waits for its store. */
+const PATIENCE_MS = 2000
+const TEXT = { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' }
+
+/** What is looked at, by Kubernetes' names. */
+type Checks = Readonly<Record<string, () => Promise<boolean>>>
+
+/**
+ * Answers `/livez`, `/readyz`, the older `/healthz`, and a single check of theirs, as
+ * `/readyz/etcd`, to whoever asks. All fail while a store does not answer, as Kubernetes' do:
+ * `/livez?exclude=etcd` is for who would not have the server ended for that.
+ */
+export class Health {
+  readonly #kinds: ReadonlyMap<string, Checks>
+
+  constructor(places: readonly ObjectPlace[], clock: Clock) {
+    const every = (look: (place: ObjectPlace) => Promise<unknown>): (() => Promise<boolean>) =>
+      once(clock, () => Promise.all(places.map(look)))
+    const etcd = every(({ client, root }) => {
+      return client.get(`${root}health`, { timeoutMs: PATIENCE_MS })
+    })
+    const live = { ping: () => Promise.resolve(true), etcd }
+    // Lists and watches are answered from here, so whoever lags behind the store is not ready.
+    const isSynced = every(async ({ registry }) => {
+      if (registry.revision === 0) throw new Error('the objects are not loaded yet')
+      await registry.latest()
+    })
+    this.#kinds = new Map<string, Checks>([
+      ['healthz', live],
+      ['livez', live],
+      ['readyz', { ...live, 'informer-sync': isSynced }],
+    ])
+  }
+
+  /** False for any other path. */
+  async answer(response: ServerResponse, address: string): Promise<boolean> {
+    const [path = '', query = ''] = address.split('?', 2)
+    const [, kind = '', one, ...more] = path.split('/')
+    const checks = this.#kinds.get(kind)
+    if (checks === undefined || more.length > 0) return false
+    if (one === undefined) {
+      const [isWell, text] = await report(kind, checks, new URLSearchParams(query))
+      response.writeHead(isWell ? 200 : 500, TEXT).end(text)
+      return true
+    }
+    const check = Object.hasOwn(checks, one) ? checks[one] : undefined
+    if (check === undefined) return false
+    const isWell = await check()
+    response.writeHead(isWell ? 200 : 500, TEXT)
+    response.end(isWell ? 'ok' : `internal server error: ${one} failed\n`)
+    return true
+  }
+}
+
+/** All checks but those that are left out, a line each where one fails or all is asked for. */
+async function report(
+  kind: string,
+  checks: Checks,
+  query: URLSearchParams,
+): Promise<readonly [isWell: boolean, text: string]> {
+  const excluded = new Set(query.getAll('exclude'))
+  const passed = await Promise.all(
+    Object.entries(checks).map(async ([name, check]) => {
+      const isExcluded = excluded.delete(name)
+      return { name, isExcluded, isWell: isExcluded || (await check()) }
+    }),
+  )
+  const isWell = passed.every((one) => one.isWell)
+  if (isWell && !query.has('verbose')) return [true, 'ok']
+  const lines = passed.map(({ name, isExcluded, isWell }) => {
+    if (!isWell) return `[-]${name} failed: reason withheld`
+    return isExcluded ? `[+]${name} excluded: ok` : `[+]${name} ok`
+  })
+  const unknown = [...excluded].map((name) => JSON.stringify(name)).join()
+  const warning = `warn: some health checks cannot be excluded: no matches for ${unknown}`
+  const told = [...lines, ...(unknown === '' ? [] : [warning])]
+  return [isWell, [...told, `${kind} check ${isWell ? 'passed' : 'failed'}`, ''].join('\n')]
+}
+
+/** Whether it succeeds in time; all who ask meanwhile share one question. */
+function once(clock: Clock, look: () => Promise<unknown>): () => Promise<boolean> {
+  let asked: Promise<boolean> | undefined
+  const ask = async (): Promise<boolean> => {
+    const patience = new AbortController()
+    const late = sleep(clock, PATIENCE_MS, patience.signal).then(
+      () => false,
+      () => false,
+    )
+    const isWell = look().then(
+      () => true,
+      () => false,
+    )
+    const answer = await Promise.race([isWell, late])
+    patience.abort()
+    asked = undefined
+    return answer
+  }
+  return () => (asked ??= ask())
+}

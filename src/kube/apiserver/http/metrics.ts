@@ -1,0 +1,18 @@
+import type { ObjectPlace } from '../storage/object-place.ts'
+import type { Answer } from './response.ts'
+
+/** For Prometheus, by the names that Kubernetes' own server has for the same. */
+export function metricsAnswer(places: readonly ObjectPlace[]): Answer {
+  const sum = (name: 'visited' | 'returned'): number =>
+    places.reduce((total, { registry }) => total + registry.counts[name], 0)
+  const text = [
+    ...counter('fetched', 'Objects that lists have looked at.', sum('visited')),
+    ...counter('returned', 'Objects that lists have answered.', sum('returned')),
+  ].join('\n')
+  return { status: 200, type: 'text/plain; version=0.0.4', pieces: [Buffer.from(`${text}\n`)] }
+}
+
+function counter(name: string, help: string, value: number): readonly string[] {
+  const full = `apiserver_cache_list_${name}_objects_total`
+  return [`# HELP ${full} ${help}`, `# TYPE ${full} counter`, `${full} ${value}`]
+}

@@ -1,0 +1,86 @@
+import { entryOf } from '../../api/json.ts'
+import { ApiError } from '../api-error.ts'
+
+/** How objects travel. */
+export type Encoding = 'json' | 'yaml' | 'protobuf'
+
+/** What a client wants to see: the objects, rows of a table, or their metadata alone. */
+export interface Form {
+  readonly encoding: Encoding
+  readonly as: 'object' | 'table' | 'metadata'
+  /** Of the table or metadata: `v1` or `v1beta1`. */
+  readonly version: string
+  /** What comes with each row of a table; the metadata where nothing is said. */
+  readonly includes?: 'None' | 'Metadata' | 'Object'
+  /** JSON is indented, for people. */
+  readonly isPretty?: boolean
+}
+
+const ENCODINGS: Readonly<Record<string, Encoding>> = {
+  'application/json': 'json',
+  'application/yaml': 'yaml',
+  'application/vnd.kubernetes.protobuf': 'protobuf',
+  'application/*': 'json',
+  '*/*': 'json',
+}
+
+export const MEDIA_TYPES: Readonly<Record<Encoding, string>> = {
+  json: 'application/json',
+  yaml: 'application/yaml',
+  protobuf: 'application/vnd.kubernetes.protobuf',
+}
+
+const AS: Readonly<Record<string, Form['as']>> = {
+  Table: 'table',
+  PartialObjectMetadata: 'metadata',
+  PartialObjectMetadataList: 'metadata',
+}
+
+/** The first form of the `Accept` header that there is. Throws `ApiError`. */
+export function readAccept(header: string | undefined): Form {
+  for (const choice of (header ?? '*/*').split(',')) {
+    const { type, parameters: asked } = readParameters(choice)
+    const encoding = entryOf(ENCODINGS, type)
+    if (encoding === undefined) continue
+    const as = asked.get('as')
+    if (as === undefined) return { encoding, as: 'object', version: '' }
+    const form = entryOf(AS, as)
+    const version = asked.get('v') ?? ''
+    const isKnown = asked.get('g') === 'meta.k8s.io' && (version === 'v1' || version === 'v1beta1')
+    // A table has no schema in protobuf.
+    if (form === undefined || !isKnown || (form === 'table' && encoding === 'protobuf')) continue
+    return { encoding, as: form, version }
+  }
+  const known = Object.values(MEDIA_TYPES).join(', ')
+  const message = `only the following media types are accepted: ${known}`
+  throw new ApiError('NotAcceptable', message)
+}
+
+/** What a client wants beside each row. Throws `ApiError`. */
+export function readIncludes(asked: string): 'None' | 'Metadata' | 'Object' {
+  if (asked === 'None' || asked === 'Metadata' || asked === 'Object') return asked
+  if (asked === '') return 'Metadata'
+  throw new ApiError('BadRequest', `unrecognized includeObject value: "${asked}"`)
+}
+
+/** How a body is written. Throws `ApiError`. */
+export function readContentType(header: string | undefined): Encoding {
+  const type = (header ?? 'application/json').split(';', 1)[0]?.trim() ?? ''
+  const encoding = type.includes('*') ? undefined : entryOf(ENCODINGS, type)
+  if (encoding !== undefined) return encoding
+  const known = Object.values(MEDIA_TYPES).join(', ')
+  const message = `the body of the request was in an unknown format - accepted media types include: ${known}`
+  throw new ApiError('UnsupportedMediaType', message)
+}
+
+/** A media type and what stands behind it. */
+export function readParameters(choice: string): {
+  readonly type: string
+  readonly parameters: ReadonlyMap<string, string>
+} {
+  const [type = '', ...parameters] = choice.trim().split(/\s*;\s*/)
+  return {
+    type,
+    parameters: new Map(parameters.map((one) => one.split('=', 2) as [string, string])),
+  }
+}

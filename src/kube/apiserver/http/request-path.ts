@@ -1,0 +1,59 @@
+import type { Kind } from '../../api/kinds.ts'
+import { ApiError } from '../api-error.ts'
+
+/** What a path names: all objects of a kind, one of them, or a part of it. */
+export interface Target {
+  readonly apiVersion: string
+  readonly plural: string
+  readonly namespace: string
+  readonly name: string
+  readonly subresource: string
+  /** Behind the subresource, as of a proxy. */
+  readonly rest: string
+  /** By `/watch/` behind the version, as it was asked before there was a query for it. */
+  readonly isWatched: boolean
+}
+
+/**
+ * Reads `/api/v1/...` and `/apis/GROUP/VERSION/...`; undefined when no resource is named. A path of
+ * namespaces is that of what is in them, but for the namespaces themselves.
+ */
+export function readTarget(path: string): Target | undefined {
+  const steps = path.split('/').slice(1).map(decoded)
+  const isCore = steps[0] === 'api'
+  if (!isCore && steps[0] !== 'apis') return undefined
+  const apiVersion = steps.slice(1, isCore ? 2 : 3).join('/')
+  const inside = steps.slice(isCore ? 2 : 3)
+  const isWatched = inside[0] === 'watch'
+  if (isWatched) inside.shift()
+  if (inside[0] === undefined || inside[0] === '') return undefined
+  const isScoped =
+    inside[0] === 'namespaces' && inside.length > 2 && !OF_NAMESPACE.has(inside[2] ?? '')
+  const [plural = '', name = '', subresource = '', ...rest] = isScoped ? inside.slice(2) : inside
+  const namespace = isScoped ? (inside[1] ?? '') : ''
+  return { apiVersion, plural, namespace, name, subresource, rest: rest.join('/'), isWatched }
+}
+
+/** Pods are bound by a part of theirs; before there was one, by an object that names them. */
+export function bindingOf(target: Target, method: string): Target {
+  const { apiVersion, plural, name } = target
+  const isOld = method === 'POST' && apiVersion === 'v1' && plural === 'bindings' && name === ''
+  return isOld ? { ...target, plural: 'pods', subresource: 'binding' } : target
+}
+
+/** Parts of a namespace, not resources in it. */
+const OF_NAMESPACE = new Set(['status', 'finalize'])
+
+/** The kinds of a server by the paths that name them. */
+export function kindKey({ apiVersion, plural }: Pick<Kind, 'apiVersion' | 'plural'>): string {
+  return `${apiVersion}/${plural}`
+}
+
+/** Throws `ApiError`. */
+function decoded(step: string): string {
+  try {
+    return decodeURIComponent(step)
+  } catch {
+    throw new ApiError('BadRequest', `the path of the request is malformed at "${step}"`)
+  }
+}

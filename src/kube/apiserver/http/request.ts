@@ -1,0 +1,128 @@
+import type { IncomingMessage } from 'node:http'
+import { parseDuration } from '../../../base/index.ts'
+import type { User } from '../authn/user.ts'
+import type { Kind } from '../../api/kinds.ts'
+import { objectPath } from '../storage/registry-path.ts'
+import {
+  parseFieldSelector,
+  parseLabelSelector,
+  SelectorError,
+  type Requirement,
+} from '../../api/selector.ts'
+import { selectableField } from '../storage/selectable-fields.ts'
+import type { Selection } from '../storage/selection.ts'
+import { ApiError } from '../api-error.ts'
+import type { Form } from './negotiate.ts'
+import type { FieldValidation } from '../verbs/read-object.ts'
+import type { Target } from './request-path.ts'
+
+/** A request for objects of a kind that is served. */
+export interface Call {
+  readonly kind: Kind
+  /** The version of the kind in which it is stored. */
+  readonly storedAs: Kind
+  /** All objects of the kind lie below it. */
+  readonly home: string
+  readonly target: Target
+  readonly query: URLSearchParams
+  readonly form: Form
+  readonly request: IncomingMessage
+  readonly user: User
+  /** Reads the whole body, once. Rejects with `ApiError`. */
+  readonly body: () => Promise<Buffer>
+}
+
+const TIMEOUT_MS_MAX = 60_000
+
+/** Kubernetes' minute, or less where the client says so. Throws `ApiError`. */
+export function timeoutIn(query: URLSearchParams): number {
+  const asked = parseDuration(query.get('timeout') || '0')
+  if (asked !== undefined) return Math.min(asked || Infinity, TIMEOUT_MS_MAX)
+  throw new ApiError('BadRequest', 'invalid timeout specified in the request URL')
+}
+
+/** Where the object of a call is. */
+export function pathOf({ home, target }: Call, name = target.name): string {
+  return home + objectPath(target.namespace, name)
+}
+
+/** Which objects a list, a watch or a deletion of many is about. Throws `ApiError`. */
+export function selectionOf({ home, kind, target, query }: Call): Selection {
+  const { namespace } = target
+  const place = namespace === '' ? home : `${home}${namespace}/`
+  try {
+    const asked = parseFieldSelector(query.get('fieldSelector') ?? '')
+    const fields = asked.map((one) => ({ ...one, key: whereStored(kind, one.key) }))
+    const labels = parseLabelSelector(query.get('labelSelector') ?? '')
+    const name = target.name || nameIn(fields)
+    if (name === '') return { prefix: place, labels, fields }
+    // Where only one object can have the name, none but that is looked at.
+    const isOne = namespace !== '' || !kind.isNamespaced
+    const named = { key: 'metadata.name', operator: 'in', values: [name] } as const
+    return { prefix: isOne ? place + name : place, labels, fields: [named, ...fields] }
+  } catch (error) {
+    if (!(error instanceof SelectorError)) throw error
+    throw new ApiError('BadRequest', error.message)
+  }
+}
+
+/** Throws `ApiError`. */
+function whereStored(kind: Kind, field: string): string {
+  const stored = selectableField(kind, field)
+  if (stored !== undefined) return stored
+  throw new ApiError('BadRequest', `field label not supported: ${field}`)
+}
+
+function nameIn(fields: readonly Requirement[]): string {
+  const named = fields.find(({ key, operator }) => key === 'metadata.name' && operator === 'in')
+  return named?.values[0] ?? ''
+}
+
+/** Who says that he writes: by name, else by what his program is called. */
+export function managerOf({ query, request }: Call): string {
+  const named = query.get('fieldManager')
+  if (named !== null && named !== '') return named
+  const program = request.headers['user-agent']?.split(/[/ ]/, 1)[0] ?? ''
+  return program === '' ? 'unknown' : program
+}
+
+/** Throws `ApiError`. */
+export function validationOf({ query }: Call): FieldValidation {
+  const asked = query.get('fieldValidation') ?? ''
+  if (asked === '') return 'Warn'
+  if (asked === 'Ignore' || asked === 'Warn' || asked === 'Strict') return asked
+  const message = `invalid fieldValidation: "${asked}": supported values: "Ignore", "Strict", "Warn"`
+  throw new ApiError('BadRequest', message)
+}
+
+/** Whether all is done but the writing. Throws `ApiError`. */
+export function isDryRun({ query }: Call): boolean {
+  const asked = query.getAll('dryRun')
+  if (asked.some((one) => one !== 'All' && one !== '')) {
+    throw new ApiError('BadRequest', 'dryRun: Unsupported value: supported values: "All"')
+  }
+  return asked.includes('All')
+}
+
+const SWITCHES = ['allowWatchBookmarks', 'force', 'orphanDependents', 'sendInitialEvents', 'watch']
+
+/**
+ * The query with its switches as `true` or `false`. To Kubernetes all is true but `0` and `false`,
+ * in any case; Python's client has long written `True`.
+ */
+export function queryOf({ search }: URL): URLSearchParams {
+  const query = new URLSearchParams(search)
+  for (const name of SWITCHES) {
+    const text = query.get(name)
+    if (text !== null) query.set(name, String(!/^(0|false)$/i.test(text)))
+  }
+  return query
+}
+
+/** A number of the query; `fallback` where there is none. Throws `ApiError`. */
+export function numberIn(query: URLSearchParams, name: string, fallback: number): number {
+  const text = query.get(name) ?? ''
+  const value = text === '' ? fallback : Number(text)
+  if (Number.isSafeInteger(value) && value >= 0) return value
+  throw new ApiError('BadRequest', `${name}: invalid value "${text}": must be a whole number`)
+}

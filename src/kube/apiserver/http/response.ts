@@ -1,0 +1,68 @@
+import { stringify } from 'yaml'
+import type { JsonObject } from '../../../proto/index.ts'
+import { canonicalObject } from '../../api/canonical.ts'
+import { kindSchema } from '../../api/kind-schema.ts'
+import { encodeObject } from '../../api/protobuf/protobuf.ts'
+import { ApiError } from '../api-error.ts'
+import type { Shown } from '../tables/columns.ts'
+import { MEDIA_TYPES, type Form } from './negotiate.ts'
+import { partialOf, tableOf } from '../tables/table.ts'
+import { textOf } from '../../api/json.ts'
+
+/** What goes back to a client. */
+export interface Answer {
+  readonly status: number
+  readonly type: string
+  readonly pieces: readonly Uint8Array[]
+  /** What follows them, made while it is sent. */
+  readonly rest?: AsyncIterable<Uint8Array>
+  /** Names these bytes, for clients that keep them. */
+  readonly etag?: string
+}
+
+/** One object in the form that was asked for. */
+export function objectAnswer(
+  status: number,
+  kind: Shown,
+  object: JsonObject,
+  form: Form,
+  now: number,
+): Answer {
+  const type = MEDIA_TYPES[form.encoding]
+  return { status, type, pieces: [encoded(formed(kind, object, form, now, true), form)] }
+}
+
+/** An object of the API's own, as a `Status`. */
+export function metaAnswer(status: number, object: JsonObject, form: Form): Answer {
+  const plain: Form = { ...form, as: 'object', version: '' }
+  return { status, type: MEDIA_TYPES[form.encoding], pieces: [encoded(object, plain)] }
+}
+
+/** The object, its row or its metadata. */
+export function formed(
+  kind: Shown,
+  object: JsonObject,
+  form: Form,
+  now: number,
+  withColumns: boolean,
+): JsonObject {
+  const { as, version } = form
+  if (as === 'object') return object
+  if (as === 'metadata') return partialOf(object, version)
+  const { resourceVersion = '' } = (object['metadata'] ?? {}) as JsonObject
+  return tableOf(kind, [object], { resourceVersion }, form, { now, withColumns })
+}
+
+/** The bytes of any object. */
+export function encoded(object: JsonObject, { encoding, isPretty }: Form): Uint8Array {
+  // What two fields share is written twice: an object for people holds no references.
+  if (encoding === 'yaml')
+    return Buffer.from(stringify(object, { aliasDuplicateObjects: false, compat: 'yaml-1.1' }))
+  if (encoding === 'json') return Buffer.from(JSON.stringify(object, null, isPretty ? 2 : 0))
+  const { apiVersion, kind } = object
+  const type = kindSchema(textOf(apiVersion), textOf(kind))
+  if (type === undefined) {
+    throw new ApiError('NotAcceptable', `${textOf(kind)} has no form in protobuf`)
+  }
+  return encodeObject(type, canonicalObject(type, object))
+}

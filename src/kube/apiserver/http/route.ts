@@ -1,0 +1,73 @@
+import { act, review } from '../verbs/subresource-actions.ts'
+import type { Kind } from '../../api/kinds.ts'
+import { ApiError, nothingHere } from '../api-error.ts'
+import type { Call } from './request.ts'
+import { remove, removeMany } from '../verbs/delete-verbs.ts'
+import type { Target } from './request-path.ts'
+import { create, get, list, patch, update } from '../verbs/verbs.ts'
+import type { Outcome, World } from '../context.ts'
+
+/** What is done for a call, by the verb that discovery and roles know. */
+interface Route {
+  readonly verb: string
+  readonly run: (world: World, call: Call) => Promise<Outcome>
+}
+
+const ROUTES: Readonly<Record<string, Route>> = {
+  'GET one': { verb: 'get', run: get },
+  'GET all': { verb: 'list', run: list },
+  'POST all': { verb: 'create', run: create },
+  'PUT one': { verb: 'update', run: update },
+  'PATCH one': { verb: 'patch', run: patch },
+  'DELETE one': { verb: 'delete', run: remove },
+  'DELETE all': { verb: 'deletecollection', run: removeMany },
+}
+
+/** What a node does for a pod, also when asked with GET, for as long as the client likes. */
+export const CONNECTS: ReadonlySet<string> = new Set([
+  'log',
+  'exec',
+  'attach',
+  'portforward',
+  'proxy',
+])
+
+/** What a call asks for. Throws `ApiError` when its kind has no such thing. */
+export function routeOf(call: Call): Route['run'] {
+  const { kind, target } = call
+  const asked = target.subresource
+  const served = asked === '' ? kind : kind.subresources.find(({ name }) => name === asked)
+  if (served === undefined) throw nothingHere()
+  const found = findRoute(call)
+  if (found !== undefined && served.verbs.includes(found.verb)) return found.run
+  throw notAllowed()
+}
+
+/**
+ * Throws `ApiError` where objects of the kind cannot be: in a namespace or in none. Those of all
+ * namespaces can be read together, and nothing else; so it is with the path of a watch.
+ */
+export function checkScope({ isNamespaced }: Kind, target: Target, method: string): void {
+  if (target.isWatched && target.subresource !== '') throw nothingHere()
+  if (target.isWatched && method !== 'GET') throw notAllowed()
+  const isInNamespace = target.namespace !== ''
+  if (isInNamespace === isNamespaced) return
+  if (isInNamespace || target.name !== '') throw nothingHere()
+  if (method !== 'GET') throw notAllowed()
+}
+
+function findRoute({ kind, target, request }: Call): Route | undefined {
+  const { method = '' } = request
+  const { subresource, name } = target
+  if (subresource !== '' && (method === 'POST' || CONNECTS.has(subresource))) {
+    return { verb: method === 'GET' ? 'get' : 'create', run: act }
+  }
+  const isQuestion = kind.verbs.length === 1 && subresource === ''
+  if (isQuestion && method === 'POST') return { verb: 'create', run: review }
+  return ROUTES[`${method} ${name === '' ? 'all' : 'one'}`]
+}
+
+function notAllowed(): ApiError {
+  const message = 'the server does not allow this method on the requested resource'
+  return new ApiError('MethodNotAllowed', message)
+}

@@ -1,0 +1,66 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { JsonValue } from '../../../../proto/index.ts'
+import { isObject } from '../../../api/json.ts'
+import { NO_FIELDS, treeOf, union, WHOLE, type FieldTree } from './field-tree.ts'
+import { partsOf, type Place } from './place.ts'
+
+/** What became of an object's fields. */
+export interface Changes {
+  /** Added, or given another value. */
+  readonly written: FieldTree
+  readonly removed: FieldTree
+}
+
+const NO_CHANGE: Changes = { written: NO_FIELDS, removed: NO_FIELDS }
+
+/** The fields in which two versions of the value at `place` differ; absent is undefined. */
+export function compareValues(
+  place: Place,
+  before: JsonValue | undefined,
+  after: JsonValue | undefined,
+): Changes {
+  if (before === after) return NO_CHANGE
+  const old = partsOf(place, before)
+  const now = partsOf(place, after)
+  // What is empty on both sides has no parts that could differ, but may be null, or not be there.
+  if (old === undefined || now === undefined || (old.size === 0 && now.size === 0)) {
+    if (before !== undefined && after !== undefined && isDeepStrictEqual(before, after)) {
+      return NO_CHANGE
+    }
+    return after === undefined
+      ? { written: NO_FIELDS, removed: WHOLE }
+      : { written: WHOLE, removed: NO_FIELDS }
+  }
+  const written: [string, FieldTree][] = []
+  const removed: [string, FieldTree][] = []
+  for (const step of new Set([...old.keys(), ...now.keys()])) {
+    const left = old.get(step)
+    const right = now.get(step)
+    const inner = (right ?? left)?.place ?? place
+    const changes = compareValues(inner, left?.value, right?.value)
+    written.push([step, changes.written])
+    removed.push([step, changes.removed])
+  }
+  return {
+    written: treeOf(before === undefined, written),
+    removed: treeOf(after === undefined, removed),
+  }
+}
+
+/** Null and an empty object are values too; an empty list is none of its items. */
+function saysNothing(value: JsonValue): boolean {
+  return value === null || (isObject(value) && Object.keys(value).length === 0)
+}
+
+/** All fields that a configuration states: what whoever applies it will own. */
+export function statedFields(place: Place, value: JsonValue): FieldTree {
+  const parts = partsOf(place, value)
+  if (parts === undefined) return WHOLE
+  // Items and keys that anybody may add are stated by being there, fields of a type by their value.
+  const isOpen = place.type !== 'fields'
+  const inner = [...parts].map(([step, part]): [string, FieldTree] => {
+    const stated = statedFields(part.place, part.value)
+    return [step, isOpen || saysNothing(part.value) ? union(stated, WHOLE) : stated]
+  })
+  return treeOf(false, inner)
+}

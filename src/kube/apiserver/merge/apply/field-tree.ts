@@ -1,0 +1,114 @@
+import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
+
+/**
+ * A set of fields of one object, as `managedFields` tells it: each step of a path is a text that
+ * says what it is, `f:` a field or key, `k:` the item with these keys, `v:` the item of this value.
+ * Trees are never changed once others have them.
+ */
+export interface FieldTree {
+  /** The value here is in the set, not only parts of it. */
+  readonly isMember: boolean
+  readonly inner: ReadonlyMap<string, FieldTree>
+}
+
+/** No field. */
+export const NO_FIELDS: FieldTree = { isMember: false, inner: new Map() }
+
+/** A value as a whole. */
+export const WHOLE: FieldTree = { isMember: true, inner: new Map() }
+
+/** The tree without empty branches, so that a set without fields is {@link NO_FIELDS}. */
+export function treeOf(
+  isMember: boolean,
+  inner: Iterable<readonly [string, FieldTree]>,
+): FieldTree {
+  const kept = new Map([...inner].filter(([, tree]) => !isEmptyTree(tree)))
+  if (kept.size > 0) return { isMember, inner: kept }
+  return isMember ? WHOLE : NO_FIELDS
+}
+
+export function isEmptyTree({ isMember, inner }: FieldTree): boolean {
+  return !isMember && inner.size === 0
+}
+
+/** What is in either. */
+export function union(a: FieldTree, b: FieldTree): FieldTree {
+  if (isEmptyTree(a)) return b
+  if (isEmptyTree(b)) return a
+  const inner = new Map(a.inner)
+  for (const [step, tree] of b.inner) inner.set(step, union(inner.get(step) ?? NO_FIELDS, tree))
+  return { isMember: a.isMember || b.isMember, inner }
+}
+
+/** What is in `a` and not in `b`. */
+export function difference(a: FieldTree, b: FieldTree): FieldTree {
+  if (isEmptyTree(b)) return a
+  const inner = [...a.inner].map(([step, tree]): [string, FieldTree] => {
+    const other = b.inner.get(step)
+    return [step, other === undefined ? tree : difference(tree, other)]
+  })
+  return treeOf(a.isMember && !b.isMember, inner)
+}
+
+/** What is in both. */
+export function intersection(a: FieldTree, b: FieldTree): FieldTree {
+  const inner: [string, FieldTree][] = []
+  for (const [step, tree] of a.inner) {
+    const other = b.inner.get(step)
+    if (other !== undefined) inner.push([step, intersection(tree, other)])
+  }
+  return treeOf(a.isMember && b.isMember, inner)
+}
+
+/** What is in `a`, without all that lies at or below a member of `b`. */
+export function outside(a: FieldTree, b: FieldTree): FieldTree {
+  if (b.isMember) return NO_FIELDS
+  const inner = [...a.inner].map(([step, tree]): [string, FieldTree] => {
+    const other = b.inner.get(step)
+    return [step, other === undefined ? tree : outside(tree, other)]
+  })
+  return treeOf(a.isMember, inner)
+}
+
+export function sameTree(a: FieldTree, b: FieldTree): boolean {
+  if (a.isMember !== b.isMember || a.inner.size !== b.inner.size) return false
+  for (const [step, tree] of a.inner) {
+    const other = b.inner.get(step)
+    if (other === undefined || !sameTree(tree, other)) return false
+  }
+  return true
+}
+
+/** The path of every member below, those of a level before those within them. */
+export function* membersOf(
+  { inner }: FieldTree,
+  path: readonly string[] = [],
+): Generator<readonly string[], void, void> {
+  const steps = [...inner].toSorted(([a], [b]) => (a < b ? -1 : 1))
+  for (const [step, tree] of steps) if (tree.isMember) yield [...path, step]
+  for (const [step, tree] of steps) yield* membersOf(tree, [...path, step])
+}
+
+/** As `fieldsV1` has it. */
+export function treeToJson({ isMember, inner }: FieldTree): JsonObject {
+  const json: { [step: string]: JsonValue } = isMember && inner.size > 0 ? { '.': {} } : {}
+  for (const step of [...inner.keys()].toSorted()) {
+    json[step] = treeToJson(inner.get(step) ?? NO_FIELDS)
+  }
+  return json
+}
+
+/** What `fieldsV1` says; what is no such text is no field. */
+export function treeFromJson(json: JsonValue | undefined): FieldTree {
+  if (typeof json !== 'object' || json === null || Array.isArray(json)) return NO_FIELDS
+  return inside(json as JsonObject, false)
+}
+
+function inside(json: JsonObject, isNamed: boolean): FieldTree {
+  const steps = Object.entries(json)
+  if (steps.length === 0) return isNamed ? WHOLE : NO_FIELDS
+  const inner = steps
+    .filter(([step, value]) => step !== '.' && typeof value === 'object' && value !== null)
+    .map(([step, value]): [string, FieldTree] => [step, inside(value as JsonObject, true)])
+  return treeOf('.' in json, inner)
+}

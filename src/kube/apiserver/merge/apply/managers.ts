@@ -1,0 +1,142 @@
+import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
+import {
+  isEmptyTree,
+  NO_FIELDS,
+  outside,
+  treeFromJson,
+  treeToJson,
+  union,
+  type FieldTree,
+} from './field-tree.ts'
+import { isObject, objectsOf } from '../../../api/json.ts'
+
+/** Who wrote some fields of an object last: an entry of `metadata.managedFields`. */
+export interface Manager {
+  readonly name: string
+  readonly operation: 'Apply' | 'Update'
+  readonly apiVersion: string
+  readonly subresource: string
+  readonly time: string
+  readonly fields: FieldTree
+}
+
+/** So many that update are told apart; the oldest beyond them are one. */
+const UPDATERS_MAX = 10
+const ANCIENT = 'ancient-changes'
+
+/** What the server writes itself, or what says which object it is, belongs to nobody. */
+const NOBODYS = treeFromJson({
+  'f:apiVersion': {},
+  'f:kind': {},
+  'f:metadata': Object.fromEntries(
+    [
+      ...['name', 'namespace', 'creationTimestamp', 'selfLink', 'uid', 'generation'],
+      ...['managedFields', 'resourceVersion'],
+    ].map((name) => [`f:${name}`, {}]),
+  ),
+})
+
+/** The fields without those that nobody can own. */
+export function ownable(fields: FieldTree): FieldTree {
+  return withoutBareMetadata(outside(fields, NOBODYS))
+}
+
+/** That there is metadata is no news: every object has it. */
+function withoutBareMetadata(fields: FieldTree): FieldTree {
+  const metadata = fields.inner.get('f:metadata')
+  if (metadata === undefined || !metadata.isMember) return fields
+  const inner = new Map(fields.inner)
+  if (metadata.inner.size === 0) inner.delete('f:metadata')
+  else inner.set('f:metadata', { ...metadata, isMember: false })
+  return { ...fields, inner }
+}
+
+/** The managers that an object names. */
+export function readManagers(object: JsonObject): readonly Manager[] {
+  const metadata = object['metadata']
+  const entries = isObject(metadata) ? metadata['managedFields'] : undefined
+  if (!Array.isArray(entries)) return []
+  return (entries as readonly JsonValue[]).filter(isObject).map((entry) => ({
+    name: textOf(entry['manager']),
+    operation: entry['operation'] === 'Apply' ? 'Apply' : 'Update',
+    apiVersion: textOf(entry['apiVersion']),
+    subresource: textOf(entry['subresource']),
+    time: textOf(entry['time']),
+    fields: treeFromJson(entry['fieldsV1']),
+  }))
+}
+
+/**
+ * The managers that the writer of an object says there are, as one does who goes over from one way
+ * of applying to the other. Undefined where he says nothing, or nothing that reads.
+ */
+export function statedManagers(object: JsonObject): readonly Manager[] | undefined {
+  const metadata = object['metadata']
+  const entries = objectsOf(isObject(metadata) ? metadata['managedFields'] : undefined)
+  const [first] = entries
+  if (first === undefined) return undefined
+  // One that is empty says that nobody owns anything any more.
+  if (entries.length === 1 && Object.keys(first).length === 0) return []
+  return entries.every(isReadable) ? readManagers(object) : undefined
+}
+
+function isReadable({ operation, apiVersion, fieldsType, fieldsV1 = {} }: JsonObject): boolean {
+  const isKnown = operation === 'Apply' || operation === 'Update'
+  return isKnown && textOf(apiVersion) !== '' && fieldsType === 'FieldsV1' && isTree(fieldsV1)
+}
+
+function isTree(json: JsonValue): boolean {
+  return (
+    isObject(json) &&
+    Object.entries(json).every(([step, inner]) => (step === '.' || isStep(step)) && isTree(inner))
+  )
+}
+
+function isStep(step: string): boolean {
+  if (step.startsWith('f:')) return true
+  if (!/^[kvi]:/.test(step)) return false
+  try {
+    const value = JSON.parse(step.slice(2)) as JsonValue
+    return !step.startsWith('k:') || isObject(value)
+  } catch {
+    return false
+  }
+}
+
+/** The entries as an object holds them; those without a field are left out. */
+export function managersToJson(managers: readonly Manager[]): readonly JsonObject[] {
+  return merged(managers.filter(({ fields }) => !isEmptyTree(fields)))
+    .toSorted(compareManagers)
+    .map(({ name, operation, apiVersion, subresource, time, fields }) => ({
+      manager: name,
+      operation,
+      apiVersion,
+      ...(time === '' ? {} : { time }),
+      fieldsType: 'FieldsV1',
+      fieldsV1: treeToJson(fields),
+      ...(subresource === '' ? {} : { subresource }),
+    }))
+}
+
+function merged(managers: readonly Manager[]): readonly Manager[] {
+  const updaters = managers.filter(({ operation }) => operation === 'Update')
+  if (updaters.length <= UPDATERS_MAX) return managers
+  const oldest = updaters
+    .toSorted((a, b) => (a.time < b.time ? -1 : 1))
+    .slice(0, updaters.length - UPDATERS_MAX + 1)
+  const last = oldest.at(-1) ?? oldest[0]
+  if (last === undefined) return managers
+  const fields = oldest.reduce((all, one) => union(all, one.fields), NO_FIELDS)
+  const kept = managers.filter((manager) => !oldest.includes(manager))
+  return [...kept, { ...last, name: ANCIENT, subresource: '', fields }]
+}
+
+function compareManagers(a: Manager, b: Manager): number {
+  const order = (one: Manager): string =>
+    `${one.operation} ${one.time} ${one.name} ${one.subresource}`
+  return order(a) < order(b) ? -1 : 1
+}
+
+function textOf(value: JsonValue | undefined): string {
+  return typeof value === 'string' ? value : ''
+}

@@ -1,0 +1,18 @@
+import type { JsonValue } from '../../../../proto/index.ts'
+import { fieldText } from './conflicts.ts'
+import { allPartsOf, type Place } from './place.ts'
+
+/** What a configuration states twice, so that nobody knows which it means, each with its path. */
+export function repeatedItems(
+  place: Place,
+  value: JsonValue,
+  path: readonly string[] = [],
+): readonly string[] {
+  const seen = new Set<string>()
+  return (allPartsOf(place, value) ?? []).flatMap(([step, part]) => {
+    const what = `${fieldText(path)}: duplicate entries for key ${fieldText([step])}`
+    const own = seen.has(step) ? [what] : []
+    seen.add(step)
+    return [...own, ...repeatedItems(part.place, part.value, [...path, step])]
+  })
+}

@@ -1,0 +1,15 @@
+import type { JsonValue } from '../../../../proto/index.ts'
+import { isObject } from '../../../api/json.ts'
+
+/**
+ * The target after a JSON merge patch (RFC 7386): null removes, objects merge, all else replaces.
+ */
+export function mergePatch(target: JsonValue | undefined, patch: JsonValue): JsonValue {
+  if (!isObject(patch)) return patch
+  const merged: { [name: string]: JsonValue } = isObject(target) ? { ...target } : {}
+  for (const [name, value] of Object.entries(patch)) {
+    if (value === null) delete merged[name]
+    else merged[name] = mergePatch(merged[name], value)
+  }
+  return merged
+}

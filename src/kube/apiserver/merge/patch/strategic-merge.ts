@@ -1,0 +1,102 @@
+import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
+import type { FieldSchema, TypeSchema } from '../../../api/schema.ts'
+import { PatchError } from './errors.ts'
+import { inOrder, mergeItems, withoutItems } from './merge-lists.ts'
+import { isObject } from '../../../api/json.ts'
+
+const DIRECTIVE = '$patch'
+const RETAIN = '$retainKeys'
+const ORDER = '$setElementOrder/'
+const REMOVED = '$deleteFromPrimitiveList/'
+
+/**
+ * The object after a strategic merge patch: a merge patch that knows the type, so that items of
+ * lists are merged by their key. Directives in the patch begin with `$`. Throws `PatchError`.
+ */
+export function strategicMerge(
+  type: TypeSchema | undefined,
+  target: JsonObject,
+  patch: JsonObject,
+): JsonObject {
+  const directive = patch[DIRECTIVE]
+  if (directive === 'replace') return withoutDirectives(patch)
+  if (directive === 'delete') return {}
+  if (directive !== undefined && directive !== 'merge') {
+    throw new PatchError('malformed', `${DIRECTIVE} is replace, merge or delete`)
+  }
+  const merged: { [name: string]: JsonValue } = { ...retained(target, patch) }
+  for (const [name, value] of Object.entries(patch)) {
+    if (name.startsWith('$')) continue
+    const field = type?.byName.get(name)
+    if (value === null) delete merged[name]
+    else merged[name] = mergeField(field, merged[name], value, patch)
+  }
+  for (const name of Object.keys(patch)) {
+    // What a list loses, and its order, may be said without an item of it.
+    if (name.startsWith(REMOVED)) removeItems(merged, name.slice(REMOVED.length), patch)
+    else if (name.startsWith(ORDER)) orderOnly(type, merged, name.slice(ORDER.length), patch)
+  }
+  return merged
+}
+
+function mergeField(
+  field: FieldSchema | undefined,
+  target: JsonValue | undefined,
+  value: JsonValue,
+  patch: JsonObject,
+): JsonValue {
+  if (isObject(value)) {
+    const inner = field?.shape === 'single' ? field.object?.() : undefined
+    return strategicMerge(inner, isObject(target) ? target : {}, value)
+  }
+  if (!Array.isArray(value)) return value
+  const items = value as readonly JsonValue[]
+  if (field === undefined || !field.isMerged) return plain(value)
+  const there = Array.isArray(target) ? (target as readonly JsonValue[]) : []
+  const merged = mergeItems(field, there, items, strategicMerge)
+  return inOrder(field, merged, there, listOf(patch[ORDER + field.name]) ?? items)
+}
+
+function removeItems(merged: { [name: string]: JsonValue }, name: string, patch: JsonObject): void {
+  const items = merged[name]
+  const removed = listOf(patch[REMOVED + name])
+  if (Array.isArray(items) && removed !== undefined) merged[name] = withoutItems(items, removed)
+}
+
+function orderOnly(
+  type: TypeSchema | undefined,
+  merged: { [name: string]: JsonValue },
+  name: string,
+  patch: JsonObject,
+): void {
+  const field = type?.byName.get(name)
+  const items = merged[name]
+  if (patch[name] !== undefined || field === undefined || !Array.isArray(items)) return
+  merged[name] = inOrder(field, items, items, listOf(patch[ORDER + name]))
+}
+
+/** Of a union only the members named by the patch stay. */
+function retained(target: JsonObject, patch: JsonObject): JsonObject {
+  const keys = listOf(patch[RETAIN])
+  if (keys === undefined) return target
+  return Object.fromEntries(Object.entries(target).filter(([name]) => keys.includes(name)))
+}
+
+/** The patch as a value: where nothing was, there is nothing that a directive could change. */
+function withoutDirectives(patch: JsonObject): JsonObject {
+  const kept = Object.entries(patch).filter(
+    ([name, value]) => !name.startsWith('$') && value !== null,
+  )
+  return Object.fromEntries(kept.map(([name, value]) => [name, plain(value)]))
+}
+
+function plain(value: JsonValue): JsonValue {
+  if (isObject(value)) return withoutDirectives(value)
+  if (!Array.isArray(value)) return value
+  const items = value as readonly JsonValue[]
+  return items.filter((item) => !isObject(item) || !(DIRECTIVE in item)).map((item) => plain(item))
+}
+
+function listOf(value: JsonValue | undefined): readonly JsonValue[] | undefined {
+  return Array.isArray(value) ? value : undefined
+}

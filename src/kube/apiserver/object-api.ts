@@ -1,0 +1,182 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { errorText, type Log } from '../../base/index.ts'
+import { ForeignServers } from './aggregation/remote-servers.ts'
+import { authenticate, impersonated } from './authn/authenticate.ts'
+import { deedOf, onlyMasters, refusalText, type Deed } from './authz/authorize.ts'
+import { ISSUER } from './authn/tokens.ts'
+import type { User } from './authn/user.ts'
+import { kindWarnings } from './validation/warnings.ts'
+import { MalformedObjectError } from '../api/errors.ts'
+import type { ObjectPlace } from './storage/object-place.ts'
+import { metaAnswer } from './http/response.ts'
+import { ApiError, nothingHere } from './api-error.ts'
+import { BodyReader } from './http/body-reader.ts'
+import { queryOf, timeoutIn } from './http/request.ts'
+import { Conversions } from './crd/conversions.ts'
+import { Health } from './http/health.ts'
+import { KindTable, type Served } from './kind-table.ts'
+import { metricsAnswer } from './http/metrics.ts'
+import { readAccept, readIncludes, type Form } from './http/negotiate.ts'
+import { bindingOf, readTarget, type Target } from './http/request-path.ts'
+import { checkScope, CONNECTS, routeOf } from './http/route.ts'
+import { SelfDescription } from './openapi/self-description.ts'
+import { send } from './http/send.ts'
+import { isWatch, serveWatch } from './verbs/watch/serve-watch.ts'
+import { storeRefusal } from './store-errors.ts'
+import type { World } from './context.ts'
+
+const JSON_FORM: Form = { encoding: 'json', as: 'object', version: '' }
+
+/** Whoever comes first need not come again. */
+const LOADING_MS = 2000
+
+/** Resolves when a request for objects may be answered; nobody is waited for who may not ask. */
+type Prepare = (request: IncomingMessage) => Promise<void>
+
+/** The Kubernetes API over HTTP: finds out who asks for what, and has it done. */
+export class ObjectApi {
+  readonly #world: World
+  readonly #elsewhere: ReadonlyMap<string, ObjectPlace>
+  readonly #log: Log
+  readonly #prepare: Prepare
+  readonly #kinds: KindTable
+  readonly #self: SelfDescription
+  readonly #health: Health
+  readonly #conversions: Conversions
+  readonly #others: ForeignServers
+  readonly #bodies: BodyReader
+
+  /** `elsewhere` are the kinds that have a store of their own, by where they would be here. */
+  constructor(
+    world: World,
+    elsewhere: ReadonlyMap<string, ObjectPlace>,
+    log: Log,
+    prepare: Prepare,
+  ) {
+    this.#world = world
+    this.#elsewhere = elsewhere
+    this.#log = log
+    this.#prepare = prepare
+    this.#bodies = new BodyReader(world.clock)
+    this.#kinds = new KindTable(world.main.registry)
+    this.#others = new ForeignServers(world)
+    this.#self = new SelfDescription(this.#kinds, this.#others, world)
+    this.#conversions = new Conversions(world.main.registry, world.random)
+    this.#health = new Health([world, ...elsewhere.values()], world.clock)
+  }
+
+  /** Answers a request; whatever goes wrong is an answer too. */
+  async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    try {
+      if (await this.#health.answer(response, request.url ?? '/')) return
+      await this.#answer(request, response)
+    } catch (error) {
+      const refusal = error instanceof ApiError ? error : storeRefusal(error)
+      const known = refusal ?? this.#unexpected(request, error)
+      if (response.headersSent) return void response.end()
+      if (known.code === 'Timeout' && !request.complete) response.setHeader('connection', 'close')
+      const wait = known.details?.['retryAfterSeconds']
+      if (typeof wait === 'number') response.setHeader('retry-after', wait)
+      const answer = metaAnswer(known.status, known.toStatus(), errorForm(request))
+      await send(request, response, answer)
+    }
+  }
+
+  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { method = 'GET' } = request
+    const url = urlOf(request)
+    const { pathname } = url
+    const query = queryOf(url)
+    const named = readTarget(pathname)
+    if (named?.isWatched === true) query.set('watch', 'true')
+    const watches = isWatch(method, query)
+    const user = await this.#userOf(request)
+    permit(user, deedOf(method, pathname, named, watches))
+    if (pathname === '/metrics') {
+      return send(request, response, metricsAnswer([this.#world, ...this.#elsewhere.values()]))
+    }
+    const target = named && bindingOf(named, method)
+    if (target !== undefined) await this.#prepare(request)
+    await loaded(this.#world)
+    const other = this.#others.versionAt(pathname)
+    if (other !== undefined) {
+      const isUpgraded = request.headers.upgrade !== undefined
+      const isLong = watches || isUpgraded || CONNECTS.has(target?.subresource ?? '')
+      return this.#others.forward(other, request, response, { url, user, isLong })
+    }
+    const self = await this.#self.answer(pathname, request)
+    if (self !== undefined) return send(request, response, self)
+    const served = target === undefined ? undefined : await this.#served(target)
+    if (target === undefined || served === undefined) throw nothingHere()
+    checkScope(served.kind, target, method)
+    const includes = readIncludes(query.get('includeObject') ?? '')
+    const isPretty = !watches && /^(1|t|true)$/i.test(query.get('pretty') ?? '')
+    const form = { ...readAccept(request.headers.accept), includes, isPretty }
+    const place = { ...this.#world, ...this.#elsewhere.get(served.home) }
+    await loaded(place)
+    const body = (): Promise<Buffer> => this.#bodies.read(request, timeoutIn(query))
+    const asked = { ...served, target, query, form, request, user, body }
+    const { world, call } = this.#conversions.seen(place, asked)
+    if (watches) return serveWatch(world, call, response)
+    const { answer, warnings } = await routeOf(call)(world, call)
+    return send(request, response, answer, [...kindWarnings(call.kind), ...warnings])
+  }
+
+  /** A definition that is newer than what is known here counts too: whoever made it may go on. */
+  async #served(target: Target): Promise<Served | undefined> {
+    const known = this.#kinds.find(target)
+    if (known !== undefined) return known
+    await this.#world.registry.latest()
+    return this.#kinds.find(target)
+  }
+
+  /** Who asks, or as whom: masters may be treated as anybody. */
+  async #userOf(request: IncomingMessage): Promise<User> {
+    const { tokens } = this.#world
+    const user = await authenticate(request, async (token) => {
+      return (await tokens.read(token, [ISSUER]))?.user
+    })
+    if (user === undefined) throw new ApiError('Unauthorized', 'Unauthorized')
+    const other = impersonated(request.headers)
+    if (other === undefined) return user
+    const deed = { verb: 'impersonate', group: '', resource: 'users', subresource: '' } as const
+    permit(user, { type: 'resource', ...deed, namespace: '', name: other.name })
+    return other
+  }
+
+  #unexpected({ url = '' }: IncomingMessage, error: unknown): ApiError {
+    if (error instanceof MalformedObjectError) return new ApiError('BadRequest', error.message)
+    const [path = ''] = url.split('?', 1)
+    this.#log.error('a request for objects failed', { path, error: errorText(error) })
+    return new ApiError('InternalError', 'Internal error occurred: see the log of the server')
+  }
+}
+
+/** Before all is known, what is there would be taken for gone. Rejects with `ApiError`. */
+async function loaded({ registry }: ObjectPlace): Promise<void> {
+  if (await registry.reachedWithin(1, LOADING_MS)) return
+  const details = { retryAfterSeconds: 1 }
+  throw new ApiError('ServiceUnavailable', 'the objects are not loaded yet', details)
+}
+
+function permit(user: User, deed: Deed): void {
+  if (onlyMasters(user, deed)) return
+  const about = deed.type === 'path' ? {} : { name: deed.name, group: deed.group }
+  const details = deed.type === 'path' ? {} : { ...about, kind: deed.resource }
+  throw new ApiError('Forbidden', refusalText(user, deed), details)
+}
+
+function urlOf({ url = '/' }: IncomingMessage): URL {
+  const parsed = URL.canParse(url, 'http://here') ? new URL(url, 'http://here') : undefined
+  if (parsed !== undefined) return parsed
+  throw new ApiError('BadRequest', 'the address of the request is malformed')
+}
+
+/** A refusal is told in the encoding that was asked for, where that is known. */
+function errorForm({ headers }: IncomingMessage): Form {
+  try {
+    return readAccept(headers.accept)
+  } catch {
+    return JSON_FORM
+  }
+}

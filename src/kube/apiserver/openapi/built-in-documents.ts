@@ -1,0 +1,59 @@
+import { promisify } from 'node:util'
+import { gunzip, gzipSync } from 'node:zlib'
+import type { ForeignTypes } from '../aggregation/remote-openapi.ts'
+import { builtInKinds, type Kind } from '../../api/kinds.ts'
+import { byVersion, markOf } from './kind-hashes.ts'
+import { swaggerNames, swaggerProtobufPieces, versionPieces } from './open-api-pieces.ts'
+
+const unpack = promisify(gunzip)
+
+type Form = 'v3' | 'v2' | 'v2 names'
+
+/**
+ * For the build: all that `packedDocuments` is to hold. To make it takes a new server, whose code
+ * is not compiled well yet, half a second of CPU, and its first client would wait for that.
+ */
+export function packDocuments(): Readonly<Record<string, string>> {
+  const kinds = builtInKinds()
+  const packed: Record<string, string> = {}
+  const add = (form: Form, said: readonly Kind[], pieces: Iterable<Uint8Array>): void => {
+    packed[placeOf(form, said)] = gzipSync(Buffer.concat([...pieces])).toString('base64')
+  }
+  for (const some of byVersion(kinds).values()) add('v3', some, versionPieces(some))
+  add('v2', kinds, swaggerProtobufPieces(kinds))
+  add('v2 names', kinds, [Buffer.from(swaggerNames(kinds).join('\n'))])
+  return packed
+}
+
+/** A version's document, which the build has made if all of its kinds are the API's own. */
+export async function* versionDocument(
+  kinds: readonly Kind[],
+): AsyncGenerator<Uint8Array, void, void> {
+  const made = await unpacked('v3', kinds)
+  if (made === undefined) yield* versionPieces(kinds)
+  else yield made
+}
+
+/** The Swagger document in protobuf: what others have added stands behind what the build made. */
+export async function* swaggerProtobufDocument(
+  kinds: readonly Kind[],
+  others: readonly ForeignTypes[],
+): AsyncGenerator<Uint8Array, void, void> {
+  const own = kinds.filter((kind) => !('definition' in kind))
+  const made = await unpacked('v2', own)
+  const names = await unpacked('v2 names', own)
+  if (made === undefined) return yield* swaggerProtobufPieces(kinds, others)
+  yield made
+  const added = kinds.filter((kind) => 'definition' in kind)
+  yield* swaggerProtobufPieces(added, others, names?.toString().split('\n'))
+}
+
+async function unpacked(form: Form, kinds: readonly Kind[]): Promise<Buffer | undefined> {
+  const { packedDocuments } = await import('./packed-documents.ts')
+  const packed = packedDocuments[placeOf(form, kinds)]
+  return packed === undefined ? undefined : unpack(Buffer.from(packed, 'base64'))
+}
+
+function placeOf(form: Form, kinds: readonly Kind[]): string {
+  return `${form} ${markOf(kinds)}`
+}

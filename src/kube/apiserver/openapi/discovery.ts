@@ -1,0 +1,141 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import { discoveredEntries } from '../aggregation/discovered-entries.ts'
+import type { ForeignDescription } from '../aggregation/remote-discovery.ts'
+import type { Kind, Subresource } from '../../api/kinds.ts'
+import { groupVersion } from '../../api/kinds.ts'
+
+/** A version of a group, which kinds and what others serve have. */
+type Versioned = Pick<Kind, 'group' | 'version'>
+
+/** Each group's versions in the order in which they are preferred. */
+export function groupsOf(all: readonly Versioned[]): ReadonlyMap<string, readonly string[]> {
+  const groups = new Map<string, string[]>()
+  for (const { group, version } of all) {
+    const versions = groups.get(group) ?? []
+    if (!versions.includes(version)) versions.push(version)
+    groups.set(group, versions)
+  }
+  return groups
+}
+
+/** `/api`: the versions of the core group. */
+export function coreVersions(address: string): JsonObject {
+  const here = { clientCIDR: '0.0.0.0/0', serverAddress: address }
+  return { kind: 'APIVersions', versions: ['v1'], serverAddressByClientCIDRs: [here] }
+}
+
+/** `/apis`: every other group. */
+export function groupList(all: readonly Versioned[]): JsonObject {
+  const named = [...groupsOf(all)].filter(([group]) => group !== '')
+  const groups = named.map(([group, versions]) => groupEntry(group, versions))
+  return { kind: 'APIGroupList', apiVersion: 'v1', groups }
+}
+
+/** `/apis/GROUP`; undefined when there is none. */
+export function groupInfo(all: readonly Versioned[], group: string): JsonObject | undefined {
+  const versions = groupsOf(all).get(group)
+  if (versions === undefined) return undefined
+  return { kind: 'APIGroup', apiVersion: 'v1', ...groupEntry(group, versions) }
+}
+
+function groupEntry(name: string, versions: readonly string[]): JsonObject {
+  const entries = versions.map((version) => ({ groupVersion: `${name}/${version}`, version }))
+  return { name, versions: entries, preferredVersion: entries[0] ?? null }
+}
+
+/** `/api/v1` and `/apis/GROUP/VERSION`; undefined when there is none. */
+export function resourceList(kinds: readonly Kind[], apiVersion: string): JsonObject | undefined {
+  const served = kinds.filter((kind) => kind.apiVersion === apiVersion)
+  if (served.length === 0) return undefined
+  const resources = served.flatMap((kind) => [
+    resourceEntry(kind),
+    ...kind.subresources.map((one) => subresourceEntry(kind, one)),
+  ])
+  return { kind: 'APIResourceList', apiVersion: 'v1', groupVersion: apiVersion, resources }
+}
+
+function resourceEntry(kind: Kind): JsonObject {
+  const { plural, singular, isNamespaced, verbs, shortNames, categories } = kind
+  return {
+    name: plural,
+    singularName: singular,
+    namespaced: isNamespaced,
+    kind: kind.kind,
+    verbs,
+    ...(shortNames.length === 0 ? {} : { shortNames }),
+    ...(categories.length === 0 ? {} : { categories }),
+    ...(kind.storageVersionHash === undefined
+      ? {}
+      : { storageVersionHash: kind.storageVersionHash }),
+  }
+}
+
+function subresourceEntry(
+  { plural, isNamespaced, apiVersion }: Kind,
+  one: Subresource,
+): JsonObject {
+  const own = one.apiVersion === apiVersion ? {} : groupVersion(one.apiVersion)
+  const { name, kind, verbs } = one
+  return {
+    name: `${plural}/${name}`,
+    singularName: '',
+    namespaced: isNamespaced,
+    ...own,
+    kind,
+    verbs,
+  }
+}
+
+/** All of it at once, as newer clients ask: `/api` for the core group, `/apis` for the others. */
+export function aggregated(
+  kinds: readonly Kind[],
+  others: readonly ForeignDescription[],
+  isCore: boolean,
+  version: 'v2' | 'v2beta1',
+): JsonObject {
+  const all = [...kinds, ...others.map((other) => other.version)]
+  const groups = [...groupsOf(all)].filter(([group]) => (group === '') === isCore)
+  const items = groups.map(([group, versions]) => ({
+    metadata: { name: group, creationTimestamp: null },
+    versions: versions.map((one) => discoveredVersion(kinds, others, { group, version: one })),
+  }))
+  const apiVersion = `apidiscovery.k8s.io/${version}`
+  return { kind: 'APIGroupDiscoveryList', apiVersion, metadata: {}, items }
+}
+
+function discoveredVersion(
+  kinds: readonly Kind[],
+  others: readonly ForeignDescription[],
+  { group, version }: Versioned,
+): JsonObject {
+  const isIt = (one: Versioned): boolean => one.group === group && one.version === version
+  const other = others.find((one) => isIt(one.version))
+  const resources = other ? discoveredEntries(other) : kinds.filter(isIt).map(discoveredKind)
+  return { version, resources, freshness: other?.isCurrent === false ? 'Stale' : 'Current' }
+}
+
+function discoveredKind(kind: Kind): JsonObject {
+  const { plural, singular, isNamespaced, verbs, shortNames, categories, subresources } = kind
+  return {
+    resource: plural,
+    responseKind: responseKind(kind.apiVersion, kind.kind),
+    scope: isNamespaced ? 'Namespaced' : 'Cluster',
+    singularResource: singular,
+    verbs,
+    ...(shortNames.length === 0 ? {} : { shortNames }),
+    ...(categories.length === 0 ? {} : { categories }),
+    ...(subresources.length === 0
+      ? {}
+      : {
+          subresources: subresources.map((one) => ({
+            subresource: one.name,
+            responseKind: responseKind(one.apiVersion, one.kind),
+            verbs: one.verbs,
+          })),
+        }),
+  }
+}
+
+function responseKind(apiVersion: string, kind: string): JsonObject {
+  return { ...groupVersion(apiVersion), kind }
+}

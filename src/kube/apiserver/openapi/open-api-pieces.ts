@@ -1,0 +1,171 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import type { ForeignTypes } from '../aggregation/remote-openapi.ts'
+import { isObject } from '../../api/json.ts'
+import { kindSchema } from '../../api/kind-schema.ts'
+import { groupVersion, versionPath, type Kind } from '../../api/kinds.ts'
+import { openApiSchemas, type OpenApiVersion } from '../../api/open-api-schemas.ts'
+import type { TypeSchema } from '../../api/schema.ts'
+import { openApiName } from '../../api/type-names.ts'
+import { typeSchema } from '../../api/types.ts'
+import { definedSchema } from './defined-schema.ts'
+import { isGivenBack } from '../verbs/returns-deleted.ts'
+import { swaggerProtobuf } from './swagger-protobuf.ts'
+
+const INFO = { title: 'Kubernetes', version: 'v1.37.2' } as const
+const QUERY = { in: 'query', uniqueItems: true } as const
+/** What clients look for to know what the server can do for them. */
+const WRITE_PARAMETERS = ['dryRun', 'fieldManager', 'fieldValidation'] as const
+
+/** What is deleted is answered with it, but for a few kinds. */
+const STATUS = 'meta.v1.Status'
+
+/** A part of an object that has many, by its name there. */
+type Entry = readonly [name: string, value: JsonObject]
+
+/** A version's types and calls as OpenAPI 3, each in a piece of its own. */
+export function* versionPieces(kinds: readonly Kind[]): Generator<Uint8Array, void, void> {
+  yield text(`{"openapi":"3.0.0","info":${JSON.stringify(INFO)},"paths":{`)
+  yield* listed(pathsOf(kinds, 'v3'))
+  yield text('},"components":{"schemas":{')
+  yield* listed(schemasOf(kinds, 'v3'))
+  yield text('}}}')
+}
+
+/** The same of all versions as one Swagger document, those of others last. */
+export function* swaggerPieces(
+  kinds: readonly Kind[],
+  others: readonly ForeignTypes[] = [],
+): Generator<Uint8Array, void, void> {
+  yield text(`{"swagger":"2.0","info":${JSON.stringify(INFO)},"paths":{`)
+  yield* listed(joined(pathsOf(kinds, 'v2'), others, 'paths'))
+  yield text('},"definitions":{')
+  yield* listed(joined(schemasOf(kinds, 'v2'), others, 'definitions'))
+  yield text('}}')
+}
+
+/** The types that such a document has of some kinds. */
+export function swaggerNames(kinds: readonly Kind[]): readonly string[] {
+  return Array.from(schemasOf(kinds, 'v2'), ([name]) => name)
+}
+
+/**
+ * That in protobuf: messages that stand behind one another are one. So it may stand behind another,
+ * whose types are `told`.
+ */
+export function* swaggerProtobufPieces(
+  kinds: readonly Kind[],
+  others: readonly ForeignTypes[] = [],
+  told: readonly string[] = [],
+): Generator<Uint8Array, void, void> {
+  yield swaggerProtobuf({ swagger: '2.0', info: INFO })
+  for (const [path, item] of joined(pathsOf(kinds, 'v2'), others, 'paths')) {
+    yield swaggerProtobuf({ paths: { [path]: item } })
+  }
+  for (const [name, schema] of joined(schemasOf(kinds, 'v2'), others, 'definitions', told)) {
+    yield swaggerProtobuf({ definitions: { [name]: schema } })
+  }
+}
+
+/** What several have under one name, as the types of all metadata, is told once, and by us. */
+function* joined(
+  own: Iterable<Entry>,
+  others: readonly ForeignTypes[],
+  part: keyof ForeignTypes,
+  told: readonly string[] = [],
+): Generator<Entry, void, void> {
+  const names = new Set(told)
+  for (const entry of own) {
+    if (names.has(entry[0])) continue
+    names.add(entry[0])
+    yield entry
+  }
+  for (const types of others) {
+    for (const [name, value] of Object.entries(types[part])) {
+      if (names.has(name) || !isObject(value)) continue
+      names.add(name)
+      yield [name, value]
+    }
+  }
+}
+
+function text(piece: string): Uint8Array {
+  return Buffer.from(piece)
+}
+
+/** What stands between the braces of an object. */
+function* listed(entries: Iterable<Entry>): Generator<Uint8Array, void, void> {
+  let comma = ''
+  for (const [name, value] of entries) {
+    yield text(`${comma}${JSON.stringify(name)}:${JSON.stringify(value)}`)
+    comma = ','
+  }
+}
+
+function* schemasOf(kinds: readonly Kind[], version: OpenApiVersion): Generator<Entry, void, void> {
+  const types: TypeSchema[] = []
+  const names = new Map<string, readonly JsonObject[]>()
+  const add = (apiVersion: string, kind: string): void => {
+    const type = kindSchema(apiVersion, kind)
+    if (type === undefined) return
+    types.push(type)
+    names.set(type.name, [{ ...groupVersion(apiVersion), kind }])
+  }
+  for (const one of kinds) {
+    const { apiVersion, kind, subresources, schema, openApi } = one
+    const type = schema()
+    if (version === 'v3' && openApi !== undefined) {
+      yield [openApiName(type.name), definedSchema(one, openApi)]
+      types.push(typeSchema('meta.v1.ObjectMeta'))
+    } else {
+      types.push(type)
+      names.set(type.name, [{ ...groupVersion(apiVersion), kind }])
+    }
+    add(apiVersion, `${kind}List`)
+    for (const part of subresources) add(part.apiVersion, part.kind)
+  }
+  add('v1', 'Status')
+  add('v1', 'DeleteOptions')
+  yield* openApiSchemas(types, names, version)
+}
+
+function* pathsOf(kinds: readonly Kind[], version: OpenApiVersion): Generator<Entry, void, void> {
+  for (const kind of kinds) {
+    const { apiVersion, plural, isNamespaced, verbs } = kind
+    const home = versionPath(apiVersion) + (isNamespaced ? '/namespaces/{namespace}' : '')
+    const gvk = { ...groupVersion(apiVersion), kind: kind.kind }
+    const own = kind.schema().name
+    const call = (action: string, writes: boolean, answer = own): JsonObject => ({
+      operationId: `${action}${kind.kind}`,
+      'x-kubernetes-action': action,
+      'x-kubernetes-group-version-kind': gvk,
+      ...(writes ? { parameters: WRITE_PARAMETERS.map((name) => parameter(name, version)) } : {}),
+      responses: { '200': { description: 'OK', ...bodyOf(answer, version) } },
+    })
+    const has = (verb: string, entry: JsonObject): JsonObject => (verbs.includes(verb) ? entry : {})
+    const all = {
+      ...has('list', { get: call('list', false) }),
+      ...has('create', { post: call('post', true) }),
+      ...has('deletecollection', { delete: call('deletecollection', false, STATUS) }),
+    }
+    yield [`${home}/${plural}`, all]
+    if (!verbs.includes('get')) continue
+    const one = {
+      get: call('get', false),
+      ...has('update', { put: call('put', true) }),
+      ...has('patch', { patch: call('patch', true) }),
+      ...has('delete', { delete: call('delete', false, isGivenBack(kind) ? own : STATUS) }),
+    }
+    yield [`${home}/${plural}/{name}`, one]
+  }
+}
+
+function parameter(name: string, version: OpenApiVersion): JsonObject {
+  const type = { type: 'string' }
+  return version === 'v2' ? { ...QUERY, name, ...type } : { name, in: 'query', schema: type }
+}
+
+function bodyOf(type: string, version: OpenApiVersion): JsonObject {
+  const name = openApiName(type)
+  if (version === 'v2') return { schema: { $ref: `#/definitions/${name}` } }
+  return { content: { 'application/json': { schema: { $ref: `#/components/schemas/${name}` } } } }
+}

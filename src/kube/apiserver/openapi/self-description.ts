@@ -1,0 +1,160 @@
+import type { IncomingMessage } from 'node:http'
+import type { JsonObject } from '../../../proto/index.ts'
+import { ForeignAnswers } from '../aggregation/discovery-cache.ts'
+import { describe, type ForeignDescription } from '../aggregation/remote-discovery.ts'
+import type { ForeignServers } from '../aggregation/remote-servers.ts'
+import { typesOf, type ForeignTypes } from '../aggregation/remote-openapi.ts'
+import { ISSUER } from '../authn/tokens.ts'
+import type { Answer } from '../http/response.ts'
+import { aggregated, coreVersions, groupInfo, groupList, resourceList } from './discovery.ts'
+import type { KindTable } from '../kind-table.ts'
+import { readParameters } from '../http/negotiate.ts'
+import { documentOf, OpenApi, type Document } from './open-api.ts'
+import type { World } from '../context.ts'
+
+/** The version whose objects and rules are served. */
+const VERSION: JsonObject = {
+  ...{ major: '1', minor: '37', gitVersion: 'v1.37.2+keelson', gitCommit: '' },
+  ...{ gitTreeState: 'clean', buildDate: '2026-11-23T00:00:00Z' },
+  ...{ goVersion: '', compiler: '', platform: 'linux/amd64' },
+}
+
+const KEYS = '/openid/v1/jwks'
+const OPEN_ID = '/.well-known/openid-configuration'
+const SWAGGER_PROTOBUF = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf'
+
+/** What the API says of itself: versions, resources and types. */
+export class SelfDescription {
+  readonly #kinds: KindTable
+  readonly #others: ForeignServers
+  readonly #described: ForeignAnswers<ForeignDescription>
+  readonly #types: ForeignAnswers<ForeignTypes>
+  readonly #world: Pick<World, 'tokens' | 'main'>
+  readonly #openApi: OpenApi
+
+  constructor(
+    kinds: KindTable,
+    others: ForeignServers,
+    world: Pick<World, 'tokens' | 'main' | 'clock'>,
+  ) {
+    this.#kinds = kinds
+    this.#others = others
+    this.#described = new ForeignAnswers(others, world.clock, (version, before) => {
+      return describe(others, version, before)
+    })
+    this.#types = new ForeignAnswers(others, world.clock, (version, before) => {
+      return typesOf(others, version, before)
+    })
+    this.#world = world
+    this.#openApi = new OpenApi(
+      () => kinds.all,
+      () => world.main.registry.turn(),
+    )
+  }
+
+  /** Undefined when the path is not about the API itself. */
+  async answer(path: string, { headers }: IncomingMessage): Promise<Answer | undefined> {
+    const place = path.length > 1 ? path.replace(/\/$/, '') : path
+    const accept = headers.accept ?? ''
+    if (place.startsWith('/openapi/')) return this.#document(place, accept)
+    if (place === KEYS) {
+      const pieces = [jsonBytes(await this.#world.tokens.keySet())]
+      return { status: 200, type: 'application/jwk-set+json', pieces }
+    }
+    const version = place === '/api' || place === '/apis' ? discoveryVersion(accept) : undefined
+    if (version !== undefined) {
+      const type = `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`
+      const others = place === '/api' ? [] : await this.#described.all()
+      const bytes = jsonBytes(aggregated(this.#kinds.all, others, place === '/api', version))
+      return documentAnswer(documentOf(bytes), type)
+    }
+    const object = this.#plain(place, headers.host ?? '')
+    if (object === undefined) return undefined
+    return { status: 200, type: 'application/json', pieces: [jsonBytes(object)] }
+  }
+
+  async #document(place: string, accept: string): Promise<Answer | undefined> {
+    if (place === '/openapi/v2') {
+      // Newer clients name it with a dot where older ones have an `@`.
+      const wantsProtobuf = /^application\/com\.github\.proto-openapi\.spec\.v2[.@]v1\.0\+protobuf/
+      const form = wantsProtobuf.test(accept.trim()) ? 'protobuf' : 'json'
+      const document = await this.#openApi.swagger(form, await this.#types.all())
+      return documentAnswer(document, form === 'json' ? undefined : SWAGGER_PROTOBUF)
+    }
+    const [, version] = /^\/openapi\/v3\/apis?\/(.+)$/.exec(place) ?? []
+    const found = await (place === '/openapi/v3'
+      ? this.#openApi.index(await this.#described.all())
+      : this.#openApi.version(version ?? ''))
+    return found === undefined ? undefined : documentAnswer(found)
+  }
+
+  #plain(place: string, address: string): JsonObject | undefined {
+    const kinds = this.#kinds.all
+    if (place === '/') return { paths: this.#paths() }
+    if (place === '/api') return coreVersions(address)
+    const versions = [...kinds, ...this.#others.versions.all]
+    if (place === '/apis') return groupList(versions)
+    if (place === '/version') return VERSION
+    if (place === OPEN_ID) return openIdConfiguration(address)
+    const [, root, group = '', version, more] = place.split('/')
+    if (root === 'api' && version === undefined) return resourceList(kinds, group)
+    if (root !== 'apis' || more !== undefined) return undefined
+    return version === undefined
+      ? groupInfo(versions, group)
+      : resourceList(kinds, `${group}/${version}`)
+  }
+
+  #paths(): readonly string[] {
+    const all = [...this.#kinds.all, ...this.#others.versions.all]
+    const groups = all.filter(({ group }) => group !== '')
+    const versions = groups.flatMap(({ group, apiVersion }) => [
+      `/apis/${group}`,
+      `/apis/${apiVersion}`,
+    ])
+    const health = ['/healthz', '/livez', '/readyz']
+    const own = [
+      KEYS,
+      OPEN_ID,
+      '/api',
+      '/api/v1',
+      '/apis',
+      ...health,
+      '/openapi/v2',
+      '/openapi/v3',
+      '/version',
+    ]
+    return [...new Set([...own, ...versions])].toSorted()
+  }
+}
+
+/** The first version of the aggregated form that a client asks for; undefined for the plain one. */
+function discoveryVersion(accept: string): 'v2' | 'v2beta1' | undefined {
+  for (const choice of accept.split(',')) {
+    const { type, parameters } = readParameters(choice)
+    const version = parameters.get('v')
+    const isPlain = type === 'application/json' && !parameters.has('as')
+    if (isPlain) return undefined
+    if (parameters.get('as') !== 'APIGroupDiscoveryList') continue
+    if (version === 'v2' || version === 'v2beta1') return version
+  }
+  return undefined
+}
+
+function documentAnswer({ bytes, hash }: Document, type = 'application/json'): Answer {
+  return { status: 200, type, pieces: [bytes], etag: `"${hash}"` }
+}
+
+function jsonBytes(object: JsonObject): Uint8Array {
+  return Buffer.from(JSON.stringify(object))
+}
+
+/** Where others learn how to check the tokens of service accounts. */
+function openIdConfiguration(address: string): JsonObject {
+  return {
+    issuer: ISSUER,
+    jwks_uri: `https://${address}${KEYS}`,
+    response_types_supported: ['id_token'],
+    subject_types_supported: ['public'],
+    id_token_signing_alg_values_supported: ['ES256'],
+  }
+}

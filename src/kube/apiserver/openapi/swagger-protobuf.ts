@@ -1,0 +1,149 @@
+import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+import { BackWriter } from '../../api/protobuf/back-writer.ts'
+import { isObject, textOf } from '../../api/json.ts'
+
+/** Writes a value with its length, or a number: what stands behind its tag. */
+interface Form {
+  readonly wire: 0 | 2
+  readonly write: (writer: BackWriter, value: JsonValue) => void
+}
+
+/** By the name that JSON has: the field's number and form. */
+type Fields = Readonly<Record<string, readonly [number, Form]>>
+
+const TEXT: Form = { wire: 2, write: (writer, value) => writer.text(textOf(value)) }
+const FLAG: Form = { wire: 0, write: (writer, value) => writer.varint(value === true ? 1 : 0) }
+/** A value of any form, as YAML: JSON is some. */
+const ANY: Form = {
+  wire: 2,
+  write: (writer, value) => {
+    const from = writer.size
+    writer.text(JSON.stringify(value))
+    writer.tag(0x12)
+    writer.length(from)
+  },
+}
+
+/** A message with one field, which a list has for each of its items. */
+function wrapped(number: number, form: Form): Form {
+  return {
+    wire: 2,
+    write: (writer, value) => {
+      const from = writer.size
+      writeItems(writer, number, form, value)
+      writer.length(from)
+    },
+  }
+}
+
+function writeItems(writer: BackWriter, number: number, form: Form, value: JsonValue): void {
+  const items = Array.isArray(value) ? (value as readonly JsonValue[]) : [value]
+  for (const item of items.toReversed()) put(writer, number, form, item)
+}
+
+function put(writer: BackWriter, number: number, { wire, write }: Form, value: JsonValue): void {
+  write(writer, value)
+  writer.tag((number << 3) | wire)
+}
+
+/** An object with keys of any name: a message of pairs, each of a name and a value. */
+function pairsOf(number: number, form: () => Form): Form {
+  return {
+    wire: 2,
+    write: (writer, value) => {
+      const from = writer.size
+      writePairs(writer, number, form(), Object.entries(isObject(value) ? value : {}))
+      writer.length(from)
+    },
+  }
+}
+
+function writePairs(
+  writer: BackWriter,
+  number: number,
+  form: Form,
+  pairs: readonly (readonly [string, JsonValue])[],
+): void {
+  for (const [name, value] of pairs.toReversed()) {
+    const from = writer.size
+    put(writer, 2, form, value)
+    put(writer, 1, TEXT, name)
+    writer.length(from)
+    writer.tag((number << 3) | 2)
+  }
+}
+
+/** A message by its fields; what begins with `x-` has a common place. */
+function object(extensions: number, fields: () => Fields): Form {
+  // Schemas hold schemas: their fields are asked for when there are some.
+  let known: Fields | undefined
+  return {
+    wire: 2,
+    write: (writer, value) => {
+      const from = writer.size
+      known ??= fields()
+      writeObject(writer, extensions, known, value)
+      writer.length(from)
+    },
+  }
+}
+
+function writeObject(
+  writer: BackWriter,
+  extensions: number,
+  fields: Fields,
+  value: JsonValue,
+): void {
+  const entries = Object.entries(isObject(value) ? value : {})
+  const own = entries.filter(([name]) => name.startsWith('x-'))
+  writePairs(writer, extensions, ANY, own)
+  for (const [name, inner] of entries) {
+    const [number, form] = fields[name] ?? []
+    if (number !== undefined && form !== undefined) writeItems(writer, number, form, inner)
+  }
+}
+
+const SCHEMA: Form = object(31, () => ({
+  ...{ $ref: [1, TEXT], format: [2, TEXT], title: [3, TEXT], description: [4, TEXT] },
+  ...{ default: [5, ANY], required: [19, TEXT], enum: [20, ANY] },
+  additionalProperties: [21, wrapped(1, SCHEMA)],
+  ...{ type: [22, wrapped(1, TEXT)], items: [23, wrapped(1, SCHEMA)] },
+  properties: [25, pairsOf(1, () => SCHEMA)],
+}))
+
+const QUERY_PARAMETER = object(23, () => ({
+  ...{ required: [1, FLAG], in: [2, TEXT], description: [3, TEXT], name: [4, TEXT] },
+  ...{ type: [6, TEXT], format: [7, TEXT], uniqueItems: [20, FLAG] },
+}))
+
+const RESPONSE = object(5, () => ({ description: [1, TEXT], schema: [2, wrapped(1, SCHEMA)] }))
+
+const OPERATION = object(13, () => ({
+  ...{ description: [3, TEXT], operationId: [5, TEXT] },
+  // Parameters are one of several things, and the parameters of a query are one of those.
+  parameters: [8, wrapped(1, wrapped(2, wrapped(3, QUERY_PARAMETER)))],
+  responses: [9, pairsOf(1, () => wrapped(1, RESPONSE))],
+}))
+
+const PATH = object(10, () => ({
+  ...{ get: [2, OPERATION], put: [3, OPERATION], post: [4, OPERATION] },
+  ...{ delete: [5, OPERATION], patch: [8, OPERATION] },
+}))
+
+const DOCUMENT: Fields = {
+  swagger: [1, TEXT],
+  info: [2, object(7, () => ({ title: [1, TEXT], version: [2, TEXT] }))],
+  paths: [8, pairsOf(2, () => PATH)],
+  definitions: [9, pairsOf(1, () => SCHEMA)],
+}
+
+const writer = new BackWriter()
+
+/**
+ * A Swagger document as gnostic's `openapi.v2.Document` in protobuf, which older clients insist on.
+ * It has the fields that our documents have.
+ */
+export function swaggerProtobuf(document: JsonObject): Uint8Array {
+  writeObject(writer, 16, DOCUMENT, document)
+  return writer.take()
+}

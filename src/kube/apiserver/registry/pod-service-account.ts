@@ -1,0 +1,47 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import { objectsOf, partOf, textIn } from '../../api/json.ts'
+import { metadataOf, uidOf } from '../../api/metadata.ts'
+
+const VOLUME_PREFIX = 'kube-api-access-'
+const MOUNT_PATH = '/var/run/secrets/kubernetes.io/serviceaccount'
+
+/** What a client in a pod needs to call the API. */
+const SOURCES: readonly JsonObject[] = [
+  { serviceAccountToken: { path: 'token', expirationSeconds: 3607 } },
+  { configMap: { name: 'kube-root-ca.crt', items: [{ key: 'ca.crt', path: 'ca.crt' }] } },
+  {
+    downwardAPI: { items: [{ path: 'namespace', fieldRef: { fieldPath: 'metadata.namespace' } }] },
+  },
+]
+
+/** The spec of a new pod with what its account gives it: a token, and secrets to pull images. */
+export function equippedSpec(pod: JsonObject, account: JsonObject | undefined): JsonObject {
+  const own = partOf(pod, 'spec')
+  // It only shows what a node runs by itself.
+  const isMirror = 'kubernetes.io/config.mirror' in partOf(metadataOf(pod), 'annotations')
+  if (account === undefined || isMirror) return own
+  const spec = { imagePullSecrets: objectsOf(account['imagePullSecrets']), ...own }
+  const isWanted = own['automountServiceAccountToken'] ?? account['automountServiceAccountToken']
+  return isWanted === false ? spec : withToken(spec, uidOf(pod).slice(0, 5))
+}
+
+function withToken(spec: JsonObject, suffix: string): JsonObject {
+  const [first, main] = [objectsOf(spec['initContainers']), objectsOf(spec['containers'])]
+  if ([...first, ...main].every(hasToken)) return spec
+  const volumes = objectsOf(spec['volumes'])
+  const given = volumes.find((volume) => textIn(volume, 'name').startsWith(VOLUME_PREFIX))
+  const name = given?.['name'] ?? VOLUME_PREFIX + suffix
+  const mount = { name, readOnly: true, mountPath: MOUNT_PATH }
+  const mounting = (one: JsonObject): JsonObject =>
+    hasToken(one) ? one : { ...one, volumeMounts: [...objectsOf(one['volumeMounts']), mount] }
+  return {
+    ...spec,
+    volumes: given ? volumes : [...volumes, { name, projected: { sources: SOURCES } }],
+    initContainers: first.map(mounting),
+    containers: main.map(mounting),
+  }
+}
+
+function hasToken({ volumeMounts }: JsonObject): boolean {
+  return objectsOf(volumeMounts).some(({ mountPath }) => mountPath === MOUNT_PATH)
+}

@@ -1,0 +1,114 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+import { parseAddress, type Family } from '../../api/addresses.ts'
+import { withFields } from '../../api/json.ts'
+import { invalidValue, type Problem } from '../validation/problem.ts'
+import { addressProblems } from '../validation/kinds/services.ts'
+
+const POLICY = 'spec.ipFamilyPolicy'
+
+/** The service's spec with its families, or what is wrong with what it asks for. */
+export interface Familied {
+  readonly spec: JsonObject
+  readonly problems: readonly Problem[]
+}
+
+/**
+ * Which families of addresses a service is to have, by what it says and by what the cluster has,
+ * the usual one first. Follows Kubernetes' own steps, as clients see their order in the refusals.
+ */
+export function withFamilies(
+  spec: JsonObject,
+  before: JsonObject | undefined,
+  configured: readonly Family[],
+): Familied {
+  if (spec['type'] === 'ExternalName' || staysAsItIs(spec, before)) return { spec, problems: [] }
+  const isBare = spec['clusterIP'] === 'None' && spec['selector'] === undefined
+  const policy =
+    spec['ipFamilyPolicy'] ??
+    before?.['ipFamilyPolicy'] ??
+    (isBare ? 'RequireDualStack' : 'SingleStack')
+  const asked = withFields(spec, { ipFamilyPolicy: policy })
+  const malformed = addressProblems(asked, 'spec')
+  if (malformed.length > 0) return { spec, problems: malformed }
+  const kept = policy === 'SingleStack' ? withOne(asked, before) : asked
+  const addresses = textsIn(kept, 'clusterIPs')
+  const given = textsIn(kept, 'ipFamilies')
+  const inferred = addresses.slice(given.length).filter((address) => address !== 'None')
+  const families = [...given, ...inferred.map((address) => parseAddress(address)?.family ?? '')]
+  const problems = [
+    ...countProblems(kept, before),
+    ...inferred.flatMap((_, at) => {
+      const place = given.length + at
+      const family = families[place] ?? ''
+      if (configured.some((one) => one === family)) return []
+      const why = `${family} is not configured on this cluster`
+      return [invalidValue(`spec.clusterIPs[${place}]`, kept['clusterIPs'], why)]
+    }),
+  ]
+  if (problems.length > 0) return { spec, problems }
+  const missing = isBare ? [] : missingProblems(policy, families, configured)
+  // Whoever says himself where a name leads may name addresses that the cluster does not have.
+  const most = isBare ? (['IPv4', 'IPv6'] as const) : configured
+  const first = families.length === 0 ? configured.slice(0, 1) : families
+  const others = most.filter((family) => !first.includes(family))
+  const all = policy === 'SingleStack' || first.length > 1 ? first : [...first, ...others]
+  return { spec: withFields(kept, { ipFamilies: all }), problems: missing }
+}
+
+/** What may have two families, and has what it had, is not changed by a change of the cluster. */
+function staysAsItIs(spec: JsonObject, before: JsonObject | undefined): boolean {
+  if (before === undefined) return false
+  const named = ['type', 'ipFamilyPolicy', 'clusterIPs', 'ipFamilies']
+  const isSame = named.every((name) => isDeepStrictEqual(spec[name], before[name]))
+  return isSame && spec['ipFamilyPolicy'] === 'PreferDualStack'
+}
+
+/** To ask for one family alone is enough to let go of the other. */
+function withOne(spec: JsonObject, before: JsonObject | undefined): JsonObject {
+  if (before === undefined) return spec
+  const shorter = ['clusterIPs', 'ipFamilies']
+    .filter((name) => isDeepStrictEqual(spec[name], before[name]))
+    .map((name) => [name, textsIn(spec, name).slice(0, 1)] as const)
+    .filter(([, left]) => left.length > 0)
+  return withFields(spec, Object.fromEntries(shorter))
+}
+
+function countProblems(spec: JsonObject, before: JsonObject | undefined): readonly Problem[] {
+  const policy = spec['ipFamilyPolicy']
+  const counted = [
+    ['clusterIPs', 'cluster IPs', 'cluster IP'],
+    ['ipFamilies', 'IP families', 'IP family'],
+  ] as const
+  return counted.flatMap(([name, all, one]) => {
+    const count = textsIn(spec, name).length
+    if (policy === 'SingleStack') {
+      const why = `must be 'RequireDualStack' or 'PreferDualStack' when multiple ${all} are specified`
+      return count === 2 ? [invalidValue(POLICY, policy, why)] : []
+    }
+    const isLess = count > 0 && count < textsIn(before ?? {}, name).length
+    const why = `must be 'SingleStack' to release the secondary ${one}`
+    return isLess ? [invalidValue(POLICY, policy, why)] : []
+  })
+}
+
+function missingProblems(
+  policy: JsonValue,
+  families: readonly string[],
+  configured: readonly Family[],
+): readonly Problem[] {
+  const isTooMuch = policy === 'RequireDualStack' && configured.length < 2
+  const why = 'this cluster is not configured for dual-stack services'
+  return [
+    ...(isTooMuch ? [invalidValue(POLICY, policy, why)] : []),
+    ...families.flatMap((family, at) => {
+      if (configured.some((one) => one === family)) return []
+      return [invalidValue(`spec.ipFamilies[${at}]`, family, 'not configured on this cluster')]
+    }),
+  ]
+}
+
+function textsIn(spec: JsonObject, name: string): readonly string[] {
+  const value = spec[name]
+  return Array.isArray(value) ? (value as readonly string[]) : []
+}

@@ -1,0 +1,106 @@
+import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+import { valuesAt } from '../crd/json-path.ts'
+import type { Kind } from '../../api/kinds.ts'
+import { metadataOf } from '../../api/metadata.ts'
+import { isObject, objectsOf, partOf, textOf } from '../../api/json.ts'
+
+/**
+ * A subresource with a kind of its own: a part of the object in another form, which many kinds can
+ * have, so that whoever scales need not know what.
+ */
+export interface View {
+  /** What it is then. */
+  readonly shown: Pick<Kind, 'group' | 'kind'>
+  readonly read: (object: JsonObject) => JsonObject
+  /** The object with what the view says in its place. */
+  readonly write: (object: JsonObject, view: JsonObject) => JsonObject
+}
+
+const SCALE = { group: 'autoscaling', kind: 'Scale' }
+
+const scale: View = {
+  shown: SCALE,
+  read: (object) => {
+    const { name, namespace, uid, resourceVersion, creationTimestamp } = metadataOf(object)
+    const spec = partOf(object, 'spec')
+    const status = partOf(object, 'status')
+    const named = { name, namespace, uid, resourceVersion, creationTimestamp }
+    const known = Object.entries(named).filter(([, value]) => value !== undefined)
+    return {
+      kind: 'Scale',
+      apiVersion: 'autoscaling/v1',
+      metadata: Object.fromEntries(known) as JsonObject,
+      spec: { replicas: spec['replicas'] ?? 0 },
+      status: { replicas: status['replicas'] ?? 0, selector: selectorText(spec['selector']) },
+    }
+  },
+  write: (object, view) => {
+    const { replicas = 0 } = partOf(view, 'spec')
+    const { resourceVersion } = metadataOf(view)
+    const metadata = {
+      ...metadataOf(object),
+      ...(resourceVersion === undefined ? {} : { resourceVersion }),
+    }
+    return { ...object, metadata, spec: { ...partOf(object, 'spec'), replicas } }
+  },
+}
+
+/** The view that a subresource of a kind is; undefined for what shows the object itself. */
+export function viewOf(kind: Kind, subresource: string): View | undefined {
+  if (subresource !== 'scale') return undefined
+  return 'scale' in kind ? customScale(partOf(kind as unknown as JsonObject, 'scale')) : scale
+}
+
+/** Replicas and their selector are where the definition says. */
+function customScale(paths: JsonObject): View {
+  const { specReplicasPath, statusReplicasPath, labelSelectorPath } = paths
+  const at = (object: JsonObject, path: JsonValue | undefined): JsonValue | undefined =>
+    path === undefined ? undefined : valuesAt(object, textOf(path))[0]
+  return {
+    shown: SCALE,
+    read: (object) => {
+      const replicas = at(object, statusReplicasPath) ?? 0
+      const selector = at(object, labelSelectorPath)
+      const status = { replicas, ...(selector === undefined ? {} : { selector }) }
+      return {
+        ...scale.read(object),
+        spec: { replicas: at(object, specReplicasPath) ?? 0 },
+        status,
+      }
+    },
+    write: (object, view) => {
+      const { metadata = {} } = scale.write(object, view)
+      const { replicas = 0 } = partOf(view, 'spec')
+      const steps = textOf(specReplicasPath).split('.').slice(1)
+      return { ...withValue(object, steps, replicas), metadata }
+    },
+  }
+}
+
+function withValue(object: JsonObject, steps: readonly string[], value: JsonValue): JsonObject {
+  const [name = '', ...rest] = steps
+  const inner = rest.length === 0 ? value : withValue(partOf(object, name), rest, value)
+  return { ...object, [name]: inner }
+}
+
+/** A selector as a query has it, by key. Older kinds have the labels alone. */
+export function selectorText(selector: JsonValue | undefined): string {
+  if (!isObject(selector)) return ''
+  const { matchLabels, matchExpressions } = selector
+  const isPlain = matchLabels === undefined && matchExpressions === undefined
+  const labels = Object.entries(isPlain ? selector : partOf(selector, 'matchLabels'))
+  const expressions = objectsOf(matchExpressions).map((one): readonly [string, string] => {
+    const key = textOf(one['key'])
+    return [key, expressionText(key, textOf(one['operator']), one['values'])]
+  })
+  const plain = labels.map(([key, value]) => [key, `${key}=${textOf(value)}`] as const)
+  const all = [...plain, ...expressions].toSorted(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0))
+  return all.map(([, text]) => text).join()
+}
+
+function expressionText(key: string, operator: string, values: JsonValue | undefined): string {
+  if (operator === 'Exists') return key
+  if (operator === 'DoesNotExist') return `!${key}`
+  const set = Array.isArray(values) ? values.map(textOf).toSorted().join() : ''
+  return `${key} ${operator === 'In' ? 'in' : 'notin'} (${set})`
+}

@@ -1,0 +1,40 @@
+import type { Clock } from '../../../base/index.ts'
+import type { Client } from '../../../client/index.ts'
+
+/** Kubernetes' own. */
+const TTL_MS = 3_600_000
+const SHARED_MS_MAX = 60_000
+
+/**
+ * Events are forgotten an hour after they were last written: the store's leases see to that. Those
+ * that are written within a minute share one, since a lease costs as much as an event.
+ */
+export class EventLease {
+  readonly #client: Client
+  readonly #clock: Clock
+  readonly #ttlMs: number
+  #lease: Promise<bigint> | undefined
+  #until = 0
+
+  constructor(client: Client, clock: Clock, ttlMs = TTL_MS) {
+    this.#client = client
+    this.#clock = clock
+    this.#ttlMs = ttlMs
+  }
+
+  /** The lease of what is written now. */
+  current(): Promise<bigint> {
+    const now = this.#clock.now()
+    if (this.#lease !== undefined && now < this.#until) return this.#lease
+    const sharedMs = Math.min(SHARED_MS_MAX, this.#ttlMs / 20)
+    this.#until = now + sharedMs
+    const lease = this.#client.lease
+      .grant(Math.ceil((this.#ttlMs + sharedMs) / 1000))
+      .then(({ id }) => id)
+    lease.catch(() => {
+      this.#lease = undefined
+    })
+    this.#lease = lease
+    return lease
+  }
+}

@@ -1,0 +1,94 @@
+import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+import { isObject, objectsOf, textOf } from '../../api/json.ts'
+
+/** What a column shows of an object. */
+export type Cell = (object: JsonObject, now: number) => JsonValue
+
+const NONE = '<none>'
+
+/** How long ago, in the largest units that say enough: `5d`, `3h2m`, `47s`. */
+export function ageOf(time: JsonValue | undefined, now: number): string {
+  const since = typeof time === 'string' ? Date.parse(time) : Number.NaN
+  return Number.isNaN(since) ? '<unknown>' : durationText(now - since)
+}
+
+/** A length of time as kubectl's users know it. */
+export function durationText(milliseconds: number): string {
+  const seconds = Math.max(0, Math.floor(milliseconds / 1000))
+  const minutes = Math.floor(seconds / 60)
+  const hours = Math.floor(minutes / 60)
+  const days = Math.floor(hours / 24)
+  if (seconds < 120) return `${seconds}s`
+  if (minutes < 10) return `${minutes}m${seconds % 60 === 0 ? '' : `${seconds % 60}s`}`
+  if (minutes < 180) return `${minutes}m`
+  if (hours < 8) return `${hours}h${minutes % 60 === 0 ? '' : `${minutes % 60}m`}`
+  if (hours < 48) return `${hours}h`
+  if (days < 8) return `${days}d${hours % 24 === 0 ? '' : `${hours % 24}h`}`
+  if (days < 730) return `${days}d`
+  const years = Math.floor(days / 365)
+  return years < 8 && days % 365 !== 0 ? `${years}y${days % 365}d` : `${years}y`
+}
+
+/** What stands at `a.b.c`. */
+export function at(object: JsonObject, path: string): JsonValue | undefined {
+  let value: JsonValue | undefined = object
+  for (const step of path.split('.')) value = isObject(value) ? value[step] : undefined
+  return value
+}
+
+/** The list at a path; empty where there is none. */
+export function listAt(object: JsonObject, path: string): readonly JsonValue[] {
+  const value = at(object, path)
+  return Array.isArray(value) ? value : []
+}
+
+/** The objects of the list at a path. */
+export function objectsAt(object: JsonObject, path: string): readonly JsonObject[] {
+  return objectsOf(at(object, path))
+}
+
+export function text(path: string, none = ''): Cell {
+  return (object) => textOf(at(object, path)) || none
+}
+
+/** A condition or a switch, as it is; false where nothing is said. */
+export function flag(path: string, none = false): Cell {
+  return (object) => at(object, path) ?? none
+}
+
+export function age(path: string, none = '<unknown>'): Cell {
+  return (object, now) => (textOf(at(object, path)) === '' ? none : ageOf(at(object, path), now))
+}
+
+/** How many there are, of items or of keys. */
+export function size(...paths: readonly string[]): Cell {
+  return (object) => {
+    const sizes = paths.map((path) => {
+      const value = at(object, path)
+      return isObject(value) ? Object.keys(value).length : listAt(object, path).length
+    })
+    return sizes.reduce((sum, one) => sum + one, 0)
+  }
+}
+
+/** `a=b,c=d`. */
+export function labels(path: string): Cell {
+  return (object) => {
+    const value = at(object, path)
+    const pairs = Object.entries(isObject(value) ? value : {})
+    return pairs.map(([key, one]) => `${key}=${textOf(one)}`).join() || NONE
+  }
+}
+
+/** The first few of many, and how many more there are. */
+export function someOf(items: readonly string[], most: number, none: string, joint = ','): string {
+  if (items.length === 0) return none
+  const shown = items.slice(0, most).join(joint)
+  return items.length > most ? `${shown} + ${items.length - most} more...` : shown
+}
+
+/** Whether a condition of that type is true. */
+export function isTrue(object: JsonObject, type: string): boolean {
+  const found = objectsAt(object, 'status.conditions').find((one) => one['type'] === type)
+  return found?.['status'] === 'True'
+}

@@ -1,0 +1,69 @@
+import type { CustomKind } from '../crd/custom-kinds.ts'
+import { valuesAt } from '../crd/json-path.ts'
+import { isObject, textOf } from '../../api/json.ts'
+import type { Kind } from '../../api/kinds.ts'
+import { age, ageOf, at, text, type Cell } from './cells.ts'
+
+/** One column of a table. */
+export interface Column {
+  readonly name: string
+  readonly type: 'string' | 'integer' | 'number' | 'boolean' | 'date'
+  readonly format?: string
+  /** Above 0 it is for `-o wide`. */
+  readonly priority?: number
+  readonly cell: Cell
+}
+
+export const NAME = named(text('metadata.name'))
+export const AGE = column('Age', age('metadata.creationTimestamp'))
+export const CREATED: Column = {
+  name: 'Created At',
+  type: 'date',
+  cell: (object) => at(object, 'metadata.creationTimestamp') ?? null,
+}
+
+/** The first column, where the name alone does not say enough. */
+export function named(cell: Cell): Column {
+  return { name: 'Name', type: 'string', format: 'name', cell }
+}
+
+export function column(name: string, cell: Cell, priority = 0): Column {
+  return { name, type: 'string', priority, cell }
+}
+
+export function whole(name: string, cell: Cell | string, priority = 0): Column {
+  const counted: Cell = typeof cell === 'string' ? (object) => Number(at(object, cell) ?? 0) : cell
+  return { name, type: 'integer', priority, cell: counted }
+}
+
+export function choice(name: string, cell: Cell, priority = 0): Column {
+  return { name, type: 'boolean', priority, cell }
+}
+
+/** Those that a definition names; the age where it names none. */
+export function customColumns({ columns }: CustomKind): readonly Column[] {
+  const own = columns.map((one): Column => {
+    const type = textOf(one['type'] ?? 'string') as Column['type']
+    const path = textOf(one['jsonPath'] ?? '')
+    return {
+      ...{ name: textOf(one['name'] ?? ''), type, priority: Number(one['priority'] ?? 0) },
+      cell: (object, now) => {
+        const [value] = valuesAt(object, path)
+        if (value === undefined) return ''
+        return type === 'date' ? ageOf(value, now) : isObject(value) ? JSON.stringify(value) : value
+      },
+    }
+  })
+  return [NAME, ...(own.length === 0 ? [AGE] : own)]
+}
+
+/** By `group/Kind`. */
+export type Columns = Readonly<Record<string, readonly Column[]>>
+
+/** What kinds are in {@link Columns}. */
+/** What columns hang on: the views of an object have their own. */
+export type Shown = Pick<Kind, 'group' | 'kind'>
+
+export function columnsKey({ group, kind }: Shown): string {
+  return `${group}/${kind}`
+}

@@ -1,0 +1,83 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import { textIn, textOf } from '../../api/json.ts'
+import { ageOf, at, text } from './cells.ts'
+import { column, named, type Column, type Columns } from './columns.ts'
+
+/** What the newer group calls the same fields. */
+const NEWER: Readonly<Record<string, string>> = {
+  involvedObject: 'regarding',
+  message: 'note',
+  source: 'deprecatedSource',
+  count: 'deprecatedCount',
+  firstTimestamp: 'deprecatedFirstTimestamp',
+  lastTimestamp: 'deprecatedLastTimestamp',
+  reportingComponent: 'reportingController',
+}
+
+/** An event as the core group has it. */
+function plain(event: JsonObject): JsonObject {
+  const known = Object.entries(NEWER).flatMap(([name, newer]) => {
+    const value = event[name] ?? event[newer]
+    return value === undefined || value === null ? [] : [[name, value] as const]
+  })
+  return { ...event, ...Object.fromEntries(known) }
+}
+
+/** A cell by the core group's names. */
+function cell(show: (event: JsonObject, now: number) => string | number): Column['cell'] {
+  return (event, now) => show(plain(event), now)
+}
+
+function firstSeen(event: JsonObject): ReturnType<typeof at> {
+  return event['firstTimestamp'] ?? event['eventTime'] ?? undefined
+}
+
+function lastSeen(event: JsonObject): ReturnType<typeof at> {
+  return at(event, 'series.lastObservedTime') ?? event['lastTimestamp'] ?? firstSeen(event)
+}
+
+function objectOf(event: JsonObject): string {
+  const kind = textOf(at(event, 'involvedObject.kind')).toLowerCase()
+  const name = textOf(at(event, 'involvedObject.name'))
+  return name === '' ? kind : `${kind}/${name}`
+}
+
+function sourceOf(event: JsonObject): string {
+  const component = textOf(at(event, 'source.component')) || textIn(event, 'reportingComponent')
+  const instance = textOf(at(event, 'source.host')) || textIn(event, 'reportingInstance')
+  return instance === '' ? component : `${component}, ${instance}`
+}
+
+const EVENT: readonly Column[] = [
+  column(
+    'Last Seen',
+    cell((event, now) => ageOf(lastSeen(event), now)),
+  ),
+  ...[column('Type', text('type')), column('Reason', text('reason'))],
+  column('Object', cell(objectOf)),
+  column(
+    'Subobject',
+    cell((event) => textOf(at(event, 'involvedObject.fieldPath'))),
+    1,
+  ),
+  column('Source', cell(sourceOf), 1),
+  column(
+    'Message',
+    cell((event) => textIn(event, 'message').trim()),
+  ),
+  column(
+    'First Seen',
+    cell((event, now) => ageOf(firstSeen(event), now)),
+    1,
+  ),
+  column(
+    'Count',
+    cell((event) => Number(at(event, 'series.count') ?? event['count'] ?? 1)),
+    1,
+  ),
+  // Of an event the name says nothing.
+  { ...named(text('metadata.name')), priority: 1 },
+]
+
+/** Of events, in both groups. */
+export const eventColumns: Columns = { '/Event': EVENT, 'events.k8s.io/Event': EVENT }

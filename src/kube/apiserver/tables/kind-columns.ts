@@ -1,0 +1,27 @@
+import type { CustomKind } from '../crd/custom-kinds.ts'
+import {
+  columnsKey,
+  CREATED,
+  customColumns,
+  NAME,
+  type Column,
+  type Columns,
+  type Shown,
+} from './columns.ts'
+import { coreColumns } from './core-columns.ts'
+import { eventColumns } from './event-columns.ts'
+import { policyColumns } from './policy-columns.ts'
+import { resourceColumns } from './resource-columns.ts'
+import { serviceColumns } from './service-columns.ts'
+import { workloadColumns } from './workload-columns.ts'
+
+const COLUMNS: Columns = {
+  ...{ ...coreColumns, ...eventColumns, ...workloadColumns },
+  ...{ ...serviceColumns, ...policyColumns, ...resourceColumns },
+}
+
+/** The columns of a kind: those that kubectl's users know, else name and time. */
+export function columnsOf(kind: Shown): readonly Column[] {
+  if ('columns' in kind) return customColumns(kind as CustomKind)
+  return COLUMNS[columnsKey(kind)] ?? [NAME, CREATED]
+}

@@ -1,0 +1,118 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import { isObject, textOf } from '../../api/json.ts'
+import { ageOf, at, isTrue, listAt, objectsAt } from './cells.ts'
+
+/** A pod in the few words that its users look at. */
+export interface PodLook {
+  readonly status: string
+  readonly ready: string
+  readonly restarts: string
+}
+
+/** Sums over containers. */
+interface Counted {
+  restarts: number
+  /** When the last of them ended; RFC 3339 sorts as it is. */
+  lastEnd: string
+  ready: number
+}
+
+/** Sums up what the containers of a pod do, in the order in which they start. */
+export function lookAt(pod: JsonObject, now: number): PodLook {
+  const inits = objectsAt(pod, 'spec.initContainers')
+  const lasting = new Set(inits.filter(isLasting).map(({ name }) => name))
+  const first: Counted = { restarts: 0, lastEnd: '', ready: 0 }
+  const sidecars: Counted = { restarts: 0, lastEnd: '', ready: 0 }
+  let waiting: string | undefined
+  for (const [index, one] of objectsAt(pod, 'status.initContainerStatuses').entries()) {
+    count(first, one)
+    if (lasting.has(one['name'] ?? '')) count(sidecars, one)
+    if (at(one, 'state.terminated.exitCode') === 0) continue
+    if (lasting.has(one['name'] ?? '') && one['started'] === true) {
+      if (one['ready'] === true) sidecars.ready++
+      continue
+    }
+    waiting = initReason(one, `${index}/${inits.length}`)
+    break
+  }
+  const isInitializing = waiting !== undefined && !isTrue(pod, 'Initialized')
+  const counted = isInitializing ? first : sidecars
+  counted.ready = sidecars.ready
+  const status = isInitializing ? (waiting ?? '') : mainReason(pod, counted, waiting)
+  const total = listAt(pod, 'spec.containers').length + lasting.size
+  const since = counted.lastEnd === '' ? '' : ` (${ageOf(counted.lastEnd, now)} ago)`
+  return {
+    status: endReason(pod) ?? status,
+    ready: `${counted.ready}/${total}`,
+    restarts: `${counted.restarts}${counted.restarts === 0 ? '' : since}`,
+  }
+}
+
+/** A container that starts before the others and stays. */
+function isLasting(container: JsonObject): boolean {
+  return container['restartPolicy'] === 'Always'
+}
+
+function count(counted: Counted, status: JsonObject): void {
+  counted.restarts += Number(status['restartCount'] ?? 0)
+  const ended = textOf(at(status, 'lastState.terminated.finishedAt'))
+  if (ended > counted.lastEnd) counted.lastEnd = ended
+}
+
+function initReason(status: JsonObject, place: string): string {
+  const ended = at(status, 'state.terminated')
+  if (isObject(ended)) return `Init:${exitReason(ended)}`
+  const waits = textOf(at(status, 'state.waiting.reason'))
+  return `Init:${waits === '' || waits === 'PodInitializing' ? place : waits}`
+}
+
+function exitReason({ reason, signal, exitCode }: JsonObject): string {
+  if (textOf(reason) !== '') return textOf(reason)
+  return Number(signal ?? 0) === 0 ? `ExitCode:${textOf(exitCode)}` : `Signal:${textOf(signal)}`
+}
+
+/** Why the pod is as it is: the first container that has something to say. */
+function mainReason(pod: JsonObject, counted: Counted, initial: string | undefined): string {
+  let reason = initial ?? phaseReason(pod)
+  let failure = ''
+  let isRunning = false
+  for (const one of objectsAt(pod, 'status.containerStatuses').toReversed()) {
+    count(counted, one)
+    const waits = textOf(at(one, 'state.waiting.reason'))
+    const ended = at(one, 'state.terminated')
+    if (waits !== '') reason = waits
+    else if (isObject(ended)) {
+      reason = exitReason(ended)
+      if (Number(ended['exitCode'] ?? 0) !== 0) failure = reason
+    } else if (one['ready'] === true && isObject(at(one, 'state.running'))) {
+      isRunning = true
+      counted.ready++
+    }
+  }
+  if (reason !== 'Completed') return reason
+  if (isRunning && isTrue(pod, 'Ready')) return 'Running'
+  return failure || (isRunning ? 'NotReady' : reason)
+}
+
+function phaseReason(pod: JsonObject): string {
+  const isGated = objectsAt(pod, 'status.conditions').some(({ type, reason }) => {
+    return type === 'PodScheduled' && reason === 'SchedulingGated'
+  })
+  if (isGated) return 'SchedulingGated'
+  return textOf(at(pod, 'status.reason')) || textOf(at(pod, 'status.phase'))
+}
+
+/** What is said of a pod that is to go, whatever its containers do. */
+function endReason(pod: JsonObject): string | undefined {
+  if (at(pod, 'metadata.deletionTimestamp') === undefined) return undefined
+  if (at(pod, 'status.reason') === 'NodeLost') return 'Unknown'
+  const phase = textOf(at(pod, 'status.phase'))
+  return phase === 'Succeeded' || phase === 'Failed' ? undefined : 'Terminating'
+}
+
+/** How many of the conditions that others set for its readiness are true. */
+export function readinessGates(pod: JsonObject): string {
+  const gates = objectsAt(pod, 'spec.readinessGates').map((one) => textOf(one['conditionType']))
+  if (gates.length === 0) return '<none>'
+  return `${gates.filter((type) => isTrue(pod, type)).length}/${gates.length}`
+}

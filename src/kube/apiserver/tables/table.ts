@@ -1,0 +1,42 @@
+import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+import { metadataOf } from '../../api/metadata.ts'
+import type { Shown } from './columns.ts'
+import { columnsOf } from './kind-columns.ts'
+import type { Form } from '../http/negotiate.ts'
+
+/** The objects as rows, as `kubectl get` shows them. */
+export function tableOf(
+  kind: Shown,
+  objects: readonly JsonObject[],
+  metadata: JsonObject,
+  { version, includes }: Form,
+  { now, withColumns }: { readonly now: number; readonly withColumns: boolean },
+): JsonObject {
+  const columns = columnsOf(kind)
+  return {
+    kind: 'Table',
+    apiVersion: `meta.k8s.io/${version}`,
+    metadata,
+    columnDefinitions: withColumns
+      ? columns.map(({ name, type, format = '', priority = 0 }) => ({
+          ...{ name, type, format, priority },
+          description: `${name} of the object`,
+        }))
+      : null,
+    rows: objects.map((object) => ({
+      cells: columns.map(({ cell }) => cell(object, now)),
+      object: included(object, version, includes),
+    })),
+  }
+}
+
+/** The metadata alone, for who counts or names objects. */
+export function partialOf(object: JsonObject, version: string): JsonObject {
+  const apiVersion = `meta.k8s.io/${version}`
+  return { kind: 'PartialObjectMetadata', apiVersion, metadata: metadataOf(object) }
+}
+
+function included(object: JsonObject, version: string, includes: Form['includes']): JsonValue {
+  if (includes === 'None') return null
+  return includes === 'Object' ? object : partialOf(object, version)
+}

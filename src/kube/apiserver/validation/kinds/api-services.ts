@@ -1,0 +1,91 @@
+import type { JsonObject } from '../../../../proto/index.ts'
+import { isObject, partOf, textIn } from '../../../api/json.ts'
+import { builtInKinds } from '../../../api/kinds.ts'
+import { nameOf } from '../../../api/metadata.ts'
+import { subdomainProblem } from '../names.ts'
+import { invalidValue, required, type Problem } from '../problem.ts'
+import type { TypeRule } from '../type-rules.ts'
+import { portNumber } from '../value-rules.ts'
+
+const VERSION = /^[a-z]([-a-z0-9]*[a-z0-9])?$/
+const VERSION_RULE =
+  "a DNS-1035 label must consist of lower case alphanumeric characters or '-', start with an " +
+  "alphabetic character, and end with an alphanumeric character (e.g. 'my-name',  or 'abc-123', " +
+  `regex used for validation is '${VERSION.source.slice(1, -1)}')`
+
+/** What is wrong with who serves a version of a group. */
+function apiServiceProblems(apiService: JsonObject): readonly Problem[] {
+  const spec = partOf(apiService, 'spec')
+  const [group, version, name] = [
+    textIn(spec, 'group'),
+    textIn(spec, 'version'),
+    nameOf(apiService),
+  ]
+  const wanted = `${version}.${group}`
+  const why = `must be \`spec.version+"."+spec.group\`: ${JSON.stringify(wanted)}`
+  return [
+    ...(name === wanted ? [] : [invalidValue('metadata.name', name, why)]),
+    ...groupProblems(group, version),
+    ...(VERSION.test(version) ? [] : [invalidValue('spec.version', version, VERSION_RULE)]),
+    ...priorityProblems(spec, 'groupPriorityMinimum', 20_000),
+    ...priorityProblems(spec, 'versionPriority', 1000),
+    ...(isObject(spec['service']) ? remoteProblems(spec, spec['service']) : localProblems(spec)),
+  ]
+}
+
+function groupProblems(group: string, version: string): readonly Problem[] {
+  const why = 'only v1 may have an empty group and it better be legacy kube'
+  if (group === '') return version === 'v1' ? [] : [required('spec.group', why)]
+  const wrong = subdomainProblem(group)
+  return wrong === undefined ? [] : [invalidValue('spec.group', group, wrong)]
+}
+
+function priorityProblems(spec: JsonObject, name: string, most: number): readonly Problem[] {
+  const value = spec[name] ?? 0
+  if (Number(value) > 0 && Number(value) <= most) return []
+  return [invalidValue(`spec.${name}`, value, `must be positive and less than ${most}`)]
+}
+
+function localProblems({ caBundle, insecureSkipTLSVerify }: JsonObject): readonly Problem[] {
+  const bytes = Buffer.from(typeof caBundle === 'string' ? caBundle : '', 'base64').length
+  const name = 'insecureSkipTLSVerify'
+  return [
+    ...(bytes === 0
+      ? []
+      : [
+          invalidValue(
+            'spec.caBundle',
+            `${bytes} bytes`,
+            'local APIServices may not have a caBundle',
+          ),
+        ]),
+    ...(insecureSkipTLSVerify === true
+      ? [invalidValue(`spec.${name}`, true, `local APIServices may not have ${name}`)]
+      : []),
+  ]
+}
+
+function remoteProblems(spec: JsonObject, service: JsonObject): readonly Problem[] {
+  const { group = '', version = '', caBundle = '', insecureSkipTLSVerify } = spec
+  const { port = 443 } = service
+  const wrong = portNumber(port)
+  const isOurs = builtInKinds().some((kind) => kind.group === group && kind.version === version)
+  return [
+    ...['namespace', 'name']
+      .filter((name) => textIn(service, name) === '')
+      .map((name) => required(`spec.service.${name}`)),
+    ...(wrong === undefined
+      ? []
+      : [invalidValue('spec.service.port', port, `port is not valid: ${wrong}`)]),
+    ...(insecureSkipTLSVerify === true && caBundle !== ''
+      ? [invalidValue('spec.insecureSkipTLSVerify', true, 'may not be true if caBundle is present')]
+      : []),
+    ...(isOurs
+      ? [invalidValue('spec.group', group, 'this server serves that version itself')]
+      : []),
+  ]
+}
+
+export const apiServiceRules: Readonly<Record<string, TypeRule>> = {
+  'apiregistration.APIService': apiServiceProblems,
+}

@@ -1,0 +1,38 @@
+import type { JsonObject } from '../../../../proto/index.ts'
+import { isObject, partOf, textIn } from '../../../api/json.ts'
+import { invalidValue, required, type Problem } from '../problem.ts'
+import type { TypeRule } from '../type-rules.ts'
+
+/** A measure says where it comes from, and what it is to be. */
+function metricProblems(metric: JsonObject, at: string): readonly Problem[] {
+  const type = textIn(metric, 'type')
+  const name = type.charAt(0).toLowerCase() + type.slice(1)
+  const source = metric[name]
+  if (!isObject(source)) {
+    const why = 'must populate information for the given metric source'
+    return type === '' ? [] : [required(`${at}.${name}`, why)]
+  }
+  const { averageUtilization, averageValue } = partOf(source, 'target')
+  const isAmount = type === 'Resource' || type === 'ContainerResource'
+  if (!isAmount || averageUtilization !== undefined || averageValue !== undefined) return []
+  const why = 'must set either a target raw value or a target utilization'
+  return [required(`${at}.${name}.target.averageUtilization`, why)]
+}
+
+function scalerProblems({ minReplicas, maxReplicas }: JsonObject, at: string): readonly Problem[] {
+  if (Number(maxReplicas) === 0 || Number(minReplicas ?? 0) <= Number(maxReplicas)) return []
+  const why = 'must be greater than or equal to `minReplicas`'
+  return [invalidValue(`${at}.maxReplicas`, maxReplicas, why)]
+}
+
+/** Where nothing is said of it, a server has filled in how fast it goes: an empty list is meant. */
+function paceProblems({ policies }: JsonObject, at: string): readonly Problem[] {
+  const isSome = Array.isArray(policies) && policies.length > 0
+  return isSome ? [] : [required(`${at}.policies`, 'must specify at least one Policy')]
+}
+
+export const scalerRules: Readonly<Record<string, TypeRule>> = {
+  'autoscaling.HPAScalingRules': paceProblems,
+  'autoscaling.HorizontalPodAutoscalerSpec': scalerProblems,
+  'autoscaling.MetricSpec': metricProblems,
+}

@@ -1,0 +1,113 @@
+import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
+import { isObject, objectsOf, partOf, textOf } from '../../../api/json.ts'
+import { NANO, nanoOf } from '../../../api/quantity.ts'
+import { forbidden, invalidValue, required, type Problem } from '../problem.ts'
+import { repeatedNames } from '../repeated-names.ts'
+import { isOfContainers, isWhole, resourceNameProblems } from '../resource-names.ts'
+import type { TypeRule } from '../type-rules.ts'
+
+const HANDLERS = ['exec', 'httpGet', 'tcpSocket', 'grpc', 'sleep']
+
+function containerProblems(container: JsonObject, at: string): readonly Problem[] {
+  return [
+    ...repeatedNames(objectsOf(container['ports']), `${at}.ports`),
+    ...probeProblems(container, at),
+  ]
+}
+
+/** One success has a container live on; how it ends is no matter of whether it is ready. */
+function probeProblems(container: JsonObject, at: string): readonly Problem[] {
+  const once = ['livenessProbe', 'startupProbe'].flatMap((name) => {
+    const { successThreshold = 1 } = partOf(container, name)
+    if (successThreshold === 1 || successThreshold === 0) return []
+    return [invalidValue(`${at}.${name}.successThreshold`, successThreshold, 'must be 1')]
+  })
+  const { terminationGracePeriodSeconds: grace } = partOf(container, 'readinessProbe')
+  const place = `${at}.readinessProbe.terminationGracePeriodSeconds`
+  const why = 'must not be set for readinessProbes'
+  return grace === undefined ? once : [...once, invalidValue(place, grace, why)]
+}
+
+/** A probe or hook does one thing. */
+function handlerProblems(handler: JsonObject, at: string): readonly Problem[] {
+  const given = HANDLERS.filter((name) => isObject(handler[name]))
+  if (given.length === 0) return [required(at, 'must specify a handler type')]
+  const why = 'may not specify more than 1 handler type'
+  return given.slice(1).map((name) => forbidden(`${at}.${name}`, why))
+}
+
+function variableProblems(variable: JsonObject, at: string): readonly Problem[] {
+  const { value, valueFrom } = variable
+  if (!isObject(valueFrom)) return []
+  const sources = Object.values(valueFrom).filter(isObject).length
+  const why =
+    sources === 0
+      ? 'must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef`, `secretKeyRef` or `fileKeyRef`'
+      : textOf(value) !== ''
+        ? 'may not be specified when `value` is not empty'
+        : sources > 1
+          ? 'may not have more than one field specified at a time'
+          : undefined
+  return why === undefined ? [] : [invalidValue(`${at}.valueFrom`, '', why)]
+}
+
+function manyVariablesProblems(source: JsonObject, at: string): readonly Problem[] {
+  if (isObject(source['configMapRef']) || isObject(source['secretRef'])) return []
+  return [invalidValue(at, '', 'must specify one of: `configMapRef` or `secretRef`')]
+}
+
+/** Nobody asks for more than he may use, nor for a part of what comes in pieces. */
+function amountProblems(resources: JsonObject, at: string): readonly Problem[] {
+  const [limits, requests] = [partOf(resources, 'limits'), partOf(resources, 'requests')]
+  return [
+    ...Object.entries(limits).flatMap(([name, value]) => {
+      return resourceProblems(name, value, `${at}.limits[${name}]`)
+    }),
+    ...Object.entries(requests).flatMap(([name, asked]) => [
+      ...resourceProblems(name, asked, `${at}.requests[${name}]`),
+      ...requestProblems(name, asked, limits[name], at),
+    ]),
+  ]
+}
+
+function resourceProblems(name: string, value: JsonValue, at: string): readonly Problem[] {
+  const wrong = resourceNameProblems(name, 'containers')
+  if (wrong.length > 0) return wrong.map((why) => invalidValue(at, name, why))
+  const isPart = isWhole(name) && nanoOf(value) % NANO !== 0n
+  return isPart ? [invalidValue(at, value, 'must be an integer')] : []
+}
+
+function requestProblems(
+  name: string,
+  asked: JsonValue,
+  limit: JsonValue | undefined,
+  at: string,
+): readonly Problem[] {
+  const isCommon = isOfContainers(name) && !name.startsWith('hugepages-')
+  if (limit === undefined) {
+    const why = 'Limit must be set for non overcommitable resources'
+    return isCommon ? [] : [required(`${at}.limits`, why)]
+  }
+  const [least, most] = [nanoOf(asked), nanoOf(limit)]
+  if (least === most || (isCommon && least < most)) return []
+  const relation = isCommon ? 'less than or equal to' : 'equal to'
+  const why = `must be ${relation} ${name} limit of ${textOf(limit)}`
+  return [invalidValue(`${at}.requests`, asked, why)]
+}
+
+function rightsProblems(context: JsonObject, at: string): readonly Problem[] {
+  const { privileged, allowPrivilegeEscalation } = context
+  if (privileged !== true || allowPrivilegeEscalation !== false) return []
+  const why = 'cannot set `allowPrivilegeEscalation` to false and `privileged` to true'
+  return [invalidValue(at, context, why)]
+}
+
+export const containerRules: Readonly<Record<string, TypeRule>> = {
+  'core.Container': containerProblems,
+  'core.EnvFromSource': manyVariablesProblems,
+  'core.EnvVar': variableProblems,
+  'core.LifecycleHandler': handlerProblems,
+  'core.Probe': handlerProblems,
+  'core.ResourceRequirements': amountProblems,
+  'core.SecurityContext': rightsProblems,
+}

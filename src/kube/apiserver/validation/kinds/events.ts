@@ -1,0 +1,17 @@
+import type { JsonObject } from '../../../../proto/index.ts'
+import { partOf, textIn } from '../../../api/json.ts'
+import { metadataOf } from '../../../api/metadata.ts'
+import { invalidValue, type Problem } from '../problem.ts'
+import type { TypeRule } from '../type-rules.ts'
+
+/** An event of the older sort, which has no `eventTime`, lies beside what it tells of. */
+function eventProblems(event: JsonObject): readonly Problem[] {
+  const about = textIn(partOf(event, 'involvedObject'), 'namespace')
+  const isBeside = (about || 'default') === metadataOf(event)['namespace']
+  if (isBeside || textIn(event, 'eventTime') !== '') return []
+  return [invalidValue('involvedObject.namespace', about, 'does not match event.namespace')]
+}
+
+export const eventRules: Readonly<Record<string, TypeRule>> = {
+  'core.Event': eventProblems,
+}

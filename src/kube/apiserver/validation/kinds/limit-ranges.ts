@@ -1,0 +1,112 @@
+import type { JsonObject } from '../../../../proto/index.ts'
+import { objectsOf, partOf, textIn, textOf } from '../../../api/json.ts'
+import { NANO, nanoOf } from '../../../api/quantity.ts'
+import { duplicate, forbidden, invalidValue, required, type Problem } from '../problem.ts'
+import { resourceNameProblems } from '../resource-names.ts'
+import type { TypeRule } from '../type-rules.ts'
+
+const DEFAULTS = ['default', 'defaultRequest']
+const AMOUNTS = ['max', 'min', ...DEFAULTS, 'maxLimitRequestRatio']
+
+const NAMES: Readonly<Record<string, string>> = {
+  ...{ min: 'min', max: 'max', default: 'default', defaultRequest: 'default request' },
+}
+/** What may not be more than what, and at which field that is said. */
+const ORDERS = [
+  { less: 'min', more: 'max', at: 'min' },
+  { less: 'min', more: 'defaultRequest', at: 'defaultRequest' },
+  { less: 'defaultRequest', more: 'max', at: 'defaultRequest' },
+  { less: 'defaultRequest', more: 'default', at: 'defaultRequest' },
+  { less: 'min', more: 'default', at: 'default' },
+  { less: 'default', more: 'max', at: 'default' },
+] as const
+
+/** Each type of objects has its limits in one place. */
+function rangeProblems({ limits }: JsonObject, at: string): readonly Problem[] {
+  const types = new Set<string>()
+  return objectsOf(limits).flatMap((item, index) => {
+    const type = textIn(item, 'type')
+    const isTwice = types.has(type)
+    types.add(type)
+    return isTwice ? [duplicate(`${at}.limits[${index}].type`, type)] : []
+  })
+}
+
+function itemProblems(item: JsonObject, at: string): readonly Problem[] {
+  const type = textIn(item, 'type')
+  // A pod uses what its containers do: nothing is filled in for it.
+  const barred = type === 'Pod' ? DEFAULTS : []
+  const fields = AMOUNTS.filter((field) => !barred.includes(field))
+  const names = new Set(fields.flatMap((field) => Object.keys(partOf(item, field))))
+  return [
+    ...fields.flatMap((field) => nameProblems(type, partOf(item, field), `${at}.${field}`)),
+    ...barred
+      .filter((field) => Object.keys(partOf(item, field)).length > 0)
+      .map((field) => forbidden(`${at}.${field}`, "may not be specified when `type` is 'Pod'")),
+    ...(type === 'PersistentVolumeClaim' ? storageProblems(item, at) : []),
+    ...[...names].flatMap((name) => [
+      ...(barred.length > 0 ? ORDERS.slice(0, 1) : ORDERS).flatMap((order) => {
+        return orderProblems(item, name, order, at)
+      }),
+      ...ratioProblems(item, name, at),
+    ]),
+  ]
+}
+
+function nameProblems(type: string, amounts: JsonObject, at: string): readonly Problem[] {
+  const place = type === 'Pod' || type === 'Container' ? 'containers' : 'anywhere'
+  return Object.keys(amounts).flatMap((name) => {
+    return resourceNameProblems(name, place).map((why) => invalidValue(`${at}[${name}]`, name, why))
+  })
+}
+
+function storageProblems(item: JsonObject, at: string): readonly Problem[] {
+  if (['min', 'max'].some((field) => 'storage' in partOf(item, field))) return []
+  const why = 'either minimum or maximum storage value is required, but neither was provided'
+  return [required(`${at}.limits`, why)]
+}
+
+function orderProblems(
+  item: JsonObject,
+  name: string,
+  { less, more, at: field }: (typeof ORDERS)[number],
+  at: string,
+): readonly Problem[] {
+  const [lower, upper] = [partOf(item, less)[name], partOf(item, more)[name]]
+  if (lower === undefined || upper === undefined || nanoOf(lower) <= nanoOf(upper)) return []
+  const limit = less === 'defaultRequest' && more === 'default' ? 'default limit' : NAMES[more]
+  const why = `${NAMES[less]} value ${textOf(lower)} is greater than ${limit} value ${textOf(upper)}`
+  // Of a default Kubernetes shows what it was compared with.
+  const shown = (field === less) === (field === 'default') ? upper : lower
+  return [invalidValue(`${at}.${field}[${name}]`, shown, why)]
+}
+
+/** How many times what he asks for somebody may use. */
+function ratioProblems(item: JsonObject, name: string, at: string): readonly Problem[] {
+  const ratio = partOf(item, 'maxLimitRequestRatio')[name]
+  if (ratio === undefined) return []
+  const place = `${at}.maxLimitRequestRatio[${name}]`
+  const [min, max] = [partOf(item, 'min')[name], partOf(item, 'max')[name]]
+  const most = Number(nanoOf(max ?? 1)) / Number(nanoOf(min ?? 0))
+  const isAbove =
+    min !== undefined && max !== undefined && Number(nanoOf(ratio)) / Number(NANO) > most
+  return [
+    ...(nanoOf(ratio) < NANO
+      ? [invalidValue(place, ratio, `ratio ${textOf(ratio)} is less than 1`)]
+      : []),
+    ...(isAbove
+      ? [
+          invalidValue(
+            place,
+            ratio,
+            `ratio ${textOf(ratio)} is greater than max/min = ${most.toFixed(6)}`,
+          ),
+        ]
+      : []),
+  ]
+}
+
+export const limitRules: Readonly<Record<string, TypeRule>> = {
+  'core.LimitRangeItem': itemProblems,
+  'core.LimitRangeSpec': rangeProblems,
+}

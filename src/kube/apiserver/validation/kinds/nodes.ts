@@ -1,0 +1,43 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { JsonObject } from '../../../../proto/index.ts'
+import { objectsOf, partOf, textIn, textsOf } from '../../../api/json.ts'
+import { familyProblems } from './addresses.ts'
+import { labelValueProblem } from '../names.ts'
+import { duplicate, forbidden, invalidValue, type Problem } from '../problem.ts'
+import type { TypeRule } from '../type-rules.ts'
+
+/** Kubernetes tells of taints as if they stood in the metadata. */
+function taintProblems(node: JsonObject): readonly Problem[] {
+  const known = new Set<string>()
+  return objectsOf(partOf(node, 'spec')['taints']).flatMap((taint, index) => {
+    const at = `metadata.taints[${index}]`
+    const name = `${textIn(taint, 'key')}:${textIn(taint, 'effect')}`
+    const isTwice = known.has(name)
+    known.add(name)
+    const wrong = labelValueProblem(textIn(taint, 'value'))
+    const why = 'taints must be unique by key and effect pair'
+    return [
+      ...(wrong === undefined ? [] : [invalidValue(`${at}.value`, taint['value'], wrong)]),
+      ...(isTwice ? [duplicate(at, taint, why)] : []),
+    ]
+  })
+}
+
+/** Its networks and its machine may be told late, but only once. */
+export function nodeIsKept(node: JsonObject, live: JsonObject): readonly Problem[] {
+  const [now, before] = [partOf(node, 'spec'), partOf(live, 'spec')]
+  const isKept = (name: string): boolean =>
+    !(name in before) || isDeepStrictEqual(now[name], before[name])
+  const moved = 'node updates may not change podCIDR except from "" to valid'
+  const other = `field cannot be ${'providerID' in now ? 'modified' : 'cleared'} once set`
+  return [
+    ...(isKept('podCIDRs') ? [] : [forbidden('spec.podCIDRs', moved)]),
+    ...(isKept('providerID') ? [] : [invalidValue('spec.providerID', null, other)]),
+  ]
+}
+
+export const nodeRules: Readonly<Record<string, TypeRule>> = {
+  'core.Node': taintProblems,
+  'core.NodeSpec': ({ podCIDRs }, at) =>
+    familyProblems(textsOf(podCIDRs), 'CIDR', `${at}.podCIDRs`),
+}

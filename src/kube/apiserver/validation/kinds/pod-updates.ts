@@ -1,0 +1,127 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
+import { objectsOf, partOf, textIn, withFields } from '../../../api/json.ts'
+import { forbidden, invalidValue, type Problem } from '../problem.ts'
+
+/** Of a pod that is there only few fields can change: what runs, runs as it was asked for. */
+export function podIsKept(pod: JsonObject, live: JsonObject): readonly Problem[] {
+  const [now, before] = [partOf(pod, 'spec'), partOf(live, 'spec')]
+  for (const list of ['containers', 'initContainers']) {
+    if (objectsOf(now[list]).length === objectsOf(before[list]).length) continue
+    return [forbidden(`spec.${list}`, 'pod updates may not add or remove containers')]
+  }
+  // Who holds it back may say where it goes once it is let go.
+  const isGated = objectsOf(before['schedulingGates']).length > 0
+  return [
+    ...deadlineProblems(now['activeDeadlineSeconds'], before['activeDeadlineSeconds']),
+    ...tolerationProblems(now, before),
+    ...gateProblems(now, before),
+    ...(isGated ? placeProblems(now, before) : []),
+    ...restProblems(now, before, isGated),
+  ]
+}
+
+/** It may come sooner. */
+function deadlineProblems(
+  now: JsonValue | undefined,
+  before: JsonValue | undefined,
+): readonly Problem[] {
+  if (before === undefined || (now !== undefined && Number(now) <= Number(before))) return []
+  const why =
+    now === undefined
+      ? 'must not update from a positive integer to nil value'
+      : 'must be less than or equal to previous value'
+  return [invalidValue('spec.activeDeadlineSeconds', now, why)]
+}
+
+function tolerationProblems(now: JsonObject, before: JsonObject): readonly Problem[] {
+  const timeless = ({ tolerations }: JsonObject): readonly JsonObject[] =>
+    objectsOf(tolerations).map((one) => withFields(one, { tolerationSeconds: undefined }))
+  const kept = timeless(now)
+  const isKept = timeless(before).every((one) => kept.some((two) => isDeepStrictEqual(one, two)))
+  const why = 'existing toleration can not be modified except its tolerationSeconds'
+  return isKept ? [] : [forbidden('spec.tolerations', why)]
+}
+
+function gateProblems(now: JsonObject, before: JsonObject): readonly Problem[] {
+  const known = new Set(objectsOf(before['schedulingGates']).map((gate) => textIn(gate, 'name')))
+  return objectsOf(now['schedulingGates']).flatMap((gate, at) => {
+    const name = textIn(gate, 'name')
+    if (known.has(name)) return []
+    const why = `only deletion is allowed, but found new scheduling gate '${name}'`
+    return [forbidden(`spec.schedulingGates[${at}].name`, why)]
+  })
+}
+
+/** Where a pod may go is narrowed down, never widened. */
+function placeProblems(now: JsonObject, before: JsonObject): readonly Problem[] {
+  const selector = partOf(now, 'nodeSelector')
+  const isKept = Object.entries(partOf(before, 'nodeSelector')).every(([key, value]) => {
+    return selector[key] === value
+  })
+  const why = 'only additions to spec.nodeSelector are allowed (no mutations or deletions)'
+  return [
+    ...(isKept ? [] : [invalidValue('spec.nodeSelector', selector, why)]),
+    ...termProblems(termsOf(now), termsOf(before)),
+  ]
+}
+
+function termsOf(spec: JsonObject): readonly JsonObject[] {
+  const affinity = partOf(partOf(spec, 'affinity'), 'nodeAffinity')
+  const needed = partOf(affinity, 'requiredDuringSchedulingIgnoredDuringExecution')
+  return objectsOf(needed['nodeSelectorTerms'])
+}
+
+function termProblems(
+  now: readonly JsonObject[],
+  before: readonly JsonObject[],
+): readonly Problem[] {
+  if (before.length === 0) return []
+  const needed = 'requiredDuringSchedulingIgnoredDuringExecution'
+  const place = `spec.affinity.nodeAffinity.${needed}.nodeSelectorTerms`
+  if (now.length !== before.length) {
+    const why = 'no additions/deletions to non-empty NodeSelectorTerms list are allowed'
+    return [invalidValue(place, now, why)]
+  }
+  const why = 'only additions are allowed (no mutations or deletions)'
+  return now.flatMap((term, at) => {
+    return onlyAdds(term, before[at] ?? {}) ? [] : [invalidValue(`${place}[${at}]`, term, why)]
+  })
+}
+
+/** Any term of an empty one would be more: that one fits no node. */
+function onlyAdds(now: JsonObject, before: JsonObject): boolean {
+  const lists = ['matchExpressions', 'matchFields'].map((name) => {
+    return [objectsOf(now[name]), objectsOf(before[name])] as const
+  })
+  if (lists.every(([, old]) => old.length === 0)) return lists.every(([all]) => all.length === 0)
+  return lists.every(([all, old]) => isDeepStrictEqual(all.slice(0, old.length), old))
+}
+
+function restProblems(now: JsonObject, before: JsonObject, isGated: boolean): readonly Problem[] {
+  if (isDeepStrictEqual(fixedSpec(now, before, isGated), fixedSpec(before, before, isGated))) {
+    return []
+  }
+  const why =
+    'pod updates may not change fields other than `spec.containers[*].image`,' +
+    '`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions ' +
+    'to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it ' +
+    'was previously negative)'
+  return [forbidden('spec', why)]
+}
+
+/** What stays as it is. */
+function fixedSpec(spec: JsonObject, before: JsonObject, isGated: boolean): JsonObject {
+  const imageless = (list: JsonValue | undefined): JsonValue =>
+    objectsOf(list).map((container) => ({ ...container, image: '' }))
+  const { terminationGracePeriodSeconds: grace } = spec
+  const isEnded = grace === 1 && Number(before['terminationGracePeriodSeconds']) < 0
+  const affinity = withFields(partOf(spec, 'affinity'), { nodeAffinity: undefined })
+  return withFields(spec, {
+    ...{ activeDeadlineSeconds: undefined, tolerations: undefined, schedulingGates: undefined },
+    ...(isEnded ? { terminationGracePeriodSeconds: before['terminationGracePeriodSeconds'] } : {}),
+    ...(isGated ? { nodeSelector: undefined, affinity } : {}),
+    containers: imageless(spec['containers']),
+    initContainers: imageless(spec['initContainers']),
+  })
+}

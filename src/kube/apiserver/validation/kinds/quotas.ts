@@ -1,0 +1,95 @@
+import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
+import { objectsOf, partOf, textIn, textOf } from '../../../api/json.ts'
+import { NANO, nanoOf } from '../../../api/quantity.ts'
+import { invalidValue, required, type Problem } from '../problem.ts'
+import { isInQuotas, isWhole, resourceNameProblems } from '../resource-names.ts'
+import type { TypeRule } from '../type-rules.ts'
+
+const OF_PODS = /^(pods|((limits|requests)\.)?(cpu|memory))$/
+/** What can be limited for a part of the objects alone, by what tells that part. */
+const IN_SCOPE: Readonly<Record<string, RegExp>> = {
+  BestEffort: /^pods$/,
+  NotBestEffort: OF_PODS,
+  Terminating: OF_PODS,
+  NotTerminating: OF_PODS,
+  PriorityClass: OF_PODS,
+  CrossNamespacePodAffinity: OF_PODS,
+  VolumeAttributesClass: /^(persistentvolumeclaims|requests\.storage)$/,
+}
+const OPPOSITES = [
+  ['BestEffort', 'NotBestEffort'],
+  ['Terminating', 'NotTerminating'],
+]
+const BY_VALUE = new Set(['PriorityClass', 'VolumeAttributesClass'])
+
+function quotaProblems(spec: JsonObject, at: string): readonly Problem[] {
+  const hard = partOf(spec, 'hard')
+  const { scopes } = spec
+  const names = Array.isArray(scopes) ? scopes.map(textOf) : []
+  return [
+    ...Object.entries(hard).flatMap(([name, value]) => hardProblems(name, value, `${at}.hard`)),
+    ...scopeProblems(names, hard).map((why) => invalidValue(`${at}.scopes`, scopes, why)),
+    ...selectorProblems(partOf(spec, 'scopeSelector'), hard, `${at}.scopeSelector`),
+  ]
+}
+
+function hardProblems(name: string, value: JsonValue, at: string): readonly Problem[] {
+  const place = `${at}[${name}]`
+  const isPart = isWhole(name) && nanoOf(value) % NANO !== 0n
+  return [
+    ...resourceNameProblems(name, 'quota').map((why) => invalidValue(place, name, why)),
+    ...(isPart ? [invalidValue(place, value, 'must be an integer')] : []),
+  ]
+}
+
+/** Why objects that are in all of these scopes cannot be held to those limits. */
+function scopeProblems(names: readonly string[], hard: JsonObject): readonly string[] {
+  const scopes = new Set(names)
+  const limited = Object.keys(hard).filter(isInQuotas)
+  const foreign = Object.entries(IN_SCOPE).filter(([scope, known]) => {
+    return scopes.has(scope) && !limited.every((name) => known.test(name))
+  })
+  const isNobody = OPPOSITES.some((pair) => pair.every((scope) => scopes.has(scope)))
+  return [
+    ...foreign.map(() => 'unsupported scope applied to resource'),
+    ...(isNobody ? ['conflicting scopes'] : []),
+  ]
+}
+
+function selectorProblems(selector: JsonObject, hard: JsonObject, at: string): readonly Problem[] {
+  const place = `${at}.matchExpressions`
+  const conditions = objectsOf(selector['matchExpressions'])
+  const scopes = conditions.map((one) => textIn(one, 'scopeName'))
+  return [
+    ...scopeProblems(scopes, hard).map((why) => invalidValue(place, selector, why)),
+    ...conditions.flatMap((condition) => conditionProblems(condition, place)),
+  ]
+}
+
+function conditionProblems(condition: JsonObject, at: string): readonly Problem[] {
+  const { operator, values } = condition
+  const isSome = Array.isArray(values) && values.length > 0
+  const isAsked = operator === 'In' || operator === 'NotIn'
+  const found: Problem[] = []
+  if (!BY_VALUE.has(textIn(condition, 'scopeName')) && operator !== 'Exists') {
+    const why =
+      "must be 'Exists' when scope is any of ResourceQuotaScopeTerminating, " +
+      'ResourceQuotaScopeNotTerminating, ResourceQuotaScopeBestEffort, ' +
+      'ResourceQuotaScopeNotBestEffort or ResourceQuotaScopeCrossNamespacePodAffinity'
+    found.push(invalidValue(`${at}.operator`, operator, why))
+  }
+  if (isAsked && !isSome) {
+    const why = "must be at least one value when `operator` is 'In' or 'NotIn' for scope selector"
+    found.push(required(`${at}.values`, why))
+  }
+  if (!isAsked && isSome) {
+    const why = "must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector"
+    found.push(invalidValue(`${at}.values`, values, why))
+  }
+  return found
+}
+
+/** What a quota may limit, and for which objects. */
+export const quotaRules: Readonly<Record<string, TypeRule>> = {
+  'core.ResourceQuotaSpec': quotaProblems,
+}

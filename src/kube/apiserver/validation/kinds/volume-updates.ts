@@ -1,0 +1,64 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
+import { entryOf, isObject, partOf, textOf, withFields } from '../../../api/json.ts'
+import { forbidden, invalidValue, type Problem } from '../problem.ts'
+import { sourcesOf } from './volumes.ts'
+
+/** Labels of nodes that are called otherwise by now. */
+const RENAMED: Readonly<Record<string, string>> = {
+  'beta.kubernetes.io/arch': 'kubernetes.io/arch',
+  'beta.kubernetes.io/instance-type': 'node.kubernetes.io/instance-type',
+  'beta.kubernetes.io/os': 'kubernetes.io/os',
+  'failure-domain.beta.kubernetes.io/region': 'topology.kubernetes.io/region',
+  'failure-domain.beta.kubernetes.io/zone': 'topology.kubernetes.io/zone',
+}
+
+/** What is written stays where it is: its volume cannot come from elsewhere, nor go. */
+export function volumeIsKept(volume: JsonObject, live: JsonObject): readonly Problem[] {
+  const [now, before] = [partOf(volume, 'spec'), partOf(live, 'spec')]
+  const { volumeMode: mode, nodeAffinity: place } = now
+  const known = before['nodeAffinity']
+  const isMoved =
+    known !== undefined && ![known, renamed(known)].some((one) => isDeepStrictEqual(place, one))
+  const source = 'spec.persistentvolumesource is immutable after creation'
+  const moved = 'field is immutable, except for updating from beta label to GA'
+  return [
+    ...(isDeepStrictEqual(sourcesOf(withoutNewSecret(now, before)), sourcesOf(before))
+      ? []
+      : [forbidden('spec.persistentvolumesource', source)]),
+    ...(mode === before['volumeMode']
+      ? []
+      : [invalidValue('volumeMode', mode, 'field is immutable')]),
+    ...(isMoved ? [invalidValue('nodeAffinity', place, moved)] : []),
+  ]
+}
+
+/** Who makes it larger may need a secret that nobody knew of when it was made. */
+function withoutNewSecret(now: JsonObject, before: JsonObject): JsonObject {
+  const { csi } = now
+  const name = 'controllerExpandSecretRef'
+  if (!isObject(csi) || partOf(before, 'csi')[name] !== undefined) return now
+  return { ...now, csi: withFields(csi, { [name]: undefined }) }
+}
+
+function renamed(affinity: JsonValue): JsonValue {
+  return JSON.parse(JSON.stringify(affinity), (name, value: JsonValue) => {
+    return name === 'key' ? (entryOf(RENAMED, textOf(value)) ?? value) : value
+  }) as JsonValue
+}
+
+/** A claim may grow once it is bound, and is told then which volume it has. */
+export function claimIsKept(claim: JsonObject, live: JsonObject): readonly Problem[] {
+  const isBound = partOf(live, 'status')['phase'] === 'Bound'
+  const fixed = (object: JsonObject): JsonObject => {
+    const { volumeName, resources, volumeAttributesClassName, ...spec } = partOf(object, 'spec')
+    const named = textOf(partOf(live, 'spec')['volumeName']) === '' ? '' : (volumeName ?? '')
+    const free = isBound ? {} : { resources, volumeAttributesClassName }
+    return { ...spec, ...free, volumeName: named } as JsonObject
+  }
+  if (isDeepStrictEqual(fixed(claim), fixed(live))) return []
+  const why =
+    'spec is immutable after creation except resources.requests and ' +
+    'volumeAttributesClassName for bound claims'
+  return [forbidden('spec', why)]
+}

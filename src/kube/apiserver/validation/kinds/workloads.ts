@@ -1,0 +1,125 @@
+import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
+import { isObject, objectsOf, partOf, textIn, textOf } from '../../../api/json.ts'
+import { labelsMatch } from '../../../api/label-selector.ts'
+import { nameOf } from '../../../api/metadata.ts'
+import { forbidden, invalidValue, required, unsupported, type Problem } from '../problem.ts'
+import type { TypeRule } from '../type-rules.ts'
+
+/** A controller finds its pods by labels, so those that it makes must have them. */
+function ownPods(kind: string): TypeRule {
+  return (spec, at) => {
+    const { selector } = spec
+    const template = partOf(spec, 'template')
+    const pod = partOf(template, 'spec')
+    const { labels } = partOf(template, 'metadata')
+    const found: Problem[] = []
+    if (isEmptySelector(selector)) {
+      const why = `empty selector is invalid for ${kind}`
+      found.push(invalidValue(`${at}.selector`, selector, why))
+    } else if (isObject(selector) && !labelsMatch(selector, labels)) {
+      const why = '`selector` does not match template `labels`'
+      found.push(invalidValue(`${at}.template.metadata.labels`, labels, why))
+    }
+    return [...found, ...alwaysProblems(pod, `${at}.template.spec`)]
+  }
+}
+
+/** What a controller keeps up must not end by itself. */
+function alwaysProblems(pod: JsonObject, at: string): readonly Problem[] {
+  const policy = textIn(pod, 'restartPolicy')
+  const isForEver = policy === '' || policy === 'Always'
+  return [
+    ...(isForEver ? [] : [unsupported(`${at}.restartPolicy`, policy, ['Always'])]),
+    ...(pod['activeDeadlineSeconds'] === undefined
+      ? []
+      : [forbidden(`${at}.activeDeadlineSeconds`, 'may not be set where pods are kept up')]),
+  ]
+}
+
+function isEmptySelector(selector: JsonValue | undefined): boolean {
+  if (!isObject(selector)) return false
+  return ['matchLabels', 'matchExpressions'].every((name) => {
+    return Object.keys(selector[name] ?? {}).length === 0
+  })
+}
+
+/** The spec of a stateful set with its pods as they are made: named by it, with its claims. */
+export function withMadePods(spec: JsonObject): JsonObject {
+  const template = partOf(spec, 'template')
+  const { hostname: _, subdomain: __, ...pod } = partOf(template, 'spec')
+  const claims = new Set(objectsOf(spec['volumeClaimTemplates']).map(nameOf))
+  const volumes = [
+    ...objectsOf(pod['volumes']).filter((one) => !claims.has(textIn(one, 'name'))),
+    ...[...claims].map((name) => ({ name, persistentVolumeClaim: { claimName: name } })),
+  ]
+  return { ...spec, template: { ...template, spec: { ...pod, volumes } } }
+}
+
+/** The oldest controller selects by labels alone. */
+function replicationProblems(spec: JsonObject, at: string): readonly Problem[] {
+  const selector = partOf(spec, 'selector')
+  if (Object.keys(selector).length === 0) return [required(`${at}.selector`)]
+  const { labels } = partOf(partOf(spec, 'template'), 'metadata')
+  if (labelsMatch({ matchLabels: selector }, labels)) return []
+  const why = '`selector` does not match template `labels`'
+  return [invalidValue(`${at}.template.metadata.labels`, labels, why)]
+}
+
+function rolloutProblems(rolling: JsonObject, at: string): readonly Problem[] {
+  const isNone = (value: JsonValue | undefined): boolean => Number.parseInt(textOf(value), 10) === 0
+  if (!isNone(rolling['maxUnavailable']) || !isNone(rolling['maxSurge'])) return []
+  const why = 'may not be 0 when `maxSurge` is 0'
+  return [invalidValue(`${at}.maxUnavailable`, rolling['maxUnavailable'], why)]
+}
+
+function strategyProblems({ type, rollingUpdate }: JsonObject, at: string): readonly Problem[] {
+  if (type !== 'Recreate' || !isObject(rollingUpdate)) return []
+  const why = "may not be specified when strategy `type` is 'Recreate'"
+  return [forbidden(`${at}.rollingUpdate`, why)]
+}
+
+/** Who is given up before he can be ready never gets there. */
+function patienceProblems(spec: JsonObject, at: string): readonly Problem[] {
+  const { progressDeadlineSeconds: patience, minReadySeconds: least = 0 } = spec
+  if (patience === undefined || Number(patience) > Number(least)) return []
+  const why = 'must be greater than minReadySeconds'
+  return [invalidValue(`${at}.progressDeadlineSeconds`, patience, why)]
+}
+
+/** How far it goes is for those alone that go by themselves. */
+function updateProblems({ type, rollingUpdate }: JsonObject, at: string): readonly Problem[] {
+  if (type !== 'OnDelete' || !isObject(rollingUpdate)) return []
+  const why = "only allowed for updateStrategy 'RollingUpdate'"
+  return [invalidValue(`${at}.rollingUpdate`, rollingUpdate, why)]
+}
+
+function surgeProblems({ maxSurge, maxUnavailable }: JsonObject, at: string): readonly Problem[] {
+  const [more, fewer] = [maxSurge, maxUnavailable].map((one) => Number.parseInt(textOf(one), 10))
+  if (more === 0 && fewer === 0) {
+    return [required(`${at}.maxUnavailable`, 'cannot be 0 when maxSurge is 0')]
+  }
+  if (!more || !fewer) return []
+  const why = 'may not be set when maxUnavailable is non-zero'
+  return [invalidValue(`${at}.maxSurge`, maxSurge, why)]
+}
+
+function budgetProblems(spec: JsonObject, at: string): readonly Problem[] {
+  if (spec['minAvailable'] === undefined || spec['maxUnavailable'] === undefined) return []
+  return [invalidValue(at, spec, 'minAvailable and maxUnavailable cannot be both set')]
+}
+
+export const workloadRules: Readonly<Record<string, TypeRule>> = {
+  'apps.DaemonSetSpec': ownPods('daemonset'),
+  'apps.DeploymentSpec': (spec, at) => [
+    ...ownPods('deployment')(spec, at),
+    ...patienceProblems(spec, at),
+  ],
+  'apps.ReplicaSetSpec': ownPods('deployment'),
+  'apps.StatefulSetSpec': ownPods('statefulset'),
+  'apps.DeploymentStrategy': strategyProblems,
+  'apps.RollingUpdateDaemonSet': surgeProblems,
+  'apps.RollingUpdateDeployment': rolloutProblems,
+  'apps.StatefulSetUpdateStrategy': updateProblems,
+  'core.ReplicationControllerSpec': replicationProblems,
+  'policy.PodDisruptionBudgetSpec': budgetProblems,
+}

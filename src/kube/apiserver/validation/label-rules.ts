@@ -1,0 +1,67 @@
+import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+import { isObject, partOf, textOf } from '../../api/json.ts'
+import { labelKeyProblem, labelValueProblem } from './names.ts'
+import { forbidden, invalidValue, required, tooLong, type Problem } from './problem.ts'
+import type { TypeRule } from './type-rules.ts'
+
+/** Of one object, keys and values together. */
+const ANNOTATION_BYTES_MAX = 256 << 10
+
+/** What is wrong with labels. */
+export function labelProblems(field: string, labels: JsonValue | undefined): readonly Problem[] {
+  return Object.entries(isObject(labels) ? labels : {}).flatMap(([key, value]) => {
+    const inKey = labelKeyProblem(key)
+    const inValue = labelValueProblem(textOf(value))
+    return [
+      ...(inKey === undefined ? [] : [invalidValue(field, key, inKey)]),
+      ...(inValue === undefined ? [] : [invalidValue(field, value, inValue)]),
+    ]
+  })
+}
+
+/** What is wrong with annotations; of their keys only the case is free. */
+export function annotationProblems(
+  field: string,
+  annotations: JsonValue | undefined,
+): readonly Problem[] {
+  const all = Object.entries(isObject(annotations) ? annotations : {})
+  const bytes = all.map(([key, value]) => Buffer.byteLength(key) + Buffer.byteLength(textOf(value)))
+  const isLong = bytes.reduce((sum, one) => sum + one, 0) > ANNOTATION_BYTES_MAX
+  const wrong = all.flatMap(([key]) => {
+    const problem = labelKeyProblem(key.toLowerCase())
+    return problem === undefined ? [] : [invalidValue(field, key, problem)]
+  })
+  return isLong ? [...wrong, tooLong(field, ANNOTATION_BYTES_MAX)] : wrong
+}
+
+function conditionProblems(condition: JsonObject, at: string): readonly Problem[] {
+  const { operator, values } = condition
+  const given = Array.isArray(values) ? (values as readonly JsonValue[]) : []
+  if (operator === 'In' || operator === 'NotIn') {
+    const why = "must be specified when `operator` is 'In' or 'NotIn'"
+    return given.length === 0 ? [required(`${at}.values`, why)] : []
+  }
+  if (operator === 'Gt' || operator === 'Lt') {
+    const why = "must be specified single value when `operator` is 'Lt' or 'Gt'"
+    return given.length === 1 ? [] : [required(`${at}.values`, why)]
+  }
+  const why = "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"
+  return given.length > 0 && textOf(operator).includes('Exist')
+    ? [forbidden(`${at}.values`, why)]
+    : []
+}
+
+function templateProblems(template: JsonObject, at: string): readonly Problem[] {
+  const { labels, annotations } = partOf(template, 'metadata')
+  return [
+    ...labelProblems(`${at}.labels`, labels),
+    ...annotationProblems(`${at}.annotations`, annotations),
+  ]
+}
+
+export const labelRules: Readonly<Record<string, TypeRule>> = {
+  'meta.LabelSelector': ({ matchLabels }, at) => labelProblems(`${at}.matchLabels`, matchLabels),
+  'meta.LabelSelectorRequirement': conditionProblems,
+  'core.NodeSelectorRequirement': conditionProblems,
+  'core.PodTemplateSpec': templateProblems,
+}

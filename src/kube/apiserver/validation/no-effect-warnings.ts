@@ -1,0 +1,67 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import { partOf } from '../../api/json.ts'
+import type { Kind } from '../../api/kinds.ts'
+import { metadataOf } from '../../api/metadata.ts'
+
+/** Kinds that are kept for others: nothing of ours acts on them yet. */
+const KINDS: Readonly<Record<string, readonly string[]>> = {
+  '': [
+    'LimitRange',
+    'PersistentVolume',
+    'PersistentVolumeClaim',
+    'ReplicationController',
+    'ResourceQuota',
+  ],
+  apps: ['DaemonSet', 'Deployment', 'ReplicaSet', 'StatefulSet'],
+  autoscaling: ['HorizontalPodAutoscaler'],
+  batch: ['CronJob', 'Job'],
+  'admissionregistration.k8s.io': [
+    'MutatingAdmissionPolicy',
+    'MutatingAdmissionPolicyBinding',
+    'MutatingWebhookConfiguration',
+    'ValidatingAdmissionPolicy',
+    'ValidatingAdmissionPolicyBinding',
+    'ValidatingWebhookConfiguration',
+  ],
+  'certificates.k8s.io': ['CertificateSigningRequest'],
+  'flowcontrol.apiserver.k8s.io': ['FlowSchema', 'PriorityLevelConfiguration'],
+  'networking.k8s.io': ['Ingress', 'NetworkPolicy'],
+  'node.k8s.io': ['RuntimeClass'],
+  'rbac.authorization.k8s.io': ['ClusterRole', 'ClusterRoleBinding', 'Role', 'RoleBinding'],
+  'resource.k8s.io': ['DeviceTaintRule', 'ResourceClaim', 'ResourceClaimTemplate'],
+  'scheduling.k8s.io': ['CompositePodGroup', 'PodGroup', 'PriorityClass', 'Workload'],
+  'storage.k8s.io': ['StorageClass', 'VolumeAttachment'],
+  'storagemigration.k8s.io': ['StorageVersionMigration'],
+}
+
+/** The same of what is said in objects of other kinds, by `apiVersion/Kind`. */
+const FEATURES: Readonly<Record<string, (object: JsonObject) => readonly string[]>> = {
+  'v1/Namespace': (namespace) =>
+    Object.keys(partOf(metadataOf(namespace), 'labels'))
+      .filter((key) => /^pod-security\.kubernetes\.io\/(enforce|audit|warn)$/.test(key))
+      .map((key) => `metadata.labels[${key}]`),
+  'v1/Pod': (pod) =>
+    ['priorityClassName', 'runtimeClassName']
+      .filter((name) => name in partOf(pod, 'spec'))
+      .map((name) => `spec.${name}`),
+  'v1/Secret': ({ type }) =>
+    type === 'kubernetes.io/service-account-token' ? [`type ${type}`] : [],
+  'v1/Service': (service) =>
+    partOf(service, 'spec')['type'] === 'LoadBalancer' ? ['spec.type LoadBalancer'] : [],
+}
+
+/** What whoever first asks for such a thing is told, since he would wait in vain or feel safe. */
+export function withoutEffect(
+  { apiVersion, group, kind }: Kind,
+  object: JsonObject,
+  before: JsonObject | undefined,
+): readonly string[] {
+  const idle = (one: JsonObject): readonly string[] =>
+    KINDS[group]?.includes(kind) === true
+      ? [kind]
+      : (FEATURES[`${apiVersion}/${kind}`]?.(one) ?? [])
+  const told = before === undefined ? [] : idle(before)
+  return idle(object)
+    .filter((what) => !told.includes(what))
+    .map((what) => `${what} has no effect yet, unless something of yours acts on it`)
+}

@@ -1,0 +1,171 @@
+import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+import { entryOf, isObject, objectsOf, partOf, textIn, textOf } from '../../api/json.ts'
+import { NANO, nanoOf } from '../../api/quantity.ts'
+
+/** What will hardly do what was meant, though it breaks no rule, in an object at the path `at`. */
+type Doubts = (object: JsonObject, at: string) => readonly string[]
+
+const OLD_LABELS: Readonly<Record<string, string>> = {
+  'app.kubernetes.io/created-by': 'deprecated since v1.9',
+  'beta.kubernetes.io/arch': 'deprecated since v1.14; use "kubernetes.io/arch" instead',
+  'beta.kubernetes.io/instance-type':
+    'deprecated since v1.17; use "node.kubernetes.io/instance-type" instead',
+  'beta.kubernetes.io/os': 'deprecated since v1.14; use "kubernetes.io/os" instead',
+  'failure-domain.beta.kubernetes.io/region':
+    'deprecated since v1.17; use "topology.kubernetes.io/region" instead',
+  'failure-domain.beta.kubernetes.io/zone':
+    'deprecated since v1.17; use "topology.kubernetes.io/zone" instead',
+  'node-role.kubernetes.io/master': 'use "node-role.kubernetes.io/control-plane" instead',
+}
+
+const OLD_VOLUMES: Readonly<Record<string, string>> = {
+  cephfs: 'deprecated in v1.28, non-functional in v1.31+',
+  flocker: 'deprecated in v1.22, non-functional in v1.25+',
+  gitRepo: 'deprecated in v1.11, and disabled by default in v1.33+',
+  glusterfs: 'deprecated in v1.25, non-functional in v1.26+',
+  photonPersistentDisk: 'deprecated in v1.11, non-functional in v1.16+',
+  quobyte: 'deprecated in v1.22, non-functional in v1.25+',
+  rbd: 'deprecated in v1.28, non-functional in v1.31+',
+  scaleIO: 'deprecated in v1.16, non-functional in v1.22+',
+  storageos: 'deprecated in v1.22, non-functional in v1.25+',
+}
+
+function podDoubts(spec: JsonObject, at: string): readonly string[] {
+  const labels = Object.keys(partOf(spec, 'nodeSelector')).flatMap((key) => {
+    const why = entryOf(OLD_LABELS, key)
+    return why === undefined ? [] : [`${at}.nodeSelector[${key}]: ${why}`]
+  })
+  const grace = `${at}.terminationGracePeriodSeconds: must be >= 0`
+  const isNegative = Number(spec['terminationGracePeriodSeconds'] ?? 0) < 0
+  return [
+    ...labels,
+    ...repeated(spec['hostAliases'], 'ip', `${at}.hostAliases`),
+    ...repeated(spec['imagePullSecrets'], 'name', `${at}.imagePullSecrets`),
+    ...portDoubts(spec, at),
+    ...(isNegative ? [`${grace}; negative values are invalid and will be treated as 1`] : []),
+  ]
+}
+
+function repeated(list: JsonValue | undefined, field: string, at: string): readonly string[] {
+  const seen = new Set<string>()
+  return objectsOf(list).flatMap((item, index) => {
+    const value = textIn(item, field)
+    const isKnown = seen.has(value)
+    seen.add(value)
+    return isKnown ? [`${at}[${index}].${field}: duplicate ${field} "${value}"`] : []
+  })
+}
+
+/** The containers of a pod share its ports and their names. */
+function portDoubts(spec: JsonObject, at: string): readonly string[] {
+  const ports = ['initContainers', 'containers'].flatMap((list) =>
+    objectsOf(spec[list]).flatMap((container, index) =>
+      objectsOf(container['ports']).map((port, which) => {
+        return { port, place: `${at}.${list}[${index}].ports[${which}]` }
+      }),
+    ),
+  )
+  return ports.flatMap(({ port, place }, index) => {
+    const others = ports.slice(0, index)
+    const name = textIn(port, 'name')
+    const named = others.find((other) => name !== '' && other.port['name'] === name)?.place
+    const use = 'services and probes that select ports by name will use'
+    return [
+      ...others.flatMap((other) => {
+        const how = overlap(port, other.port)
+        return how === undefined ? [] : [`${place}: ${how} port definition with ${other.place}`]
+      }),
+      ...(named === undefined
+        ? []
+        : [`${place}: duplicate port name "${name}" with ${named}, ${use} ${named}`]),
+    ]
+  })
+}
+
+/** How two ports are in each other's way: several of the node may lead to one of the pod. */
+function overlap(port: JsonObject, other: JsonObject): string | undefined {
+  const isSame = (name: string): boolean => textOf(port[name]) === textOf(other[name])
+  if (!isSame('containerPort') || !isSame('protocol')) return undefined
+  if (isSame('hostPort') && isSame('hostIP')) return 'duplicate'
+  if (port['hostPort'] === undefined || other['hostPort'] === undefined) return 'overlapping'
+  const isEverywhere = textIn(port, 'hostIP') === '' || textIn(other, 'hostIP') === ''
+  return isSame('hostPort') && isEverywhere ? 'dangerously ambiguous' : undefined
+}
+
+/** Of two variables with one name the first is lost, unless the second is made of it. */
+function containerDoubts(container: JsonObject, at: string): readonly string[] {
+  const seen = new Set<string>()
+  return objectsOf(container['env']).flatMap((variable, index) => {
+    const [name, value] = [textIn(variable, 'name'), textIn(variable, 'value')]
+    const isKnown = seen.has(name)
+    seen.add(name)
+    const own = `$(${name})`
+    if (!isKnown || (value.includes(own) && value !== own)) return []
+    const what = `hides previous definition of "${name}", which may be dropped when using apply`
+    return [`${at}.env[${index}]: ${what}`]
+  })
+}
+
+function amountDoubts(resources: JsonObject, at: string): readonly string[] {
+  return ['limits', 'requests'].flatMap((list) =>
+    Object.entries(partOf(resources, list)).flatMap(([name, value]) => {
+      const isBytes = ['ephemeral-storage', 'memory', 'storage'].includes(name)
+      if (!isBytes || nanoOf(value) % NANO === 0n) return []
+      const what = `fractional byte value "${textOf(value)}" is invalid, must be an integer`
+      return [`${at}.${list}[${name}]: ${what}`]
+    }),
+  )
+}
+
+function volumeDoubts(volume: JsonObject, at: string): readonly string[] {
+  return Object.entries(OLD_VOLUMES).flatMap(([name, why]) => {
+    return isObject(volume[name]) ? [`${at}.${name}: ${why}`] : []
+  })
+}
+
+/** Without a selector it is about no pod at all. */
+function selectorDoubts(object: JsonObject, at: string): readonly string[] {
+  if (isObject(object['labelSelector'])) return []
+  return [`${at}.labelSelector: a null labelSelector results in matching no pod`]
+}
+
+function serviceDoubts(spec: JsonObject): readonly string[] {
+  const { type, clusterIP, sessionAffinity = 'None' } = spec
+  const isHeadless = type === 'ClusterIP' && clusterIP === 'None'
+  const hasExternal = Array.isArray(spec['externalIPs']) && spec['externalIPs'].length > 0
+  const isElsewhere = type === 'ExternalName'
+  const found: readonly (readonly [isSo: boolean, what: string])[] = [
+    [
+      isHeadless && textIn(spec, 'loadBalancerIP') !== '',
+      'spec.loadBalancerIP is ignored for headless services',
+    ],
+    [isHeadless && hasExternal, 'spec.externalIPs is ignored for headless services'],
+    [
+      isHeadless && sessionAffinity !== 'None',
+      'spec.SessionAffinity is ignored for headless services',
+    ],
+    [
+      hasExternal && !isHeadless && !isElsewhere,
+      'spec.externalIPs is deprecated and may no longer be implemented in some clusters',
+    ],
+    [isElsewhere && hasExternal, 'spec.externalIPs is ignored when spec.type is "ExternalName"'],
+    [
+      !isElsewhere && textIn(spec, 'externalName') !== '',
+      'spec.externalName is ignored when spec.type is not "ExternalName"',
+    ],
+  ]
+  return found.flatMap(([isSo, what]) => (isSo ? [what] : []))
+}
+
+/** By `package.Type`. */
+export const typeDoubts: Readonly<Record<string, Doubts>> = {
+  'core.Container': containerDoubts,
+  'core.EphemeralContainer': containerDoubts,
+  'core.PodAffinityTerm': selectorDoubts,
+  'core.PodSpec': podDoubts,
+  'core.ResourceRequirements': amountDoubts,
+  'core.ServiceSpec': serviceDoubts,
+  'core.TopologySpreadConstraint': selectorDoubts,
+  'core.Volume': volumeDoubts,
+  'core.VolumeResourceRequirements': amountDoubts,
+}

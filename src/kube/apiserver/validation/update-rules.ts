@@ -1,0 +1,97 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+import { isObject, partOf } from '../../api/json.ts'
+import type { Kind } from '../../api/kinds.ts'
+import { nodeIsKept } from './kinds/nodes.ts'
+import { podIsKept } from './kinds/pod-updates.ts'
+import { forbidden, invalidValue, type Problem } from './problem.ts'
+import { serviceChangeProblems } from './kinds/services.ts'
+import { claimIsKept, volumeIsKept } from './kinds/volume-updates.ts'
+
+/** What a kind forbids of a change. */
+type ChangeRule = (object: JsonObject, live: JsonObject) => readonly Problem[]
+
+/** Fields that stay as an object was made with them, by `group/Kind`. */
+const KEPT: Readonly<Record<string, readonly string[]>> = {
+  '/ResourceQuota': ['spec.scopes'],
+  '/Secret': ['type'],
+  'apps/ControllerRevision': ['data'],
+  'apps/DaemonSet': ['spec.selector'],
+  'apps/Deployment': ['spec.selector'],
+  'apps/ReplicaSet': ['spec.selector'],
+  'apps/StatefulSet': [
+    ...['spec.selector', 'spec.volumeClaimTemplates', 'spec.serviceName'],
+    'spec.podManagementPolicy',
+  ],
+  'apiextensions.k8s.io/CustomResourceDefinition': [
+    ...['spec.group', 'spec.scope', 'spec.names.kind', 'spec.names.plural'],
+  ],
+  'batch/Job': [
+    ...['spec.selector', 'spec.template', 'spec.completionMode', 'spec.podFailurePolicy'],
+    ...['spec.backoffLimitPerIndex', 'spec.managedBy', 'spec.successPolicy'],
+  ],
+  'discovery.k8s.io/EndpointSlice': ['addressType'],
+  'networking.k8s.io/IngressClass': ['spec.controller'],
+  'networking.k8s.io/IPAddress': ['spec.parentRef'],
+  'node.k8s.io/RuntimeClass': ['handler'],
+  'rbac.authorization.k8s.io/ClusterRoleBinding': ['roleRef'],
+  'rbac.authorization.k8s.io/RoleBinding': ['roleRef'],
+  'scheduling.k8s.io/PriorityClass': ['preemptionPolicy'],
+  'storage.k8s.io/CSIDriver': ['spec.attachRequired', 'spec.volumeLifecycleModes'],
+  'storage.k8s.io/StorageClass': [
+    ...['parameters', 'provisioner', 'reclaimPolicy', 'volumeBindingMode'],
+  ],
+  'storage.k8s.io/VolumeAttachment': ['spec'],
+}
+
+const RULES: Readonly<Record<string, ChangeRule>> = {
+  '/ConfigMap': dataIsKept,
+  '/Secret': dataIsKept,
+  '/Node': nodeIsKept,
+  '/PersistentVolume': volumeIsKept,
+  '/PersistentVolumeClaim': claimIsKept,
+  '/Pod': podIsKept,
+  '/Service': serviceChangeProblems,
+  'batch/Job': completionsAreKept,
+  'scheduling.k8s.io/PriorityClass': (object, live) =>
+    object['value'] === live['value']
+      ? []
+      : [forbidden('value', 'may not be changed in an update.')],
+}
+
+/** All that is wrong with the change of an object that is there. */
+export function changeProblems(
+  { group, kind }: Kind,
+  object: JsonObject,
+  live: JsonObject,
+): readonly Problem[] {
+  const name = `${group}/${kind}`
+  const kept = (KEPT[name] ?? []).flatMap((path) => {
+    const value = valueAt(object, path)
+    if (isDeepStrictEqual(value, valueAt(live, path))) return []
+    return [invalidValue(path, value, 'field is immutable')]
+  })
+  return [...kept, ...(RULES[name]?.(object, live) ?? [])]
+}
+
+function valueAt(object: JsonObject, path: string): JsonValue | undefined {
+  let value: JsonValue | undefined = object
+  for (const step of path.split('.')) value = isObject(value) ? value[step] : undefined
+  return value
+}
+
+/** Once it is said to be immutable, its data stays, and so does that word. */
+function dataIsKept(object: JsonObject, live: JsonObject): readonly Problem[] {
+  if (live['immutable'] !== true) return []
+  return ['immutable', 'data', 'binaryData']
+    .filter((name) => !isDeepStrictEqual(object[name], live[name]))
+    .map((name) => forbidden(name, 'field is immutable when `immutable` is set'))
+}
+
+/** A job whose pods have numbers may have more of them, if they run side by side. */
+function completionsAreKept(job: JsonObject, live: JsonObject): readonly Problem[] {
+  const { completions, parallelism, completionMode } = partOf(job, 'spec')
+  if (isDeepStrictEqual(completions, partOf(live, 'spec')['completions'])) return []
+  if (completionMode === 'Indexed' && completions === parallelism) return []
+  return [invalidValue('spec.completions', completions, 'field is immutable')]
+}

@@ -1,0 +1,96 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import { objectsOf, textIn } from '../../api/json.ts'
+import type { Kind } from '../../api/kinds.ts'
+import { typeSchema } from '../../api/types.ts'
+import { changeProblems } from './update-rules.ts'
+import { annotationProblems, labelProblems } from './label-rules.ts'
+import { finalizersOf, metadataOf } from '../../api/metadata.ts'
+import { labelKeyProblem, nameProblem } from './names.ts'
+import { forbidden, invalidIf, invalidValue, required, type Problem } from './problem.ts'
+import { statusProblems } from './status-rules.ts'
+import { typeProblems } from './type-problems.ts'
+
+const STANDARD_FINALIZERS = new Set(['foregroundDeletion', 'kubernetes', 'orphan'])
+
+/** All that is wrong with an object, or with its change from `live`. */
+export function validate(
+  kind: Kind,
+  object: JsonObject,
+  live: JsonObject | undefined,
+): readonly Problem[] {
+  return [
+    ...metadataProblems(kind, object),
+    ...typeProblems(kind.schema(), object),
+    ...statusProblems(kind, object, live),
+    ...(live === undefined ? [] : changeProblems(kind, object, live)),
+    ...(live === undefined ? [] : lateFinalizerProblems(object, live)),
+  ]
+}
+
+/** Who has not asked to be waited for by then may come too late. */
+function lateFinalizerProblems(object: JsonObject, live: JsonObject): readonly Problem[] {
+  if (metadataOf(live)['deletionTimestamp'] === undefined) return []
+  const before = finalizersOf(live)
+  const late = finalizersOf(object).filter((one) => !before.includes(one))
+  if (late.length === 0) return []
+  const names = late.toSorted().map((one) => JSON.stringify(one))
+  const why =
+    'no new finalizers can be added if the object is being deleted, ' +
+    `found new finalizers []string{${names.join(', ')}}`
+  return [forbidden('metadata.finalizers', why)]
+}
+
+/** Definitions, what they add, and who else serves a part: held by anybody, under any name. */
+function isExtension(kind: Kind): boolean {
+  return 'definition' in kind || /^api(extensions|registration)\./.test(kind.group)
+}
+
+function finalizerProblems(object: JsonObject): readonly Problem[] {
+  const why = 'name is neither a standard finalizer name nor is it fully qualified'
+  return finalizersOf(object).flatMap((name, at) => {
+    const isKnown = name.includes('/') || STANDARD_FINALIZERS.has(name)
+    return isKnown ? [] : [invalidValue(`metadata.finalizers[${at}]`, name, why)]
+  })
+}
+
+/** Of two who adopt an object one must fail; and its own dependents either stay or go. */
+function ownershipProblems(object: JsonObject): readonly Problem[] {
+  const found: Problem[] = []
+  const owners = objectsOf(metadataOf(object)['ownerReferences'])
+  const controllers = owners
+    .filter(({ controller }) => controller === true)
+    .map((owner) => `${textIn(owner, 'kind')}/${textIn(owner, 'name')}`)
+  if (controllers.length > 1) {
+    const why =
+      'Only one reference can have Controller set to true. ' +
+      `Found "true" in references for ${controllers.join(' and ')}`
+    found.push(invalidValue('metadata.ownerReferences', owners, why))
+  }
+  const finalizers = finalizersOf(object)
+  if (finalizers.includes('orphan') && finalizers.includes('foregroundDeletion')) {
+    const why = 'finalizer orphan and foregroundDeletion cannot be both set'
+    found.push(invalidValue('metadata.finalizers', finalizers, why))
+  }
+  return found
+}
+
+function metadataProblems(kind: Kind, object: JsonObject): readonly Problem[] {
+  const metadata = metadataOf(object)
+  const name = textIn(metadata, 'name')
+  if (name === '') return [required('metadata.name', 'name or generateName is required')]
+  const why = nameProblem(kind, name)
+  const owner = typeSchema('meta.v1.OwnerReference')
+  return [
+    ...(why === undefined ? [] : [invalidValue('metadata.name', name, why)]),
+    ...labelProblems('metadata.labels', metadata['labels']),
+    ...annotationProblems('metadata.annotations', metadata['annotations']),
+    ...finalizersOf(object).flatMap((one) =>
+      invalidIf('metadata.finalizers', one, labelKeyProblem(one)),
+    ),
+    ...(isExtension(kind) ? [] : finalizerProblems(object)),
+    ...ownershipProblems(object),
+    ...objectsOf(metadata['ownerReferences']).flatMap((reference, at) => {
+      return typeProblems(owner, reference, `metadata.ownerReferences[${at}]`)
+    }),
+  ]
+}

@@ -1,0 +1,141 @@
+import type { JsonValue } from '../../../proto/index.ts'
+import { textOf } from '../../api/json.ts'
+import { parseQuantity } from '../../api/quantity.ts'
+import { labelKeyProblem, subdomainProblem } from './names.ts'
+
+/** Why a value will not do; undefined when it will. */
+export type ValueRule = (value: JsonValue) => string | undefined
+
+const PORT_MAX = 65_535
+const INT_MAX = 2_147_483_647
+
+export function between(least: number, most: number): ValueRule {
+  const why = `must be between ${least} and ${most}, inclusive`
+  return (value) => (Number(value) >= least && Number(value) <= most ? undefined : why)
+}
+
+export function atLeast(least: number): ValueRule {
+  const why = `must be greater than or equal to ${least}`
+  return (value) => (Number(value) >= least ? undefined : why)
+}
+
+export const portNumber = between(1, PORT_MAX)
+export const positiveInt = between(1, INT_MAX)
+
+/** A rule for texts. */
+export function text(rule: (text: string) => string | undefined): ValueRule {
+  return (value) => (typeof value === 'string' && value !== '' ? rule(value) : undefined)
+}
+
+/** The name that a container gives a port. */
+export function portNameProblem(name: string): string | undefined {
+  if (name.length > 15) return 'must be no more than 15 characters'
+  if (!/^[-a-z0-9]+$/.test(name)) {
+    return 'must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)'
+  }
+  if (!/[a-z]/.test(name)) return 'must contain at least one letter (a-z)'
+  if (name.includes('--')) return 'must not contain consecutive hyphens'
+  return /^-|-$/.test(name) ? 'must not begin or end with a hyphen' : undefined
+}
+
+/** A port by its number, or by the name that a container gives it. */
+export const portOrName: ValueRule = (value) =>
+  typeof value === 'string' ? portNameProblem(value) : portNumber(value)
+
+export function variableNameProblem(name: string): string | undefined {
+  // All that can be printed, but for what ends the name.
+  return /^[ -<>-~]+$/.test(name)
+    ? undefined
+    : 'a valid environment variable name must consist only of printable ASCII characters ' +
+        "other than '='"
+}
+
+export function headerNameProblem(name: string): string | undefined {
+  return /^[-A-Za-z0-9]+$/.test(name)
+    ? undefined
+    : "a valid HTTP header must consist of alphanumeric characters or '-' (e.g. 'X-Header-Name', " +
+        "regex used for validation is '[-A-Za-z0-9]+')"
+}
+
+/** The name of an entry of a ConfigMap or Secret: it may become a file. */
+export function dataKeyProblem(key: string): string | undefined {
+  if (key.length > 253) return 'must be no more than 253 characters'
+  if (!/^[-._a-zA-Z0-9]+$/.test(key)) {
+    return (
+      "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. " +
+      "'key.name',  or 'KEY_NAME',  or 'key-name', regex used for validation is " +
+      "'[-._a-zA-Z0-9]+')"
+    )
+  }
+  if (key === '.' || key === '..') return `must not be '${key}'`
+  return key.startsWith('..') ? "must not start with '..'" : undefined
+}
+
+/** A place below a folder, which nobody is to leave. */
+export function innerPathProblem(path: string): string | undefined {
+  if (path.startsWith('/')) return 'must be a relative path'
+  return path.split('/').includes('..') ? "must not contain '..'" : undefined
+}
+
+/** The same of a file beside those that the node keeps for itself. */
+export function ownPathProblem(path: string): string | undefined {
+  return innerPathProblem(path) ?? (path.startsWith('..') ? "must not start with '..'" : undefined)
+}
+
+/** A number, or a share of what there is. */
+export const countOrAnyPercent: ValueRule = (value) => {
+  if (typeof value !== 'string') return atLeast(0)(value)
+  if (!/^[0-9]+%$/.test(value)) {
+    return (
+      "a valid percent string must be a numeric string followed by an ending '%' (e.g. '1%',  or " +
+      "'93%', regex used for validation is '[0-9]+%')"
+    )
+  }
+  return undefined
+}
+
+/** The same where it cannot be more than all. */
+export const countOrPercent: ValueRule = (value) => {
+  const isMore = typeof value === 'string' && Number.parseInt(value, 10) > 100
+  return countOrAnyPercent(value) ?? (isMore ? 'must not be greater than 100%' : undefined)
+}
+
+/** An amount of which there cannot be less than nothing. */
+export const amount: ValueRule = (value) => {
+  const quantity = parseQuantity(textOf(value))
+  return quantity !== undefined && quantity.nano < 0n
+    ? 'must be greater than or equal to 0'
+    : undefined
+}
+
+/** What amounts are limited for: what Kubernetes has, or something of another's. */
+export function limitTypeProblem(type: string): string | undefined {
+  const isKnown = type.includes('/') || ['Container', 'PersistentVolumeClaim', 'Pod'].includes(type)
+  const why = isKnown ? undefined : 'must be a standard limit type or fully qualified'
+  return labelKeyProblem(type) ?? why
+}
+
+/** Who does something, as `example.com/controller`. */
+export function domainPathProblem(name: string): string | undefined {
+  const [, domain] = /^([^/]+)\/./.exec(name) ?? []
+  return domain === undefined
+    ? 'must be a domain-prefixed path (such as "acme.io/foo")'
+    : subdomainProblem(domain)
+}
+
+export function apiVersionProblem(name: string): string | undefined {
+  return /^([^/]*\/)?[^/]+$/.test(name) ? undefined : 'must be <group>/<version> or <version>'
+}
+
+/** A name of the IANA's, as `Europe/Berlin`. */
+export function timeZoneProblem(name: string): string | undefined {
+  if (name.toLowerCase() === 'local') {
+    return 'timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones'
+  }
+  try {
+    Intl.DateTimeFormat('en', { timeZone: name })
+    return undefined
+  } catch {
+    return `unknown time zone ${name}`
+  }
+}

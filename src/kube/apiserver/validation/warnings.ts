@@ -1,0 +1,63 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import { entryOf, isObject } from '../../api/json.ts'
+import type { Kind } from '../../api/kinds.ts'
+import type { TypeSchema } from '../../api/schema.ts'
+import { typeDoubts } from './type-warnings.ts'
+import { metadataOf, nameOf } from '../../api/metadata.ts'
+import { labelProblem } from './names.ts'
+import { rulesOf, valuesOf } from './type-problems.ts'
+import { withoutEffect } from './no-effect-warnings.ts'
+
+/** Kinds that something better has taken the place of, by `apiVersion Kind`. */
+const OUTLIVED: Readonly<Record<string, string>> = {
+  'v1 ComponentStatus': 'deprecated in v1.19+',
+  'v1 Endpoints': 'deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice',
+}
+
+/** What whoever asks for a kind is told, however he does. */
+export function kindWarnings({ apiVersion, kind }: Kind): readonly string[] {
+  const name = `${apiVersion} ${kind}`
+  const why = entryOf(OUTLIVED, name)
+  return why === undefined ? [] : [`${name} is ${why}`]
+}
+
+/** What names its pods after itself. */
+const PARENTS = new Set(['CronJob', 'Deployment', 'Job', 'ReplicaSet', 'ReplicationController'])
+
+/** What the writer of an object is told of it; `before` is the version in whose place it is. */
+export function warningsOf(
+  kind: Kind,
+  object: JsonObject,
+  before: JsonObject | undefined,
+): readonly string[] {
+  const doubts = (): readonly string[] => typeWarnings(kind.schema(), object)
+  const idle = withoutEffect(kind, object, before)
+  if (before === undefined) return [...nameWarnings(kind, object), ...doubts(), ...idle]
+  // Programs write pods all the time, and what is wanted of others is seldom written.
+  const { generation } = metadataOf(object)
+  const isAsked = generation === undefined || generation !== metadataOf(before)['generation']
+  return isAsked && kind.kind !== 'Pod' ? [...doubts(), ...idle] : idle
+}
+
+function nameWarnings({ kind }: Kind, object: JsonObject): readonly string[] {
+  if (kind !== 'Pod' && !PARENTS.has(kind)) return []
+  const why = labelProblem(nameOf(object))
+  if (why === undefined) return []
+  const where = kind === 'Pod' ? "the Pod's hostname" : 'Pod names and hostnames'
+  const what = `this is used in ${where}, which can result in surprising behavior`
+  return [`metadata.name: ${what}; a DNS label is recommended: [${why}]`]
+}
+
+function typeWarnings(type: TypeSchema, object: JsonObject, at = ''): readonly string[] {
+  const own = typeDoubts[rulesOf(type)]?.(object, at) ?? []
+  const parts = [...type.byName.values()].flatMap((field) => {
+    const value = object[field.name]
+    const { object: partType } = field
+    if (value === undefined || partType === undefined) return []
+    const place = at === '' ? field.name : `${at}.${field.name}`
+    return valuesOf(field, value, place).flatMap(([where, one]) => {
+      return isObject(one) ? typeWarnings(partType(), one, where) : []
+    })
+  })
+  return [...own, ...parts]
+}

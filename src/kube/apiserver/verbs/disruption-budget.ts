@@ -1,0 +1,96 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import { labelsMatch } from '../../api/label-selector.ts'
+import { metadataOf, nameOf } from '../../api/metadata.ts'
+import { partOf, textIn, textOf } from '../../api/json.ts'
+import { builtInKinds, type Kind } from '../../api/kinds.ts'
+import { ApiError } from '../api-error.ts'
+import { isTrue } from '../tables/cells.ts'
+import { timeIn, type World } from '../context.ts'
+import { changeObject, type WriteTarget } from './write-object.ts'
+
+const RETRY_SECONDS = 10
+/** Pods that nobody counts on any more, or not yet. */
+const IDLE = new Set(['Succeeded', 'Failed', 'Pending'])
+
+let kind: Kind | undefined
+
+/**
+ * Takes an eviction from the budget that protects a pod; false where it counts for none. Throws
+ * `ApiError` while the pod is needed where it is.
+ */
+export async function spendBudget(
+  world: World,
+  pod: JsonObject,
+  { writer, isDryRun }: Pick<WriteTarget, 'writer' | 'isDryRun'>,
+): Promise<boolean> {
+  const isGoing = metadataOf(pod)['deletionTimestamp'] !== undefined
+  if (isGoing || IDLE.has(textIn(partOf(pod, 'status'), 'phase'))) return false
+  // Whoever has just made a budget relies on it.
+  await world.main.registry.latest()
+  const [found, another] = budgetsOf(world, pod)
+  if (found === undefined) return false
+  if (another !== undefined) {
+    const why = 'which the eviction subresource does not support.'
+    throw new ApiError('InternalError', `This pod has more than one PodDisruptionBudget, ${why}`)
+  }
+  if (isSpare(pod, found.budget)) return false
+  kind ??= builtInKinds().find((one) => one.kind === 'PodDisruptionBudget')
+  if (kind === undefined) throw new Error('there is a kind for budgets')
+  const name = nameOf(found.budget)
+  const target = { kind, storedAs: kind, path: found.path, name, subresource: 'status' }
+  const time = timeIn(world, 0)
+  const next = (budget: JsonObject): JsonObject => spent(budget, nameOf(pod), time)
+  await changeObject(world.main.store, { ...target, writer, isDryRun }, undefined, next)
+  return true
+}
+
+function budgetsOf(
+  { main }: World,
+  pod: JsonObject,
+): readonly { readonly path: string; readonly budget: JsonObject }[] {
+  const { labels, namespace } = metadataOf(pod)
+  const found: { path: string; budget: JsonObject }[] = []
+  const prefix = `poddisruptionbudgets/${textOf(namespace)}/`
+  main.registry.index.visit({ prefix }, ({ stored }) => {
+    const budget = stored.read()
+    if (labelsMatch(partOf(budget, 'spec')['selector'], labels)) {
+      found.push({ path: stored.path, budget })
+    }
+    return true
+  })
+  return found
+}
+
+/** A pod that is not ready counts for nothing, where the budget is content without it. */
+function isSpare(pod: JsonObject, budget: JsonObject): boolean {
+  if (isTrue(pod, 'Ready')) return false
+  if (partOf(budget, 'spec')['unhealthyPodEvictionPolicy'] === 'AlwaysAllow') return true
+  const { currentHealthy = 0, desiredHealthy = 0 } = partOf(budget, 'status')
+  return Number(desiredHealthy) > 0 && Number(currentHealthy) >= Number(desiredHealthy)
+}
+
+/** The budget with one disruption less. Throws `ApiError` when it allows none. */
+function spent(budget: JsonObject, pod: string, time: string): JsonObject {
+  const status = partOf(budget, 'status')
+  const name = nameOf(budget)
+  const generation = Number(metadataOf(budget)['generation'] ?? 0)
+  if (Number(status['observedGeneration'] ?? 0) < generation) {
+    const why = `The disruption budget ${name} is still being processed by the server.`
+    throw refused(why, RETRY_SECONDS)
+  }
+  const allowed = Number(status['disruptionsAllowed'] ?? 0)
+  if (allowed <= 0) {
+    const { desiredHealthy = 0, currentHealthy = 0 } = status
+    const needs = `needs ${textOf(desiredHealthy)} healthy pods and has ${textOf(currentHealthy)} currently`
+    throw refused(`The disruption budget ${name} ${needs}`, 0)
+  }
+  const disruptedPods = { ...partOf(status, 'disruptedPods'), [pod]: time }
+  return { ...budget, status: { ...status, disruptionsAllowed: allowed - 1, disruptedPods } }
+}
+
+function refused(why: string, retryAfterSeconds: number): ApiError {
+  const message = "Cannot evict pod as it would violate the pod's disruption budget."
+  const causes = [{ reason: 'DisruptionBudget', message: why }]
+  const retry = retryAfterSeconds === 0 ? {} : { retryAfterSeconds }
+  return new ApiError('TooManyRequests', message, { causes, ...retry })
+}

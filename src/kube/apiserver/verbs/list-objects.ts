@@ -1,0 +1,178 @@
+import {
+  CompactedError,
+  ClientError,
+  between,
+  prefix,
+  type RangeResult,
+} from '../../../client/index.ts'
+import type { ObjectPlace } from '../storage/object-place.ts'
+import type { Registry } from '../storage/registry.ts'
+import { isSelected, isUnconditional, type Selection } from '../storage/selection.ts'
+import type { StoredObject } from '../storage/stored-object.ts'
+import { indexedObject } from '../storage/stored-value.ts'
+import { ApiError } from '../api-error.ts'
+import { readContinue, writeContinue } from './continue-token.ts'
+
+/** What a list asks for. */
+export interface ListOptions {
+  readonly selection: Selection
+  /** 0: all. */
+  readonly limit: number
+  /** From an earlier page. */
+  readonly continued: string
+  /** Empty: the latest; `0`: whatever is at hand. */
+  readonly resourceVersion: string
+  readonly match: string
+}
+
+/** Some objects as they stood at one revision. */
+export interface Listed {
+  readonly revision: number
+  readonly objects: readonly StoredObject[]
+  /** For the next page; empty when this is the last. */
+  readonly next: string
+  readonly remaining: number | undefined
+}
+
+/** How long somebody waits for a revision that this server has not seen yet. */
+const FUTURE_MS = 3000
+/** Few enough that a store has them at hand, and many enough that a call is worth its while. */
+const PAGE = 500
+const MATCHES = ['Exact', 'NotOlderThan']
+
+/** Answers a list. Throws `ApiError`. */
+export async function listObjects(source: ObjectPlace, options: ListOptions): Promise<Listed> {
+  const { selection, limit, continued, resourceVersion, match } = options
+  checkVersionMatch(options)
+  const { registry } = source
+  if (continued !== '') {
+    const { revision, start } = readContinue(continued, selection.prefix)
+    if (revision < 0) {
+      // The rest of a list whose beginning is forgotten, for whom that is better than nothing.
+      await registry.latest()
+      return listNow(registry, options, registry.revision, start)
+    }
+    await waitFor(registry, revision)
+    return registry.isUnchanged(selection.prefix, revision)
+      ? listNow(registry, options, revision, start)
+      : listAt(source, options, revision, start)
+  }
+  const asked = readVersion(resourceVersion)
+  if (resourceVersion === '') await registry.latest()
+  else await waitFor(registry, asked)
+  // Pages of a version that was named have always been of that version.
+  const isExact = match === 'Exact' || (match === '' && limit > 0)
+  if (isExact && asked > 0 && !registry.isUnchanged(selection.prefix, asked)) {
+    return listAt(source, options, asked, selection.prefix)
+  }
+  return listNow(registry, options, isExact ? asked || registry.revision : registry.revision)
+}
+
+/** Throws `ApiError` for what contradicts itself. */
+function checkVersionMatch({ match, continued, resourceVersion }: ListOptions): void {
+  if (continued !== '' && resourceVersion !== '' && resourceVersion !== '0') {
+    const message = 'specifying resource version is not allowed when using continue'
+    throw new ApiError('BadRequest', message)
+  }
+  if (match === '') return
+  const isForbidden = 'Forbidden: resourceVersionMatch is forbidden'
+  const rules: readonly (readonly [isBroken: boolean, text: string])[] = [
+    [
+      !MATCHES.includes(match),
+      `Unsupported value: "${match}": supported values: ${MATCHES.join()}`,
+    ],
+    [continued !== '', `${isForbidden} when continue is provided`],
+    [resourceVersion === '', `${isForbidden} unless resourceVersion is provided`],
+    [match === 'Exact' && resourceVersion === '0', `${isForbidden} as Exact for version "0"`],
+  ]
+  const broken = rules.find(([isBroken]) => isBroken)
+  if (broken !== undefined) throw new ApiError('Invalid', `resourceVersionMatch: ${broken[1]}`)
+}
+
+/** Waits for a revision that another server may have told of. Throws `ApiError` when none comes. */
+export async function waitFor(registry: Registry, revision: number): Promise<void> {
+  // Before anything is loaded, nothing is at hand.
+  if (await registry.reachedWithin(Math.max(revision, 1), FUTURE_MS)) return
+  const message = `Too large resource version: ${revision}, current: ${registry.revision}`
+  const causes = [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }]
+  throw new ApiError('Timeout', message, { causes, retryAfterSeconds: 1 })
+}
+
+function listNow(
+  { index, counts }: Registry,
+  { selection, limit }: ListOptions,
+  revision: number,
+  from = selection.prefix,
+): Listed {
+  const objects: StoredObject[] = []
+  let end: string | undefined
+  counts.visited += index.select(selection, from, ({ stored }) => {
+    if (limit > 0 && objects.length === limit) end = stored.path
+    else objects.push(stored)
+    return end === undefined
+  })
+  counts.returned += objects.length
+  if (end === undefined) return { revision, objects, next: '', remaining: undefined }
+  const remaining = isUnconditional(selection) ? index.count(selection.prefix, end) : undefined
+  return { revision, objects, next: writeContinue(revision, selection.prefix, end), remaining }
+}
+
+/** A list as it was, from the store's history. */
+async function listAt(
+  { client, root }: ObjectPlace,
+  { selection, limit }: ListOptions,
+  revision: number,
+  from: string,
+): Promise<Listed> {
+  const objects: StoredObject[] = []
+  const { rangeEnd } = prefix(root + selection.prefix)
+  const isAll = isUnconditional(selection)
+  // Of those that are read, conditions may leave few.
+  const page = isAll && limit > 0 ? limit + 1 : PAGE
+  for (let start: string | undefined = from; start !== undefined;) {
+    const { kvs, more, count }: RangeResult = await client
+      .range(between(root + start, rangeEnd), { revision, limit: page })
+      .catch((error: unknown) => {
+        throw isGone(error) ? pageExpired(selection, from) : error
+      })
+    for (const [at, kv] of kvs.entries()) {
+      const path = kv.keyText.slice(root.length)
+      const found = indexedObject(path, kv)
+      if (!isSelected(selection, found)) continue
+      if (limit > 0 && objects.length === limit) {
+        const next = writeContinue(revision, selection.prefix, path)
+        return { revision, objects, next, remaining: isAll ? count - at : undefined }
+      }
+      objects.push(found.stored)
+    }
+    const last = kvs.at(-1)
+    start = more && last !== undefined ? `${last.keyText.slice(root.length)}\0` : undefined
+  }
+  return { revision, objects, next: '', remaining: undefined }
+}
+
+function isGone(error: unknown): boolean {
+  if (error instanceof CompactedError) return true
+  return error instanceof ClientError && error.message.includes('compacted')
+}
+
+/** The history that a list needs is gone: it begins anew, or goes on with what is there now. */
+function pageExpired({ prefix: home }: Selection, from: string): ApiError {
+  if (from === home) {
+    return new ApiError('Expired', 'The resourceVersion for the provided list is too old.')
+  }
+  const message =
+    'The provided continue parameter is too old to display a consistent list result. ' +
+    'You can start a new list without the continue parameter, or use the continue token in this ' +
+    'response to retrieve the remainder of the results. Continuing with the provided token ' +
+    'results in an inconsistent list - objects that were created, modified, or deleted between ' +
+    'the time the first chunk was returned and now may show up in the list.'
+  return new ApiError('Expired', message, undefined, { continue: writeContinue(-1, home, from) })
+}
+
+/** A `resourceVersion` of a request. Throws `ApiError`. */
+export function readVersion(text: string): number {
+  const version = text === '' ? 0 : Number(text)
+  if (Number.isSafeInteger(version) && version >= 0) return version
+  throw new ApiError('BadRequest', `invalid resource version "${text}"`)
+}

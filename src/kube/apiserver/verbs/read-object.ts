@@ -1,0 +1,114 @@
+import { errorText } from '../../../base/index.ts'
+import type { JsonObject } from '../../../proto/index.ts'
+import { canonicalObject } from '../../api/canonical.ts'
+import { MalformedObjectError } from '../../api/errors.ts'
+import { parseJson } from '../../api/nesting.ts'
+import { decodeObject, openEnvelope } from '../../api/protobuf/protobuf.ts'
+import type { TypeSchema } from '../../api/schema.ts'
+import { ApiError } from '../api-error.ts'
+import type { Encoding } from '../http/negotiate.ts'
+import { parseJsonStrictly, parseYaml, parseYamlStrictly } from '../http/parse-body.ts'
+import { isObject, textOf } from '../../api/json.ts'
+
+/** What becomes of fields that are unknown or stand twice. */
+export type FieldValidation = 'Ignore' | 'Warn' | 'Strict'
+
+/** What the server expects in a body. */
+export interface Expected {
+  readonly apiVersion: string
+  readonly kind: string
+  readonly schema: TypeSchema
+  /** Every group takes it under its own version too. */
+  readonly anyVersion?: boolean
+}
+
+/** An object of a request, and what its writer should hear of. */
+export interface ReadObject {
+  readonly object: JsonObject
+  readonly warnings: readonly string[]
+}
+
+/**
+ * Reads a body that should hold an object, or with `isPart` what is stated of one. Throws
+ * `ApiError`.
+ */
+export function readObject(
+  body: Buffer,
+  encoding: Encoding,
+  expected: Expected,
+  validation: FieldValidation,
+  isPart = false,
+): ReadObject {
+  const { value, doubles } = parseBody(body, encoding, expected, validation !== 'Ignore')
+  checkKind(value, expected)
+  return checkFields(value, expected, validation, { isPart, doubles })
+}
+
+/**
+ * An object in canonical form, with what its writer should hear of the fields that it lost. Throws
+ * `ApiError` where a value is none of its field, or by `Strict` for a field that nobody knows.
+ */
+export function checkFields(
+  value: JsonObject,
+  expected: Expected,
+  validation: FieldValidation,
+  { isPart = false, doubles = [] }: { isPart?: boolean; doubles?: readonly string[] } = {},
+): ReadObject {
+  const { apiVersion, kind, schema } = expected
+  const problems = doubles.map((path) => `duplicate field "${path}"`)
+  const unknown =
+    validation === 'Ignore'
+      ? undefined
+      : (path: string): unknown => problems.push(`unknown field "${path}"`)
+  try {
+    const object = canonicalObject(schema, { ...value, apiVersion, kind }, { unknown, isPart })
+    if (validation !== 'Strict' || problems.length === 0) return { object, warnings: problems }
+  } catch (error) {
+    throw unreadable(expected, error)
+  }
+  throw unreadable(expected, `strict decoding error: ${problems.join(', ')}`)
+}
+
+const PARSERS = { json: parseJson, yaml: parseYaml }
+
+function parseBody(
+  body: Buffer,
+  encoding: Encoding,
+  expected: Expected,
+  isStrict: boolean,
+): { readonly value: JsonObject; readonly doubles: readonly string[] } {
+  try {
+    if (encoding === 'protobuf') {
+      return { value: decodeObject(expected.schema, openEnvelope(body)), doubles: [] }
+    }
+    const text = body.toString()
+    const parse = encoding === 'yaml' ? parseYamlStrictly : parseJsonStrictly
+    const { value, doubles } = isStrict
+      ? parse(text)
+      : { value: PARSERS[encoding](text), doubles: [] }
+    if (!isObject(value)) throw new MalformedObjectError('the body holds no object')
+    return { value, doubles }
+  } catch (error) {
+    throw unreadable(expected, error)
+  }
+}
+
+function checkKind(value: JsonObject, expected: Expected): void {
+  const { apiVersion = expected.apiVersion, kind = expected.kind } = value
+  const isVersion = expected.anyVersion === true || apiVersion === expected.apiVersion
+  if (isVersion && kind === expected.kind) return
+  const given = `${textOf(apiVersion)}, Kind=${textOf(kind)}`
+  const wanted = `${expected.apiVersion}, Kind=${expected.kind}`
+  throw new ApiError(
+    'BadRequest',
+    `the object provided is unrecognized (must be of type ${expected.kind}): ` +
+      `got ${given}, where ${wanted} is expected`,
+  )
+}
+
+function unreadable({ apiVersion, kind }: Expected, problem: unknown): ApiError {
+  const version = apiVersion.split('/').at(-1) ?? ''
+  const what = `${kind} in version "${version}" cannot be handled as a ${kind}`
+  const why = typeof problem === 'string' ? problem : errorText(problem)
+  return new ApiError('BadRequest', `${what}: ${why}`)
+}

@@ -1,0 +1,58 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import { metadataOf } from '../../api/metadata.ts'
+import { invalidValue } from '../validation/problem.ts'
+import type { ObjectAccess } from '../storage/object-store.ts'
+import { ApiError, invalid, notFound } from '../api-error.ts'
+import {
+  changeObject,
+  checkIdentity,
+  createObject,
+  type Admitted,
+  type WriteTarget,
+  type Written,
+} from './write-object.ts'
+
+/** Built-in kinds whose objects are made by an update where they are not there. */
+const MADE = new Set([
+  ...['ClusterRole', 'ClusterRoleBinding', 'Endpoints', 'Event', 'Lease', 'LeaseCandidate'],
+  ...['LimitRange', 'Role', 'RoleBinding', 'RuntimeClass', 'Service'],
+])
+
+/** Those that are replaced only by who says what he has seen, as a definition's objects are. */
+const GUARDED = new Set([
+  ...['ClusterTrustBundle', 'CompositePodGroup', 'CSIDriver', 'CSINode', 'CSIStorageCapacity'],
+  ...['CustomResourceDefinition', 'Eviction', 'EvictionRequest', 'Lease', 'LeaseCandidate'],
+  ...['MutatingAdmissionPolicy', 'MutatingAdmissionPolicyBinding', 'MutatingWebhookConfiguration'],
+  ...['PodCertificateRequest', 'PodDisruptionBudget', 'PodGroup', 'ResourcePoolStatusRequest'],
+  ...['RuntimeClass', 'StorageVersion', 'StorageVersionMigration', 'ValidatingAdmissionPolicy'],
+  ...['ValidatingAdmissionPolicyBinding', 'ValidatingWebhookConfiguration', 'VolumeAttachment'],
+  'Workload',
+])
+
+/** Puts an object in the place of what is there, or for some kinds of none. Throws `ApiError`. */
+export async function replaceObject(
+  store: ObjectAccess,
+  target: WriteTarget,
+  given: JsonObject,
+  admit: (object: JsonObject) => Promise<Admitted>,
+): Promise<Written> {
+  const { kind, name, path, subresource } = target
+  const isCustom = 'definition' in kind
+  const stored = await store.read(path)
+  if (stored === undefined) {
+    if (isCustom || subresource !== '' || !MADE.has(kind.kind)) throw notFound(kind, name)
+    // Who names a uid means an object that is gone.
+    checkIdentity(kind, name, {}, given)
+    try {
+      return await createObject(store, target, given, admit)
+    } catch (error) {
+      // Where somebody else was faster, it is an update after all.
+      if (!(error instanceof ApiError) || error.code !== 'AlreadyExists') throw error
+    }
+  }
+  if ((isCustom || GUARDED.has(kind.kind)) && metadataOf(given)['resourceVersion'] === undefined) {
+    const why = 'must be specified for an update'
+    throw invalid(kind, name, [invalidValue('metadata.resourceVersion', 0, why)])
+  }
+  return changeObject(store, target, stored, () => given)
+}

@@ -1,0 +1,41 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import { metadataOf, withMetadata } from '../../api/metadata.ts'
+import { kindSchema } from '../../api/kind-schema.ts'
+import { textIn } from '../../api/json.ts'
+import { ApiError } from '../api-error.ts'
+import { validationOf, type Call } from '../http/request.ts'
+import { readContentType } from '../http/negotiate.ts'
+import { readObject, type Expected, type ReadObject } from './read-object.ts'
+
+/** The object in the body of a call. Throws `ApiError`. */
+export async function givenObject(call: Call): Promise<ReadObject> {
+  const body = await call.body()
+  const encoding = readContentType(call.request.headers['content-type'])
+  return readObject(body, encoding, expected(call), validationOf(call))
+}
+
+/** What kind it must be: a subresource may have one of its own. */
+export function expected({ kind, target }: Call): Expected {
+  const served = kind.subresources.find(({ name }) => name === target.subresource) ?? kind
+  const schema = kindSchema(served.apiVersion, served.kind) ?? kind.schema()
+  return { apiVersion: served.apiVersion, kind: served.kind, schema }
+}
+
+/** The object of a path has the name in it. Throws `ApiError`. */
+export function checkName({ target: { name } }: Call, given: string): void {
+  if (given === name) return
+  const message = `the name of the object (${given}) does not match the name on the URL (${name})`
+  throw new ApiError('BadRequest', message)
+}
+
+/** An object is in the namespace of its path; where that has one, it must not say another. */
+export function inNamespace({ target }: Call, object: JsonObject): JsonObject {
+  const given = textIn(metadataOf(object), 'namespace')
+  if (given !== '' && target.namespace !== '' && given !== target.namespace) {
+    const message =
+      'the namespace of the provided object does not match the namespace sent on the request'
+    throw new ApiError('BadRequest', message)
+  }
+  const namespace = target.namespace === '' ? undefined : target.namespace
+  return withMetadata(object, { namespace })
+}

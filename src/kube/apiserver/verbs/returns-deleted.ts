@@ -1,0 +1,20 @@
+import type { Kind } from '../../api/kinds.ts'
+
+/** By their groups; the first is the core. */
+const GIVEN_BACK = new Set([
+  ...['/pods', '/podtemplates', '/resourcequotas', '/serviceaccounts', '/services'],
+  ...['/persistentvolumeclaims', '/persistentvolumes'],
+  ...['storage.k8s.io/csidrivers', 'storage.k8s.io/csinodes', 'storage.k8s.io/storageclasses'],
+  ...['storage.k8s.io/volumeattachments', 'storage.k8s.io/volumeattributesclasses'],
+  ...['resource.k8s.io/deviceclasses', 'resource.k8s.io/devicetaintrules'],
+  ...['resource.k8s.io/resourceclaims', 'resource.k8s.io/resourceclaimtemplates'],
+  'resource.k8s.io/resourceslices',
+])
+
+/**
+ * Whether who deletes such an object gets it back once more. Of others he gets a `Status`, and a
+ * client with types reads the one or the other.
+ */
+export function isGivenBack({ group, plural }: Kind): boolean {
+  return GIVEN_BACK.has(`${group}/${plural}`)
+}

@@ -1,0 +1,98 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import type { Authorizer, Deed } from '../authz/authorize.ts'
+import { ISSUER, type ServiceAccountTokens } from '../authn/tokens.ts'
+import type { User } from '../authn/user.ts'
+import { isObject, partOf, textIn, textsOf } from '../../api/json.ts'
+
+/** Who asks, and what his question is answered by. */
+export interface Asker {
+  readonly user: User
+  readonly allows: Authorizer
+  readonly tokens: ServiceAccountTokens
+}
+
+/** Answers a question that is asked as an object and never stored. */
+type Review = (asked: JsonObject, asker: Asker) => JsonObject | Promise<JsonObject>
+
+const ALL = { apiGroups: ['*'], resources: ['*'], verbs: ['*'] }
+const ANY: Deed = {
+  ...{ type: 'resource', verb: '*', group: '*', resource: '*', subresource: '' },
+  ...{ namespace: '', name: '' },
+}
+const REVIEWS = ['selfsubjectreviews', 'selfsubjectaccessreviews', 'selfsubjectrulesreviews']
+const OF_ALL = {
+  resourceRules: [
+    {
+      apiGroups: ['authentication.k8s.io', 'authorization.k8s.io'],
+      resources: REVIEWS,
+      verbs: ['create'],
+    },
+  ],
+  nonResourceRules: [
+    {
+      nonResourceURLs: ['/api', '/api/*', '/apis', '/apis/*', '/openapi/*', '/version'],
+      verbs: ['get'],
+    },
+  ],
+}
+
+function deedIn(spec: JsonObject): Deed {
+  const path = partOf(spec, 'nonResourceAttributes')
+  if (isObject(spec['nonResourceAttributes'])) {
+    return { type: 'path', verb: textIn(path, 'verb'), path: textIn(path, 'path') }
+  }
+  const asked = partOf(spec, 'resourceAttributes')
+  const text = (name: string): string => textIn(asked, name)
+  return {
+    ...{ type: 'resource', verb: text('verb'), group: text('group'), resource: text('resource') },
+    ...{ subresource: text('subresource'), namespace: text('namespace'), name: text('name') },
+  }
+}
+
+function access(allowed: boolean): JsonObject {
+  return allowed ? { allowed } : { allowed, reason: 'only system:masters are let in yet' }
+}
+
+const another: Review = (asked, { allows }) => {
+  const spec = partOf(asked, 'spec')
+  const user = { name: textIn(spec, 'user'), groups: textsOf(spec['groups']) }
+  return { ...asked, status: access(allows(user, deedIn(spec))) }
+}
+
+/** By kind. */
+export const reviews: Readonly<Record<string, Review>> = {
+  SelfSubjectReview: (asked, { user }) => ({ ...asked, status: { userInfo: userInfo(user) } }),
+  SelfSubjectAccessReview: (asked, { user, allows }) => {
+    return { ...asked, status: access(allows(user, deedIn(partOf(asked, 'spec')))) }
+  },
+  SelfSubjectRulesReview: (asked, { user, allows }) => {
+    const rules = allows(user, ANY)
+      ? { resourceRules: [ALL], nonResourceRules: [{ nonResourceURLs: ['*'], verbs: ['*'] }] }
+      : OF_ALL
+    return { ...asked, status: { ...rules, incomplete: false } }
+  },
+  SubjectAccessReview: another,
+  LocalSubjectAccessReview: another,
+  TokenReview: async (asked, { tokens }) => {
+    const spec = partOf(asked, 'spec')
+    const audiences = textsOf(spec['audiences'])
+    const known = await tokens.read(
+      textIn(spec, 'token'),
+      audiences.length === 0 ? [ISSUER] : audiences,
+    )
+    const status =
+      known === undefined
+        ? { authenticated: false, error: 'invalid bearer token' }
+        : { authenticated: true, user: userInfo(known.user), audiences: known.audiences }
+    return { ...asked, status }
+  },
+}
+
+function userInfo({ name, uid = '', groups, extra }: User): JsonObject {
+  return {
+    username: name,
+    ...(uid === '' ? {} : { uid }),
+    groups,
+    ...(extra === undefined ? {} : { extra }),
+  }
+}

@@ -1,0 +1,176 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import { admitNew } from '../admission/lifecycle.ts'
+import { admitServiceAccount } from '../admission/service-account.ts'
+import { metadataOf, nameOf, withMetadata } from '../../api/metadata.ts'
+import { viewOf } from '../registry/subresources.ts'
+import { warningsOf } from '../validation/warnings.ts'
+import { convertObject } from '../../api/convert.ts'
+import { partOf } from '../../api/json.ts'
+import { roundedNumbers } from '../../api/rounded-numbers.ts'
+import { objectAnswer, type Answer } from '../http/response.ts'
+import { ApiError, notFound } from '../api-error.ts'
+import { numberIn, pathOf, selectionOf, validationOf, type Call } from '../http/request.ts'
+import { checkName, expected, givenObject, inNamespace } from './request-object.ts'
+import { generatedName } from './generate-name.ts'
+import { listAnswer } from './list-response.ts'
+import { readVersion, waitFor } from './list-objects.ts'
+import { readPatch, readPatchType } from './patch-object.ts'
+import { checkFields, readObject } from './read-object.ts'
+import { replaceObject } from './replace-object.ts'
+import {
+  answered,
+  birth,
+  listConverted,
+  writeTarget,
+  writtenAnswer,
+  type Outcome,
+  type World,
+} from '../context.ts'
+import {
+  applyObject,
+  changeObject,
+  createObject,
+  type Admitted,
+  type Written,
+} from './write-object.ts'
+
+/** One object. */
+export async function get(world: World, call: Call): Promise<Outcome> {
+  const { kind, target, query } = call
+  const version = query.get('resourceVersion') ?? ''
+  const path = pathOf(call)
+  if (version !== '') await waitFor(world.registry, readVersion(version))
+  const isAtHand = version === '0' && world.convert === undefined
+  const known = isAtHand ? world.registry.index.get(path)?.stored : undefined
+  const stored = known ?? (await world.store.read(path))
+  if (stored === undefined) throw notFound(kind, target.name)
+  return answered(writtenAnswer(world, call, convertObject(stored.read(), kind), false))
+}
+
+/** Many objects. */
+export async function list(world: World, call: Call): Promise<Outcome> {
+  const { kind, query, form } = call
+  const listed = await listConverted(world, kind, {
+    selection: selectionOf(call),
+    limit: numberIn(query, 'limit', 0),
+    continued: query.get('continue') ?? '',
+    resourceVersion: query.get('resourceVersion') ?? '',
+    match: query.get('resourceVersionMatch') ?? '',
+  })
+  return answered(
+    await listAnswer(kind, listed, form, world.clock.wallTime(), () => world.registry.turn()),
+  )
+}
+
+/** A new object, named by its writer or, where he says how a name begins, by the server. */
+export async function create(world: World, call: Call): Promise<Outcome> {
+  const { kind } = call
+  const { object, warnings } = await givenObject(call)
+  const { generateName } = metadataOf(object)
+  const given = nameOf(object)
+  const isNamed = given !== '' || typeof generateName !== 'string'
+  const name = isNamed ? given : generatedName(world.random, generateName)
+  const named = inNamespace(call, withMetadata(object, { name }))
+  const written = await createObject(
+    world.store,
+    { ...writeTarget(world, call), name, path: pathOf(call, name) },
+    named,
+    admission(world, call),
+  )
+  const answer = objectAnswer(201, kind, written.object, call.form, world.clock.wallTime())
+  return told(call, answer, written, warnings)
+}
+
+/** An answer, with what its writer is told of the object beside that which was found in reading. */
+function told(
+  { kind, target }: Call,
+  answer: Answer,
+  { object, before }: Written,
+  warnings: readonly string[],
+): Outcome {
+  const own = target.subresource === '' ? warningsOf(kind, object, before) : []
+  return { answer, warnings: [...warnings, ...own, ...roundedNumbers(object)] }
+}
+
+/**
+ * Gives a new object what it needs, where its namespace and its definition take one. Asked again it
+ * does not trust what it knows of them. Rejects with `ApiError`.
+ */
+function admission(world: World, call: Call): (object: JsonObject) => Promise<Admitted> {
+  let isOutdated = false
+  return async (object) => {
+    const admitting = await admitNew(world.main, call, isOutdated)
+    const account = await admitServiceAccount(world.main, call, object)
+    isOutdated = true
+    // No condition spans two stores.
+    const within = world.client === world.main.client ? admitting : []
+    return { ...birth(world), within, account, user: call.user }
+  }
+}
+
+/** The whole object anew. */
+export async function update(world: World, call: Call): Promise<Outcome> {
+  const { object, warnings } = await givenObject(call)
+  checkName(call, nameOf(object))
+  const target = writeTarget(world, call)
+  const whole = inNamespace(call, object)
+  const view = viewOf(call.kind, call.target.subresource)
+  const written =
+    view === undefined
+      ? await replaceObject(world.store, target, whole, admission(world, call))
+      : await changeObject(world.store, target, undefined, (live) => view.write(live, whole))
+  const answer = writtenAnswer(world, call, written.object, written.before === undefined)
+  return told(call, answer, written, warnings)
+}
+
+/** A part of the object, in any of the four ways. */
+export async function patch(world: World, call: Call): Promise<Outcome> {
+  const { kind, query, request } = call
+  const type = readPatchType(kind, request.headers['content-type'])
+  const body = await call.body()
+  const target = writeTarget(world, call)
+  if (type !== 'apply') return change(world, call, readPatch(kind, type, body))
+  if (query.get('fieldManager') === null) {
+    throw new ApiError('BadRequest', 'fieldManager is required for apply patch')
+  }
+  const { object, warnings } = readObject(body, 'yaml', expected(call), validationOf(call), true)
+  const force = query.get('force') === 'true'
+  if (metadataOf(object)['managedFields'] !== undefined) {
+    throw new ApiError('BadRequest', 'metadata.managedFields must be nil')
+  }
+  checkName(call, nameOf(object) || call.target.name)
+  const stated = ofWhole(call, object)
+  const config = inNamespace(call, withMetadata(stated, { name: call.target.name }))
+  const written = await applyObject(world.store, target, config, force, admission(world, call))
+  const answer = writtenAnswer(world, call, written.object, written.before === undefined)
+  return told(call, answer, written, warnings)
+}
+
+/** What is applied to a view of an object, as it is said of the object itself. */
+function ofWhole({ kind, target }: Call, config: JsonObject): JsonObject {
+  const view = viewOf(kind, target.subresource)
+  if (view === undefined) return config
+  const bare = { apiVersion: kind.apiVersion, kind: kind.kind }
+  return partOf(config, 'spec')['replicas'] === undefined ? bare : view.write(bare, config)
+}
+
+/** Makes a change to an object, or to the view of it that a subresource is. */
+async function change(
+  world: World,
+  call: Call,
+  patch: (live: JsonObject) => JsonObject,
+): Promise<Outcome> {
+  const view = viewOf(call.kind, call.target.subresource)
+  const validation = validationOf(call)
+  let warnings: readonly string[] = []
+  const changed = (seen: JsonObject): JsonObject => {
+    const read = checkFields(patch(seen), expected(call), validation)
+    warnings = read.warnings
+    checkName(call, nameOf(read.object) || call.target.name)
+    return inNamespace(call, read.object)
+  }
+  const next = (live: JsonObject): JsonObject =>
+    view === undefined ? changed(live) : view.write(live, changed(view.read(live)))
+  const written = await changeObject(world.store, writeTarget(world, call), undefined, next)
+  return told(call, writtenAnswer(world, call, written.object, false), written, warnings)
+}

@@ -1,0 +1,82 @@
+import type { Clock } from '../../../../base/index.ts'
+import type { Registry } from '../../storage/registry.ts'
+import type { StoredObject } from '../../storage/stored-object.ts'
+import { waitFor } from '../list-objects.ts'
+import { Waker } from './waker.ts'
+import { stateOf, WatchFeed, type Told } from './watch-feed.ts'
+import type { WatchOptions } from './watch-options.ts'
+
+/** Where a watcher's events go. */
+export interface WatchSink {
+  readonly tell: (told: Told) => void
+  /** He has not taken the last ones yet. */
+  readonly isFull: () => boolean
+  readonly onDrain: (listener: () => void) => void
+  readonly onClose: (listener: () => void) => void
+}
+
+/** Objects as the watcher wants to see them. Rejects with `ApiError`. */
+export type InVersion = (objects: readonly StoredObject[]) => Promise<readonly StoredObject[]>
+
+const BOOKMARK_MS = 60_000
+/** The last bookmark comes so long before the end: the next watch begins there. */
+const LAST_BOOKMARK_MS = 2000
+
+/** Tells of objects until the time is over or the watcher leaves. Throws `ApiError`. */
+export async function watchObjects(
+  registry: Registry,
+  clock: Clock,
+  options: WatchOptions,
+  sink: WatchSink,
+  inVersion?: InVersion,
+): Promise<void> {
+  const { selection, from, wantsBookmarks, timeoutMs } = options
+  const waker = new Waker()
+  sink.onClose(() => waker.end())
+  sink.onDrain(() => waker.wake())
+  const end = clock.now() + timeoutMs
+  const ending = clock.after(timeoutMs, () => waker.end())
+  let isBookmarkDue = false
+  const nextBookmark = () =>
+    clock.after(Math.min(BOOKMARK_MS, end - LAST_BOOKMARK_MS - clock.now()), () => {
+      isBookmarkDue = true
+      waker.wake()
+    })
+  let forget = (): void => {}
+  let bookmarking = wantsBookmarks ? nextBookmark() : undefined
+  try {
+    if (from === undefined) await registry.latest()
+    else await waitFor(registry, from)
+    // All at once: they are remembered when they are told one by one.
+    if (inVersion !== undefined && options.sendsState) {
+      await inVersion(stateOf(registry, selection))
+    }
+    const feed = new WatchFeed(registry, options)
+    forget = registry.listen(selection.prefix, () => waker.wake())
+    const next = (): Told | undefined => {
+      if (sink.isFull()) return undefined
+      const told = feed.next()
+      if (told !== undefined || !isBookmarkDue) return told
+      isBookmarkDue = false
+      if (end - clock.now() > LAST_BOOKMARK_MS) bookmarking = nextBookmark()
+      return feed.bookmark()
+    }
+    await waker.run(() => {
+      for (let told = next(); told !== undefined; told = next()) {
+        if (inVersion !== undefined) return converted(told, inVersion).then(sink.tell)
+        sink.tell(told)
+      }
+      return undefined
+    })
+  } finally {
+    forget()
+    ending.cancel()
+    bookmarking?.cancel()
+  }
+}
+
+async function converted(told: Told, inVersion: InVersion): Promise<Told> {
+  if (told.type === 'BOOKMARK') return told
+  const [stored = told.stored] = await inVersion([told.stored])
+  return { ...told, stored }
+}

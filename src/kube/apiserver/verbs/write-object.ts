@@ -1,0 +1,277 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import { applyConfig, noteUpdate, saysTheSame, type Writer } from '../merge/apply/apply.ts'
+import { conflictCauses, conflictText } from '../merge/apply/conflicts.ts'
+import { rootPlace } from '../merge/apply/place.ts'
+import { repeatedItems } from '../merge/apply/repeated-items.ts'
+import {
+  contentFinalizersOf,
+  finalizersOf,
+  metadataOf,
+  uidOf,
+  withMetadata,
+} from '../../api/metadata.ts'
+import {
+  draftNew,
+  finishNew,
+  heardPart,
+  prepareNew,
+  prepareNext,
+  type Birth,
+} from '../registry/prepare.ts'
+import { validate } from '../validation/validate.ts'
+import { canonicalObject } from '../../api/canonical.ts'
+import { convertObject } from '../../api/convert.ts'
+import type { CustomKind } from '../crd/custom-kinds.ts'
+import { defaultProblems } from '../crd/default-rules.ts'
+import { customProblems } from '../crd/validate-custom.ts'
+import type { Kind } from '../../api/kinds.ts'
+import type { ObjectAccess } from '../storage/object-store.ts'
+import { textToStore, type StoredObject } from '../storage/stored-object.ts'
+import type { Allocator } from '../allocation/allocator.ts'
+import { ApiError, alreadyExists, conflict, invalid, notFound, OUTDATED } from '../api-error.ts'
+import { textIn } from '../../api/json.ts'
+
+/** One object that is written. */
+export interface WriteTarget {
+  readonly kind: Kind
+  readonly storedAs: Kind
+  readonly path: string
+  readonly name: string
+  readonly subresource: string
+  readonly writer: Writer
+  readonly isDryRun: boolean
+  readonly allocator?: Allocator | undefined
+  /** What a new object comes into, as that was when it admitted it. */
+  readonly within?: readonly StoredObject[] | undefined
+  /** Waits a random time below that; without it a write that has lost is tried again at once. */
+  readonly pause?: (msMax: number) => Promise<void>
+}
+
+/** What a new object gets, with what admits it: its namespace, its definition. */
+export interface Admitted extends Birth {
+  readonly within: readonly StoredObject[]
+}
+
+/** What a write led to. */
+export interface Written {
+  readonly object: JsonObject
+  /** The version in whose place it is; undefined where there was none. */
+  readonly before: JsonObject | undefined
+}
+
+/** Parts of a pod through which it may change where else it may not. */
+const OF_PODS = new Set(['binding', 'ephemeralcontainers', 'resize'])
+
+/** Attempts at an object that others write all the time: about Kubernetes' minute. */
+const ATTEMPTS_MAX = 60
+/** Between two of them: the first pause, which doubles up to the longest. */
+const PAUSE_MS = 10
+const PAUSE_MS_MAX = 2000
+
+/**
+ * Makes a new object. `admit` is asked again when what admitted the object has changed before that
+ * was there. Throws `ApiError`.
+ */
+export async function createObject(
+  store: ObjectAccess,
+  target: WriteTarget,
+  given: JsonObject,
+  admit: (object: JsonObject) => Promise<Admitted>,
+): Promise<Written> {
+  const { kind, name, writer } = target
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    const admitted = await admit(given)
+    const draft = draftNew(kind, given, admitted)
+    const noted = noteUpdate(kind.schema(), emptyObject(kind), draft, writer)
+    const place = { ...target, within: admitted.within }
+    const result = await put(store, place, undefined, undefined, finishNew(kind, noted, admitted))
+    if (result.type === 'done') return { object: result.object, before: undefined }
+    if (result.stored !== undefined) throw alreadyExists(kind, name)
+  }
+  throw conflict(kind, name, OUTDATED)
+}
+
+/** What the next version is, made of the one that is there: it is asked again when that changed. */
+export type NextVersion = (live: JsonObject) => JsonObject
+
+/**
+ * Changes an object that is there, as often as it takes. A version that says no more than the last
+ * is not written: its revision and its watchers hear of nothing. Throws `ApiError`.
+ */
+export async function changeObject(
+  store: ObjectAccess,
+  target: WriteTarget,
+  seen: StoredObject | undefined,
+  next: NextVersion,
+): Promise<Written> {
+  const { kind, name, subresource, writer } = target
+  let stored = seen ?? (await store.read(target.path))
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    if (stored === undefined) throw notFound(kind, name)
+    const live = convertObject(stored.read(), kind)
+    const given = next(live)
+    checkIdentity(kind, name, live, given)
+    const made = prepareNext(kind, live, given, subresource)
+    const noted = noteUpdate(kind.schema(), live, made, writer)
+    const result = await put(store, target, stored, live, noted)
+    if (result.type === 'done') return { object: result.object, before: live }
+    stored = await nextSeen(store, target, attempt, result.stored)
+  }
+  throw conflict(kind, name, OUTDATED)
+}
+
+/**
+ * Server-side apply, which makes the object where there is none, as `createObject` does.
+ * Throws `ApiError`.
+ */
+export async function applyObject(
+  store: ObjectAccess,
+  target: WriteTarget,
+  config: JsonObject,
+  force: boolean,
+  admit: (object: JsonObject) => Promise<Admitted>,
+): Promise<Written> {
+  const { kind, name, subresource, writer } = target
+  const type = kind.schema()
+  const heard = heardPart(kind, config, subresource)
+  const repeated = repeatedItems(rootPlace(type), heard)
+  if (repeated.length > 0) throw unclear(kind, config, repeated)
+  let stored = await store.read(target.path)
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    const isNew = stored === undefined
+    if (isNew && subresource !== '') throw notFound(kind, name)
+    const live = stored === undefined ? emptyObject(kind) : convertObject(stored.read(), kind)
+    checkIdentity(kind, name, live, config)
+    const result = applyConfig(type, live, heard, writer, { force, isNew })
+    if (result.type === 'conflicts') {
+      const causes = conflictCauses(result.conflicts).map((cause) => ({ ...cause }))
+      throw new ApiError('Conflict', conflictText(result.conflicts), { causes })
+    }
+    const { managedFields } = metadataOf(result.object)
+    const admitted = isNew ? await admit(result.object) : undefined
+    const made = admitted
+      ? prepareNew(kind, result.object, admitted)
+      : prepareNext(kind, live, result.object, subresource)
+    const noted = withMetadata(made, { managedFields })
+    const before = isNew ? undefined : live
+    const place = { ...target, within: admitted?.within }
+    const written = await put(store, place, stored, before, noted)
+    if (written.type === 'done') return { object: written.object, before }
+    stored = await nextSeen(store, target, attempt, written.stored)
+  }
+  throw conflict(kind, name, OUTDATED)
+}
+
+/** The version to try next. Of many who try again at once only one wins, so they spread out. */
+async function nextSeen(
+  store: ObjectAccess,
+  { path, pause }: WriteTarget,
+  attempt: number,
+  met: StoredObject | undefined,
+): Promise<StoredObject | undefined> {
+  if (attempt === 0 || pause === undefined) return met
+  await pause(Math.min(PAUSE_MS * 2 ** (attempt - 1), PAUSE_MS_MAX))
+  return store.read(path)
+}
+
+function unclear(
+  { kind, apiVersion }: Kind,
+  config: JsonObject,
+  what: readonly string[],
+): ApiError {
+  const metadata = metadataOf(config)
+  const place = `${textIn(metadata, 'namespace')}/${textIn(metadata, 'name')}`
+  const about = `${place}; ${apiVersion}, Kind=${kind}`
+  const why = what.length === 1 ? what[0] : ['errors:', ...what].join('\n  ')
+  return new ApiError('BadRequest', `failed to create typed patch object (${about}): ${why}`)
+}
+
+type Replaced =
+  | { readonly type: 'done'; readonly object: JsonObject }
+  | { readonly type: 'changed'; readonly stored: StoredObject | undefined }
+
+/** Checks a version, has it given what it lacks, and puts it in the place of the last. */
+async function put(
+  store: ObjectAccess,
+  target: WriteTarget,
+  seen: StoredObject | undefined,
+  live: JsonObject | undefined,
+  next: JsonObject,
+): Promise<Replaced> {
+  const { kind, name, subresource, allocator, isDryRun } = target
+  const planned = allocator?.plan(next, live) ?? next
+  // What a part of a pod may change, the whole may not.
+  check(kind, name, planned, OF_PODS.has(subresource) ? undefined : live)
+  if (allocator === undefined) return replace(store, target, seen, live, planned)
+  const given = await allocator.allocate(planned, live, isDryRun)
+  const object = canonicalObject(kind.schema(), given)
+  // Where it is not known what came of it, all is kept: better a claim too many than one too few.
+  const result = await replace(store, target, seen, live, object)
+  if (isDryRun) return result
+  if (result.type === 'changed') await allocator.release(object, live)
+  else await allocator.release(live, isOver(object) ? undefined : object)
+  return result
+}
+
+async function replace(
+  store: ObjectAccess,
+  target: WriteTarget,
+  seen: StoredObject | undefined,
+  live: JsonObject | undefined,
+  object: JsonObject,
+): Promise<Replaced> {
+  const { path, kind, isDryRun, within } = target
+  if (live !== undefined && saysTheSame(live, object)) return { type: 'done', object: live }
+  if (isDryRun) {
+    const stored = seen === undefined ? await store.read(path) : undefined
+    return stored === undefined ? { type: 'done', object } : { type: 'changed', stored }
+  }
+  const isGone = seen !== undefined && isOver(object)
+  const result = isGone
+    ? await store.remove(path, seen)
+    : await store.write(path, seen, textOf(target, object), within)
+  if (result.type === 'changed') return result
+  const written = isGone ? object : convertObject(result.stored.read(), kind)
+  return { type: 'done', object: written }
+}
+
+/** Whether the last finalizer of what is to go is gone: so is the object. */
+function isOver(object: JsonObject): boolean {
+  return metadataOf(object)['deletionTimestamp'] !== undefined && isFree(object)
+}
+
+/** Nothing holds it back: no finalizer, no time that a node has to end it, nothing in it. */
+function isFree(object: JsonObject): boolean {
+  const grace = Number(metadataOf(object)['deletionGracePeriodSeconds'] ?? 0)
+  const held = [...finalizersOf(object), ...contentFinalizersOf(object)]
+  return held.length === 0 && grace === 0
+}
+
+function textOf({ storedAs }: WriteTarget, object: JsonObject): Buffer {
+  return textToStore(convertObject(object, storedAs))
+}
+
+/** What a client says of the version that it saw must be true; what is new has none yet. */
+export function checkIdentity(kind: Kind, name: string, live: JsonObject, given: JsonObject): void {
+  const version = textIn(metadataOf(given), 'resourceVersion')
+  const now = textIn(metadataOf(live), 'resourceVersion')
+  const isCurrent = version === '' || now === '' || version === now
+  if (!isCurrent) throw conflict(kind, name, OUTDATED)
+  const uid = uidOf(given)
+  if (uid === '' || uid === uidOf(live)) return
+  const why = `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${uidOf(live)}`
+  throw conflict(kind, name, why)
+}
+
+function check(kind: Kind, name: string, object: JsonObject, live: JsonObject | undefined): void {
+  const own = 'openApi' in kind ? customProblems(kind as CustomKind, object, live) : []
+  const causes = [...validate(kind, object, live), ...own]
+  const isSoundDefinition = kind.group === 'apiextensions.k8s.io' && causes.length === 0
+  if (isSoundDefinition) causes.push(...defaultProblems(object, live))
+  if (causes.length > 0) throw invalid(kind, name, causes)
+}
+
+/** What an object is before anybody says anything of it. */
+export function emptyObject({ schema, kind, apiVersion }: Kind): JsonObject {
+  return canonicalObject(schema(), { kind, apiVersion })
+}

@@ -1,0 +1,159 @@
+import type { Clock } from '../../base/index.ts'
+import type { JsonObject } from '../../proto/index.ts'
+import { metadataOf, nameOf, uidOf } from '../api/metadata.ts'
+import { objectsOf, partOf, textIn } from '../api/json.ts'
+import { microTimeText, timeText } from '../api/times.ts'
+import { ApiRefusal } from '../client/api-client.ts'
+import { Informer, type InformerWorld } from '../client/informer.ts'
+import { WorkQueue } from '../client/work-queue.ts'
+
+const ROOM = { cpu: '32', memory: '256Gi', pods: '10000' }
+const BEAT_MS = 10_000
+const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases'
+
+/**
+ * A node that runs nothing, as KWOK's: it takes pods that have no node and says of them what a
+ * kubelet would, so that all that is built upon pods can be tried without a container.
+ */
+export async function runFakeNode(world: InformerWorld, name: string): Promise<void> {
+  const { api, clock } = world
+  await createOrKeep(world, '/api/v1/nodes', node(name))
+  const conditions = [condition('Ready', clock, 'KubeletReady')]
+  const status = { capacity: ROOM, allocatable: ROOM, conditions }
+  await api.call('PATCH', `/api/v1/nodes/${name}/status`, { status }, 'merge-patch+json')
+  const pods = new FakePods(world, name)
+  await beat(world, name)
+  await pods.run()
+}
+
+/** Pods that have no node, or this one. */
+class FakePods {
+  readonly #world: InformerWorld
+  readonly #node: string
+  readonly #queue: WorkQueue
+  readonly #own: Informer
+  readonly #homeless: Informer
+
+  constructor(world: InformerWorld, node: string) {
+    this.#world = world
+    this.#node = node
+    this.#queue = new WorkQueue((uid) => this.#attend(uid), world)
+    this.#own = this.#follow(node)
+    this.#homeless = this.#follow('')
+  }
+
+  async run(): Promise<void> {
+    await Promise.all([this.#own.run(), this.#homeless.run()])
+  }
+
+  #follow(node: string): Informer {
+    const onPod = (now: JsonObject | undefined): void => {
+      if (now !== undefined) this.#queue.add(uidOf(now))
+    }
+    const query = { fieldSelector: `spec.nodeName=${node}` }
+    return new Informer('/api/v1/pods', onPod, this.#world, { query })
+  }
+
+  /** Takes a pod one step further; its next event calls for the next. */
+  async #attend(uid: string): Promise<void> {
+    const { api, clock } = this.#world
+    const pod = this.#own.objects.get(uid) ?? this.#homeless.objects.get(uid)
+    if (pod === undefined) return
+    const place = `/api/v1/namespaces/${textIn(metadataOf(pod), 'namespace')}/pods/${nameOf(pod)}`
+    try {
+      if (textIn(partOf(pod, 'spec'), 'nodeName') === '') {
+        const target = { kind: 'Node', name: this.#node }
+        const binding = {
+          kind: 'Binding',
+          apiVersion: 'v1',
+          metadata: { name: nameOf(pod), uid },
+          target,
+        }
+        await api.call('POST', `${place}/binding`, binding)
+      } else if (metadataOf(pod)['deletionTimestamp'] !== undefined) {
+        const options = { kind: 'DeleteOptions', apiVersion: 'v1', gracePeriodSeconds: 0 }
+        await api.call('DELETE', place, { ...options, preconditions: { uid } })
+      } else {
+        const status = nextStatus(pod, clock)
+        if (status !== undefined) {
+          await api.call('PATCH', `${place}/status`, { status }, 'merge-patch+json')
+        }
+      }
+    } catch (error) {
+      // Somebody else has bound or ended it: his event comes too.
+      const isSettled = error instanceof ApiRefusal && ['NotFound', 'Conflict'].includes(error.code)
+      if (!isSettled) throw error
+    }
+  }
+}
+
+/** What a kubelet would say next; undefined when it has said all. */
+function nextStatus(pod: JsonObject, clock: Clock): JsonObject | undefined {
+  const spec = partOf(pod, 'spec')
+  const status = partOf(pod, 'status')
+  const phase = textIn(status, 'phase')
+  const isBatch = textIn(spec, 'restartPolicy') !== 'Always'
+  if (phase === 'Succeeded' || phase === 'Failed' || (phase === 'Running' && !isBatch)) return
+  const isOver = phase === 'Running'
+  const time = now(clock)
+  const known = objectsOf(status['conditions']).filter(({ type }) => type === 'PodScheduled')
+  const containerStatuses = objectsOf(spec['containers']).map((container) => ({
+    ...{ name: textIn(container, 'name'), image: textIn(container, 'image') },
+    ...{ imageID: `fake://${textIn(container, 'image')}`, containerID: `fake://${uidOf(pod)}` },
+    ...{ ready: !isOver, started: !isOver, restartCount: 0 },
+    state: isOver
+      ? { terminated: { exitCode: 0, reason: 'Completed', finishedAt: time } }
+      : { running: { startedAt: time } },
+  }))
+  const states = ['Initialized', 'Ready', 'ContainersReady'].map((type) => {
+    return condition(type, clock, isOver ? 'PodCompleted' : '', !isOver || type === 'Initialized')
+  })
+  return {
+    phase: isOver ? 'Succeeded' : 'Running',
+    conditions: [...known, ...states],
+    containerStatuses,
+    ...(isOver ? {} : { startTime: time, hostIP: '127.0.0.1', podIP: addressOf(pod) }),
+  }
+}
+
+/** Of its own and always the same. */
+function addressOf(pod: JsonObject): string {
+  const hex = uidOf(pod).slice(0, 6)
+  return `10.${[0, 2, 4].map((at) => Number.parseInt(hex.slice(at, at + 2), 16)).join('.')}`
+}
+
+function node(name: string): JsonObject {
+  const labels = { 'kubernetes.io/hostname': name, 'keelson.dev/fake': 'true' }
+  return { kind: 'Node', apiVersion: 'v1', metadata: { name, labels } }
+}
+
+function condition(type: string, clock: Clock, reason: string, isTrue = true): JsonObject {
+  const said = reason === '' ? {} : { reason }
+  return { type, status: isTrue ? 'True' : 'False', ...said, lastTransitionTime: now(clock) }
+}
+
+function now(clock: Clock): string {
+  return timeText(clock.wallTime())
+}
+
+async function createOrKeep({ api }: InformerWorld, place: string, it: JsonObject): Promise<void> {
+  await api.call('POST', place, it).catch((error: unknown) => {
+    if (!(error instanceof ApiRefusal) || error.code !== 'AlreadyExists') throw error
+  })
+}
+
+/** Renews the lease by which others see that the node lives. */
+async function beat(world: InformerWorld, name: string): Promise<void> {
+  const { api, clock, signal } = world
+  const lease = { kind: 'Lease', apiVersion: 'coordination.k8s.io/v1', metadata: { name } }
+  await createOrKeep(world, LEASES, lease)
+  const renew = (): void => {
+    if (signal.aborted) return
+    const renewTime = microTimeText(clock.wallTime())
+    const spec = { holderIdentity: name, leaseDurationSeconds: 40, renewTime }
+    // One that fails is made good by the next.
+    api.call('PATCH', `${LEASES}/${name}`, { spec }, 'merge-patch+json').catch(() => undefined)
+    clock.after(BEAT_MS, renew)
+  }
+  renew()
+}

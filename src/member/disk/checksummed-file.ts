@@ -1,0 +1,78 @@
+import { bytesToLatin1, crc32c, DiskError, latin1ToBytes, type Disk } from '../../base/index.ts'
+
+/** What the second copy of a file is called. */
+const COPY = '.copy'
+
+/** One line of ASCII, and behind it another with its sum. */
+export function sealLine(line: string): Uint8Array {
+  return latin1ToBytes(`${line}\n${sumOf(line)}\n`)
+}
+
+function unsealLine(bytes: Uint8Array): string | undefined {
+  const [line = '', sum, rest] = bytesToLatin1(bytes).split('\n')
+  return sum === sumOf(line) && rest === '' ? line : undefined
+}
+
+/**
+ * Reads a small file without which nothing can start. It lies there twice, so that no single block
+ * of the disk can take it along: what one copy has lost the other gives back. Undefined when there
+ * is none; throws a `damaged` DiskError when no copy reads.
+ */
+export async function readKept(disk: Disk, name: string): Promise<string | undefined> {
+  const copies = [await readSealed(disk, name), await readSealed(disk, name + COPY)]
+  const line = copies[0]?.line ?? copies[1]?.line
+  if (line === undefined) {
+    if (copies.every((copy) => copy === undefined)) return undefined
+    throw new DiskError('damaged', `neither ${name} nor its copy reads`)
+  }
+  // The first is written first: where they differ, a crash has come in between.
+  if (copies.some((copy) => copy?.line !== line)) await writeKept(disk, name, line)
+  return line
+}
+
+/** The names of both copies of such a file. */
+export function copiesOf(name: string): readonly string[] {
+  return [name, name + COPY]
+}
+
+/** A small file that does not check, or is not there. */
+export interface Flaw {
+  readonly file: string
+  readonly isMissing: boolean
+}
+
+/** Those of these sealed files that do not read. */
+export async function flawsOf(disk: Disk, files: readonly string[]): Promise<Flaw[]> {
+  const flaws: Flaw[] = []
+  for (const file of files) {
+    const found = await readSealed(disk, file)
+    if (found?.line === undefined) flaws.push({ file, isMissing: found === undefined })
+  }
+  return flaws
+}
+
+/** Replaces such a file; both copies are durable when this resolves. */
+export async function writeKept(disk: Disk, name: string, line: string): Promise<void> {
+  for (const file of copiesOf(name)) await disk.writeFile(file, sealLine(line))
+}
+
+/**
+ * One copy of a sealed line; undefined when there is none. A file that the device cannot read any
+ * more is as good as one with a wrong sum: its line is undefined.
+ */
+export async function readSealed(
+  disk: Disk,
+  name: string,
+): Promise<{ readonly line: string | undefined } | undefined> {
+  try {
+    const bytes = await disk.readFile(name)
+    return bytes === undefined ? undefined : { line: unsealLine(bytes) }
+  } catch (error) {
+    if (error instanceof DiskError && error.code === 'io') return { line: undefined }
+    throw error
+  }
+}
+
+function sumOf(line: string): string {
+  return `crc32c ${crc32c(latin1ToBytes(line)).toString(16).padStart(8, '0')}`
+}

@@ -1,0 +1,219 @@
+import { access, readFile, readdir, rename, rm, stat, statfs } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { DiskError, assert } from '../../../base/index.ts'
+import type { Disk, DiskStore, Log, VisitRecord } from '../../../base/index.ts'
+import { asDiskError } from './errors.ts'
+import { REMOVING, isMissing, makeFolder, namesIn, replaceFile, syncFolder } from './files.ts'
+import { batchesIn, EndNote, readNotedEnd, type NotedEnd } from './log-end.ts'
+import { linkedFolder } from './log-folder.ts'
+import { openLevelStore, type LevelStore } from './level-store.ts'
+import { readLevelTables } from './tables.ts'
+import { checkLevelWal } from './wal-check.ts'
+import { noteCut, readCut } from '../../repair/log-cut.ts'
+
+/** The store whose every batch may have been promised to somebody. */
+const LOG = 'log'
+
+/**
+ * The directories of one member under `root`, made when it is first written to: stores are LevelDB,
+ * small files are files. Opening a store checks its files first: the torn end of a last write is
+ * cut and said in `log`, damage anywhere else is refused. A log that may have lost what it had
+ * reported as durable is noted as cut.
+ */
+export function createLevelDisk(root: string, log: Log, options: LevelDiskOptions = {}): Disk {
+  return new LevelDisk(root, log, options)
+}
+
+/** `World.logDevice` of the member under `root`. */
+export async function logDeviceOf(root: string, log: Log): Promise<Disk | undefined> {
+  const around = dirname(await linkedFolder(join(root, LOG)))
+  // What keeps it from being looked at is told when the log is opened.
+  const found = await stat(around).catch(() => undefined)
+  const isApart = found !== undefined && found.dev !== (await stat(root)).dev
+  return isApart ? createLevelDisk(around, log) : undefined
+}
+
+export interface LevelDiskOptions {
+  /** Stores are never synced: what a power loss takes is not known. */
+  readonly neverSync?: boolean
+}
+
+class LevelDisk implements Disk {
+  readonly #root: string
+  readonly #log: Log
+  readonly #neverSync: boolean
+  readonly #opened = new Set<string>()
+  /** Settles with the newest small file: they share the names that they are written under. */
+  #lastFile: Promise<void> = Promise.resolve()
+
+  constructor(root: string, log: Log, { neverSync = false }: LevelDiskOptions) {
+    this.#root = root
+    this.#log = log
+    this.#neverSync = neverSync
+  }
+
+  async open(path: string, visit?: VisitRecord): Promise<DiskStore> {
+    const folder = this.#resolve(path)
+    if (this.#opened.has(path)) throw new DiskError('locked', `${folder} is open already`)
+    this.#opened.add(path)
+    try {
+      return await asDiskError(folder, () => this.#open(path, folder, visit))
+    } catch (error) {
+      this.#opened.delete(path)
+      throw error
+    }
+  }
+
+  async exists(path: string): Promise<boolean> {
+    const at = this.#resolve(path)
+    return asDiskError(at, async () => {
+      try {
+        await access(at)
+        return true
+      } catch (error) {
+        if (isMissing(error)) return false
+        throw error
+      }
+    })
+  }
+
+  async list(path: string): Promise<readonly string[]> {
+    const folder = path === '' ? this.#root : this.#resolve(path)
+    return asDiskError(folder, async () => {
+      try {
+        const found = await readdir(folder, { withFileTypes: true })
+        const folders = found.filter(
+          (each) => (each.isDirectory() || each.isSymbolicLink()) && !each.name.endsWith(REMOVING),
+        )
+        return folders.map((each) => each.name).toSorted()
+      } catch (error) {
+        if (isMissing(error)) return []
+        throw error
+      }
+    })
+  }
+
+  async remove(path: string): Promise<void> {
+    const at = this.#resolve(path)
+    for (const opened of this.#opened) {
+      const within = opened === path || opened.startsWith(`${path}/`)
+      if (within) throw new DiskError('locked', `${this.#resolve(opened)} is open: not removed`)
+    }
+    await asDiskError(at, async () => {
+      // A link stays, for what comes after.
+      const place = await linkedFolder(at)
+      await rm(place + REMOVING, { recursive: true, force: true })
+      try {
+        // At once or not at all: half a LevelDB directory would be taken for a damaged one.
+        await rename(place, place + REMOVING)
+      } catch (error) {
+        if (isMissing(error)) return
+        throw error
+      }
+      await syncFolder(dirname(place))
+      await rm(place + REMOVING, { recursive: true, force: true })
+    })
+  }
+
+  async readFile(path: string): Promise<Uint8Array | undefined> {
+    const at = this.#resolve(path)
+    return asDiskError(at, async () => {
+      try {
+        return new Uint8Array(await readFile(at))
+      } catch (error) {
+        if (isMissing(error)) return undefined
+        throw error
+      }
+    })
+  }
+
+  writeFile(path: string, bytes: Uint8Array): Promise<void> {
+    const at = this.#resolve(path)
+    const turn = this.#lastFile.then(() =>
+      asDiskError(at, async () => {
+        await makeFolder(dirname(at))
+        await replaceFile(at, bytes)
+      }),
+    )
+    this.#lastFile = turn.catch(() => {
+      // Whoever wrote it hears of it; the next file stands on its own.
+    })
+    return turn
+  }
+
+  async freeBytes(): Promise<number> {
+    return asDiskError(this.#root, () => freeAt(this.#root))
+  }
+
+  async #open(path: string, named: string, visit?: VisitRecord): Promise<DiskStore> {
+    const folder = await linkedFolder(named)
+    await makeFolder(folder)
+    await sweep(dirname(folder))
+    const torn = await checkLevelWal(folder, path === LOG)
+    await readLevelTables(folder, visit)
+    const noted = path === LOG ? await readNotedEnd(folder) : undefined
+    const isAccountedFor = torn === undefined || (torn.how === 'short' && noted?.isExact === true)
+    // Before LevelDB cuts it: nothing tells of it any more then.
+    if (path === LOG && !isAccountedFor) await this.#doubtEnd()
+    const store = await openLevelStore(folder, {
+      onClose: () => this.#opened.delete(path),
+      neverSync: this.#neverSync,
+    })
+    try {
+      // LevelDB syncs what it writes, but not all the names that it makes.
+      await syncFolder(folder)
+      if (path === LOG) await this.#followEnd(store, folder, noted)
+    } catch (error) {
+      await store.close()
+      throw error
+    }
+    if (torn !== undefined) {
+      this.#log.warn('cut the torn end of a write-ahead file: the last write before the stop', {
+        ...torn,
+      })
+    }
+    return store
+  }
+
+  /** Holds a log against the note of its last life, and begins that of this one. */
+  async #followEnd(store: LevelStore, folder: string, noted: NotedEnd | undefined): Promise<void> {
+    const batches = batchesIn(store)
+    if (noted !== undefined && noted.batches > batches) {
+      await noteCut(this, `the log has lost ${noted.batches - batches} of its synced writes`)
+    } else if (noted === undefined && batches > 0) {
+      this.#log.warn('the note of how far the log had come does not read', { folder })
+      await this.#doubtEnd()
+    }
+    store.endNote = await EndNote.begin(folder, batches)
+  }
+
+  /** A loss that is known already stays known. */
+  async #doubtEnd(): Promise<void> {
+    if ((await readCut(this)) === undefined) await noteCut(this)
+  }
+
+  #resolve(path: string): string {
+    const parts = path.split('/')
+    const plain = parts.every((part) => /^[\w.-]+$/.test(part) && part !== '.' && part !== '..')
+    assert(plain, 'a path on a disk is relative, of plain names')
+    return join(this.#root, ...parts)
+  }
+}
+
+/** Infinite where there is no such folder yet. */
+async function freeAt(folder: string): Promise<number> {
+  try {
+    const { bavail, bsize } = await statfs(folder)
+    return bavail * bsize
+  } catch (error) {
+    if (isMissing(error)) return Infinity
+    throw error
+  }
+}
+
+/** Ends removals that a crash cut short. */
+async function sweep(folder: string): Promise<void> {
+  for (const name of await namesIn(folder)) {
+    if (name.endsWith(REMOVING)) await rm(join(folder, name), { recursive: true, force: true })
+  }
+}

@@ -1,0 +1,259 @@
+import { Level } from 'level'
+import { assert } from '../../../base/index.ts'
+import type {
+  DiskError,
+  DiskRange,
+  DiskSnapshot,
+  DiskSpan,
+  DiskStore,
+  DiskWrite,
+  ScrubbedFile,
+} from '../../../base/index.ts'
+import { compactParts, type Compactable } from './compaction.ts'
+import { asDiskError, levelError } from './errors.ts'
+import { namesIn, syncFile, syncFolder, walFiles } from './files.ts'
+import type { EndNote } from './log-end.ts'
+import { scrubLevelFiles } from './scrub.ts'
+import { stat } from 'node:fs/promises'
+import { join } from 'node:path'
+
+/**
+ * Of a slice of a scan; whichever is reached first. Another thread reads it, and to wake that takes
+ * as long as to work on 64 KiB.
+ */
+const SLICE_RECORDS = 256
+const SLICE_BYTES = 256 * 1024
+/** Of a batch, that are copied in about a millisecond. */
+const PIECE_BYTES = 512 * 1024
+/** A smaller store is not worth the time that it takes to open one. */
+const RELEASE_BYTES = 16 * 1024 * 1024
+/** No store has keys before or behind these. */
+const FIRST_KEY = Uint8Array.of(0)
+const LAST_KEY = Uint8Array.of(0xff)
+
+type Db = Level<Uint8Array, Uint8Array>
+type DbSnapshot = ReturnType<Db['snapshot']>
+type Slice = readonly (readonly [Uint8Array, Uint8Array])[]
+
+export interface LevelStoreOptions {
+  /** Follows its close. */
+  readonly onClose: () => void
+  /** Batches that want to be durable are written like others. */
+  readonly neverSync: boolean
+}
+
+/** Opens LevelDB in `folder`; rejects with a {@link DiskError}. */
+export async function openLevelStore(
+  folder: string,
+  storeOptions: LevelStoreOptions,
+): Promise<LevelStore> {
+  // Compression is off as in etcd: it cost a seventh of all CPU of a put.
+  const options = { keyEncoding: 'view', valueEncoding: 'view', compression: false } as const
+  const db: Db = new Level(folder, options)
+  await asDiskError(folder, () => db.open())
+  return new LevelStore(db, folder, storeOptions)
+}
+
+/**
+ * Op by op, which costs a quarter of what the same as one array does. LevelDB copies all of it
+ * here: of a large batch in pieces, between which others have their turn.
+ */
+async function writeBatch(db: Db, writes: readonly DiskWrite[], sync: boolean): Promise<void> {
+  const batch = db.batch()
+  let bytes = 0
+  for (const write of writes) {
+    if (bytes >= PIECE_BYTES) {
+      await new Promise(setImmediate)
+      bytes = 0
+    }
+    if (write.type === 'put') {
+      batch.put(write.key, write.value)
+      bytes += write.value.length
+    } else batch.del(write.key)
+  }
+  await batch.write({ sync })
+}
+
+/** One LevelDB directory as a {@link DiskStore}. */
+export class LevelStore implements DiskStore {
+  /** Of the store of a raft log; closed with it. */
+  endNote: EndNote | undefined
+  readonly #db: Db
+  readonly #folder: string
+  readonly #options: LevelStoreOptions
+  /**
+   * Settles with the newest batch: batches run in their order, which LevelDB's threads do not keep.
+   */
+  #last: Promise<void> = Promise.resolve()
+  /** Settles with the newest compaction. */
+  #compacted: Promise<void> = Promise.resolve()
+  #failure: DiskError | undefined
+  /** Whether batches were written that no sync has covered. */
+  #unsynced = false
+  #closing: Promise<void> | undefined
+
+  constructor(db: Db, folder: string, options: LevelStoreOptions) {
+    this.#db = db
+    this.#folder = folder
+    this.#options = options
+  }
+
+  batch(writes: readonly DiskWrite[], { sync }: { readonly sync: boolean }): Promise<void> {
+    this.#assertOpen()
+    const turn = this.#last.then(() => this.#write(writes, sync && !this.#options.neverSync))
+    this.#last = turn.catch(() => {
+      // Whoever wrote it hears of it, and so does everyone who writes after.
+    })
+    return turn
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    this.#assertOpen()
+    return getFrom(this.#db, this.#folder, key, undefined)
+  }
+
+  scan(range: DiskRange): AsyncIterable<Slice> {
+    this.#assertOpen()
+    return scanFrom(this.#db, this.#folder, range, undefined)
+  }
+
+  snapshot(): DiskSnapshot {
+    this.#assertOpen()
+    const [db, folder] = [this.#db, this.#folder]
+    const pinned = db.snapshot()
+    return {
+      get: (key) => getFrom(db, folder, key, pinned),
+      scan: (range) => scanFrom(db, folder, range, pinned),
+      close: () => pinned.close(),
+    }
+  }
+
+  async size(): Promise<number> {
+    this.#assertOpen()
+    return asDiskError(this.#folder, async () => {
+      let bytes = 0
+      for (const name of await namesIn(this.#folder))
+        bytes += await sizeOf(join(this.#folder, name))
+      return bytes
+    })
+  }
+
+  compact({ gte = FIRST_KEY, lt = LAST_KEY }: DiskSpan = {}): Promise<void> {
+    this.#assertOpen()
+    const db = this.#db as unknown as Compactable
+    const isWanted = () => this.#closing === undefined
+    const work = () => asDiskError(this.#folder, () => compactParts(db, gte, lt, isWanted))
+    const turn = this.#compacted.then(work)
+    this.#compacted = turn.catch(() => {
+      // Whoever asked for it hears of it.
+    })
+    return turn
+  }
+
+  /** LevelDB maps each table that is read into memory, and keeps it so until it is closed. */
+  async releaseMemory(): Promise<void> {
+    if ((await this.size()) < RELEASE_BYTES) return
+    await this.#last
+    await asDiskError(this.#folder, async () => {
+      await this.#db.close()
+      await this.#db.open()
+      await syncFolder(this.#folder)
+    })
+  }
+
+  async *scrubFiles(): AsyncGenerator<ScrubbedFile> {
+    // Before any compaction, also of no keys, LevelDB writes out what it has in memory.
+    const flush = () => this.compact({ lt: FIRST_KEY })
+    try {
+      yield* scrubLevelFiles(this.#folder, flush)
+    } catch (error) {
+      throw levelError(error, this.#folder)
+    }
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close()
+    return this.#closing
+  }
+
+  async #close(): Promise<void> {
+    await this.#last
+    await this.#compacted
+    await asDiskError(this.#folder, () => Promise.all([this.#db.close(), this.endNote?.close()]))
+    this.#options.onClose()
+  }
+
+  async #write(writes: readonly DiskWrite[], sync: boolean): Promise<void> {
+    if (this.#failure !== undefined) throw this.#failure
+    try {
+      // A synced batch syncs its own file only, and LevelDB may have gone on to a new one since.
+      if (sync && this.#unsynced)
+        for (const file of await walFiles(this.#folder)) await syncFile(file)
+      const write = (all: readonly DiskWrite[]) => writeBatch(this.#db, all, sync)
+      // Without a sync the note could reach the disk before its batch.
+      const note = sync ? this.endNote : undefined
+      if (writes.length > 0) await (note?.around(writes, write) ?? write(writes))
+      this.#unsynced = !sync && (this.#unsynced || writes.length > 0)
+    } catch (error) {
+      this.#failure = levelError(error, this.#folder)
+      throw this.#failure
+    }
+  }
+
+  #assertOpen(): void {
+    assert(this.#closing === undefined, 'a closed store is not used')
+  }
+}
+
+function getFrom(
+  db: Db,
+  folder: string,
+  key: Uint8Array,
+  snapshot: DbSnapshot | undefined,
+): Uint8Array | undefined {
+  try {
+    return plain(snapshot === undefined ? db.getSync(key) : db.getSync(key, { snapshot }))
+  } catch (error) {
+    throw levelError(error, folder)
+  }
+}
+
+async function* scanFrom(
+  db: Db,
+  folder: string,
+  range: DiskRange,
+  snapshot: DbSnapshot | undefined,
+): AsyncGenerator<Slice> {
+  const bounds = { ...range, highWaterMarkBytes: SLICE_BYTES }
+  const iterator = db.iterator(snapshot === undefined ? bounds : { ...bounds, snapshot })
+  const read = () => {
+    const slice = asDiskError(folder, () => iterator.nextv(SLICE_RECORDS))
+    // Whoever comes for it hears of a failure.
+    slice.catch(() => {})
+    return slice
+  }
+  // The next slice is read while this one is worked on.
+  let next = read()
+  try {
+    for (;;) {
+      const slice = await next
+      if (slice.length === 0) return
+      next = read()
+      yield slice.map(([key, value]) => [plain(key), plain(value)] as const)
+    }
+  } finally {
+    await iterator.close()
+  }
+}
+
+/** LevelDB answers Buffers, whose `slice` and JSON form are not those of a Uint8Array. */
+function plain<B extends Uint8Array | undefined>(bytes: B): B | Uint8Array {
+  return bytes === undefined
+    ? bytes
+    : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+}
+
+/** Bytes of a file; none when LevelDB has just deleted it. */
+async function sizeOf(file: string): Promise<number> {
+  return (await stat(file).catch(() => undefined))?.size ?? 0
+}

@@ -1,0 +1,131 @@
+import { close, fdatasync, open, write, writeSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { crc32c, equalBytes, type DiskStore, type DiskWrite } from '../../../base/index.ts'
+import { HEAD_KEY, NOTE_KEY } from '../../../raft/log/index.ts'
+import { readIfReadable, replaceFile } from './files.ts'
+
+// A log that has lost its last batches looks like one to which they were never written. So each
+// batch carries its number, which is noted in another file once the batch is synced, and before
+// anybody is told of that. Nobody waits for the note's own sync: it is exact after a crash of the
+// process, and a moment behind after one of the machine.
+
+/** Among LevelDB's files, which leaves it alone: it comes and goes with the log. */
+const END = 'END'
+/** So long a note is in the kernel's cache alone. */
+const SYNC_AFTER_MS = 100
+/**
+ * After a batch that took less, the note is written in this thread: to wake another would cost a
+ * lone put a fifth more. A slower disk may be busy, and hold up even a write to its cache.
+ */
+const QUICK_MS = 5
+/** The number of the batch (8), the boot (36), CRC-32C (4). */
+const [BOOT_AT, SUM_AT, NOTE_BYTES] = [8, 44, 48]
+const BOOT_ID = '/proc/sys/kernel/random/boot_id'
+
+const [openFd, closeFd] = [promisify(open), promisify(close)]
+const [writeAt, syncFd] = [promisify(write), promisify(fdatasync)]
+
+/** What was noted of a log. */
+export interface NotedEnd {
+  /** Counts all that was ever synced, and so grows even where a leader takes entries back. */
+  readonly batches: number
+  /** The machine has been up since, so that no later batch was reported as durable. */
+  readonly isExact: boolean
+}
+
+/** Of the log in `folder`; undefined when there is no note, or it does not read. */
+export async function readNotedEnd(folder: string): Promise<NotedEnd | undefined> {
+  const note = decode(await readIfReadable(join(folder, END)))
+  return note && { batches: note.batches, isExact: note.boot === (await bootId()) }
+}
+
+/** The number of the last batch in `store`; 0 without one. */
+export function batchesIn(store: Pick<DiskStore, 'get'>): number {
+  return decode(store.get(NOTE_KEY))?.batches ?? 0
+}
+
+/** Keeps the note of a log that is open. */
+export class EndNote {
+  readonly #fd: number
+  /** The same bytes for every batch: new ones cost more than to write them. */
+  readonly #note: Buffer
+  #batches: number
+  #timer: NodeJS.Timeout | undefined
+  #syncing: Promise<void> | undefined
+  #isDirty = false
+  #failure: Error | undefined
+
+  private constructor(fd: number, note: Buffer, batches: number) {
+    this.#fd = fd
+    this.#note = note
+    this.#batches = batches
+  }
+
+  /** Replaces the note in `folder` durably: what the old one told must have been acted on. */
+  static async begin(folder: string, batches: number): Promise<EndNote> {
+    const [path, note] = [join(folder, END), Buffer.alloc(NOTE_BYTES)]
+    note.write((await bootId()) ?? '', BOOT_AT, 'latin1')
+    await replaceFile(path, numbered(note, batches))
+    return new EndNote(await openFd(path, 'r+'), note, batches)
+  }
+
+  /**
+   * Has `persist` write a batch of the log with its number, and notes that. One at a time. Throws
+   * also where the sync of an earlier note has failed.
+   */
+  async around(
+    writes: readonly DiskWrite[],
+    persist: (writes: readonly DiskWrite[]) => Promise<void>,
+  ): Promise<void> {
+    if (this.#failure !== undefined) throw this.#failure
+    if (!writes.some(({ key }) => equalBytes(key, HEAD_KEY))) return persist(writes)
+    this.#batches += 1
+    const note = numbered(this.#note, this.#batches)
+    const began = performance.now()
+    await persist([...writes, { type: 'put', key: NOTE_KEY, value: note }])
+    if (performance.now() - began < QUICK_MS) writeSync(this.#fd, note, 0, note.length, 0)
+    else await writeAt(this.#fd, note, 0, note.length, 0)
+    this.#isDirty = true
+    this.#syncSoon()
+  }
+
+  /** After the last batch. */
+  async close(): Promise<void> {
+    await this.#syncing
+    clearTimeout(this.#timer)
+    if (this.#isDirty) await this.#sync()
+    await closeFd(this.#fd)
+  }
+
+  /** The timer stays set until its sync is through: a disk that hangs holds one thread, not all. */
+  #syncSoon(): void {
+    this.#timer ??= setTimeout(() => void (this.#syncing = this.#sync()), SYNC_AFTER_MS).unref()
+  }
+
+  async #sync(): Promise<void> {
+    this.#isDirty = false
+    await syncFd(this.#fd).catch((error: Error) => (this.#failure = error))
+    this.#timer = undefined
+    if (this.#isDirty) this.#syncSoon()
+  }
+}
+
+function numbered(note: Buffer, batches: number): Buffer {
+  note.writeDoubleBE(batches)
+  note.writeUInt32BE(crc32c(note.subarray(0, SUM_AT)), SUM_AT)
+  return note
+}
+
+function decode(bytes: Uint8Array | undefined): { batches: number; boot: string } | undefined {
+  if (bytes?.length !== NOTE_BYTES) return undefined
+  const note = Buffer.from(bytes)
+  if (note.readUInt32BE(SUM_AT) !== crc32c(note.subarray(0, SUM_AT))) return undefined
+  return { batches: note.readDoubleBE(), boot: note.toString('latin1', BOOT_AT, SUM_AT) }
+}
+
+/** Differs after each start of the machine; undefined where the system does not tell. */
+async function bootId(): Promise<string | undefined> {
+  return (await readFile(BOOT_ID, 'latin1').catch(() => undefined))?.trim()
+}

@@ -1,0 +1,39 @@
+import { readlink, symlink } from 'node:fs/promises'
+import { dirname, join, resolve } from 'node:path'
+import { DataDirError } from '../data-dir.ts'
+import { makeFolder, namesIn, syncFolder } from './files.ts'
+
+/**
+ * Has the log of the member in `folder` live in `walDir`, by a link: so who opens the data
+ * directory later finds it without being told. Throws DataDirError when the log is elsewhere
+ * already, or when `walDir` holds another.
+ */
+export async function placeLog(folder: string, walDir: string): Promise<void> {
+  const link = join(folder, 'log')
+  const target = resolve(walDir, 'log')
+  const linked = await linkedFolder(link)
+  if (linked === target) return
+  const names = await namesIn(folder)
+  if (linked !== link || names.includes('log')) {
+    const flag = linked === link ? 'without --wal-dir' : `with --wal-dir ${dirname(linked)}`
+    const advice = `start it ${flag}, or move the log to ${target} and make ${link} a link to that`
+    throw new DataDirError('logElsewhere', `the log of this member is in ${linked}: ${advice}`)
+  }
+  if ((await namesIn(target)).length > 0) {
+    const text = `${walDir} holds the log of a member whose data directory is not this one`
+    throw new DataDirError('logElsewhere', `${text}: give that one, or an empty --wal-dir`)
+  }
+  await makeFolder(dirname(target))
+  await symlink(target, link)
+  await syncFolder(folder)
+}
+
+/** Where a folder really is: at the end of the link that stands in its place, or there. */
+export async function linkedFolder(path: string): Promise<string> {
+  try {
+    return resolve(dirname(path), await readlink(path))
+  } catch {
+    // Not a link, or nothing yet.
+    return path
+  }
+}

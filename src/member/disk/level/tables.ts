@@ -1,0 +1,204 @@
+import { join } from 'node:path'
+import { setImmediate as turn } from 'node:timers/promises'
+import {
+  bytesToLatin1,
+  compareBytes,
+  DiskError,
+  EMPTY_BYTES,
+  equalBytes,
+  type VisitRecord,
+} from '../../../base/index.ts'
+import {
+  compareWrites,
+  DAMAGE_ADVICE,
+  liveFiles,
+  tableFault,
+  tableWrites,
+  walWrites,
+  type LiveFiles,
+  type LevelWrite,
+} from '../../../raft/log/index.ts'
+import { readIfThere, walFiles } from './files.ts'
+
+/** After so many bytes others have their turn. */
+const SLICE_BYTES = 512 * 1024
+
+/** A table by its file, and the first key in it. */
+interface Table {
+  readonly file: string
+  readonly firstKey: Uint8Array
+}
+
+/** Writes in their order, the first of which is the next. */
+interface Run {
+  next: LevelWrite
+  readonly rest: Iterator<LevelWrite>
+  /** Of the table that they are in. */
+  readonly bytes: Uint8Array | undefined
+}
+
+/**
+ * Reads all tables that a LevelDB directory consists of, before it is opened, since LevelDB would
+ * trust them. Throws a `damaged` {@link DiskError} for the first block that is not what was
+ * written.
+ *
+ * `visit` is shown all records on the way, in the order of their keys: what the newest write of
+ * each key has left. So who needs them all reads them once, and LevelDB maps none of them into
+ * memory.
+ */
+export async function readLevelTables(folder: string, visit?: VisitRecord): Promise<void> {
+  const live = await readManifest(folder)
+  if (live === undefined) return
+  await checkFirstLog(folder, live)
+  const tables = [...live.tables].map(([number, firstKey]): Table => {
+    return { file: pathOf(folder, number, 'ldb'), firstKey }
+  })
+  tables.sort((a, b) => compareBytes(a.firstKey, b.firstKey))
+  const reader = new TableReader(tables)
+  if (visit !== undefined) {
+    const runs = await logRuns(folder, live.firstLog)
+    return merge(tables, reader, runs, visit)
+  }
+  for (const table of tables) reader.release(await reader.read(table))
+}
+
+/** What the directory consists of; undefined where LevelDB refuses to open it. */
+export async function readManifest(folder: string): Promise<LiveFiles | undefined> {
+  const current = await readIfThere(join(folder, 'CURRENT'))
+  const name = /^MANIFEST-\d+(?=\n$)/.exec(bytesToLatin1(current ?? EMPTY_BYTES))?.[0]
+  const manifest = name === undefined ? undefined : await readIfThere(join(folder, name))
+  return manifest === undefined ? undefined : liveFiles(manifest)
+}
+
+/**
+ * LevelDB does not miss the write-ahead file that it was writing, nor the last edits of its
+ * manifest, without which that names an earlier file: what either had would be gone unnoticed.
+ */
+async function checkFirstLog(folder: string, { firstLog }: LiveFiles): Promise<void> {
+  const isThere = async () => (await walFiles(folder)).some((file) => numberOf(file) === firstLog)
+  // A new directory has none yet.
+  if (firstLog === 0 || (await isThere())) return
+  // Another process that has it open may just have gone on to the next file.
+  if ((await readManifest(folder))?.firstLog !== firstLog) return
+  throw damage(pathOf(folder, firstLog, 'log'), 'it is gone')
+}
+
+/** Of one of the files that LevelDB numbers. */
+export function pathOf(folder: string, number: number, kind: 'ldb' | 'log'): string {
+  return join(folder, `${String(number).padStart(6, '0')}.${kind}`)
+}
+
+/** Reads tables in their order, and checks each while the next one is being read. */
+class TableReader {
+  readonly #tables: readonly Table[]
+  #begun = 0
+  #ahead: Promise<Uint8Array | undefined> | undefined
+  /** Memory of tables that are done with: new one for each would have the collector run for it. */
+  readonly #free: ArrayBufferLike[] = []
+
+  constructor(tables: readonly Table[]) {
+    this.#tables = tables
+  }
+
+  /** The next table; undefined where it is gone. */
+  async read({ file }: Table): Promise<Uint8Array | undefined> {
+    const bytes = await (this.#ahead ?? this.#begin())
+    this.#ahead = this.#begin()
+    const fault = bytes === undefined ? undefined : tableFault(bytes)
+    if (fault !== undefined) throw damage(file, fault)
+    return bytes
+  }
+
+  /** Nobody looks at the bytes of a table any more. */
+  release(bytes: Uint8Array | undefined): void {
+    if (bytes !== undefined) this.#free.push(bytes.buffer)
+  }
+
+  #begin(): Promise<Uint8Array | undefined> | undefined {
+    const next = this.#tables[this.#begun++]
+    const read = next && readIfThere(next.file, this.#free.pop())
+    // Whoever comes for it hears of a failure.
+    read?.catch(() => {})
+    return read
+  }
+}
+
+/** What is not in tables yet. */
+async function logRuns(folder: string, firstLog: number): Promise<Run[]> {
+  const runs: Run[] = []
+  for (const file of await walFiles(folder)) {
+    if (numberOf(file) < firstLog) continue
+    const bytes = await readIfThere(file)
+    if (bytes !== undefined) begin(runs, walWrites(bytes))
+  }
+  return runs
+}
+
+/** Each table is read when it is the turn of its first key, and forgotten behind its last. */
+async function merge(
+  tables: readonly Table[],
+  reader: TableReader,
+  runs: Run[],
+  visit: VisitRecord,
+): Promise<void> {
+  let opened = 0
+  let last: Uint8Array | undefined
+  let passed = 0
+  for (;;) {
+    let first = firstOf(runs)
+    for (let table = tables[opened]; table !== undefined; table = tables[opened]) {
+      if (first !== undefined && compareBytes(first.next.key, table.firstKey) < 0) break
+      opened += 1
+      const bytes = await reader.read(table)
+      const writes = bytes === undefined ? [] : tableWrites(bytes)
+      if (writes === undefined) throw damage(table.file, 'it is compressed, which is not our doing')
+      begin(runs, writes, bytes)
+      first = firstOf(runs)
+    }
+    if (first === undefined) return
+    const { key, value } = first.next
+    if (last === undefined || !equalBytes(key, last)) {
+      if (value !== undefined) visit(key, value)
+      last = key
+      passed += value?.length ?? 0
+    }
+    if (!advance(first)) {
+      runs.splice(runs.indexOf(first), 1)
+      reader.release(first.bytes)
+    }
+    if (passed > SLICE_BYTES) {
+      passed = 0
+      await turn()
+    }
+  }
+}
+
+function begin(runs: Run[], writes: Iterable<LevelWrite>, bytes?: Uint8Array): void {
+  const rest = writes[Symbol.iterator]()
+  const { done, value } = rest.next()
+  if (done !== true) runs.push({ next: value, rest, bytes })
+}
+
+/** Answers whether there is another write. */
+function advance(run: Run): boolean {
+  const { done, value } = run.rest.next()
+  if (done !== true) run.next = value
+  return done !== true
+}
+
+function firstOf(runs: readonly Run[]): Run | undefined {
+  let first = runs[0]
+  for (const run of runs) {
+    if (first !== undefined && compareWrites(run.next, first.next) < 0) first = run
+  }
+  return first
+}
+
+function numberOf(file: string): number {
+  return Number(/(\d+)\.log$/.exec(file)?.[1])
+}
+
+/** Says what is wrong with a file, and what to do. */
+export function damage(file: string, fault: string): DiskError {
+  return new DiskError('damaged', `${file}: ${fault}; ${DAMAGE_ADVICE}`)
+}

@@ -1,0 +1,278 @@
+import { APPLY_PREFIX } from '../../state/apply/index.ts'
+import {
+  aroundStore,
+  bytesToLatin1,
+  compareBytes,
+  concatBytes,
+  DiskError,
+  EMPTY_BYTES,
+  latin1ToBytes,
+  type BatchOptions,
+  type Disk,
+  type DiskRange,
+  type DiskSnapshot,
+  type DiskSpan,
+  type DiskStore,
+  type DiskWrite,
+  type VisitRecord,
+} from '../../base/index.ts'
+import { PAGE_KEY_BYTES, RECORD_PREFIX } from '../../state/mvcc/index.ts'
+import { packRecord, unpackRecords } from '../loop/snapshot-chunks.ts'
+
+/** What is above history would lie behind it: it is stored with this byte before its key. */
+const MOVED = Uint8Array.of(1)
+const FRONT: DiskSpan = { lt: MOVED }
+const MIDDLE: DiskSpan = { gte: Uint8Array.of(2), lt: Uint8Array.of(RECORD_PREFIX + 1) }
+const ABOVE: DiskSpan = { gte: Uint8Array.of(RECORD_PREFIX + 1) }
+
+/** Added to the key of a page: marks that came with it lie right behind it. */
+const RIDER_END = Uint8Array.of(0)
+/** A batch with fewer pages has no rider. */
+const PAGES_MIN = 3
+/** Old ones are deleted with the next batch that is not in order, or when there are so many. */
+const RIDERS_MAX = 1000
+
+type Slices = ReturnType<DiskStore['scan']>
+type Record = readonly [Uint8Array, Uint8Array]
+/** By the latin1 of their keys. */
+type Marks = ReadonlyMap<string, Uint8Array>
+
+/**
+ * Opens the store of a state so that LevelDB writes history once. It merges tables whose keys
+ * overlap, which cost as much as all else that it does, and does not touch those that lie behind
+ * one another. Pages of history come in the order of their keys; so nothing else is stored behind
+ * them, and the few small records that change with each batch, the _marks_, go with the last page
+ * of the batch (a _rider_) as long as only pages come.
+ *
+ * `visit` is shown all records, those of history in the order of their keys.
+ */
+export async function openOrdered(
+  disk: Disk,
+  path: string,
+  visit?: VisitRecord,
+): Promise<DiskStore> {
+  const marks = new Map<string, Uint8Array>()
+  const riders: Uint8Array[] = []
+  let last = ''
+  let ridden: Uint8Array | undefined
+  const store = await disk.open(path, (stored, value) => {
+    if (isMark(stored)) marks.set(bytesToLatin1(stored), value.slice())
+    else if (isRider(stored)) {
+      riders.push(stored.slice())
+      ridden = value.slice()
+    } else {
+      if (stored[0] === RECORD_PREFIX) last = bytesToLatin1(stored)
+      visit?.(keyOf(stored), value)
+    }
+  })
+  try {
+    const riding = ridden === undefined ? new Map() : unpackMarks(path, ridden)
+    for (const [name, value] of marks) visit?.(latin1ToBytes(name), riding.get(name) ?? value)
+    const known = { last, marks: new Set(marks.keys()), riders, riding }
+    const ordered = new OrderedStore(store, known)
+    return aroundStore(store, {
+      batch: (writes, options) => ordered.batch(writes, options),
+      get: (key) => ordered.get(key),
+      scan: (range) => ordered.scan(range),
+      snapshot: () => ordered.snapshot(),
+    })
+  } catch (error) {
+    await store.close()
+    throw error
+  }
+}
+
+/** Does for a store what was not done while it was written, by an earlier Keelson. */
+export async function bringInOrder(disk: Disk, path: string): Promise<void> {
+  const store = await disk.open(path)
+  try {
+    for await (const slice of store.scan(ABOVE)) {
+      const moves = slice.flatMap(([key, value]): DiskWrite[] => [
+        { type: 'del', key },
+        { type: 'put', key: storedKey(key), value },
+      ])
+      await store.batch(moves, { sync: false })
+    }
+    await store.batch([], { sync: true })
+  } finally {
+    await store.close()
+  }
+}
+
+/** What is known of the records of a store. */
+interface Known {
+  /** The key of the last page that there ever was. */
+  last: string
+  /** The marks that have a record of their own, however old. */
+  readonly marks: Set<string>
+  riders: Uint8Array[]
+  /** The marks as the newest rider has them: those in records of their own are older. */
+  riding: Map<string, Uint8Array>
+}
+
+/** What a store does otherwise where it is kept in order. */
+class OrderedStore implements Pick<DiskStore, 'batch' | 'get' | 'scan' | 'snapshot'> {
+  readonly #store: DiskStore
+  readonly #known: Known
+
+  constructor(store: DiskStore, known: Known) {
+    this.#store = store
+    this.#known = known
+  }
+
+  batch(writes: readonly DiskWrite[], options: BatchOptions): Promise<void> {
+    const pages = writes.filter(({ key }) => key[0] === RECORD_PREFIX)
+    const others = writes.filter(({ key }) => key[0] !== RECORD_PREFIX)
+    const isBehind = this.#passes(pages)
+    return this.#store.batch(
+      isBehind && this.#canRide(others) ? this.#ride(pages, others) : this.#settle(writes),
+      options,
+    )
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    return getFrom(this.#store, this.#known.riding, key)
+  }
+
+  scan(range: DiskRange): Slices {
+    return scanFrom(this.#store, this.#known.riding, range)
+  }
+
+  /** Not while a batch is in flight: its marks are known here before the disk has them. */
+  snapshot(): DiskSnapshot {
+    const pinned = this.#store.snapshot()
+    const riding = new Map(this.#known.riding)
+    return {
+      get: (key) => getFrom(pinned, riding, key),
+      scan: (range) => scanFrom(pinned, riding, range),
+      close: () => pinned.close(),
+    }
+  }
+
+  /** Whether there are many pages and all of them are new, behind those that there were. */
+  #passes(pages: readonly DiskWrite[]): boolean {
+    const before = this.#known.last
+    let isBehind = pages.length >= PAGES_MIN
+    for (const { key, type } of pages) {
+      const name = bytesToLatin1(key)
+      if (type === 'del' || name <= before || key.length !== PAGE_KEY_BYTES) isBehind = false
+      if (name > this.#known.last) this.#known.last = name
+    }
+    return isBehind
+  }
+
+  #canRide(others: readonly DiskWrite[]): boolean {
+    const { marks, riders } = this.#known
+    if (riders.length >= RIDERS_MAX) return false
+    return others.every(({ key, type }) => type === 'put' && marks.has(bytesToLatin1(key)))
+  }
+
+  #ride(pages: readonly DiskWrite[], marks: readonly DiskWrite[]): readonly DiskWrite[] {
+    if (marks.length === 0) return pages
+    const { last, riders, riding } = this.#known
+    for (const write of marks) {
+      if (write.type === 'put') riding.set(bytesToLatin1(write.key), write.value)
+    }
+    const key = concatBytes([latin1ToBytes(last), RIDER_END])
+    const records = [...riding].flatMap(([name, value]) => packRecord(latin1ToBytes(name), value))
+    riders.push(key)
+    return [...pages, { type: 'put', key, value: concatBytes(records) }]
+  }
+
+  /** Everything in its own place, and no riders any more. */
+  #settle(writes: readonly DiskWrite[]): readonly DiskWrite[] {
+    const { marks, riders, riding } = this.#known
+    const settled = riders.map((key): DiskWrite => ({ type: 'del', key }))
+    for (const [name, value] of riding) {
+      settled.push({ type: 'put', key: latin1ToBytes(name), value })
+    }
+    this.#known.riders = []
+    this.#known.riding = new Map()
+    for (const write of writes) {
+      if (isMark(write.key)) {
+        const name = bytesToLatin1(write.key)
+        if (write.type === 'put') marks.add(name)
+        else marks.delete(name)
+      }
+      settled.push({ ...write, key: storedKey(write.key) })
+    }
+    return settled
+  }
+}
+
+type Reads = Pick<DiskSnapshot, 'get' | 'scan'>
+
+function getFrom(reads: Reads, riding: Marks, key: Uint8Array): Uint8Array | undefined {
+  return riddenIn(riding, key) ?? reads.get(storedKey(key))
+}
+
+/** What is newer than the record of a mark. */
+function riddenIn(riding: Marks, key: Uint8Array): Uint8Array | undefined {
+  return riding.size > 0 && isMark(key) ? riding.get(bytesToLatin1(key)) : undefined
+}
+
+async function* scanFrom(reads: Reads, riding: Marks, range: DiskRange): Slices {
+  const spans = [FRONT, MIDDLE, ABOVE]
+  let left = range.limit ?? Infinity
+  for (const span of range.reverse === true ? spans.toReversed() : spans) {
+    const { gte, lt } = overlap(span, range)
+    if (left <= 0 || (lt !== undefined && compareBytes(gte, lt) >= 0)) continue
+    const stored = span === ABOVE ? movedSpan(gte, lt) : { gte, ...(lt && { lt }) }
+    // Riders come on top, at most one after so many pages.
+    const limit = left === Infinity ? {} : { limit: left + Math.ceil(left / PAGES_MIN) + 1 }
+    for await (const slice of reads.scan({ ...range, ...stored, ...limit })) {
+      const records = slice.filter(([key]) => !isRider(key)).slice(0, left)
+      left -= records.length
+      if (records.length > 0) yield records.map((record) => recordOf(record, riding))
+    }
+  }
+}
+
+function recordOf([key, value]: Record, riding: Marks): Record {
+  return [keyOf(key), riddenIn(riding, key) ?? value]
+}
+
+function overlap(a: DiskSpan, b: DiskSpan): { readonly gte: Uint8Array; readonly lt?: Uint8Array } {
+  const [from, to] = [a.gte ?? EMPTY_BYTES, b.gte ?? EMPTY_BYTES]
+  const gte = compareBytes(from, to) > 0 ? from : to
+  if (a.lt === undefined || b.lt === undefined) {
+    const lt = a.lt ?? b.lt
+    return { gte, ...(lt && { lt }) }
+  }
+  return { gte, lt: compareBytes(a.lt, b.lt) < 0 ? a.lt : b.lt }
+}
+
+function movedSpan(gte: Uint8Array, lt: Uint8Array | undefined): DiskSpan {
+  const end = Uint8Array.of((MOVED[0] ?? 0) + 1)
+  return { gte: concatBytes([MOVED, gte]), lt: lt === undefined ? end : concatBytes([MOVED, lt]) }
+}
+
+function storedKey(key: Uint8Array): Uint8Array {
+  return (key[0] ?? 0) > RECORD_PREFIX ? concatBytes([MOVED, key]) : key
+}
+
+function keyOf(stored: Uint8Array): Uint8Array {
+  return stored[0] === MOVED[0] ? stored.subarray(1) : stored
+}
+
+/** Those of the applied index and its like, and the sum of all records. */
+function isMark(key: Uint8Array): boolean {
+  return key[0] === 0 || key[0] === APPLY_PREFIX
+}
+
+function isRider(stored: Uint8Array): boolean {
+  return stored[0] === RECORD_PREFIX && stored.length > PAGE_KEY_BYTES
+}
+
+function unpackMarks(path: string, packed: Uint8Array): Map<string, Uint8Array> {
+  try {
+    const marks = new Map<string, Uint8Array>()
+    for (const write of unpackRecords(packed)) {
+      if (write.type === 'put') marks.set(bytesToLatin1(write.key), write.value)
+    }
+    return marks
+  } catch (cause) {
+    const text = `the state in member/${path} is damaged: its place in the log does not read`
+    throw new DiskError('damaged', text, { cause })
+  }
+}

@@ -1,0 +1,58 @@
+import { KeelsonError, type Disk } from '../../base/index.ts'
+import type { SnapshotMeta } from '../../raft/core/index.ts'
+import { unpackRecords } from '../loop/snapshot-chunks.ts'
+import { loadState, type State } from './state.ts'
+import { openStateStore } from './summed-store.ts'
+
+/** Why a received state was not taken. */
+export class SnapshotRefused extends KeelsonError<'busy' | 'stale' | 'mismatch'> {}
+
+/**
+ * Writes a state that a peer streams to a store of its own at `path`, and loads it; all of it is
+ * durable then. Throws `mismatch` when it is not what `meta` says, and what `chunks` throws;
+ * nothing is left there then.
+ */
+export async function storeState(
+  disk: Disk,
+  path: string,
+  meta: SnapshotMeta,
+  chunks: AsyncIterable<Uint8Array>,
+  prefixes: readonly string[] = [],
+): Promise<State> {
+  await disk.remove(path)
+  let state: State
+  try {
+    await writeChunks(disk, path, chunks)
+    state = await loadState(disk, path, meta.index, prefixes)
+  } catch (error) {
+    await disk.remove(path)
+    throw error
+  }
+  if (state.machine.appliedIndex === meta.index && state.machine.appliedTerm === meta.term) {
+    return state
+  }
+  await discardState(disk, state)
+  throw new SnapshotRefused('mismatch', 'the snapshot is not of the index that it was sent for')
+}
+
+/** Closes a state that is not wanted, and removes it. */
+export async function discardState(disk: Disk, state: State): Promise<void> {
+  await state.backend.close()
+  await disk.remove(state.path)
+}
+
+async function writeChunks(
+  disk: Disk,
+  path: string,
+  chunks: AsyncIterable<Uint8Array>,
+): Promise<void> {
+  const store = await openStateStore(disk, path)
+  try {
+    for await (const chunk of chunks) {
+      await store.batch(unpackRecords(chunk), { sync: false, more: true })
+    }
+    await store.batch([], { sync: true })
+  } finally {
+    await store.close()
+  }
+}

@@ -1,0 +1,116 @@
+import { createStateMachine, type StateMachine } from '../../state/apply/index.ts'
+import { assert, DiskError, type Disk } from '../../base/index.ts'
+import { RECORD_PREFIX } from '../../state/mvcc/index.ts'
+import type { SnapshotMeta } from '../../raft/core/index.ts'
+import { DAMAGE_ADVICE } from '../../raft/log/index.ts'
+import { readKept, readSealed, writeKept } from './checksummed-file.ts'
+import { openStateStore, type SummedStore } from './summed-store.ts'
+import { StateBackend } from './state-backend.ts'
+
+/** Names the store of the state. */
+export const CURRENT = 'CURRENT'
+/** The store of a state that no peer has sent. */
+export const FIRST_STATE = 'state-1'
+
+/** The state machine and the store it lives in. */
+export interface State {
+  /** Of the store, under the member's disk. */
+  readonly path: string
+  /** The index at which a peer sent it; 0 for the state that the member was founded with. */
+  readonly receivedAt: number
+  readonly store: SummedStore
+  readonly backend: StateBackend
+  readonly machine: StateMachine
+}
+
+/**
+ * Opens the state that is current, reading all of its records into the machine's indexes; what keys
+ * with each of `prefixes` cost is counted on the way. Makes it where there is none, unless the
+ * member `hasRun`: then it is lost, and a `damaged` DiskError says so.
+ */
+export async function openState(
+  disk: Disk,
+  prefixes: readonly string[],
+  hasRun: boolean,
+): Promise<State> {
+  const { path, receivedAt } = await readCurrent(disk)
+  if (hasRun && !(await disk.exists(path))) {
+    throw new DiskError('damaged', `the state in member/${path} is gone; ${DAMAGE_ADVICE}`)
+  }
+  await removeOthers(disk, path)
+  return loadState(disk, path, receivedAt, prefixes)
+}
+
+/** Which store is the member's state, and the index at which it was received. */
+export async function readCurrent(disk: Disk): Promise<Pick<State, 'path' | 'receivedAt'>> {
+  return parseCurrent(await readKept(disk, CURRENT))
+}
+
+function parseCurrent(line = FIRST_STATE): Pick<State, 'path' | 'receivedAt'> {
+  const [path = FIRST_STATE, index = '0'] = line.split(' ')
+  return { path, receivedAt: Number(index) }
+}
+
+/** Reads the store at `path` into a new state machine; a store that does not read is closed. */
+export async function loadState(
+  disk: Disk,
+  path: string,
+  receivedAt: number,
+  prefixes: readonly string[] = [],
+): Promise<State> {
+  const backend = new StateBackend()
+  const machine = createStateMachine({ backend, store: { prefixes } })
+  const store = await openStateStore(disk, path, (key, value) => {
+    // Of history the machine keeps places alone; some of the rest it may keep as it is.
+    machine.restore(key, key[0] === RECORD_PREFIX ? value : value.slice())
+  })
+  try {
+    machine.finishRestore()
+  } catch (error) {
+    await store.close()
+    throw error
+  }
+  backend.open(store)
+  return { path, receivedAt, store, backend, machine }
+}
+
+/** Names the state as it is now: what raft starts from, and what a snapshot of it stands at. */
+export function stateMeta({ machine }: State): SnapshotMeta {
+  return { index: machine.appliedIndex, term: machine.appliedTerm, conf: machine.confState }
+}
+
+/** A path no store has had under this directory since it was opened. */
+export function nextStatePath(path: string): string {
+  return `state-${numberOf(path) + 1}`
+}
+
+/**
+ * A path behind those of all states that are there, and of the current one if that is gone: what is
+ * written there would else count before it is said to.
+ */
+export async function freeStatePath(disk: Disk): Promise<string> {
+  const names = (await disk.list('')).filter((name) => name.startsWith('state-'))
+  const current = parseCurrent((await readSealed(disk, CURRENT))?.line)
+  return `state-${Math.max(...[current.path, ...names].map(numberOf)) + 1}`
+}
+
+function numberOf(path: string): number {
+  const number = Number(/^state-(\d+)$/.exec(path)?.[1])
+  assert(Number.isSafeInteger(number), 'a state store is named state-<number>')
+  return number
+}
+
+/** Makes a received state the one that the next start opens. Atomic and durable. */
+export async function makeCurrent(
+  disk: Disk,
+  { path, receivedAt }: Pick<State, 'path' | 'receivedAt'>,
+): Promise<void> {
+  await writeKept(disk, CURRENT, `${path} ${receivedAt}`)
+}
+
+/** What a crash left of a state that was received or replaced. */
+async function removeOthers(disk: Disk, path: string): Promise<void> {
+  for (const name of await disk.list('')) {
+    if (name.startsWith('state-') && name !== path) await disk.remove(name)
+  }
+}

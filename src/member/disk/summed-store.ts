@@ -1,0 +1,210 @@
+import { bytesToLatin1, concatBytes, crc32c, DiskError, equalBytes } from '../../base/index.ts'
+import type {
+  BatchOptions,
+  Disk,
+  DiskRange,
+  DiskSnapshot,
+  DiskSpan,
+  DiskStore,
+  DiskWrite,
+  VisitRecord,
+} from '../../base/index.ts'
+import { openOrdered } from './ordered-store.ts'
+
+const SUM_BYTES = 4
+/** Before the keys of all records; for this file only. */
+const TOTAL_KEY = Uint8Array.of(0)
+
+type Slices = ReturnType<DiskStore['scan']>
+
+/**
+ * Opens the store of a state. LevelDB looks at its own sums only when it reads a log: a block that
+ * is damaged may hide records from it, and gets a new sum when a compaction copies it. So each
+ * value has a CRC-32C of itself and its key behind it, and each batch brings a sum of all records
+ * there are: what a disk has changed is a `damaged` DiskError here, and never an answer. All
+ * records are read for it, and shown to `visit` on the way, as {@link Disk.open} does.
+ */
+export async function openStateStore(
+  disk: Disk,
+  path: string,
+  visit?: VisitRecord,
+): Promise<SummedStore> {
+  const sums = new RecordSums()
+  let expected = 0
+  const store = await openOrdered(disk, path, (key, stored) => {
+    if (equalBytes(key, TOTAL_KEY)) {
+      expected = readSum(stored, 0)
+      return
+    }
+    const value = checked(path, key, stored)
+    sums.set(key, readSum(stored, value.length))
+    visit?.(key, value)
+  })
+  if (sums.total === expected) return new SummedStore(store, path, sums)
+  // Who opens it again, or removes it, would find it locked.
+  await store.close()
+  throw damaged(path, 'records are missing')
+}
+
+/** The sum of each record, by its key, and of all of them. */
+class RecordSums {
+  readonly #sums = new Map<string, number>()
+  total = 0
+
+  has(key: Uint8Array): boolean {
+    return this.#sums.has(bytesToLatin1(key))
+  }
+
+  /** A record has this sum now; undefined: it is gone. */
+  set(key: Uint8Array, sum: number | undefined): void {
+    const name = bytesToLatin1(key)
+    const before = this.#sums.get(name) ?? 0
+    if (sum === undefined) this.#sums.delete(name)
+    else this.#sums.set(name, sum)
+    this.total = (this.total - before + (sum ?? 0)) >>> 0
+  }
+}
+
+/** A {@link DiskStore} that knows what it holds. */
+export class SummedStore implements DiskStore {
+  readonly #store: DiskStore
+  readonly #path: string
+  readonly #sums: RecordSums
+  /** Whether the store has the sum of what it holds now. */
+  #isStored = true
+
+  constructor(store: DiskStore, path: string, sums: RecordSums) {
+    this.#store = store
+    this.#path = path
+    this.#sums = sums
+  }
+
+  batch(writes: readonly DiskWrite[], options: BatchOptions): Promise<void> {
+    if (writes.length === 0 && this.#isStored) return this.#store.batch(writes, options)
+    const summed = writes.map((write): DiskWrite => {
+      if (write.type === 'del') {
+        this.#sums.set(write.key, undefined)
+        return write
+      }
+      const sum = sumOf(write.key, write.value)
+      this.#sums.set(write.key, sum)
+      return { type: 'put', key: write.key, value: concatBytes([write.value, sumBytes(sum)]) }
+    })
+    this.#isStored = options.more !== true
+    if (this.#isStored) {
+      summed.push({ type: 'put', key: TOTAL_KEY, value: sumBytes(this.#sums.total) })
+    }
+    return this.#store.batch(summed, options)
+  }
+
+  /** Not to be asked for what is just being written. */
+  get(key: Uint8Array): Uint8Array | undefined {
+    const value = getFrom(this.#store, this.#path, key)
+    const isLost = value === undefined && this.#sums.has(key)
+    if (isLost) throw damaged(this.#path, `the record ${nameOf(key)} is gone`)
+    return value
+  }
+
+  scan(range: DiskRange): Slices {
+    return scanFrom(this.#store, this.#path, range)
+  }
+
+  snapshot(): DiskSnapshot {
+    const pinned = this.#store.snapshot()
+    return {
+      get: (key) => getFrom(pinned, this.#path, key),
+      // Who takes all for another member must not pass on that something is missing.
+      scan: (range) =>
+        isAll(range) ? scanAll(pinned, this.#path) : scanFrom(pinned, this.#path, range),
+      close: () => pinned.close(),
+    }
+  }
+
+  size(): Promise<number> {
+    return this.#store.size()
+  }
+
+  compact(range?: DiskSpan): Promise<void> {
+    return this.#store.compact(range)
+  }
+
+  scrubFiles(): ReturnType<DiskStore['scrubFiles']> {
+    return this.#store.scrubFiles()
+  }
+
+  releaseMemory(): Promise<void> {
+    return this.#store.releaseMemory()
+  }
+
+  close(): Promise<void> {
+    return this.#store.close()
+  }
+}
+
+type Reads = Pick<DiskSnapshot, 'get' | 'scan'>
+
+function getFrom(reads: Reads, path: string, key: Uint8Array): Uint8Array | undefined {
+  const stored = reads.get(key)
+  return stored === undefined ? undefined : checked(path, key, stored)
+}
+
+async function* scanFrom(reads: Reads, path: string, range: DiskRange): Slices {
+  for await (const slice of reads.scan(range)) {
+    const records = slice.filter(isRecord)
+    yield records.map(([key, stored]) => [key, checked(path, key, stored)] as const)
+  }
+}
+
+/** All records. Throws at the end when some are missing. */
+async function* scanAll(reads: Reads, path: string): Slices {
+  const stored = reads.get(TOTAL_KEY)
+  let total = 0
+  for await (const slice of reads.scan({})) {
+    const records = slice.filter(isRecord)
+    yield records.map(([key, value]) => [key, checked(path, key, value)] as const)
+    for (const [, value] of records) {
+      total = (total + readSum(value, value.length - SUM_BYTES)) >>> 0
+    }
+  }
+  const expected = stored === undefined ? 0 : readSum(stored, 0)
+  if (expected !== total) throw damaged(path, 'records are missing')
+}
+
+function isAll({ gte, limit, lt }: DiskRange): boolean {
+  return gte === undefined && lt === undefined && limit === undefined
+}
+
+function isRecord([key]: readonly [Uint8Array, Uint8Array]): boolean {
+  return !equalBytes(key, TOTAL_KEY)
+}
+
+function checked(path: string, key: Uint8Array, stored: Uint8Array): Uint8Array {
+  const end = stored.length - SUM_BYTES
+  if (end >= 0) {
+    const value = stored.subarray(0, end)
+    if (readSum(stored, end) === sumOf(key, value)) return value
+  }
+  throw damaged(path, `the record ${nameOf(key)} does not read`)
+}
+
+function nameOf(key: Uint8Array): string {
+  return key.reduce((text, byte) => text + byte.toString(16).padStart(2, '0'), '')
+}
+
+function damaged(path: string, fault: string): DiskError {
+  return new DiskError('damaged', `the state in member/${path} is damaged: ${fault}`)
+}
+
+function readSum(bytes: Uint8Array, at: number): number {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length).getUint32(at)
+}
+
+function sumBytes(sum: number): Uint8Array {
+  const bytes = new Uint8Array(SUM_BYTES)
+  new DataView(bytes.buffer).setUint32(0, sum)
+  return bytes
+}
+
+function sumOf(key: Uint8Array, value: Uint8Array): number {
+  return crc32c(value, crc32c(key))
+}

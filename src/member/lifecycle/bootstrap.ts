@@ -1,0 +1,81 @@
+import {
+  checkOwnMember,
+  findMember,
+  isSameCluster,
+  memberIdOf,
+  newCluster,
+  parseInitialCluster,
+  refuseReturn,
+} from '../../state/membership/index.ts'
+import { codec } from '../../proto/index.ts'
+import { NOBODY, type Entry } from '../../raft/core/index.ts'
+import type { RaftLog } from '../../raft/log/index.ts'
+import type { Founders } from './bootstrap-gate.ts'
+import type { DataDirIdentity } from '../disk/data-dir.ts'
+import { findCluster, joinCluster } from './join-cluster.ts'
+import type { MemberOptions, World } from '../options.ts'
+
+/**
+ * So long a founding member looks whether the cluster runs already, and itself has run in it. Where
+ * nobody listens yet that is known at once: only silent hosts take so long.
+ */
+const ASK_MS = 2_000
+
+const memberCodec = codec('membershippb.Member')
+
+/** Who a member is whose directory was empty. */
+export interface Newcomer {
+  readonly identity: DataDirIdentity
+  /** Where it founds its cluster: the directory does not say yet who it is, see `Admission`. */
+  readonly founders?: Founders
+}
+
+/**
+ * Begins the log of a founding member with one entry a member, the same on all of them (as etcd's
+ * do).
+ */
+export async function foundCluster(
+  world: World,
+  options: MemberOptions,
+  raftLog: RaftLog,
+): Promise<Newcomer> {
+  const initial = parseInitialCluster(options.initialCluster)
+  const own = checkOwnMember(initial, options.name, options.initialAdvertisePeerUrls)
+  const others = initial.filter((member) => member !== own).flatMap(({ peerURLs }) => peerURLs)
+  const { initialClusterToken: token } = options
+  const cluster = newCluster(initial, token, world.sha1)
+  const running = await findCluster(world, others, false, ASK_MS)
+  const id = memberIdOf(own.peerURLs, token, world.sha1)
+  if (running !== undefined) {
+    const { header, members } = running
+    if (isSameCluster(cluster, header?.clusterId ?? 0n, members)) {
+      refuseReturn(members, own)
+      // Who founded the cluster, lost everything and was added anew comes with its old flags.
+      const there = findMember(members, own)
+      if (there !== undefined && there.ID !== id) return joinCluster(world, options, raftLog)
+    }
+  }
+  const entries = cluster.members.map((member, at): Entry => {
+    const { ID, name, peerURLs } = member
+    return {
+      type: 'conf',
+      index: at + 1,
+      term: 1,
+      change: { transition: 'auto', steps: [{ type: 'addVoter', id: ID }] },
+      data: memberCodec.encode({
+        ID,
+        raftAttributes: { peerUrls: peerURLs },
+        memberAttributes: { name },
+      }),
+    }
+  })
+  const hardState = { term: 1, vote: NOBODY, commit: entries.length }
+  await raftLog.append([{ entries, hardState, snapshot: undefined, replies: [] }])
+  return {
+    identity: { memberId: id, clusterId: cluster.id },
+    founders: {
+      own: { ...own, ID: id, clientURLs: [], isLearner: false },
+      others: cluster.members.filter(({ ID }) => ID !== id),
+    },
+  }
+}

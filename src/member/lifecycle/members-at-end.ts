@@ -1,0 +1,35 @@
+import { changeMembers, MembershipError, type MemberSet } from '../../state/membership/index.ts'
+import { codec } from '../../proto/index.ts'
+import type { RaftLog } from '../../raft/log/index.ts'
+import { isAheadOfLog } from './finish-install.ts'
+import type { State } from '../disk/state.ts'
+
+const SCAN_BYTES = 1024 * 1024
+
+const contextCodec = codec('keelson.membership.ChangeContext')
+
+/** Who belongs to the cluster, and who no longer does, if all that is in the log counts. */
+export function membersAtEnd(raftLog: RaftLog, machine: State['machine']): MemberSet {
+  const { appliedIndex, cluster } = machine
+  let set: MemberSet = {
+    members: new Map(cluster.members().map((member) => [member.ID, member])),
+    removed: new Set(cluster.removed()),
+  }
+  if (isAheadOfLog(machine, raftLog)) return set
+  const end = raftLog.lastIndex() + 1
+  for (let index = Math.max(appliedIndex + 1, raftLog.firstIndex()); index < end;) {
+    const entries = raftLog.entries(index, end, SCAN_BYTES)
+    for (const entry of entries) {
+      if (entry.type !== 'conf') continue
+      const record = entry.data.length === 0 ? undefined : contextCodec.decode(entry.data)
+      try {
+        set = changeMembers(set, entry.change.steps, record)
+      } catch (error) {
+        // It will be refused in the same way when it is applied.
+        if (!(error instanceof MembershipError)) throw error
+      }
+    }
+    index += entries.length
+  }
+  return set
+}

@@ -1,0 +1,76 @@
+import { errorText } from '../../base/index.ts'
+import { hasRun, type Cluster, type StoredMember } from '../../state/membership/index.ts'
+import type { PeerTransport } from '../../raft/transport/index.ts'
+import type { MemberOptions, World } from '../options.ts'
+import type { RaftLoop } from '../loop/raft-loop.ts'
+
+export interface PromoterHost {
+  readonly world: World
+  readonly options: MemberOptions
+  readonly transport: PeerTransport
+  readonly loop: RaftLoop
+  cluster(): Cluster
+}
+
+/**
+ * The leader's duty over members without a vote: each gets it once it runs and has what was
+ * committed an election timeout ago (thesis 4.2.1), so that its vote costs no availability.
+ */
+export class Promoter {
+  readonly #host: PromoterHost
+  readonly #give: (id: bigint) => Promise<void>
+  /** What was committed at a moment of a term, no more than an election timeout ago. */
+  #mark = { term: 0, at: 0, commit: 0 }
+  #busy = false
+
+  /** `give` has the change made that gives a member its vote. */
+  constructor(host: PromoterHost, give: (id: bigint) => Promise<void>) {
+    this.#host = host
+    this.#give = give
+  }
+
+  /** A heartbeat interval is over. */
+  ticked(): void {
+    const { loop, options, world } = this.#host
+    const { commit, conf, progress, role, term } = loop.status
+    if (role !== 'leader' || conf.learners.length === 0 || this.#busy) return
+    const mark = this.#mark
+    const now = world.clock.now()
+    if (mark.term !== term || now - mark.at >= options.electionMs) {
+      this.#mark = { term, at: now, commit }
+    }
+    if (mark.term !== term) return
+    const ready = progress.find(
+      ({ id, learner, matched, recentActive }) =>
+        learner && recentActive && matched >= mark.commit && this.#isDue(id),
+    )
+    if (ready !== undefined) void this.#promote(ready.id)
+  }
+
+  #isDue(id: bigint): boolean {
+    const { options } = this.#host
+    const member = this.#host.cluster().member(id)
+    if (member === undefined || !isWanted(member, options.autoPromoteLearners)) return false
+    const peers = this.#host.transport.peers()
+    // Once it has told that it runs, it is not taken for a newcomer should it lose its data.
+    return hasRun(member) && peers.some((peer) => peer.id === id && peer.upSince !== undefined)
+  }
+
+  async #promote(id: bigint): Promise<void> {
+    const { log } = this.#host.world
+    const fields = { id: id.toString(16) }
+    this.#busy = true
+    try {
+      await this.#give(id)
+      log.info('a member has caught up and votes from now on', fields)
+    } catch (error) {
+      log.debug('a member could not be given its vote yet', { ...fields, error: errorText(error) })
+    } finally {
+      this.#busy = false
+    }
+  }
+}
+
+function isWanted({ isLearner, joining }: StoredMember, learnersToo: boolean): boolean {
+  return joining === true || (isLearner && learnersToo)
+}

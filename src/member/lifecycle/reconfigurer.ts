@@ -1,0 +1,196 @@
+import type { Later } from '../../base/index.ts'
+import {
+  addedMemberId,
+  checkReconfiguration,
+  hasVote,
+  type Cluster,
+  type MemberStep,
+  type ReconfigurationRules,
+} from '../../state/membership/index.ts'
+import { codec, type ChangeContext, type MemberListResponse } from '../../proto/index.ts'
+import type { Encodable } from '../../proto/index.ts'
+import type { Refusal } from '../../raft/core/index.ts'
+import { decodeConfChange, encodeConfChange } from '../../raft/log/index.ts'
+import type { PeerTransport } from '../../raft/transport/index.ts'
+import { MemberError, type MembersChanged, type MembershipWish } from '../api.ts'
+import type { HandOver } from '../loop/leader-handover.ts'
+import type { LeaderCalls, LeaderQuestion } from '../loop/leader-calls.ts'
+import type { MemberOptions, World } from '../options.ts'
+import type { Proposals } from '../loop/proposals.ts'
+import type { RaftLoop } from '../loop/raft-loop.ts'
+
+const contextCodec = codec('keelson.membership.ChangeContext')
+
+/** One step for raft, and what the log says of the member that it is about. */
+interface Change {
+  readonly step: MemberStep
+  readonly context: ChangeContext
+}
+
+export interface ReconfigurerHost {
+  readonly self: bigint
+  readonly world: World
+  readonly options: MemberOptions
+  readonly transport: PeerTransport
+  readonly proposals: Proposals
+  readonly loop: RaftLoop
+  readonly handOver: HandOver
+  readonly leaderCalls: LeaderCalls
+  cluster(): Cluster
+  linearizable(): Later<void>
+}
+
+/**
+ * Changes of who is a member, asked of any member. The leader makes them, one after another: it
+ * alone knows who is connected and how far each is.
+ */
+export class Reconfigurer {
+  readonly #host: ReconfigurerHost
+  readonly #question: LeaderQuestion<Change, MemberListResponse> = {
+    name: 'member/change',
+    request: { encode: encodeChange, decode: decodeChange },
+    reply: codec('etcdserverpb.MemberListResponse'),
+    answer: async (change) => {
+      await this.#inTurn(() => this.#make(change))
+      return { members: this.#host.cluster().members() }
+    },
+  }
+  #last: Promise<void> = Promise.resolve()
+
+  constructor(host: ReconfigurerHost) {
+    this.#host = host
+    host.leaderCalls.serve(this.#question)
+  }
+
+  /** Resolves once the change is made, and seen here. Rejects with the leader's refusal. */
+  async change(wish: MembershipWish, signal: AbortSignal): Promise<MembersChanged> {
+    const change = changeOf(wish, this.#host.world)
+    const { id } = change.step
+    const { members } = await this.#ask(change, signal)
+    // Who was removed will not learn more. It is made, even if this member cannot see it now.
+    if (id !== this.#host.self) await this.#host.linearizable().then(undefined, () => {})
+    return { id, members }
+  }
+
+  /** On the leader: gives a member its vote, without asking whether it should have it. */
+  promote(id: bigint): Promise<void> {
+    return this.#inTurn(() => this.#propose(changeWith('addVoter', id)))
+  }
+
+  async #ask(change: Change, signal: AbortSignal): Promise<Encodable<MemberListResponse>> {
+    let lost = false
+    const onLost = (): void => {
+      lost = true
+    }
+    try {
+      return await this.#host.leaderCalls.ask(this.#question, change, signal, onLost)
+    } catch (error) {
+      // A leader that was lost had made it, and its successor refuses to do so again.
+      if (lost && (await this.#isMade(change))) return { members: this.#host.cluster().members() }
+      throw error
+    }
+  }
+
+  #inTurn(make: () => Promise<void>): Promise<void> {
+    const made = this.#last.then(make)
+    // Whoever asked for it hears of a failure.
+    this.#last = made.catch(() => {})
+    return made
+  }
+
+  async #make(change: Change): Promise<void> {
+    const { handOver, loop, self } = this.#host
+    const { step, context } = change
+    checkReconfiguration(this.#host.cluster(), this.#rules(), step, context)
+    if (step.type === 'remove' && step.id === self) {
+      // Its successor removes it, so that there is no moment without a leader.
+      await handOver.run()
+      if (loop.status.role !== 'leader') throw notNow()
+    }
+    await this.#propose(change)
+  }
+
+  async #propose({ step, context }: Change): Promise<void> {
+    const { loop, proposals } = this.#host
+    const data = contextCodec.encode({ ...context, requestId: proposals.newId() })
+    const change = { transition: 'auto', steps: [step] } as const
+    let refusal: Refusal | undefined = 'noLeader'
+    loop.tell((raft) => {
+      refusal = raft.propose([{ type: 'conf', change, data }])
+    })
+    if (refusal !== undefined) throw notNow()
+    await proposals.handed(data, loop.status.term)
+  }
+
+  #rules(): ReconfigurationRules {
+    const { loop, options, self, transport, world } = this.#host
+    const now = world.clock.now()
+    const upSince = new Map(transport.peers().map((peer) => [peer.id, peer.upSince]))
+    const health = loop.status.progress.map(({ id, matched }) => {
+      const since = id === self ? -Infinity : upSince.get(id)
+      return { id, matched, connectedMs: since === undefined ? undefined : now - since }
+    })
+    const { maxLearners, strictReconfigCheck: strict } = options
+    return { strict, maxLearners, leader: self, health }
+  }
+
+  async #isMade({ step, context }: Change): Promise<boolean> {
+    await this.#host.linearizable()
+    const cluster = this.#host.cluster()
+    const member = cluster.member(step.id)
+    switch (step.type) {
+      case 'addLearner':
+        return member !== undefined
+      case 'addVoter':
+        return member !== undefined && hasVote(member)
+      case 'remove':
+        return cluster.isRemoved(step.id)
+      case 'update':
+        return member?.peerURLs.join() === context.raftAttributes?.peerUrls.join()
+    }
+  }
+}
+
+function changeOf(wish: MembershipWish, { clock, sha1 }: World): Change {
+  switch (wish.type) {
+    case 'add': {
+      const id = addedMemberId(wish.peerURLs, clock.wallTime() / 1000, sha1)
+      return changeWith('addLearner', id, wish.peerURLs, wish.isLearner)
+    }
+    case 'update':
+      return changeWith('update', wish.id, wish.peerURLs)
+    case 'promote':
+      return changeWith('addVoter', wish.id)
+    case 'remove':
+      return changeWith('remove', wish.id)
+  }
+}
+
+function changeWith(
+  type: MemberStep['type'],
+  id: bigint,
+  peerUrls?: readonly string[],
+  isLearner = false,
+): Change {
+  const raftAttributes = peerUrls && { peerUrls, isLearner }
+  return {
+    step: { type, id },
+    context: { ID: id, raftAttributes, memberAttributes: undefined, requestId: 0n },
+  }
+}
+
+function encodeChange({ step, context }: Change): Uint8Array {
+  return encodeConfChange({ transition: 'auto', steps: [step] }, contextCodec.encode(context))
+}
+
+function decodeChange(body: Uint8Array): Change {
+  const { change, context } = decodeConfChange(body)
+  const [step] = change.steps
+  if (step === undefined) throw notNow()
+  return { step, context: contextCodec.decode(context) }
+}
+
+/** Of a member that does not lead, or not for long: whoever leads next is asked. */
+function notNow(): MemberError {
+  return new MemberError('notLeader', 'this member makes no changes now')
+}

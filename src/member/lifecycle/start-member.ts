@@ -1,0 +1,189 @@
+import { DiskError, type Disk } from '../../base/index.ts'
+import { hasVote } from '../../state/membership/index.ts'
+import { createRaft, type RaftConfig, type SnapshotMeta } from '../../raft/core/index.ts'
+import { DAMAGE_ADVICE, openRaftLog } from '../../raft/log/index.ts'
+import { createPeerTransport } from '../../raft/transport/index.ts'
+import { Admission } from './bootstrap-gate.ts'
+import { readBirth, writeBirth } from './bootstrap-record.ts'
+import { clearUnfinished, type DataDirIdentity } from '../disk/data-dir.ts'
+import { devicesOf, useReserve } from '../disk/disk-space.ts'
+import { forgetDoubt, readDoubt } from '../repair/rebuild-marker.ts'
+import { foundCluster, type Newcomer } from './bootstrap.ts'
+import { joinCluster } from './join-cluster.ts'
+import { LIMITS } from '../limits.ts'
+import { lossOfLoneMember, readCut } from '../repair/log-cut.ts'
+import { membersAtEnd } from './members-at-end.ts'
+import { isDamage, LOG_PATH, openMember, type OpenedMember } from './open-member.ts'
+import type { MemberOptions, World } from '../options.ts'
+import { readPromised } from '../disk/vote-file.ts'
+import { renewMember } from '../repair/rebuild-member.ts'
+import { RunningMember } from '../running-member.ts'
+import { nameFlawedFiles, nameMissingPromises } from '../repair/small-files.ts'
+import { forceNewCluster, noteForced } from './force-new-cluster.ts'
+import { readMember } from './upgrade-data.ts'
+
+/**
+ * Opens the member that lives on `world.disk`, founds it, or has it join its cluster, and starts
+ * it. What its disk has lost comes back from its peers first, however long it takes them to have a
+ * quorum. Resolves once it talks to its peers; it has no leader yet. `onFatal` is called once if it
+ * cannot go on later, with a MembershipError `removed` if it must not; where `isMendable`, the next
+ * start may.
+ *
+ * Throws DataDirError, DiskError, InitialClusterError, and NetworkError when a port is taken; then
+ * nothing is left open.
+ */
+export async function startMember(
+  world: World,
+  options: MemberOptions,
+  onFatal: (error: Error) => void,
+): Promise<RunningMember> {
+  if (options.mendsDisk) {
+    for (const device of devicesOf(world)) await useReserve(device)
+    await nameFlawedFiles(world.disk, world.log)
+  }
+  const known = await readMember(world.disk)
+  const newcomer = known === undefined ? await initialise(world, options) : { identity: known }
+  const running: { member?: RunningMember } = {}
+  const snapshot = (): SnapshotMeta | undefined => running.member?.snapshotMeta()
+  const opened = await openOrRenew(world, options, newcomer.identity, snapshot)
+  try {
+    if (known !== undefined) {
+      if (options.mendsDisk) await nameMissingPromises(world.disk, world.log, opened.raftLog)
+      await forceNewCluster(world, options, opened.raftLog, opened.state, known.memberId)
+    }
+    running.member = await assemble(world, options, newcomer, opened, onFatal)
+    return running.member
+  } catch (error) {
+    // Either may fail like what came before it.
+    await Promise.allSettled([opened.raftLog.close(), opened.state.store.close()])
+    throw error
+  }
+}
+
+/** Begins a member in an empty directory. */
+async function initialise(world: World, options: MemberOptions): Promise<Newcomer> {
+  await clearUnfinished(world.disk)
+  // Before there is anything to force: a flag that is there from the start never counts.
+  await noteForced(world.disk, options)
+  const begin = options.initialClusterState === 'existing' ? joinCluster : foundCluster
+  const store = await world.disk.open('log')
+  try {
+    const raftLog = await openRaftLog(store, { path: LOG_PATH, snapshot: () => undefined })
+    return await begin(world, options, raftLog)
+  } finally {
+    await store.close()
+  }
+}
+
+async function openOrRenew(
+  world: World,
+  options: MemberOptions,
+  identity: DataDirIdentity,
+  snapshot: () => SnapshotMeta | undefined,
+): Promise<OpenedMember> {
+  const promised = await readPromised(world.disk)
+  let fault: Error | undefined = await readDoubt(world.disk)
+  try {
+    if (fault === undefined) return await openMember(world, promised, snapshot, options)
+  } catch (error) {
+    if (!isDamage(error) || !options.mendsDisk) throw error
+    fault = error
+  }
+  // It may have come up only now.
+  const keepsLog = (await readDoubt(world.disk)) === undefined
+  await renewMember(world, options, identity, promised, { fault, keepsLog })
+  await forgetDoubt(world.disk)
+  return openMember(world, promised, snapshot, { ...options, mendsDisk: true })
+}
+
+async function assemble(
+  world: World,
+  options: MemberOptions,
+  { founders, identity }: Newcomer,
+  { raftLog, state }: OpenedMember,
+  onFatal: (error: Error) => void,
+): Promise<RunningMember> {
+  const { appliedIndex: applied, confState: conf } = state.machine
+  const config = raftConfig(world, options, identity.memberId)
+  // Who may have confirmed a lease just before it stopped must not stand while that lasts.
+  const free = options.preVote && options.readMode !== 'lease'
+  const advance = options.initialElectionTickAdvance && free
+  const electionElapsed = advance ? config.electionTicks - 1 : 0
+  const cut = await readCut(world.disk)
+  const isCut = cut !== undefined
+  if (cut?.loss !== undefined) {
+    if (isOnlyVoter(identity.memberId, { raftLog, state })) throw lossOfLoneMember(cut.loss)
+    world.log.warn(`${cut.loss}: check the disk`)
+  }
+  if (isCut) await checkVoteKnown(world.disk, { raftLog, state })
+  const start = { ...raftLog.start({ applied, conf }), electionElapsed, isCut }
+  const raft = createRaft(config, raftLog, start)
+  const transport = createPeerTransport({
+    network: world.network,
+    clock: world.clock,
+    log: world.log,
+    self: identity.memberId,
+    clusterId: identity.clusterId,
+    // The member is made of the transport: it is there before any peer is.
+    get handlers() {
+      return handlers
+    },
+  })
+  const member: RunningMember = new RunningMember({
+    world,
+    options,
+    identity: { id: identity.memberId, clusterId: identity.clusterId, name: options.name },
+    state,
+    raftLog,
+    raft,
+    transport,
+    onFatal,
+  })
+  const birth = await readBirth(world.disk, world.random)
+  const admission = new Admission({ world, identity, founders, birth, transport })
+  const handlers = admission.guard(member.peerEvents)
+  try {
+    // The others will remember it: it must be the same after a crash.
+    if (founders !== undefined) await writeBirth(world.disk, birth)
+    await transport.serve(options.listenPeerUrls)
+    const isOver = (): boolean => member.membership.stopped
+    const started = admission.admit(isOver).then((isIn) => (isIn ? member.start() : undefined))
+    // Its clients need not wait for that, nor does who asks how it is.
+    if (founders === undefined) await started
+    else started.catch((error: Error) => member.fail(error))
+    return member
+  } catch (error) {
+    await transport.close()
+    throw error
+  }
+}
+
+function isOnlyVoter(self: bigint, { raftLog, state }: OpenedMember): boolean {
+  const voters = [...membersAtEnd(raftLog, state.machine).members.values()].filter(hasVote)
+  return voters.length === 1 && voters[0]?.ID === self
+}
+
+/** Term and vote may have been in the end that a log has lost: their copy is all that tells. */
+async function checkVoteKnown(disk: Disk, { raftLog, state }: OpenedMember): Promise<void> {
+  const isAlone = membersAtEnd(raftLog, state.machine).members.size === 1
+  if (isAlone || (await readPromised(disk)) !== undefined) return
+  const what = `the log in ${LOG_PATH} has lost its end, and the copy of its vote does not read`
+  throw new DiskError('damaged', `${what}; ${DAMAGE_ADVICE}`)
+}
+
+function raftConfig(world: World, options: MemberOptions, id: bigint): RaftConfig {
+  return {
+    id,
+    electionTicks: Math.max(2, Math.floor(options.electionMs / options.heartbeatMs)),
+    heartbeatTicks: 1,
+    preVote: options.preVote,
+    checkQuorum: true,
+    readMode: options.readMode,
+    messageBytesMax: LIMITS.messageBytes,
+    inflightMessagesMax: LIMITS.inflightMessages,
+    inflightBytesMax: LIMITS.inflightBytes,
+    uncommittedBytesMax: LIMITS.uncommittedBytes,
+    committedBytesMax: LIMITS.committedBytes,
+    random: world.random,
+  }
+}

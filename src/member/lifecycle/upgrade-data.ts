@@ -1,0 +1,48 @@
+import { bytesToLatin1, EMPTY_BYTES, type Disk } from '../../base/index.ts'
+import { readIdentity, writeIdentity, type DataDirIdentity } from '../disk/data-dir.ts'
+import { readSealed } from '../disk/checksummed-file.ts'
+import { isDamage } from './open-member.ts'
+import { bringInOrder } from '../disk/ordered-store.ts'
+import { CURRENT, FIRST_STATE, freeStatePath, makeCurrent, readCurrent } from '../disk/state.ts'
+import { openStateStore } from '../disk/summed-store.ts'
+
+/** Reads who lives in a directory, and has it in the present format; see {@link readIdentity}. */
+export async function readMember(disk: Disk): Promise<DataDirIdentity | undefined> {
+  const found = await readIdentity(disk)
+  if (found?.oldFormat === undefined) return found
+  try {
+    if (found.oldFormat === 2) await addSums(disk)
+    await bringInOrder(disk, (await readCurrent(disk)).path)
+    await writeIdentity(disk, found)
+  } catch (error) {
+    // Who opens the state next meets it too, and mends it; the next start has the rest done.
+    if (!isDamage(error)) throw error
+  }
+  return found
+}
+
+/** Format 2 had no sums. */
+async function addSums(disk: Disk): Promise<void> {
+  // Where that has a sum itself, a crash came when the state had been copied: once is enough.
+  if ((await readSealed(disk, CURRENT))?.line === undefined) await copyState(disk)
+}
+
+/** Copies the state beside the old one, with its sums. A crash in between has it done again. */
+async function copyState(disk: Disk): Promise<void> {
+  const current = bytesToLatin1((await disk.readFile(CURRENT)) ?? EMPTY_BYTES)
+  const [from = '', index] = current.split(/\s+/)
+  const old = await disk.open(from === '' ? FIRST_STATE : from)
+  const path = await freeStatePath(disk)
+  const state = await openStateStore(disk, path)
+  try {
+    for await (const slice of old.scan({})) {
+      const writes = slice.map(([key, value]) => ({ type: 'put', key, value }) as const)
+      await state.batch(writes, { sync: false })
+    }
+    await state.batch([], { sync: true })
+  } finally {
+    await old.close()
+    await state.close()
+  }
+  await makeCurrent(disk, { path, receivedAt: Number(index ?? 0) })
+}

@@ -1,0 +1,151 @@
+import type { ApplyOutcome } from '../../state/apply/index.ts'
+import { Fifo, type Clock, type Log } from '../../base/index.ts'
+import { codec, type InternalRaftRequest } from '../../proto/index.ts'
+import type { Entry } from '../../raft/core/index.ts'
+import { ApplyTimes, type OperationTimes } from '../metrics/apply-times.ts'
+import { LIMITS } from '../limits.ts'
+import type { World } from '../options.ts'
+
+const requestCodec = codec('etcdserverpb.InternalRaftRequest')
+
+type ConfEntry = Extract<Entry, { type: 'conf' }>
+
+/** What the applier needs of its member; all of it synchronous. */
+export interface ApplierHost {
+  /** An entry that takes longer to apply is counted, and the log says so. */
+  readonly slowMs: number
+  /** Applies one request; undefined is the empty entry of a new leader. */
+  applyNormal(entry: Entry, request: InternalRaftRequest | undefined): ApplyOutcome | undefined
+  applyConf(entry: ConfEntry): void
+  /** The caller's request with this id came to `outcome`. Answers since when he has waited. */
+  settle(id: bigint, outcome: ApplyOutcome): number | undefined
+  /** A slice ended at `index`, of `term`: reads go on, watchers are served, raft is told. */
+  sliceDone(index: number, term: number): void
+  /** Whether the disk must catch up first; then `resume` is called. */
+  overloaded(): boolean
+  fatal(error: unknown): void
+}
+
+/**
+ * Applies committed entries in order, in slices of a few milliseconds so that a long backlog does
+ * not keep heartbeats waiting.
+ */
+export class Applier {
+  /** Entries that took longer than the host's `slowMs`. */
+  slow = 0
+  readonly times = new ApplyTimes()
+  readonly #clock: Clock
+  readonly #host: ApplierHost
+  readonly #log: Log
+  readonly #queue = new Fifo<Entry>()
+  /** Since when the caller of the entry that was applied last has waited, if he is here. */
+  #asked: number | undefined = undefined
+  /** Since when the disk holds it back. */
+  #heldSince = Infinity
+  #scheduled = false
+  #stopped = false
+
+  constructor({ clock, log }: Pick<World, 'clock' | 'log'>, host: ApplierHost) {
+    this.#clock = clock
+    this.#log = log
+    this.#host = host
+  }
+
+  /** Entries not yet applied. */
+  get backlog(): number {
+    return this.#queue.length
+  }
+
+  /**
+   * So long nothing could be applied, since the disk has finished no write of state; 0 otherwise.
+   * While there is room in memory a disk may take its time: the log has it all.
+   */
+  get stalledMs(): number {
+    return Math.max(this.#clock.now() - this.#heldSince, 0)
+  }
+
+  /** Takes the next committed entries and applies what fits into one slice at once. */
+  enqueue(entries: readonly Entry[]): void {
+    for (const entry of entries) this.#queue.push(entry)
+    if (!this.#scheduled) this.#slice()
+  }
+
+  /** The disk caught up. */
+  resume(): void {
+    this.#heldSince = Infinity
+    if (!this.#scheduled) this.#slice()
+  }
+
+  /** Forgets what a received state already holds. */
+  dropTo(index: number): void {
+    this.#queue.filter((entry) => entry.index > index)
+    this.#heldSince = Infinity
+  }
+
+  stop(): void {
+    this.#stopped = true
+    this.#queue.filter(() => false)
+  }
+
+  #slice(): void {
+    if (this.#stopped || this.backlog === 0) return
+    let now = this.#clock.now()
+    if (this.#host.overloaded()) {
+      this.#heldSince = Math.min(this.#heldSince, now)
+      return
+    }
+    this.#heldSince = Infinity
+    const end = now + LIMITS.sliceMs
+    let last: Entry | undefined
+    try {
+      do {
+        const next = this.#queue.shift()
+        if (next === undefined) break
+        last = next
+        const times = this.#apply(last)
+        const before = now
+        now = this.#clock.now()
+        if (now - before > this.#host.slowMs) {
+          this.slow += 1
+          this.#log.warn('apply request took too long', {
+            index: last.index,
+            'took-ms': Math.round(now - before),
+          })
+        }
+        times?.applying.note(now - before)
+        if (this.#asked !== undefined) times?.answering.note(now - this.#asked)
+      } while (this.backlog > 0 && now < end && !this.#host.overloaded())
+      if (last !== undefined) this.#host.sliceDone(last.index, last.term)
+    } catch (error) {
+      this.stop()
+      this.#host.fatal(error)
+      return
+    }
+    if (this.backlog === 0 || this.#scheduled) return
+    this.#scheduled = true
+    this.#clock.defer(() => {
+      this.#scheduled = false
+      this.#slice()
+    })
+  }
+
+  /** Answers where its time is noted. */
+  #apply(entry: Entry): OperationTimes | undefined {
+    this.#asked = undefined
+    if (entry.type === 'conf') {
+      this.#host.applyConf(entry)
+      return undefined
+    }
+    if (entry.data.length === 0) {
+      this.#host.applyNormal(entry, undefined)
+      return undefined
+    }
+    // What of it is kept is copied by whoever keeps it.
+    const request = requestCodec.decodeShared(entry.data)
+    const outcome = this.#host.applyNormal(entry, request)
+    if (outcome === undefined) return undefined
+    const id = request.header?.ID
+    if (id !== undefined) this.#asked = this.#host.settle(id, outcome)
+    return this.times.of(request, outcome)
+  }
+}

@@ -1,0 +1,110 @@
+import type { PeerTransport } from '../../raft/transport/index.ts'
+import { MemberError } from '../api.ts'
+import type { MemberOptions, World } from '../options.ts'
+import type { RaftLoop } from './raft-loop.ts'
+
+/** What one write of state may take: where memory was full of it, a slow disk has much to do. */
+const STATE_WRITE_MS = 10_000
+
+export interface HandOverParts {
+  readonly self: bigint
+  readonly world: World
+  readonly options: MemberOptions
+  readonly transport: PeerTransport
+  readonly loop: RaftLoop
+}
+
+/**
+ * A leader that stops, or whose disk hangs, gives the others a leader at once: in the first case
+ * they would miss it for an election timeout, in the second never, since it goes on to speak.
+ */
+export class HandOver {
+  readonly #parts: HandOverParts
+  /** Who is asked now. */
+  #heir: { readonly id: bigint; readonly lost: () => void } | undefined
+
+  /** When the disk hung last. */
+  #triedAt = -Infinity
+  /** Since when this member leads, as far as it has looked. */
+  #ledSince = -Infinity
+
+  constructor(parts: HandOverParts) {
+    this.#parts = parts
+  }
+
+  /** A heartbeat interval is over. */
+  ticked(): void {
+    const { world, options, loop } = this.#parts
+    const now = world.clock.now()
+    if (loop.status.role !== 'leader') {
+      this.#ledSince = now
+      return
+    }
+    // Under a load that one disk cannot take the next leader's would not, either: it gets its time.
+    const stateMs = Math.min(loop.applier.stalledMs, now - this.#ledSince)
+    const hangs = loop.writer.stalledMs >= options.electionMs || stateMs >= STATE_WRITE_MS
+    if (!hangs || now - this.#triedAt < options.electionMs) return
+    if (loop.status.progress.length === 1) return
+    this.#triedAt = now
+    world.log.warn('the disk hangs: leadership is handed over')
+    void this.run()
+  }
+
+  /** Resolves when another leads, or nobody would; does nothing on a member that does not lead. */
+  async run(): Promise<void> {
+    const { self, transport, world, loop } = this.#parts
+    const { role, progress } = loop.status
+    if (role !== 'leader') return
+    const heirs = progress
+      .filter((peer) => peer.id !== self && !peer.learner && peer.recentActive)
+      .toSorted((a, b) => b.matched - a.matched)
+    for (const { id } of heirs) {
+      if (loop.status.role !== 'leader') return
+      // When a whole cluster is stopped, the heirs go away while they are asked.
+      if (transport.peers().find((peer) => peer.id === id)?.upSince === undefined) continue
+      if (await this.#to(id)) {
+        world.log.info('handed leadership over', { to: id.toString(16) })
+        return
+      }
+    }
+    if (heirs.length > 0) world.log.warn('nobody took leadership over')
+  }
+
+  /** Hands over to `to` and resolves once it leads; see `Member.moveLeader`. */
+  async move(to: bigint, signal: AbortSignal): Promise<void> {
+    const { loop, self } = this.#parts
+    const { role, progress } = loop.status
+    if (role !== 'leader') throw new MemberError('notLeader', 'this is not the leader')
+    const target = progress.find((peer) => peer.id === to)
+    if (target === undefined || target.learner) {
+      throw new MemberError('badTransferee', 'leadership can go to voting members only')
+    }
+    if (to === self) return
+    loop.tell((raft) => raft.transferLeader(to))
+    await loop.leaderIs((leader) => leader === to, signal)
+  }
+
+  /** Messages to this peer are being lost. */
+  unreachable(id: bigint): void {
+    if (this.#heir?.id === id) this.#heir.lost()
+  }
+
+  /** Whether another leads in the end. Raft itself gives up after an election timeout. */
+  async #to(id: bigint): Promise<boolean> {
+    const { self, world, options, loop } = this.#parts
+    const limit = new AbortController()
+    const timer = world.clock.after(options.electionMs, () => limit.abort())
+    this.#heir = { id, lost: () => limit.abort() }
+    try {
+      loop.tell((raft) => raft.transferLeader(id))
+      await loop.leaderIs((leader) => leader !== self, limit.signal)
+      return true
+    } catch (error) {
+      if (error instanceof MemberError) return false
+      throw error
+    } finally {
+      timer.cancel()
+      this.#heir = undefined
+    }
+  }
+}

@@ -1,0 +1,17 @@
+import { ROOT, type Auth, type Author } from '../../state/auth/index.ts'
+import type { Caller } from '../api.ts'
+
+/** A call that the member makes of itself: it may do everything. */
+export class RootCall implements Caller {
+  readonly author: Author
+  readonly #signal: AbortSignal
+
+  constructor(signal: AbortSignal, auth: Auth) {
+    this.#signal = signal
+    this.author = { username: ROOT, authRevision: auth.revision }
+  }
+
+  get aborted(): boolean {
+    return this.#signal.aborted
+  }
+}

@@ -1,0 +1,217 @@
+import type { RecordMark } from '../../state/apply/index.ts'
+import { decodeJson, EMPTY_BYTES, encodeJson, errorText, type Log } from '../../base/index.ts'
+import type { TrailMark } from '../../state/mvcc/index.ts'
+import { MemberError } from '../api.ts'
+import { membersAtOdds } from './corruption-check.ts'
+
+/** What the leader asks the others, and what it tells one that differs. */
+const MARKS = 'trail/marks'
+const DOUBT = 'trail/doubt'
+const WHY = 'its state differs from that of the majority'
+
+/** What a member's history came to at some revisions, the last of them with this index applied. */
+export interface Trail {
+  readonly applied: number
+  readonly marks: readonly TrailMark[]
+  /**
+   * The same for all other records; none from an earlier version. A version that
+   * sums them in another way must send them by another name, or it is taken to differ.
+   */
+  readonly records: readonly RecordMark[]
+}
+
+/** What members have at one point, where it must be equal. */
+interface Comparison {
+  readonly what: string
+  readonly at: { readonly revision: number } | { readonly index: number }
+  readonly sums: ReadonlyMap<bigint, number>
+}
+
+export interface TrailCheckHost {
+  readonly self: bigint
+  /** The other members. */
+  peers(): readonly bigint[]
+  trail(): Trail
+  /** Resolves when all that is committed now is applied here. */
+  caughtUp(): PromiseLike<void>
+  ask(peer: bigint, method: string, body: Uint8Array): Promise<Uint8Array>
+  /** Raises the alarm CORRUPT. */
+  raise(odd: readonly bigint[]): Promise<void>
+  /** Who has the alarm CORRUPT while it rebuilds itself, which ends nobody's writing. */
+  aside(): readonly bigint[]
+  setAside(member: bigint, isAside: boolean): PromiseLike<unknown>
+  /** Has this member taken the state of its peers; undefined where it must not. */
+  readonly doubt: ((why: string) => Promise<void>) | undefined
+}
+
+/**
+ * Compares what the members have ever written to history, and all their other records, by sums
+ * that each keeps as it writes: always on, since it costs a message every few seconds. Who differs
+ * from a majority steps aside and takes the state of the others, and has the alarm CORRUPT until it
+ * agrees with them again. They go on meanwhile: the alarm ends all writing only where there is no
+ * majority, or the odd one does not mend itself.
+ */
+export class TrailCheck {
+  readonly #log: Log
+  readonly #host: TrailCheckHost
+
+  constructor(log: Log, host: TrailCheckHost) {
+    this.#log = log
+    this.#host = host
+  }
+
+  /** The leader compares all whom it reaches. */
+  async run(): Promise<void> {
+    const { self } = this.#host
+    const peers = this.#host.peers()
+    const trails = new Map<bigint, Trail>()
+    await Promise.all(
+      peers.map(async (peer) => {
+        try {
+          trails.set(peer, decodeTrail(await this.#host.ask(peer, MARKS, EMPTY_BYTES)))
+        } catch {
+          // Who is down is compared when it is back.
+        }
+      }),
+    )
+    trails.set(self, this.#host.trail())
+    const [history, records] = [compareHistories(trails), compareRecords(trails)]
+    let isEqual = true
+    for (const comparison of [history, records]) {
+      const odd = membersAtOdds(comparison.sums, peers.length + 1)
+      if (odd.length === 0) continue
+      isEqual = false
+      // Two that differ do not say who is right: the others are waited for.
+      if (odd[0] !== 0n || comparison.sums.size > peers.length)
+        return this.#sendAside(odd, comparison)
+    }
+    if (!isEqual) return
+    const equal = [...history.sums.keys()]
+    const isCleared = (id: bigint) => records.sums.has(id) || trails.get(id)?.records.length === 0
+    await this.#welcomeBack([self, ...peers], equal, isCleared)
+  }
+
+  /** Answers a leader that compares; undefined when it asks for something else. */
+  answer(method: string): Promise<Uint8Array> | undefined {
+    if (method === MARKS) return this.#answerMarks()
+    return method === DOUBT ? this.#answerDoubt() : undefined
+  }
+
+  async #sendAside(odd: readonly bigint[], { what, at }: Comparison): Promise<void> {
+    const members = odd.map((id) => id.toString(16)).join()
+    this.#log.error(`the ${what} of the members differ`, { ...at, members })
+    const left: bigint[] = []
+    for (const id of odd) if (!(await this.#tell(id))) left.push(id)
+    if (left.length > 0) await this.#host.raise(left)
+    for (const id of odd) if (!left.includes(id)) await this.#host.setAside(id, true)
+  }
+
+  /** Ends the alarm of who has the same as a majority again, or is a member no more. */
+  async #welcomeBack(
+    members: readonly bigint[],
+    equal: readonly bigint[],
+    isCleared: (id: bigint) => boolean,
+  ): Promise<void> {
+    for (const id of this.#host.aside()) {
+      const agrees = equal.includes(id) && equal.length > members.length / 2 && isCleared(id)
+      if (agrees || !members.includes(id)) await this.#host.setAside(id, false)
+    }
+  }
+
+  async #answerMarks(): Promise<Uint8Array> {
+    await this.#host.caughtUp()
+    const { applied, marks, records } = this.#host.trail()
+    return encodeJson({
+      applied,
+      marks: marks.map(({ revision, sum }) => [revision, sum]),
+      allRecords: records.map(({ index, sum }) => [index, sum]),
+    })
+  }
+
+  async #answerDoubt(): Promise<Uint8Array> {
+    await this.#doubt()
+    return EMPTY_BYTES
+  }
+
+  /** Whether the member that differs will mend itself. */
+  async #tell(id: bigint): Promise<boolean> {
+    if (id === 0n) return false
+    try {
+      if (id === this.#host.self) await this.#doubt()
+      else await this.#host.ask(id, DOUBT, EMPTY_BYTES)
+      return true
+    } catch (error) {
+      const fields = { member: id.toString(16), error: errorText(error) }
+      this.#log.warn('a member that differs does not mend itself', fields)
+      return false
+    }
+  }
+
+  async #doubt(): Promise<void> {
+    const { doubt } = this.#host
+    if (doubt === undefined) throw new MemberError('corrupt', 'this member does not mend its disk')
+    await doubt(WHY)
+  }
+}
+
+function compareHistories(trails: ReadonlyMap<bigint, Trail>): Comparison {
+  const { revision, sums } = comparable(trails)
+  return { what: 'histories', at: { revision }, sums }
+}
+
+/** Only at one index of the log: these records change without a revision. */
+function compareRecords(trails: ReadonlyMap<bigint, Trail>): Comparison {
+  const marks = [...trails].map(
+    ([id, { records }]) =>
+      [id, records.map(({ index, sum }) => ({ revision: index, sum }))] as const,
+  )
+  const { revision: index, sums } = newestCommon(new Map(marks))
+  return { what: 'users, roles, leases, alarms or membership records', at: { index }, sums }
+}
+
+/**
+ * Sums that must be equal. Where all have applied the same, those are their last ones: who has
+ * skipped an entry, or applied it twice, stands at a revision that nobody else has a sum for.
+ */
+function comparable(trails: ReadonlyMap<bigint, Trail>): ReturnType<typeof newestCommon> {
+  const known = [...trails].filter(([, { marks }]) => marks.length > 0)
+  const isLevel = new Set(known.map(([, { applied }]) => applied)).size === 1
+  if (!isLevel) return newestCommon(new Map(known.map(([id, { marks }]) => [id, marks])))
+  const ends = known.flatMap(([id, { marks }]) => marks.slice(-1).map((end) => ({ id, ...end })))
+  const revision = Math.max(...ends.map((end) => end.revision))
+  return { revision, sums: new Map(ends.map(({ id, sum }) => [id, sum])) }
+}
+
+/** The newest revision that most of the members know, and what each of those has there. */
+export function newestCommon(trails: ReadonlyMap<bigint, readonly TrailMark[]>): {
+  readonly revision: number
+  readonly sums: ReadonlyMap<bigint, number>
+} {
+  const known = new Map<number, Map<bigint, number>>()
+  for (const [id, marks] of trails) {
+    for (const { revision, sum } of marks) {
+      const sums = known.get(revision) ?? new Map<bigint, number>()
+      known.set(revision, sums.set(id, sum))
+    }
+  }
+  const best = [...known].toSorted(([a, one], [b, other]) => other.size - one.size || b - a)[0]
+  return { revision: best?.[0] ?? 0, sums: best?.[1] ?? new Map<bigint, number>() }
+}
+
+function decodeTrail(bytes: Uint8Array): Trail {
+  const { allRecords, applied, marks } = decodeJson(bytes) ?? {}
+  return {
+    applied: Number(applied),
+    // An earlier version does not say how far it is, and is left out.
+    marks: applied === undefined ? [] : decodeMarks(marks),
+    records: decodeMarks(allRecords).map(({ revision: index, sum }) => ({ index, sum })),
+  }
+}
+
+function decodeMarks(marks: unknown): readonly TrailMark[] {
+  if (!Array.isArray(marks)) return []
+  return marks.map((mark: readonly unknown[]) => ({
+    revision: Number(mark[0]),
+    sum: Number(mark[1]),
+  }))
+}

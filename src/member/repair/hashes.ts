@@ -1,0 +1,57 @@
+import { crc32c, sleep, type Clock } from '../../base/index.ts'
+import { HistoryHasher, type HistoryHash, type Store } from '../../state/mvcc/index.ts'
+import { MemberError, type Caller } from '../api.ts'
+import type { State } from '../disk/state.ts'
+
+/** Of work, and of a pause behind it: nobody waits for a hash as one waits for a put. */
+const SLICE_MS = 1
+const PAUSE_MS = 2
+
+/**
+ * Hashes history up to `revision`, 0 for all, as etcd's HashKV does; in slices. `store` answers
+ * what is open now. Throws MvccError `compacted` and `futureRevision`, and MemberError
+ * `leaderChanged` when a received state takes the place of the hashed one.
+ */
+export async function hashHistory(
+  clock: Clock,
+  store: () => Store | undefined,
+  revision: number,
+  caller: Caller,
+): Promise<HistoryHash> {
+  const hashed = store()
+  if (hashed === undefined) throw new MemberError('stopped', 'the member is stopping')
+  const hasher = new HistoryHasher(hashed, revision)
+  const pin = hashed.pin(hasher.compactRevision)
+  try {
+    for (;;) {
+      const end = clock.now() + SLICE_MS
+      let more = true
+      while (more && clock.now() < end) more = hasher.step()
+      if (!more) return hasher.result
+      await sleep(clock, PAUSE_MS)
+      if (caller.aborted) throw new MemberError('cancelled', 'the caller went away')
+      if (store() !== hashed) {
+        throw new MemberError('leaderChanged', 'the state was let go of while it was hashed')
+      }
+    }
+  } finally {
+    pin.release()
+  }
+}
+
+/**
+ * Hashes all that this member's state has on the disk. Members that hold the same may answer
+ * differently, as with etcd: how history is cut into pages is each one's own.
+ */
+export async function hashState({ backend }: State): Promise<number> {
+  const pinned = await backend.snapshot()
+  try {
+    let hash = 0
+    for await (const slice of pinned.scan({})) {
+      for (const [key, value] of slice) hash = crc32c(value, crc32c(key, hash))
+    }
+    return hash
+  } finally {
+    await pinned.close()
+  }
+}

@@ -1,0 +1,383 @@
+import {
+  EMPTY_BYTES,
+  errorText,
+  NetworkError,
+  sleep,
+  type Disk,
+  type DiskStore,
+} from '../../base/index.ts'
+import { MembershipError, parseInitialCluster } from '../../state/membership/index.ts'
+import { AlarmAction } from '../../proto/index.ts'
+import { NOBODY, type MemberId, type Message, type SnapshotMeta } from '../../raft/core/index.ts'
+import { damageText, openRaftLog, type RaftLog } from '../../raft/log/index.ts'
+import {
+  createPeerTransport,
+  type PeerAddress,
+  type PeerHandlers,
+  type PeerTransport,
+} from '../../raft/transport/index.ts'
+import { MemberError, type Caller, type ProposedRequest } from '../api.ts'
+import type { DataDirIdentity } from '../disk/data-dir.ts'
+import { findCluster } from '../lifecycle/join-cluster.ts'
+import { forgetCut, lossOfLoneMember, readCut } from './log-cut.ts'
+import { isDamage, keepPromises, LOG_PATH, openMember } from '../lifecycle/open-member.ts'
+import type { MemberOptions, World } from '../options.ts'
+import type { OwnMembership } from '../lifecycle/own-membership.ts'
+import { endOf, isNewer, type Promised } from '../disk/vote-file.ts'
+import type { SnapshotTransfer } from '../loop/snapshot-transfer.ts'
+import { freeStatePath, makeCurrent, type State } from '../disk/state.ts'
+import { discardState, SnapshotRefused, storeState } from '../disk/receive-state.ts'
+
+/** What a member that lost something asks a peer for: a state to come, or the one that it has. */
+const RENEW = 'state/renew'
+const COPY = 'state/copy'
+const ASK_MS = 5_000
+const RETRY_MS = 500
+const NOBODY_LEFT = 'if the others are gone for good, stop this member and use keelson recover'
+
+/** What a member has lost. */
+export interface Loss {
+  readonly fault: Error
+  /** Whether its log may stay if it reads: not where the disk may only seem to hold it. */
+  readonly keepsLog: boolean
+}
+
+type SnapshotMessage = Extract<Message, { type: 'snapshot' }>
+
+/** What will do for a member that has lost something. */
+interface Wanted {
+  readonly method: typeof RENEW | typeof COPY
+  /** The highest that the member knows. */
+  readonly term: number
+  takes(state: SnapshotMeta): boolean
+  /** What its log knows to be committed up to an index, where that log is whole. */
+  known?(index: number): { readonly commit: number; readonly commitTerm: number }
+}
+
+/**
+ * Brings back what the disk of a member has lost, from its peers. Until that is done the member is
+ * silent: it gives no vote and acknowledges nothing, since it does not know what it has forgotten.
+ *
+ * It takes a peer's state that has an entry in it which was proposed after the member had asked,
+ * and that has come to the highest term it knew. Whatever it had acknowledged lies before that
+ * entry if it is, or ever will be, committed: in the same term since one leader appended both; in a
+ * later one since that leader was elected without this member's help. So it has forgotten nothing,
+ * and goes on as who it was. Nothing that is left of its own is removed before.
+ *
+ * Where its log is whole it has forgotten no promise, only what all have agreed on: any state will
+ * do that the log goes on from, and no quorum is needed for it. So two of three may have lost
+ * theirs.
+ *
+ * Throws `fault`, which says what is lost, where there is nobody to ask.
+ */
+export async function renewMember(
+  world: World,
+  options: MemberOptions,
+  identity: DataDirIdentity,
+  promised: Promised | undefined,
+  { fault, keepsLog }: Loss,
+): Promise<void> {
+  const { disk, log, network } = world
+  const { clusterId, memberId: self } = identity
+  const urls = peerUrlsOf(options, promised)
+  const raftLog = keepsLog ? await openWholeLog(disk, promised) : undefined
+  await raftLog?.close()
+  const wanted = raftLog === undefined ? stateToCome(promised) : stateBefore(raftLog)
+  const loss = urls.length === 0 ? (await readCut(disk))?.loss : undefined
+  if (loss !== undefined) throw lossOfLoneMember(loss)
+  if (wanted === undefined || urls.length === 0) throw fault
+  log.warn('damage that this member cannot mend: its peers are asked', { error: damageText(fault) })
+  const inbox = new Inbox(world, options, self, wanted)
+  const transport = createPeerTransport({
+    ...{ network, self, clusterId, log, clock: world.clock },
+    handlers: inbox,
+  })
+  inbox.transport = transport
+  try {
+    await transport.serve(options.listenPeerUrls)
+    const state = await askAll(world, transport, inbox, identity, urls, wanted)
+    const { appliedIndex: index, appliedTerm: term, confState: conf } = state.machine
+    await state.backend.close()
+    await makeCurrent(disk, state)
+    const snapshot = { index, term, conf }
+    if (raftLog === undefined && promised !== undefined) {
+      if (!keepsLog || !(await isLogWhole(world, promised)))
+        await replaceLog(disk, snapshot, promised)
+      await forgetCut(disk)
+    }
+    log.info('renewed by the peers', { 'snapshot-index': index })
+  } finally {
+    await transport.close()
+  }
+}
+
+/** Where peers were last known to listen, and where they were told to be at first. */
+function peerUrlsOf(options: MemberOptions, promised: Promised | undefined): readonly string[] {
+  const own = new Set([...options.initialAdvertisePeerUrls, ...options.listenPeerUrls])
+  const initial = parseInitialCluster(options.initialCluster)
+  const others = initial.filter(({ name }) => name !== options.name)
+  const urls = [...(promised?.peerUrls ?? []), ...others.flatMap(({ peerURLs }) => peerURLs)]
+  return [...new Set(urls)].filter((url) => !own.has(url))
+}
+
+/** Asks one peer after the other, until one has given what is wanted. */
+async function askAll(
+  world: World,
+  transport: PeerTransport,
+  inbox: Inbox,
+  { clusterId, memberId: self }: DataDirIdentity,
+  urls: readonly string[],
+  { method }: Wanted,
+): Promise<State> {
+  const { clock, log } = world
+  const needsQuorum = method === RENEW
+  for (;;) {
+    const found = await findCluster(world, urls, needsQuorum, ASK_MS)
+    if (found === undefined) {
+      const who = needsQuorum ? 'no quorum of the other members' : 'no other member'
+      log.warn(`${who} answers yet: waiting for it; ${NOBODY_LEFT}`, { urls: urls.join() })
+      await sleep(clock, RETRY_MS)
+      continue
+    }
+    // Another cluster may have come to where the peers were at first.
+    const isOwn = found.header?.clusterId === clusterId
+    // One that is behind may not have heard of this member yet.
+    if (needsQuorum && isOwn && !found.members.some(({ ID }) => ID === self)) inbox.onRemoved()
+    const others = found.members.filter(({ ID }) => ID !== self)
+    transport.setPeers(others.map(({ ID, peerURLs }): PeerAddress => ({ id: ID, urls: peerURLs })))
+    for (const { ID } of others) {
+      try {
+        const state = await inbox.ask(ID)
+        if (state !== undefined) return state
+      } catch (error) {
+        if (!(error instanceof NetworkError)) throw error
+        log.info('a peer gives no state yet', { peer: ID.toString(16), error: errorText(error) })
+      }
+    }
+    await sleep(clock, RETRY_MS)
+  }
+}
+
+/** The log, if it holds all that this member has ever promised. */
+async function openWholeLog(
+  disk: Disk,
+  promised: Promised | undefined,
+): Promise<RaftLog | undefined> {
+  let store: DiskStore | undefined
+  try {
+    store = await disk.open('log')
+    const raftLog = await openRaftLog(store, { path: LOG_PATH, snapshot: () => undefined })
+    // One that is gone reads well, too. Who joined, and has seen no election, knows of no end.
+    if (raftLog.hardState().term > 0) {
+      await keepPromises(raftLog, promised)
+      return raftLog
+    }
+  } catch (error) {
+    if (!isDamage(error)) throw error
+  }
+  await store?.close()
+  return undefined
+}
+
+/** A state that has come to the term that was known here, some time after the question. */
+function stateToCome(promised: Promised | undefined): Wanted | undefined {
+  if (promised === undefined) return undefined
+  const { term } = promised
+  return { method: RENEW, term, takes: (state) => state.term >= term }
+}
+
+/** A state that the log goes on from, or that is newer than all of it. */
+function stateBefore(raftLog: RaftLog): Wanted {
+  const { term } = raftLog.hardState()
+  const committed = Math.max(raftLog.hardState().commit, raftLog.firstIndex() - 1)
+  const takes = (state: SnapshotMeta): boolean =>
+    raftLog.term(state.index) === state.term || isNewer(state, endOf(raftLog))
+  const known = (index: number) => {
+    const commit = Math.min(index, committed)
+    return { commit, commitTerm: raftLog.term(commit) ?? 0 }
+  }
+  return { method: COPY, term, takes, known }
+}
+
+/** Whether the log is good enough beside the new state. */
+async function isLogWhole(world: World, promised: Promised): Promise<boolean> {
+  try {
+    const { raftLog, state } = await openMember(world, promised, () => undefined, {
+      mendsDisk: true,
+      prefixQuotas: [],
+    })
+    await state.backend.close()
+    await raftLog.close()
+    return true
+  } catch (error) {
+    if (isDamage(error)) return false
+    throw error
+  }
+}
+
+/** The new log begins behind the new state, which has all that the old one had promised. */
+async function replaceLog(disk: Disk, snapshot: SnapshotMeta, promised: Promised): Promise<void> {
+  await disk.remove('log')
+  const store = await disk.open('log')
+  const raftLog = await openRaftLog(store, { path: LOG_PATH, snapshot: () => undefined })
+  const isLater = snapshot.term > promised.term
+  const { term, vote } = isLater ? { term: snapshot.term, vote: NOBODY } : promised
+  const hardState = { term, vote, commit: snapshot.index }
+  await raftLog.append([{ entries: [], hardState, snapshot, replies: [] }])
+  await raftLog.close()
+}
+
+/** What a silent member does with what its peers say. */
+class Inbox implements PeerHandlers {
+  transport: PeerTransport | undefined
+  readonly #world: World
+  readonly #options: MemberOptions
+  readonly #self: MemberId
+  readonly #wanted: Wanted
+  /** The peer that is asked, and what it has sent. */
+  #asked: MemberId = NOBODY
+  #received: State | undefined
+  /** One at a time, also where a peer that was given up still sends. */
+  #storing = false
+  #removed = false
+
+  constructor(world: World, options: MemberOptions, self: MemberId, wanted: Wanted) {
+    this.#world = world
+    this.#options = options
+    this.#self = self
+    this.#wanted = wanted
+  }
+
+  /** Its state, if that will do. Rejects with a NetworkError when it gives none. */
+  async ask(peer: MemberId): Promise<State | undefined> {
+    if (this.#removed) {
+      const text = 'the member has been permanently removed from the cluster'
+      throw new MembershipError('removed', text)
+    }
+    this.#asked = peer
+    try {
+      await this.transport?.call(
+        peer,
+        this.#wanted.method,
+        EMPTY_BYTES,
+        new AbortController().signal,
+      )
+    } catch (error) {
+      // The state may have come, and the answer been lost.
+      if (this.#received === undefined) throw error
+    } finally {
+      this.#asked = NOBODY
+    }
+    const state = this.#received
+    this.#received = undefined
+    return state
+  }
+
+  introduction(): { urls: readonly string[]; applied: number } {
+    return { urls: this.#options.initialAdvertisePeerUrls, applied: 0 }
+  }
+
+  isRemoved(): boolean {
+    return false
+  }
+
+  /** Whom it knows may have gone since. */
+  hears(): boolean {
+    return true
+  }
+
+  /**
+   * A leader of an earlier term than this member knew must hear of that, as from any member: what
+   * it commits could else never be told from what this one has forgotten. And who would lead learns
+   * from a whole log what was committed, since its state may not have come to where that begins.
+   */
+  onMessages(messages: readonly Message[]): void {
+    const nothing = { index: 0, reject: false, hintIndex: 0, hintTerm: 0 }
+    const { term: ours } = this.#wanted
+    for (const message of messages) {
+      const { from: to, term, type } = message
+      const reply = { from: this.#self, to, term: ours }
+      const known = type === 'preVote' ? this.#wanted.known?.(message.lastIndex) : undefined
+      if (known !== undefined) {
+        this.transport?.send([{ type: 'preVoteReply', ...reply, reject: true, ...known }])
+      } else if ((type === 'heartbeat' || type === 'append') && term < ours) {
+        this.transport?.send([{ type: 'appendReply', ...reply, ...nothing }])
+      }
+    }
+  }
+
+  onUnreachable(): void {}
+
+  onGone(): void {}
+
+  onUndelivered(): void {}
+
+  onRemoved(): void {
+    this.#removed = true
+  }
+
+  onAsked(): Promise<Uint8Array> {
+    return Promise.reject(silent())
+  }
+
+  onCall(): Promise<Uint8Array> {
+    return Promise.reject(silent())
+  }
+
+  async onSnapshot(message: SnapshotMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    // What raft sends by itself may be older than what this member has forgotten.
+    const wanted = message.term === 0 && message.from === this.#asked
+    if (!wanted || this.#received !== undefined || this.#storing) throw silent()
+    if (!this.#wanted.takes(message.snapshot)) {
+      throw new SnapshotRefused('stale', 'the state has not come to what is known here')
+    }
+    const { disk } = this.#world
+    this.#storing = true
+    const path = await freeStatePath(disk)
+    const state = await storeState(disk, path, message.snapshot, chunks).finally(() => {
+      this.#storing = false
+    })
+    if (message.from === this.#asked) this.#received = state
+    else await discardState(disk, state)
+  }
+}
+
+function silent(): MemberError {
+  return new MemberError('stopped', 'this member is being renewed by its peers')
+}
+
+/** The member that a peer asks. */
+export interface RenewalSource {
+  readonly identity: { readonly id: MemberId }
+  readonly snapshots: Pick<SnapshotTransfer, 'give'>
+  snapshotMeta(): SnapshotMeta
+  readonly membership: Pick<OwnMembership, 'isMember'>
+  propose(request: ProposedRequest, caller: Caller): PromiseLike<unknown>
+}
+
+/** Answers a peer that lost something; undefined when it asks for something else. */
+export function answerRenewal(
+  source: RenewalSource,
+  to: MemberId,
+  method: string,
+): Promise<Uint8Array> | undefined {
+  return method === RENEW || method === COPY ? giveState(source, to, method === RENEW) : undefined
+}
+
+async function giveState(
+  source: RenewalSource,
+  to: MemberId,
+  isToCome: boolean,
+): Promise<Uint8Array> {
+  // Whatever the log holds: it only has to be proposed after the question.
+  if (isToCome) await source.propose({ alarm: { action: AlarmAction.GET } }, { aborted: false })
+  // Who is still unknown then is a stranger.
+  if (!source.membership.isMember(to))
+    throw new MemberError('stopped', 'only members are given the state')
+  const { id: from } = source.identity
+  await source.snapshots.give({
+    ...{ type: 'snapshot', from, to, term: 0 },
+    snapshot: source.snapshotMeta(),
+  })
+  return EMPTY_BYTES
+}

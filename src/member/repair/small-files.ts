@@ -1,0 +1,65 @@
+import type { Disk, Log } from '../../base/index.ts'
+import type { RaftLog } from '../../raft/log/index.ts'
+import type { MemberIdentity } from '../api.ts'
+import { IDENTITY, writeIdentity } from '../disk/data-dir.ts'
+import { copiesOf, flawsOf, type Flaw } from '../disk/checksummed-file.ts'
+import { endOf, PROMISES, type Promises } from '../disk/vote-file.ts'
+import { CURRENT, FIRST_STATE, type State } from '../disk/state.ts'
+
+/** A small file of a member that runs, and that has in memory what it says. */
+export interface SmallFile {
+  readonly copies: readonly string[]
+  /** Whether it has ever been written: else it is right to be missing. */
+  isWritten(): boolean
+  /** Writes all copies as the member knows it now: what is read may be outdated when it is back. */
+  rewrite(): Promise<void>
+}
+
+/** Who writes the small files while a member runs. */
+export interface SmallFilesHost {
+  readonly identity: MemberIdentity
+  readonly promises: Pick<Promises, 'save'>
+  state(): State
+  rewriteCurrent(): Promise<void>
+}
+
+/** Those that the next start needs. The second copy of `promises` is the log. */
+export function smallFiles(disk: Disk, host: SmallFilesHost): readonly SmallFile[] {
+  const { clusterId, id: memberId } = host.identity
+  return [
+    {
+      copies: copiesOf(IDENTITY),
+      isWritten: () => true,
+      rewrite: () => writeIdentity(disk, { memberId, clusterId }),
+    },
+    {
+      copies: copiesOf(CURRENT),
+      isWritten: () => host.state().path !== FIRST_STATE,
+      rewrite: () => host.rewriteCurrent(),
+    },
+    { copies: [PROMISES], isWritten: () => true, rewrite: () => host.promises.save() },
+  ]
+}
+
+/** Before a start reads them, which mends them. A file of which no copy is there may be to come. */
+export async function nameFlawedFiles(disk: Disk, log: Log): Promise<void> {
+  for (const copies of [copiesOf(IDENTITY), copiesOf(CURRENT), [PROMISES]]) {
+    const flaws = await flawsOf(disk, copies)
+    if (flaws.filter(({ isMissing }) => isMissing).length === copies.length) continue
+    for (const flaw of flaws) nameFlaw(log, flaw)
+  }
+}
+
+/**
+ * Only the log tells whether `promises` should be there: one that was just founded or restored has
+ * no entry of an elected leader, whose terms begin with 2.
+ */
+export async function nameMissingPromises(disk: Disk, log: Log, raftLog: RaftLog): Promise<void> {
+  if (endOf(raftLog).term < 2 || (await disk.exists(PROMISES))) return
+  nameFlaw(log, { file: PROMISES, isMissing: true })
+}
+
+function nameFlaw(log: Log, { file, isMissing }: Flaw): void {
+  const what = isMissing ? 'is missing' : 'does not check'
+  log.warn(`a small file ${what}: its other copy counts`, { file })
+}

@@ -1,0 +1,383 @@
+import type { Timer } from '../../base/index.ts'
+import type { WatchHub } from '../../state/mvcc/index.ts'
+import type { RaftStatus } from '../../raft/core/index.ts'
+import type { RaftLog } from '../../raft/log/index.ts'
+import type { PeerTransport } from '../../raft/transport/index.ts'
+import { MemberError } from '../api.ts'
+import { CompactionTimes } from '../metrics/compaction-times.ts'
+import { DISK_BUCKETS, Durations } from '../metrics/durations.ts'
+import type { MemberFigures } from '../metrics/figures.ts'
+import { LIMITS } from '../limits.ts'
+import { CutLog, forgetCut } from '../repair/log-cut.ts'
+import { LogNeeds } from '../loop/log-retention.ts'
+import { isDamage } from '../lifecycle/open-member.ts'
+import { othersSuffice } from '../lifecycle/join-cluster.ts'
+import type { MemberOptions, World } from '../options.ts'
+import { rehearse } from './warm-up.ts'
+import { Scrubber } from '../repair/scrubber.ts'
+import { smallFiles, type SmallFilesHost } from '../repair/small-files.ts'
+import { FLUSH_BYTES } from '../disk/state-backend.ts'
+
+/** Keys that one step of removing compacted history looks at. */
+const COMPACT_STEP_KEYS = 500
+/**
+ * Of so many late deletes the index hears at a time, with so long for others between; and first, so
+ * that members who share a machine have all applied what brought them.
+ */
+const HEAR_STEP_KEYS = 100
+const HEAR_PAUSE_MS = 2
+const HEAR_AFTER_MS = 300
+/** Before much that was written goes to the store; for the same reason. */
+const FLUSH_PAUSE_MS = 60
+/** A slice for watchers that lag: a put meets one in each of the many turns that it needs. */
+const PUMP_MS = 1
+/** Between two slices of compaction, so that it never takes more than half of the loop. */
+const COMPACT_PAUSE_MS = 10
+/**
+ * So much it may write anew ahead of the disk: on a slow one, more would fill the memory, and take
+ * the room without which nothing is applied. What is being written does not count, so that it gets
+ * on however much is put.
+ */
+const COMPACT_AHEAD_BYTES = 4 * FLUSH_BYTES
+/** A lease with so many keys may get ten times as many, and then be revoked. */
+const REHEARSE_FROM_KEYS = 10_000
+const SIZE_REFRESH_MS = 2_000
+
+export interface HousekeeperHost extends SmallFilesHost {
+  readonly raftLog: RaftLog
+  readonly hub: WatchHub
+  readonly transport: Pick<PeerTransport, 'peers'>
+  raftStatus(): RaftStatus
+  /** Unwritten state went to the store: applying may go on. */
+  drained(): void
+  fatal(error: unknown): void
+}
+
+interface CompactionWaiter {
+  readonly revision: number
+  readonly done: () => void
+}
+
+/**
+ * The work that no caller waits for: state to its store, the log cut behind it, compacted history
+ * removed, watchers that lag served; all in slices.
+ */
+export class Housekeeper {
+  /** Of batches of state to its store. */
+  readonly #commits = new Durations(DISK_BUCKETS)
+  /** Of those synced ones behind which the log was cut: etcd saves a snapshot then. */
+  readonly #snapshots = new Durations(DISK_BUCKETS)
+  readonly #compactions: CompactionTimes
+  readonly #world: World
+  readonly #options: MemberOptions
+  readonly #host: HousekeeperHost
+  readonly #needs: LogNeeds
+  readonly #compactionWaiters = new Set<CompactionWaiter>()
+  readonly #scrubber: Scrubber
+  readonly #cut: CutLog
+  #flushTimer: Timer | undefined
+  #work: Promise<void> = Promise.resolve()
+  #flushingSoon = false
+  #truncating = false
+  #compacting = false
+  #hearing = false
+  #pumping = false
+  #rehearsed = false
+  #dbSize = 0
+  #dbSizeAt = -Infinity
+  #stopped = false
+
+  constructor(world: World, options: MemberOptions, host: HousekeeperHost) {
+    this.#world = world
+    this.#compactions = new CompactionTimes(world.clock)
+    this.#cut = new CutLog(world)
+    this.#options = options
+    this.#host = host
+    this.#needs = new LogNeeds(host.transport)
+    this.#scrubber = new Scrubber(world, {
+      raftLog: host.raftLog,
+      smallFiles: smallFiles(world.disk, host),
+      state: () => host.state(),
+      isSpare: () => othersSuffice(world, host.state().machine, host.identity.id),
+      fatal: (error) => host.fatal(error),
+      forgetLog: (to) => this.#forgetLog(to),
+    })
+  }
+
+  /** More was applied. */
+  applied(): void {
+    this.#scheduleFlush()
+    this.#truncateLog()
+    this.#compact()
+    this.#hearDeletes()
+  }
+
+  /** A heartbeat interval is over: so is the time of some logins. */
+  ticked(): void {
+    if (this.#options.mendsDisk) this.#scrubber.start()
+    const { appliedTerm, auth, lessor } = this.#host.state().machine
+    if (this.#cut.isJustMended(this.#host.raftStatus(), appliedTerm)) {
+      this.#run(() => forgetCut(this.#world.disk))
+    }
+    if (!this.#rehearsed && lessor.keysMost >= REHEARSE_FROM_KEYS) {
+      this.#rehearsed = true
+      void rehearse(this.#world.clock)
+    }
+    auth.logins.pass(this.#world.clock.now(), this.#options.authTokenTtlMs)
+  }
+
+  /** What is applied so far becomes durable next. */
+  syncSoon(): void {
+    this.#run(() => this.#commit(true))
+  }
+
+  /** Somebody met a fault: it ends the member, unless that is needed and a part of it is whole. */
+  met(error: Error): void {
+    if (isDamage(error)) this.#scrubber.met(error)
+    else this.#host.fatal(error)
+  }
+
+  /** Some watcher is behind. */
+  pumpSoon(): void {
+    if (this.#pumping || this.#stopped) return
+    this.#pumping = true
+    this.#world.clock.defer(() => {
+      this.#pumping = false
+      this.#guard(() => this.#pump())
+    })
+  }
+
+  sizes(): { dbSize: number; dbSizeInUse: number } {
+    const now = this.#world.clock.now()
+    if (now - this.#dbSizeAt > SIZE_REFRESH_MS) {
+      this.#dbSizeAt = now
+      this.#run(() => this.measure())
+    }
+    // Never 0, as in etcd: the gateway would leave it out, and whoever divides by it is surprised.
+    const dbSizeInUse = Math.max(this.#host.state().machine.store.historyBytes, 1)
+    return { dbSize: Math.max(this.#dbSize, dbSizeInUse), dbSizeInUse }
+  }
+
+  /** What this work has cost. */
+  figures(): Pick<MemberFigures, 'compactions' | 'snapshots' | 'stateCommits'> {
+    return {
+      stateCommits: this.#commits.figures(),
+      snapshots: this.#snapshots.figures(),
+      compactions: this.#compactions.figures(),
+    }
+  }
+
+  /** Finds out what the state's store takes on the disk now. */
+  async measure(): Promise<void> {
+    this.#dbSize = await this.#host.state().store.size()
+  }
+
+  /** Resolves when nothing below `revision` is left to remove and that is durable. */
+  async compacted(revision: number, signal: AbortSignal): Promise<void> {
+    const { store } = this.#host.state().machine
+    if (!(store.compactRevision >= revision && store.compactFinished)) {
+      await this.#waitCompacted(revision, signal)
+    }
+    await this.#commit(true)
+  }
+
+  /** Nothing more is begun. */
+  halt(): void {
+    this.#stopped = true
+    this.#scrubber.halt()
+    this.#flushTimer?.cancel()
+  }
+
+  /** Resolves when nothing is under way. */
+  async stop(): Promise<void> {
+    this.halt()
+    await this.#scrubber.stop()
+    await this.#work
+  }
+
+  /** Writes out what is left, synced. */
+  async writeOut(): Promise<void> {
+    await this.#commit(true)
+  }
+
+  #waitCompacted(revision: number, signal: AbortSignal): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const end = (): void => {
+        this.#compactionWaiters.delete(waiter)
+        signal.removeEventListener('abort', onAbort)
+      }
+      const onAbort = (): void => {
+        end()
+        reject(new MemberError('cancelled', 'the caller went away'))
+      }
+      const waiter: CompactionWaiter = {
+        revision,
+        done: () => {
+          end()
+          resolve()
+        },
+      }
+      this.#compactionWaiters.add(waiter)
+      signal.addEventListener('abort', onAbort, { once: true })
+    })
+  }
+
+  /** Adds disk work behind what is under way; a failure of the disk ends the member. */
+  #run(work: () => Promise<void>): void {
+    if (this.#stopped) return
+    this.#work = this.#work.then(work).catch((error: unknown) => {
+      if (!this.#stopped) this.#host.fatal(error)
+    })
+  }
+
+  /** Damage that is found on the way ends the member, as it does while applying. */
+  #guard(act: () => void): void {
+    if (this.#stopped) return
+    try {
+      act()
+    } catch (error) {
+      this.#host.fatal(error)
+    }
+  }
+
+  #scheduleFlush(): void {
+    const { backend } = this.#host.state()
+    if (backend.pendingBytes >= FLUSH_BYTES && !backend.flushing) return this.#flushSoon()
+    if (this.#flushTimer !== undefined || this.#stopped) return
+    this.#flushTimer = this.#world.clock.after(LIMITS.flushMs, () => {
+      this.#flushTimer = undefined
+      this.#flush()
+    })
+  }
+
+  /** Not at once: who waits for the entry that has written so much would wait for this as well. */
+  #flushSoon(): void {
+    if (this.#flushingSoon) return
+    this.#flushingSoon = true
+    this.#world.clock.after(FLUSH_PAUSE_MS, () => {
+      this.#flushingSoon = false
+      this.#flush()
+    })
+  }
+
+  #flush(): void {
+    this.#run(() => this.#commit(false))
+  }
+
+  async #commit(sync: boolean): Promise<void> {
+    const { clock } = this.#world
+    const { backend } = this.#host.state()
+    const started = clock.now()
+    try {
+      if (await backend.flush(sync)) this.#commits.note(clock.now() - started)
+      this.#host.drained()
+    } catch (error) {
+      // Whoever waits for it, the member ends.
+      this.#host.fatal(error)
+      throw error
+    }
+  }
+
+  /**
+   * Cuts the log behind the state once that is durable, and keeps some entries for followers that
+   * lag a little, and what they need who are sent the state, unless that is too much.
+   */
+  #truncateLog(): void {
+    const { raftLog } = this.#host
+    const { snapshotCount, snapshotCatchupEntries } = this.#options
+    const { machine } = this.#host.state()
+    const index = machine.appliedIndex
+    const { bytes, firstIndex, lastIndex } = raftLog.stats()
+    const kept = index - firstIndex + 1
+    const bytesMax = Math.max(LIMITS.logBytes, machine.store.historyBytes * LIMITS.logShare)
+    // Where most is not applied yet, little can go.
+    const isLarge = bytes > bytesMax && kept > (lastIndex - firstIndex) / 2
+    // Asked each time: it must see who has caught up.
+    const neededFrom = this.#needs.first(this.#host.raftStatus(), snapshotCatchupEntries)
+    if (this.#truncating || (kept < snapshotCount + snapshotCatchupEntries && !isLarge)) return
+    const spare = Math.min(index - snapshotCatchupEntries, neededFrom - 1)
+    if (spare < firstIndex + snapshotCount - 1 && !isLarge) return
+    this.#truncating = true
+    this.#run(async () => {
+      const { clock } = this.#world
+      const began = clock.now()
+      try {
+        await this.#commit(true)
+        this.#snapshots.note(clock.now() - began)
+        // Half of it stays, so that this is not due again at once.
+        const last = isLarge ? Math.max(spare, raftLog.firstWithin(bytesMax / 2) - 1) : spare
+        const to = Math.min(last, index, raftLog.hardState().commit)
+        if (to >= raftLog.firstIndex()) raftLog.truncate(to, index)
+        this.#world.log.info('saved snapshot', {
+          'snapshot-index': index,
+          'log-first': raftLog.firstIndex(),
+        })
+      } finally {
+        this.#truncating = false
+      }
+    })
+  }
+
+  /** Truncates the log through `last`, which is applied: that part of it is damaged. */
+  #forgetLog(last: number): void {
+    this.#run(async () => {
+      const { appliedIndex } = this.#host.state().machine
+      await this.#commit(true)
+      const { raftLog } = this.#host
+      // What the log does not know to be committed goes when the damage is found again.
+      const to = Math.min(last, raftLog.hardState().commit)
+      if (to >= raftLog.firstIndex()) raftLog.truncate(to, appliedIndex)
+    })
+  }
+
+  #hearDeletes(pauseMs = HEAR_AFTER_MS): void {
+    if (this.#hearing || this.#host.state().machine.store.hearSome(0)) return
+    this.#hearing = true
+    this.#world.clock.after(pauseMs, () => {
+      this.#hearing = false
+      this.#guard(() => {
+        this.#host.state().machine.store.hearSome(HEAR_STEP_KEYS)
+        this.#hearDeletes(HEAR_PAUSE_MS)
+      })
+    })
+  }
+
+  #compact(): void {
+    if (this.#compacting || this.#host.state().machine.store.compactFinished) return
+    this.#compacting = true
+    this.#compactSlice()
+  }
+
+  #compactSlice(): void {
+    const { backend, machine } = this.#host.state()
+    const { store } = machine
+    const { clock } = this.#world
+    const since = clock.now()
+    const ofIndex = store.compactingIndex
+    const mayGoOn = (): boolean =>
+      !store.compactHeld &&
+      backend.pendingBytes < COMPACT_AHEAD_BYTES &&
+      clock.now() < since + LIMITS.sliceMs
+    let finished = false
+    while (!finished && mayGoOn()) finished = store.compactStep(COMPACT_STEP_KEYS)
+    this.#compactions.note(since, ofIndex, finished)
+    this.#scheduleFlush()
+    if (!finished) {
+      clock.after(COMPACT_PAUSE_MS, () => this.#guard(() => this.#compactSlice()))
+      return
+    }
+    this.#compacting = false
+    const { compactRevision } = store
+    this.#world.log.info('finished scheduled compaction', { 'compact-revision': compactRevision })
+    for (const waiter of this.#compactionWaiters) {
+      if (waiter.revision <= compactRevision) waiter.done()
+    }
+  }
+
+  /** Serves watchers that lag, a slice at a time, until none has anything waiting. */
+  #pump(): void {
+    const { clock } = this.#world
+    const end = clock.now() + PUMP_MS
+    if (this.#host.hub.pump(() => clock.now() < end)) this.pumpSoon()
+  }
+}

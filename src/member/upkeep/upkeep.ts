@@ -1,0 +1,326 @@
+import { CORRUPT_ASIDE, type ApplyReply, type StateMachine } from '../../state/apply/index.ts'
+import {
+  DiskError,
+  errorText,
+  sleep,
+  ThrottledLog,
+  type Later,
+  type Timer,
+} from '../../base/index.ts'
+import type { HistoryHash } from '../../state/mvcc/index.ts'
+import { AlarmAction, AlarmType, type Init, type LeaseCheckpoint } from '../../proto/index.ts'
+import type { PeerTransport } from '../../raft/transport/index.ts'
+import type { Caller, MemberIdentity, ProposedRequest } from '../api.ts'
+import { AutoCompactor } from './auto-compaction.ts'
+import { CorruptionCheck } from '../repair/corruption-check.ts'
+import { devicesOf, DiskSpace } from '../disk/disk-space.ts'
+import { noteDoubt } from '../repair/rebuild-marker.ts'
+import { hashHistory, hashState } from '../repair/hashes.ts'
+import type { Housekeeper } from './housekeeper.ts'
+import { LIMITS } from '../limits.ts'
+import type { MemberOptions, World } from '../options.ts'
+import { Quota } from './quota.ts'
+import type { SnapshotTransfer } from '../loop/snapshot-transfer.ts'
+import type { State } from '../disk/state.ts'
+import { TrailCheck } from '../repair/divergence-check.ts'
+
+/** The member that is looked after, as it looks after itself. */
+export interface UpkeepMember {
+  readonly identity: MemberIdentity
+  /** Whether it keeps the deadlines of leases now. */
+  readonly leading: boolean
+  readonly snapshots: Pick<SnapshotTransfer, 'awaited'>
+  linearizable(): Later<void>
+  propose(request: ProposedRequest, caller: Caller): Later<ApplyReply>
+  resign(): Promise<void>
+  fail(error: Error): void
+}
+
+export interface UpkeepParts {
+  readonly transport: PeerTransport
+  readonly keeper: Pick<Housekeeper, 'measure' | 'sizes'>
+  state(): State
+}
+
+/** A member whose data is in doubt goes on for so long. */
+const STEP_ASIDE_MS = 100
+
+/** Less than this LevelDB keeps in its write-ahead file anyway. */
+const WORTH_FREEING_BYTES = 4 * 1024 * 1024
+
+/** For what a member does by itself: only its time ends it. */
+const NOBODY_WAITS: Caller = { aborted: false }
+
+/**
+ * What a member does by itself for the good order of the cluster: it tells of itself, keeps to the
+ * quota, compacts history, compares the members' data, and has the version that all agree on.
+ */
+export class Upkeep {
+  readonly quota: Quota
+  readonly #world: World
+  readonly #options: MemberOptions
+  readonly #member: UpkeepMember
+  readonly #parts: UpkeepParts
+  readonly #compactor: AutoCompactor | undefined
+  readonly #check: CorruptionCheck
+  readonly #trails: TrailCheck
+  readonly #spaces: readonly DiskSpace[]
+  /** By what they are for. */
+  readonly #timers = new Map<() => void, Timer>()
+  /** What the last compaction left was equal on all members at this revision. */
+  #checkedRevision = 0
+  /** What the compaction at this revision took away was given back to a disk that is low. */
+  #freedRevision = 0
+  #defragmenting: Promise<void> | undefined
+  #stopped = false
+
+  constructor(world: World, options: MemberOptions, member: UpkeepMember, parts: UpkeepParts) {
+    const { clock, log } = world
+    this.#world = world
+    this.#options = options
+    this.#member = member
+    this.#parts = parts
+    const { transport } = parts
+    const self = member.identity.id
+    const propose = (request: ProposedRequest) => member.propose(request, NOBODY_WAITS)
+    this.#spaces = devicesOf(world).map((device) => new DiskSpace(device))
+    this.quota = new Quota(options, self, world, {
+      machine: () => this.#machine,
+      leading: () => member.leading,
+      diskIsLow: () => this.#spaces.some(({ isLow }) => isLow),
+      diskLacks: () => Math.max(...this.#spaces.map(({ lacksBytes }) => lacksBytes)),
+      awaitsState: () => member.snapshots.awaited,
+      isDown: (id) =>
+        transport.peers().some((peer) => peer.id === id && peer.upSince === undefined),
+      propose,
+    })
+    if (options.autoCompaction.retention > 0) {
+      this.#compactor = new AutoCompactor(clock, log, options.autoCompaction, {
+        revision: () => this.#machine.store.revision,
+        leading: () => member.leading,
+        propose,
+      })
+    }
+    const others = {
+      self,
+      peers: () => transport.peers().map(({ id }) => id),
+      caughtUp: () => member.linearizable(),
+      ask: (peer: bigint, method: string, body: Uint8Array) =>
+        transport.call(peer, method, body, new AbortController().signal),
+    }
+    this.#check = new CorruptionCheck(clock, log, {
+      ...others,
+      revision: () => this.#machine.store.revision,
+      hash: (revision) => this.hashHistory(revision, NOBODY_WAITS),
+      propose,
+    })
+    this.#trails = new TrailCheck(log, {
+      ...others,
+      trail: () => ({
+        applied: this.#machine.appliedIndex,
+        marks: this.#machine.store.trail.marks,
+        records: this.#machine.recordMarks,
+      }),
+      raise: (odd) => this.#check.raise(odd, this.#machine.store),
+      aside: () => this.#machine.alarms.aside,
+      setAside: (memberID, isAside) => {
+        const action = isAside ? AlarmAction.ACTIVATE : AlarmAction.DEACTIVATE
+        return propose({ alarm: { action, alarm: CORRUPT_ASIDE, memberID } })
+      },
+      doubt: options.mendsDisk ? (why) => this.#doubt(why) : undefined,
+    })
+  }
+
+  /**
+   * Tells the cluster this member's name and client URLs, trying again until that is applied, and
+   * sets the cluster's version where there is none; from then on the member is looked after.
+   * Resolves with false when it stops first.
+   */
+  async publish(): Promise<boolean> {
+    const { advertiseClientUrls: clientUrls, clusterVersion, heartbeatMs, name } = this.#options
+    const { clock, log } = this.#world
+    const memberID = this.#member.identity.id
+    const attributes = { memberID, memberAttributes: { name, clientUrls } }
+    const propose = (request: ProposedRequest) => this.#member.propose(request, NOBODY_WAITS)
+    const failures = new ThrottledLog(clock, log)
+    while (!this.#stopped) {
+      try {
+        await propose({ clusterMemberAttrSet: attributes })
+        if (this.#machine.cluster.version === undefined) {
+          await propose({ clusterVersionSet: { ver: clusterVersion } })
+        }
+        this.#begin()
+        return true
+      } catch (error) {
+        const fields = { error: errorText(error) }
+        if (!this.#stopped) failures.warn('failed to publish this member, trying again', fields)
+        await sleep(clock, heartbeatMs)
+      }
+    }
+    return false
+  }
+
+  /** Nothing more is begun. */
+  stop(): void {
+    this.#stopped = true
+    this.#compactor?.stop()
+    for (const timer of this.#timers.values()) timer.cancel()
+  }
+
+  /** Throws `corrupt` when the other members have something else than this one was left with. */
+  async checkAtStart(): Promise<void> {
+    if (this.#options.initialCorruptCheck) await this.#check.atStart()
+  }
+
+  /** Has all members know what is left of leases, for the next leader; 0 is the whole time. */
+  checkpointLeases(
+    checkpoints: readonly Init<LeaseCheckpoint>[],
+    caller = NOBODY_WAITS,
+  ): Later<ApplyReply> {
+    return this.#member.propose({ leaseCheckpoint: { checkpoints } }, caller)
+  }
+
+  /** Answers a peer that compares; undefined when it asks for something else. */
+  answer(method: string, body: Uint8Array): Promise<Uint8Array> | undefined {
+    return this.#check.answer(method, body) ?? this.#trails.answer(method)
+  }
+
+  /** Hashes history up to `revision`, 0 for all: equal on all members. */
+  hashHistory(revision: number, caller: Caller): Promise<HistoryHash> {
+    const store = () => (this.#stopped ? undefined : this.#machine.store)
+    return hashHistory(this.#world.clock, store, revision, caller)
+  }
+
+  /** Hashes what is on this member's disk. */
+  hashState(): Promise<number> {
+    return hashState(this.#parts.state())
+  }
+
+  /** Gives free space of the state's store back to the disk. Calls under way share one turn. */
+  defragment(): Promise<void> {
+    this.#defragmenting ??= this.#defragment().finally(() => {
+      this.#defragmenting = undefined
+    })
+    return this.#defragmenting
+  }
+
+  get #machine(): StateMachine {
+    return this.#parts.state().machine
+  }
+
+  #begin(): void {
+    const { compactHashCheckMs, corruptCheckMs } = this.#options
+    this.quota.start()
+    this.#compactor?.start()
+    this.#every(LIMITS.upkeepMs, async () => {
+      if (this.#options.mendsDisk) for (const space of this.#spaces) await space.look()
+      this.quota.look()
+      await this.#agreeOnVersion()
+    })
+    this.#freedRevision = this.#machine.store.compactRevision
+    this.#every(LIMITS.upkeepMs, () => this.#freeCompacted())
+    this.#every(LIMITS.compareTrailsMs, async () => {
+      if (this.#mayCompare()) await this.#trails.run()
+    })
+    this.#every(corruptCheckMs, () => this.#compareNewest())
+    this.#every(compactHashCheckMs, () => this.#compareCompacted())
+    void this.#attempt(() => this.#defragmentAtStart())
+  }
+
+  /** Does `work` again and again, each time so long after the last one; 0 is never. */
+  #every(milliseconds: number, work: () => Promise<void>): void {
+    if (milliseconds === 0) return
+    const turn = (): void => void this.#attempt(work).finally(schedule)
+    const schedule = (): void => {
+      if (!this.#stopped) this.#timers.set(turn, this.#world.clock.after(milliseconds, turn))
+    }
+    schedule()
+  }
+
+  /** What fails is tried again in its time, or not: the member goes on. */
+  async #attempt(work: () => Promise<void>): Promise<void> {
+    try {
+      await work()
+    } catch (error) {
+      if (!this.#stopped) this.#world.log.warn('upkeep failed', { error: errorText(error) })
+    }
+  }
+
+  /** All members of a cluster serve the same version, but while it is being downgraded. */
+  async #agreeOnVersion(): Promise<void> {
+    const { cluster } = this.#machine
+    const ver = cluster.downgrade ?? this.#options.clusterVersion
+    if (!this.#member.leading || cluster.version === ver) return
+    await this.#member.propose({ clusterVersionSet: { ver } }, NOBODY_WAITS)
+    this.#world.log.info('updated the cluster version', { 'cluster-version': ver })
+  }
+
+  async #compareNewest(): Promise<void> {
+    if (!this.#mayCompare()) return
+    const peers = await this.#check.run(0)
+    this.#world.log.info('finished peer corruption check', { 'number-of-peers-checked': peers })
+  }
+
+  async #compareCompacted(): Promise<void> {
+    if (!this.#mayCompare()) return
+    const { compactRevision } = this.#machine.store
+    const due = compactRevision > this.#checkedRevision
+    if (due) {
+      const peers = await this.#check.run(compactRevision)
+      if (peers === this.#parts.transport.peers().length) this.#checkedRevision = compactRevision
+    }
+    const fields = { 'number-of-hashes-checked': due ? 1 : 0 }
+    this.#world.log.info('finished compaction hash check', fields)
+  }
+
+  /** Has the next start take the state of the peers, and that be soon. */
+  async #doubt(why: string): Promise<void> {
+    const { clock, disk } = this.#world
+    await noteDoubt(disk, why)
+    // Whoever found out is answered first.
+    clock.after(STEP_ASIDE_MS, () => {
+      const error = new DiskError('damaged', why)
+      void this.#member.resign().then(() => this.#member.fail(error))
+    })
+  }
+
+  /** The leader compares, until something was found. */
+  #mayCompare(): boolean {
+    return this.#member.leading && !this.#machine.alarms.has(AlarmType.CORRUPT)
+  }
+
+  /** LevelDB gives room back as more is written, and on a disk that is low nothing is. */
+  async #freeCompacted(): Promise<void> {
+    const { compactFinished, compactRevision } = this.#machine.store
+    const isLow = this.#spaces[0]?.isLow === true
+    if (!isLow || !compactFinished || compactRevision <= this.#freedRevision) return
+    this.#freedRevision = compactRevision
+    await this.#defragmentFrom(WORTH_FREEING_BYTES)
+  }
+
+  /** Where it was asked for, and is worth it. Calls are served meanwhile. */
+  async #defragmentAtStart(): Promise<void> {
+    const { defragmentAtStartBytes: threshold } = this.#options
+    if (threshold > 0) await this.#defragmentFrom(threshold)
+  }
+
+  /** Where at least so many bytes are to be gained. */
+  async #defragmentFrom(threshold: number): Promise<void> {
+    const { keeper } = this.#parts
+    await keeper.measure()
+    const { dbSize, dbSizeInUse } = keeper.sizes()
+    if (dbSize - dbSizeInUse >= threshold) return this.defragment()
+    // Etcd's words, which are looked for.
+    this.#world.log.info('Skipping defragmentation', { dbSize, dbSizeInUse, threshold })
+  }
+
+  async #defragment(): Promise<void> {
+    const { clock, log } = this.#world
+    const started = clock.now()
+    log.info('starting defragment')
+    await this.#parts.state().backend.compact()
+    // Whoever asked for it looks at the size next.
+    if (!this.#stopped) await this.#parts.keeper.measure()
+    log.info('finished defragment', { 'took-ms': Math.round(clock.now() - started) })
+  }
+}

@@ -1,0 +1,37 @@
+import { createStateMachine } from '../../state/apply/index.ts'
+import { latin1ToBytes, Turns, type Clock } from '../../base/index.ts'
+import { codec, type Init, type InternalRaftRequest } from '../../proto/index.ts'
+import { StateBackend } from '../disk/state-backend.ts'
+
+const requestCodec = codec('etcdserverpb.InternalRaftRequest')
+
+const ROUNDS = 20
+const KEYS = 1000
+/** Between two turns. */
+const PUTS = 16
+const ID = 1n
+
+/**
+ * Has a state that nobody sees write many keys and lose them at once, again and again, in short
+ * slices. The engine compiles what runs often, and a lease with a hundred thousand keys is revoked
+ * so seldom that all others waited twice as long for the first as for the next.
+ */
+export async function rehearse(clock: Pick<Clock, 'defer' | 'now'>): Promise<void> {
+  const turns = new Turns(clock)
+  const machine = createStateMachine({ backend: new StateBackend() })
+  let index = 0
+  const apply = (request: Init<InternalRaftRequest>): void => {
+    machine.applyNormal(++index, 1, requestCodec.decode(requestCodec.encode(request)))
+  }
+  for (let round = 0; round < ROUNDS; round++) {
+    apply({ leaseGrant: { ID, TTL: 1 } })
+    for (let at = 0; at < KEYS; at++) {
+      if (at % PUTS === 0) await turns.next()
+      const key = latin1ToBytes(String(KEYS + at))
+      apply({ put: { key, lease: ID } })
+    }
+    await turns.next()
+    apply({ leaseRevoke: { ID } })
+    while (!machine.store.hearSome(PUTS)) await turns.next()
+  }
+}

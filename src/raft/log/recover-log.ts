@@ -1,0 +1,164 @@
+import { assert } from '../../base/index.ts'
+import type { DiskStore } from '../../base/index.ts'
+import type { HardState } from '../core/index.ts'
+import { damagedLog } from './log-damage.ts'
+import { HEAD_KEY, RECORD_RANGE, START_KEY, firstOfKey, isRecordKey } from './log-key.ts'
+import { decodeHead, decodeStart } from './log-marks.ts'
+import type { LogHead, Position } from './log-marks.ts'
+import { damageOf, formatFault, recordFault, skimRecord, termBeforeOf } from './packed-record.ts'
+import { RecordIndex } from './record-index.ts'
+import { TermRuns } from './term-runs.ts'
+
+/** What a log holds, checked. */
+export interface RecoveredLog {
+  /** The entry just before the first: all up to it are in the state. */
+  readonly start: Position
+  readonly hardState: HardState
+  readonly lastIndex: number
+  readonly terms: TermRuns
+  readonly records: RecordIndex
+  /** First indexes of records that are truncated away and not yet deleted. */
+  readonly garbage: readonly number[]
+  /** Damage that cost nothing, in words: the log now starts behind it. */
+  readonly skipped: string | undefined
+}
+
+/**
+ * Reads a whole log once: the checksums, that each record follows the one before it, that the log
+ * begins and ends where it was written to. Throws a `damaged` DiskError that says what and where,
+ * unless all that is lost is in the member's state, which holds everything up to `applied`.
+ */
+export async function recoverLog(
+  store: DiskStore,
+  path: string,
+  applied: number,
+): Promise<RecoveredLog> {
+  const { hardState, end } = readHead(store, path)
+  const scan = new LogScan(path, readStart(store, path), applied)
+  for await (const slice of store.scan(RECORD_RANGE)) {
+    for (const [key, record] of slice) {
+      if (!isRecordKey(key)) throw damagedLog(path, 'a key in its store does not read')
+      scan.take(firstOfKey(key), record)
+    }
+  }
+  scan.finish(end)
+  const { garbage, lastIndex, records, skipped, start, terms } = scan
+  assert(hardState.commit <= lastIndex, 'what is committed is in the log')
+  garbage.push(...records.cutThrough(start.index, lastIndex))
+  terms.cutBefore(start.index + 1)
+  return { start, hardState, lastIndex, terms, records, garbage, skipped }
+}
+
+/** Term, vote and commit index as last written; zeros in a new store. */
+export function readHardState(store: DiskStore, path: string): HardState {
+  return readHead(store, path).hardState
+}
+
+/** The entry before the first; zeros in a new store. */
+export function readStart(store: DiskStore, path: string): Position {
+  const bytes = store.get(START_KEY)
+  if (bytes === undefined) return { index: 0, term: 0 }
+  const start = decodeStart(bytes)
+  if (start === undefined) throw damagedLog(path, 'the mark of its start does not check')
+  return start
+}
+
+function readHead(store: DiskStore, path: string): LogHead {
+  const bytes = store.get(HEAD_KEY)
+  if (bytes === undefined) {
+    return { hardState: { term: 0, vote: 0n, commit: 0 }, end: { index: 0, term: 0 } }
+  }
+  const head = decodeHead(bytes)
+  if (head === undefined) throw damagedLog(path, 'its hard state does not check')
+  return head
+}
+
+/** Throws unless a record reads. */
+export function checkRecord(path: string, first: number, record: Uint8Array): void {
+  const fault = recordFault(first, record)
+  if (fault !== undefined) throw damagedLog(path, recordText(first, fault))
+}
+
+function recordText(first: number, fault: string): string {
+  return `the record of index ${first} does not read (${fault})`
+}
+
+/** Puts a log together from its records, in their order. */
+class LogScan {
+  readonly terms = new TermRuns()
+  readonly records = new RecordIndex()
+  readonly garbage: number[] = []
+  start: Position
+  /** That of the start while there are no records. */
+  lastIndex: number
+  skipped: string | undefined
+  readonly #path: string
+  readonly #applied: number
+  /** What is wrong with the records since the last good one. */
+  #damage: string | undefined
+
+  constructor(path: string, start: Position, applied: number) {
+    this.#path = path
+    this.start = start
+    this.lastIndex = start.index
+    this.#applied = applied
+  }
+
+  take(first: number, record: Uint8Array): void {
+    const { records, start, terms } = this
+    const damage = damageOf(first, record)
+    if (damage !== undefined) {
+      this.#damage ??= recordText(first, damage)
+      this.garbage.push(first)
+      return
+    }
+    const fault = formatFault(record)
+    if (fault !== undefined) throw damagedLog(this.#path, recordText(first, fault))
+    if (first > this.lastIndex + 1) {
+      this.#damage ??= `indexes ${this.lastIndex + 1} to ${first - 1} are missing`
+    }
+    if (this.#damage !== undefined) this.#startAnew(first, termBeforeOf(record), this.#damage)
+    // What was before a record that is truncated itself is not known any more.
+    const known = records.count > 0 || first > start.index
+    const before = records.count > 0 ? terms.at(first - 1) : this.start.term
+    if (known && before !== termBeforeOf(record)) {
+      throw damagedLog(this.#path, `the record of index ${first} does not follow the one before it`)
+    }
+    if (first <= records.last) throw damagedLog(this.#path, 'its store is not in order')
+    // A record that begins within the one before replaces the rest of it.
+    terms.cutFrom(first)
+    this.lastIndex = skimRecord(first, record, (index, term) => terms.add(index, term))
+    records.add(first, record.length)
+  }
+
+  /** Throws unless the log ends where it was written to. */
+  finish(end: Position): void {
+    const { lastIndex, records, start, terms } = this
+    if (this.#damage !== undefined) throw damagedLog(this.#path, this.#damage)
+    const lastTerm = records.count === 0 ? start.term : terms.last
+    if (lastIndex !== end.index || lastTerm !== end.term) {
+      const ends = `it ends at index ${lastIndex} of term ${lastTerm}`
+      const written = `was written up to index ${end.index} of term ${end.term}`
+      throw damagedLog(this.#path, `${ends}, but ${written}`)
+    }
+    if (records.first <= start.index && terms.at(start.index) !== start.term) {
+      const joint = `index ${start.index} of term ${start.term}`
+      throw damagedLog(this.#path, `it does not join ${joint}`)
+    }
+  }
+
+  /**
+   * What is lost before this record is in the state: for the log it is as if it was truncated.
+   * Entries that are not applied may have been promised, so to lose one is damage.
+   */
+  #startAnew(first: number, termBefore: number, damage: string): void {
+    if (first - 1 > this.#applied) throw damagedLog(this.#path, damage)
+    this.skipped ??= damage
+    this.#damage = undefined
+    this.garbage.push(...this.records.from(0))
+    this.records.cutFrom(0)
+    this.terms.cutFrom(0)
+    this.start = { index: first - 1, term: termBefore }
+    this.lastIndex = first - 1
+  }
+}

@@ -1,0 +1,68 @@
+import type { PeerHandler, PostFrame } from '../../base/index.ts'
+import type { UploadChunk } from '../../proto/index.ts'
+import type { ServiceTable } from '../../rpc/index.ts'
+import { TransportError } from './errors.ts'
+import { linkQueueBytesMax } from './limits.ts'
+import { refusal } from './network-errors.ts'
+
+/** The services of a member's peer address: what arrives goes to `handler`. */
+export function peerServices(handler: PeerHandler): ServiceTable {
+  return {
+    'keelson.peer.Peer': {
+      Stream: async (frames, replies, call) => {
+        // The greeting by which the caller knows that its frames are being read.
+        replies.send({})
+        const answer: PostFrame = (body) => {
+          const queued = replies.queuedBytes
+          const isFull = queued > 0 && queued + body.length > linkQueueBytesMax
+          if (isFull || call.aborted) return false
+          replies.send({ body })
+          return true
+        }
+        for await (const frame of frames) deliver(handler, frame.body, answer)
+      },
+      Call: async ({ method, body }, { signal }) => {
+        try {
+          return { body: await handler.onCall(method, body, signal) }
+        } catch (error) {
+          throw refusal(error)
+        }
+      },
+      Upload: async (pieces, replies, { signal }) => {
+        try {
+          const iterator = pieces[Symbol.asyncIterator]()
+          const first = await iterator.next()
+          if (first.done === true) throw new TransportError('malformed', 'an upload of nothing')
+          const chunks = bodies(first.value, iterator)
+          replies.send({ body: await handler.onUpload(first.value.method, chunks, signal) })
+        } catch (error) {
+          throw refusal(error)
+        }
+      },
+    },
+  }
+}
+
+// A frame is answered to nobody, so what its handler throws is a mistake of ours. The engine would
+// make it a status and go on.
+function deliver(handler: PeerHandler, frame: Uint8Array, answer: PostFrame): void {
+  try {
+    handler.onFrame(frame, answer)
+  } catch (error) {
+    queueMicrotask(() => {
+      throw error
+    })
+  }
+}
+
+async function* bodies(
+  first: UploadChunk,
+  rest: AsyncIterator<UploadChunk>,
+): AsyncGenerator<Uint8Array, void, void> {
+  yield first.body
+  for (;;) {
+    const next = await rest.next()
+    if (next.done === true) return
+    yield next.value.body
+  }
+}

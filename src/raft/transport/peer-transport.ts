@@ -1,0 +1,320 @@
+import {
+  EMPTY_BYTES,
+  NetworkError,
+  ThrottledLog,
+  type PeerHandler,
+  type PostFrame,
+} from '../../base/index.ts'
+import { DecodeError } from '../../proto/index.ts'
+import type { MemberId, Message } from '../core/index.ts'
+import { joinMethod } from './ask-cluster.ts'
+import { TransportError } from './errors.ts'
+import {
+  decodeIntroduction,
+  encodeIntroduction,
+  urlsText,
+  type Introduction,
+} from './introduction.ts'
+import { frameBytesMax, introducedMax } from './limits.ts'
+import { farewellMethod, Peer, probeMethod } from './peer.ts'
+import {
+  decodeEnvelope,
+  encodeEnvelope,
+  packMessages,
+  unpackMessages,
+  type PeerHeader,
+} from './peer-envelope.ts'
+import { decodeMessage, encodeMessage, SharedEntries } from './raft-wire.ts'
+import { decodeSnapshot, encodeSnapshot } from './snapshot-stream.ts'
+import type {
+  PeerAddress,
+  PeerStatus,
+  PeerTransport,
+  PeerTransportOptions,
+  RefusedCounts,
+  SnapshotMessage,
+} from './types.ts'
+
+const snapshotMethod = 'transport/snapshot'
+
+/** A member's transport: it serves nothing and knows nobody until it is told. */
+export function createPeerTransport(options: PeerTransportOptions): PeerTransport {
+  return new MemberTransport(options)
+}
+
+class MemberTransport implements PeerTransport, PeerHandler {
+  readonly #options: PeerTransportOptions
+  readonly #log: ThrottledLog
+  readonly #peers = new Map<MemberId, Peer>()
+  /** Where the state here has them (`urlsText`). */
+  readonly #recorded = new Map<MemberId, string>()
+  /** Those that were removed and are being told. */
+  readonly #leaving = new Set<Peer>()
+  readonly #refused = {
+    malformed: 0,
+    clusterMismatch: 0,
+    removedMember: 0,
+    stranger: 0,
+    wrongMember: 0,
+  }
+  #outbox = new Map<MemberId, Message[]>()
+  #servers: { close(): Promise<void> }[] = []
+  #closed = false
+
+  constructor(options: PeerTransportOptions) {
+    this.#options = options
+    this.#log = new ThrottledLog(options.clock, options.log)
+  }
+
+  async serve(urls: readonly string[]): Promise<void> {
+    this.#servers.push(await this.#options.network.serve(urls, this))
+  }
+
+  setPeers(peers: readonly PeerAddress[]): void {
+    if (this.#closed) return
+    for (const [id, peer] of this.#peers) {
+      if (this.#options.handlers.isRemoved(id)) this.#dismiss(id, peer)
+    }
+    for (const { id, urls } of peers) {
+      const place = urlsText(urls)
+      if (this.#recorded.get(id) === place) continue
+      this.#recorded.set(id, place)
+      this.#reach({ id, urls })
+    }
+  }
+
+  send(messages: readonly Message[]): void {
+    if (this.#closed) return
+    if (this.#outbox.size === 0) queueMicrotask(() => this.#flush())
+    for (const message of messages) {
+      const waiting = this.#outbox.get(message.to)
+      if (waiting === undefined) this.#outbox.set(message.to, [message])
+      else waiting.push(message)
+    }
+  }
+
+  async call(
+    to: MemberId,
+    method: string,
+    body: Uint8Array,
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
+    return this.#peer(to).call(method, encodeEnvelope(this.#header(to), [body]), signal)
+  }
+
+  async sendSnapshot(
+    message: SnapshotMessage,
+    chunks: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const head = encodeEnvelope(this.#header(message.to), [encodeMessage(message)])
+    await this.#peer(message.to).upload(snapshotMethod, encodeSnapshot(head, chunks), signal)
+  }
+
+  peers(): readonly PeerStatus[] {
+    return Array.from(this.#peers.values(), (peer) => peer.status())
+  }
+
+  refused(): RefusedCounts {
+    return { ...this.#refused }
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true
+    this.#outbox = new Map()
+    for (const peer of [...this.#peers.values(), ...this.#leaving]) peer.close()
+    await Promise.all(this.#servers.map((server) => server.close()))
+  }
+
+  onFrame(frame: Uint8Array, answer?: PostFrame): void {
+    const messages = this.#decodeFrame(frame, answer)
+    if (messages.length > 0 && !this.#closed) this.#options.handlers.onMessages(messages)
+  }
+
+  async onCall(method: string, body: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+    const { handlers } = this.#options
+    if (method === joinMethod) return handlers.onAsked(body)
+    const { header, payload } = this.#checked(() => this.#open(body))
+    switch (method) {
+      case probeMethod:
+        this.#meet(header.from, decodeIntroduction(payload))
+        return EMPTY_BYTES
+      case farewellMethod:
+        // Perhaps a copy of an old data directory says so: those at their known places decide.
+        for (const peer of this.#peers.values()) peer.ask()
+        return EMPTY_BYTES
+      default:
+        return handlers.onCall(header.from, method, payload, signal)
+    }
+  }
+
+  async onUpload(
+    method: string,
+    records: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
+    const { head, chunks } = await decodeSnapshot(records)
+    const message = this.#checked(() => {
+      const decoded = decodeMessage(this.#open(head).payload)
+      if (method === snapshotMethod && decoded.type === 'snapshot') return decoded
+      throw new TransportError('malformed', 'a peer uploads something that is no snapshot')
+    })
+    await this.#options.handlers.onSnapshot(message, this.#counted(message.from, chunks), signal)
+    return EMPTY_BYTES
+  }
+
+  async *#counted(
+    from: MemberId,
+    chunks: AsyncIterable<Uint8Array>,
+  ): AsyncGenerator<Uint8Array, void, void> {
+    for await (const chunk of chunks) {
+      this.#peers.get(from)?.noteActivity(chunk.length)
+      yield chunk
+    }
+  }
+
+  #decodeFrame(frame: Uint8Array, answer: PostFrame | undefined): readonly Message[] {
+    try {
+      return this.#checked(() => {
+        return unpackMessages(this.#open(frame, answer).payload).map(decodeMessage)
+      })
+    } catch (error) {
+      // A frame has nobody to answer to: it is counted, logged and forgotten.
+      if (error instanceof TransportError) return []
+      throw error
+    }
+  }
+
+  /** Checks who sent it and to whom. Throws TransportError. */
+  #open(
+    bytes: Uint8Array,
+    answer?: PostFrame,
+  ): { readonly header: PeerHeader; readonly payload: Uint8Array } {
+    const opened = decodeEnvelope(bytes)
+    const { cluster, from, to } = opened.header
+    const sender = from.toString(16)
+    if (cluster !== this.#options.clusterId) {
+      const theirs = cluster.toString(16)
+      const ours = this.#options.clusterId.toString(16)
+      throw new TransportError(
+        'clusterMismatch',
+        `member ${sender} is of cluster ${theirs}, this one of ${ours}: ` +
+          'one of them runs on the data directory of another cluster',
+      )
+    }
+    if (this.#options.handlers.isRemoved(from)) {
+      throw new TransportError('removedMember', `member ${sender} was removed from the cluster`)
+    }
+    if (!this.#options.handlers.hears(from)) {
+      throw new TransportError('stranger', `${sender} is no member of the cluster, as known here`)
+    }
+    if (to !== this.#options.self) {
+      const wanted = to.toString(16)
+      throw new TransportError('wrongMember', `member ${sender} looks for member ${wanted} here`)
+    }
+    this.#peers.get(from)?.noteActivity(bytes.length, answer)
+    return opened
+  }
+
+  /** Counts and logs what `decode` refuses; it throws TransportError then. */
+  #checked<T>(decode: () => T): T {
+    try {
+      return decode()
+    } catch (error) {
+      const refused =
+        error instanceof DecodeError
+          ? new TransportError('malformed', error.message, { cause: error })
+          : error
+      if (refused instanceof TransportError && refused.code !== 'damaged') {
+        this.#refused[refused.code] += 1
+        this.#log.warn(`rejected a peer: ${refused.code}`, { error: refused.message })
+      }
+      throw refused
+    }
+  }
+
+  /**
+   * A peer says where it is. The state here may be older than the peer, or than its move, and
+   * without an answer from here it would stay so. An older state than ours knows no better, and who
+   * answers where he is known to be has not moved, whoever says so.
+   */
+  #meet(id: MemberId, { applied, urls }: Introduction): void {
+    if (this.#closed || urls.length === 0) return
+    const known = this.#peers.get(id)
+    const isNews = applied > this.#options.handlers.introduction().applied
+    const isRecorded = this.#recorded.get(id) === urlsText(urls)
+    const isNew = known === undefined && this.#peers.size < this.#recorded.size + introducedMax
+    if (isNew || isRecorded || (isNews && known?.answers === false)) this.#reach({ id, urls })
+  }
+
+  #reach(address: PeerAddress): void {
+    const { id } = address
+    const known = this.#peers.get(id)
+    if (known?.isAt(address.urls) === true) return
+    known?.close()
+    const { network, clock, handlers } = this.#options
+    const peer = new Peer(address, {
+      network,
+      clock,
+      onUnreachable: () => handlers.onUnreachable(id),
+      onGone: () => handlers.onGone(id),
+      onRefused: (code) => this.#onRefused(id, code),
+      onFrame: (frame) => this.onFrame(frame),
+      probe: () => encodeEnvelope(this.#header(id), [encodeIntroduction(handlers.introduction())]),
+    })
+    this.#peers.set(id, peer)
+  }
+
+  #dismiss(id: MemberId, peer: Peer): void {
+    this.#peers.delete(id)
+    this.#recorded.delete(id)
+    this.#leaving.add(peer)
+    void peer.dismiss(encodeEnvelope(this.#header(id), [])).then(() => this.#leaving.delete(peer))
+  }
+
+  #onRefused(by: MemberId, code: string): void {
+    this.#log.warn('a peer refuses this member', { peer: by.toString(16), why: code })
+    if (code === 'removedMember') this.#options.handlers.onRemoved(by)
+  }
+
+  #flush(): void {
+    const outbox = this.#outbox
+    this.#outbox = new Map()
+    const shared = new SharedEntries()
+    for (const [to, messages] of outbox) this.#post(to, messages, shared)
+  }
+
+  #post(to: MemberId, messages: readonly Message[], shared: SharedEntries): void {
+    let frame: Uint8Array[] = []
+    let bytes = 0
+    let first = 0
+    for (const [at, message] of messages.entries()) {
+      const encoded = encodeMessage(message, shared)
+      if (frame.length > 0 && bytes + encoded.length > frameBytesMax) {
+        this.#postFrame(to, frame, messages.slice(first, at))
+        frame = []
+        bytes = 0
+        first = at
+      }
+      frame.push(encoded)
+      bytes += encoded.length
+    }
+    this.#postFrame(to, frame, messages.slice(first))
+  }
+
+  #postFrame(to: MemberId, frame: readonly Uint8Array[], messages: readonly Message[]): void {
+    const peer = this.#peers.get(to)
+    const sent = peer?.post(encodeEnvelope(this.#header(to), packMessages(frame)))
+    if (sent !== true) this.#options.handlers.onUndelivered(messages)
+  }
+
+  #header(to: MemberId): PeerHeader {
+    return { cluster: this.#options.clusterId, from: this.#options.self, to }
+  }
+
+  #peer(id: MemberId): Peer {
+    const peer = this.#peers.get(id)
+    if (peer !== undefined) return peer
+    throw new NetworkError('unreachable', `member ${id.toString(16)} is not a peer of this one`)
+  }
+}

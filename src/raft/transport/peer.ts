@@ -1,0 +1,198 @@
+import {
+  NetworkError,
+  type Clock,
+  type LinkState,
+  type Network,
+  type PeerLink,
+  type PostFrame,
+  type Timer,
+} from '../../base/index.ts'
+import { urlsText } from './introduction.ts'
+import { farewellMs, probeIntervalMs, strangerProbeMs } from './limits.ts'
+import type { PeerAddress, PeerStatus } from './types.ts'
+
+/** The call by which peers are probed; it says where the caller listens. */
+export const probeMethod = 'transport/probe'
+
+/** The call by which a peer hears that it was removed; it asks its own peers whether that is so. */
+export const farewellMethod = 'transport/farewell'
+
+/** What one peer needs of the transport. */
+export interface PeerHost {
+  readonly network: Network
+  readonly clock: Clock
+  onUnreachable(): void
+  onGone(): void
+  /** The peer answered a probe with a refusal; `code` is the refusal's own. */
+  onRefused(code: string): void
+  /** The peer has sent this back on the link to it. */
+  onFrame(frame: Uint8Array): void
+  /** The body of a probe. */
+  probe(): Uint8Array
+}
+
+/** One peer as this member sees it: the link to it, and what is known of its health. */
+export class Peer {
+  readonly #address: PeerAddress
+  readonly #host: PeerHost
+  readonly #link: PeerLink
+  #probing: { readonly timer: Timer; readonly abort: AbortController } | undefined
+  #dropping = false
+  #upSince: number | undefined
+  #lastActivity: number | undefined
+  #roundTripMs: number | undefined
+  /** It has taken the last probe. */
+  #answers = false
+  #answer: PostFrame | undefined
+  #framesDropped = 0
+  #bytesSent = 0
+  #bytesReceived = 0
+
+  constructor(address: PeerAddress, host: PeerHost) {
+    this.#address = address
+    this.#host = host
+    this.#link = host.network.connect(
+      address.urls,
+      (state) => this.#onState(state),
+      (frame) => host.onFrame(frame),
+    )
+  }
+
+  /** False when the frame was dropped before it left. */
+  post(frame: Uint8Array): boolean {
+    // A member that cannot be called is answered, as long as it calls: its address may be wrong, or
+    // behind a wall, or our certificate not good enough for it.
+    const isAnswered = this.#upSince === undefined && this.#answer?.(frame) === true
+    if (isAnswered || this.#link.post(frame)) {
+      this.#bytesSent += frame.length
+      this.#dropping = false
+      return true
+    }
+    this.#framesDropped += 1
+    if (!this.#dropping) this.#host.onUnreachable()
+    this.#dropping = true
+    return false
+  }
+
+  call(method: string, body: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+    this.#bytesSent += body.length
+    return this.#link.call(method, body, signal)
+  }
+
+  upload(
+    method: string,
+    chunks: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
+    return this.#link.upload(method, this.#counted(chunks), signal)
+  }
+
+  /** Whether it listens where it did: URLs in any order. */
+  isAt(urls: readonly string[]): boolean {
+    return urlsText(this.#address.urls) === urlsText(urls)
+  }
+
+  /** Whether it is there, and who it is said to be. */
+  get answers(): boolean {
+    return this.#answers
+  }
+
+  /** The peer has said something, in so many bytes, and perhaps on a way that leads back. */
+  noteActivity(bytes = 0, answer?: PostFrame): void {
+    this.#answer = answer ?? this.#answer
+    this.#lastActivity = this.#host.clock.now()
+    this.#bytesReceived += bytes
+  }
+
+  status(): PeerStatus {
+    const { id, urls } = this.#address
+    return {
+      id,
+      urls,
+      upSince: this.#upSince,
+      lastActivity: this.#lastActivity,
+      roundTripMs: this.#roundTripMs,
+      framesDropped: this.#framesDropped,
+      bytesSent: this.#bytesSent,
+      bytesReceived: this.#bytesReceived,
+    }
+  }
+
+  /** Probes now, where it is up: its answer tells whether this member was removed. */
+  ask(): void {
+    if (this.#upSince === undefined) return
+    this.#stopProbing()
+    this.#probe()
+  }
+
+  /** Tells the peer that it was removed, if it can be told soon, and closes. */
+  async dismiss(farewell: Uint8Array): Promise<void> {
+    this.#stopProbing()
+    const limit = new AbortController()
+    const timer = this.#host.clock.after(farewellMs, () => limit.abort())
+    try {
+      await this.#link.call(farewellMethod, farewell, limit.signal)
+    } catch (error) {
+      // It learns it from the first answer that it gets.
+      if (!(error instanceof NetworkError)) throw error
+    } finally {
+      timer.cancel()
+      this.#link.close()
+    }
+  }
+
+  close(): void {
+    this.#stopProbing()
+    this.#link.close()
+  }
+
+  async *#counted(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, void> {
+    for await (const chunk of chunks) {
+      this.#bytesSent += chunk.length
+      yield chunk
+    }
+  }
+
+  #onState(state: LinkState): void {
+    this.#stopProbing()
+    this.#answers = false
+    this.#upSince = state === 'up' ? this.#host.clock.now() : undefined
+    if (state === 'up') this.#probe()
+    else if (state === 'gone') this.#host.onGone()
+  }
+
+  #stopProbing(): void {
+    this.#probing?.timer.cancel()
+    this.#probing?.abort.abort()
+    this.#probing = undefined
+  }
+
+  #probe(): void {
+    const { clock } = this.#host
+    const abort = new AbortController()
+    this.#probing = { timer: this.#probeAfter(probeIntervalMs, abort), abort }
+    const started = clock.now()
+    this.#link.call(probeMethod, this.#host.probe(), abort.signal).then(
+      () => {
+        this.#roundTripMs = clock.now() - started
+        this.#answers = true
+        this.noteActivity()
+      },
+      (error: unknown) => {
+        if (!(error instanceof NetworkError)) throw error
+        this.#answers = false
+        if (error.peerCode !== undefined) this.#host.onRefused(error.peerCode)
+        if (error.peerCode !== 'stranger' || this.#probing?.abort !== abort) return
+        this.#probing.timer.cancel()
+        this.#probing = { timer: this.#probeAfter(strangerProbeMs, abort), abort }
+      },
+    )
+  }
+
+  #probeAfter(milliseconds: number, last: AbortController): Timer {
+    return this.#host.clock.after(milliseconds, () => {
+      last.abort()
+      this.#probe()
+    })
+  }
+}

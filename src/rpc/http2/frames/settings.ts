@@ -1,0 +1,44 @@
+import { ConnectionError } from '../errors.ts'
+import type { SettingValue } from './frame-writer.ts'
+import { FRAME_BYTES_MAX, Setting, WINDOW_MAX } from './frames.ts'
+
+/** Settings in one frame. HTTP/2 knows six. */
+const SETTINGS_MAX = 32
+
+/**
+ * Calls `apply` with each setting of a frame's payload that has a meaning for us, checked (RFC
+ * 9113, 6.5.2). Throws ConnectionError.
+ */
+export function readSettings(
+  bytes: Buffer,
+  start: number,
+  end: number,
+  apply: (id: number, value: number) => void,
+): void {
+  if ((end - start) % 6 !== 0) throw new ConnectionError('frameSizeError', 'cut settings')
+  if (end - start > SETTINGS_MAX * 6) {
+    throw new ConnectionError('enhanceYourCalm', 'too many settings')
+  }
+  for (let at = start; at < end; at += 6) {
+    const id = bytes.readUInt16BE(at)
+    const value = bytes.readUInt32BE(at + 2)
+    if (id === Setting.enablePush && value > 1) {
+      throw new ConnectionError('protocolError', 'push is on or off')
+    }
+    if (id === Setting.maxFrameSize && (value < FRAME_BYTES_MAX || value > 0xffffff)) {
+      throw new ConnectionError('protocolError', `no frame size: ${value}`)
+    }
+    if (id === Setting.initialWindowSize && value > WINDOW_MAX) {
+      throw new ConnectionError('flowControlError', 'too large a window')
+    }
+    apply(id, value)
+  }
+}
+
+/** The default of `--max-concurrent-streams`. */
+const ENDLESS_STREAMS = 2 ** 32 - 1
+
+/** How many calls a server takes at once; that there is no end is said by saying nothing (etcd). */
+export function streamsAllowed(streamsMax: number): readonly SettingValue[] {
+  return streamsMax < ENDLESS_STREAMS ? [[Setting.maxConcurrentStreams, streamsMax]] : []
+}

@@ -1,0 +1,111 @@
+import { request, type ClientRequest, type IncomingMessage } from 'node:http'
+import { duplexPair, type Duplex } from 'node:stream'
+import { errorText } from '../../../base/index.ts'
+import { connectionWindowBytes, streamQueueBytesMax } from '../../limits.ts'
+import { describeSocket, factsOf } from '../../listener/socket-facts.ts'
+import type { Connection } from '../connection.ts'
+import { StreamError } from '../errors.ts'
+import type { RequestHead } from '../frames/header-block.ts'
+import { FieldKind, isPseudo, type Field } from '../hpack/field.ts'
+import type { PlainExchange } from './plain-exchange.ts'
+import type { ServerCall } from './server-call.ts'
+
+/** What is of one hop only, and of HTTP/1. */
+const HOP_FIELDS = new Set(['connection', 'keep-alive', 'transfer-encoding', 'upgrade'])
+
+/**
+ * Passes a request on as HTTP/1, over a pair of streams in memory: one who serves that serves both.
+ * Few ask so: browsers and curl, over TLS.
+ */
+export class Http1Relay implements PlainExchange {
+  readonly #connection: Connection<ServerCall>
+  readonly #stream: ServerCall
+  readonly #request: ClientRequest
+  #response: IncomingMessage | undefined
+
+  constructor(
+    connection: Connection<ServerCall>,
+    stream: ServerCall,
+    { method, path }: RequestHead,
+    onHttp1: (socket: Duplex) => void,
+  ) {
+    this.#connection = connection
+    this.#stream = stream
+    const [near, far] = duplexPair()
+    near.once('close', () => far.destroy())
+    // Neither tells the other by itself that an answer broke off.
+    far.once('close', () => {
+      if (!far.writableFinished) near.destroy()
+    })
+    describeSocket(far, factsOf(connection.socket))
+    const headers = headersOf(stream.fields)
+    const way = { createConnection: () => near, setHost: false }
+    try {
+      this.#request = request({ ...way, method, path, headers })
+    } catch (error) {
+      // A path or a value that HTTP/1 cannot say.
+      throw new StreamError('protocolError', errorText(error), stream.id)
+    }
+    this.#request.on('response', (response) => this.#answer(response))
+    this.#request.on('error', () => this.#fail())
+    onHttp1(far)
+  }
+
+  onData(bytes: Buffer): void {
+    this.#request.write(Buffer.from(bytes))
+    // Whoever reads it has stopped to.
+    if (this.#request.writableLength > connectionWindowBytes) this.#fail()
+  }
+
+  onWhole(): void {
+    this.#request.end()
+  }
+
+  onRoom(): void {
+    this.#response?.resume()
+  }
+
+  onGone(): void {
+    this.#request.destroy()
+  }
+
+  #answer(response: IncomingMessage): void {
+    this.#response = response
+    const { flow, writer } = this.#connection
+    const stream = this.#stream
+    if (stream.closed) return
+    const fields = Object.entries(response.headers)
+      .filter(([name]) => !HOP_FIELDS.has(name))
+      .map(([name, value]) => [name, String(value)] as const)
+    writer.headers(stream.id, [], [[':status', String(response.statusCode)], ...fields], false)
+    response.on('data', (chunk: Buffer) => {
+      flow.bytes(stream, chunk)
+      if (stream.queuedBytes > streamQueueBytesMax) response.pause()
+    })
+    response.once('end', () => flow.endAfterQueue(stream, () => this.#end()))
+    response.once('error', () => this.#fail())
+  }
+
+  #end(): void {
+    this.#connection.writer.dataEnd(this.#stream.id)
+    this.#connection.localEnd(this.#stream)
+    // A caller that is still sending shall stop.
+    this.#connection.reset(this.#stream, 'noError')
+  }
+
+  #fail(): void {
+    this.#request.destroy()
+    this.#connection.reset(this.#stream, 'internalError')
+  }
+}
+
+function headersOf(fields: readonly Field[]): Record<string, string> {
+  const headers: Record<string, string> = {}
+  for (const { kind, name, value } of fields) {
+    if (kind === FieldKind.authority) headers['host'] = value
+    else if (isPseudo(kind) || kind === FieldKind.te) continue
+    else if (headers[name] === undefined) headers[name] = value
+    else headers[name] += `${name === 'cookie' ? ';' : ','} ${value}`
+  }
+  return headers
+}

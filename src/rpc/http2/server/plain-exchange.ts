@@ -1,0 +1,58 @@
+import type { ServerOptions } from '../../engine.ts'
+import type { Connection } from '../connection.ts'
+import type { RequestHead } from '../frames/header-block.ts'
+import { Http1Relay } from './http1-relay.ts'
+import type { ServerCall } from './server-call.ts'
+
+/** A request that does not speak gRPC, as whoever answers it hears of it. */
+export interface PlainExchange {
+  /** Bytes of its body; they are gone after the call. */
+  onData(bytes: Buffer): void
+  /** It is whole. */
+  onWhole(): void
+  /** Some of what waited for its caller has left. */
+  onRoom(): void
+  /** Its caller is gone. */
+  onGone(): void
+}
+
+/** What is served at an address: calls by their paths, and perhaps HTTP/1. */
+interface Served {
+  readonly routes: ReadonlyMap<string, unknown>
+  readonly options: Pick<ServerOptions, 'onHttp1'>
+}
+
+/** Has a request answered by whoever serves HTTP/1, or told that gRPC is spoken at its path. */
+export function answerPlainly(
+  connection: Connection<ServerCall>,
+  stream: ServerCall,
+  head: RequestHead,
+  { options: { onHttp1 }, routes }: Served,
+): PlainExchange {
+  // For gRPC it is over.
+  stream.ended = true
+  if (onHttp1 !== undefined && !routes.has(head.path))
+    return new Http1Relay(connection, stream, head, onHttp1)
+  const ignore = (): void => {}
+  const onWhole = (): void => refuse(connection, stream, head.method)
+  return { onData: ignore, onWhole, onRoom: ignore, onGone: ignore }
+}
+
+const text = Buffer.from('this address serves gRPC: POST application/grpc\n')
+
+function refuse(connection: Connection<ServerCall>, stream: ServerCall, method: string): void {
+  const { flow, writer } = connection
+  const post = method === 'POST'
+  const bodiless = method === 'HEAD'
+  const fields = [
+    [':status', post ? '415' : '405'],
+    ['content-type', 'text/plain; charset=utf-8'],
+    ...(post ? [] : [['allow', 'POST'] as const]),
+  ] as const
+  writer.headers(stream.id, [], fields, bodiless)
+  if (!bodiless) flow.bytes(stream, text)
+  flow.endAfterQueue(stream, () => {
+    if (!bodiless) writer.dataEnd(stream.id)
+    connection.localEnd(stream)
+  })
+}

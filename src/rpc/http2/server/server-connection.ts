@@ -1,0 +1,389 @@
+import type { Socket } from 'node:net'
+import { assert, tell, TIMER_MS_MAX } from '../../../base/index.ts'
+import { decodeRequest, encodeFailure } from '../../answers.ts'
+import { EncodedPieces } from '../../encoded-pieces.ts'
+import {
+  connectionBufferBytesMax,
+  connectionQueueBytesMax,
+  streamWindowBytes,
+} from '../../limits.ts'
+import { RpcError } from '../../status.ts'
+import { callerGone, tellGone } from '../../caller-gone.ts'
+import type { ConnectionEvents } from '../connection-events.ts'
+import { Connection } from '../connection.ts'
+import { StreamError } from '../errors.ts'
+import { HeadBudget } from './head-budget.ts'
+import type { HeaderBlock, RequestHead } from '../frames/header-block.ts'
+import { FieldKind, isPseudo } from '../hpack/field.ts'
+import { Keepalive } from '../client/keepalive.ts'
+import { MessageQueue } from '../message-queue.ts'
+import { MessageReader, type MessageTaker } from '../message-reader.ts'
+import { PingPolicy } from '../../ping-policy.ts'
+import { MESSAGE_COST_BYTES, ReceiveBudget } from '../receive-budget.ts'
+import { answerPlainly } from './plain-exchange.ts'
+import { requestHead } from './request-head.ts'
+import { commonNameOf } from '../../tls/common-name.ts'
+import type { Route } from '../../route.ts'
+import { sendPieces } from '../send-pieces.ts'
+import { ServerCall, type CallCarrier } from './server-call.ts'
+import { ServerInput } from './server-input.ts'
+import { noGrpc, routeOf, type ServerShare } from './server-share.ts'
+import { streamsAllowed } from '../frames/settings.ts'
+import { StallWatch } from './stall-watch.ts'
+import { answerHead, errorHead, sharedAnswer, statusFields, statusOk } from '../status-fields.ts'
+
+/** Room for a head or trailers of constants, and for an error that is shared. */
+const SMALL_BLOCK_BYTES = 200
+/** Requests that are no calls, at once: each takes an exchange of HTTP/1, and browsers make few. */
+const PLAIN_MAX = 100
+
+/** One client's connection: its calls and their handlers. */
+export class ServerConnection
+  implements ConnectionEvents<ServerCall>, CallCarrier, MessageTaker<ServerCall>
+{
+  readonly peer: string
+  readonly commonName: string | undefined
+  readonly #share: ServerShare
+  readonly #connection: Connection<ServerCall>
+  readonly #keepalive: Keepalive
+  readonly #pings: PingPolicy
+  /** Handlers that have not returned, also those whose caller is gone. */
+  #running = 0
+  /** Requests that are no calls and have not ended. */
+  #plain = 0
+  readonly #heads: HeadBudget
+  readonly #received = new ReceiveBudget(connectionBufferBytesMax)
+  readonly #reader: MessageReader<ServerCall>
+  readonly #stalls: StallWatch
+
+  constructor(socket: Socket, share: ServerShare) {
+    const { remoteAddress, remotePort } = socket
+    this.peer = remoteAddress === undefined ? 'unix' : `${remoteAddress}:${remotePort}`
+    this.commonName = commonNameOf(socket)
+    this.#share = share
+    this.#connection = new Connection(socket, true, share.held, this)
+    const { options } = share
+    this.#reader = new MessageReader(options.receiveBytesMax, this.#received, share.held, this)
+    this.#heads = new HeadBudget(share.heads)
+    const input = new ServerInput(this.#connection)
+    socket.on('data', (chunk) => share.reads.read(input, chunk, chunk.length))
+    this.#connection.sayHello(streamsAllowed(options.concurrentStreamsMax))
+    this.#pings = new PingPolicy(options.keepaliveMinTimeMs)
+    this.#keepalive = new Keepalive(options.keepaliveIntervalMs, options.keepaliveTimeoutMs, {
+      wanted: () => true,
+      ping: () => this.#connection.writer.ping(),
+      dead: () => this.#connection.close('no answer to a ping'),
+    })
+    this.#keepalive.start()
+    this.#stalls = new StallWatch(this.#connection, this.#keepalive)
+  }
+
+  /** How many bytes of long answers the caller has taken in. */
+  get sentBytes(): number {
+    const { flow, socket } = this.#connection
+    return flow.sentBytes - socket.writableLength
+  }
+
+  /** No new calls; the connection ends when the last one does. */
+  goAway(): void {
+    this.#connection.sayGoaway('noError')
+    this.#endWhenIdle()
+  }
+
+  close(): void {
+    this.#connection.close('the server stops')
+    // It may have been over before, with its last answer on the way.
+    this.#connection.socket.destroy()
+  }
+
+  /** Called every {@link handshakeMs}. */
+  sweep(): void {
+    this.#stalls.look()
+  }
+
+  onOpen(id: number, block: HeaderBlock, ended: boolean): ServerCall | undefined {
+    const { options } = this.#share
+    const head = requestHead(id, block)
+    const open = Math.max(this.#running, this.#connection.streams.size)
+    const { goingAway, flow } = this.#connection
+    const full = open >= options.concurrentStreamsMax || flow.queuedBytes > connectionQueueBytesMax
+    const isCrowded = !head.isGrpc && this.#plain >= PLAIN_MAX
+    if (goingAway || full || isCrowded || !this.#heads.take(block.listBytes)) {
+      throw new StreamError('refusedStream', 'no more calls', id)
+    }
+    const call = new ServerCall(id, flow.initialWindow, this, routeOf(head, this.#share), block)
+    call.remoteEnded = ended
+    this.#connection.streams.add(call)
+    if (head.isGrpc) this.#begin(call, head)
+    else {
+      this.#plain += 1
+      call.plain = answerPlainly(this.#connection, call, head, this.#share)
+    }
+    if (ended) this.#onEnd(call)
+    return call
+  }
+
+  #begin(call: ServerCall, head: RequestHead): void {
+    const { route } = call
+    if (head.timeoutMs !== undefined && head.timeoutMs <= TIMER_MS_MAX) {
+      call.deadline = setTimeout(() => this.#late(call), head.timeoutMs)
+    }
+    if (route.type === 'refused') this.#refuse(call, route.error)
+    else if (route.type === 'bidi') this.#startBidi(call, route)
+  }
+
+  onHeaders(call: ServerCall, { fields }: HeaderBlock, ended: boolean): void {
+    if (!ended) throw new StreamError('protocolError', 'trailers end a stream', call.id)
+    for (const { kind } of fields) {
+      if (isPseudo(kind) || kind === FieldKind.forbidden) {
+        throw new StreamError('protocolError', 'a field that trailers cannot have', call.id)
+      }
+    }
+    this.#onEnd(call)
+  }
+
+  onData(call: ServerCall, bytes: Buffer, start: number, end: number, ended: boolean): void {
+    if (call.ended) {
+      call.plain?.onData(bytes.subarray(start, end))
+      this.#connection.credit(call, end - start)
+    } else {
+      try {
+        this.#reader.read(call, bytes, start, end)
+      } catch (error) {
+        if (!(error instanceof RpcError)) throw error
+        this.#refuse(call, error)
+      }
+      const full = call.requests !== undefined && call.requests.bytes > streamWindowBytes / 2
+      if (full) call.withheld += end - start
+      else this.#connection.credit(call, end - start)
+    }
+    if (ended) this.#onEnd(call)
+  }
+
+  onDrained(call: ServerCall): void {
+    this.#pings.said()
+    call.plain?.onRoom()
+    call.wake()
+  }
+
+  onReset(call: ServerCall): void {
+    clearTimeout(call.deadline)
+    call.plain?.onGone()
+    if (call.ended) return call.wake()
+    this.#ended(call)
+    tellGone(call, callerGone)
+  }
+
+  onStreamOver({ headBytes, route }: ServerCall): void {
+    if (route === noGrpc) this.#plain -= 1
+    this.#heads.give(headBytes)
+    this.#endWhenIdle()
+  }
+
+  onSettings(): void {}
+
+  onAlive(): void {
+    this.#keepalive.heard()
+  }
+
+  onPing(acknowledged: boolean): void {
+    if (acknowledged || this.#pings.allows()) return
+    this.#connection.fail('enhanceYourCalm', 'too_many_pings')
+  }
+
+  onGoaway(): void {
+    this.#endWhenIdle()
+  }
+
+  onClosed(_reason: string, unreadBytes: number): void {
+    this.#share.onUnread?.(unreadBytes)
+    this.#heads.close()
+    this.#keepalive.stop()
+  }
+
+  sendReply(call: ServerCall, reply: Uint8Array): void {
+    this.#sendHead(call)
+    this.#connection.flow.message(call, reply)
+  }
+
+  encodeReply(call: ServerCall, reply: unknown): void {
+    const { route } = call
+    assert(route.type !== 'refused', 'who replies is served')
+    this.#sendHead(call)
+    try {
+      this.#connection.flow.encode(call, route.method.response, reply as object)
+    } catch (error) {
+      throw encodeFailure(error)
+    }
+  }
+
+  onMessage(call: ServerCall, bytes: Uint8Array, start: number, end: number): void {
+    const { route } = call
+    if (call.ended || route.type === 'refused') return
+    const { request: codec } = route.method
+    if (route.type === 'bidi') {
+      const request = decodeRequest(codec, false, bytes, start, end)
+      const cost = end - start + MESSAGE_COST_BYTES
+      this.#received.take(cost)
+      call.requests?.push(request, cost)
+    } else if (call.requested) {
+      // grpc-go reads one message and then wants the end.
+      throw new RpcError('Internal', 'cardinality violation: more than one request')
+    } else {
+      call.requested = true
+      const isUnary = route.type === 'unary'
+      // A unary call waits for its end, which nearly always comes with the message: whoever is
+      // answered before has to be reset.
+      if (isUnary && !call.remoteEnded) return this.#reader.keep(call, bytes, start, end)
+      const request = decodeRequest(codec, isUnary, bytes, start, end)
+      if (isUnary) call.request = request
+      else this.#run(call, () => route.handler(request, call, call))
+    }
+  }
+
+  onLetGo(call: ServerCall): void {
+    const text = 'too many requests wait here, and this one has stood still the longest'
+    this.#refuse(call, new RpcError('ResourceExhausted', text))
+  }
+
+  #onEnd(call: ServerCall): void {
+    call.plain?.onWhole()
+    call.requests?.end()
+    if (call.ended) return
+    const { route } = call
+    if (call.part !== undefined || (!call.requested && route.type !== 'bidi')) {
+      this.#refuse(call, new RpcError('Internal', 'unexpected EOF'))
+    } else if (route.type === 'unary') this.#serveUnary(call, route)
+  }
+
+  #startBidi(call: ServerCall, route: Extract<Route, { type: 'bidi' }>): void {
+    const requests = new MessageQueue((bytes) => this.#taken(call, bytes))
+    call.requests = requests
+    this.#run(call, () => route.handler(requests, call, call))
+  }
+
+  /** A request has been taken by its handler: the peer may send more. */
+  #taken(call: ServerCall, bytes: number): void {
+    this.#received.give(bytes)
+    if (call.withheld === 0 || (call.requests?.bytes ?? 0) > streamWindowBytes / 4) return
+    this.#connection.credit(call, call.withheld)
+    call.withheld = 0
+  }
+
+  #serveUnary(call: ServerCall, route: Extract<Route, { type: 'unary' }>): void {
+    this.#running += 1
+    const late = call.kept?.message
+    this.#reader.drop(call)
+    let answer
+    try {
+      if (late !== undefined) call.request = decodeRequest(route.method.request, true, late)
+      answer = route.handler(call.request, call)
+    } catch (error) {
+      return this.fail(call, error)
+    }
+    tell<unknown>(answer, call)
+  }
+
+  answer(call: ServerCall, reply: unknown): void {
+    this.#returned(call)
+    if (call.ended) return
+    if (reply instanceof EncodedPieces) {
+      this.#sendHead(call)
+      return this.#run(call, () => sendPieces(this.#connection, call, reply))
+    }
+    try {
+      call.send(reply)
+    } catch (error) {
+      return this.#finish(call, error)
+    }
+    this.#finish(call, undefined)
+  }
+
+  fail(call: ServerCall, error: unknown): void {
+    this.#returned(call)
+    this.#finish(call, error)
+  }
+
+  /** The handler has returned: what it left unread nobody will read. */
+  #returned(call: ServerCall): void {
+    this.#running -= 1
+    call.requests?.end()
+    call.requests?.clear()
+  }
+
+  #run(call: ServerCall, handle: () => Promise<void>): void {
+    this.#running += 1
+    let handling
+    try {
+      handling = handle()
+    } catch (error) {
+      return this.fail(call, error)
+    }
+    handling.then(
+      () => {
+        this.#returned(call)
+        this.#finish(call, undefined)
+      },
+      (error: unknown) => this.fail(call, error),
+    )
+  }
+
+  /** The caller's own fault: answered at once, whatever the handler does. */
+  #refuse(call: ServerCall, error: RpcError): void {
+    this.#finish(call, error)
+    call.abort(error)
+  }
+
+  #late(call: ServerCall): void {
+    const error = new RpcError('DeadlineExceeded', 'context deadline exceeded')
+    // What still waits for the caller's windows may wait for ever, and a status behind it.
+    if (call.queuedBytes > 0) this.#connection.reset(call, 'cancel')
+    this.#finish(call, error)
+    call.abort(error)
+  }
+
+  /** Decides the status of a call; it leaves after what waits on it. */
+  #finish(call: ServerCall, error: unknown): void {
+    if (call.ended) return
+    this.#ended(call)
+    call.wake()
+    if (call.closed) return clearTimeout(call.deadline)
+    if (call.queuedBytes === 0) this.#sayStatus(call, error)
+    else this.#connection.flow.endAfterQueue(call, () => this.#sayStatus(call, error))
+  }
+
+  #ended(call: ServerCall): void {
+    call.ended = true
+    this.#reader.drop(call)
+  }
+
+  #sendHead(call: ServerCall): void {
+    this.#pings.said()
+    if (call.headed || call.closed) return
+    call.headed = true
+    this.#connection.writer.smallHeaders(call.id, SMALL_BLOCK_BYTES, answerHead, false)
+  }
+
+  #sayStatus(call: ServerCall, error: unknown): void {
+    const { writer } = this.#connection
+    clearTimeout(call.deadline)
+    if (error === undefined) {
+      this.#sendHead(call)
+      writer.smallHeaders(call.id, SMALL_BLOCK_BYTES, statusOk, true)
+    } else if (!call.headed && error instanceof RpcError && error.shared) {
+      writer.smallHeaders(call.id, SMALL_BLOCK_BYTES, sharedAnswer(error), true)
+    } else {
+      writer.headers(call.id, errorHead(error, call.headed), statusFields(error), true)
+    }
+    this.#pings.said()
+    this.#connection.localEnd(call)
+    // A caller that is still sending shall stop.
+    if (!call.closed) this.#connection.reset(call, 'noError')
+  }
+
+  #endWhenIdle(): void {
+    const connection = this.#connection
+    if (!connection.goingAway || connection.closed || connection.streams.size > 0) return
+    connection.close('the last call has ended', true)
+  }
+}

@@ -1,0 +1,96 @@
+import type { Socket } from 'node:net'
+import type { RpcServer, ServerOptions, Traffic } from '../../engine.ts'
+import { FrontDoor } from '../../listener/acceptor.ts'
+import { handshakeMs, longAnswerMs, serverHeldBytesMax } from '../../limits.ts'
+import type { Route } from '../../route.ts'
+import { TrafficCount } from '../../listener/traffic-count.ts'
+import { HeldBytes } from '../../held-bytes.ts'
+import { ReadTurns } from '../../listener/read-turns.ts'
+import { ServerConnection } from './server-connection.ts'
+import type { ServerShare } from './server-share.ts'
+
+/** A gRPC server on our own HTTP/2. */
+export class Http2Server implements RpcServer {
+  readonly #share: ServerShare
+  readonly #door: FrontDoor
+  readonly #connections = new Set<ServerConnection>()
+  readonly #traffic = new TrafficCount()
+  readonly #sweep: NodeJS.Timeout
+  #closing: Promise<void> | undefined
+  #onIdle: (() => void) | undefined
+
+  /** Serves `routes`, which are of `services`; `onUnread` is as `ServerShare` has it. */
+  constructor(
+    routes: ReadonlyMap<string, Route>,
+    services: ReadonlySet<string>,
+    options: ServerOptions,
+    onUnread?: ServerShare['onUnread'],
+  ) {
+    const reads = new ReadTurns<Buffer>()
+    const held = new HeldBytes(options.heldBytesMax ?? serverHeldBytesMax)
+    this.#share = { routes, services, options, held, heads: { bytes: 0 }, reads, onUnread }
+    this.#door = new FrontDoor(options, (socket) => this.#accept(socket))
+    this.#sweep = setInterval(() => {
+      for (const connection of this.#connections) connection.sweep()
+    }, handshakeMs)
+    this.#sweep.unref()
+  }
+
+  listen(url: string): Promise<string> {
+    return this.#door.listen(url)
+  }
+
+  async traffic(): Promise<Traffic> {
+    return this.#traffic.read()
+  }
+
+  close(graceMs: number): Promise<void> {
+    this.#closing ??= this.#close(graceMs)
+    return this.#closing
+  }
+
+  #accept(socket: Socket): void {
+    this.#traffic.add(socket)
+    const connection = new ServerConnection(socket, this.#share)
+    this.#connections.add(connection)
+    // A connection may be over before its last answer has left.
+    socket.once('close', () => {
+      this.#connections.delete(connection)
+      if (this.#connections.size === 0) this.#onIdle?.()
+    })
+    socket.resume()
+  }
+
+  async #close(graceMs: number): Promise<void> {
+    clearInterval(this.#sweep)
+    this.#door.close()
+    for (const connection of this.#connections) connection.goAway()
+    if (this.#connections.size === 0) return
+    const cut = this.#cutAfter(graceMs)
+    await new Promise<void>((resolve) => {
+      this.#onIdle = resolve
+    })
+    clearInterval(cut)
+  }
+
+  /**
+   * Cuts the connections that still have calls after `graceMs`. Who is in the midst of a long
+   * answer and takes it in gets more time: with watches alone nobody would have to wait.
+   */
+  #cutAfter(graceMs: number): NodeJS.Timeout {
+    const sent = new Map<ServerConnection, number>()
+    const isStill = (connection: ServerConnection): boolean => {
+      const before = sent.get(connection)
+      sent.set(connection, connection.sentBytes)
+      return before === connection.sentBytes
+    }
+    for (const connection of this.#connections) isStill(connection)
+    let leftMs = graceMs === 0 ? 0 : longAnswerMs
+    return setInterval(() => {
+      leftMs -= graceMs
+      for (const connection of this.#connections) {
+        if (isStill(connection) || leftMs <= 0) connection.close()
+      }
+    }, graceMs)
+  }
+}

@@ -1,0 +1,27 @@
+import type { Socket } from 'node:net'
+import type { Traffic } from '../engine.ts'
+
+/** Adds up what sockets count by themselves: of those that are open when it is asked for. */
+export class TrafficCount {
+  readonly #open = new Set<Socket>()
+  #sent = 0
+  #received = 0
+
+  add(socket: Socket): void {
+    this.#open.add(socket)
+    socket.once('close', () => {
+      this.#open.delete(socket)
+      this.#sent += socket.bytesWritten
+      this.#received += socket.bytesRead
+    })
+  }
+
+  read(): Traffic {
+    let [sent, received] = [this.#sent, this.#received]
+    for (const { bytesRead, bytesWritten } of this.#open) {
+      sent += bytesWritten
+      received += bytesRead
+    }
+    return { sent, received }
+  }
+}

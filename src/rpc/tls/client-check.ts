@@ -1,0 +1,127 @@
+import type { X509Certificate } from 'node:crypto'
+import { lookup, reverse } from 'node:dns/promises'
+import { isIP } from 'node:net'
+import type { TLSSocket } from 'node:tls'
+import { commonNameIn } from './common-name.ts'
+import type { ClientRules, NameRules } from './options.ts'
+
+/** Etcd's words for who shows a certificate that is good, but not for this. */
+const FAILED = 'client certificate authentication failed'
+
+/** Why a client is refused: in words of ours, and in its own. */
+export interface ClientRefusal {
+  readonly reason: string
+  readonly detail?: string
+}
+
+/** Judges a client whose handshake is done; undefined: it may come in. */
+export type ClientCheck = (socket: TLSSocket) => Promise<ClientRefusal | undefined>
+
+/**
+ * Checks clients by what their certificates say. `onChange` hears of changes of the revocation
+ * list, as `FreshFiles` tells them; rejects when that does not read.
+ */
+export async function checkClients(
+  rules: ClientRules,
+  onChange: (failure?: unknown) => void,
+): Promise<ClientCheck> {
+  const revoked = await openRevoked(rules.crlFile, onChange)
+  return async (socket) => {
+    const certificate = socket.getPeerX509Certificate()
+    if (certificate === undefined) return { reason: 'it shows no certificate' }
+    const address = socket.remoteAddress
+    const list = revoked?.get()
+    const serial = list && serialsOf(socket).find((each) => list.findRevoked(each) !== null)
+    if (serial !== undefined) {
+      return { reason: 'its certificate is revoked', detail: `serial number ${serial}` }
+    }
+    const name = commonNameIn(socket.getPeerCertificate()) ?? ''
+    return refusedByName(certificate, name, rules) ?? refusedByAddress(certificate, rules, address)
+  }
+}
+
+// Loaded by who has such a list only: the library would cost every start a tenth of a second.
+async function openRevoked(file: string | undefined, onChange: (failure?: unknown) => void) {
+  if (file === undefined) return undefined
+  return (await import('./revocation-list.ts')).openRevocationList(file, onChange)
+}
+
+/** Of the client's certificate and those that it has sent with it. */
+function serialsOf(socket: TLSSocket): readonly string[] {
+  const serials: string[] = []
+  let certificate = socket.getPeerCertificate(true)
+  // A root is its own issuer.
+  while (!serials.includes(certificate.serialNumber)) {
+    serials.push(certificate.serialNumber)
+    certificate = certificate.issuerCertificate ?? certificate
+  }
+  return serials
+}
+
+/** Judges a certificate by whom it names; undefined: he is allowed. */
+export function refusedByName(
+  certificate: X509Certificate,
+  name: string,
+  { names = [], hosts = [] }: NameRules,
+): ClientRefusal | undefined {
+  if (names.length > 0) {
+    if (names.includes(name)) return undefined
+    return { reason: `${FAILED}, its common name is not allowed`, detail: name }
+  }
+  if (hosts.length === 0 || hosts.some((host) => isFor(certificate, host))) return undefined
+  const detail = certificate.subjectAltName ?? ''
+  return { reason: `${FAILED}, it is for no host that is allowed`, detail }
+}
+
+/** By its alternative names alone, as Go judges. */
+function isFor(certificate: X509Certificate, host: string): boolean {
+  // Either throws for what the other is for.
+  if (isIP(host) !== 0) return certificate.checkIP(host) !== undefined
+  return certificate.checkHost(host, { subject: 'never' }) !== undefined
+}
+
+/** Etcd's rule for peers: a stolen certificate is of use at its own address only. */
+async function refusedByAddress(
+  certificate: X509Certificate,
+  { atItsAddress = false }: ClientRules,
+  address: string | undefined,
+): Promise<ClientRefusal | undefined> {
+  const hosts = namesOf(certificate, 'DNS')
+  const addresses = namesOf(certificate, 'IP Address')
+  const isNamed = hosts.length > 0 || addresses.length > 0
+  // A unix socket has no address.
+  if (!atItsAddress || !isNamed || address === undefined) return undefined
+  const plain = address.replace(/^::ffff:/, '').replace(/%.*/, '')
+  if (certificate.checkIP(plain) !== undefined) return undefined
+  if (hosts.length > 0 && (await isOneOf(plain, hosts))) return undefined
+  const names = [...addresses, ...hosts].join(', ')
+  const detail = `x509: certificate is valid for ${names}, not ${plain}`
+  return { reason: 'its certificate is for another address', detail }
+}
+
+/** Of one kind, as OpenSSL writes them. */
+function namesOf({ subjectAltName = '' }: X509Certificate, kind: string): readonly string[] {
+  const named = subjectAltName.matchAll(new RegExp(`${kind}:([^\\s,"]+)`, 'g'))
+  return Array.from(named, ([, name = '']) => name)
+}
+
+async function isOneOf(address: string, hosts: readonly string[]): Promise<boolean> {
+  const isNamed = await reverse(address).then(
+    (names) => names.some((name) => hosts.some((host) => matches(name, host))),
+    () => false,
+  )
+  if (isNamed) return true
+  const known = await Promise.all(
+    hosts.map((host) =>
+      lookup(host, { all: true }).then(
+        (found) => found.map((each) => each.address),
+        () => [],
+      ),
+    ),
+  )
+  return known.flat().includes(address)
+}
+
+function matches(name: string, host: string): boolean {
+  return host.startsWith('*.') ? name.endsWith(host.slice(1)) : name === host
+}

@@ -1,0 +1,31 @@
+import 'reflect-metadata'
+import { X509Crl } from '@peculiar/x509'
+import { errorText } from '../../base/index.ts'
+import { FreshFiles } from './reloading-files.ts'
+
+/** A list of revoked certificates, PEM or DER; `onChange` is as for {@link FreshFiles}. */
+export function openRevocationList(
+  file: string,
+  onChange: (failure?: unknown) => void,
+): FreshFiles<X509Crl> {
+  return new FreshFiles([file], ([bytes]) => readList(file, bytes ?? Buffer.alloc(0)), onChange)
+}
+
+function readList(file: string, bytes: Buffer): X509Crl {
+  const list = parse(file, bytes)
+  // The library would take such a list for an empty one.
+  if (list.nextUpdate === undefined) {
+    throw new Error('the list of revoked certificates lacks the time of its next update (RFC 5280)')
+  }
+  return list
+}
+
+/** The library's errors do not say what it could not read. */
+function parse(file: string, bytes: Buffer): X509Crl {
+  const isText = bytes.subarray(0, 5).toString('latin1') === '-----'
+  try {
+    return new X509Crl(isText ? bytes.toString('latin1') : new Uint8Array(bytes))
+  } catch (cause) {
+    throw new Error(`${file} does not read: ${errorText(cause)}`, { cause })
+  }
+}

@@ -1,0 +1,177 @@
+import { AuthError, permitRoot, ROOT, type Auth } from '../../state/auth/index.ts'
+import { EMPTY_BYTES, type Later, type Log, type Random } from '../../base/index.ts'
+import { MemberError, type Member, type ProposedRequest } from '../../member/index.ts'
+import {
+  PermissionType,
+  type AuthenticateRequest,
+  type AuthenticateResponse,
+  type AuthUserAddResponse,
+  type Init,
+} from '../../proto/index.ts'
+import type { CallContext, Implementation } from '../../rpc/index.ts'
+import { authorOf, type SignedTokens } from '../auth/callers.ts'
+import { headerOf, withHeader } from '../header.ts'
+import type { PasswordChecks } from '../auth/password-checks.ts'
+
+/** What the auth service stands on beside its member. */
+export interface AuthServiceOptions {
+  readonly passwords: PasswordChecks
+  readonly signedTokens: SignedTokens | undefined
+  readonly random: Random
+  readonly log: Log
+}
+
+const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ'
+/** Letters of a simple token (etcd): more than nine tenths of a hundred bits. */
+const TOKEN_LETTERS = 16
+
+/** No name and password are longer together: anybody may send them, and have them wait. */
+const LOGIN_LENGTH_MAX = 4096
+/**
+ * Of a user or a role, in UTF-16 units. Longer names fill each list of them and, as keys, the files
+ * of LevelDB's bookkeeping; nobody could log in with one, and etcd ends for good at one of 32 KiB.
+ */
+const NAME_LENGTH_MAX = 2048
+/** So much of a name is told to the log. */
+const NAME_LOGGED_MAX = 128
+
+/** What everybody with the role root has, whatever is stored of it (etcd). */
+const EVERYTHING = {
+  permType: PermissionType.READWRITE,
+  key: EMPTY_BYTES,
+  rangeEnd: Uint8Array.of(0),
+}
+
+/**
+ * etcd's Auth service on one member. Changes go through the log, where they are judged; passwords
+ * only as hashes.
+ */
+export function createAuthService(
+  member: Member,
+  options: AuthServiceOptions,
+): Implementation<'etcdserverpb.Auth'> {
+  const { passwords } = options
+  /** A hash is dear: it is made for those alone who may use it, as it seems here. */
+  const hashFor = async (call: CallContext, password: string): Promise<string> => {
+    await member.linearizable()
+    permitManager(member.auth, call)
+    return passwords.hash(password, call)
+  }
+  const change = (request: ProposedRequest, call: CallContext): Later<Init<AuthUserAddResponse>> =>
+    member.propose(request, call).map(({ authChange }) => withHeader(member, authChange))
+  return {
+    ...readers(member),
+    Authenticate: (request, call) => authenticate(member, options, request, call),
+    AuthEnable: (authEnable, call) => change({ authEnable }, call),
+    AuthDisable: (authDisable, call) => change({ authDisable }, call),
+
+    UserAdd: async ({ name, options, password }, call) => {
+      checkLength(name)
+      const hashedPassword = options?.noPassword === true ? '' : await hashFor(call, password)
+      return change({ authUserAdd: { name, options, hashedPassword } }, call)
+    },
+    UserChangePassword: async ({ name, password, hashedPassword: given }, call) => {
+      // A hash alone is taken as it is (etcd): so users move from one cluster to another.
+      const hashedPassword = password === '' ? given : await hashFor(call, password)
+      return change({ authUserChangePassword: { name, hashedPassword } }, call)
+    },
+    UserDelete: (authUserDelete, call) => change({ authUserDelete }, call),
+    UserGrantRole: (authUserGrantRole, call) => change({ authUserGrantRole }, call),
+    UserRevokeRole: (authUserRevokeRole, call) => change({ authUserRevokeRole }, call),
+
+    RoleAdd: (authRoleAdd, call) => {
+      checkLength(authRoleAdd.name)
+      return change({ authRoleAdd }, call)
+    },
+    RoleDelete: (authRoleDelete, call) => change({ authRoleDelete }, call),
+    RoleGrantPermission: (authRoleGrantPermission, call) =>
+      change({ authRoleGrantPermission }, call),
+    RoleRevokePermission: (authRoleRevokePermission, call) =>
+      change({ authRoleRevokePermission }, call),
+  }
+}
+
+function checkLength(name: string): void {
+  if (name.length <= NAME_LENGTH_MAX) return
+  throw new MemberError('requestTooLarge', `a name of ${name.length} characters is too long`)
+}
+
+type Readers = 'AuthStatus' | 'UserGet' | 'UserList' | 'RoleGet' | 'RoleList'
+
+/** What only reads needs no place in the log, as it has in etcd's: a read point will do. */
+function readers(member: Member): Pick<Implementation<'etcdserverpb.Auth'>, Readers> {
+  const read = <Reply>(answer: (auth: Auth) => Reply) =>
+    member.linearizable().map(() => {
+      return { header: headerOf(member, member.store.revision), ...answer(member.auth) }
+    })
+  return {
+    AuthStatus: () =>
+      read(({ enabled, revision }) => {
+        return { enabled, authRevision: revision }
+      }),
+    UserGet: ({ name }, call) =>
+      read((auth) => {
+        if (authorOf(call).username !== name) permitManager(auth, call)
+        const user = auth.user(name)
+        if (user === undefined) throw new AuthError('userNotFound')
+        return { roles: user.roles }
+      }),
+    UserList: (_, call) =>
+      read((auth) => {
+        permitManager(auth, call)
+        return { users: auth.users().map(({ name }) => name) }
+      }),
+    RoleGet: ({ role: name }, call) =>
+      read((auth) => {
+        const own = auth.user(authorOf(call).username)?.roles ?? []
+        if (!own.includes(name)) permitManager(auth, call)
+        const role = auth.role(name)
+        if (role === undefined) throw new AuthError('roleNotFound')
+        return { perm: name === ROOT ? [EVERYTHING] : role.permissions }
+      }),
+    RoleList: (_, call) =>
+      read((auth) => {
+        permitManager(auth, call)
+        return { roles: auth.roles().map(({ name }) => name) }
+      }),
+  }
+}
+
+function permitManager(auth: Auth, call: CallContext): void {
+  if (auth.enabled) permitRoot(auth, authorOf(call))
+}
+
+/** Trades a password for a token. Neither leaves this function but as hash and answer. */
+async function authenticate(
+  member: Member,
+  options: AuthServiceOptions,
+  request: AuthenticateRequest,
+  call: CallContext,
+): Promise<Init<AuthenticateResponse>> {
+  const { log, passwords, random, signedTokens } = options
+  const { name, password } = request
+  if (name.length + password.length > LOGIN_LENGTH_MAX) throw new AuthError('authenticationFailed')
+  await member.linearizable()
+  while (!call.aborted) {
+    const { auth } = member
+    const { revision } = auth
+    const isRight = await passwords.isRight(auth, request, call)
+    // Whoever sent the same before has gone: this call asks anew.
+    if (isRight === undefined) continue
+    if (!isRight) {
+      log.warn('a login was refused', { user: name.slice(0, NAME_LOGGED_MAX) })
+      throw new AuthError('authenticationFailed')
+    }
+    // The password may have changed while it was looked at: then all is done again.
+    if (signedTokens !== undefined) {
+      if (member.auth.revision !== revision) continue
+      const token = await signedTokens.sign({ username: name, authRevision: revision })
+      return { header: headerOf(member, member.store.revision), token }
+    }
+    const letters = Array.from({ length: TOKEN_LETTERS }, () => LETTERS[random.below(52)])
+    const simpleToken = letters.join('')
+    const { authenticate } = await member.propose({ authenticate: { name, simpleToken } }, call)
+    if (member.auth.revision === revision) return withHeader(member, authenticate)
+  }
+  throw new MemberError('cancelled', 'the caller went away')
+}

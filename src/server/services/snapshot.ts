@@ -1,0 +1,35 @@
+import { writeBackup } from '../../backup/index.ts'
+import type { Member } from '../../member/index.ts'
+import type { Implementation } from '../../rpc/index.ts'
+import { checkSame } from './long-range.ts'
+import type { ServiceOptions } from '../options.ts'
+import { STORAGE_VERSION } from '../version.ts'
+
+/** Streams this member's state as the file that etcd's tools restore from. */
+export function snapshotHandler(
+  member: Member,
+  { clock, log }: Pick<ServiceOptions, 'clock' | 'log'>,
+): Implementation<'etcdserverpb.Maintenance'>['Snapshot'] {
+  return async (_request, replies, call) => {
+    const { store } = member
+    const pinned = await member.pinState()
+    const begin = clock.now()
+    let bytes = 0
+    log.info('sending database snapshot to client', { peer: call.peer })
+    try {
+      for await (const { blob, remainingBytes } of writeBackup(pinned, clock, STORAGE_VERSION)) {
+        if (call.aborted) return
+        bytes += blob.length
+        const flowing = replies.send({ remainingBytes, blob, version: STORAGE_VERSION })
+        if (!flowing) await replies.drained()
+      }
+    } catch (error) {
+      checkSame(member, store)
+      throw error
+    } finally {
+      await pinned.close()
+    }
+    const took = `${Math.round(clock.now() - begin)} ms`
+    log.info('successfully sent database snapshot to client', { 'total-bytes': bytes, took })
+  }
+}

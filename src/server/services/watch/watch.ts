@@ -1,0 +1,56 @@
+import { aborted } from '../../../base/index.ts'
+import { RpcError, type BidiHandler, type Implementation } from '../../../rpc/index.ts'
+import type { WatchRequest, WatchResponse } from '../../../proto/index.ts'
+import { requireLeader } from '../../require-leader.ts'
+import { WatchStream, type WatchMember, type WatchServiceOptions } from './stream.ts'
+
+export type { WatchMember, WatchServiceOptions } from './stream.ts'
+
+/** etcd's Watch service on one member. Every stream stands for itself; the hub is shared. */
+export function createWatchService(
+  member: WatchMember,
+  options: WatchServiceOptions,
+): Implementation<'etcdserverpb.Watch'> {
+  const watch: BidiHandler<WatchRequest, WatchResponse> = async (requests, replies, call) => {
+    const guard = requireLeader(member, options.clock, options.electionMs, call)
+    const timed = options.workTimes?.watchReplies(replies) ?? replies
+    const stream = new WatchStream(member, options, timed)
+    try {
+      const refusalOf = (request: WatchRequest) =>
+        request.createRequest && options.refusalOf?.(call, request.createRequest)
+      const ends = [serve(stream, requests, refusalOf), aborted(call.signal), stream.failed]
+      await Promise.race(guard === undefined ? ends : [...ends, guard.lost])
+    } catch (error) {
+      throw call.signal.aborted ? endOf(call.signal) : error
+    } finally {
+      guard?.stop()
+      stream.close()
+    }
+  }
+  return { Watch: watch }
+}
+
+/** Serves requests for as long as they come. Never resolves: watches go on after the last one. */
+async function serve(
+  stream: WatchStream,
+  requests: AsyncIterable<WatchRequest>,
+  refusalOf: (request: WatchRequest) => Promise<string | undefined> | undefined,
+): Promise<never> {
+  for await (const request of requests) {
+    // A client that asks without reading the answers waits here, not in our memory.
+    await stream.writable()
+    const refusal = refusalOf(request)
+    stream.handle(request, refusal && (await refusal))
+  }
+  return new Promise<never>(() => {})
+}
+
+/** One for all, since thousands of streams may go with one connection. */
+const watchCanceled = new RpcError('Canceled', 'etcdserver: watch canceled', { shared: true })
+
+/** A caller that went away is told in etcd's words, of any other end in its own. */
+function endOf(signal: AbortSignal): RpcError {
+  const reason: unknown = signal.reason
+  if (reason instanceof RpcError && reason.code !== 'Canceled') return reason
+  return watchCanceled
+}

@@ -1,0 +1,67 @@
+import { EMPTY_BYTES } from '../../base/index.ts'
+import { KEY_COST_BYTES } from '../mvcc/index.ts'
+import {
+  AlarmType,
+  type Init,
+  type InternalRaftRequest,
+  type PutRequest,
+  type RequestOp,
+  type TxnRequest,
+} from '../../proto/generated/messages.ts'
+import type { Alarms } from './alarms.ts'
+import { ApplyError } from './errors.ts'
+
+type Counts = ((key: Uint8Array) => boolean) | undefined
+
+/** What the quota charges for a lease (etcd). */
+const LEASE_COST_BYTES = 64
+
+/**
+ * Bytes that a request may add, as etcd counts them: the larger branch of a transaction, and a put
+ * in full though it may replace another. 0 for what adds nothing. With `counts`, only the keys that
+ * it answers true for.
+ */
+export function growthOf(request: Init<InternalRaftRequest>, counts?: Counts): number {
+  const { put, txn, leaseGrant } = request
+  if (put !== undefined) return putGrowth(put, counts)
+  if (txn !== undefined) return txnGrowth(txn, counts)
+  return leaseGrant === undefined || counts !== undefined ? 0 : LEASE_COST_BYTES
+}
+
+/**
+ * Throws `corrupt` or `noSpace` for what an active alarm forbids: everything that reads or writes
+ * keys by way of the log, or only what grows. Alarms, members and users can be changed always.
+ */
+export function refuseInAlarm(alarms: Alarms, request: InternalRaftRequest): void {
+  if (alarms.has(AlarmType.CORRUPT) && isOfKeys(request)) {
+    throw new ApplyError('corrupt', 'the alarm CORRUPT is on: the data of members differs')
+  }
+  if (alarms.has(AlarmType.NOSPACE) && growthOf(request) > 0) {
+    throw new ApplyError('noSpace', 'the alarm NOSPACE is on: the data is over a quota')
+  }
+}
+
+function isOfKeys(request: InternalRaftRequest): boolean {
+  const { put, range, deleteRange, txn, compaction, leaseGrant, leaseRevoke } = request
+  return [put, range, deleteRange, txn, compaction, leaseGrant, leaseRevoke].some(
+    (content) => content !== undefined,
+  )
+}
+
+function putGrowth({ key = EMPTY_BYTES, value }: Init<PutRequest>, counts: Counts): number {
+  if (counts !== undefined && !counts(key)) return 0
+  return KEY_COST_BYTES + key.length + (value?.length ?? 0)
+}
+
+function txnGrowth({ success, failure }: Init<TxnRequest>, counts: Counts): number {
+  return Math.max(branchGrowth(success, counts), branchGrowth(failure, counts))
+}
+
+function branchGrowth(ops: readonly Init<RequestOp>[] = [], counts: Counts): number {
+  let bytes = 0
+  for (const { requestPut, requestTxn } of ops) {
+    if (requestPut !== undefined) bytes += putGrowth(requestPut, counts)
+    if (requestTxn !== undefined) bytes += txnGrowth(requestTxn, counts)
+  }
+  return bytes
+}

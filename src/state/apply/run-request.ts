@@ -1,0 +1,121 @@
+import { permitRoot, type Auth } from '../auth/index.ts'
+import type { Lessor } from '../lease/index.ts'
+import type { Cluster } from '../membership/index.ts'
+import type { Store } from '../mvcc/index.ts'
+import type {
+  CompactionRequest,
+  InternalAuthenticateRequest,
+  InternalRaftRequest,
+  LeaseCheckpointRequest,
+  LeaseGrantRequest,
+  LeaseRevokeRequest,
+} from '../../proto/generated/messages.ts'
+import type { Alarms } from './alarms.ts'
+import { authChangeOf } from './auth-change.ts'
+import { ApplyError } from './errors.ts'
+import { refuseInAlarm } from './growth.ts'
+import { authorOf, permitRequest } from './permit-request.ts'
+import type { ApplyReply } from './reply.ts'
+
+/** The rooms that a request can change. */
+export interface State {
+  readonly store: Store
+  readonly lessor: Lessor
+  readonly cluster: Cluster
+  readonly auth: Auth
+  readonly alarms: Alarms
+}
+
+/**
+ * Runs one committed request. Throws a refusal, before anything is written, for what does not fit
+ * the state, and `unsupported` for what this version does not serve: an entry of a newer member
+ * must not stop an older one. A request without content that nobody waits for is only an index.
+ */
+export function runRequest(state: State, request: InternalRaftRequest, index: number): ApplyReply {
+  const { store, lessor, cluster, auth, alarms } = state
+  if (alarms.active.length > 0) refuseInAlarm(alarms, request)
+  if (auth.enabled) permitRequest(state, request)
+  if (request.put !== undefined) return { put: store.put(request.put, lessor) }
+  if (request.txn !== undefined) return { txn: store.txn(request.txn, lessor) }
+  if (request.deleteRange !== undefined) {
+    return { deleteRange: store.deleteRange(request.deleteRange, lessor) }
+  }
+  if (request.compaction !== undefined) return compact(state, request.compaction)
+  if (request.leaseGrant !== undefined) return grant(state, request.leaseGrant)
+  if (request.leaseRevoke !== undefined) return revoke(state, request.leaseRevoke)
+  if (request.leaseCheckpoint !== undefined) return checkpoint(state, request.leaseCheckpoint)
+  if (request.alarm !== undefined) {
+    return { alarm: { header: { revision: store.revision }, alarms: alarms.run(request.alarm) } }
+  }
+  if (request.clusterMemberAttrSet !== undefined) {
+    const { memberID, memberAttributes } = request.clusterMemberAttrSet
+    cluster.setAttributes(memberID, memberAttributes ?? { name: '', clientUrls: [] })
+    return {}
+  }
+  if (request.clusterVersionSet !== undefined) {
+    cluster.setVersion(request.clusterVersionSet.ver)
+    return {}
+  }
+  if (request.downgradeInfoSet !== undefined) {
+    const { enabled, ver } = request.downgradeInfoSet
+    cluster.setDowngrade(enabled ? ver : undefined)
+    return {}
+  }
+  if (request.authenticate !== undefined) return login(state, request.authenticate, index)
+  const change = authChangeOf(request)
+  if (change !== undefined) {
+    if (auth.enabled) permitRoot(auth, authorOf(request))
+    change(auth)
+    return { authChange: { header: { revision: store.revision } } }
+  }
+  const content = contentOf(request)
+  if (content === undefined && !hasId(request)) return {}
+  throw new ApplyError('unsupported', `this version does not serve ${content ?? 'this request'}`)
+}
+
+/** The reply comes at once; who asked for `physical` waits for the steps that free the space. */
+function compact({ store }: State, request: CompactionRequest): ApplyReply {
+  store.compact(request.revision)
+  return { compaction: { header: { revision: store.revision } } }
+}
+
+function grant({ store, lessor }: State, request: LeaseGrantRequest): ApplyReply {
+  const { ttl } = lessor.grant(request.ID, request.TTL)
+  return { leaseGrant: { header: { revision: store.revision }, ID: request.ID, TTL: ttl } }
+}
+
+/** All keys of the lease go in one revision, in byte order; without keys, none is used (etcd). */
+function revoke({ store, lessor }: State, request: LeaseRevokeRequest): ApplyReply {
+  store.deleteLeased(lessor.revoke(request.ID))
+  return { leaseRevoke: { header: { revision: store.revision } } }
+}
+
+function checkpoint({ lessor }: State, request: LeaseCheckpointRequest): ApplyReply {
+  for (const { ID, remainingTTL } of request.checkpoints) lessor.checkpoint(ID, remainingTTL)
+  return {}
+}
+
+/** The entry's index makes the token one of its kind, and tells who waits for it (etcd's form). */
+function login(
+  { auth, store }: State,
+  { name, simpleToken }: InternalAuthenticateRequest,
+  index: number,
+): ApplyReply {
+  const token = `${simpleToken}.${index}`
+  auth.login(name, token)
+  return { authenticate: { header: { revision: store.revision }, token } }
+}
+
+/** Who has an id waits for an answer: its content is then one that was dropped as unknown. */
+function hasId(request: InternalRaftRequest): boolean {
+  return request.ID !== 0n || (request.header?.ID ?? 0n) !== 0n
+}
+
+/** Name of the first request that is set. */
+export function contentOf(request: InternalRaftRequest): string | undefined {
+  return Object.entries(request).find(isContent)?.[0]
+}
+
+function isContent([name, value]: [string, unknown]): boolean {
+  return name !== 'ID' && name !== 'header' && value !== undefined
+}

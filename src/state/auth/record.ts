@@ -1,0 +1,106 @@
+import {
+  bytesToLatin1,
+  concatBytes,
+  crc32c,
+  decodeJson,
+  encodeJson,
+  latin1ToBytes,
+  textToBytes,
+} from '../../base/index.ts'
+import type { Permission } from '../../proto/generated/messages.ts'
+import { AuthError } from './errors.ts'
+
+/**
+ * First byte of the backend keys of this room: `A`, then one of {@link RecordKind}, then a name.
+ */
+export const AUTH_PREFIX = 0x41
+
+/** What a record of this room is about: `r`, `s` and `u`. */
+export const RecordKind = { role: 0x72, state: 0x73, user: 0x75 } as const
+
+/** A user, as it is stored. */
+export interface AuthUser {
+  readonly name: string
+  /** Bcrypt's text in base64, as a proposal has it; empty: no password opens the account. */
+  readonly passwordHash: string
+  /** Made without a password: comes in by a certificate alone. */
+  readonly noPassword: boolean
+  /** In byte order. */
+  readonly roles: readonly string[]
+}
+
+/** A role, as it is stored. */
+export interface AuthRole {
+  readonly name: string
+  /** In byte order of their keys. */
+  readonly permissions: readonly Permission[]
+}
+
+/** Whether permissions are asked for, and the number of changes so far. */
+export interface AuthState {
+  readonly enabled: boolean
+  readonly revision: number
+}
+
+/** The backend key of a record; the state has no name. */
+export function recordKey(kind: number, name = ''): Uint8Array {
+  return concatBytes([Uint8Array.of(AUTH_PREFIX, kind), textToBytes(name)])
+}
+
+/** A role as bytes; a user and the state are plain JSON. */
+export function encodeRole({ name, permissions }: AuthRole): Uint8Array {
+  const list = permissions.map(({ permType, key, rangeEnd }) => [
+    permType,
+    bytesToLatin1(key),
+    bytesToLatin1(rangeEnd),
+  ])
+  return encodeJson({ name, permissions: list })
+}
+
+/** The inverse of {@link encodeRole}. Throws `damaged`. */
+export function decodeRole(value: Uint8Array): AuthRole {
+  const { name, permissions } = decodeJson(value) ?? {}
+  if (typeof name !== 'string' || !Array.isArray(permissions)) throw damaged('role')
+  return { name, permissions: permissions.map(decodePermission) }
+}
+
+function decodePermission(item: unknown): Permission {
+  const [permType, key, rangeEnd] = Array.isArray(item) ? (item as readonly unknown[]) : []
+  if (typeof permType !== 'number') throw damaged('role')
+  if (typeof key !== 'string' || typeof rangeEnd !== 'string') throw damaged('role')
+  return { permType, key: latin1ToBytes(key), rangeEnd: latin1ToBytes(rangeEnd) }
+}
+
+/** Reads a stored user. Throws `damaged`. */
+export function decodeUser(value: Uint8Array): AuthUser {
+  const { name, passwordHash, noPassword, roles } = decodeJson(value) ?? {}
+  if (typeof name !== 'string' || typeof passwordHash !== 'string') throw damaged('user')
+  if (typeof noPassword !== 'boolean' || !isTexts(roles)) throw damaged('user')
+  return { name, passwordHash, noPassword, roles }
+}
+
+/** Reads the stored state. Throws `damaged`. */
+export function decodeState(value: Uint8Array): AuthState {
+  const { enabled, revision } = decodeJson(value) ?? {}
+  if (typeof enabled !== 'boolean' || typeof revision !== 'number') throw damaged('state')
+  return { enabled, revision }
+}
+
+/** What members compare of a user. */
+export function sumOfUser({ name, passwordHash, noPassword, roles }: AuthUser): number {
+  return crc32c(encodeJson([name, passwordHash, noPassword, roles]))
+}
+
+/** What members compare of a role. */
+export function sumOfRole(role: AuthRole): number {
+  return crc32c(encodeRole(role))
+}
+
+/** The error for a record that is not what was written; `part` says which. */
+export function damaged(part: string): AuthError {
+  return new AuthError('damaged', part)
+}
+
+function isTexts(value: unknown): value is readonly string[] {
+  return Array.isArray(value) && value.every((item) => typeof item === 'string')
+}

@@ -1,0 +1,121 @@
+import { BTree, KeyRun, PackedKeys } from '../../base/index.ts'
+
+/** So many are sorted when their order is asked for: a set takes less memory than a tree. */
+const FEW = 256
+/** Where so great a part of many goes at once, it is quicker to build the rest anew. */
+const GREAT_PART = 1 / 8
+
+/** Keys from `from` on, up to `to` where there is one. */
+export interface Span {
+  readonly from: string
+  readonly to: string | undefined
+}
+
+/** The end of the span that has a key; undefined where none has it. */
+export type EndOf = (key: string) => string | undefined
+
+/**
+ * The keys of one lease. They end with it, all at once and in byte order: of many that order is
+ * kept from the start, since everybody would wait until a hundred thousand are sorted, or found.
+ */
+export class AttachedKeys {
+  /** Empty once there are many. */
+  readonly #few = new Set<string>()
+  #many: BTree<true> | undefined
+  /** They may still be among the many: to take out one at a time costs ten times as much. */
+  #gone: Set<string> | undefined
+
+  /** How many there are, or a little more. */
+  get count(): number {
+    return this.#many?.weight('', undefined) ?? this.#few.size
+  }
+
+  /** Does nothing when it is there. */
+  add(key: string): void {
+    if (this.#many === undefined) {
+      this.#few.add(key)
+      if (this.#few.size > FEW) this.#grow(PackedKeys.of([...this.#few].toSorted()))
+      return
+    }
+    this.#gone?.delete(key)
+    if (this.#many.get(key) === undefined) this.#many.insert(key, true)
+  }
+
+  /** Does nothing when it is not there. */
+  delete(key: string): void {
+    if (this.#many === undefined) return void this.#few.delete(key)
+    this.#gone ??= new Set()
+    this.#gone.add(key)
+    if (this.#gone.size * 2 > this.#many.weight('', undefined)) this.sorted()
+  }
+
+  deleteSpan({ from, to }: Span): void {
+    const many = this.#many
+    if (many === undefined) {
+      for (const key of this.#few) {
+        if (key >= from && (to === undefined || key < to)) this.#few.delete(key)
+      }
+    } else if (many.weight(from, to) < many.weight('', undefined) * GREAT_PART) {
+      const gone: string[] = []
+      many.ascend(from, to, (_, keys, place) => gone.push(keys.at(place)) > 0)
+      for (const key of gone) this.delete(key)
+    } else {
+      const all = this.sorted()
+      const end = to === undefined ? all.length : all.countBelow(to)
+      this.#grow(all.without(all.countBelow(from), end))
+    }
+  }
+
+  /** Whether each lies in some span: of many keys, `endOf` is asked about the first in each. */
+  areWithin(endOf: EndOf): boolean {
+    if (this.#many === undefined) {
+      for (const key of this.#few) if (endOf(key) === undefined) return false
+      return true
+    }
+    if (areWithin(this.#many, endOf)) return true
+    if (this.#gone === undefined) return false
+    // The one that lies elsewhere may be gone.
+    this.sorted()
+    return areWithin(this.#many, endOf)
+  }
+
+  /** All of them, in byte order: they are right until one is added or deleted. */
+  sorted(): KeyRun {
+    if (this.#many === undefined) return KeyRun.of([...this.#few].toSorted())
+    if (this.#gone !== undefined) this.#grow(this.#left(this.#many.allKeys(), this.#gone))
+    return this.#many.allKeys()
+  }
+
+  #left(all: KeyRun, gone: ReadonlySet<string>): PackedKeys {
+    const left = new PackedKeys()
+    for (const part of all.parts) {
+      let from = 0
+      for (let at = 0; at < part.length; at++) {
+        if (!gone.has(part.at(at))) continue
+        left.append(part, from, at)
+        from = at + 1
+      }
+      left.append(part, from)
+    }
+    return left
+  }
+
+  #grow(keys: PackedKeys): void {
+    this.#few.clear()
+    this.#gone = undefined
+    this.#many = new BTree(() => 1)
+    const values = Array.from({ length: keys.length }, () => true as const)
+    this.#many.insertAll({ keys, values, join: () => true })
+  }
+}
+
+function areWithin(keys: BTree<true>, endOf: EndOf): boolean {
+  for (let from: string | undefined = ''; from !== undefined;) {
+    const next: string[] = []
+    keys.ascend(from, undefined, (_, found, place) => next.push(found.at(place)) < 1)
+    const [key] = next
+    if (key === undefined) return true
+    from = endOf(key)
+  }
+  return false
+}

@@ -1,0 +1,48 @@
+import { SortedRuns } from '../../base/index.ts'
+import type { Lease } from './lease.ts'
+
+interface Ranked {
+  readonly id: bigint
+  readonly rank: number
+}
+
+/** All leases, the first to expire first. There may be very many, so they are sorted in steps. */
+export class LeaseList {
+  readonly #leases: Iterator<Lease>
+  readonly #rankOf: (lease: Lease) => number
+  readonly #sorted = new SortedRuns<Ranked>(compare)
+
+  constructor(leases: Iterator<Lease>, rankOf: (lease: Lease) => number) {
+    this.#leases = leases
+    this.#rankOf = rankOf
+  }
+
+  /** Looks at no more than `max` leases; true once there are none left. */
+  gather(max: number): boolean {
+    const found: Ranked[] = []
+    let next = this.#leases.next()
+    for (; next.done !== true; next = this.#leases.next()) {
+      found.push({ id: next.value.id, rank: this.#rankOf(next.value) })
+      if (found.length === max) break
+    }
+    this.#sorted.add(found.sort(compare))
+    return next.done === true
+  }
+
+  /** The next `max` of them; none behind the last. All must be gathered. */
+  next(max: number): readonly bigint[] {
+    const ids: bigint[] = []
+    while (ids.length < max && !this.#sorted.empty) ids.push((this.#sorted.take() as Ranked).id)
+    return ids
+  }
+
+  /** All in one go. */
+  whole(): readonly bigint[] {
+    while (!this.gather(Infinity));
+    return this.next(Infinity)
+  }
+}
+
+function compare(a: Ranked, b: Ranked): number {
+  return a.rank - b.rank || (a.id < b.id ? -1 : 1)
+}

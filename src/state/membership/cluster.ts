@@ -1,0 +1,164 @@
+import {
+  assert,
+  bytesToLatin1,
+  crc32c,
+  EMPTY_BYTES,
+  equalBytes,
+  latin1ToBytes,
+  type Backend,
+} from '../../base/index.ts'
+import type { Attributes, MembershipMember } from '../../proto/generated/messages.ts'
+import {
+  changeMembers,
+  idText,
+  type MemberSet,
+  type MemberStep,
+  type StoredMember,
+} from './change.ts'
+import { MembershipError } from './errors.ts'
+import {
+  damaged,
+  decodeMember,
+  encodeMember,
+  MEMBER_PREFIX,
+  memberKey,
+  parseMemberKey,
+  REMOVED_PREFIX,
+  sumOfMembers,
+  VERSION_PREFIX,
+} from './record.ts'
+
+const VERSION_KEY = Uint8Array.of(VERSION_PREFIX)
+/** Where the target of a downgrade is, while there is one. */
+const DOWNGRADE_KEY = Uint8Array.of(VERSION_PREFIX, 0x64)
+const VERSION_FORM = /^\d+\.\d+\.\d+$/
+
+/**
+ * The replicated records of the members. Written by apply alone, in log order; each change is
+ * refused by a thrown `MembershipError` before it changes anything.
+ */
+export class Cluster {
+  readonly #backend: Backend
+  #set: MemberSet = { members: new Map(), removed: new Set() }
+  /** A set is never changed, only replaced. */
+  #summed = { set: this.#set, sum: 0 }
+  #version: string | undefined
+  #downgrade: string | undefined
+
+  constructor(backend: Backend) {
+    this.#backend = backend
+  }
+
+  /** The version that all members speak, as `3.6.0`; undefined while it is not decided. */
+  get version(): string | undefined {
+    return this.#version
+  }
+
+  /** The version that the cluster is to go back to; undefined when no downgrade is under way. */
+  get downgrade(): string | undefined {
+    return this.#downgrade
+  }
+
+  /** Of members, removed ids and versions: equal on members that have applied the same. */
+  get sum(): number {
+    const set = this.#set
+    if (this.#summed.set !== set) this.#summed = { set, sum: sumOfMembers(set) }
+    return crc32c(latin1ToBytes(`${this.#version} ${this.#downgrade}`), this.#summed.sum)
+  }
+
+  /** All members, sorted by id. */
+  members(): readonly StoredMember[] {
+    return [...this.#set.members.values()].toSorted((a, b) => (a.ID < b.ID ? -1 : 1))
+  }
+
+  /** Undefined for an id that is not a member, or no longer. */
+  member(id: bigint): StoredMember | undefined {
+    return this.#set.members.get(id)
+  }
+
+  /** Whether the id was a member once and was removed. */
+  isRemoved(id: bigint): boolean {
+    return this.#set.removed.has(id)
+  }
+
+  /** The ids of all who were removed. */
+  removed(): readonly bigint[] {
+    return [...this.#set.removed]
+  }
+
+  /** Takes one of this room's records found on the disk at start. Throws `damaged`. */
+  restore(key: Uint8Array, value: Uint8Array): void {
+    if (key[0] === VERSION_PREFIX) {
+      const version = bytesToLatin1(value)
+      if (!VERSION_FORM.test(version)) throw damaged('cluster version')
+      if (equalBytes(key, VERSION_KEY)) this.#version = version
+      else if (equalBytes(key, DOWNGRADE_KEY)) this.#downgrade = version
+      else throw damaged('key')
+      return
+    }
+    const id = parseMemberKey(key)
+    const members = new Map(this.#set.members)
+    const removed = new Set(this.#set.removed)
+    if (key[0] === MEMBER_PREFIX) members.set(id, decodeMember(id, value))
+    else if (key[0] === REMOVED_PREFIX) removed.add(id)
+    else throw damaged('key')
+    this.#set = { members, removed }
+  }
+
+  /**
+   * Takes a committed membership change, all steps or none. `record` tells of the member that is
+   * added or updated; a promotion and a removal need none. Throws all codes but `badVersion`.
+   */
+  change(steps: readonly MemberStep[], record: MembershipMember | undefined): void {
+    this.#set = changeMembers(this.#set, steps, record)
+    for (const { id } of steps) this.#store(id)
+  }
+
+  /** Throws what {@link change} would, and changes nothing. */
+  checkChange(steps: readonly MemberStep[], record: MembershipMember | undefined): void {
+    changeMembers(this.#set, steps, record)
+  }
+
+  /** What a member tells of itself once it runs. Throws `removed` and `notFound`. */
+  setAttributes(id: bigint, attributes: Attributes): void {
+    if (this.isRemoved(id)) throw new MembershipError('removed', `member ${idText(id)} was removed`)
+    const member = this.member(id)
+    if (member === undefined) throw new MembershipError('notFound', `no member ${idText(id)}`)
+    const { name, clientUrls: clientURLs } = attributes
+    const members = new Map(this.#set.members).set(id, { ...member, name, clientURLs })
+    this.#set = { members, removed: this.#set.removed }
+    this.#store(id)
+  }
+
+  /** Throws `badVersion` unless it is three numbers with dots between. */
+  setVersion(version: string): void {
+    refuseOtherForm(version)
+    this.#version = version
+    this.#backend.put(VERSION_KEY, latin1ToBytes(version))
+  }
+
+  /** Begins a downgrade to `version`, or ends it where that is undefined. Throws `badVersion`. */
+  setDowngrade(version: string | undefined): void {
+    if (version === undefined) this.#backend.del(DOWNGRADE_KEY)
+    else {
+      refuseOtherForm(version)
+      this.#backend.put(DOWNGRADE_KEY, latin1ToBytes(version))
+    }
+    this.#downgrade = version
+  }
+
+  #store(id: bigint): void {
+    const member = this.#set.members.get(id)
+    const removed = this.#set.removed.has(id)
+    assert(member === undefined || !removed, 'a removed id never returns')
+    const key = memberKey(MEMBER_PREFIX, id)
+    if (member === undefined) this.#backend.del(key)
+    else this.#backend.put(key, encodeMember(member))
+    if (removed) this.#backend.put(memberKey(REMOVED_PREFIX, id), EMPTY_BYTES)
+  }
+}
+
+function refuseOtherForm(version: string): void {
+  if (VERSION_FORM.test(version)) return
+  throw new MembershipError('badVersion', 'a cluster version is of the form 3.6.0')
+}

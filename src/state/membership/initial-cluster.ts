@@ -1,0 +1,170 @@
+import { assert } from '../../base/index.ts'
+import type { Member } from '../../proto/generated/messages.ts'
+import { InitialClusterError } from './errors.ts'
+import { clusterIdOf, memberIdOf, type Sha1 } from './ids.ts'
+import { parsePeerUrl } from './peer-url.ts'
+
+/** One member of a cluster to be, as configured. */
+export interface InitialMember {
+  /** Empty where another member was added and has not started yet: nobody knows its name. */
+  readonly name: string
+  /** At least one, sorted. */
+  readonly peerURLs: readonly string[]
+}
+
+/** A cluster that starts afresh: the same on all who start from the same configuration. */
+export interface NewCluster {
+  readonly id: bigint
+  /** Sorted by id, all voters. */
+  readonly members: readonly Member[]
+}
+
+/**
+ * Reads `--initial-cluster`: `name=url,name2=url`; a name given several times has several URLs.
+ * Throws `empty`, `urlEmpty`, `badUrl` and, for a URL given twice, `duplicateUrl`.
+ */
+export function parseInitialCluster(text: string): readonly InitialMember[] {
+  const urlsByName = new Map<string, string[]>()
+  const owners = new Map<string, string>()
+  for (const part of text.split(',')) {
+    if (part.trim() === '') continue
+    const { name, url } = parsePair(part)
+    const owner = owners.get(url)
+    if (owner !== undefined) {
+      const who = owner === name ? name : `${owner} and ${name}`
+      throw new InitialClusterError('duplicateUrl', `${url} is given twice, for ${who}`)
+    }
+    owners.set(url, name)
+    urlsByName.set(name, [...(urlsByName.get(name) ?? []), url])
+  }
+  if (urlsByName.size === 0) {
+    throw new InitialClusterError('empty', 'the initial cluster names no member')
+  }
+  return [...urlsByName].map(([name, urls]) => ({ name, peerURLs: urls.toSorted() }))
+}
+
+function parsePair(part: string): { name: string; url: string } {
+  const at = part.indexOf('=')
+  const name = (at < 0 ? part : part.slice(0, at)).trim()
+  const url = at < 0 ? '' : part.slice(at + 1).trim()
+  if (url === '') {
+    throw new InitialClusterError('urlEmpty', `"${part}" lacks a URL: name=http://host:port`)
+  }
+  return { name, url: parsePeerUrl(url) }
+}
+
+/**
+ * This member's own entry. Throws `nameMissing`, and `urlMismatch` when the entry and what the
+ * member advertises to its peers differ: the others would not reach it, or not know it.
+ */
+export function checkOwnMember(
+  initial: readonly InitialMember[],
+  name: string,
+  advertised: readonly string[],
+): InitialMember {
+  const own = initial.find((member) => member.name === name)
+  if (own === undefined) {
+    const names = initial.map((member) => member.name).join(', ')
+    throw new InitialClusterError(
+      'nameMissing',
+      `this member is called ${name}, but the initial cluster has only ${names}`,
+    )
+  }
+  if (isSamePlace(own.peerURLs, advertised.map(parsePeerUrl))) return own
+  throw new InitialClusterError(
+    'urlMismatch',
+    `the initial cluster has ${name} at ${own.peerURLs.join(',')}, ` +
+      `but it advertises ${advertised.join(',')} to its peers`,
+  )
+}
+
+/**
+ * The record of a member that was added and starts for the first time, among those of its cluster.
+ * Throws `notAdded`, and `startedBefore` as {@link refuseReturn} does.
+ */
+export function findAddedMember(members: readonly Member[], own: InitialMember): Member {
+  refuseReturn(members, own)
+  const found = findMember(members, own)
+  if (found !== undefined) return found
+  const urls = own.peerURLs.join(',')
+  throw new InitialClusterError(
+    'notAdded',
+    `the cluster has no member at ${urls}: add it first, ` +
+      `with keelson member add ${own.name} --peer-urls=${urls}`,
+  )
+}
+
+/**
+ * Throws `startedBefore` if a member without data has run in that cluster: it has forgotten what it
+ * promised, and the cluster could lose what it has acknowledged.
+ */
+export function refuseReturn(members: readonly Member[], own: InitialMember): void {
+  const found = findMember(members, own)
+  if (found !== undefined && hasRun(found)) throw startedBefore(found)
+}
+
+/** That a member has lost its data. */
+export function startedBefore({ ID, peerURLs }: Member): InitialClusterError {
+  const id = ID.toString(16)
+  return new InitialClusterError(
+    'startedBefore',
+    `member ${id} at ${peerURLs.join(',')} has run before, but its data is not here: restore ` +
+      `its directory, or start it again after keelson member rejoin ${id}`,
+  )
+}
+
+/** The member that listens where this one is to. */
+export function findMember(members: readonly Member[], own: InitialMember): Member | undefined {
+  return members.find(({ peerURLs }) => isSamePlace(peerURLs, own.peerURLs))
+}
+
+/** Whether a member has ever told where it serves clients (etcd's sign too). */
+export function hasRun({ clientURLs }: Member): boolean {
+  return clientURLs.length > 0
+}
+
+/** `localhost` and its address are the same place; other names are compared as they are. */
+function isSamePlace(one: readonly string[], other: readonly string[]): boolean {
+  const comparable = (urls: readonly string[]): string =>
+    urls
+      .map((url) => url.replace('://localhost:', '://127.0.0.1:'))
+      .toSorted()
+      .join(',')
+  return comparable(one) === comparable(other)
+}
+
+/**
+ * Whether the cluster that runs may be the one that these members founded, however it has changed
+ * since. If it is none of it, this one may take its place, a member after the other (etcd).
+ */
+export function isSameCluster(
+  founded: NewCluster,
+  clusterId: bigint,
+  running: readonly Member[],
+): boolean {
+  const founders = new Set(founded.members.map(({ ID }) => ID))
+  return clusterId === founded.id || running.some(({ ID }) => founders.has(ID))
+}
+
+/**
+ * Ids and first records of a new cluster, as etcd has them; `token` keeps like clusters apart.
+ * Throws `nameEmpty`: its members are known.
+ */
+export function newCluster(
+  initial: readonly InitialMember[],
+  token: string,
+  sha1: Sha1,
+): NewCluster {
+  const members = initial.map(({ name, peerURLs }) => {
+    if (name === '') {
+      const text = `"=${peerURLs.join(',')}" lacks the name before its URL`
+      throw new InitialClusterError('nameEmpty', text)
+    }
+    const ID = memberIdOf(peerURLs, token, sha1)
+    return { ID, name, peerURLs, clientURLs: [], isLearner: false }
+  })
+  const ids = members.map((member) => member.ID)
+  assert(new Set(ids).size === ids.length, 'members with different URLs have different ids')
+  assert(!ids.includes(0n), 'the hash of a member is not zero')
+  return { id: clusterIdOf(ids, sha1), members: members.toSorted((a, b) => (a.ID < b.ID ? -1 : 1)) }
+}

@@ -1,0 +1,280 @@
+import { assert, toBigEndian, type PackedKeys } from '../../../base/index.ts'
+import { MvccError } from '../errors.ts'
+
+/** The first byte of the backend keys of pages. */
+export const RECORD_PREFIX = 0x6b
+
+/** A place in history: the revision, and the order of the write within it. */
+export interface RecordPlace {
+  readonly main: number
+  readonly sub: number
+}
+
+/**
+ * Called for one write: a put's bytes are its `mvccpb.KeyValue`, a delete's are its key.
+ */
+export type VisitWrite = (
+  main: number,
+  sub: number,
+  isDelete: boolean,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+) => void
+
+/** Of the backend key of a page. */
+export const PAGE_KEY_BYTES = 13
+/** Of one record: main less the page's, sub and kind, where it ends; 4 bytes each. */
+const ENTRY_BYTES = 12
+/** The number of records. */
+const TAIL_BYTES = 4
+const ENTRIES_FIRST = 32
+const TWO_POW_32 = 0x1_0000_0000
+const DELETE = 1
+/** Of all writes of a revision. */
+const SUB_END = 0x8000_0000
+
+/**
+ * Records of consecutive writes, kept together: one value of the backend costs a fraction of what
+ * one for each of them would. The records come first, then where each lies, then their number.
+ *
+ * A page is filled in place and never changed in what it holds, so that whoever knows where a
+ * record lies may keep its bytes.
+ */
+export class Page implements RecordPlace {
+  readonly main: number
+  readonly sub: number
+  /** Records, one after another, up to `used`. */
+  readonly bytes: Uint8Array
+  used: number
+  count: number
+  /** In `#directory` from `#directoryAt` on. */
+  #directory: Uint8Array
+  readonly #directoryAt: number
+
+  private constructor(
+    first: RecordPlace,
+    bytes: Uint8Array,
+    records: { used: number; count: number; directory: Uint8Array; directoryAt: number },
+  ) {
+    this.main = first.main
+    this.sub = first.sub
+    this.bytes = bytes
+    this.used = records.used
+    this.count = records.count
+    this.#directory = records.directory
+    this.#directoryAt = records.directoryAt
+  }
+
+  /** An empty page with room for so many bytes, whose first record will be at `first`. */
+  static open(first: RecordPlace, room: number): Page {
+    const bytes = new Uint8Array(room)
+    const directory = new Uint8Array(ENTRIES_FIRST * ENTRY_BYTES)
+    return new Page(first, bytes, { used: 0, count: 0, directory, directoryAt: 0 })
+  }
+
+  /** A page as it was stored. Throws `damaged`. */
+  static read(first: RecordPlace, stored: Uint8Array): Page {
+    const count = stored.length < TAIL_BYTES ? 0 : readUint32(stored, stored.length - TAIL_BYTES)
+    const used = stored.length - TAIL_BYTES - count * ENTRY_BYTES
+    if (count === 0 || used <= 0) throw new MvccError('damaged', 'size of a page')
+    const page = new Page(first, stored, { used, count, directory: stored, directoryAt: used })
+    page.#check()
+    return page
+  }
+
+  /** Whether records of so many bytes, up to revision `main`, still have room in it. */
+  takes(main: number, recordBytes: number): boolean {
+    return this.used + recordBytes <= this.bytes.length && main - this.main < TWO_POW_32
+  }
+
+  /** Adds a record behind the others; the caller writes its bytes from the answered place on. */
+  append({ main, sub }: RecordPlace, isDelete: boolean, recordBytes: number): number {
+    assert(sub < SUB_END, 'a revision has fewer than 2^31 writes')
+    const start = this.used
+    this.#enter(main - this.main, sub * 2 + (isDelete ? DELETE : 0), recordBytes)
+    return start
+  }
+
+  /**
+   * Adds deletes of the keys from place `at` on, as many as there is room for but one at least; in
+   * one piece, since there may be a great many. Answers how many.
+   */
+  appendDeletes({ main, sub }: RecordPlace, keys: PackedKeys, at: number): number {
+    assert(sub + keys.length - at < SUB_END, 'a revision has fewer than 2^31 writes')
+    const start = this.used
+    const end = Math.max(keys.endWithin(at, this.bytes.length - start), at + 1)
+    const records = keys.bytesOf(at, end)
+    this.bytes.set(records, start)
+    this.used += records.length
+    const from = this.count * ENTRY_BYTES
+    this.count += end - at
+    const to = this.count * ENTRY_BYTES
+    if (to > this.#directory.length) this.#growDirectory()
+    const ends = keys.endsOf(at, end)
+    const shift = this.used - (ends.at(-1) as number)
+    const first = { mainLess: main - this.main, sub, shift }
+    writeDeletes(this.#directory.subarray(from, to), first, ends)
+    return end - at
+  }
+
+  #enter(mainLess: number, subAndKind: number, recordBytes: number): void {
+    this.used += recordBytes
+    const at = this.count * ENTRY_BYTES
+    if (at === this.#directory.length) this.#growDirectory()
+    writeUint32(this.#directory, at, mainLess)
+    writeUint32(this.#directory, at + 4, subAndKind)
+    writeUint32(this.#directory, at + 8, this.used)
+    this.count += 1
+  }
+
+  mainAt(at: number): number {
+    return this.main + readUint32(this.#directory, this.#directoryAt + at * ENTRY_BYTES)
+  }
+
+  subAt(at: number): number {
+    return readUint32(this.#directory, this.#directoryAt + at * ENTRY_BYTES + 4) >>> 1
+  }
+
+  deleteAt(at: number): boolean {
+    const sub = readUint32(this.#directory, this.#directoryAt + at * ENTRY_BYTES + 4)
+    return (sub & DELETE) !== 0
+  }
+
+  startAt(at: number): number {
+    return at === 0 ? 0 : this.endAt(at - 1)
+  }
+
+  endAt(at: number): number {
+    return readUint32(this.#directory, this.#directoryAt + at * ENTRY_BYTES + 8)
+  }
+
+  /** Visits all records, in their order. */
+  visit(visit: VisitWrite): void {
+    const { bytes, count, main } = this
+    const directory = this.#directory
+    let start = 0
+    for (let record = 0; record < count; record++) {
+      const at = this.#directoryAt + record * ENTRY_BYTES
+      const sub = readUint32(directory, at + 4)
+      const end = readUint32(directory, at + 8)
+      const isDelete = (sub & DELETE) !== 0
+      visit(main + readUint32(directory, at), sub >>> 1, isDelete, bytes, start, end)
+      start = end
+    }
+  }
+
+  /** Which record is at that place of history or, where there is none, the next after it. */
+  find(main: number, sub: number): number {
+    // Most revisions are one write.
+    const guess = main - this.main
+    if (this.has(guess, main, sub)) return guess
+    let low = 0
+    let high = this.count
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      const difference = this.mainAt(middle) - main || this.subAt(middle) - sub
+      if (difference < 0) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+
+  has(at: number, main: number, sub: number): boolean {
+    return at >= 0 && at < this.count && this.mainAt(at) === main && this.subAt(at) === sub
+  }
+
+  /** As it is stored, in memory of its own. */
+  stored(): Uint8Array {
+    const directoryBytes = this.count * ENTRY_BYTES
+    const stored = new Uint8Array(this.used + directoryBytes + TAIL_BYTES)
+    stored.set(this.bytes.subarray(0, this.used))
+    const { length } = this.#directory
+    const directoryEnd = Math.min(this.#directoryAt + directoryBytes, length)
+    stored.set(this.#directory.subarray(this.#directoryAt, directoryEnd), this.used)
+    writeUint32(stored, stored.length - TAIL_BYTES, this.count)
+    return stored
+  }
+
+  /** For as many records as the page will hold if they stay as long as they are. */
+  #growDirectory(): void {
+    const records = Math.ceil((this.count * this.bytes.length) / (this.used + 1)) + 1
+    const grown = new Uint8Array(Math.max(records, this.count + ENTRIES_FIRST) * ENTRY_BYTES)
+    grown.set(this.#directory)
+    this.#directory = grown
+  }
+
+  /** Places rise, and the records fill the page. */
+  #check(): void {
+    let [main, sub, end] = [this.main, this.sub - 1, 0]
+    let rises = this.mainAt(0) === main && this.subAt(0) === this.sub
+    for (let at = 0; at < this.count; at++) {
+      const [mainBefore, subBefore, start] = [main, sub, end]
+      main = this.mainAt(at)
+      sub = this.subAt(at)
+      end = this.endAt(at)
+      if (end <= start || main < mainBefore) rises = false
+      if (main === mainBefore && sub <= subBefore) rises = false
+    }
+    if (!rises || end !== this.used) {
+      throw new MvccError('damaged', 'directory of a page')
+    }
+  }
+}
+
+/**
+ * The entries of deletes, one after another. A hundred thousand keys are seldom deleted: the engine
+ * interprets this, and everybody waits. So it is a loop without calls, over whole numbers.
+ */
+function writeDeletes(
+  entries: Uint8Array,
+  { mainLess, shift, sub }: { mainLess: number; sub: number; shift: number },
+  ends: Uint32Array,
+): void {
+  const words = new Uint32Array(entries.buffer, entries.byteOffset, entries.length / 4)
+  const { length } = words
+  let place = 0
+  let subAndKind = sub * 2 + DELETE
+  for (let word = 0; word < length; word += 3) {
+    words[word] = mainLess
+    words[word + 1] = subAndKind
+    words[word + 2] = (ends[place] as number) + shift
+    subAndKind += 2
+    place += 1
+  }
+  toBigEndian(entries)
+}
+
+/** `'k'`, 8 bytes of main, 4 bytes of sub, big-endian: byte order is the order of history. */
+export function pageKey({ main, sub }: RecordPlace): Uint8Array {
+  assert(Number.isSafeInteger(main) && main >= 0, 'a revision is a safe integer')
+  const key = new Uint8Array(PAGE_KEY_BYTES)
+  key[0] = RECORD_PREFIX
+  writeUint32(key, 1, Math.floor(main / TWO_POW_32))
+  writeUint32(key, 5, main)
+  writeUint32(key, 9, sub)
+  return key
+}
+
+/** The inverse of {@link pageKey}, whatever the prefix; throws `damaged` for anything else. */
+export function parsePageKey(key: Uint8Array): RecordPlace {
+  if (key.length !== PAGE_KEY_BYTES) throw new MvccError('damaged', 'length of a page key')
+  const main = readUint32(key, 1) * TWO_POW_32 + readUint32(key, 5)
+  if (!Number.isSafeInteger(main)) throw new MvccError('damaged', 'revision of a page key')
+  return { main, sub: readUint32(key, 9) }
+}
+
+/** Big-endian. */
+export function writeUint32(bytes: Uint8Array, at: number, value: number): void {
+  bytes[at] = value >>> 24
+  bytes[at + 1] = value >>> 16
+  bytes[at + 2] = value >>> 8
+  bytes[at + 3] = value
+}
+
+/** The inverse of {@link writeUint32}. */
+export function readUint32(bytes: Uint8Array, at: number): number {
+  const [first, second] = [bytes[at] as number, bytes[at + 1] as number]
+  const [third, fourth] = [bytes[at + 2] as number, bytes[at + 3] as number]
+  return ((first << 24) | (second << 16) | (third << 8) | fourth) >>> 0
+}

@@ -1,0 +1,387 @@
+import { assert, type Backend, type KeyRun } from '../../../base/index.ts'
+import type { KeyValue } from '../../../proto/generated/messages.ts'
+import { all, copyInto, copyRecords } from './copy-records.ts'
+import { addMarks, deadKey, placeName, readMarks } from './dead-marks.ts'
+import { keyValueBytes, writeKeyValue } from './key-value-bytes.ts'
+import { HistoryTrail } from './history-trail.ts'
+import { Page, pageKey, parsePageKey, type RecordPlace, type VisitWrite } from './page.ts'
+import { removeEmpty, Slot } from './slot.ts'
+import { visitLiving } from './stored-page.ts'
+
+/** How history is kept. */
+export interface PagesOptions {
+  /** A page takes no more records beyond this; a larger record has one alone. */
+  readonly pageBytes: number
+  /** Of pages in memory: the newest, and those that are read. */
+  readonly cacheBytes: number
+}
+
+/** How a store keeps it by itself. */
+export const PAGES_DEFAULTS: PagesOptions = {
+  pageBytes: 16 * 1024,
+  cacheBytes: 32 * 1024 * 1024,
+}
+
+/** What there is of history. */
+export interface PagesStats {
+  readonly pages: number
+  readonly records: number
+  /** Records that a compaction has no use for. */
+  readonly dead: number
+  readonly cachedBytes: number
+}
+
+/** A page is written anew once this share of its records is not needed any more. */
+const DEAD_SHARE = 1 / 4
+
+/** Full pages in a flush, by which the open one is closed as well. */
+const FULL_PAGES = 2
+
+/** Whether a record is still needed. */
+export type Lives = (page: Page, at: number) => boolean
+
+/**
+ * All records of history, in pages. The last page is open: it goes to the backend as it is with
+ * each flush, and for good once it is full, or with others that are.
+ *
+ * A dead record that stays in its page is marked before any later record goes: who restored an old
+ * put without the delete that followed it would bring its key back.
+ */
+export class Pages {
+  readonly #backend: Backend
+  readonly #options: PagesOptions
+  #slots: Slot[] = []
+  #open: Slot | undefined
+  /** Records of the open page that the backend has. */
+  #saved = 0
+  /** Pages that were closed since the last flush. */
+  #full = 0
+  /** Slots whose page is in memory, but for the open one; who is next to go comes first. */
+  readonly #cached = new Set<Slot>()
+  #cachedBytes = 0
+  /** Of the records in all pages but the open one. */
+  #closedBytes = 0
+  /** The slot that was looked for last. */
+  #lastFound = 0
+  /** Of pages that are still to be restored, by their place. */
+  readonly #marks = new Map<string, ReadonlySet<string>>()
+  /** Records written since this was made, to prove that a refusal wrote none. */
+  written = 0
+  readonly trail = new HistoryTrail()
+
+  constructor(backend: Backend, options: PagesOptions) {
+    this.#backend = backend
+    this.#options = options
+    backend.beforeFlush(() => this.#flushed())
+  }
+
+  /** Of all records, those that a compaction has left to be removed included. */
+  get bytes(): number {
+    return this.#closedBytes + (this.#open?.used ?? 0)
+  }
+
+  stats(): PagesStats {
+    let records = 0
+    let dead = 0
+    for (const slot of this.#slots) {
+      records += slot.count
+      dead += slot.dead
+    }
+    return { pages: this.#slots.length, records, dead, cachedBytes: this.#cachedBytes }
+  }
+
+  /** Takes the marks of a page found on the disk, before their page. Throws `damaged`. */
+  restoreMarks(key: Uint8Array, stored: Uint8Array): void {
+    const place = parsePageKey(key)
+    this.#marks.set(placeName(place.main, place.sub), readMarks(place, stored))
+  }
+
+  /**
+   * Takes a page found on the disk, in their order; visits what is not dead. Memory does not keep
+   * it: a start would have the collector run after each few thousand. Throws `damaged`.
+   */
+  restore(key: Uint8Array, stored: Uint8Array, visit: VisitWrite): void {
+    const page = Page.read(parsePageKey(key), stored)
+    const slot = new Slot(page)
+    this.#slots.push(slot)
+    this.#closedBytes += slot.used
+    const name = placeName(page.main, page.sub)
+    slot.dead = visitLiving(page, this.#marks.get(name), visit)
+    this.#marks.delete(name)
+  }
+
+  /** Adds a put behind all that was written. */
+  put(place: RecordPlace, kv: KeyValue): void {
+    const bytes = keyValueBytes(kv)
+    const page = this.#pageFor(place, bytes)
+    const end = writeKeyValue(page.bytes, page.append(place, false, bytes), kv)
+    assert(end === page.used, 'a record has the size counted')
+    this.#grown(page, place)
+  }
+
+  /** The same for deletes, of which the keys alone are kept, from write `first` of `main` on. */
+  tombstones(main: number, first: number, keys: KeyRun): void {
+    let sub = first
+    for (const part of keys.parts) {
+      for (let at = 0, added = 0; at < part.length; at += added, sub += added) {
+        const place = { main, sub }
+        const page = this.#pageFor(place, part.bytesAt(at))
+        this.#grown(page, place, (added = page.appendDeletes(place, part, at)))
+      }
+    }
+  }
+
+  /** Whether there is no history at all. */
+  get empty(): boolean {
+    return this.#slots.length === 0
+  }
+
+  /** The page that has a place of history, or comes before it, or is the first. */
+  pageOf(main: number, sub: number): Page {
+    const slot = this.#slots[Math.max(this.#slotOf(main, sub), 0)]
+    assert(slot !== undefined, 'history that is read has a page')
+    return this.#pageIn(slot)
+  }
+
+  /** The first page that begins behind a place of history. */
+  pageAfter({ main, sub }: RecordPlace): Page | undefined {
+    const slot = this.#slots[this.#slotOf(main, sub) + 1]
+    return slot === undefined ? undefined : this.#pageIn(slot)
+  }
+
+  /**
+   * The same for who goes through all of history once, which takes no room in memory; undefined
+   * where there is no history. Before the first page, that one.
+   */
+  passedPage({ main, sub }: RecordPlace): Page | undefined {
+    const slot = this.#slots[Math.max(this.#slotOf(main, sub), 0)]
+    return slot === undefined ? undefined : (slot.page ?? this.#read(slot))
+  }
+
+  /** Where the page behind `page` begins; undefined behind the last. */
+  placeAfter(page: Page): RecordPlace | undefined {
+    const slot = this.#slots[this.#slotOf(page.main, page.sub) + 1]
+    return slot === undefined ? undefined : { main: slot.main, sub: slot.sub }
+  }
+
+  /**
+   * How many records came after revision `main`, or more than `max`. Those before it in the same
+   * page count as well, so that no page is read.
+   */
+  recordsAfter(main: number, max: number): number {
+    let records = 0
+    for (let at = this.#slots.length - 1; at >= 0 && records <= max; at--) {
+      const slot = this.#slots[at] as Slot
+      records += slot.count
+      if (slot.main <= main) break
+    }
+    return records
+  }
+
+  /** A compaction has no use for the record at that place; `tidy` may remove it. */
+  drop(main: number, sub: number): void {
+    const slot = this.#slots[this.#slotOf(main, sub)]
+    assert(slot !== undefined && slot.dead < slot.count, 'only a record that is there is dropped')
+    slot.dead += 1
+    slot.unmarked.push(main, sub)
+  }
+
+  /**
+   * Looks at the pages that begin at `from` or behind and up to revision `until`, and writes those
+   * anew that have enough dead records, and marks the others'; as many as `workMax` records allow.
+   * Answers where to go on.
+   */
+  tidy(from: RecordPlace, until: number, workMax: number, lives: Lives): RecordPlace | undefined {
+    let work = workMax
+    const first = Math.max(this.#slotOf(from.main, from.sub), 0)
+    let at = first
+    let before: Slot | undefined
+    for (; at < this.#slots.length && work > 0; at++) {
+      const slot = this.#slots[at]
+      if (slot === undefined || slot.main > until) break
+      work -= 1
+      if (slot.dead > slot.count * DEAD_SHARE && slot !== this.#open) {
+        work -= this.#rewrite(slot, before, lives)
+      } else if (slot.unmarked.length > 0) {
+        work -= slot.unmarked.length / 2
+        this.#mark(slot)
+      }
+      if (slot.count > 0) before = slot
+    }
+    const next = this.#slots[at]
+    removeEmpty(this.#slots, first, at)
+    return next === undefined || next.main > until ? undefined : { main: next.main, sub: next.sub }
+  }
+
+  /**
+   * Keeps what lives of a page, in the one before where there is room, else in one of its own.
+   * Answers how many records that took. Nothing of it stays in memory, where the pages of all of
+   * history would have the collector run again and again.
+   */
+  #rewrite(slot: Slot, before: Slot | undefined, lives: Lives): number {
+    const { count } = slot
+    if (slot.dead === count) {
+      this.#remove(slot)
+      return count
+    }
+    const page = slot.page ?? this.#read(slot)
+    const kept: number[] = []
+    let bytes = 0
+    for (let at = 0; at < page.count; at++) {
+      if (!lives(page, at)) continue
+      kept.push(at)
+      bytes += page.endAt(at) - page.startAt(at)
+    }
+    this.#remove(slot)
+    const [first] = kept
+    if (first === undefined) return count
+    if (before !== undefined && before.used + bytes <= this.#options.pageBytes) {
+      const joined = before.page ?? this.#read(before)
+      const whole = copyRecords(joined, all(joined), joined.used + bytes)
+      if (whole.takes(page.mainAt(page.count - 1), bytes)) {
+        this.#replace(before, copyInto(whole, page, kept))
+        return count + before.count
+      }
+    }
+    slot.main = page.mainAt(first)
+    slot.sub = page.subAt(first)
+    this.#replace(slot, copyRecords(page, kept, bytes))
+    return count
+  }
+
+  #mark(slot: Slot): void {
+    const key = deadKey(slot)
+    const known = slot.marked ? this.#backend.get(key) : undefined
+    this.#backend.put(key, addMarks(slot, slot.unmarked, known))
+    slot.unmarked = []
+  }
+
+  #remove(slot: Slot): void {
+    this.#backend.del(pageKey(slot))
+    if (slot.marked) this.#backend.del(deadKey(slot))
+    this.#forget(slot)
+    this.#closedBytes -= slot.used
+    slot.count = 0
+    slot.used = 0
+    slot.dead = 0
+    slot.unmarked = []
+  }
+
+  #replace(slot: Slot, page: Page): void {
+    this.#forget(slot)
+    this.#closedBytes += page.used - slot.used
+    slot.count = page.count
+    slot.used = page.used
+    this.#backend.put(pageKey(slot), page.stored())
+  }
+
+  #pageFor(place: RecordPlace, bytes: number): Page {
+    const open = this.#open?.page
+    if (open !== undefined && open.takes(place.main, bytes)) return open
+    this.#close()
+    const page = Page.open(place, Math.max(bytes, this.#options.pageBytes))
+    this.#open = new Slot(page)
+    this.#open.page = page
+    this.#slots.push(this.#open)
+    this.#saved = 0
+    return page
+  }
+
+  #grown(page: Page, { main }: RecordPlace, records = 1): void {
+    this.written += records
+    this.trail.add(main, page.bytes.subarray(page.startAt(page.count - records), page.used))
+    const slot = this.#open
+    assert(slot?.page === page, 'only the open page grows')
+    slot.count = page.count
+    slot.used = page.used
+  }
+
+  #close(): void {
+    const slot = this.#open
+    const page = slot?.page
+    if (slot === undefined || page === undefined) return
+    this.#save()
+    this.#full += 1
+    this.#open = undefined
+    this.#closedBytes += slot.used
+    this.#cache(slot, page)
+  }
+
+  /**
+   * Where much is written, each flush has pages of its own: LevelDB then need not merge what one
+   * has written into what the last has.
+   */
+  #flushed(): void {
+    if (this.#full >= FULL_PAGES) this.#close()
+    else this.#save()
+    this.#full = 0
+  }
+
+  #save(): void {
+    const slot = this.#open
+    const page = slot?.page
+    if (slot === undefined || page === undefined || this.#saved === page.count) return
+    this.#saved = page.count
+    this.#backend.put(pageKey(page), page.stored())
+  }
+
+  #pageIn(slot: Slot): Page {
+    slot.touched = true
+    if (slot.page !== undefined) return slot.page
+    const page = this.#read(slot)
+    this.#cache(slot, page)
+    return page
+  }
+
+  #read(slot: Slot): Page {
+    const stored = this.#backend.get(pageKey(slot))
+    assert(stored !== undefined, 'each page that is known is in the backend')
+    return Page.read(slot, stored)
+  }
+
+  #cache(slot: Slot, page: Page): void {
+    slot.page = page
+    this.#cached.add(slot)
+    this.#cachedBytes += page.bytes.length
+    for (const oldest of this.#cached) {
+      if (this.#cachedBytes <= this.#options.cacheBytes || this.#cached.size === 1) return
+      this.#cached.delete(oldest)
+      // Who was read meanwhile stays for another round.
+      if (oldest.touched) this.#cached.add(oldest)
+      else this.#drop(oldest)
+      oldest.touched = false
+    }
+  }
+
+  #forget(slot: Slot): void {
+    if (this.#cached.delete(slot)) this.#drop(slot)
+  }
+
+  #drop(slot: Slot): void {
+    this.#cachedBytes -= slot.page?.bytes.length ?? 0
+    slot.page = undefined
+  }
+
+  /** The last slot that begins at or before the place; -1 when there is none. */
+  #slotOf(main: number, sub: number): number {
+    // Who reads a range often finds one key beside the other in history as well.
+    if (this.#beginsBy(this.#lastFound, main, sub)) {
+      if (!this.#beginsBy(this.#lastFound + 1, main, sub)) return this.#lastFound
+    }
+    let low = 0
+    let high = this.#slots.length
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (this.#beginsBy(middle, main, sub)) low = middle + 1
+      else high = middle
+    }
+    this.#lastFound = low - 1
+    return low - 1
+  }
+
+  /** Whether there is a slot `at`, and it begins at the place or before. */
+  #beginsBy(at: number, main: number, sub: number): boolean {
+    const slot = this.#slots[at]
+    return slot !== undefined && (slot.main < main || (slot.main === main && slot.sub <= sub))
+  }
+}

@@ -1,0 +1,21 @@
+import { bytesToLatin1 } from '../../../base/index.ts'
+import { KeyValueParts } from './key-value-bytes.ts'
+import type { Page } from './page.ts'
+
+const parts = new KeyValueParts()
+
+/** The key of a page's record, as the index has it. Throws `damaged`. */
+export function keyAt(page: Page, at: number): string {
+  const start = page.startAt(at)
+  const end = page.endAt(at)
+  if (page.deleteAt(at)) return bytesToLatin1(page.bytes, start, end)
+  parts.read(page.bytes, start, end)
+  return bytesToLatin1(page.bytes, parts.keyStart, parts.keyEnd)
+}
+
+/** Whether a page's record is the put that created its key. Throws `damaged`. */
+export function createsAt(page: Page, at: number): boolean {
+  if (page.deleteAt(at)) return false
+  parts.read(page.bytes, page.startAt(at), page.endAt(at))
+  return parts.version === 1
+}

@@ -1,0 +1,92 @@
+import { EMPTY_BYTES, PackedKeys, type Added } from '../../../base/index.ts'
+
+/** Few enough to sort in passing, enough for many to go into one leaf of the tree. */
+const BATCH_KEYS = 8192
+const BYTES_FIRST = 32 * BATCH_KEYS
+
+/** Writes read back from the disk: the key of each, and the number of its record. */
+export class KeyBatch {
+  /** The keys, one behind another: as strings they would be a million objects at a start. */
+  #bytes = EMPTY_BYTES
+  readonly #ends = new Uint32Array(BATCH_KEYS)
+  #numbers: number[] = []
+  #end = 0
+  /** Whether each key so far is above the one before: keys are often written in their order. */
+  #rises = true
+
+  get full(): boolean {
+    return this.#numbers.length >= BATCH_KEYS
+  }
+
+  /** Adds the key that lies in `bytes` from `start` to `end`. */
+  add(bytes: Uint8Array, start: number, end: number, number: number): void {
+    const room = this.#end + end - start
+    if (room > this.#bytes.length) this.#grow(room)
+    this.#end = copy(this.#bytes, this.#end, bytes, start, end)
+    const place = this.#numbers.length
+    this.#ends[place] = this.#end
+    this.#numbers.push(number)
+    this.#rises &&= place === 0 || this.#compare(place - 1, place) < 0
+  }
+
+  /** Begins anew, in the same memory. */
+  clear(): void {
+    this.#numbers = []
+    this.#end = 0
+    this.#rises = true
+  }
+
+  /** In the order of keys, each of them once: `join` makes one record of two that follow. */
+  sorted(join: Added<number>['join']): Added<number> {
+    const all = PackedKeys.from(this.#bytes, this.#ends.subarray(0, this.#numbers.length))
+    if (this.#rises) return { keys: all, values: this.#numbers, join }
+    const order = Array.from(this.#numbers, (_, place) => place)
+    // What was written first comes first of its key.
+    order.sort((a, b) => this.#compare(a, b) || a - b)
+    const [keys, ends] = [new Uint8Array(this.#end), new Uint32Array(order.length)]
+    const values: number[] = []
+    let end = 0
+    for (let at = 0; at < order.length; at++) {
+      const place = order[at] as number
+      const number = this.#numbers[place] as number
+      if (at > 0 && this.#compare(order[at - 1] as number, place) === 0) {
+        values.push(join(all.at(place), values.pop() as number, number))
+        continue
+      }
+      end = copy(keys, end, this.#bytes, this.#startOf(place), this.#startOf(place + 1))
+      ends[values.length] = end
+      values.push(number)
+    }
+    return { keys: PackedKeys.from(keys, ends.subarray(0, values.length)), values, join }
+  }
+
+  /** Below 0 where the first of two keys is below the other. */
+  #compare(first: number, second: number): number {
+    const bytes = this.#bytes
+    const [a, b] = [this.#startOf(first), this.#startOf(second)]
+    const [aBytes, bBytes] = [this.#startOf(first + 1) - a, this.#startOf(second + 1) - b]
+    const shared = aBytes < bBytes ? aBytes : bBytes
+    for (let at = 0; at < shared; at++) {
+      const difference = (bytes[a + at] as number) - (bytes[b + at] as number)
+      if (difference !== 0) return difference
+    }
+    return aBytes - bBytes
+  }
+
+  #startOf(place: number): number {
+    return place === 0 ? 0 : (this.#ends[place - 1] as number)
+  }
+
+  #grow(bytes: number): void {
+    const grown = new Uint8Array(Math.max(2 * bytes, BYTES_FIRST))
+    grown.set(this.#bytes.subarray(0, this.#end))
+    this.#bytes = grown
+  }
+}
+
+/** Copies what lies between two places and answers where it ends: `set` takes longer for a key. */
+function copy(to: Uint8Array, at: number, from: Uint8Array, start: number, end: number): number {
+  const shift = at - start
+  for (let place = start; place < end; place++) to[place + shift] = from[place] as number
+  return end + shift
+}

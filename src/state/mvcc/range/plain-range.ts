@@ -1,0 +1,84 @@
+import type { RangeRequest } from '../../../proto/generated/messages.ts'
+import type { Hit } from '../key-index/hit.ts'
+import { KeyCount } from '../key-index/key-count.ts'
+import type { KeySpan } from '../key-index/key-tree.ts'
+import { storedBytes, type MeasuredRange } from './measured-range.ts'
+import { PassingReader } from '../history/page-reader.ts'
+import { answerBytes, limitOf, rangeAnswer, type AnsweredKey } from './range.ts'
+import { keySpan, readRevision, type View } from '../view.ts'
+import { visitHits } from '../key-index/visit-hits.ts'
+
+/** A long range in the order of keys, without filters; or the count alone, which knows neither. */
+export class PlainRange implements MeasuredRange {
+  readonly headerRevision: number
+  readonly revision: number
+  bytes = 0
+  left = 0
+  count = 0
+  more = false
+  readonly #view: View
+  readonly #pages: PassingReader
+  readonly #request: RangeRequest
+  readonly #limit: number
+  readonly #whole: KeySpan
+  /** What is still to be gone through; undefined at the end. */
+  #rest: KeySpan | undefined
+  /** Of the keys behind the limit. */
+  #behind: KeyCount | undefined
+
+  /** Throws `futureRevision` or `compacted`. */
+  constructor(view: View, request: RangeRequest) {
+    this.#view = view
+    this.#pages = new PassingReader(view.pages)
+    this.#request = request
+    this.revision = readRevision(view, request.revision)
+    this.headerRevision = view.revision
+    view.counts.ranges += 1
+    this.#limit = request.countOnly ? 0 : limitOf(request)
+    this.#whole = keySpan(request.key, request.rangeEnd)
+    this.#rest = this.#whole
+  }
+
+  measure(keysMax: number): boolean {
+    if (this.#rest !== undefined && this.left < this.#limit) {
+      this.#visit(keysMax, (hit, keyBytes) => {
+        this.bytes += answerBytes(hit, this.#request, keyBytes)
+        this.left += 1
+        return this.left < this.#limit
+      })
+      return false
+    }
+    if (this.#rest !== undefined) {
+      this.#behind ??= new KeyCount(this.#view, this.#rest, this.revision)
+      if (!this.#behind.step(keysMax)) return false
+    }
+    const behind = this.#behind?.count ?? 0
+    this.count = this.left + behind
+    this.more = behind > 0 && !this.#request.countOnly
+    this.#rest = this.#whole
+    return true
+  }
+
+  next(kvs: AnsweredKey[], keysMax: number, bytesMax: number): number {
+    let bytes = 0
+    this.#visit(keysMax, (hit) => {
+      const kv = rangeAnswer(hit, this.#request)
+      kvs.push(kv)
+      bytes += storedBytes(kv)
+      this.left -= 1
+      return this.left > 0 && bytes < bytesMax
+    })
+    return bytes
+  }
+
+  /** Goes on through the keys that existed, until `take` has enough. */
+  #visit(keysMax: number, take: (hit: Hit, keyBytes: number) => boolean): void {
+    if (this.#rest === undefined) return
+    const search = {
+      revision: this.revision,
+      named: this.#request.keysOnly,
+      pages: this.#pages,
+    }
+    this.#rest = visitHits(this.#view, this.#rest, search, keysMax, take)
+  }
+}

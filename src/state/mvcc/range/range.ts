@@ -1,0 +1,185 @@
+import { bytesToLatin1, compareBytes, EMPTY_BYTES, varintBytes } from '../../../base/index.ts'
+import {
+  SortOrder,
+  SortTarget,
+  type Encodable,
+  type EncodedMessage,
+  type KeyValue,
+  type RangeRequest,
+  type RangeResponse,
+} from '../../../proto/generated/messages.ts'
+import { Hit } from '../key-index/hit.ts'
+import { countKeys } from '../key-index/key-count.ts'
+import type { KeySpan, VisitKey } from '../key-index/key-tree.ts'
+import { keyValueBytes, NO_LEASE } from '../history/key-value-bytes.ts'
+import { keySpan, readRevision, type View } from '../view.ts'
+
+/** A key of an answer: as it is stored, where nothing of it is left out. */
+export type AnsweredKey = KeyValue | EncodedMessage<KeyValue>
+
+/** The answer to a range; the member adds the rest of the header. */
+export interface RangeAnswer extends Encodable<RangeResponse> {
+  readonly header: { readonly revision: number }
+  readonly kvs: readonly AnsweredKey[]
+  readonly more: boolean
+  readonly count: number
+}
+
+/**
+ * Answers a range as etcd does. `count` is the size of the whole range at the revision, whatever
+ * limit and filters leave of it; `more` says that the limit cut. The header tells the view's
+ * revision, also when an older one is read. Throws `futureRevision` or `compacted`.
+ */
+export function range(view: View, request: RangeRequest): RangeAnswer {
+  const revision = readRevision(view, request.revision)
+  view.counts.ranges += 1
+  if (request.rangeEnd.length === 0) {
+    const found = findKey(view, bytesToLatin1(request.key), revision)
+    return assemble(view, request, found, found.length)
+  }
+  const span = keySpan(request.key, request.rangeEnd)
+  const found = request.countOnly
+    ? []
+    : findKeys(view, span, revision, fetchLimit(request), wantsKeys(request))
+  return assemble(view, request, found, countKeys(view, span, revision))
+}
+
+function assemble(
+  view: View,
+  request: RangeRequest,
+  found: readonly Hit[],
+  count: number,
+): RangeAnswer {
+  const header = { revision: view.revision }
+  if (request.countOnly) return { header, kvs: [], more: false, count }
+  const limit = limitOf(request)
+  const ordered = ordering(wantedOf(found, request), request)
+  const kvs = ordered.slice(0, limit).map((hit) => rangeAnswer(hit, request))
+  return { header, kvs, more: ordered.length > limit, count }
+}
+
+/** None of it, or that key. */
+function findKey(view: View, key: string, revision: number): Hit[] {
+  const index = view.keys.get(key)
+  const place = index === undefined ? -1 : index.find(revision)
+  if (index === undefined || place < 0 || !index.liveAt(place)) return []
+  return [new Hit(view.pages, index, place, key)]
+}
+
+/** Those that pass the filters. */
+export function wantedOf(found: readonly Hit[], request: RangeRequest): readonly Hit[] {
+  return hasFilters(request) ? found.filter((hit) => passes(hit, request)) : found
+}
+
+/** Hits that came in the order of keys, as the request wants them. */
+export function ordering(hits: readonly Hit[], request: RangeRequest): readonly Hit[] {
+  return isSorted(request) ? hits.toSorted(comparator(request)) : hits
+}
+
+/** Zero and negative mean without end. */
+export function limitOf(request: RangeRequest): number {
+  return request.limit > 0 ? request.limit : Infinity
+}
+
+/**
+ * The first `limit` keys of the span that existed at `revision`, in key order. `named`: their keys
+ * are wanted, and not all of their records. A long range goes by `visitHits`, in steps.
+ */
+export function findKeys(
+  view: View,
+  span: KeySpan,
+  revision: number,
+  limit: number,
+  named: boolean,
+): Hit[] {
+  const hits: Hit[] = []
+  const visit: VisitKey = (index, keys, at) => {
+    const place = index.find(revision)
+    if (place >= 0 && index.liveAt(place)) {
+      hits.push(new Hit(view.pages, index, place, named ? keys.at(at) : undefined))
+    }
+    return hits.length < limit
+  }
+  if (revision === view.revision) view.keys.visitLive(span, visit)
+  else view.keys.visitAll(span, visit)
+  return hits
+}
+
+/**
+ * How many keys must be looked at: one more than wanted, to know whether there are more. Sorting
+ * and filters need all. etcd quirk, kept: a sort target without an order does sort, but only the
+ * keys that an unsorted read would have answered.
+ */
+export function fetchLimit(request: RangeRequest): number {
+  const natural = request.sortOrder === SortOrder.NONE || !isSorted(request)
+  return natural && !hasFilters(request) ? limitOf(request) + 1 : Infinity
+}
+
+/** Whether it is answered, or put in order, by what the index knows. */
+export function wantsKeys(request: RangeRequest): boolean {
+  return request.keysOnly || !isPlainRange(request)
+}
+
+/** Whether its keys come in their own order and none is left out: so it can be read in parts. */
+export function isPlainRange(request: RangeRequest): boolean {
+  return !isSorted(request) && !hasFilters(request)
+}
+
+function isSorted(request: RangeRequest): boolean {
+  return request.sortTarget !== SortTarget.KEY || request.sortOrder === SortOrder.DESCEND
+}
+
+function hasFilters(request: RangeRequest): boolean {
+  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request
+  const boundsMod = minModRevision !== 0 || maxModRevision !== 0
+  return boundsMod || minCreateRevision !== 0 || maxCreateRevision !== 0
+}
+
+/** Bounds are inclusive, 0 is off. */
+function passes(hit: Hit, request: RangeRequest): boolean {
+  const { modRevision, createRevision } = hit
+  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request
+  if (maxModRevision !== 0 && modRevision > maxModRevision) return false
+  if (minModRevision !== 0 && modRevision < minModRevision) return false
+  if (maxCreateRevision !== 0 && createRevision > maxCreateRevision) return false
+  return minCreateRevision === 0 || createRevision >= minCreateRevision
+}
+
+/** Which of two hits is answered first; equal ones stay in the order of keys. */
+export function comparator({ sortOrder, sortTarget }: RangeRequest): (a: Hit, b: Hit) => number {
+  const compare = ascending(sortTarget)
+  return sortOrder === SortOrder.DESCEND ? (a, b) => compare(b, a) : compare
+}
+
+function ascending(target: number): (a: Hit, b: Hit) => number {
+  switch (target) {
+    case SortTarget.VERSION:
+      return (a, b) => a.version - b.version
+    case SortTarget.CREATE:
+      return (a, b) => a.createRevision - b.createRevision
+    case SortTarget.MOD:
+      return (a, b) => a.modRevision - b.modRevision
+    case SortTarget.VALUE:
+      return (a, b) => compareBytes(a.whole().value, b.whole().value)
+    default:
+      return (a, b) => (a.key < b.key ? -1 : Number(a.key > b.key))
+  }
+}
+
+/** keys_only drops the lease too, unless sorting by value: etcd 3.7 answers from its index. */
+export function rangeAnswer(hit: Hit, request: RangeRequest): AnsweredKey {
+  return request.keysOnly ? keyAnswer(hit, request) : hit.stored()
+}
+
+/** Bytes that it takes in the reply, the head of its field included. */
+export function answerBytes(hit: Hit, request: RangeRequest, keyBytes: number): number {
+  const bytes = request.keysOnly
+    ? keyValueBytes(keyAnswer(hit, request))
+    : hit.storedBytes(keyBytes)
+  return 1 + varintBytes(bytes) + bytes
+}
+
+function keyAnswer(hit: Hit, request: RangeRequest): KeyValue {
+  const lease = request.sortTarget === SortTarget.VALUE ? hit.head().lease : NO_LEASE
+  return { ...hit.head(), value: EMPTY_BYTES, lease }
+}

@@ -1,0 +1,117 @@
+import { SortedRuns } from '../../../base/index.ts'
+import type { RangeRequest } from '../../../proto/generated/messages.ts'
+import type { Hit } from '../key-index/hit.ts'
+import { KeyCount } from '../key-index/key-count.ts'
+import type { KeySpan } from '../key-index/key-tree.ts'
+import { storedBytes, type MeasuredRange } from './measured-range.ts'
+import { PassingReader } from '../history/page-reader.ts'
+import {
+  answerBytes,
+  comparator,
+  fetchLimit,
+  limitOf,
+  ordering,
+  rangeAnswer,
+  wantedOf,
+  type AnsweredKey,
+} from './range.ts'
+import { keySpan, readRevision, type View } from '../view.ts'
+import { visitHits } from '../key-index/visit-hits.ts'
+
+/** To tell the first so many from all others takes no longer than a step may. */
+const FIRST_KEYS_MAX = 1000
+
+/**
+ * A long range in an order of its own, or with filters. All keys must be looked at before the first
+ * is answered: each step sorts what it has found, and the answer is merged of those.
+ */
+export class SelectedRange implements MeasuredRange {
+  readonly headerRevision: number
+  readonly revision: number
+  bytes = 0
+  count = 0
+  more = false
+  readonly #view: View
+  readonly #pages: PassingReader
+  readonly #request: RangeRequest
+  readonly #limit: number
+  readonly #found: SortedRuns<Hit>
+  #rest: KeySpan | undefined
+  /** Keys that may still be looked at. */
+  #fetch: number
+  /** Of the keys behind those. */
+  #behind: KeyCount | undefined
+  /** What is answered, and how much of it has been. */
+  readonly #chosen: Hit[] = []
+  #answered = 0
+
+  /** Throws `futureRevision` or `compacted`. */
+  constructor(view: View, request: RangeRequest) {
+    this.#view = view
+    this.#pages = new PassingReader(view.pages)
+    this.#request = request
+    this.revision = readRevision(view, request.revision)
+    this.headerRevision = view.revision
+    view.counts.ranges += 1
+    this.#rest = keySpan(request.key, request.rangeEnd)
+    this.#fetch = fetchLimit(request)
+    this.#limit = limitOf(request)
+    // One more than wanted tells that there are more.
+    const wanted = this.#limit <= FIRST_KEYS_MAX ? this.#limit + 1 : Infinity
+    this.#found = new SortedRuns(comparator(request), wanted)
+  }
+
+  get left(): number {
+    return this.#chosen.length - this.#answered
+  }
+
+  measure(keysMax: number): boolean {
+    if (this.#rest !== undefined) {
+      this.#gather(this.#rest, keysMax)
+      return false
+    }
+    if (this.#behind !== undefined) {
+      if (!this.#behind.step(keysMax)) return false
+      this.count += this.#behind.count
+      this.#behind = undefined
+    }
+    for (let looked = 0; this.#chosen.length < this.#limit; looked++) {
+      if (looked === keysMax) return false
+      const hit = this.#found.take()
+      if (hit === undefined) return true
+      this.#chosen.push(hit)
+      this.bytes += answerBytes(hit, this.#request, hit.key.length)
+    }
+    this.more = !this.#found.empty
+    return true
+  }
+
+  next(kvs: AnsweredKey[], keysMax: number, bytesMax: number): number {
+    const last = this.#answered + keysMax
+    let bytes = 0
+    for (; this.#answered < last && bytes < bytesMax; this.#answered++) {
+      const hit = this.#chosen[this.#answered]
+      if (hit === undefined) break
+      const kv = rangeAnswer(hit, this.#request)
+      kvs.push(kv)
+      bytes += storedBytes(kv)
+    }
+    return bytes
+  }
+
+  #gather(rest: KeySpan, keysMax: number): void {
+    const search = { revision: this.revision, named: true, pages: this.#pages }
+    const found: Hit[] = []
+    const left = visitHits(this.#view, rest, search, keysMax, (hit) => {
+      found.push(hit)
+      return found.length < this.#fetch
+    })
+    this.count += found.length
+    this.#fetch -= found.length
+    this.#found.add(ordering(wantedOf(found, this.#request), this.#request))
+    this.#rest = undefined
+    if (left === undefined) return
+    if (this.#fetch > 0) this.#rest = left
+    else this.#behind = new KeyCount(this.#view, left, this.revision)
+  }
+}

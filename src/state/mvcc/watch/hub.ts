@@ -1,0 +1,337 @@
+import { assert } from '../../../base/index.ts'
+import type { Store } from '../store.ts'
+import { readHistory } from '../history/history.ts'
+import type { RevisionPin } from '../history/compaction.ts'
+import type { KeySpan } from '../key-index/key-tree.ts'
+import { PastReading } from './catch-up.ts'
+import { WatchIndex, type Interest } from './interest.ts'
+import { SharedPast, type ReadPast } from './shared-history.ts'
+import { WATCH_LIMITS, type WatchLimits } from './limits.ts'
+import { Watcher, type WatchBatch, type WatchOptions } from './watcher.ts'
+
+const ONE_REVISION = { revisionsMax: 1, bytesMax: Infinity }
+
+/** How the hub is driven. */
+export interface WatchHubOptions {
+  /** Called when there is work for `pump` after there was none. Must not call it there and then. */
+  readonly onWork: () => void
+  readonly limits?: Partial<WatchLimits>
+}
+
+/** A reading of the past for some watchers, which may take several turns. */
+interface CatchUp {
+  readonly reading: PastReading
+  readonly cohort: Map<Watcher, Interest>
+  readonly pin: RevisionPin
+}
+
+/** Figures for metrics. */
+export interface WatchHubStats {
+  readonly watchers: number
+  /** Those that are behind (etcd's slow watchers). */
+  readonly slowWatchers: number
+  /** Events handed to watchers since the start. */
+  readonly events: number
+}
+
+/**
+ * Tells watchers what was written: all of it from their start on, in order, each revision whole and
+ * once. Synced watchers hear of a revision as it is applied; the others catch up in `pump`, from
+ * history, at no cost to the first.
+ */
+export class WatchHub {
+  readonly #onWork: () => void
+  readonly #limits: WatchLimits
+  #store: Store
+  #revision: number
+  /** The synced watchers, and the same by what they watch. */
+  readonly #synced = new Set<Watcher>()
+  #index = new WatchIndex()
+  /** In the order of their turns. */
+  readonly #unsynced = new Set<Watcher>()
+  #catchUp: CatchUp | undefined
+  readonly #shared: SharedPast
+  #stalled = 0
+  #workAnnounced = false
+  /** Batches that may still go out while applying, before the next pump. */
+  #liveBatches: number
+  #events = 0
+
+  /** On a store that is restored; takes its listener. */
+  constructor(store: Store, options: WatchHubOptions) {
+    this.#onWork = options.onWork
+    this.#limits = { ...WATCH_LIMITS, ...options.limits }
+    this.#liveBatches = this.#limits.liveBatches
+    this.#shared = new SharedPast(this.#limits.sharedBytes)
+    this.#store = store
+    this.#revision = this.#follow(store)
+  }
+
+  /** The newest revision that synced watchers were told of, which is the store's. */
+  get revision(): number {
+    return this.#revision
+  }
+
+  get stats(): WatchHubStats {
+    const slowWatchers = this.#unsynced.size + this.#stalled
+    return { watchers: this.#synced.size + slowWatchers, slowWatchers, events: this.#events }
+  }
+
+  /** Starts a watch. Nothing is delivered before this returns. */
+  watch(options: WatchOptions): Watcher {
+    const { span, startRevision } = options
+    assert(span.to === undefined || span.from < span.to, 'a watched span is not empty')
+    assert(startRevision >= 0, 'a watch starts at a revision or at 0 for now')
+    // A start yet to come counts as synced, and hears of nothing before it (etcd).
+    const synced = startRevision === 0 || startRevision > this.revision
+    const next = startRevision === 0 ? this.revision + 1 : startRevision
+    const watcher = new Watcher(options, 'ended', next)
+    if (synced) this.#sync(watcher)
+    else this.#queue(watcher)
+    return watcher
+  }
+
+  /** Ends a watch: nothing is delivered from here on. Nothing happens when it has ended. */
+  cancel(watcher: Watcher): void {
+    this.#leave(watcher)
+    this.#shared.leave(watcher)
+    watcher.state = 'ended'
+  }
+
+  /** The watcher's sink is ready again: if it missed something meanwhile, it catches up. */
+  resume(watcher: Watcher): void {
+    if (watcher.state !== 'stalled') return
+    this.#leave(watcher)
+    this.#queue(watcher)
+  }
+
+  /** Whether the watcher has started and was told of everything up to `revision`. */
+  isCurrent(watcher: Watcher): boolean {
+    const told = watcher.state === 'synced' && watcher.next <= this.revision + 1
+    return told && watcher.startRevision <= this.revision
+  }
+
+  /**
+   * Keeps the events from `revision` on, with their previous values as far as those are still
+   * there: a compaction would else take them from a watcher whom it does not end.
+   */
+  pinFrom(revision: number): RevisionPin {
+    return this.#store.pin(Math.max(revision - 1, this.#store.keptRevision))
+  }
+
+  /**
+   * Works on watchers that are behind while `mayGoOn` says so, and a little in any case. Answers
+   * whether more waits: then call again soon, after other work had its turn.
+   */
+  pump(mayGoOn: () => boolean): boolean {
+    this.#liveBatches = this.#limits.liveBatches
+    let first = true
+    for (;;) {
+      const [watcher] = this.#unsynced
+      if (watcher === undefined) break
+      if (!first && !mayGoOn()) return true
+      first = false
+      // What is being read is pinned: a compaction meanwhile ends none of those who wait for it.
+      if (this.#catchUp === undefined && this.#settle(watcher)) continue
+      const past = this.#catchUp === undefined ? this.#shared.of(watcher) : undefined
+      if (past !== undefined) this.#tellPast(watcher, past)
+      else this.#readOn(watcher.next, mayGoOn)
+    }
+    this.#endCatchUp()
+    this.#workAnnounced = false
+    return false
+  }
+
+  /**
+   * Goes on with another store that holds the same history and more (a snapshot was installed).
+   * Watchers go on from their next revision: none sees anything twice, or misses it unless the new
+   * store has compacted it, which it is told (etcd #9775, #15271).
+   */
+  rebind(store: Store): void {
+    const reached = this.revision
+    const synced = [...this.#synced]
+    this.#endCatchUp()
+    this.#shared.clear()
+    this.#synced.clear()
+    this.#index = new WatchIndex()
+    this.#store = store
+    this.#revision = this.#follow(store)
+    for (const watcher of synced) {
+      watcher.next = Math.max(watcher.next, reached + 1)
+      if (watcher.next > this.revision) this.#sync(watcher)
+      else this.#queue(watcher)
+    }
+  }
+
+  #follow(store: Store): number {
+    store.listen((revision, span) => {
+      if (store === this.#store) this.#applied(revision, span)
+    })
+    return store.revision
+  }
+
+  #applied(revision: number, longSpan: KeySpan | undefined): void {
+    assert(revision === this.#revision + 1, 'revisions come without a gap')
+    this.#revision = revision
+    if (this.#synced.size === 0) return
+    if (longSpan !== undefined) return this.#leaveBehind(revision, longSpan)
+    const touched: Interest[] = []
+    const [written] = readHistory(this.#store, revision, ONE_REVISION).revisions
+    for (const event of written?.events ?? []) {
+      this.#index.visit(event.key, (interest) => {
+        if (interest.empty) touched.push(interest)
+        interest.push(event)
+      })
+    }
+    for (const interest of touched) {
+      this.#tell(interest, revision)
+      interest.clear()
+    }
+  }
+
+  /** Whom a very long revision may concern gets it from history, which is read in pieces. */
+  #leaveBehind(revision: number, span: KeySpan): void {
+    for (const watcher of [...this.#synced]) {
+      if (watcher.next > revision || !overlap(watcher.span, span)) continue
+      this.#leave(watcher)
+      watcher.next = revision
+      this.#queue(watcher)
+    }
+  }
+
+  /** Hands the revision just applied to all who wait for it. */
+  #tell(interest: Interest, revision: number): void {
+    for (const watcher of interest.watchers) {
+      if (watcher.next > revision) continue
+      const batch = interest.batch(revision, watcher.without, revision)
+      if (batch === undefined) continue
+      if (watcher.sink.ready && this.#liveBatches > 0) {
+        this.#liveBatches -= 1
+        watcher.next = revision + 1
+        this.#deliver(watcher, batch)
+      } else {
+        // It keeps its place only: the events are in history.
+        this.#leave(watcher)
+        watcher.next = revision
+        if (watcher.sink.ready) this.#queue(watcher)
+        else this.#stall(watcher)
+      }
+    }
+  }
+
+  /** Moves a watcher that needs no events, or can get none, to where it belongs. */
+  #settle(watcher: Watcher): boolean {
+    const { compactRevision } = this.#store
+    if (!watcher.sink.ready) {
+      this.#leave(watcher)
+      this.#stall(watcher)
+    } else if (watcher.next < compactRevision) {
+      this.cancel(watcher)
+      watcher.sink.compacted(compactRevision)
+    } else if (watcher.next > this.revision) {
+      this.#leave(watcher)
+      this.#sync(watcher)
+    } else {
+      return false
+    }
+    return true
+  }
+
+  /** One reading of history from `from` on, for all watchers whose next revision is close by. */
+  #begin(from: number): CatchUp {
+    const index = new WatchIndex()
+    const cohort = new Map(this.#cohort(from).map((watcher) => [watcher, index.add(watcher)]))
+    const reading = new PastReading(this.#store, index, from, this.#limits)
+    return { reading, cohort, pin: this.pinFrom(from) }
+  }
+
+  #endCatchUp(): void {
+    this.#catchUp?.pin.release()
+    this.#catchUp = undefined
+  }
+
+  /**
+   * Goes on with the reading under way, or with a new one from `from` on. All whom it is for are
+   * told before another begins, in as many turns as that takes: where reading uses a turn up, each
+   * reading would else serve one watcher, and the others would have it read again.
+   */
+  #readOn(from: number, mayGoOn: () => boolean): void {
+    const { cohort, reading } = (this.#catchUp ??= this.#begin(from))
+    if (!reading.step(mayGoOn)) return
+    const { bytes, isLong, next } = reading
+    const past = { bytes, cohort, next }
+    let told = false
+    for (const [watcher] of cohort) {
+      if (told && !mayGoOn()) return
+      if (watcher.state === 'ended' || watcher.next >= next) cohort.delete(watcher)
+      else if (watcher.state === 'unsynced' && watcher.sink.ready) {
+        told = true
+        this.#tellPast(watcher, past)
+      }
+    }
+    this.#endCatchUp()
+    if (isLong && cohort.size > 0) this.#shared.add(past)
+  }
+
+  #tellPast(watcher: Watcher, { cohort, next }: ReadPast): void {
+    const batch = cohort.get(watcher)?.batch(watcher.next, watcher.without, this.revision)
+    cohort.delete(watcher)
+    this.#shared.leave(watcher)
+    this.#leave(watcher)
+    watcher.next = next
+    if (next > this.revision) this.#sync(watcher)
+    else this.#queue(watcher)
+    if (batch !== undefined) this.#deliver(watcher, batch)
+  }
+
+  #cohort(from: number): readonly Watcher[] {
+    const cohort: Watcher[] = []
+    const end = from + this.#limits.batchRevisions
+    for (const watcher of this.#unsynced) {
+      if (watcher.next < from || watcher.next >= end || !watcher.sink.ready) continue
+      cohort.push(watcher)
+      if (cohort.length >= this.#limits.cohortWatchers) break
+    }
+    return cohort
+  }
+
+  #deliver(watcher: Watcher, batch: WatchBatch): void {
+    this.#events += batch.events.length
+    watcher.sink.deliver(batch)
+  }
+
+  #sync(watcher: Watcher): void {
+    watcher.state = 'synced'
+    this.#synced.add(watcher)
+    this.#index.add(watcher)
+  }
+
+  #queue(watcher: Watcher): void {
+    watcher.state = 'unsynced'
+    this.#unsynced.add(watcher)
+    if (this.#workAnnounced) return
+    this.#workAnnounced = true
+    this.#onWork()
+  }
+
+  #stall(watcher: Watcher): void {
+    watcher.state = 'stalled'
+    this.#stalled += 1
+  }
+
+  /** Takes a watcher out of the set of its state; the caller puts it elsewhere. */
+  #leave(watcher: Watcher): void {
+    if (watcher.state === 'synced') {
+      this.#synced.delete(watcher)
+      this.#index.delete(watcher)
+    } else if (watcher.state === 'unsynced') {
+      this.#unsynced.delete(watcher)
+    } else if (watcher.state === 'stalled') {
+      this.#stalled -= 1
+    }
+  }
+}
+
+function overlap(a: KeySpan, b: KeySpan): boolean {
+  return (b.to === undefined || a.from < b.to) && (a.to === undefined || b.from < a.to)
+}

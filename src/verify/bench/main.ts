@@ -1,0 +1,121 @@
+#!/usr/bin/env node
+import { closeSync, existsSync, openSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { Command, InvalidArgumentError } from 'commander'
+import { exitOnSignals } from '../../member/supervisor/index.ts'
+import { title, type BenchTimes } from './case.ts'
+import { CASES } from './cases.ts'
+import { chart } from './chart.ts'
+import { compare } from './compare.ts'
+import { etcd, keelson } from './contender.ts'
+import { judge } from './judge.ts'
+import { resultJson, showResult } from './report.ts'
+import { isInMemory } from './usage.ts'
+
+interface Flags {
+  readonly quick?: true
+  readonly only?: RegExp
+  readonly peerBin?: string
+  readonly json?: string
+  readonly chart?: string
+}
+
+const CLEAR_LINE = '\r\u001b[K'
+
+const EXIT_FAILED = 1
+const EXIT_USAGE = 2
+
+const QUICK: BenchTimes = { rounds: 1, warmMs: 700, measureMs: 1200 }
+const WHOLE: BenchTimes = { rounds: 3, warmMs: 3000, measureMs: 4000 }
+
+const flags: Flags = new Command('bench')
+  .description('Keelson and etcd, where there is one, under the same load on this machine.')
+  .option('--quick', 'shorter, once each, without the long ones: in under two minutes')
+  .option('--only <pattern>', 'only cases whose title has this regular expression', pattern)
+  .option('--peer-bin <path>', 'the etcd to compare with (default: the one on PATH, if any)')
+  .option('--json <file>', 'write all figures there too')
+  .option('--chart <file.svg>', 'draw there how many times better than etcd')
+  .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_USAGE))
+  .parse()
+  .opts()
+
+await main()
+
+async function main(): Promise<void> {
+  const cases = CASES.filter((one) => flags.only?.test(title(one)) ?? true)
+  const chosen = flags.quick === true ? cases.filter(({ quick }) => quick) : cases
+  if (chosen.length === 0) return refuse(titles())
+  if (chosen.length < cases.length) {
+    const count = `${cases.length - chosen.length} of ${cases.length} cases`
+    say(`--quick leaves out ${count}: starts, 100,000 keys and more, and what has no mark`)
+  }
+  if (isInMemory(tmpdir())) {
+    say(`${tmpdir()} is in memory, where a sync costs nothing: set TMPDIR to a place on a disk`)
+  }
+  const other = etcd(flags.peerBin ?? 'etcd')
+  if (other === undefined && flags.peerBin !== undefined) {
+    return refuse(`--peer-bin: there is no etcd at ${flags.peerBin}`)
+  }
+  const file = [flags.json, flags.chart].find((path) => path !== undefined && !isWritable(path))
+  if (file !== undefined) return refuse(`${file} cannot be written`)
+  if (other === undefined) {
+    const none = 'no etcd on PATH, and no --peer-bin'
+    if (flags.chart !== undefined) return refuse(`${none}: --chart has nothing to compare with`)
+    say(`${none}: Keelson alone`)
+  }
+  const contenders = [keelson(), ...(other === undefined ? [] : [other])]
+
+  exitOnSignals()
+  const begin = performance.now()
+  const times = flags.quick === true ? QUICK : WHOLE
+  const result = await compare(contenders, chosen, times, (text) => progress(text, begin))
+  if (process.stderr.isTTY) process.stderr.write(CLEAR_LINE)
+  process.stdout.write(`${showResult(contenders, result)}\n`)
+  if (flags.json !== undefined) writeFileSync(flags.json, resultJson(contenders, result))
+  if (flags.chart !== undefined) {
+    writeFileSync(flags.chart, chart(contenders, judge(contenders, result.comparisons)))
+  }
+  if (result.failed.length > 0) process.exitCode = EXIT_FAILED
+}
+
+/** One line that is written over on a terminal; elsewhere a line each. */
+function progress(text: string, begin: number): void {
+  const seconds = Math.round((performance.now() - begin) / 1000)
+  const line = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')} ${text}`
+  const { columns, isTTY } = process.stderr
+  process.stderr.write(isTTY ? `${CLEAR_LINE}${line.slice(0, columns - 1)}` : `${line}\n`)
+}
+
+function say(text: string): void {
+  process.stderr.write(`${text}\n`)
+}
+
+function refuse(why: string): void {
+  say(why)
+  process.exitCode = EXIT_USAGE
+}
+
+function titles(): string {
+  const head = `no case has ${flags.only?.source ?? 'a title'}; there are:`
+  return [head, ...CASES.map((one) => `  ${title(one)}`)].join('\n')
+}
+
+/** Asked before half an hour is spent; leaves nothing where nothing was. */
+function isWritable(path: string): boolean {
+  const isNew = !existsSync(path)
+  try {
+    closeSync(openSync(path, 'a'))
+    if (isNew) rmSync(path)
+    return true
+  } catch {
+    return false
+  }
+}
+
+function pattern(text: string): RegExp {
+  try {
+    return new RegExp(text, 'i')
+  } catch {
+    throw new InvalidArgumentError('a regular expression is needed')
+  }
+}

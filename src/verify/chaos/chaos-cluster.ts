@@ -1,0 +1,131 @@
+import { mkdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { assert, seededRandom, type Random } from '../../base/index.ts'
+import { connect, Credentials, type Client } from '../../client/index.ts'
+import { realClock } from '../../member/index.ts'
+import { http2Engine } from '../../rpc/http2/index.ts'
+import type { Channel } from '../../rpc/index.ts'
+import { LocalCluster, type LocalClusterOptions } from '../../member/supervisor/index.ts'
+import { MemberMachine } from './faults/member-machine.ts'
+import { ATTEMPT_TIMEOUT_MS, OPERATION_TIMEOUT_MS, START_TIMEOUT_MS } from '../workloads/limits.ts'
+import { PeerNetwork } from './faults/peer-network.ts'
+import { PASSWORD, ROOT } from '../workloads/permission-load.ts'
+
+/**
+ * Small ones, so that a member that was away for a second or two needs a snapshot. Not as flags: an
+ * old etcd ends over a flag that it does not know, but only warns of such a variable.
+ */
+const SNAPSHOTS = { ETCD_SNAPSHOT_COUNT: '200', ETCD_SNAPSHOT_CATCHUP_ENTRIES: '50' }
+/** The cheapest: every client logs in anew at each member that has started again. */
+const PASSWORDS = { ETCD_BCRYPT_COST: '4' }
+
+/** Member processes whose peer connections all go through proxies, and the ways to talk to them. */
+export class ChaosCluster {
+  readonly processes: LocalCluster
+  readonly network: PeerNetwork
+  /** What each member stands on, in their order. */
+  readonly machines: readonly MemberMachine[]
+  /** Auth comes and goes, so all clients log in. */
+  readonly auth: boolean
+  readonly #channels: readonly Channel[]
+  readonly #clients: Client[] = []
+  readonly #letLive: () => void
+
+  private constructor(
+    processes: LocalCluster,
+    network: PeerNetwork,
+    machines: readonly MemberMachine[],
+    auth: boolean,
+  ) {
+    this.auth = auth
+    this.processes = processes
+    this.network = network
+    this.machines = machines
+    this.#channels = processes.members.map(({ spec }) => http2Engine.connect(spec.client))
+    this.#letLive = processes.endWithUs()
+  }
+
+  /**
+   * Starts a new cluster with all it keeps in `dir`; resolves when every member serves. With
+   * `program` it is one of that etcd, whose members talk past the proxies.
+   */
+  static async start(
+    dir: string,
+    options: Pick<LocalClusterOptions, 'members' | 'ownGroup' | 'program'>,
+    auth: boolean,
+  ): Promise<ChaosCluster> {
+    const { members } = options
+    const network = await PeerNetwork.open(members)
+    await mkdir(dir, { recursive: true })
+    const machines = await Promise.all(
+      Array.from({ length: members }, (_, at) => MemberMachine.open(join(dir, `m${at + 1}.clock`))),
+    )
+    const processes = await LocalCluster.open(dir, {
+      ...options,
+      environment: (at, peers) => ({
+        ...SNAPSHOTS,
+        ...PASSWORDS,
+        ...network.environment(at, peers),
+        ...machines[at]?.environment,
+      }),
+    })
+    const cluster = new ChaosCluster(processes, network, machines, auth)
+    try {
+      await processes.start(START_TIMEOUT_MS)
+      return cluster
+    } catch (error) {
+      await cluster.close()
+      throw error
+    }
+  }
+
+  /** Where each member serves clients. */
+  get urls(): readonly string[] {
+    return this.processes.members.map(({ spec }) => spec.client)
+  }
+
+  /** One of {@link urls}. */
+  anyUrl(random: Random): string {
+    return this.urls[random.below(this.urls.length)] ?? ''
+  }
+
+  /** A client with connections of its own. */
+  client(seed: number, endpoints = this.urls, user: string = ROOT.user): Client {
+    const client = connect({
+      login: this.auth ? { user, password: PASSWORD } : undefined,
+      endpoints,
+      openChannel: (url) => http2Engine.connect(url),
+      clock: realClock,
+      random: seededRandom(seed),
+      attemptTimeoutMs: ATTEMPT_TIMEOUT_MS,
+    })
+    this.#clients.push(client)
+    return client
+  }
+
+  /** The one connection to a member that is kept for looking at it alone, as root. */
+  async channel(at: number, loginMs = OPERATION_TIMEOUT_MS): Promise<Channel> {
+    const channel = this.#channels[at]
+    assert(channel !== undefined, 'every member has a channel')
+    const root = this.auth ? new Credentials(ROOT) : undefined
+    return lent(channel, (await root?.metadata(channel, { deadlineMs: loginMs })) ?? new Map())
+  }
+
+  /** Ends everything; what is on the disk stays. */
+  async close(): Promise<void> {
+    for (const client of this.#clients) client.close()
+    for (const channel of this.#channels) channel.close()
+    await Promise.all(this.processes.members.map((member) => member.kill()))
+    await this.network.close()
+    this.#letLive()
+  }
+}
+
+/** The same channel with `metadata` on each call; who closes it leaves the connection open. */
+function lent(channel: Channel, metadata: ReadonlyMap<string, string>): Channel {
+  return {
+    unary: (method, request, options) => channel.unary(method, request, { ...options, metadata }),
+    stream: (method, options) => channel.stream(method, { ...options, metadata }),
+    close: () => undefined,
+  }
+}

@@ -1,0 +1,83 @@
+import { writeSync } from 'node:fs'
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import { text } from 'node:stream/consumers'
+import { errorText } from '../../../base/index.ts'
+import { CrashPoints, PointError, type CrashPoint } from './crash-points.ts'
+
+const STDERR = 2
+
+/** Where crash points are asked for, and what shall happen from the start on. */
+export interface PointsWish {
+  /** `host:port` */
+  readonly address: string | undefined
+  /** `name=payload;name=payload` */
+  readonly points: string
+}
+
+/** Serves the protocol of gofail: harnesses of etcd set and clear points by it. */
+export async function openCrashPoints({
+  address,
+  points: wished,
+}: PointsWish): Promise<CrashPoints> {
+  const points = new CrashPoints(die)
+  for (const pair of wished.split(';').filter((each) => each.trim() !== '')) {
+    const [name = '', ...payload] = pair.split('=')
+    points.set(name.trim(), payload.join('='))
+  }
+  if (address !== undefined) await listen(address, points)
+  return points
+}
+
+/** As a power cut: nothing is closed, written out or answered. */
+function die(point: CrashPoint): void {
+  writeSync(STDERR, `panic: failpoint ${point}\n`)
+  process.kill(process.pid, 'SIGKILL')
+}
+
+function listen(address: string, points: CrashPoints): Promise<void> {
+  const [, host, port] = /^(.*):(\d+)$/.exec(address) ?? []
+  const server = createServer((request, response) => void answer(points, request, response))
+  return new Promise((resolve, reject) => {
+    server.once('error', reject)
+    server.listen(Number(port), host, () => resolve())
+    // It keeps no process that has nothing else to do.
+    server.unref()
+  })
+}
+
+async function answer(
+  points: CrashPoints,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const name = (request.url ?? '/').slice(1)
+  const said = await text(request)
+  // What kills the process must not do so before the answer is on its way.
+  const after = (act: () => void): void => void response.writeHead(204).end(act)
+  try {
+    switch (request.method) {
+      case 'GET':
+        return void response.end(shown(points, name))
+      case 'PUT':
+        new CrashPoints(() => {}).set(name, said)
+        return after(() => points.set(name, said))
+      case 'DELETE':
+        points.clear(name)
+        return after(() => {})
+      default:
+        return void response.writeHead(405, { allow: 'GET, PUT, DELETE' }).end()
+    }
+  } catch (error) {
+    const isGone = error instanceof PointError && request.method === 'GET'
+    response.writeHead(isGone ? 404 : 400).end(`${errorText(error)}\n`)
+  }
+}
+
+/** All, a line each, or the payload of one. */
+function shown(points: CrashPoints, name: string): string {
+  const all = [...points.list].toSorted(([a], [b]) => (a < b ? -1 : 1))
+  if (name === '') return all.map(([each, payload]) => `${each}=${payload}\n`).join('')
+  const found = all.find(([each]) => each === name)
+  if (found === undefined) throw new PointError('unknownPoint', `there is no point ${name}`)
+  return `${found[1]}\n`
+}

@@ -1,0 +1,49 @@
+import type { WatchRequest } from '../../../proto/index.ts'
+import type { ServiceTable } from '../../../rpc/index.ts'
+import type { CrashPoint, CrashPoints } from './crash-points.ts'
+import { inTurn } from './disk-and-network.ts'
+
+/** The same services, with points around what watches ask for and are sent. */
+export function pointedWatches(services: ServiceTable, points: CrashPoints): ServiceTable {
+  const { Watch } = services['etcdserverpb.Watch'] ?? {}
+  if (Watch === undefined) return services
+  return {
+    ...services,
+    'etcdserverpb.Watch': {
+      Watch: (requests, replies, call) => {
+        const send = inTurn((reply: () => boolean) => reply())
+        const sent = (reply: () => boolean): boolean =>
+          send(reply, points.reach('beforeSendWatchResponse')) ?? true
+        const pointed = {
+          send: (reply: Parameters<typeof replies.send>[0]) => sent(() => replies.send(reply)),
+          sendEncoded: (reply: Uint8Array) => sent(() => replies.sendEncoded(reply)),
+          drained: async () => {
+            await replies.drained()
+            await points.reach('beforeMoveVictims')
+          },
+          get queuedBytes() {
+            return replies.queuedBytes
+          },
+        }
+        return Watch(pointedRequests(requests, points), pointed, call)
+      },
+    },
+  }
+}
+
+async function* pointedRequests(
+  requests: AsyncIterable<WatchRequest>,
+  points: CrashPoints,
+): AsyncGenerator<WatchRequest, void, void> {
+  for await (const request of requests) {
+    const point = pointOf(request)
+    if (point !== undefined) await points.reach(point)
+    yield request
+  }
+}
+
+/** Who starts in the past is synced; who asks how far it is gets an answer if it is. */
+function pointOf({ createRequest, progressRequest }: WatchRequest): CrashPoint | undefined {
+  if (progressRequest !== undefined) return 'beforeProgressIfSync'
+  return (createRequest?.startRevision ?? 0) > 0 ? 'beforeSyncWatchers' : undefined
+}

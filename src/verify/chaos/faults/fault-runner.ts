@@ -1,0 +1,331 @@
+import { setTimeout as wait } from 'node:timers/promises'
+import type { Client } from '../../../client/index.ts'
+import type { LocalCluster, MemberProcess, Release } from '../../../member/supervisor/index.ts'
+import type { ChaosCluster } from '../chaos-cluster.ts'
+import {
+  CLOCK_MS_MAX,
+  LOOK_INTERVAL_MS,
+  OPERATION_TIMEOUT_MS,
+  READY_PATIENCE_MS,
+  SLOW_DISK_MS_MAX,
+  SLOW_MS_MAX,
+  STOP_GRACE_MS,
+} from '../../workloads/limits.ts'
+import { leaderOf, lookAtMembers } from '../member-status.ts'
+import type { MemberMachine } from './member-machine.ts'
+import type { PeerNetwork } from './peer-network.ts'
+import type { FaultKind, FaultStep, Lane } from './schedule.ts'
+
+/** What happened when, for a person who reads a failure. Times are as in the history. */
+export interface Note {
+  readonly atMs: number
+  readonly what: string
+}
+
+/** A fault that hit someone. `members` are those it was meant for, nobody when it hit them all. */
+export interface FaultHit {
+  readonly kind: FaultKind
+  readonly members: readonly string[]
+  /** How strong it was, or where it hit. */
+  readonly detail?: string
+  readonly fromMs: number
+  /** When it began to be undone; undefined when it never was. */
+  readonly toMs: number | undefined
+}
+
+/** Where a process may crash: what it passes all the time. */
+const CRASHES = ['raftBeforeSave', 'raftAfterSave', 'beforeCommit', 'afterCommit'] as const
+
+/** Carries out a schedule on a running cluster and undoes all of it at the end. */
+export class FaultRunner {
+  readonly notes: Note[] = []
+  readonly hits: FaultHit[] = []
+  /** Members that ended though nobody ended them. */
+  readonly deaths: string[] = []
+  readonly #cluster: LocalCluster
+  readonly #network: PeerNetwork
+  readonly #machines: readonly MemberMachine[]
+  /** What members run as, and what they are replaced by in the next upgrade. */
+  #releases: readonly [Release, Release]
+  readonly #client: Client
+  readonly #zero: number
+  /** Stopped by us, or not yet started again. */
+  readonly #down = new Set<MemberProcess>()
+
+  /**
+   * `zero` is the time of `performance.now()` that notes count from; an upgrade makes members the
+   * `other` release, and the next one undoes it.
+   */
+  constructor(
+    cluster: Pick<ChaosCluster, 'machines' | 'network' | 'processes'>,
+    other: Release,
+    client: Client,
+    zero: number,
+  ) {
+    this.#cluster = cluster.processes
+    this.#network = cluster.network
+    this.#machines = cluster.machines
+    this.#releases = [{}, other]
+    this.#client = client
+    this.#zero = zero
+  }
+
+  /** Resolves when all steps are done and undone, or soon after `stop` aborts or a member dies. */
+  async run(lanes: readonly Lane[], stop: AbortController): Promise<void> {
+    const running = lanes.map((lane) => this.#runLane(lane, stop.signal))
+    await Promise.all([...running, this.#watchForDeaths(stop)])
+  }
+
+  /** Undoes whatever is still done. */
+  async heal(): Promise<void> {
+    this.#network.heal()
+    await Promise.all(this.#machines.map((machine) => machine.mend()))
+    for (const member of this.#cluster.members) if (member.paused) member.resume()
+    await Promise.all(
+      this.#cluster.members.map(async (member) => {
+        if (member.pid === undefined) await this.#start(member)
+      }),
+    )
+    this.note('all healed')
+  }
+
+  async #runLane(lane: Lane, signal: AbortSignal): Promise<void> {
+    for (const step of lane) {
+      await pause(step.calmMs, signal)
+      if (signal.aborted) return
+      const undo = await this.#apply(step, signal)
+      if (undo === undefined) continue
+      await pause(step.lastsMs, signal)
+      await undo()
+    }
+  }
+
+  /** Does it and answers how to undo it; undefined when there is nobody to do it to. */
+  async #apply(step: FaultStep, signal: AbortSignal): Promise<(() => Promise<void>) | undefined> {
+    const { kind } = step
+    switch (kind) {
+      case 'killAll':
+        return this.#end(this.#running(), (member) => member.kill(), kind)
+      case 'killLeader':
+      case 'killFollower':
+        return this.#end(await this.#choose(step), (member) => member.kill(), kind)
+      case 'restartLeader':
+      case 'restartFollower':
+        return this.#end(await this.#choose(step), (member) => member.stop(STOP_GRACE_MS), kind)
+      case 'rollingRestart':
+        return this.#roll(kind, signal)
+      case 'rollingUpgrade': {
+        const [now, next] = this.#releases
+        this.#releases = [next, now]
+        return this.#roll(kind, signal)
+      }
+      case 'pauseLeader':
+      case 'pauseFollower':
+        return this.#pause(await this.#choose(step), kind)
+      case 'slowNetwork':
+        this.#network.delay(1 + Math.floor(step.pick * SLOW_MS_MAX))
+        return this.#healLater(kind, [])
+      case 'dropConnections':
+        this.#network.dropConnections()
+        return this.#healLater(kind, [])
+      case 'isolateLeader':
+      case 'isolateFollower':
+      case 'muteLeader':
+      case 'muteFollower':
+      case 'deafenLeader':
+      case 'deafenFollower':
+      case 'splitPair':
+        return this.#cut(await this.#choose(step), step, kind)
+      case 'slowDisk':
+      case 'hangDiskLeader':
+      case 'hangDiskFollower':
+      case 'failDiskLeader':
+      case 'failDiskFollower':
+      case 'crashLeader':
+      case 'crashFollower':
+      case 'shiftClock':
+        return this.#harm(await this.#choose(step), step)
+    }
+  }
+
+  async #end(
+    victims: readonly MemberProcess[],
+    act: (member: MemberProcess) => Promise<void>,
+    kind: FaultKind,
+  ): Promise<(() => Promise<void>) | undefined> {
+    if (victims.length === 0) return undefined
+    const ended = this.#hit(kind, victims)
+    for (const member of victims) this.#down.add(member)
+    await Promise.all(victims.map(act))
+    return async () => {
+      ended()
+      await Promise.all(victims.map((member) => this.#start(member)))
+    }
+  }
+
+  /** Each has had its time to serve again before the next one ends; nothing is left to undo. */
+  async #roll(kind: FaultKind, signal: AbortSignal): Promise<(() => Promise<void>) | undefined> {
+    const victims = this.#running()
+    if (victims.length === 0) return undefined
+    const ended = this.#hit(kind, victims)
+    for (const member of victims) {
+      if (signal.aborted) break
+      // Another fault has ended it meanwhile, and starts it again.
+      if (this.#down.has(member)) continue
+      this.#down.add(member)
+      await member.stop(STOP_GRACE_MS)
+      await this.#start(member)
+    }
+    ended()
+    return () => Promise.resolve()
+  }
+
+  #pause(victims: readonly MemberProcess[], kind: FaultKind): (() => Promise<void>) | undefined {
+    const [victim] = victims
+    if (victim === undefined) return undefined
+    const ended = this.#hit(kind, victims)
+    victim.pause()
+    return async () => {
+      ended()
+      victim.resume()
+    }
+  }
+
+  #cut(
+    victims: readonly MemberProcess[],
+    { pick }: FaultStep,
+    kind: Exclude<FaultKind, 'killAll'>,
+  ): (() => Promise<void>) | undefined {
+    const [victim] = victims
+    if (victim === undefined) return undefined
+    const at = this.#cluster.members.indexOf(victim)
+    const others = [...this.#cluster.members.keys()].filter((other) => other !== at)
+    const one = others[Math.floor(pick * 997) % others.length]
+    const cutOff = kind === 'splitPair' ? others.filter((other) => other === one) : others
+    for (const other of cutOff) {
+      if (!kind.startsWith('deafen')) this.#network.hold(at, other)
+      if (!kind.startsWith('mute')) this.#network.hold(other, at)
+    }
+    const pair = kind === 'splitPair' ? cutOff.flatMap((other) => this.#member(other)) : []
+    return this.#healLater(kind, [victim, ...pair])
+  }
+
+  async #harm(
+    [victim]: readonly MemberProcess[],
+    { kind, lastsMs, pick }: FaultStep,
+  ): Promise<(() => Promise<void>) | undefined> {
+    if (victim === undefined) return undefined
+    const machine = this.#machines[this.#cluster.members.indexOf(victim)]
+    if (machine === undefined) return undefined
+    const slowMs = 1 + Math.floor(pick * SLOW_DISK_MS_MAX)
+    const offsetMs = Math.round((2 * pick - 1) * CLOCK_MS_MAX)
+    const sends = kind === 'crashLeader' ? 'raftBeforeLeaderSend' : 'raftBeforeFollowerSend'
+    const point = CRASHES[Math.floor(pick * 997) % (CRASHES.length + 1)] ?? sends
+    const ends = kind.startsWith('failDisk') || kind.startsWith('crash')
+    const detail = kind.startsWith('crash') ? `at ${point}` : ''
+    const ended = this.#hit(kind, [victim], kind === 'shiftClock' ? minutes(offsetMs) : detail)
+    // It ends by this, and is not to be missed.
+    if (ends) this.#down.add(victim)
+    if (kind === 'shiftClock') await machine.shiftClock(offsetMs)
+    else if (kind === 'slowDisk') await machine.at('raftBeforeSave', `sleep(${slowMs})`)
+    else if (kind.startsWith('hangDisk')) await machine.at('raftBeforeSave', `1*sleep(${lastsMs})`)
+    else if (kind.startsWith('failDisk')) await machine.at('raftBeforeSave', 'return')
+    else await machine.at(point, 'panic')
+    return async () => {
+      ended()
+      await machine.mend()
+      if (!ends) return
+      if (victim.pid !== undefined) this.note(`${victim.spec.name} did not end by ${kind}`)
+      // It may have met the fault a moment ago, and still be about to end by it.
+      await victim.kill()
+      await this.#start(victim)
+    }
+  }
+
+  #healLater(kind: FaultKind, victims: readonly MemberProcess[]): () => Promise<void> {
+    const ended = this.#hit(kind, victims)
+    return async () => {
+      ended()
+      this.#network.heal()
+    }
+  }
+
+  /** Whom a step hits: nobody when it asks for a leader and there is none, or nobody runs. */
+  async #choose({ kind, pick }: FaultStep): Promise<readonly MemberProcess[]> {
+    // Time enough for a login: a leader that is overlooked is spared its fault.
+    const statuses = await lookAtMembers(this.#cluster, this.#client, OPERATION_TIMEOUT_MS)
+    const leader = leaderOf(statuses)
+    const running = this.#running()
+    // One that another fault is about to end does not count.
+    if (kind.endsWith('Leader')) {
+      return running.filter((member) => member === this.#cluster.members[leader ?? -1])
+    }
+    const wanted = kind.endsWith('Follower')
+      ? running.filter((member) => member !== this.#cluster.members[leader ?? -1])
+      : running
+    const victim = wanted[Math.floor(pick * wanted.length)]
+    return victim === undefined ? [] : [victim]
+  }
+
+  #running(): readonly MemberProcess[] {
+    return this.#cluster.members.filter((member) => !this.#down.has(member) && !member.paused)
+  }
+
+  #member(at: number): readonly MemberProcess[] {
+    return this.#cluster.members.slice(at, at + 1)
+  }
+
+  /** Starts a member and gives it some time to serve: it cannot while its peers are cut off. */
+  async #start(member: MemberProcess): Promise<void> {
+    member.launch(this.#releases[0])
+    this.#down.delete(member)
+    await member.ready(READY_PATIENCE_MS).catch(() => undefined)
+  }
+
+  async #watchForDeaths(stop: AbortController): Promise<void> {
+    const { signal } = stop
+    while (!signal.aborted) {
+      this.lookForDeaths()
+      if (this.deaths.length > 0) stop.abort()
+      await pause(LOOK_INTERVAL_MS, signal)
+    }
+  }
+
+  /** Notes each member that has ended by itself. */
+  lookForDeaths(): void {
+    for (const member of this.#cluster.members) {
+      if (member.pid !== undefined || this.#down.has(member)) continue
+      this.#down.add(member)
+      this.deaths.push(`${member.spec.name} ended by itself (log: ${member.spec.logFile})`)
+      this.note(`${member.spec.name} ended by itself`)
+    }
+  }
+
+  /** Adds a line to the notes. */
+  note(what: string): void {
+    this.notes.push({ atMs: this.#now(), what })
+  }
+
+  /** Keeps a fault that begins; answers how to tell that it ends. */
+  #hit(kind: FaultKind, victims: readonly MemberProcess[], detail = ''): () => void {
+    const members = victims.map(({ spec }) => spec.name)
+    const hit = { kind, members, detail, fromMs: this.#now(), toMs: undefined }
+    const at = this.hits.push(hit) - 1
+    return () => {
+      this.hits[at] = { ...hit, toMs: this.#now() }
+    }
+  }
+
+  #now(): number {
+    return performance.now() - this.#zero
+  }
+}
+
+/** Ends early when `signal` aborts. */
+async function pause(milliseconds: number, signal: AbortSignal): Promise<void> {
+  await wait(milliseconds, undefined, { signal }).catch(() => undefined)
+}
+
+function minutes(ms: number): string {
+  return `by ${Math.round(ms / 60_000)} min`
+}

@@ -1,0 +1,235 @@
+import { mkdir, open, readdir, rm, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import {
+  crc32c,
+  errorText,
+  latin1ToBytes,
+  seededRandom,
+  SILENT_LOG,
+  sleep,
+  type Log,
+  type Random,
+} from '../../../base/index.ts'
+import { realClock } from '../../../member/index.ts'
+import { freePorts } from '../../../member/supervisor/index.ts'
+import { DiskMember } from './disk-member.ts'
+import type { Measurement } from './measurement.ts'
+
+const BLOCK_BYTES = 4096
+const NAMES = ['m1', 'm2', 'm3']
+const VALUE_BYTES = 1000
+/** A member that is not like the others by then has not been mended. */
+const MEND_MS = 20_000
+const LOOK_MS = 10
+const FOREVER = new AbortController().signal
+
+/** What happens to a block: a bit flips in its middle, or it reads as zeros. */
+const HARMS = ['flip', 'zero'] as const
+
+interface Place {
+  readonly file: string
+  readonly block: number
+  readonly harm: (typeof HARMS)[number]
+}
+
+export interface BlockDamageOptions {
+  /** An empty folder, for the members' data. */
+  readonly folder: string
+  readonly puts: number
+  /** Infinite: until every block was damaged in every way. */
+  readonly tries: number
+  /** Which blocks: all, or those of one share of so many alike. */
+  readonly part: Part
+  /** Clusters that work at it side by side, since each waits most of its time. */
+  readonly lanes: number
+  /** Draws the blocks. */
+  readonly seed: number
+  /** Of the members that are damaged. */
+  readonly log?: Log
+}
+
+/** One of `of` shares, from 1 on; together they are the whole. */
+export interface Part {
+  readonly at: number
+  readonly of: number
+}
+
+/** What became of the damage so far. */
+interface Found {
+  /** Each block by the kind of its file, and how it was harmed. */
+  readonly tried: Set<string>
+  readonly counts: Map<string, { tried: number; renewed: number }>
+  readonly failures: string[]
+}
+
+/**
+ * Damages one block after the other of one member's directory, while the member is down, and has
+ * it start again: it must come to hold what the others hold, without anybody's help. The next block
+ * is one of what it has then, as on a disk that gets worse and worse.
+ */
+export async function damageBlocks(options: BlockDamageOptions): Promise<Measurement> {
+  const { lanes, seed } = options
+  const found: Found = { tried: new Set(), counts: new Map(), failures: [] }
+  await Promise.all(Array.from({ length: lanes }, (_, lane) => runLane(options, lane, found)))
+  const { counts, failures } = found
+  return {
+    name: `one block after the other of a member's disk (seed ${seed})`,
+    columns: ['file', 'damaged', 'by a new state', 'not mended'],
+    rows: [
+      ...Array.from(counts, ([kind, { renewed, tried }]) => [kind, tried, renewed, '']),
+      ...failures.map((failure) => ['', '', '', failure]),
+    ],
+    passed: failures.length === 0 && counts.size > 0,
+  }
+}
+
+async function runLane(options: BlockDamageOptions, lane: number, found: Found): Promise<void> {
+  const { folder, log = SILENT_LOG, part, puts, seed, tries } = options
+  const random = seededRandom(seed + lane)
+  const ports = await freePorts(NAMES.length)
+  const urls = new Map(NAMES.map((name, at) => [name, `http://127.0.0.1:${ports[at]}`]))
+  const members = NAMES.map((name) => {
+    const place = join(folder, String(lane), name)
+    return new DiskMember(name, place, urls, name === 'm2' ? log : SILENT_LOG)
+  })
+  const [first, victim] = members as [DiskMember, DiskMember]
+  try {
+    await Promise.all(members.map((member) => member.start()))
+    await fill(first, puts)
+    await alike(first, victim)
+    while (found.tried.size < tries) {
+      await victim.stop()
+      const places = await placesIn(victim.folder)
+      const own = places.filter((place) => !found.tried.has(nameOf(place)) && isIn(part, place))
+      const place = draw(own, random)
+      if (place === undefined) return
+      found.tried.add(nameOf(place))
+      await damage(victim.folder, place)
+      // The next damage would not meet a whole member any more.
+      if (!(await isMended(first, victim, place, found))) return
+      // Something for the log and the state to lose next.
+      await fill(first, 10)
+    }
+  } finally {
+    await Promise.all(members.map((member) => member.stop().catch(() => {})))
+  }
+}
+
+/** Starts the damaged member, and notes what becomes of it. */
+async function isMended(
+  first: DiskMember,
+  victim: DiskMember,
+  place: Place,
+  { counts, failures }: Found,
+): Promise<boolean> {
+  const kind = kindOf(place.file)
+  const count = counts.get(kind) ?? { tried: 0, renewed: 0 }
+  counts.set(kind, count)
+  count.tried += 1
+  const states = await readdir(victim.folder)
+  try {
+    await victim.start()
+    await alike(first, victim)
+  } catch (error) {
+    failures.push(`${nameOf(place)}: ${errorText(error)}`)
+    return false
+  }
+  const now = await readdir(victim.folder)
+  const isNew = (name: string): boolean => name.startsWith('state-') && !states.includes(name)
+  if (now.some(isNew)) count.renewed += 1
+  return true
+}
+
+async function fill({ member }: DiskMember, puts: number): Promise<void> {
+  const value = new Uint8Array(VALUE_BYTES)
+  for (let done = 0; done < puts; done += 50) {
+    const batch = Array.from({ length: 50 }, async (_, at) => {
+      const key = latin1ToBytes(`key ${(done + at) % 700}`)
+      // Whether a put comes through while leadership moves is not what is looked at here.
+      await member
+        .propose({ put: { key, value: value.fill(done) } }, FOREVER)
+        .then(undefined, () => {})
+    })
+    await Promise.all(batch)
+  }
+}
+
+/** Resolves once both have the same history, of the same length. */
+async function alike(one: DiskMember, other: DiskMember): Promise<void> {
+  const end = realClock.now() + MEND_MS
+  for (;;) {
+    try {
+      const { revision } = one.member.store
+      await other.member.linearizable()
+      const [own, theirs] = await Promise.all(
+        [one, other].map(({ member }) => member.upkeep.hashHistory(revision, { aborted: false })),
+      )
+      if (own?.hash === theirs?.hash && other.member.store.revision === revision) return
+      throw new Error('its history differs')
+    } catch (error) {
+      if (realClock.now() > end) throw error
+    }
+    await sleep(realClock, LOOK_MS)
+  }
+}
+
+async function placesIn(folder: string): Promise<readonly Place[]> {
+  const places: Place[] = []
+  for (const file of await readdir(folder, { recursive: true })) {
+    const found = await stat(join(folder, file))
+    if (!found.isFile()) continue
+    for (let block = 0; block * BLOCK_BYTES < found.size; block++) {
+      for (const harm of HARMS) places.push({ file, block, harm })
+    }
+  }
+  return places
+}
+
+function isIn({ at, of }: Part, place: Place): boolean {
+  return crc32c(latin1ToBytes(nameOf(place))) % of === at - 1
+}
+
+/** One of them, of any file alike, so that the small ones have their turn soon. */
+function draw(left: readonly Place[], random: Random): Place | undefined {
+  const kinds = [...new Set(left.map(({ file }) => kindOf(file)))]
+  const kind = kinds[random.below(Math.max(kinds.length, 1))]
+  const own = left.filter(({ file }) => kindOf(file) === kind)
+  return own[random.below(Math.max(own.length, 1))]
+}
+
+/** Files that LevelDB numbers are of one kind. */
+function kindOf(file: string): string {
+  return file.replace(/\d{6}/, 'N').replace(/^state-\d+/, 'state')
+}
+
+function nameOf({ block, file, harm }: Place): string {
+  return `${harm} block ${block} of ${kindOf(file)}`
+}
+
+async function damage(folder: string, { file, block, harm }: Place): Promise<void> {
+  const opened = await open(join(folder, file), 'r+')
+  try {
+    const bytes = new Uint8Array(BLOCK_BYTES)
+    const { bytesRead } = await opened.read(bytes, 0, BLOCK_BYTES, block * BLOCK_BYTES)
+    const middle = bytesRead >> 1
+    if (harm === 'zero') bytes.fill(0)
+    else bytes[middle] = (bytes[middle] ?? 0) ^ 0x10
+    await opened.write(bytes, 0, bytesRead, block * BLOCK_BYTES)
+  } finally {
+    await opened.close()
+  }
+}
+
+/** The same in a folder of its own, for a person who asks. */
+export async function measureDamage(
+  tries: number,
+  part: Part,
+  folder: string,
+): Promise<Measurement> {
+  await mkdir(folder, { recursive: true })
+  try {
+    return await damageBlocks({ folder, puts: 1500, tries, part, lanes: 4, seed: 1 })
+  } finally {
+    await rm(folder, { recursive: true, force: true })
+  }
+}

@@ -1,0 +1,76 @@
+import { SILENT_LOG, type Log } from '../../../base/index.ts'
+import {
+  createLevelDisk,
+  isMendable,
+  MEMBER_DEFAULTS,
+  realClock,
+  realRandom,
+  sha1,
+  startMember,
+  type MemberOptions,
+  type RunningMember,
+} from '../../../member/index.ts'
+import { http2Engine } from '../../../rpc/http2/index.ts'
+import { grpcNetwork } from '../../../raft/transport/index.ts'
+
+/** Small enough that logs are truncated, and followers sent states, within a few thousand puts. */
+const SETTINGS = {
+  heartbeatMs: 20,
+  electionMs: 200,
+  snapshotCount: 500,
+  snapshotCatchupEntries: 50,
+}
+
+/** A member without clients on a real disk, in this process: it starts in a tenth of a second. */
+export class DiskMember {
+  readonly folder: string
+  readonly #options: MemberOptions
+  readonly #log: Log
+  #running: RunningMember | undefined
+  #failure: Error | undefined
+
+  /** `urls` are those of all founding members, by their names. */
+  constructor(name: string, folder: string, urls: ReadonlyMap<string, string>, log = SILENT_LOG) {
+    const own = [urls.get(name) ?? '']
+    this.folder = folder
+    this.#log = log
+    this.#options = {
+      ...{ ...MEMBER_DEFAULTS, ...SETTINGS, name, clusterVersion: '3.7.0' },
+      initialCluster: Array.from(urls, ([each, url]) => `${each}=${url}`).join(','),
+      ...{ listenPeerUrls: own, initialAdvertisePeerUrls: own, advertiseClientUrls: own },
+    }
+  }
+
+  /** The member as it runs; throws what it has ended with. */
+  get member(): RunningMember {
+    if (this.#failure !== undefined) throw this.#failure
+    if (this.#running === undefined) throw new Error('the member does not run')
+    return this.#running
+  }
+
+  /** Starts it; where its disk fails it later, it begins anew as a process would. */
+  async start(): Promise<void> {
+    this.#failure = undefined
+    const world = {
+      ...{ clock: realClock, random: realRandom(), sha1, log: this.#log },
+      disk: createLevelDisk(this.folder, this.#log),
+      network: grpcNetwork(http2Engine, realClock),
+    }
+    const running = await startMember(world, this.#options, (error) => {
+      this.#failure = error
+      if (isMendable(error))
+        void running.stop().then(
+          () => this.start(),
+          () => this.start(),
+        )
+    })
+    this.#running = running
+    void running.upkeep.publish()
+  }
+
+  async stop(): Promise<void> {
+    const running = this.#running
+    this.#running = undefined
+    await running?.stop()
+  }
+}

@@ -1,0 +1,124 @@
+#!/usr/bin/env node
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Command, InvalidArgumentError, Option } from 'commander'
+import { exitOnSignals } from '../../../member/supervisor/index.ts'
+import { measureDamage, type Part } from './block-damage.ts'
+import { measureDurability } from './durability.ts'
+import { measureFailover } from './failover-gap.ts'
+import { LARGE_WORKS, measureLargeStore, type LargeWork } from './large-store.ts'
+import { showJson, showTable, type Measurement } from './measurement.ts'
+import { measureLeases } from './lease-lateness.ts'
+import { measureMemory } from './memory-use.ts'
+import { measureObjects } from './object-figures.ts'
+import { measureOverload, type Press } from './overload/overload.ts'
+import { measureRestart } from './restart-time.ts'
+import { measureRevoke } from './revoke-stall.ts'
+import { etcdProgram, exitOnUsage } from '../usage.ts'
+
+interface Flags extends Press {
+  readonly tries: number
+  readonly part: Part
+  readonly pods: number
+  readonly puts: number
+  readonly keys: number
+  readonly megabytes: number
+  readonly peerBin?: string
+  readonly valueBytes: number
+  readonly members: number
+  readonly work: readonly LargeWork[]
+  readonly dataDir?: string
+  readonly output: 'text' | 'json'
+}
+
+function program(): Command {
+  const measure = new Command('measure')
+    .description('Figures of clusters of real processes on this machine.')
+    .exitOverride(exitOnUsage)
+  add(measure, 'failover', 'time without a put when the leader is killed', ['tries', 10], (flags) =>
+    measureFailover(flags.tries),
+  )
+  add(measure, 'durability', 'puts that survive a kill of all members', ['puts', 50_000], (flags) =>
+    measureDurability(flags.puts),
+  )
+  add(measure, 'restart', 'time from start to serving', ['keys', 100_000], (flags) =>
+    measureRestart(flags.keys, flags.valueBytes),
+  ).option('--value-bytes <n>', 'size of a value', wholeNumber, 256)
+  add(measure, 'memory', 'resident memory of a member', ['keys', 100_000], (flags) =>
+    measureMemory(flags.keys, flags.valueBytes),
+  ).option('--value-bytes <n>', 'size of a value', wholeNumber, 256)
+  add(
+    measure,
+    'damage',
+    'damaged blocks of one disk that the others mend',
+    ['tries', 1e8],
+    (flags) =>
+      measureDamage(flags.tries, flags.part, join(tmpdir(), `keelson-damage-${process.pid}`)),
+  ).option('--part <n/of>', 'one share of the blocks, as 3/8', onePart, { at: 1, of: 1 })
+  const long = 'longest put beside defragment, snapshot save and restore'
+  add(measure, 'large', long, ['megabytes', 2200], (flags) =>
+    measureLargeStore({ ...flags, works: flags.work, report: (line) => console.error(line) }),
+  )
+    .option('--members <n>', 'of the cluster', wholeNumber, 1)
+    .option('--data-dir <dir>', 'where it stays, for the next run to go on with')
+    .addOption(
+      new Option('--work <names...>', 'what is done').choices(LARGE_WORKS).default(LARGE_WORKS),
+    )
+  add(measure, 'leases', 'how late leases end, 500 a second', ['leases', 5_000], (flags) =>
+    measureLeases(flags.leases),
+  )
+  add(measure, 'revoke', 'longest put and get beside a long revoke', ['keys', 100_000], (flags) =>
+    measureRevoke(flags.keys, flags.peerBin),
+  ).option('--peer-bin <etcd>', 'measure that etcd', etcdProgram)
+  const api = "Kubernetes' API with objects of 1.5 KB: lists, watches, changes, memory"
+  add(measure, 'objects', api, ['pods', 100_000], (flags) => measureObjects(flags.pods))
+  const press = 'more load than three members can take, with a crowd around'
+  add(measure, 'overload', press, ['seconds', 600], measureOverload)
+    .option('--times <n>', 'the load that is sustained', wholeNumber, 2)
+    .option('--connections <n>', 'that the load comes over', wholeNumber, 5000)
+    .option('--watchers <n>', 'of a key each', numberOrNone, 100_000)
+    .option('--leases <n>', 'that are kept alive', numberOrNone, 50_000)
+    .option('--large <n>', 'puts of 1 MiB a second', numberOrNone, 4)
+    .option('--slow-readers <n>', 'that ask for everything and never read', numberOrNone, 20)
+    .option('--vanishing <n>', 'clients a second that leave amid calls', numberOrNone, 10)
+  return measure
+}
+
+function add(
+  parent: Command,
+  name: string,
+  description: string,
+  [option, count]: readonly [keyof Flags, number],
+  run: (flags: Flags) => Promise<Measurement>,
+): Command {
+  return parent
+    .command(name)
+    .description(description)
+    .option(`--${option} <n>`, 'how many', wholeNumber, count)
+    .addOption(
+      new Option('--output <format>', 'of the result').choices(['text', 'json']).default('text'),
+    )
+    .action(async (flags: Flags) => {
+      const measurement = await run(flags)
+      console.log(flags.output === 'json' ? showJson(measurement) : showTable(measurement))
+      process.exitCode = measurement.passed ? 0 : 1
+    })
+}
+
+function wholeNumber(text: string): number {
+  if (/^[1-9]\d{0,8}$/.test(text)) return Number(text)
+  throw new InvalidArgumentError('a whole number above 0 is needed')
+}
+
+function numberOrNone(text: string): number {
+  return text === '0' ? 0 : wholeNumber(text)
+}
+
+function onePart(text: string): Part {
+  const [at, of] = text.split('/').map(wholeNumber)
+  if (at !== undefined && of !== undefined && at <= of) return { at, of }
+  throw new InvalidArgumentError('a share is needed, such as 3/8')
+}
+
+exitOnSignals()
+await program().parseAsync()

@@ -1,0 +1,61 @@
+import { request } from 'node:https'
+import { setTimeout as wait } from 'node:timers/promises'
+import { cpuMs } from '../../bench/index.ts'
+import { freePort } from '../../../member/supervisor/index.ts'
+import { MeasuredCluster } from './measured-cluster.ts'
+import { residentKilobytes } from './resident-memory.ts'
+
+/** Controllers begin, and what a start leaves behind is given back. */
+const REST_MS = 20_000
+const LOOK_MS = 15_000
+
+/** What a member costs that has nothing to do. */
+interface Idle {
+  readonly megabytes: number
+  /** Of one core. */
+  readonly cpuPercent: number
+  /** From the store's first answer to the API's. */
+  readonly readyMs: number
+}
+
+/** What the object API adds to a member that has nothing to do. */
+export async function measureIdleObjects(): Promise<Idle> {
+  const plain = await measureIdle()
+  const serving = await measureIdle(await freePort())
+  return {
+    megabytes: serving.megabytes - plain.megabytes,
+    cpuPercent: serving.cpuPercent - plain.cpuPercent,
+    readyMs: serving.readyMs,
+  }
+}
+
+function measureIdle(port?: number): Promise<Idle> {
+  const url = `https://127.0.0.1:${port ?? 0}`
+  const flags = port === undefined ? [] : [`--listen-object-urls=${url}`]
+  return MeasuredCluster.with(
+    1,
+    async ({ processes }) => {
+      const started = performance.now()
+      if (port !== undefined) while (!(await isReady(url))) await wait(10)
+      const readyMs = performance.now() - started
+      await wait(REST_MS)
+      const pid = processes.members[0]?.pid ?? 0
+      const before = cpuMs([pid])
+      await wait(LOOK_MS)
+      const cpuPercent = (100 * (cpuMs([pid]) - before)) / LOOK_MS
+      return { megabytes: residentKilobytes(pid) / 1024, cpuPercent, readyMs }
+    },
+    { flags },
+  )
+}
+
+function isReady(url: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    request(`${url}/readyz`, { rejectUnauthorized: false }, (response) => {
+      response.resume()
+      resolve(response.statusCode === 200)
+    })
+      .once('error', () => resolve(false))
+      .end()
+  })
+}

@@ -1,0 +1,292 @@
+import { setTimeout as wait } from 'node:timers/promises'
+import { closedLoop, cpuMs, openLoop } from '../../../bench/index.ts'
+import { errorText } from '../../../../base/index.ts'
+import { method } from '../../../../proto/index.ts'
+import { http2Engine } from '../../../../rpc/http2/index.ts'
+import type { Channel } from '../../../../rpc/index.ts'
+import { openSlowReader, vanish } from './bad-clients.ts'
+import { CallTally } from './call-tally.ts'
+import { keyFor } from '../fill-keys.ts'
+import { keepApart } from './cpu-affinity.ts'
+import { LeaseCrowd } from './lease-crowd.ts'
+import { LOOK_INTERVAL_MS } from '../../../workloads/limits.ts'
+import { lookAtMembers } from '../../member-status.ts'
+import { MeasuredCluster } from '../measured-cluster.ts'
+import type { Measurement } from '../measurement.ts'
+import { checkPuts, PutLoad } from './put-load.ts'
+import { putBeside, type PutReport } from './background-puts.ts'
+import { residentMegabytes } from '../resident-memory.ts'
+import { WatcherCrowd } from './watcher-crowd.ts'
+
+/** How hard a cluster is pressed, and by whom. */
+export interface Press {
+  readonly seconds: number
+  /** The load, in times of the highest that is sustained. */
+  readonly times: number
+  readonly connections: number
+  readonly watchers: number
+  readonly leases: number
+  /** Puts of 1 MiB a second. */
+  readonly large: number
+  readonly slowReaders: number
+  /** Clients a second that go away in the midst of calls. */
+  readonly vanishing: number
+}
+
+const MEMBERS = 3
+const KEYS_MIN = 10_000
+const VALUE_BYTES = 128
+const LARGE_BYTES = 1024 * 1024
+const BESIDE_KEYS = 16
+/** Puts a second of somebody who has little to do: what they wait for is the members' doing. */
+const FEW = 20
+/** So many callers find out what is sustained; the warm-up lasts half as long. */
+const CALLERS = 1000
+const SUSTAINED_MS = 10_000
+/** History is kept for so long, and forgotten in such steps. */
+const KEEP_MS = 60_000
+const STEP_MS = 10_000
+/** Everything must be as before so long after the load. */
+const RECOVERY_MS = 60_000
+/** Within this a member has answered whatever it took in: 7 s, and what it waited to be read. */
+const LATENCY_MS_MAX = 15_000
+/** What a member may hold for others (512 MiB unread, 256 MiB waiting), and its own. */
+const MEMORY_MB_MAX = 1536
+
+/** So many clients connect at the same time: a member takes one connection a turn of its loop. */
+const CONNECTING = 50
+
+const hashKv = method('etcdserverpb.Maintenance', 'HashKV')
+const status = method('etcdserverpb.Maintenance', 'Status')
+
+/**
+ * Three members under more than they can do, with a crowd around: what is refused and how, what the
+ * rest waits for, what it takes of memory, and whether anything is lost or does not recover.
+ */
+export async function measureOverload(press: Press): Promise<Measurement> {
+  return MeasuredCluster.with(MEMBERS, async (cluster) => {
+    await cluster.leader()
+    const run = new OverloadRun(cluster, press)
+    const share = keepApart(cluster.processes.members.flatMap(({ pid }) => pid ?? []))
+    try {
+      return await run.go()
+    } finally {
+      run.close()
+      share()
+    }
+  })
+}
+
+/** A figure, and what it must not exceed. */
+type Row = readonly [what: string, figure: string | number, most?: number]
+
+class OverloadRun {
+  readonly #cluster: MeasuredCluster
+  readonly #press: Press
+  readonly #channels: readonly Channel[]
+  readonly #puts: PutLoad
+  readonly #watchers: WatcherCrowd
+  readonly #leases = new LeaseCrowd()
+  readonly #stop = new AbortController()
+  #mostMb = 0
+
+  constructor(cluster: MeasuredCluster, press: Press) {
+    const { connections, watchers } = press
+    this.#cluster = cluster
+    this.#press = press
+    this.#channels = Array.from({ length: connections }, (_, at) =>
+      http2Engine.connect(this.#url(at)),
+    )
+    const keys = Array.from({ length: Math.max(watchers, KEYS_MIN) }, (_, at) => keyFor(at))
+    this.#puts = new PutLoad(this.#channels, keys, VALUE_BYTES)
+    this.#watchers = new WatcherCrowd(keys.slice(0, watchers))
+  }
+
+  async go(): Promise<Measurement> {
+    const { leases, seconds, times } = this.#press
+    await this.#connect()
+    await this.#leases.open(this.#channels, leases)
+    this.#watchers.open(this.#channels)
+    while (!this.#watchers.started) await wait(LOOK_INTERVAL_MS)
+    const usual = await this.#sustained()
+    const sustained = usual.rate
+    const before = await this.#terms()
+    const spent = this.#cpuMs()
+    const [answered, few, large] = await this.#overload(sustained * times)
+    const cpuMs = this.#cpuMs() - spent
+    const recovered = await this.#recovered([few, large])
+    const rows: Row[] = [
+      ['puts a second that are sustained', Math.round(sustained)],
+      ['puts a second that are offered', Math.round(sustained * times)],
+      ['of which are answered', Math.round(answered.answered / seconds)],
+      ['processor time of the members for one, µs', Math.round(usual.cpuUs)],
+      ['the same under that load', Math.round((cpuMs * 1000) / answered.answered)],
+      ...errorRows(answered, 'put'),
+      ...timeRows(few, `one of ${FEW} a second`),
+      ...timeRows(large, 'one of 1 MiB'),
+      ['most memory of a member, MB', this.#mostMb, MEMORY_MB_MAX],
+      ['terms that passed', (await this.#terms()) - before],
+      ...recovered,
+    ]
+    return {
+      name: `${seconds} s at ${times} times the load that is sustained`,
+      columns: ['what', 'figure', 'at most'],
+      rows: rows.map(([what, figure, most]) => [what, figure, most ?? '']),
+      passed: rows.every(([, figure, most]) => most === undefined || Number(figure) <= most),
+    }
+  }
+
+  close(): void {
+    this.#stop.abort()
+    this.#watchers.close()
+    this.#leases.close()
+    for (const channel of this.#channels) channel.close()
+  }
+
+  async #connect(): Promise<void> {
+    const left = this.#channels.values()
+    const work = async (): Promise<void> => {
+      for (const channel of left) await channel.unary(status, {})
+    }
+    await Promise.all(Array.from({ length: CONNECTING }, work))
+  }
+
+  /** Answered puts a second with more callers than a cluster needs to be busy; what one costs. */
+  async #sustained(): Promise<{ readonly rate: number; readonly cpuUs: number }> {
+    const load = async (ms: number): Promise<CallTally> => {
+      const tally = new CallTally()
+      await closedLoop(() => this.#puts.put(tally), CALLERS, { ms, stop: this.#stop.signal })
+      return tally
+    }
+    const ms = Math.min(SUSTAINED_MS, this.#press.seconds * 1000)
+    await load(ms / 2)
+    const before = this.#cpuMs()
+    const { answered } = await load(ms)
+    return { rate: (answered * 1000) / ms, cpuUs: ((this.#cpuMs() - before) * 1000) / answered }
+  }
+
+  /** What the members have spent: on a machine that is shared it says more than the time. */
+  #cpuMs(): number {
+    return cpuMs(this.#cluster.processes.members.flatMap(({ pid }) => pid ?? []))
+  }
+
+  /** More than can be done, and the crowd: what became of it, of a few puts, and of large ones. */
+  async #overload(rate: number): Promise<[CallTally, PutReport, PutReport]> {
+    const { large, seconds, slowReaders, vanishing } = this.#press
+    const span = { ms: seconds * 1000, stop: this.#stop.signal }
+    const tally = new CallTally()
+    const readers = Array.from({ length: slowReaders }, (_, at) => openSlowReader(this.#url(at)))
+    let gone = 0
+    const leave = async (): Promise<void> => vanish(this.#url(gone++), 'vanished')
+    const ended = new AbortController()
+    const looking = [this.#lookAtMemory(ended.signal), this.#forget(ended.signal)]
+    const [few, long] = await Promise.all([
+      this.#beside('few', FEW, VALUE_BYTES),
+      this.#beside('large', large, LARGE_BYTES),
+      openLoop(() => this.#puts.put(tally), rate, span),
+      openLoop(leave, vanishing, span),
+    ])
+    ended.abort()
+    await Promise.all(looking)
+    for (const close of readers) close()
+    return [tally, few, long]
+  }
+
+  #beside(name: string, rate: number, valueBytes: number): Promise<PutReport> {
+    const urls = Array.from({ length: MEMBERS }, (_, at) => this.#url(at))
+    const keys = Array.from({ length: BESIDE_KEYS }, (_, at) => `${name}/${keyFor(at)}`)
+    return putBeside({ urls, keys, valueBytes, rate, ms: this.#press.seconds * 1000 })
+  }
+
+  /** What there is to say once the load is over; all of it must be as if there had been none. */
+  async #recovered(beside: readonly PutReport[]): Promise<readonly Row[]> {
+    const { client } = this.#cluster
+    const begun = performance.now()
+    const revision = await this.#agreed(begun + RECOVERY_MS)
+    const agreedMs = performance.now() - begun
+    const { missing, revisions } = await checkPuts(client, this.#puts.known)
+    let lost = missing
+    for (const { known } of beside) lost += (await checkPuts(client, known)).missing
+    while (this.#watchers.behind(revisions) > 0 && performance.now() < begun + RECOVERY_MS) {
+      await wait(LOOK_INTERVAL_MS)
+    }
+    const hashes = await Promise.all(
+      this.#channels.slice(0, MEMBERS).map((channel) => channel.unary(hashKv, { revision })),
+    )
+    return [
+      ['ms until the members agree again', Math.round(agreedMs), RECOVERY_MS],
+      ['acknowledged puts that are lost', lost, 0],
+      ['watchers that never catch up', this.#watchers.behind(revisions), 0],
+      ['watches that ended', [...this.#watchers.ended].join('; ') || 0, 0],
+      ['leases that ended too early', this.#leases.check(await client.lease.list()), 0],
+      ['members that differ', new Set(hashes.map(({ hash }) => hash)).size - 1, 0],
+    ]
+  }
+
+  /** The revision at which all members are, and which a put can follow. */
+  async #agreed(end: number): Promise<number> {
+    const { client, processes } = this.#cluster
+    for (;;) {
+      const failure = await client.put('after', '').then(() => '', errorText)
+      const statuses = await lookAtMembers(processes, client)
+      const revisions = new Set(statuses.map((status) => status?.revision ?? 0))
+      const [revision = 0] = revisions
+      if (failure === '' && revisions.size === 1 && revision > 0) return revision
+      if (performance.now() > end) {
+        throw new Error(`no recovery: revisions ${[...revisions].join()}, ${failure}`)
+      }
+      await wait(LOOK_INTERVAL_MS)
+    }
+  }
+
+  async #lookAtMemory(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      const now = residentMegabytes(this.#cluster.processes.members)
+      this.#mostMb = Math.max(this.#mostMb, ...now)
+      await wait(LOOK_INTERVAL_MS, undefined, { signal }).catch(() => undefined)
+    }
+  }
+
+  /** Compacts what is old, as users of a busy cluster do. */
+  async #forget(signal: AbortSignal): Promise<void> {
+    const { client } = this.#cluster
+    const revisions: number[] = []
+    while (!signal.aborted) {
+      const status = await client.status(this.#url(0)).catch(() => undefined)
+      if (status !== undefined) revisions.push(status.revision)
+      const old = revisions.length > KEEP_MS / STEP_MS ? revisions.shift() : undefined
+      // One that is refused is made up for by the next.
+      if (old !== undefined) await client.compact(old).catch(() => undefined)
+      await wait(STEP_MS, undefined, { signal }).catch(() => undefined)
+    }
+  }
+
+  async #terms(): Promise<number> {
+    const statuses = await lookAtMembers(this.#cluster.processes, this.#cluster.client)
+    return Math.max(...statuses.map((status) => status?.raftTerm ?? 0))
+  }
+
+  #url(at: number): string {
+    return this.#cluster.processes.members[at % MEMBERS]?.spec.client ?? ''
+  }
+}
+
+function timeRows(report: PutReport, what: string): readonly Row[] {
+  const { answered, longestMs, medianMs, p99Ms } = report
+  return [
+    [`${what}: answered`, answered],
+    [`${what}: median, ms`, Math.round(medianMs)],
+    [`${what}: 99 %, ms`, Math.round(p99Ms)],
+    [`${what}: longest, ms`, Math.round(longestMs), LATENCY_MS_MAX],
+    ...errorRows(report, what),
+  ]
+}
+
+/** Refusals are right, and so is it to say that time was too short; anything else is not. */
+function errorRows({ errors }: Pick<PutReport, 'errors'>, what: string): readonly Row[] {
+  return [...errors].map(([error, count]) =>
+    /^(ResourceExhausted: etcdserver: too many requests|Unavailable: etcdserver: )/.test(error)
+      ? [`${what}: ${error}`, count]
+      : [`${what}: ${error}`, count, 0],
+  )
+}

@@ -1,0 +1,238 @@
+import { randomInt } from 'node:crypto'
+import { writeFile } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
+import { Command, CommanderError, InvalidArgumentError, Option } from 'commander'
+import { errorText } from '../../base/index.ts'
+import type { Release } from '../../member/supervisor/index.ts'
+import { showJudged, type Judged } from '../judge/judged-counts.ts'
+import { CLIENTS_MAX, RECOVERY_MS } from '../workloads/limits.ts'
+import { hasDesktop, openFile } from './report/open-file.ts'
+import { rejudge } from './rejudge.ts'
+import { runRounds } from './rounds.ts'
+import type { ChaosResult } from './run.ts'
+import { FAULT_KINDS, OTHER_FLAGS, PROCESS_FAULTS, type FaultKind } from './faults/schedule.ts'
+import { readEvidence, TIMELINE_FILE } from './report/timeline-evidence.ts'
+import { timelinePage } from './report/timeline-page.ts'
+import { etcdProgram, keelsonBuild, refuseFolder } from './usage.ts'
+
+/** Status 1 is a run that found something. */
+const EXIT_USAGE = 2
+const EXIT_INTERRUPTED = 130
+const SAME_SIGNAL_MS = 500
+
+/** Without another build members are replaced by this one, by other ways than its usual ones. */
+const OTHER_RELEASE: Release = { flags: OTHER_FLAGS }
+
+interface Flags {
+  readonly seed?: number
+  readonly seconds: number
+  readonly minutes?: number
+  readonly members: number
+  readonly clients: number
+  readonly faults?: readonly FaultKind[]
+  readonly report: string
+  readonly peerBin?: string
+  readonly otherBuild?: string
+  readonly auth?: boolean
+  readonly keep?: true
+  readonly open?: boolean
+  readonly output: 'text' | 'json'
+}
+
+/** `keelson chaos`. Resolves with the exit status: 0 all sound, 1 not so, 2 not understood. */
+export async function runChaosProgram(args: readonly string[]): Promise<number> {
+  let status = 0
+  const set = (result: number): void => {
+    status = result
+  }
+  try {
+    await program(set).parseAsync(args, { from: 'user' })
+    return status
+  } catch (error) {
+    if (!(error instanceof CommanderError)) throw error
+    return error.exitCode === 0 ? 0 : EXIT_USAGE
+  }
+}
+
+function program(end: (status: number) => void): Command {
+  const chaos = new Command('keelson chaos')
+    .description(
+      'Loads a cluster of real processes, breaks it by a seed, heals it, judges, and draws it all.',
+    )
+    .exitOverride()
+    .option('--seed <n>', 'replay the schedule of a seed (default: random)', wholeNumber)
+    .option('--seconds <n>', 'time under load', wholeNumber, 60)
+    .addOption(
+      new Option('--minutes <n>', 'the same in minutes').argParser(minutes).conflicts('seconds'),
+    )
+    .option('--members <n>', 'size of the cluster', wholeNumber, 3)
+    .option('--clients <n>', 'how many work at the same time', clients, 6)
+    .option(
+      '--faults <kinds>',
+      `with commas between: ${FAULT_KINDS.join(' ')}; or none (default: all that apply)`,
+      kinds,
+    )
+    .option('--report <dir>', 'where the folder chaos-<seed> with the timeline goes', 'artifacts')
+    .option(
+      '--peer-bin <etcd>',
+      'try the judges on that etcd, with faults of processes only; an old one fails by its own ' +
+        'bugs, such as watchProgress (etcd #15220)',
+      etcdProgram,
+    )
+    .option(
+      '--other-build <dir>',
+      'upgrade to that build of Keelson, and back (default: other flags)',
+      keelsonBuild,
+    )
+    .option('--auth', 'with users whose permissions change (default: even seeds, not on an etcd)')
+    .option('--no-auth', 'without them')
+    .option('--keep', 'keep history and data of a good run, too')
+    .option('--open', 'show the timeline in the browser (default: where there is a desktop)')
+    .option('--no-open', 'leave that to whoever reads the result')
+    .addOption(
+      new Option('--output <format>', 'of the result').choices(['text', 'json']).default('text'),
+    )
+    .addHelpText('after', '\nExits with 1 when anything was violated; the evidence is kept then.')
+    .action(async (flags: Flags) => end(await run(flags)))
+  chaos
+    .command('judge')
+    .description('judge once more what a run has left')
+    .argument('<dir>', 'its chaos-<seed>')
+    .action(async (dir: string) => end(await onEvidence(dir, judgeAgain)))
+  chaos
+    .command('draw')
+    .description('draw the timeline once more from what a run has left')
+    .argument('<dir>', 'its chaos-<seed>')
+    .action(async (dir: string) => end(await onEvidence(dir, drawAgain)))
+  return chaos
+}
+
+function wholeNumber(text: string): number {
+  if (/^[1-9]\d{0,8}$/.test(text)) return Number(text)
+  throw new InvalidArgumentError('a whole number above 0 is needed')
+}
+
+function clients(text: string): number {
+  if (wholeNumber(text) <= CLIENTS_MAX) return Number(text)
+  throw new InvalidArgumentError(`${CLIENTS_MAX} are the most`)
+}
+
+function minutes(text: string): number {
+  if (/^\d{1,6}(\.\d+)?$/.test(text) && Number(text) > 0) return Number(text)
+  throw new InvalidArgumentError('a number above 0 is needed')
+}
+
+function kinds(text: string): readonly FaultKind[] {
+  if (text === 'none') return []
+  return text.split(',').map((name) => {
+    const kind = FAULT_KINDS.find((known) => known === name)
+    if (kind === undefined) throw new InvalidArgumentError(`${name} is no fault`)
+    return kind
+  })
+}
+
+function summary(result: ChaosResult): string {
+  const { ok, fail, unknown } = result.operations
+  const faults = Object.entries(result.faults).map(([kind, count]) => `${kind} ${count}`)
+  const { recoveryMs } = result
+  const recovery =
+    recoveryMs === undefined ? 'not seen' : `within ${recoveryMs} ms of the last fault`
+  return [
+    `seed ${result.seed}: ${result.members} members, ${result.seconds} s under load`,
+    `operations   ${ok} ok, ${fail} failed, ${unknown} of unknown outcome`,
+    `revisions    ${result.revisions}, longest time without a write ${result.longestGapMs} ms`,
+    `watches      ${result.watchedEvents} events`,
+    alsoJudged(result.judged),
+    `recovery     ${recovery}, ${RECOVERY_MS} ms are allowed`,
+    `faults       ${faults.join(', ') || 'none'}`,
+    ...(result.keysUndecided.length === 0 ? [] : [`undecided    ${result.keysUndecided.join()}`]),
+    ...result.problems.map((problem) => `PROBLEM ${problem}`),
+    result.problems.length === 0 ? 'nothing was violated' : `evidence in ${result.artifacts}`,
+    `timeline     ${resolve(result.timeline)}`,
+  ].join('\n')
+}
+
+function alsoJudged(judged: Judged): string {
+  return `also judged  ${showJudged(judged).join(',\n             ')}`
+}
+
+async function run(flags: Flags): Promise<number> {
+  const possible: readonly FaultKind[] = flags.peerBin === undefined ? FAULT_KINDS : PROCESS_FAULTS
+  const { faults = possible } = flags
+  const impossible = faults.filter((kind) => !possible.includes(kind))
+  if (impossible.length > 0) {
+    const text = `${impossible.join()} cannot be done to an etcd; these can: ${possible.join()}`
+    console.error(`keelson chaos: --faults: ${text}`)
+    return EXIT_USAGE
+  }
+  const wrong = refuseFolder(flags.report)
+  if (wrong !== undefined) {
+    console.error(`keelson chaos: --report: ${wrong}`)
+    return EXIT_USAGE
+  }
+  const stop = stopOnSignal()
+  const options = {
+    seed: flags.seed ?? randomInt(1, 1_000_000),
+    seconds: flags.minutes === undefined ? flags.seconds : Math.ceil(flags.minutes * 60),
+    members: flags.members,
+    clients: flags.clients,
+    kinds: faults,
+    program: flags.peerBin,
+    other: flags.otherBuild === undefined ? OTHER_RELEASE : { program: flags.otherBuild },
+    auth: flags.auth,
+    dir: flags.report,
+    keep: flags.keep === true,
+    signal: stop,
+  }
+  const result = await runRounds(options, (round) => {
+    if (flags.output === 'text') console.log(`${summary(round)}\n`)
+  })
+  if (flags.output === 'json') console.log(JSON.stringify(result))
+  else console.log(summary(result))
+  if (flags.open ?? hasDesktop()) await openFile(resolve(result.timeline))
+  return result.problems.length === 0 ? 0 : 1
+}
+
+/**
+ * A signal ends the run early, and it is judged; another ends it at once. Npm passes on a Ctrl-C
+ * that has come already, so what comes in the same moment is the same.
+ */
+function stopOnSignal(): AbortSignal {
+  const stop = new AbortController()
+  let first = Infinity
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+    process.on(signal, () => {
+      if (performance.now() - first > SAME_SIGNAL_MS) process.exit(EXIT_INTERRUPTED)
+      first = Math.min(first, performance.now())
+      stop.abort()
+    })
+  }
+  return stop.signal
+}
+
+/** Does something with the directory of a run; one that is none is told. */
+async function onEvidence(dir: string, act: (dir: string) => Promise<number>): Promise<number> {
+  try {
+    return await act(dir)
+  } catch (error) {
+    console.error(`keelson chaos: ${dir} is not what a run leaves: ${errorText(error)}`)
+    console.error('a run that went well leaves its evidence only with --keep')
+    return EXIT_USAGE
+  }
+}
+
+async function judgeAgain(dir: string): Promise<number> {
+  const { judged, keysUndecided, violations } = await rejudge(dir)
+  console.log(alsoJudged(judged))
+  for (const text of violations) console.log(`PROBLEM ${text}`)
+  if (keysUndecided.length > 0) console.log(`undecided    ${keysUndecided.join()}`)
+  if (violations.length === 0) console.log('nothing was violated')
+  return violations.length === 0 ? 0 : 1
+}
+
+async function drawAgain(dir: string): Promise<number> {
+  const file = join(resolve(dir), TIMELINE_FILE)
+  await writeFile(file, timelinePage(await readEvidence(dir)))
+  console.log(file)
+  return 0
+}

@@ -1,0 +1,34 @@
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import {
+  decodeRecords,
+  type HistoryEvent,
+  type MemberState,
+  type WatchRecord,
+} from '../judge/index.ts'
+import { judgeRun, type RunEvidence, type RunVerdict } from '../judge/judge-run.ts'
+
+/** Judges again what a run left in its directory, such as after a change of a judge. */
+export async function rejudge(dir: string): Promise<RunVerdict> {
+  const records = decodeRecords(await readFile(join(dir, 'history.jsonl'), 'utf8'))
+  const events = await readLines<HistoryEvent>(join(dir, 'events.jsonl'))
+  const watches = await readLines<WatchRecord>(join(dir, 'watches.jsonl'))
+  const text = await readFile(join(dir, 'promises.json'), 'utf8')
+  const promises = JSON.parse(text, withInfinity) as Partial<RunEvidence>
+  // The first is saved without its events, which are the final history.
+  const states = await readLines<Omit<MemberState, 'events'>>(join(dir, 'states.jsonl'))
+  const members = states.map((state) => ({ events, ...state }))
+  return judgeRun({ ...promises, records, watches, members })
+}
+
+/** JSON writes null for it: the revision of a change of permissions that nobody answered. */
+function withInfinity(_: string, value: unknown): unknown {
+  return value ?? Infinity
+}
+
+/** The values of a file of JSON lines. */
+export async function readLines<T>(file: string): Promise<T[]> {
+  const text = await readFile(file, 'utf8')
+  const lines = text.split('\n').filter((line) => line !== '')
+  return lines.map((line) => JSON.parse(line) as T)
+}

@@ -1,0 +1,163 @@
+import { hasEffect, isOk, type OperationRecord, type WatchRecord } from '../../judge/index.ts'
+import type { FaultHit } from '../faults/fault-runner.ts'
+import type { Stand } from '../monitor.ts'
+import { MACHINE_FAULTS, NETWORK_FAULTS, type FaultKind } from '../faults/schedule.ts'
+import { lengthOf, writeGaps, type Stretch } from '../service.ts'
+import type { TimelineEvidence } from './timeline-evidence.ts'
+
+/** A time without an acknowledged write is told as a gap when it is longer. */
+const GAP_MS = 500
+/** A watch is late when an event reaches it so long after its write was acknowledged. */
+const LATE_MS = 500
+
+/** What is shown of a stretch of time, in a lane or in the list; `kind` decides its look. */
+export interface Happening extends Stretch {
+  readonly kind: 'problem' | 'process' | 'network' | 'machine' | 'leader' | 'gap' | 'note'
+  readonly text: string
+  /** The lanes of members that it touches. */
+  readonly members: readonly string[]
+}
+
+/** A stretch in the lane of a member or a watch. */
+export interface Phase extends Stretch {
+  readonly look: Stand['condition'] | 'late'
+  readonly text: string
+}
+
+/** Something with a name, and how it was all the time. */
+export interface Lane {
+  readonly name: string
+  readonly phases: readonly Phase[]
+}
+
+/** A run as it is drawn. */
+export interface Timeline {
+  readonly endMs: number
+  /** In the order of time. */
+  readonly happenings: readonly Happening[]
+  readonly members: readonly Lane[]
+  readonly watches: readonly Lane[]
+}
+
+const FAULTS: Readonly<Record<FaultKind, string>> = {
+  ...{ killLeader: 'kill', killFollower: 'kill', killAll: 'kill all:' },
+  ...{ restartLeader: 'restart', restartFollower: 'restart' },
+  rollingRestart: 'rolling restart:',
+  ...{ pauseLeader: 'pause', pauseFollower: 'pause' },
+  ...{ isolateLeader: 'cut off', isolateFollower: 'cut off' },
+  ...{ muteLeader: 'mute', muteFollower: 'mute' },
+  ...{ deafenLeader: 'deafen', deafenFollower: 'deafen' },
+  ...{ splitPair: 'split', slowNetwork: 'slow network', dropConnections: 'drop connections' },
+  ...{ slowDisk: 'slow disk of', hangDiskLeader: 'disk hangs:', hangDiskFollower: 'disk hangs:' },
+  ...{ failDiskLeader: 'disk fails:', failDiskFollower: 'disk fails:' },
+  ...{ crashLeader: 'crash', crashFollower: 'crash' },
+  ...{ shiftClock: 'wrong clock of', rollingUpgrade: 'rolling upgrade:' },
+}
+
+/** Brings the evidence of a run into the order of time. */
+export function timelineOf(evidence: TimelineEvidence): Timeline {
+  const { faults, notes, records, result, stands, watches } = evidence
+  const endMs = endOf(evidence)
+  const happenings: readonly Happening[] = [
+    ...faults.map((hit) => faultOf(hit, endMs)),
+    ...leadersOf(stands),
+    ...writeGaps(records, GAP_MS).map((gap) => {
+      const text = `${seconds(lengthOf(gap))} without a write`
+      return { ...gap, kind: 'gap' as const, text, members: [] }
+    }),
+    ...notes.map(({ atMs, what }) => moment('note', atMs, what)),
+    ...result.problems.map((text) => moment('problem', placeOf(text, evidence) ?? endMs, text)),
+  ]
+  const names = [...new Set(stands.map(({ member }) => member))].toSorted()
+  const times = acknowledged(records)
+  return {
+    endMs,
+    happenings: happenings.toSorted((a, b) => a.fromMs - b.fromMs),
+    members: names.map((name) => ({ name, phases: phasesOf(name, stands, endMs) })),
+    watches: watches.map((watch) => ({ name: watch.name, phases: latePhases(watch, times) })),
+  }
+}
+
+/** Milliseconds for people. */
+export function seconds(ms: number): string {
+  return ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`
+}
+
+function endOf({ faults, notes, records, result, stands }: TimelineEvidence): number {
+  const last = [faults.at(-1)?.toMs, notes.at(-1)?.atMs, records.at(-1)?.returned]
+  return Math.max(...last.map((time) => time ?? 0), stands.at(-1)?.atMs ?? 0, result.seconds * 1000)
+}
+
+function moment(kind: Happening['kind'], atMs: number, text: string): Happening {
+  return { kind, fromMs: atMs, toMs: atMs, text, members: [] }
+}
+
+function faultOf(hit: FaultHit, endMs: number): Happening {
+  const { detail = '', fromMs, kind, members, toMs = Infinity } = hit
+  const isOf = (kinds: readonly FaultKind[]): boolean => kinds.includes(kind)
+  const lane = isOf(NETWORK_FAULTS) ? 'network' : isOf(MACHINE_FAULTS) ? 'machine' : 'process'
+  const role = kind.endsWith('Leader') ? ', the leader' : ''
+  return {
+    ...{ fromMs, toMs: Math.min(toMs, endMs), members },
+    kind: lane,
+    text: `${FAULTS[kind]} ${members.join(' and ')}${role} ${detail}`.trim(),
+  }
+}
+
+/** Each leader once, though it may have been silent in between. */
+function leadersOf(stands: readonly Stand[]): readonly Happening[] {
+  const leading = stands.filter(({ condition }) => condition === 'leader')
+  const first = leading.filter(
+    ({ term }, at) => leading.findIndex((other) => other.term === term) === at,
+  )
+  return first.map(({ atMs, member, term }) =>
+    moment('leader', atMs, `${member} leads term ${term}`),
+  )
+}
+
+function phasesOf(name: string, stands: readonly Stand[], endMs: number): readonly Phase[] {
+  const own = stands.filter(({ member }) => member === name)
+  return own.map(({ atMs, condition, term }, at) => ({
+    ...{ fromMs: atMs, toMs: own[at + 1]?.atMs ?? endMs, look: condition },
+    text: condition === 'leader' ? `term ${term} as leader` : condition,
+  }))
+}
+
+/** When each revision was first known to a client. */
+function acknowledged(records: readonly OperationRecord[]): ReadonlyMap<number, number> {
+  const writes = records.filter(isOk).filter(hasEffect)
+  return new Map(writes.map(({ outcome, returned }) => [outcome.revision, returned]))
+}
+
+/** Stretches in which a watch owed an event for too long. */
+function latePhases(
+  { deliveries }: WatchRecord,
+  times: ReadonlyMap<number, number>,
+): readonly Phase[] {
+  const phases: Phase[] = []
+  for (const delivery of deliveries) {
+    if (delivery.type !== 'events' || delivery.atMs === undefined) continue
+    const toMs = delivery.atMs
+    const fromMs = times.get(delivery.events[0]?.revision ?? 0) ?? toMs
+    const last = phases.at(-1)
+    if (toMs - fromMs <= LATE_MS) continue
+    // What was owed at the same time is one stretch.
+    if (last !== undefined && fromMs <= last.toMs) phases.pop()
+    const begin = last === undefined || fromMs > last.toMs ? fromMs : Math.min(last.fromMs, fromMs)
+    phases.push({ fromMs: begin, toMs, look: 'late', text: `${seconds(toMs - begin)} late` })
+  }
+  return phases
+}
+
+/** When a problem happened: its evidence names times, operations or revisions. */
+function placeOf(problem: string, { notes, records }: TimelineEvidence): number | undefined {
+  const note = notes.find(({ what }) => problem.startsWith(what))
+  if (note !== undefined) return note.atMs
+  const told = /(?:between|from) ([\d.]+) (?:and|to) [\d.]+ ms/.exec(problem)?.[1]
+  if (told !== undefined && /^(revisionFell|access)/.test(problem)) return Number(told)
+  const ids = new Set(Array.from(problem.matchAll(/client \d+ #(\d+)/g), ([, id]) => Number(id)))
+  const operation = records.find(({ id }) => ids.has(id))
+  if (operation !== undefined) return operation.invoked
+  const revision = Number(/revision (\d+)/.exec(problem)?.[1])
+  return acknowledged(records).get(revision)
+}

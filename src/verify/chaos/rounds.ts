@@ -1,0 +1,93 @@
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join, relative } from 'node:path'
+import { element, escapeMarkup } from '../../base/index.ts'
+import { showJudged, sumJudged } from '../judge/judged-counts.ts'
+import { runChaos, type ChaosOptions, type ChaosResult } from './run.ts'
+import { STYLE } from './report/timeline-style.ts'
+
+const ROUND_SECONDS = 60
+
+/**
+ * A run of any length, in rounds of about a minute: neither memory nor judging grow with it. Each
+ * round has a cluster and a seed of its own, by which it can be replayed alone.
+ */
+export async function runRounds(
+  options: ChaosOptions,
+  onRound: (result: ChaosResult) => void,
+  roundSeconds = ROUND_SECONDS,
+): Promise<ChaosResult> {
+  const { dir, seconds, seed, signal } = options
+  const count = Math.max(1, Math.round(seconds / roundSeconds))
+  const results: ChaosResult[] = []
+  for (let at = 0; at < count; at++) {
+    if (signal?.aborted === true) break
+    const share = Math.round((seconds * (at + 1)) / count) - Math.round((seconds * at) / count)
+    const result = await runChaos({ ...options, seed: seed + at, seconds: share })
+    results.push(result)
+    if (count > 1) onRound(result)
+  }
+  const [first] = results
+  if (results.length === 1 && first !== undefined) return first
+  mkdirSync(dir, { recursive: true })
+  const timeline = join(dir, `chaos-${seed}-rounds.html`)
+  writeFileSync(timeline, roundsPage(results, dir))
+  return { ...sumOf(results), seed, members: options.members, timeline }
+}
+
+function sumOf(
+  results: readonly ChaosResult[],
+): Omit<ChaosResult, 'seed' | 'members' | 'timeline'> {
+  const sum = (of: (result: ChaosResult) => number): number =>
+    results.reduce((all, result) => all + of(result), 0)
+  const faults: Record<string, number> = {}
+  for (const result of results) {
+    for (const [kind, times] of Object.entries(result.faults)) {
+      faults[kind] = (faults[kind] ?? 0) + times
+    }
+  }
+  const told = (of: (result: ChaosResult) => readonly string[]): readonly string[] =>
+    results.flatMap((result) => of(result).map((text) => `seed ${result.seed}: ${text}`))
+  const recoveries = results.flatMap(({ recoveryMs }) => recoveryMs ?? [])
+  return {
+    seconds: sum(({ seconds }) => seconds),
+    problems: told(({ problems }) => problems),
+    operations: {
+      ok: sum(({ operations }) => operations.ok),
+      fail: sum(({ operations }) => operations.fail),
+      unknown: sum(({ operations }) => operations.unknown),
+    },
+    revisions: sum(({ revisions }) => revisions),
+    longestGapMs: Math.max(0, ...results.map(({ longestGapMs }) => longestGapMs)),
+    watchedEvents: sum(({ watchedEvents }) => watchedEvents),
+    judged: sumJudged(results.map(({ judged }) => judged)),
+    recoveryMs: recoveries.length < results.length ? undefined : Math.max(0, ...recoveries),
+    faults,
+    keysUndecided: told(({ keysUndecided }) => keysUndecided),
+    artifacts: results.find(({ artifacts }) => artifacts !== undefined)?.artifacts,
+  }
+}
+
+/** A row a round, each with the way to its timeline. */
+function roundsPage(results: readonly ChaosResult[], dir: string): string {
+  const heads = ['Round', 'Operations', 'Faults', 'Longest time without a write', 'Verdict']
+  const rows = results.map((result) => {
+    const { faults, longestGapMs, operations, problems, seed, timeline } = result
+    const count = Object.values(faults).reduce((sum, times) => sum + times, 0)
+    const verdict = problems.length === 0 ? 'nothing was violated' : problems.join('\n')
+    const cells = [`${operations.ok}`, `${count}`, `${longestGapMs} ms`, verdict]
+    const link = element('a', { href: relative(dir, timeline) }, `seed ${seed}`)
+    const rest = cells.map((cell) => element('td', {}, escapeMarkup(cell)))
+    return element('tr', {}, element('td', {}, link), ...rest)
+  })
+  const head = heads.map((text) => element('th', {}, text)).join('')
+  const isGood = results.every(({ problems }) => problems.length === 0)
+  const title = isGood ? 'Nothing was violated' : 'Something was violated'
+  return [
+    '<!doctype html><html lang="en"><meta charset="utf-8">',
+    '<meta name="viewport" content="width=device-width">',
+    `<title>${title}</title><style>${STYLE}</style>`,
+    element('h1', { class: isGood ? 'good' : 'bad' }, title),
+    element('p', {}, `Also judged: ${showJudged(sumOf(results).judged).join(', ')}`),
+    element('table', {}, element('tr', {}, head), ...rows),
+  ].join('\n')
+}

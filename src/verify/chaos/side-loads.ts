@@ -1,0 +1,103 @@
+import { seededRandom, type Clock } from '../../base/index.ts'
+import type { ClaimRecord, LeaseRecord, ObserverRecord } from '../judge/index.ts'
+import type { OpenLeases } from '../workloads/access-leases.ts'
+import { runUser } from '../workloads/access-load.ts'
+import type { AccessSeat } from '../workloads/access-recorder.ts'
+import type { ChaosCluster } from './chaos-cluster.ts'
+import { runContender, runObserver } from '../workloads/claim-load.ts'
+import { runCompactions, type Archive } from '../workloads/compaction-load.ts'
+import type { AccessEvidence } from '../judge/judge-run.ts'
+import { runLeases } from '../workloads/lease-load.ts'
+import { CLIENTS_MAX, COMPACT_EVERY_MS, SIDE_THINK_MS } from '../workloads/limits.ts'
+import { runPermissions, USERS } from '../workloads/permission-load.ts'
+import type { WorkloadContext } from '../workloads/workload.ts'
+
+const LEASE_HOLDERS = 6
+const CONTENDERS = 3
+
+/** What those found who hold leases, want a lock, observe who has it, compact, and log in. */
+export interface SideEvidence extends Archive {
+  readonly leases: readonly LeaseRecord[]
+  readonly claims: readonly ClaimRecord[]
+  readonly observers: readonly ObserverRecord[]
+  readonly access: AccessEvidence
+}
+
+/** What clients do beside reading and writing a few keys, until `signal` aborts. */
+export async function runSideLoads(
+  cluster: ChaosCluster,
+  seed: number,
+  shared: WorkloadContext,
+  signal: AbortSignal,
+): Promise<SideEvidence> {
+  const context = sideContext(shared, signal)
+  let last = CLIENTS_MAX
+  const seat = (user?: string) => {
+    const number = (last += 1)
+    const own = seed * 1000 + number
+    return { number, client: cluster.client(own, cluster.urls, user), random: seededRandom(own) }
+  }
+  const holding = Array.from({ length: LEASE_HOLDERS }, () => seat()).map(
+    ({ client, number, random }) => {
+      // Some know one member only, and ask it again however long it is silent.
+      const renewer = number % 2 === 0 ? client : cluster.client(seed, [cluster.anyUrl(random)])
+      return runLeases(number, { client, renewer }, random, context, signal)
+    },
+  )
+  const contending = Array.from({ length: CONTENDERS }, () => seat()).map(
+    ({ client, number, random }) => runContender(number, client, random, context, signal),
+  )
+  const { client, random } = seat()
+  const openChannel = () => cluster.channel(random.below(cluster.urls.length))
+  const [leases, claims, observer, archive, access] = await Promise.all([
+    Promise.all(holding),
+    Promise.all(contending),
+    runObserver(seat().client, signal),
+    runCompactions({ client, openChannel }, random, context, COMPACT_EVERY_MS, signal),
+    cluster.auth ? runAccess(seat, shared, signal) : { records: [], terms: [] },
+  ])
+  return { ...archive, access, leases: leases.flat(), claims: claims.flat(), observers: [observer] }
+}
+
+/** Users whose permissions change while they do things. */
+async function runAccess(
+  seat: (user?: string) => Pick<AccessSeat, 'client' | 'number' | 'random'>,
+  shared: WorkloadContext,
+  signal: AbortSignal,
+): Promise<AccessEvidence> {
+  const context = sideContext(shared, signal)
+  const leases: OpenLeases = []
+  const users = USERS.map((user) => runUser({ ...seat(user), user, context }, leases, signal))
+  // Permissions outlast the users, so nobody needs to wait for a change that may still come.
+  const gone = new AbortController()
+  const { client, random } = seat()
+  const [records, terms] = await Promise.all([
+    Promise.all(users).finally(() => gone.abort()),
+    runPermissions(client, random, sideContext(shared, gone.signal), gone.signal),
+  ])
+  return { records: records.flat(), terms }
+}
+
+function sideContext(shared: WorkloadContext, signal: AbortSignal): WorkloadContext {
+  return { ...shared, thinkMs: SIDE_THINK_MS, clock: hurried(shared.clock, signal) }
+}
+
+/** Tells the same time, but all waiting is over once `signal` aborts: these seconds are real. */
+function hurried(clock: Clock, signal: AbortSignal): Clock {
+  return {
+    ...clock,
+    after(ms, act) {
+      const cancel = (): void => {
+        timer.cancel()
+        signal.removeEventListener('abort', fire)
+      }
+      const fire = (): void => {
+        cancel()
+        act()
+      }
+      const timer = clock.after(signal.aborted ? 0 : ms, fire)
+      signal.addEventListener('abort', fire)
+      return { cancel }
+    },
+  }
+}

@@ -1,0 +1,67 @@
+import { setTimeout as wait } from 'node:timers/promises'
+import type { ChaosCluster } from './chaos-cluster.ts'
+import { tapeClientWatch } from '../workloads/client-watch.ts'
+import { LOOK_INTERVAL_MS, WATCH_TIMEOUT_MS } from '../workloads/limits.ts'
+import { tapeMemberWatches } from '../workloads/member-watch.ts'
+import { realClock } from '../../member/index.ts'
+import { ALL_KEYS, KEYS } from '../workloads/random-operation.ts'
+import { WatchTape, type WatchWish } from '../workloads/watch-tape.ts'
+
+/** The watches of a run: one at each member, and several of the client's own. */
+export class Watches {
+  readonly tapes: WatchTape[] = []
+  readonly #now: () => number
+  readonly #running: Promise<unknown>
+  readonly #stop = new AbortController()
+
+  /** Begins them all. `zero` is the time of `performance.now()` that the history counts from. */
+  constructor(cluster: ChaosCluster, seed: number, zero: number) {
+    const { signal } = this.#stop
+    this.#now = () => performance.now() - zero
+    const members = cluster.processes.members.map(({ spec }, at) =>
+      this.#keep(wish(`at ${spec.name}`, { startRevision: at === 0 ? 1 : 0 }), (tape) =>
+        tapeMemberWatches(() => cluster.channel(at), realClock, [tape], signal),
+      ),
+    )
+    const wishes = [
+      wish('of all from the start', { startRevision: 1 }),
+      wish('of all from now', { previousAsked: false }),
+      wish('of one key', { span: { key: KEYS[0] } }),
+      wish('of some keys', { span: { key: KEYS[1], end: KEYS[4] } }),
+    ]
+    const clients = wishes.map((each, slot) => {
+      const client = cluster.client(seed + slot)
+      return this.#keep(each, (tape) => tapeClientWatch(client, realClock, tape, signal))
+    })
+    this.#running = Promise.all([...members, ...clients])
+    // Whoever waits for the end hears of a failure.
+    this.#running.catch(() => undefined)
+  }
+
+  /** Gives each the time to tell of all up to `revision`, then ends them. */
+  async end(revision: number): Promise<void> {
+    const end = performance.now() + WATCH_TIMEOUT_MS
+    const isBehind = ({ outrun, passed }: WatchTape): boolean => !outrun && passed < revision
+    while (performance.now() < end && this.tapes.some(isBehind)) await wait(LOOK_INTERVAL_MS)
+    await this.close()
+  }
+
+  /** Ends them as they are. */
+  async close(): Promise<void> {
+    this.#stop.abort()
+    await this.#running
+  }
+
+  /** A watch that a compaction has ended is followed by one of just what that has left. */
+  async #keep(wanted: WatchWish, run: (tape: WatchTape) => Promise<void>): Promise<void> {
+    const tape = new WatchTape(wanted, this.#now)
+    this.tapes.push(tape)
+    await run(tape)
+    if (tape.compactedAt === undefined || this.#stop.signal.aborted) return
+    await this.#keep({ ...wanted, startRevision: tape.compactedAt }, run)
+  }
+}
+
+function wish(name: string, change: Partial<WatchWish>): WatchWish {
+  return { name, span: ALL_KEYS, startRevision: 0, previousAsked: true, ...change }
+}

@@ -1,0 +1,55 @@
+import type { HashRecord } from './index.ts'
+import type { RunEvidence } from './judge-run.ts'
+
+/** What is counted, by its name in a report. */
+const COUNTS = {
+  leases: ({ leases = [] }) => leases.length,
+  locks: ({ claims = [] }) => claims.length,
+  'observed leaders': ({ observers = [] }) => observers.flatMap(({ seen }) => seen).length,
+  compactions: ({ compactions = [] }) => compactions.length,
+  'final states': ({ members }) => members.length,
+  'compared hashes': ({ hashes = [] }) => comparisons(hashes),
+  'seen revisions': ({ revisions = [] }) => revisions.length,
+  recoveries: ({ recovery }) => (recovery === undefined ? 0 : 1),
+  'given accesses': (evidence) => accesses(evidence, 'given'),
+  'refused accesses': (evidence) => accesses(evidence, 'refused'),
+  'object writes': ({ objects }) => objects?.writes.length ?? 0,
+  'object lists': ({ objects }) => objects?.lists.length ?? 0,
+  'object events': ({ objects }) => objects?.watches.flatMap(({ told }) => told).length ?? 0,
+} satisfies Record<string, (evidence: RunEvidence) => number>
+
+/** How much the judges were given beside operations and watches: one without evidence shows. */
+export type Judged = Readonly<Record<keyof typeof COUNTS, number>>
+
+/** Of one run. */
+export function countJudged(evidence: RunEvidence): Judged {
+  return tally((name) => COUNTS[name](evidence))
+}
+
+/** Of some runs together; all is 0 of none. */
+export function sumJudged(runs: readonly Judged[]): Judged {
+  return tally((name) => runs.reduce((sum, judged) => sum + judged[name], 0))
+}
+
+/** As a report tells it, in lines. */
+export function showJudged(judged: Judged): readonly string[] {
+  const all = Object.entries(judged).map(([name, count]) => `${count} ${name}`)
+  const lines = [all.slice(0, 4), all.slice(4, 8), all.slice(8, 10), all.slice(10)]
+  return lines.filter((line) => line.length > 0).map((line) => line.join(', '))
+}
+
+function tally(count: (name: keyof Judged) => number): Judged {
+  const names = Object.keys(COUNTS) as (keyof Judged)[]
+  return Object.fromEntries(names.map((name) => [name, count(name)])) as Judged
+}
+
+/** A hash says nothing until another member has one of the same part of history. */
+function comparisons(hashes: readonly HashRecord[]): number {
+  const partOf = ({ compactRevision, revision }: HashRecord) => `${compactRevision}..${revision}`
+  const told = new Set(hashes.map((each) => `${each.member} ${partOf(each)}`))
+  return told.size - new Set(hashes.map(partOf)).size
+}
+
+function accesses({ access }: RunEvidence, wanted: 'given' | 'refused'): number {
+  return access?.records.filter(({ outcome }) => outcome === wanted).length ?? 0
+}

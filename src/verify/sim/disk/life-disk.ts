@@ -1,0 +1,99 @@
+import {
+  showRecords,
+  type Disk,
+  type DiskSnapshot,
+  type DiskStore,
+  type VisitRecord,
+} from '../../../base/index.ts'
+import type { Life } from '../life.ts'
+
+type Slices = ReturnType<DiskStore['scan']>
+
+/**
+ * A member's disk as one life uses it: what the disk answers reaches the life only while it lasts
+ * and is not paused, and a life that has ended changes nothing any more.
+ */
+export class LifeDisk implements Disk {
+  readonly #disk: Disk
+  readonly #life: Life
+
+  constructor(disk: Disk, life: Life) {
+    this.#disk = disk
+    this.#life = life
+  }
+
+  async open(path: string, visit?: VisitRecord): Promise<DiskStore> {
+    // Not by the disk itself, which would go on beyond the end of this life.
+    return showRecords(this.#store(await this.#ask(() => this.#disk.open(path))), visit)
+  }
+
+  exists(path: string): Promise<boolean> {
+    return this.#ask(() => this.#disk.exists(path))
+  }
+
+  list(path: string): Promise<readonly string[]> {
+    return this.#ask(() => this.#disk.list(path))
+  }
+
+  remove(path: string): Promise<void> {
+    return this.#ask(() => this.#disk.remove(path))
+  }
+
+  readFile(path: string): Promise<Uint8Array | undefined> {
+    return this.#ask(() => this.#disk.readFile(path))
+  }
+
+  writeFile(path: string, bytes: Uint8Array): Promise<void> {
+    return this.#ask(() => this.#disk.writeFile(path, bytes))
+  }
+
+  freeBytes(): Promise<number> {
+    return this.#ask(() => this.#disk.freeBytes())
+  }
+
+  #store(store: DiskStore): DiskStore {
+    return {
+      batch: (writes, options) => this.#ask(() => store.batch(writes, options)),
+      get: (key) => store.get(key),
+      scan: (range) => this.#scan(store.scan(range)),
+      snapshot: () => this.#snapshot(store.snapshot()),
+      size: () => this.#ask(() => store.size()),
+      compact: (range) => this.#ask(() => store.compact(range)),
+      releaseMemory: () => this.#ask(() => store.releaseMemory()),
+      scrubFiles: () => store.scrubFiles(),
+      close: () => this.#ask(() => store.close()),
+    }
+  }
+
+  #snapshot(snapshot: DiskSnapshot): DiskSnapshot {
+    return {
+      get: (key) => snapshot.get(key),
+      scan: (range) => this.#scan(snapshot.scan(range)),
+      close: () => this.#ask(() => snapshot.close()),
+    }
+  }
+
+  async *#scan(slices: Slices): Slices {
+    const source = slices[Symbol.asyncIterator]()
+    try {
+      for (;;) {
+        const { done, value } = await this.#ask(() => source.next())
+        if (done === true) return
+        yield value
+      }
+    } finally {
+      await source.return?.()
+    }
+  }
+
+  /** Never settles once the life has ended. */
+  #ask<Answer>(act: () => Promise<Answer>): Promise<Answer> {
+    return new Promise((resolve, reject) => {
+      if (!this.#life.alive) return
+      act().then(
+        (answer) => this.#life.run(() => resolve(answer)),
+        (error: unknown) => this.#life.run(() => reject(error)),
+      )
+    })
+  }
+}

@@ -1,0 +1,243 @@
+import { DiskError, assert, showRecords } from '../../../base/index.ts'
+import type { Clock, Disk, DiskStore, Random, VisitRecord } from '../../../base/index.ts'
+import { noteCut } from '../../../member/index.ts'
+import { damage, type Damage } from './damage.ts'
+import { MemoryQueue } from './memory-queue.ts'
+import { MemoryStore } from './memory-store.ts'
+import type { MemoryDevice } from './memory-store.ts'
+import { Setting } from '../setting.ts'
+
+const LOG = 'log'
+
+/** What a simulated disk runs on. Times are milliseconds, drawn evenly from [min, max). */
+export interface MemoryDiskOptions {
+  /** A clock that outlives the processes which use the disk. */
+  readonly clock: Clock
+  readonly random: Random
+  /** Of an un-synced batch or a question; a hundredth of one or two unless said otherwise. */
+  readonly writeMs?: readonly [min: number, max: number]
+  /**
+   * Of a synced batch, a small file and a removal; half a millisecond to two unless said otherwise.
+   */
+  readonly syncMs?: readonly [min: number, max: number]
+}
+
+/**
+ * A disk in memory that forgets un-synced writes at a crash, and takes its time by a clock.
+ *
+ * A handle of before a crash is dead, as its process is: what it waits for never settles, and a
+ * call on it breaks an invariant. What a crash leaves is durable: the next one keeps it.
+ */
+export class MemoryDisk implements Disk {
+  readonly #options: MemoryDiskOptions
+  readonly #device: MemoryDevice
+  readonly #stores = new Map<string, MemoryStore>()
+  readonly #files = new Map<string, Uint8Array>()
+  readonly #folders = new Set<string>()
+  /** Small files and removals. */
+  readonly #queue: MemoryQueue
+  readonly #full = new Setting(false)
+  readonly #slowness = new Setting(1)
+  #life = 0
+  #syncFails = false
+  #readFails = false
+  #heldUntil = 0
+  /** It has lost its end, and was not opened since. */
+  #isLogTorn = false
+
+  constructor(options: MemoryDiskOptions) {
+    this.#options = options
+    this.#queue = new MemoryQueue(options.clock, () => this.#heldUntil)
+    this.#device = {
+      clock: options.clock,
+      writeMs: (sync) => this.#draw(sync),
+      fault: (sync) => this.#fault(sync),
+      readFault: () => this.#readFault(),
+      heldUntil: () => this.#heldUntil,
+    }
+  }
+
+  async open(path: string, visit?: VisitRecord): Promise<DiskStore> {
+    checkPath(path)
+    await this.#turn()
+    const store = this.#stores.get(path) ?? new MemoryStore(this.#device)
+    if (store.opened) throw new DiskError('locked', `${path} is open already`)
+    // As a real disk does.
+    if (path === LOG && this.#isLogTorn) await noteCut(this)
+    if (path === LOG) this.#isLogTorn = false
+    this.#stores.set(path, store)
+    this.#makeFolder(path)
+    return showRecords(store.open(), visit)
+  }
+
+  async exists(path: string): Promise<boolean> {
+    checkPath(path)
+    await this.#turn()
+    return this.#folders.has(path) || this.#files.has(path)
+  }
+
+  async list(path: string): Promise<readonly string[]> {
+    if (path !== '') checkPath(path)
+    await this.#turn()
+    const depth = path === '' ? 1 : path.split('/').length + 1
+    const under = path === '' ? '' : `${path}/`
+    const found = [...this.#folders].filter(
+      (folder) => folder.startsWith(under) && folder.split('/').length === depth,
+    )
+    return found.map((folder) => folder.slice(under.length)).toSorted()
+  }
+
+  async remove(path: string): Promise<void> {
+    checkPath(path)
+    for (const [name, store] of this.#stores) {
+      if (!isWithin(name, path) || !store.opened) continue
+      throw new DiskError('locked', `${name} is open: not removed`)
+    }
+    await this.#queue.push(this.#draw(true), () => this.lose(path))
+  }
+
+  async readFile(path: string): Promise<Uint8Array | undefined> {
+    checkPath(path)
+    await this.#turn()
+    return this.#files.get(path)?.slice()
+  }
+
+  writeFile(path: string, bytes: Uint8Array): Promise<void> {
+    checkPath(path)
+    const copy = bytes.slice()
+    return this.#queue.push(this.#draw(true), () => {
+      const fault = this.#fault(true)
+      if (fault !== undefined) throw fault
+      const folder = path.split('/').slice(0, -1).join('/')
+      if (folder !== '') this.#makeFolder(folder)
+      this.#files.set(path, copy)
+    })
+  }
+
+  async freeBytes(): Promise<number> {
+    await this.#turn()
+    return this.#full.value ? 0 : Infinity
+  }
+
+  /**
+   * The process that uses the disk is gone. Each store loses a random suffix of the batches that no
+   * sync covers, those in flight included; of files in flight some are written.
+   */
+  crash(random: Random): void {
+    this.#life += 1
+    for (const store of this.#stores.values()) store.crash(random)
+    this.#queue.crash(random.below(this.#queue.length + 1))
+  }
+
+  /** The next sync, of whatever it is, fails as a broken device does. */
+  failNextSync(): void {
+    this.#syncFails = true
+  }
+
+  /** The next read of a store fails so. */
+  failNextRead(): void {
+    this.#readFails = true
+  }
+
+  /** Nothing is written for so long, as when a device resets or a network disk is away. */
+  hang(milliseconds: number): void {
+    this.#heldUntil = Math.max(this.#heldUntil, this.#options.clock.now() + milliseconds)
+  }
+
+  /** Writes take so many times as long, until the answer is called. */
+  slowDown(factor: number): () => void {
+    return this.#slowness.change(factor)
+  }
+
+  /** Paths of all stores. */
+  get stores(): readonly string[] {
+    return [...this.#stores.keys()]
+  }
+
+  /** Damages a record of the store at `path` in silence. Answers its key, if there is one. */
+  damage(path: string, kind: Damage, random: Random): Uint8Array | undefined {
+    const store = this.#stores.get(path)
+    return store === undefined ? undefined : damage(store.map, kind, random)
+  }
+
+  /** What lies at `path` is gone, though nobody asked for that. */
+  lose(path: string): void {
+    for (const names of [this.#stores, this.#files, this.#folders]) {
+      for (const name of names.keys()) if (isWithin(name, path)) names.delete(name)
+    }
+  }
+
+  /**
+   * Up to `count` of the newest batches of the log are lost, to zeros or with the length of their
+   * file; the process that used the disk is down.
+   */
+  tearLog(count: number): void {
+    this.#stores.get(LOG)?.tear(count)
+    this.#isLogTorn = true
+  }
+
+  /** Another disk has taken its place, an empty one; the process that used it is down. */
+  replace(): void {
+    for (const things of [this.#stores, this.#files, this.#folders]) things.clear()
+  }
+
+  /** All faults end; what was lost stays so. */
+  recover(): void {
+    this.#syncFails = this.#readFails = false
+    this.#heldUntil = 0
+    this.#full.reset()
+    this.#slowness.reset()
+  }
+
+  /** Until the answer is called every write fails; what is there stays, and can be read. */
+  fill(): () => void {
+    return this.#full.change(true)
+  }
+
+  #fault(sync: boolean): DiskError | undefined {
+    if (this.#full.value) return new DiskError('noSpace', 'no space left on the simulated disk')
+    if (!sync || !this.#syncFails) return undefined
+    this.#syncFails = false
+    return new DiskError('io', 'the simulated device failed to sync')
+  }
+
+  #readFault(): DiskError | undefined {
+    if (!this.#readFails) return undefined
+    this.#readFails = false
+    return new DiskError('io', 'the simulated device failed to read')
+  }
+
+  #draw(sync: boolean): number {
+    const { random, writeMs = [0.01, 0.02], syncMs = [0.5, 2] } = this.#options
+    const [min, max] = sync ? syncMs : writeMs
+    return (min + random.next() * (max - min)) * this.#slowness.value
+  }
+
+  /** A question takes its time. Never resolves when the process crashes meanwhile. */
+  #turn(): Promise<void> {
+    const life = this.#life
+    return new Promise((resolve) => {
+      this.#options.clock.after(this.#draw(false), () => {
+        if (life === this.#life) resolve()
+      })
+    })
+  }
+
+  /** And those above it. */
+  #makeFolder(path: string): void {
+    const parts = path.split('/')
+    for (let depth = 1; depth <= parts.length; depth++) {
+      this.#folders.add(parts.slice(0, depth).join('/'))
+    }
+  }
+}
+
+function isWithin(name: string, path: string): boolean {
+  return name === path || name.startsWith(`${path}/`)
+}
+
+function checkPath(path: string): void {
+  const parts = path.split('/')
+  const plain = parts.every((part) => /^[\w.-]+$/.test(part) && part !== '.' && part !== '..')
+  assert(plain, 'a path on a disk is relative, of plain names')
+}

@@ -1,0 +1,300 @@
+import { NOBODY } from '../../../raft/core/index.ts'
+import { DAMAGES } from '../disk/damage.ts'
+import { between, chance, pick, shuffled } from '../draw.ts'
+import type { MemberCluster } from './cluster.ts'
+import type { World } from '../world.ts'
+
+/** The machine on which all clients run. */
+export const CLIENTS = 'clients'
+
+/** Members find one that was moved so much later than clients do. */
+const MOVED_MS = 600
+
+/** Ends a fault. */
+export type Undo = () => void
+
+/** Where a fault strikes. */
+export interface FaultScene {
+  readonly world: World
+  readonly cluster: MemberCluster
+  /** The member that it is about, which may be down. */
+  readonly victim: string
+  readonly others: readonly string[]
+  /** How long the fault will last, virtual milliseconds. */
+  readonly lastsMs: number
+}
+
+/** Strikes, and answers how it ends; undefined where there is nothing to strike. */
+type Strike = (scene: FaultScene) => Undo | undefined
+
+const HOUR_MS = 3_600_000
+
+/** Drift that a leader's lease allows for: one tick in ten between any two clocks. */
+const SMALL_DRIFT = 0.04
+const LARGE_DRIFT = 0.4
+
+const PROCESS_FAULTS = {
+  crash: ({ cluster, victim }) => crash(cluster, [victim]),
+  crashAll: ({ cluster }) => crash(cluster, cluster.names),
+  pause: ({ cluster, victim }) => pause(cluster, victim),
+  moved: (scene) => move(scene),
+} satisfies Readonly<Record<string, Strike>>
+
+const NETWORK_FAULTS = {
+  isolate: ({ victim, others, world }) => cut(world, [...ways([victim], others, true)]),
+  mute: ({ victim, others, world }) => cut(world, ways([victim], others)),
+  deafen: ({ victim, others, world }) => cut(world, ways(others, [victim])),
+  /** Two hear nothing of each other, though all others hear both. */
+  splitPair: ({ victim, others, world }) =>
+    cut(world, ways([victim], others.length === 0 ? [] : [pick(world.random, others)], true)),
+  /** Clients lose a member that works on. */
+  strand: ({ victim, world }) => cut(world, ways([CLIENTS], [victim], true)),
+  halves: ({ cluster, world }) => {
+    const names = shuffled(world.random, cluster.names)
+    const half = names.splice(0, names.length >> 1)
+    return cut(world, ways(half, names, true))
+  },
+  flap: (scene) => flap(scene),
+  slowNetwork: ({ world }) =>
+    world.setWeather({ latencyMs: [5, between(world.random, 20, 300)], lateRate: 0.05 }),
+  lossyNetwork: ({ world }) => world.setWeather({ lossRate: pick(world.random, [0.02, 0.1, 0.3]) }),
+  strayFrames: ({ world }) =>
+    world.setWeather({
+      strayRate: pick(world.random, [0.02, 0.2]),
+      lossRate: 0.02,
+      lateRate: 0.05,
+    }),
+} satisfies Readonly<Record<string, Strike>>
+
+const DISK_FAULTS = {
+  slowDisk: ({ cluster, victim, world }) =>
+    cluster.process(victim).disk.slowDown(pick(world.random, [10, 100, 500])),
+  hungDisk: ({ cluster, victim, lastsMs }) => {
+    cluster.process(victim).disk.hang(lastsMs)
+    return () => {}
+  },
+  failedSync: ({ cluster, victim }) => {
+    cluster.process(victim).disk.failNextSync()
+    return () => {}
+  },
+  failedRead: ({ cluster, victim }) => {
+    cluster.process(victim).disk.failNextRead()
+    return () => {}
+  },
+  fullDisk: ({ cluster, victim }) => cluster.process(victim).disk.fill(),
+} satisfies Readonly<Record<string, Strike>>
+
+const CLOCK_FAULTS = {
+  drift: (scene) => drift(scene, SMALL_DRIFT),
+  wallJump: ({ cluster, victim, world }) => {
+    const { time } = cluster.process(victim)
+    const jump = chance(world.random, 0.5) ? HOUR_MS : -HOUR_MS
+    time.jumpWall(jump)
+    return () => time.jumpWall(-jump)
+  },
+  wallStands: ({ cluster, victim }) => cluster.process(victim).time.holdWall(),
+} satisfies Readonly<Record<string, Strike>>
+
+/** Clocks that do not keep pace: `--read-mode lease` trusts that none of this happens. */
+const UNSTEADY_CLOCKS = {
+  strongDrift: (scene) => drift(scene, LARGE_DRIFT),
+  /** As of a virtual machine: the process stands still, and so does its monotonic clock. */
+  suspend: (scene) => {
+    const { time } = scene.cluster.process(scene.victim)
+    const resume = move(scene)
+    if (resume === undefined) return undefined
+    const wake = time.setRate(0)
+    return () => {
+      wake()
+      time.readBattery()
+      resume()
+    }
+  },
+} satisfies Readonly<Record<string, Strike>>
+
+/** What the disk does without a word. A majority is spared: somebody must hold it intact. */
+const SILENT_FAULTS = {
+  damage: ({ cluster, world }) => {
+    const { expendable } = cluster
+    if (expendable.length === 0) return undefined
+    const victim = pick(world.random, expendable)
+    const { disk } = cluster.process(victim)
+    if (disk.stores.length === 0) return undefined
+    const store = pick(world.random, disk.stores)
+    const kind = pick(world.random, DAMAGES)
+    const key = disk.damage(store, kind, world.random)
+    if (key === undefined) return undefined
+    cluster.damaged(victim)
+    world.note(`${victim}: ${kind} in ${store}, key ${Buffer.from(key).toString('hex')}`)
+    return () => {}
+  },
+  amnesia: (scene) => forget(scene),
+  lostEnd: (scene) => loseEnd(scene),
+} satisfies Readonly<Record<string, Strike>>
+
+const FAULTS = {
+  ...PROCESS_FAULTS,
+  ...NETWORK_FAULTS,
+  ...DISK_FAULTS,
+  ...CLOCK_FAULTS,
+  ...UNSTEADY_CLOCKS,
+  ...SILENT_FAULTS,
+  powerCut: (scene) => cutPower(scene),
+} satisfies Readonly<Record<string, Strike>>
+
+/** Everything that can be done to a cluster of whole members. */
+export type MemberFault = keyof typeof FAULTS
+
+/** What members stand in either read mode. */
+export const STEADY_FAULTS = [
+  ...Object.keys(PROCESS_FAULTS),
+  ...Object.keys(NETWORK_FAULTS),
+  ...Object.keys(DISK_FAULTS),
+  ...Object.keys(CLOCK_FAULTS),
+] as readonly MemberFault[]
+
+/** What they stand unless reads trust the clocks. */
+export const SAFE_MODE_FAULTS = [
+  ...STEADY_FAULTS,
+  ...Object.keys(UNSTEADY_CLOCKS),
+] as readonly MemberFault[]
+
+/**
+ * Damage, and what goes with it: after a sync that failed a member trusts its disk as little as if
+ * it were damaged, and that may not happen to a majority.
+ */
+export const DAMAGING_FAULTS = [
+  ...Object.keys(PROCESS_FAULTS),
+  ...Object.keys(NETWORK_FAULTS),
+  ...Object.keys(CLOCK_FAULTS),
+  ...Object.keys(SILENT_FAULTS),
+] as readonly MemberFault[]
+
+/** The most that any clock may be ahead of the world's under these faults, as a share. */
+export function driftOf(kinds: readonly MemberFault[]): number {
+  if (kinds.includes('strongDrift')) return LARGE_DRIFT
+  return kinds.includes('drift') ? SMALL_DRIFT : 0
+}
+
+/** Has a fault strike. Answers how to end it; undefined where it found nothing to do. */
+export function strike(kind: MemberFault, scene: FaultScene): Undo | undefined {
+  return FAULTS[kind](scene)
+}
+
+function crash(cluster: MemberCluster, names: readonly string[]): Undo | undefined {
+  const down = names.filter((name) => cluster.process(name).running)
+  if (down.length === 0) return undefined
+  for (const name of down) cluster.crash(name)
+  return () => {
+    for (const name of down) if (!cluster.process(name).running) cluster.process(name).restart()
+  }
+}
+
+/** All at once: the state is gone or damaged, and most of the time the log has lost its end. */
+function forget({ cluster, world }: FaultScene): Undo | undefined {
+  const { random } = world
+  const victims = cluster.expendable.filter((name) => cluster.process(name).running)
+  if (victims.length === 0) return undefined
+  const victim = pick(random, victims)
+  const undo = crash(cluster, [victim])
+  const { disk } = cluster.process(victim)
+  for (const path of disk.stores.filter((name) => name.startsWith('state-'))) {
+    const isThere = chance(random, 0.5) && disk.damage(path, 'flippedBit', random) !== undefined
+    if (!isThere) disk.lose(path)
+  }
+  const torn = chance(random, 0.7) ? 1 + random.below(10) : 0
+  if (torn > 0) disk.tearLog(torn)
+  cluster.damaged(victim)
+  world.note(`${victim} has lost its state, and ${torn} batches of its log`)
+  return undo
+}
+
+/** All crash, and one log has lost its end: its state may or may not tell of that. */
+function loseEnd({ cluster, world }: FaultScene): Undo | undefined {
+  const victims = cluster.expendable.filter((name) => hasLeader(cluster, name))
+  if (victims.length === 0) return undefined
+  const victim = pick(world.random, victims)
+  const undo = crash(cluster, cluster.names)
+  cluster.process(victim).disk.tearLog(between(world.random, 1, 3))
+  cluster.damaged(victim)
+  return undo
+}
+
+/**
+ * All crash, and any number of logs end in zeros that were never written. The next election may
+ * need every member: so this goes neither with damage nor with members that are replaced.
+ */
+function cutPower({ cluster, world }: FaultScene): Undo | undefined {
+  const torn = cluster.names.filter((name) => hasLeader(cluster, name) && chance(world.random, 0.6))
+  const undo = crash(cluster, cluster.names)
+  for (const name of torn) cluster.process(name).disk.tearLog(0)
+  return undo
+}
+
+function hasLeader(cluster: MemberCluster, name: string): boolean {
+  return (cluster.member(name)?.leader() ?? NOBODY) !== NOBODY
+}
+
+function pause(cluster: MemberCluster, name: string): Undo | undefined {
+  const process = cluster.process(name)
+  if (!process.running || process.paused) return undefined
+  process.pause()
+  const { host } = process
+  // A later life may be paused as well, by somebody else.
+  return () => {
+    if (process.running && process.host === host) process.resume()
+  }
+}
+
+/**
+ * A machine that stands still while it is moved, as virtual ones are: clients find it again before
+ * the other members do.
+ */
+function move({ cluster, others, victim, world }: FaultScene): Undo | undefined {
+  const resume = pause(cluster, victim)
+  if (resume === undefined) return undefined
+  const mend = cut(world, ways([victim], others, true))
+  return () => {
+    resume()
+    world.clock.after(MOVED_MS, () => mend?.())
+  }
+}
+
+type Ways = readonly (readonly [from: string, to: string])[]
+
+function ways(from: readonly string[], to: readonly string[], back = false): Ways {
+  const there = from.flatMap((one) => to.map((other) => [one, other] as const))
+  return back ? [...there, ...ways(to, from)] : there
+}
+
+function cut(world: World, cuts: Ways): Undo | undefined {
+  if (cuts.length === 0) return undefined
+  for (const [from, to] of cuts) world.cut(from, to)
+  return () => {
+    for (const [from, to] of cuts) world.mend(from, to)
+  }
+}
+
+/** A link that comes and goes, faster than anybody gets used to it. */
+function flap({ others, victim, world }: FaultScene): Undo | undefined {
+  if (others.length === 0) return undefined
+  const link = ways([victim], [pick(world.random, others)], true)
+  let mend: Undo | undefined
+  let timer = world.clock.after(0, turn)
+  function turn(): void {
+    if (mend === undefined) mend = cut(world, link)
+    else {
+      mend()
+      mend = undefined
+    }
+    timer = world.clock.after(between(world.random, 20, 500), turn)
+  }
+  return () => {
+    timer.cancel()
+    mend?.()
+  }
+}
+
+function drift({ cluster, victim, world }: FaultScene, most: number): Undo {
+  return cluster.process(victim).time.setRate(1 + (2 * world.random.next() - 1) * most)
+}

@@ -1,0 +1,68 @@
+import { pick } from '../draw.ts'
+import { strike, type MemberFault, type Undo } from './fault-kinds.ts'
+import type { MemberCluster } from './cluster.ts'
+import type { World } from '../world.ts'
+
+/** When faults come, and which. Virtual milliseconds. */
+export interface FaultPlan {
+  readonly kinds: readonly MemberFault[]
+  /** Mean time between two faults; Infinity for none. */
+  readonly everyMs: number
+  /** A fault lasts up to this long. */
+  readonly lastsMs: number
+}
+
+/** Breaks a simulated cluster again and again, as the world's randomness has it, until healed. */
+export class MemberFaults {
+  /** How often each kind struck. */
+  readonly counts = new Map<MemberFault, number>()
+  readonly #world: World
+  readonly #cluster: MemberCluster
+  readonly #plan: FaultPlan
+  readonly #undo = new Set<Undo>()
+  #healed = false
+
+  constructor(world: World, cluster: MemberCluster, plan: FaultPlan) {
+    this.#world = world
+    this.#cluster = cluster
+    this.#plan = plan
+    if (plan.everyMs < Infinity && plan.kinds.length > 0) this.#next()
+  }
+
+  /** Ends every fault; no more come. */
+  heal(): void {
+    this.#healed = true
+    for (const undo of this.#undo) undo()
+    this.#undo.clear()
+    this.#world.heal()
+    for (const name of this.#cluster.names) this.#cluster.process(name).disk.recover()
+  }
+
+  #next(): void {
+    this.#world.clock.after(2 * this.#plan.everyMs * this.#world.random.next(), () => {
+      if (this.#healed) return
+      this.#strike()
+      this.#next()
+    })
+  }
+
+  /** Every other fault is about the leader, which has the most to lose. */
+  #strike(): void {
+    const { random } = this.#world
+    const { names } = this.#cluster
+    const kind = pick(random, this.#plan.kinds)
+    const leader = random.below(2) === 0 ? this.#cluster.leader() : undefined
+    const victim = leader ?? pick(random, names)
+    const others = names.filter((name) => name !== victim)
+    const lastsMs = this.#plan.lastsMs * random.next()
+    const scene = { world: this.#world, cluster: this.#cluster, victim, others, lastsMs }
+    const undo = strike(kind, scene)
+    if (undo === undefined) return
+    this.#world.note(`fault ${kind} at ${victim} for ${lastsMs.toFixed(0)} ms`)
+    this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1)
+    this.#undo.add(undo)
+    this.#world.clock.after(lastsMs, () => {
+      if (this.#undo.delete(undo)) undo()
+    })
+  }
+}

@@ -1,0 +1,246 @@
+import { seededRandom, sleep, type Random } from '../../../base/index.ts'
+import { ALL_KEYS, KEYS } from '../../workloads/random-operation.ts'
+import { PASSWORD, ROOT, runPermissions, USERS } from '../../workloads/permission-load.ts'
+import { runClient, type WorkloadContext } from '../../workloads/workload.ts'
+import { runCompactions, type Archive } from '../../workloads/compaction-load.ts'
+import { runContender, runObserver } from '../../workloads/claim-load.ts'
+import { runLeases } from '../../workloads/lease-load.ts'
+import { runUpkeep } from '../../workloads/upkeep-load.ts'
+import { runUser } from '../../workloads/access-load.ts'
+import { tapeClientWatch } from '../../workloads/client-watch.ts'
+import { tapeMemberWatches } from '../../workloads/member-watch.ts'
+import { WatchTape, type WatchWish } from '../../workloads/watch-tape.ts'
+import type { AccessEvidence } from '../../judge/judge-run.ts'
+import type { OpenLeases } from '../../workloads/access-leases.ts'
+import { ObjectLoad } from '../../workloads/objects/index.ts'
+import { connect, Credentials, type Client } from '../../../client/index.ts'
+import type {
+  ClaimRecord,
+  LeaseRecord,
+  ObserverRecord,
+  OperationRecord,
+} from '../../judge/index.ts'
+import { pick } from '../draw.ts'
+import { CLIENTS } from './fault-kinds.ts'
+import type { SimHost } from '../host.ts'
+import type { MemberCluster } from './cluster.ts'
+import { MemberTurnover } from './turnover.ts'
+import { SimChannel } from '../network/rpc-channel.ts'
+import type { World } from '../world.ts'
+
+/** What clients do beside reading and writing a few keys. */
+export const WORKLOADS = [
+  'leases',
+  'locks',
+  'compactions',
+  'access',
+  'upkeep',
+  'turnover',
+  'objects',
+] as const
+
+/** One of {@link WORKLOADS}. */
+export type Workload = (typeof WORKLOADS)[number]
+
+/** How much is done. Times are virtual milliseconds. */
+export interface LoadPlan {
+  readonly clients: number
+  /** Between two operations of one client, at most. */
+  readonly thinkMs: number
+  readonly workloads: readonly Workload[]
+  /** Mean time between two compactions, and between two replacements of a member. */
+  readonly compactEveryMs: number
+  readonly replaceEveryMs: number
+}
+
+/** All that the clients found. */
+export interface LoadEvidence {
+  readonly leases: readonly LeaseRecord[]
+  readonly claims: readonly ClaimRecord[]
+  readonly observers: readonly ObserverRecord[]
+  readonly archive: Archive
+  readonly access: AccessEvidence
+}
+
+const WISHES: readonly WatchWish[] = [
+  { name: 'from 1', span: ALL_KEYS, startRevision: 1, previousAsked: true },
+  { name: 'from now', span: ALL_KEYS, startRevision: 0, previousAsked: true },
+  { name: 'of puts', span: ALL_KEYS, startRevision: 1, previousAsked: false, without: 'delete' },
+  { name: 'of deletes', span: ALL_KEYS, startRevision: 1, previousAsked: true, without: 'put' },
+]
+
+/** At the members themselves, all on one stream, which reports progress for all at once. */
+const SHARED_WISHES: readonly WatchWish[] = [
+  { name: 'from 1, shared', span: ALL_KEYS, startRevision: 1, previousAsked: true },
+  { name: 'from now, shared', span: { key: KEYS[0] }, startRevision: 0, previousAsked: false },
+]
+const SLOW_WISH = { name: 'slowly', span: ALL_KEYS, startRevision: 1, previousAsked: true }
+/** A slow reader rests after one message in so many, up to so long. */
+const REST_EVERY = 20
+const REST_MS = 1_500
+const LOGIN_MS = 2_000
+/** Watches that begin where a compaction has ended. */
+const REST_WATCHES_MAX = 4
+
+/** The clients of one run, on one simulated machine that never fails. */
+export class MemberLoad {
+  readonly records: OperationRecord[] = []
+  /** Watches that go on over all faults. */
+  readonly tapes: WatchTape[] = []
+  /** Those of them that are on one stream. */
+  readonly sharedTapes = SHARED_WISHES.map((wish) => new WatchTape(wish))
+  readonly context: WorkloadContext
+  readonly turnover: MemberTurnover
+  readonly objects: ObjectLoad | undefined
+  readonly #host: SimHost
+  readonly #cluster: MemberCluster
+  /** Auth comes and goes, so all but its own users are root. */
+  readonly #guarded: boolean
+  readonly #stop = new AbortController()
+  /** Of watches: they outlive the load, and end with the world. */
+  readonly #forever = new AbortController().signal
+  readonly #done: Promise<LoadEvidence>
+
+  constructor(world: World, cluster: MemberCluster, plan: LoadPlan) {
+    const process = world.addMember(CLIENTS)
+    process.start(() => {})
+    this.#host = process.host
+    this.#cluster = cluster
+    this.#guarded = plan.workloads.includes('access')
+    const { clock } = this.#host
+    let ids = 0
+    this.context = {
+      clock,
+      zero: clock.now(),
+      thinkMs: plan.thinkMs,
+      nextId: () => (ids += 1),
+      recorder: (record) => {
+        this.records.push(record)
+        world.note(JSON.stringify(record))
+      },
+    }
+    this.#watch()
+    this.turnover = new MemberTurnover(cluster, this.#host, this.connect())
+    const seed = world.seed * 1000
+    if (plan.workloads.includes('objects')) {
+      // One stays with its member, as a member's own server does, and falls behind with it.
+      const servers = [this.connect(), this.connect(['m1'])]
+      this.objects = new ObjectLoad(servers, this.#host.log, seededRandom(seed + 701), this.context)
+    }
+    this.#done = this.#run(seed, plan)
+  }
+
+  /** A client of its own, which knows these members. */
+  connect(names: readonly string[] = this.#cluster.names, user: string = ROOT.user): Client {
+    return connect({
+      login: this.#guarded ? { user, password: PASSWORD } : undefined,
+      endpoints: names.map((name) => this.#cluster.url(name)),
+      openChannel: (url) => new SimChannel(this.#host, url),
+      clock: this.#host.clock,
+      random: this.#host.random,
+    })
+  }
+
+  /** A way to one member alone. */
+  channel(name: string): SimChannel {
+    return new SimChannel(this.#host, this.#cluster.url(name))
+  }
+
+  /** The same, for who may do everything. */
+  async #rootChannel(name: string): Promise<SimChannel> {
+    const channel = this.channel(name)
+    if (!this.#guarded) return channel
+    const metadata = await new Credentials(ROOT).metadata(channel, { deadlineMs: LOGIN_MS })
+    return new SimChannel(this.#host, this.#cluster.url(name), metadata)
+  }
+
+  /** Begins nothing more; resolves when all that runs has ended. */
+  end(): Promise<LoadEvidence> {
+    this.#stop.abort()
+    return this.#done
+  }
+
+  #watch(): void {
+    const { clock, random } = this.#host
+    const dawdle = async (): Promise<void> => {
+      if (this.#stop.signal.aborted || random.below(REST_EVERY) > 0) return
+      await sleep(clock, REST_MS * random.next())
+    }
+    for (const wish of WISHES) this.#tape(wish)
+    this.#tape(SLOW_WISH, dawdle)
+    this.tapes.push(...this.sharedTapes)
+    const anyMember = () => this.#rootChannel(pick(random, this.#cluster.names))
+    void tapeMemberWatches(anyMember, clock, this.sharedTapes, this.#forever, dawdle)
+  }
+
+  #tape(wish: WatchWish, dawdle?: () => Promise<void>): void {
+    const tape = new WatchTape(wish)
+    this.tapes.push(tape)
+    void tapeClientWatch(this.connect(), this.#host.clock, tape, this.#forever, dawdle)
+  }
+
+  async #run(seed: number, plan: LoadPlan): Promise<LoadEvidence> {
+    const { context } = this
+    const { signal } = this.#stop
+    const has = (workload: Workload): boolean => plan.workloads.includes(workload)
+    const randomOf = (number: number) => seededRandom(seed + number)
+    const some = <Result>(count: number, from: number, run: (number: number) => Promise<Result>) =>
+      Promise.all(Array.from({ length: count }, (_, at) => run(from + at)))
+    const clients = some(plan.clients, 1, (number) =>
+      runClient(number, this.connect(), randomOf(number - 1), context, signal),
+    )
+    const leases = some(has('leases') ? Math.max(plan.clients, 2) : 0, 101, (number) => {
+      const { names } = this.#cluster
+      // Some know one member only, and ask it again however long it is silent.
+      const known = number % 2 === 0 ? names : [pick(this.#host.random, names)]
+      const clients = { client: this.connect(), renewer: this.connect(known) }
+      return runLeases(number, clients, randomOf(number), context, signal)
+    })
+    const claims = some(has('locks') ? 3 : 0, 201, (number) =>
+      runContender(number, this.connect(), randomOf(number), context, signal),
+    )
+    const observers = some(has('locks') ? 1 : 0, 301, () => runObserver(this.connect(), signal))
+    const archive = has('compactions') ? this.#compact(randomOf(401), plan) : undefined
+    const turned = has('turnover') ? this.turnover.run(plan.replaceEveryMs, signal) : undefined
+    const access = has('access') ? this.#useAccess(randomOf) : undefined
+    const kept = has('upkeep')
+      ? runUpkeep(this.connect(), randomOf(601), context, signal)
+      : undefined
+    await Promise.all([clients, turned, kept, this.objects?.run(signal)])
+    return {
+      leases: (await leases).flat(),
+      claims: (await claims).flat(),
+      observers: await observers,
+      archive: (await archive) ?? { events: [], compactions: [], compactedAt: [] },
+      access: (await access) ?? { records: [], terms: [] },
+    }
+  }
+
+  /** Users whose permissions change while they do things. */
+  async #useAccess(randomOf: (number: number) => Random): Promise<AccessEvidence> {
+    const { context } = this
+    const { signal } = this.#stop
+    const leases: OpenLeases = []
+    const users = USERS.map((user, at) => {
+      const client = this.connect(undefined, user)
+      const seat = { number: 502 + at, user, client, random: randomOf(502 + at), context }
+      return runUser(seat, leases, signal)
+    })
+    const terms = runPermissions(this.connect(), randomOf(501), context, signal)
+    return { records: (await Promise.all(users)).flat(), terms: await terms }
+  }
+
+  #compact(random: Random, { compactEveryMs }: LoadPlan) {
+    // The first member stays, whoever is replaced.
+    const openChannel = () => this.#rootChannel('m1')
+    const { signal } = this.#stop
+    let watches = 0
+    const compacted = (revision: number): void => {
+      // Just what is left: the events of that revision are the first.
+      const wish = { name: 'of the rest', span: ALL_KEYS, startRevision: revision }
+      if ((watches += 1) <= REST_WATCHES_MAX) this.#tape({ ...wish, previousAsked: false })
+    }
+    const parts = { client: this.connect(), openChannel, compacted }
+    return runCompactions(parts, random, this.context, compactEveryMs, signal)
+  }
+}

@@ -1,0 +1,75 @@
+import { KeelsonError } from '../../../base/index.ts'
+import { Sightings } from '../../judge/sightings.ts'
+import type { HashRecord } from '../../judge/index.ts'
+import type { RunningMember } from '../../../member/index.ts'
+import type { MemberCluster } from './cluster.ts'
+import type { World } from '../world.ts'
+
+const LOOK_MS = 50
+const HASH_MS = 2_000
+const FOREVER = new AbortController().signal
+
+/**
+ * Sees what no client could: every member from inside, all the while. It has them hash the history
+ * that they have in common, and keeps every revision that it saw.
+ */
+export class MemberObserver {
+  readonly hashes: HashRecord[] = []
+  readonly #world: World
+  readonly #cluster: MemberCluster
+  readonly #sightings = new Sightings()
+  /** What each member was at, whenever that had changed. */
+  readonly revisions = this.#sightings.seen
+  readonly #lives = new WeakMap<RunningMember, string>()
+  #lifeCount = 0
+
+  constructor(world: World, cluster: MemberCluster) {
+    this.#world = world
+    this.#cluster = cluster
+    this.#look()
+    this.#hashLater()
+  }
+
+  /** Has all running members hash what they have in common up to now; resolves with the answers. */
+  async hash(): Promise<void> {
+    const running = this.#cluster.names.flatMap((name) => this.#cluster.member(name) ?? [])
+    const revision = Math.min(...running.map(({ store }) => store.revision))
+    if (running.length === 0 || revision < 2) return
+    await Promise.all(running.map((member) => this.#hash(member, revision)))
+  }
+
+  async #hash({ identity, upkeep }: RunningMember, revision: number): Promise<void> {
+    try {
+      const found = await upkeep.hashHistory(revision, FOREVER)
+      this.hashes.push({ member: identity.name, ...found })
+    } catch (error) {
+      // Compacted meanwhile, or the state was replaced.
+      if (!(error instanceof KeelsonError)) throw error
+    }
+  }
+
+  #hashLater(): void {
+    this.#world.clock.after(HASH_MS, () => {
+      void this.hash()
+      this.#hashLater()
+    })
+  }
+
+  #lifeOf(member: RunningMember, name: string): string {
+    const known = this.#lives.get(member) ?? `${name} in life ${(this.#lifeCount += 1)}`
+    this.#lives.set(member, known)
+    return known
+  }
+
+  #look(): void {
+    for (const name of this.#cluster.names) {
+      const member = this.#cluster.member(name)
+      if (member === undefined) continue
+      const life = this.#lifeOf(member, name)
+      const atMs = this.#world.clock.now()
+      this.#sightings.see('the store', life, member.store.revision, atMs)
+      this.#sightings.see('auth', life, member.auth.revision, atMs)
+    }
+    this.#world.clock.after(LOOK_MS, () => this.#look())
+  }
+}

@@ -1,0 +1,70 @@
+import { seededRandom, type Random } from '../../../base/index.ts'
+import { between, chance, pick } from '../draw.ts'
+import { DAMAGING_FAULTS, SAFE_MODE_FAULTS, STEADY_FAULTS } from './fault-kinds.ts'
+import { WORKLOADS } from './load.ts'
+import type { MemberRunOptions } from './run.ts'
+
+/** Each is in every other run; the others are drawn apart. */
+const COMMON_WORKLOADS = WORKLOADS.filter((kind) => kind !== 'turnover' && kind !== 'objects')
+
+/**
+ * Draws all that one seed decides at once: each plays with some faults and workloads, not with all,
+ * so that rare meetings of two are not drowned by the others.
+ */
+export function drawMemberRun(seed: number): MemberRunOptions {
+  const random = seededRandom(seed)
+  const drawn = drawWithoutObjects(random)
+  if (!chance(random, 0.25)) return drawn
+  return { ...drawn, load: { ...drawn.load, workloads: [...drawn.load.workloads, 'objects'] } }
+}
+
+function drawWithoutObjects(random: Random): MemberRunOptions {
+  const readMode = chance(random, 0.3) ? 'lease' : 'safe'
+  const known = readMode === 'lease' ? STEADY_FAULTS : SAFE_MODE_FAULTS
+  const share = pick(random, [0.15, 0.3, 0.6])
+  const snapshotCount = pick(random, [20, 100, 1_000, 10_000])
+  const members = pick(random, [1, 2, 3, 3, 3, 3, 3, 3, 4, 5, 5, 7])
+  const workloads = COMMON_WORKLOADS.filter(() => chance(random, 0.5))
+  const drawn = {
+    members,
+    readMode,
+    snapshotCount,
+    snapshotCatchupEntries: between(random, 1, snapshotCount),
+    lifeMs: between(random, 10, 40) * 1_000,
+    load: {
+      clients: between(random, 1, 4),
+      thinkMs: pick(random, [50, 200, 500, 1_000, 2_000]),
+      workloads: chance(random, 0.2) && members > 2 ? [...workloads, 'turnover'] : workloads,
+      compactEveryMs: pick(random, [500, 2_000, 8_000]),
+      replaceEveryMs: pick(random, [2_000, 8_000]),
+    },
+    faults: {
+      kinds: known.filter(() => chance(random, share)),
+      everyMs: pick(random, [500, 1_000, 2_500, 5_000]),
+      lastsMs: pick(random, [1_000, 4_000, 8_000]),
+    },
+    settings: {
+      leaseCheckpoint: chance(random, 0.5),
+      preVote: chance(random, 0.9),
+      strictReconfigCheck: false,
+    },
+  } satisfies MemberRunOptions
+  if (members > 2 && chance(random, 0.25)) return withDamage(drawn, chance(random, 0.5))
+  const { faults, load } = drawn
+  if (load.workloads.includes('turnover') || !chance(random, share)) return drawn
+  return { ...drawn, faults: { ...faults, kinds: [...faults.kinds, 'powerCut'] } }
+}
+
+/** The same on disks that damage what they keep, and may lose much of it at once. */
+function withDamage(drawn: MemberRunOptions, losesMuch: boolean): MemberRunOptions {
+  const { faults, settings } = drawn
+  const silent = losesMuch ? ['damage', 'amnesia', 'lostEnd'] : ['damage']
+  const kinds = DAMAGING_FAULTS.filter(
+    (kind) => silent.includes(kind) || faults.kinds.includes(kind),
+  )
+  return {
+    ...drawn,
+    faults: { ...faults, kinds },
+    settings: { ...settings, mendsDisk: true },
+  }
+}

@@ -1,0 +1,116 @@
+import { once } from 'node:events'
+import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads'
+import { errorText } from '../../../base/index.ts'
+import { drawMemberRun } from './profile.ts'
+import { runMemberSeed, type MemberRunOptions } from './run.ts'
+
+/** What one seed came to, small enough to be sent between threads. */
+export interface SeedReport {
+  readonly seed: number
+  /** What the judges or the members say; undefined when all is well. */
+  readonly problem: string | undefined
+  readonly operations: number
+  readonly livedMs: number
+  readonly recoveryMs: number
+  readonly faults: ReadonlyMap<string, number>
+  /** Of all that happened; '' for a run that broke off. */
+  readonly digest: string
+}
+
+/** What many runs came to. Times are summed; that of the recovery is the longest. */
+export interface MemberRunsSummary {
+  readonly seeds: number
+  readonly failures: readonly SeedReport[]
+  readonly operations: number
+  readonly livedMs: number
+  readonly recoveryMs: number
+  readonly faults: ReadonlyMap<string, number>
+}
+
+/** After so many failing seeds there is enough to look at. */
+const FAILURES_MAX = 5
+
+/** Lives one seed, as the swarm draws it unless told otherwise. */
+export async function reportSeed(
+  seed: number,
+  options: MemberRunOptions = drawMemberRun(seed),
+): Promise<SeedReport> {
+  try {
+    const result = await runMemberSeed(seed, options)
+    const { digest, faults, livedMs, records, recoveryMs, violations } = result
+    const problem = violations.length === 0 ? undefined : violations.join('\n')
+    return { seed, problem, operations: records.length, livedMs, recoveryMs, faults, digest }
+  } catch (error) {
+    const nothing = { operations: 0, livedMs: 0, recoveryMs: 0, digest: '' }
+    return { seed, problem: errorText(error), ...nothing, faults: new Map() }
+  }
+}
+
+/**
+ * Runs `count` seeds from `from` on (modulo 2^32) in as many threads, at most until a few have
+ * failed. `reported` hears of each as it ends; `options` take the place of what seeds draw.
+ */
+export async function runMemberSeeds(
+  from: number,
+  count: number,
+  threads: number,
+  reported: (report: SeedReport) => void,
+  options?: MemberRunOptions,
+): Promise<MemberRunsSummary> {
+  const failures: SeedReport[] = []
+  const faults = new Map<string, number>()
+  const total = { seeds: 0, operations: 0, livedMs: 0, recoveryMs: 0 }
+  let next = 0
+  const take = (report: SeedReport): void => {
+    total.seeds += 1
+    total.operations += report.operations
+    total.livedMs += report.livedMs
+    total.recoveryMs = Math.max(total.recoveryMs, report.recoveryMs)
+    for (const [kind, times] of report.faults) faults.set(kind, (faults.get(kind) ?? 0) + times)
+    if (report.problem !== undefined) failures.push(report)
+    reported(report)
+  }
+  await Promise.all(
+    Array.from({ length: Math.min(threads, count) }, async () => {
+      const thread = new SeedThread()
+      while (next < count && failures.length < FAILURES_MAX) {
+        const seed = (from + next) % 2 ** 32
+        next += 1
+        take(await thread.run({ seed, options }))
+      }
+      await thread.end()
+    }),
+  )
+  return { ...total, failures, faults }
+}
+
+const SERVES_SEEDS = 'seeds of whole members'
+
+interface SeedTask {
+  readonly seed: number
+  readonly options: MemberRunOptions | undefined
+}
+
+/** This very file in a thread of its own. */
+class SeedThread {
+  readonly #worker = new Worker(new URL(import.meta.url), { workerData: SERVES_SEEDS })
+
+  async run(task: SeedTask): Promise<SeedReport> {
+    const answered = once(this.#worker, 'message') as Promise<[SeedReport]>
+    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- of a thread
+    this.#worker.postMessage(task)
+    const [report] = await answered
+    return report
+  }
+
+  async end(): Promise<void> {
+    await this.#worker.terminate()
+  }
+}
+
+if (!isMainThread && workerData === SERVES_SEEDS) {
+  parentPort?.on('message', ({ options, seed }: SeedTask) => {
+    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- of a thread
+    void reportSeed(seed, options).then((report) => parentPort?.postMessage(report))
+  })
+}

@@ -1,0 +1,84 @@
+import { randomInt } from 'node:crypto'
+import { availableParallelism } from 'node:os'
+import { Command, CommanderError, InvalidArgumentError, Option } from 'commander'
+import { replayMembers, runMembers } from './members/command.ts'
+import { replayCores, runCores } from './raft/command.ts'
+import { print } from './show-run.ts'
+
+/** Seeds are 32-bit: what the generator takes. */
+const SEEDS = 2 ** 32
+
+/** Status 1 is a seed that failed. */
+const EXIT_USAGE = 2
+
+interface Flags {
+  readonly seed?: number
+  readonly seeds: number
+  readonly from?: number
+  readonly threads: number
+  readonly cores?: true
+  readonly trace?: true
+  readonly output: 'text' | 'json'
+}
+
+/** `keelson sim`. Resolves with the exit status: 0 all sound, 1 a seed failed, 2 not understood. */
+export async function runSim(args: readonly string[]): Promise<number> {
+  try {
+    const command = program().parse(args, { from: 'user' })
+    const flags: Flags = command.opts()
+    if (flags.trace === true && flags.seed === undefined) command.error('--trace needs --seed')
+    return (await run(flags)) ? 0 : 1
+  } catch (error) {
+    if (!(error instanceof CommanderError)) throw error
+    return error.exitCode === 0 ? 0 : EXIT_USAGE
+  }
+}
+
+function program(): Command {
+  return new Command('keelson sim')
+    .description('Runs whole clusters on virtual time under seeded faults, and judges them.')
+    .exitOverride()
+    .addOption(
+      new Option('--seed <n>', 'replay one seed exactly')
+        .argParser(parseSeed)
+        .conflicts(['seeds', 'from']),
+    )
+    .addOption(new Option('--seeds <n>', 'run so many seeds').argParser(parseCount).default(100))
+    .addOption(new Option('--from <n>', 'the first of them (default: random)').argParser(parseSeed))
+    .addOption(
+      new Option('--threads <n>', 'side by side')
+        .argParser(parseCount)
+        .default(availableParallelism(), 'one a processor'),
+    )
+    .option('--cores', 'raft cores alone: a thousand times as many steps, and no clients')
+    .option('--trace', 'with --seed: print everything that happens')
+    .addOption(
+      new Option('--output <format>', 'how to print results')
+        .choices(['text', 'json'])
+        .default('text'),
+    )
+    .addHelpText('after', '\nExits with 1 when a seed fails, and prints how to replay it.')
+}
+
+async function run({ cores, seed, output, seeds, threads, trace, ...flags }: Flags) {
+  const json = output === 'json'
+  if (seed !== undefined) {
+    const replay = cores === true ? replayCores : replayMembers
+    return replay(seed, trace === true, json)
+  }
+  const from = flags.from ?? randomInt(SEEDS)
+  if (!json) print(`${seeds} seeds from ${from}`)
+  return cores === true ? runCores(from, seeds, json) : runMembers(from, seeds, threads, json)
+}
+
+function parseSeed(text: string): number {
+  const seed = Number(text)
+  if (/^\d+$/.test(text) && seed < SEEDS) return seed
+  throw new InvalidArgumentError('a seed is a whole number below 2^32')
+}
+
+function parseCount(text: string): number {
+  const count = Number(text)
+  if (/^\d+$/.test(text) && count > 0 && Number.isSafeInteger(count)) return count
+  throw new InvalidArgumentError('a whole number above 0 is needed')
+}

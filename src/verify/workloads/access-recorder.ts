@@ -1,0 +1,25 @@
+import type { Random } from '../../base/index.ts'
+import type { Client } from '../../client/index.ts'
+import type { AccessRecord } from '../judge/index.ts'
+import type { WorkloadContext } from './workload.ts'
+
+/** A user as he asks: with his own client, and what came of it so far. */
+export interface AccessSeat {
+  readonly number: number
+  readonly user: string
+  readonly client: Client
+  readonly random: Random
+  readonly context: WorkloadContext
+  readonly records: AccessRecord[]
+}
+
+/** Takes down what was asked for; nothing where the answer says nothing of permissions. */
+export function noteAccess(
+  { records, user }: Pick<AccessSeat, 'records' | 'user'>,
+  record: Omit<AccessRecord, 'user' | 'outcome'>,
+  error: unknown,
+): void {
+  const refused = error instanceof Error && error.message.includes('permission denied')
+  if (error !== undefined && !refused) return
+  records.push({ ...record, user, outcome: refused ? 'refused' : 'given' })
+}

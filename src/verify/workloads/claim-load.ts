@@ -1,0 +1,105 @@
+import { sleep, type Random } from '../../base/index.ts'
+import { claim, observe, release, type Client, type WonClaim } from '../../client/index.ts'
+import { isOk, type ClaimRecord, type KeyState, type ObserverRecord } from '../judge/index.ts'
+import { ignoreFaults } from './lease-load.ts'
+import { OPERATION_TIMEOUT_MS } from './limits.ts'
+import { stateOf } from './wire-state.ts'
+import { recorded, type WorkloadContext } from './workload.ts'
+
+const OPTIONS = { timeoutMs: OPERATION_TIMEOUT_MS }
+/** The lock that all want. */
+const NAME = 'lock/x'
+const TTL = 3
+/** Who has not won by then gives up. */
+const PATIENCE_MS = 8_000
+/** Longer than the lock's lease: a holder that is away for so long has lost it. */
+const AWAY_MS = 6_000
+
+/**
+ * Wants a lock again and again until `signal` aborts. Whoever has it writes on condition that he
+ * still does, and sometimes not before he has been away for longer than his lease.
+ */
+export async function runContender(
+  number: number,
+  client: Client,
+  random: Random,
+  context: WorkloadContext,
+  signal: AbortSignal,
+): Promise<readonly ClaimRecord[]> {
+  const claims: ClaimRecord[] = []
+  while (!signal.aborted) {
+    const lease = await ignoreFaults(client.lease.grant(TTL, OPTIONS))
+    const won = lease === undefined ? undefined : await contend(number, client, lease.id, context)
+    if (won !== undefined) {
+      if (random.below(4) === 0) await sleep(context.clock, AWAY_MS * random.next())
+      const writes = await writeFenced(number, client, won, 1 + random.below(3), context)
+      claims.push({ ...won, name: NAME, writes })
+      await ignoreFaults(release(client, won))
+    }
+    if (lease !== undefined) await ignoreFaults(client.lease.revoke(lease.id, OPTIONS))
+    await sleep(context.clock, random.next() * context.thinkMs)
+  }
+  return claims
+}
+
+/** Who holds the lock, as one client is told until `signal` aborts. */
+export async function runObserver(client: Client, signal: AbortSignal): Promise<ObserverRecord> {
+  const seen: KeyState[] = []
+  while (!signal.aborted) {
+    await ignoreFaults(
+      (async () => {
+        for await (const leader of observe(client, NAME, signal)) seen.push(stateOf(leader))
+      })(),
+    )
+  }
+  return { name: NAME, seen }
+}
+
+/** Queues up, and records the write of its key and the delete that will end it. */
+async function contend(
+  number: number,
+  client: Client,
+  lease: bigint,
+  { clock, nextId, recorder, zero }: WorkloadContext,
+): Promise<WonClaim | undefined> {
+  const invoked = clock.now() - zero
+  const key = `${NAME}/${BigInt.asUintN(64, lease).toString(16)}`
+  const value = `v${nextId()}`
+  const patience = new AbortController()
+  const timer = clock.after(PATIENCE_MS, () => patience.abort())
+  const won = await ignoreFaults(claim(client, NAME, lease, { value, signal: patience.signal }))
+  timer.cancel()
+  const record = (operation: Parameters<typeof recorder>[0]['operation'], revision?: number) => {
+    const known = { type: 'ok', revision: revision ?? 0, succeeded: true, deleted: 0 } as const
+    const outcome =
+      revision === undefined
+        ? ({ type: 'unknown', error: 'nobody said' } as const)
+        : { ...known, kvs: undefined }
+    const returned = clock.now() - zero
+    recorder({ client: number, id: nextId(), operation, invoked, returned, outcome })
+  }
+  const conditions = [{ type: 'modRevision', key, revision: 0 }] as const
+  record({ type: 'txn', conditions, writes: [{ type: 'put', key, value }] }, won?.revision)
+  record({ type: 'delete', key })
+  return won
+}
+
+/** Answers the revisions of the writes that found the claim standing. */
+async function writeFenced(
+  number: number,
+  client: Client,
+  { key, revision }: WonClaim,
+  count: number,
+  context: WorkloadContext,
+): Promise<readonly number[]> {
+  const conditions = [{ type: 'modRevision', key, revision }] as const
+  const revisions: number[] = []
+  for (let at = 0; at < count; at++) {
+    const id = context.nextId()
+    const writes = [{ type: 'put', key: 'guarded', value: `v${id}` }] as const
+    const operation = { type: 'txn', conditions, writes } as const
+    const record = await recorded(number, id, client, operation, {}, context)
+    if (isOk(record) && record.outcome.succeeded) revisions.push(record.outcome.revision)
+  }
+  return revisions
+}

@@ -1,0 +1,76 @@
+import { sleep, type Random } from '../../base/index.ts'
+import type { Client } from '../../client/index.ts'
+import type { CompactionRecord, HistoryEvent } from '../judge/index.ts'
+import { RpcError, type Channel } from '../../rpc/index.ts'
+import { ignoreFaults } from './lease-load.ts'
+import { OPERATION_TIMEOUT_MS } from './limits.ts'
+import { readEvents } from './member-state.ts'
+import type { WorkloadContext } from './workload.ts'
+
+/** What compactions took away from the members, and the judge still needs. */
+export interface Archive {
+  /** All events up to the newest compaction. */
+  readonly events: readonly HistoryEvent[]
+  readonly compactions: readonly CompactionRecord[]
+  /** Of all that were asked for. */
+  readonly compactedAt: readonly number[]
+}
+
+/** Who compacts, and who reads before that what will be gone. */
+export interface CompactionParts {
+  readonly client: Client
+  readonly openChannel: () => Promise<Channel>
+  /** Hears of each compaction that was acknowledged. */
+  readonly compacted?: (revision: number) => void
+}
+
+/**
+ * Compacts again and again until `signal` aborts, each time at the newest revision or some before,
+ * once it has read what will be gone.
+ */
+export async function runCompactions(
+  { client, compacted, openChannel }: CompactionParts,
+  random: Random,
+  { clock, zero }: Pick<WorkloadContext, 'clock' | 'zero'>,
+  everyMs: number,
+  signal: AbortSignal,
+): Promise<Archive> {
+  const events: HistoryEvent[] = []
+  const compactions: CompactionRecord[] = []
+  const compactedAt: number[] = []
+  while (!signal.aborted) {
+    await sleep(clock, 2 * everyMs * random.next())
+    const now = await ignoreFaults(client.range('chaos/', { timeoutMs: OPERATION_TIMEOUT_MS }))
+    const from = (events.at(-1)?.revision ?? 0) + 1
+    const revision = (now?.revision ?? 0) - (random.below(2) === 0 ? 0 : random.below(50))
+    if (revision <= from) continue
+    const read = await archived(openChannel, from, revision)
+    if (read === undefined) continue
+    events.push(...read)
+    compactedAt.push(revision)
+    const done = client.compact(revision, { timeoutMs: OPERATION_TIMEOUT_MS }).then(() => true)
+    if ((await ignoreFaults(done)) === undefined) continue
+    compacted?.(revision)
+    compactions.push({ revision, returned: clock.now() - zero })
+  }
+  return { events, compactions, compactedAt }
+}
+
+/** Undefined when the member does not tell them all. */
+async function archived(
+  openChannel: () => Promise<Channel>,
+  from: number,
+  revision: number,
+): Promise<readonly HistoryEvent[] | undefined> {
+  let channel: Channel | undefined
+  try {
+    channel = await openChannel()
+    const events = await readEvents(channel, from, revision, OPERATION_TIMEOUT_MS)
+    return events.filter((event) => event.revision <= revision)
+  } catch (error) {
+    if (error instanceof RpcError) return undefined
+    throw error
+  } finally {
+    channel?.close()
+  }
+}

@@ -1,0 +1,111 @@
+import { sleep, type Random } from '../../base/index.ts'
+import { ClientError, type Client } from '../../client/index.ts'
+import { isOk, type LeaseRecord, type LeaseRenewal } from '../judge/index.ts'
+import { OPERATION_TIMEOUT_MS } from './limits.ts'
+import { recorded, type WorkloadContext } from './workload.ts'
+
+const OPTIONS = { timeoutMs: OPERATION_TIMEOUT_MS }
+/** A renewal is asked for again and again, also of a member that stands still: see how it wakes. */
+const RENEWAL = { timeoutMs: 1_000 }
+const RENEWALS_MAX = 10
+/** Of a lease's time, after which somebody looks at the latest. */
+const LATE_SHARE = 0.9
+/** Seconds that a lease is asked for; members put etcd's floor under them. */
+const TTLS = [1, 2, 3, 5, 8] as const
+
+/** Who grants and looks, and who renews. */
+export interface LeaseClients {
+  readonly client: Client
+  readonly renewer: Client
+}
+
+/**
+ * One lease after another until `signal` aborts: each with a key on it, renewed a few times, looked
+ * at, and then revoked or left to run out. Answers what they were promised.
+ */
+export async function runLeases(
+  number: number,
+  clients: LeaseClients,
+  random: Random,
+  context: WorkloadContext,
+  signal: AbortSignal,
+): Promise<readonly LeaseRecord[]> {
+  const leases: LeaseRecord[] = []
+  while (!signal.aborted) {
+    const lease = await ignoreFaults(liveOneLease(number, clients, random, context, signal))
+    if (lease !== undefined) leases.push(lease)
+    await sleep(context.clock, random.next() * context.thinkMs)
+  }
+  return leases
+}
+
+async function liveOneLease(
+  number: number,
+  { client, renewer }: LeaseClients,
+  random: Random,
+  context: WorkloadContext,
+  signal: AbortSignal,
+): Promise<LeaseRecord | undefined> {
+  const { clock, recorder, zero } = context
+  const now = (): number => clock.now() - zero
+  const id = context.nextId()
+  const key = `lease/${id}`
+  const asked = now()
+  const wish = TTLS[random.below(TTLS.length)] ?? 1
+  const lease = await client.lease.grant(wish, OPTIONS)
+  const renewals: LeaseRenewal[] = [{ asked, returned: now(), ttlMs: lease.ttl * 1000 }]
+  // Its end is a delete that nobody asks for, at some time or never.
+  const end = { client: number, id: context.nextId(), operation: { type: 'delete', key } } as const
+  recorder({ ...end, invoked: asked, returned: now(), outcome: EXPIRY })
+  const put = { type: 'put', key, value: `v${id}` } as const
+  const attached = await recorded(number, id, client, put, { lease: lease.id }, context)
+  if (!isOk(attached)) return undefined
+  const looks = 1 + random.below(5)
+  for (let look = 0; look < looks && !signal.aborted; look++) {
+    // Every other look is a late one: a promise is broken at its end first.
+    const late = random.below(2) === 0 ? LATE_SHARE : LATE_SHARE * random.next()
+    await sleep(clock, late * lease.ttl * 1000)
+    const read = { type: 'range', key, serializable: false, revision: 0 } as const
+    await recorded(number, context.nextId(), client, read, {}, context)
+    const renewal = await renew(renewer, lease.id, now, signal)
+    if (renewal?.ttlMs === 0) break
+    if (renewal !== undefined) renewals.push(renewal)
+  }
+  const record = { key, attached: attached.returned, renewals, revoked: undefined }
+  if (random.below(3) > 0) return record
+  // Whether a revocation that fails was done is not known, so nothing more is expected of it.
+  if ((await ignoreFaults(revoke(client, lease.id))) === undefined) return undefined
+  return { ...record, revoked: now() }
+}
+
+/** Undefined where nobody answers. */
+async function renew(
+  renewer: Client,
+  lease: bigint,
+  now: () => number,
+  signal: AbortSignal,
+): Promise<LeaseRenewal | undefined> {
+  for (let tries = 0; tries < RENEWALS_MAX && !signal.aborted; tries++) {
+    const asked = now()
+    const ttl = await ignoreFaults(renewer.lease.renew(lease, RENEWAL))
+    if (ttl !== undefined) return { asked, returned: now(), ttlMs: ttl * 1000 }
+  }
+  return undefined
+}
+
+const EXPIRY = { type: 'unknown', error: 'the lease decides' } as const
+
+async function revoke(client: Client, lease: bigint): Promise<true> {
+  await client.lease.revoke(lease, OPTIONS)
+  return true
+}
+
+/** Undefined where a call failed, as calls may under faults. */
+export async function ignoreFaults<Value>(call: Promise<Value>): Promise<Value | undefined> {
+  try {
+    return await call
+  } catch (error) {
+    if (error instanceof ClientError) return undefined
+    throw error
+  }
+}

@@ -1,0 +1,87 @@
+import { sleep, type Clock, type Timer } from '../../base/index.ts'
+import { method, type WatchRequest, type WatchResponse } from '../../proto/index.ts'
+import { RpcError, type Channel, type ClientStream } from '../../rpc/index.ts'
+import { PROGRESS_INTERVAL_MS } from './limits.ts'
+import type { WatchTape } from './watch-tape.ts'
+import { bytesOf, eventOfWire } from './wire-state.ts'
+
+const watchMethod = method('etcdserverpb.Watch', 'Watch')
+const RETRY_MS = 200
+
+/**
+ * Tapes watches of one stream at one member, response by response, until `signal` aborts: nothing
+ * in between mends what the member does wrong. When the stream ends, a new one, over what
+ * `openChannel` answers then, goes on after the last revision that was whole. `dawdle` is done
+ * after each response, before the next is taken.
+ */
+export async function tapeMemberWatches(
+  openChannel: () => Channel | Promise<Channel>,
+  clock: Clock,
+  tapes: readonly WatchTape[],
+  signal: AbortSignal,
+  dawdle?: () => Promise<void>,
+): Promise<void> {
+  while (!signal.aborted && tapes.some(({ outrun }) => !outrun)) {
+    try {
+      const channel = await openChannel()
+      for await (const response of openWatches(channel, clock, tapes, signal)) {
+        take(response, tapes)
+        if (tapes.every(({ outrun }) => outrun)) return
+        await dawdle?.()
+      }
+    } catch (error) {
+      if (!(error instanceof RpcError)) throw error
+    }
+    await sleep(clock, RETRY_MS, signal).catch(() => undefined)
+  }
+}
+
+/** Each watch has its place among the tapes, from 1 on, for its id. */
+async function* openWatches(
+  channel: Channel,
+  clock: Clock,
+  tapes: readonly WatchTape[],
+  signal: AbortSignal,
+): AsyncGenerator<WatchResponse> {
+  const stream: ClientStream<WatchRequest, WatchResponse> = channel.stream(watchMethod, { signal })
+  const askAgain = (): Timer =>
+    clock.after(PROGRESS_INTERVAL_MS, () => {
+      stream.send({ progressRequest: {} })
+      timer = askAgain()
+    })
+  let timer = askAgain()
+  try {
+    for (const [at, tape] of tapes.entries()) {
+      if (tape.outrun) continue
+      const { span, previousAsked: prevKv } = tape.wish
+      const key = bytesOf(span.key)
+      const rangeEnd = bytesOf(span.end ?? '')
+      const { next: startRevision } = tape
+      stream.send({ createRequest: { key, rangeEnd, startRevision, prevKv, watchId: at + 1 } })
+    }
+    yield* stream
+  } finally {
+    timer.cancel()
+    stream.cancel()
+  }
+}
+
+function take(response: WatchResponse, tapes: readonly WatchTape[]): void {
+  const { created, canceled, compactRevision, watchId } = response
+  const revision = response.header?.revision ?? 0
+  const tape = tapes[watchId - 1]
+  if (tape === undefined) {
+    // A report of progress is about all of them.
+    if (created || canceled) throw new RpcError('Unknown', `refused: ${response.cancelReason}`)
+    for (const each of tapes) if (!each.outrun) each.add({ type: 'progress', revision })
+  } else if (canceled) {
+    if (compactRevision === 0) throw new RpcError('Unknown', 'the member canceled the watch')
+    tape.compactedAt = compactRevision
+  } else if (created) {
+    if (tape.startRevision === 0) tape.startRevision = revision + 1
+  } else if (response.events.length === 0) tape.add({ type: 'progress', revision })
+  else {
+    const events = response.events.flatMap((event) => eventOfWire(event) ?? [])
+    tape.add({ type: 'events', events })
+  }
+}

@@ -1,0 +1,195 @@
+import { chance, pick, sleep, type Log, type Random } from '../../../base/index.ts'
+import type { Client } from '../../../client/index.ts'
+import type {
+  ObjectChange,
+  ObjectEvidence,
+  ObjectList,
+  ObjectRemoval,
+  ObjectVersion,
+  ObjectWatch,
+  Operation,
+  OperationRecord,
+  Outcome,
+} from '../../judge/index.ts'
+import {
+  ApiError,
+  objectPlace,
+  readWatchOptions,
+  textToStore,
+  WatchFeed,
+  type ObjectPlace,
+  type StoredObject,
+} from '../../../kube/apiserver/index.ts'
+import { ignoreFaults } from '../lease-load.ts'
+import type { WorkloadContext } from '../workload.ts'
+
+const ROOT = '/registry/'
+const SPAN = { key: ROOT, end: '/registry0' }
+const ALL = { prefix: 'things/', labels: [], fields: [] }
+/** Few, so that writers meet. */
+const PATHS = ['a', 'b', 'c', 'd'].map((name) => ALL.prefix + name)
+/** As whom the writes are recorded. */
+const CLIENT = 701
+/** A watcher stays with one server for up to so long. */
+const WATCH_MS = 4_000
+const RETRY_MS = 100
+
+/** The object storage of some servers of Kubernetes' API, and who writes, lists and watches. */
+export class ObjectLoad {
+  readonly #places: readonly ObjectPlace[]
+  readonly #random: Random
+  readonly #context: WorkloadContext
+  readonly #writes: OperationRecord[] = []
+  readonly #removals: ObjectRemoval[] = []
+  readonly #lists: ObjectList[] = []
+  readonly #watches: ObjectWatch[] = []
+  /** The newest revision that a write or a list was answered with. */
+  #known = 0
+  #closed = false
+
+  /** Each client is that of one server. */
+  constructor(clients: readonly Client[], log: Log, random: Random, context: WorkloadContext) {
+    const { clock } = context
+    this.#places = clients.map((client) => objectPlace(client, ROOT, { clock, log }))
+    this.#random = random
+    this.#context = context
+  }
+
+  /** Until `signal` aborts; the caches go on following the store. */
+  async run(signal: AbortSignal): Promise<void> {
+    const opened = this.#places.map(({ registry }) =>
+      this.#insist(() => registry.open().then(() => true)),
+    )
+    await Promise.all(opened)
+    const repeat = async (step: () => Promise<unknown>): Promise<void> => {
+      while (!signal.aborted) {
+        await ignoreFaults(step())
+        await this.#rest(this.#context.thinkMs)
+      }
+    }
+    const users = this.#places.flatMap((place) => [
+      repeat(() => this.#write(place)),
+      repeat(() => this.#list(place)),
+      repeat(() => this.#inform(place, signal)),
+    ])
+    await Promise.all(users)
+  }
+
+  /** All that was seen, with a last list of each cache now that the store rests at `revision`. */
+  async evidence(revision: number): Promise<ObjectEvidence> {
+    this.#know(revision)
+    await Promise.all(this.#places.map((place) => this.#insist(() => this.#list(place))))
+    return {
+      span: SPAN,
+      writes: this.#writes,
+      removals: this.#removals,
+      lists: this.#lists,
+      watches: this.#watches,
+    }
+  }
+
+  /** The caches follow the store no more, and nothing is tried again. */
+  close(): void {
+    this.#closed = true
+    for (const { registry } of this.#places) registry.close()
+  }
+
+  /** Creates, updates or deletes what it has seen a while ago, in the cache or in the store. */
+  async #write({ registry, store }: ObjectPlace): Promise<void> {
+    const { clock, nextId, thinkMs, zero } = this.#context
+    const random = this.#random
+    const path = pick(random, PATHS)
+    const seen = chance(random, 0.5) ? registry.index.get(path)?.stored : await store.read(path)
+    await this.#rest(thinkMs)
+    const [id, invoked] = [nextId(), clock.now() - zero]
+    const text = textToStore({ kind: 'Thing', apiVersion: 'v1', id })
+    const removes = seen !== undefined && chance(random, 0.3)
+    const asked = removes ? store.remove(path, seen) : store.write(path, seen, text)
+    const result = await ignoreFaults(asked)
+    // That of a removal stays unknown where it is done: it may be another's.
+    let outcome: Outcome = { type: 'unknown', error: 'it may be done' }
+    if (result?.type === 'changed') outcome = { type: 'fail', error: 'it has changed' }
+    if (result?.type === 'done') {
+      const { revision } = result.stored
+      this.#know(revision)
+      if (removes) this.#removals.push({ removed: versionOf(seen), revision })
+      else outcome = { type: 'ok', revision, succeeded: true, deleted: 0, kvs: undefined }
+    }
+    const operation = swap(ROOT + path, seen?.revision ?? 0, removes ? undefined : text.toString())
+    const returned = clock.now() - zero
+    this.#writes.push({ client: CLIENT, id, operation, invoked, returned, outcome })
+  }
+
+  /** Lists the latest; answers the revision. */
+  async #list({ registry }: ObjectPlace): Promise<number> {
+    const notBefore = this.#known
+    await registry.latest()
+    const { index, revision } = registry
+    const objects: ObjectVersion[] = []
+    index.visit(ALL, ({ stored }) => {
+      objects.push(versionOf(stored))
+      return true
+    })
+    this.#lists.push({ notBefore, revision, objects })
+    this.#know(revision)
+    return revision
+  }
+
+  /** As an informer does: lists, and watches on at any server until it is told Gone. */
+  async #inform(place: ObjectPlace, signal: AbortSignal): Promise<void> {
+    let from = await this.#list(place)
+    try {
+      while (!signal.aborted) {
+        from = await this.#watch(pick(this.#random, this.#places), from)
+        await this.#rest(this.#context.thinkMs)
+      }
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.code !== 'Expired') throw error
+    }
+  }
+
+  /** Watches for a while, and answers how far it has come. Throws `ApiError`. */
+  async #watch({ registry }: ObjectPlace, from: number): Promise<number> {
+    const { clock, thinkMs } = this.#context
+    await registry.reached(from)
+    const query = new URLSearchParams({ resourceVersion: String(from) })
+    const feed = new WatchFeed(registry, readWatchOptions(query, ALL, WATCH_MS))
+    const told: ObjectChange[] = []
+    const watch = { from, through: from, told }
+    this.#watches.push(watch)
+    const end = clock.now() + WATCH_MS * this.#random.next()
+    while (clock.now() < end) {
+      await this.#rest(thinkMs)
+      for (let next = feed.next(); next !== undefined; next = feed.next()) {
+        if (next.type !== 'BOOKMARK') told.push({ type: next.type, ...versionOf(next.stored) })
+      }
+      watch.through = registry.revision
+    }
+    return watch.through
+  }
+
+  #know(revision: number): void {
+    this.#known = Math.max(this.#known, revision)
+  }
+
+  async #insist(call: () => Promise<boolean | number>): Promise<void> {
+    while ((await ignoreFaults(call())) === undefined && !this.#closed) await this.#rest(RETRY_MS)
+  }
+
+  #rest(millisecondsMax: number): Promise<void> {
+    return sleep(this.#context.clock, millisecondsMax * this.#random.next())
+  }
+}
+
+/** Puts `value`, or deletes without one, if the key was last written at `revision`. */
+function swap(key: string, revision: number, value: string | undefined): Operation {
+  return {
+    type: 'txn',
+    conditions: [{ type: 'modRevision', key, revision }],
+    writes: [value === undefined ? { type: 'delete', key } : { type: 'put', key, value }],
+  }
+}
+
+function versionOf({ path, revision, text }: StoredObject): ObjectVersion {
+  return { key: ROOT + path, revision, text: text.toString() }
+}

@@ -1,0 +1,133 @@
+import { errorText } from '../../base/index.ts'
+import {
+  between,
+  ClientError,
+  compare,
+  op,
+  type Client,
+  type Condition as ClientCondition,
+  type Keys,
+  type Op,
+  type OpResult,
+} from '../../client/index.ts'
+import type {
+  Condition,
+  KeySpan,
+  KeyState,
+  OkOutcome,
+  Operation,
+  Outcome,
+  TxnOperation,
+  Write,
+} from '../judge/index.ts'
+import { OPERATION_TIMEOUT_MS } from './limits.ts'
+import { KEYS } from './random-operation.ts'
+import { stateOf } from './wire-state.ts'
+
+const OPTIONS = { timeoutMs: OPERATION_TIMEOUT_MS }
+
+/** How an operation is done. */
+export interface PerformOptions {
+  /** Ask what was there before. */
+  readonly tells?: boolean
+  /** The one that a put is to hang on. */
+  readonly lease?: bigint
+  /** A transaction does its writes in another one within. */
+  readonly nested?: boolean
+  /** A transaction then reads this revision too; 0 for none. It may be compacted by then. */
+  readonly past?: number
+}
+
+/** Does one operation and says how it ended; never rejects. */
+export async function perform(
+  client: Client,
+  operation: Operation,
+  options: PerformOptions,
+): Promise<Outcome> {
+  try {
+    return await ask(client, operation, options)
+  } catch (error) {
+    const type = outcomeOf(operation, error)
+    return { type, error: errorText(error) }
+  }
+}
+
+/** A read that was not answered has no effect, a write that may have been sent perhaps has one. */
+export function outcomeOf(operation: Operation, error: unknown): 'fail' | 'unknown' {
+  if (operation.type === 'range') return 'fail'
+  return error instanceof ClientError && error.code !== 'unknownOutcome' ? 'fail' : 'unknown'
+}
+
+async function ask(
+  client: Client,
+  operation: Operation,
+  { tells = false, lease, ...branch }: PerformOptions,
+): Promise<OkOutcome> {
+  switch (operation.type) {
+    case 'range': {
+      const { serializable, revision } = operation
+      const options = { ...OPTIONS, serializable, revision }
+      const result = await client.range(keysOf(operation), options)
+      return ok({ revision: result.revision, kvs: result.kvs.map(stateOf) })
+    }
+    case 'put': {
+      const options = { ...OPTIONS, previous: tells, lease }
+      const { revision, previous } = await client.put(operation.key, operation.value, options)
+      const seen = previous === undefined ? [] : [previous]
+      return ok({ revision, kvs: tells ? seen.map(stateOf) : undefined })
+    }
+    case 'delete': {
+      const options = { ...OPTIONS, previous: tells }
+      const { revision, deleted, previous } = await client.delete(keysOf(operation), options)
+      return ok({ revision, deleted, kvs: tells ? previous.map(stateOf) : undefined })
+    }
+    case 'txn':
+      return askTxn(client, operation, branch)
+  }
+}
+
+async function askTxn(
+  client: Client,
+  { conditions, writes }: TxnOperation,
+  { nested = false, past = 0 }: Pick<PerformOptions, 'nested' | 'past'>,
+): Promise<OkOutcome> {
+  const looks = past === 0 ? [] : [op.get(KEYS[0], { revision: past })]
+  const ops = [...writes.map(opOf), ...looks]
+  const { revision, succeeded, results } = await client
+    .txn()
+    .if(...conditions.map(conditionOf))
+    .then(...(nested ? [op.txn(client.txn().then(...ops))] : ops))
+    .else(...conditions.map(({ key }) => op.get(key)))
+    .commit(OPTIONS)
+  let deleted = 0
+  const kvs: KeyState[] = []
+  for (const result of results.flatMap(opened)) {
+    if (result.type === 'delete') deleted += result.deleted
+    if (result.type === 'range') kvs.push(...result.kvs.map(stateOf))
+  }
+  return ok({ revision, succeeded, deleted, kvs: succeeded ? undefined : kvs })
+}
+
+/** The results of a transaction within, or the one result itself. */
+function opened(result: OpResult): readonly OpResult[] {
+  return result.type === 'txn' ? result.results : [result]
+}
+
+function ok(answer: Partial<OkOutcome> & Pick<OkOutcome, 'revision' | 'kvs'>): OkOutcome {
+  return { type: 'ok', succeeded: true, deleted: 0, ...answer }
+}
+
+function conditionOf(condition: Condition): ClientCondition {
+  return condition.type === 'value'
+    ? compare.value(condition.key).equals(condition.value)
+    : compare.modRevision(condition.key).equals(condition.revision)
+}
+
+function opOf(write: Write): Op {
+  return write.type === 'put' ? op.put(write.key, write.value) : op.delete(keysOf(write))
+}
+
+/** The keys of a span, as the client takes them. */
+export function keysOf({ key, end }: KeySpan): Keys {
+  return end === undefined ? key : between(key, end)
+}

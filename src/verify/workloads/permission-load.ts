@@ -1,0 +1,239 @@
+import { sleep, type Random } from '../../base/index.ts'
+import { ClientError, type Client } from '../../client/index.ts'
+import type { AccessChange, AccessKind, AccessTerm, KeySpan } from '../judge/index.ts'
+import {
+  method,
+  PermissionType,
+  type Encodable,
+  type Method,
+  type ResponseHeader,
+} from '../../proto/index.ts'
+import { OPERATION_TIMEOUT_MS } from './limits.ts'
+import { bytesOf } from './wire-state.ts'
+import type { WorkloadContext } from './workload.ts'
+
+const enable = method('etcdserverpb.Auth', 'AuthEnable')
+const disable = method('etcdserverpb.Auth', 'AuthDisable')
+const addUser = method('etcdserverpb.Auth', 'UserAdd')
+const changePassword = method('etcdserverpb.Auth', 'UserChangePassword')
+const grantRole = method('etcdserverpb.Auth', 'UserGrantRole')
+const revokeRole = method('etcdserverpb.Auth', 'UserRevokeRole')
+const addRole = method('etcdserverpb.Auth', 'RoleAdd')
+const deleteRole = method('etcdserverpb.Auth', 'RoleDelete')
+const grantPermission = method('etcdserverpb.Auth', 'RoleGrantPermission')
+const revokePermission = method('etcdserverpb.Auth', 'RoleRevokePermission')
+
+/** All that a request of users and roles is answered. */
+interface Changed {
+  readonly header: ResponseHeader | undefined
+}
+
+/** Of all users; members store it as it is, where hashes are left out. */
+export const PASSWORD = 'pass'
+/** Who may do everything, and does it for all others. */
+export const ROOT = { user: 'root', password: PASSWORD } as const
+/** Those whose permissions come and go. */
+export const USERS = ['u1', 'u2', 'u3'] as const
+/** What permissions are about: keys begin with one of these, the last is the end of them all. */
+export const AREAS = ['auth/a', 'auth/b', 'auth/c', 'auth/d'] as const
+
+const EVERYTHING = { key: '\0', end: '\u00ff' } as const
+const KINDS = [['read'], ['write'], ['read', 'write'], ['read', 'write']] as const
+const TERMS_MAX = 5
+const RETRY_MS = 100
+/** A change that nobody answered is over by then, once no fault is left. */
+const LATE_MS = 10_000
+
+/** How a change ended that was asked for until it was surely done. */
+interface Done extends AccessChange {
+  /** Answered at once: none of it can still come. */
+  readonly clean: boolean
+}
+
+/**
+ * Enables auth, gives users permissions and takes them back again until `signal` aborts, and then
+ * disables it. Answers who might do what, and when.
+ */
+export async function runPermissions(
+  client: Client,
+  random: Random,
+  context: WorkloadContext,
+  signal: AbortSignal,
+): Promise<readonly AccessTerm[]> {
+  const office = new PermissionOffice(client, random, context)
+  await office.open()
+  while (!signal.aborted) {
+    await sleep(context.clock, random.next() * context.thinkMs)
+    await office.change()
+  }
+  await office.close()
+  return office.terms
+}
+
+class PermissionOffice {
+  readonly terms: AccessTerm[] = []
+  readonly #client: Client
+  readonly #random: Random
+  readonly #context: WorkloadContext
+  /** By their roles: each has one of its own, which never comes again. */
+  readonly #standing = new Map<string, AccessTerm>()
+  /** While auth is disabled, since when. */
+  #everybody: AccessChange | undefined = { asked: 0, done: 0, revision: 0 }
+  /** Auth may be switched: no earlier switch can still come. */
+  #switches = true
+
+  constructor(client: Client, random: Random, context: WorkloadContext) {
+    this.#client = client
+    this.#random = random
+    this.#context = context
+  }
+
+  async open(): Promise<void> {
+    for (const name of [ROOT.user, ...USERS]) {
+      await this.#surely(addUser, { name, password: PASSWORD })
+    }
+    await this.#surely(grantRole, { user: ROOT.user, role: 'root' })
+    await this.#enable()
+  }
+
+  async close(): Promise<void> {
+    for (const [role, term] of this.#standing) await this.#end(role, term)
+    await sleep(this.#context.clock, LATE_MS)
+    if (this.#everybody === undefined) this.#everybody = await this.#surely(disable, {})
+    this.#addEverybody(undefined)
+  }
+
+  async change(): Promise<void> {
+    const draw = this.#random.below(30)
+    if (draw === 0 && this.#switches) return this.#holiday()
+    if (draw === 1) {
+      // The same one, but all logins of the user are over.
+      const name = this.#pick(USERS)
+      await this.#surely(changePassword, { name, password: PASSWORD })
+    } else if (this.#standing.size > 0 && draw < 4 + 4 * this.#standing.size) {
+      const [role, term] = this.#pick([...this.#standing])
+      await this.#end(role, term)
+    } else if (this.#standing.size < TERMS_MAX) await this.#begin()
+  }
+
+  /** Auth is disabled for a while. */
+  async #holiday(): Promise<void> {
+    const disabled = await this.#surely(disable, {})
+    this.#everybody = disabled
+    this.#switches = disabled.clean
+    if (!disabled.clean) return
+    await sleep(this.#context.clock, this.#random.next() * this.#context.thinkMs)
+    await this.#enable()
+  }
+
+  async #enable(): Promise<void> {
+    const enabled = await this.#surely(enable, {})
+    this.#switches = enabled.clean
+    this.#addEverybody(enabled)
+    this.#everybody = undefined
+  }
+
+  #addEverybody(ended: AccessChange | undefined): void {
+    if (this.#everybody === undefined) return
+    const term = { user: undefined, kinds: ['read', 'write'], span: EVERYTHING } as const
+    this.terms.push({ ...term, began: this.#everybody, ended })
+  }
+
+  async #begin(): Promise<void> {
+    const role = `r${this.#context.nextId()}`
+    const kinds = this.#pick(KINDS)
+    const span = this.#span()
+    const permission = permissionOf(kinds, span)
+    // A role whose making is in doubt is left alone: a part of it might come after its end.
+    if (!(await this.#once(addRole, { name: role }))) return
+    if (!(await this.#once(grantPermission, { name: role, perm: permission }))) return
+    const user = this.#pick(USERS)
+    const began = await this.#surely(grantRole, { user, role })
+    this.#standing.set(role, { user, kinds, span, began, ended: undefined })
+  }
+
+  async #end(role: string, term: AccessTerm): Promise<void> {
+    const { key, rangeEnd } = permissionOf(term.kinds, term.span)
+    const draw = this.#random.below(3)
+    const asked = this.#now()
+    if (draw === 0) await this.#surely(revokeRole, { name: term.user ?? '', role })
+    if (draw === 1) await this.#surely(revokePermission, { role, key, rangeEnd })
+    const first = { asked, done: this.#now() }
+    // Whatever else was asked for about it can do nothing any more.
+    const deleted = await this.#surely(deleteRole, { role })
+    this.#standing.delete(role)
+    const done = draw === 2 ? deleted.done : first.done
+    this.terms.push({ ...term, ended: { asked, done, revision: deleted.revision } })
+  }
+
+  /** A whole area, some keys of it, one, or more than one area. */
+  #span(): KeySpan {
+    const at = this.#random.below(AREAS.length - 1)
+    const area = AREAS[at] ?? AREAS[0]
+    const next = AREAS[at + 1] ?? AREAS[1]
+    return this.#pick([
+      { key: area, end: next },
+      { key: area, end: next },
+      { key: `${area}1`, end: `${area}3` },
+      { key: `${area}1` },
+      { key: AREAS[0], end: next },
+    ])
+  }
+
+  /** Asks once; whether it was done. */
+  async #once<Req, Res extends Changed>(
+    asked: Method<Req, Res>,
+    request: Encodable<Req>,
+  ): Promise<boolean> {
+    try {
+      await this.#client.call(asked, request, { timeoutMs: OPERATION_TIMEOUT_MS })
+      return true
+    } catch (error) {
+      if (error instanceof ClientError) return false
+      throw error
+    }
+  }
+
+  /** Asks until it is done, or had been. */
+  async #surely<Req, Res extends Changed>(
+    method: Method<Req, Res>,
+    request: Encodable<Req>,
+  ): Promise<Done> {
+    const asked = this.#now()
+    for (let clean = true; ; clean = false) {
+      try {
+        const options = { timeoutMs: OPERATION_TIMEOUT_MS }
+        const { header } = await this.#client.call(method, request, options)
+        return { asked, done: this.#now(), revision: header?.revision ?? Infinity, clean }
+      } catch (error) {
+        if (!(error instanceof ClientError) || error.code === 'closed') throw error
+        const done = { asked, done: this.#now(), revision: Infinity, clean: false }
+        if (!clean && HAD_BEEN.test(error.message)) return done
+      }
+      await sleep(this.#context.clock, RETRY_MS)
+    }
+  }
+
+  #now(): number {
+    return this.#context.clock.now() - this.#context.zero
+  }
+
+  #pick<Item>(items: readonly Item[]): Item {
+    const item = items[this.#random.below(items.length)]
+    if (item === undefined) throw new RangeError('there is something to pick from')
+    return item
+  }
+}
+
+/** What members say of a change that an earlier try has made. */
+const HAD_BEEN = /already exists|not found|is not (granted|enabled)/
+
+function permissionOf(kinds: readonly AccessKind[], { key, end }: KeySpan) {
+  const permType =
+    kinds.length === 2
+      ? PermissionType.READWRITE
+      : kinds[0] === 'read'
+        ? PermissionType.READ
+        : PermissionType.WRITE
+  return { permType, key: bytesOf(key), rangeEnd: bytesOf(end ?? '') }
+}

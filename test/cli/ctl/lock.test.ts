@@ -1,0 +1,25 @@
+import { setTimeout as wait } from 'node:timers/promises'
+import t from 'tap'
+import { freePlace, serve } from '../../cluster/lone-member.ts'
+import { temporaryDir } from '../../cluster/processes.ts'
+import { ctlTool } from './tools.ts'
+
+t.setTimeout(60_000)
+
+t.test('a job under a lock is run once a member answers', async (t) => {
+  const place = await freePlace()
+  // With the comma that scripts leave behind.
+  const ctl = ctlTool(`${place.url},`)
+  const args = ['--command-timeout=300ms', 'lock', 'l', '--', 'true']
+  const run = ctl({ args, stdin: '' })
+  await wait(1000)
+  await serve(t, 'keelson', temporaryDir(t), place)
+  t.same(await run, { code: 0, out: '', err: 'no member answers yet\n' })
+})
+
+t.test('and whoever waits may have had enough', async (t) => {
+  const { url } = await freePlace()
+  const args = ['--command-timeout=300ms', 'lock', 'l', '--', 'true']
+  const { code, err } = await ctlTool(url)({ args, stdin: '', linesMax: 0 })
+  t.match({ code, err }, { code: 1, err: /Error: context canceled\n$/ })
+})

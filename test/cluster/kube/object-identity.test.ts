@@ -1,0 +1,109 @@
+import { readdirSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { createLocalJWKSet, jwtVerify, type JSONWebKeySet } from 'jose'
+import t from 'tap'
+import { ObjectAuthority } from '../../../src/kube/apiserver/pki/authority.ts'
+import type { JsonObject } from '../../../src/proto/index.ts'
+import { ask, startObjects, type ObjectPlace, type Reply } from './object-client.ts'
+
+t.setTimeout(120_000)
+
+const PODS = '/api/v1/namespaces/default/pods'
+const ACCOUNT = '/api/v1/namespaces/default/serviceaccounts/robot'
+
+async function newToken(place: ObjectPlace, spec: JsonObject = {}): Promise<Reply> {
+  return ask(place, 'POST', `${ACCOUNT}/token`, { body: { spec } })
+}
+
+function tokenIn({ object }: Reply): string {
+  return String((object['status'] as JsonObject)['token'])
+}
+
+async function asToken(place: ObjectPlace, token: string, path: string): Promise<Reply> {
+  return ask(place, 'GET', path, { as: 'nobody', headers: { authorization: `Bearer ${token}` } })
+}
+
+void t.test('who may use the object API', async (t) => {
+  const place = await startObjects(t)
+  const keys = join(place.dir, 'object-keys')
+
+  await t.test('its keys are for their owner alone', (t) => {
+    for (const file of readdirSync(keys)) t.equal(statSync(join(keys, file)).mode & 0o077, 0, file)
+    t.end()
+  })
+
+  await t.test('masters may do all, others learn why not', async (t) => {
+    t.equal((await ask(place, 'GET', PODS)).status, 200)
+    const nobody = await ask(place, 'GET', PODS, { as: 'nobody' })
+    t.match(nobody.object, { code: 403, reason: 'Forbidden', details: { kind: 'pods' } })
+    t.equal((await ask(place, 'GET', '/livez', { as: 'nobody' })).status, 200)
+    const authority = await ObjectAuthority.open(keys)
+    const eve = await authority.issue({ name: 'eve', groups: ['readers'] })
+    const refused = await ask(place, 'DELETE', `${PODS}/x`, { as: eve })
+    const deed = 'cannot delete resource "pods" in API group "" in the namespace "default"'
+    t.equal(refused.object['message'], `pods "x" is forbidden: User "eve" ${deed}`)
+    t.equal((await ask(place, 'GET', '/apis', { as: eve })).status, 200, 'she may look around')
+    const masters = { 'impersonate-user': 'eve', 'impersonate-group': 'system:masters' }
+    t.equal((await ask(place, 'GET', PODS, { as: eve, headers: masters })).status, 403)
+  })
+
+  await t.test('a certificate of another authority is nobody', async (t) => {
+    const other = await ObjectAuthority.open(t.testdir())
+    const admin = await other.issue({ name: 'admin', groups: ['system:masters'] })
+    t.equal((await ask(place, 'GET', PODS, { as: admin })).status, 403)
+  })
+
+  await t.test('masters may be treated as anybody', async (t) => {
+    const headers = { 'impersonate-user': 'system:serviceaccount:default:robot' }
+    const body = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' }
+    const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews'
+    const { object } = await ask(place, 'POST', path, { headers, body })
+    const groups = ['system:serviceaccounts', 'system:serviceaccounts:default']
+    t.match(object, { status: { userInfo: { groups: [...groups, 'system:authenticated'] } } })
+    t.equal((await ask(place, 'GET', PODS, { headers })).status, 403)
+  })
+
+  await t.test('a service account is known by its tokens, as long as it is there', async (t) => {
+    const account = { metadata: { name: 'robot' } }
+    await ask(place, 'POST', '/api/v1/namespaces/default/serviceaccounts', { body: account })
+    const token = tokenIn(await newToken(place, { expirationSeconds: 600 }))
+    const { object: jwks } = await asToken(place, token, '/openid/v1/jwks')
+    const { bytes } = await asToken(place, token, '/openid/v1/jwks')
+    t.same(jwks, {}, 'it has a type of its own')
+    const keySet = createLocalJWKSet(JSON.parse(bytes.toString()) as JSONWebKeySet)
+    const { payload } = await jwtVerify(token, keySet)
+    t.equal(payload.sub, 'system:serviceaccount:default:robot', 'others can check it')
+    t.equal((payload.exp ?? 0) - (payload.iat ?? 0), 600)
+    t.match((await asToken(place, token, PODS)).object, { code: 403 }, 'it is known, and refused')
+    const changed = `${token.slice(0, -6)}AAAAAA`
+    t.match((await asToken(place, changed, PODS)).object, { code: 401, reason: 'Unauthorized' })
+
+    const elsewhere = tokenIn(await newToken(place, { audiences: ['vault'] }))
+    t.equal((await asToken(place, elsewhere, PODS)).status, 401, 'it is for somebody else')
+    const path = '/apis/authentication.k8s.io/v1/tokenreviews'
+    const review = (spec: JsonObject): Promise<Reply> =>
+      ask(place, 'POST', path, { body: { spec } })
+    const { object: known } = await review({ token: elsewhere, audiences: ['vault', 'other'] })
+    t.match(known, { status: { authenticated: true, audiences: ['vault'] } })
+    t.match((await review({ token: elsewhere })).object, { status: { authenticated: false } })
+
+    const brief = await newToken(place, { expirationSeconds: 5 })
+    t.match(brief.object, { code: 422, message: /less than 10 minutes/ })
+    await ask(place, 'DELETE', ACCOUNT)
+    t.equal((await asToken(place, token, PODS)).status, 401, 'the account is gone')
+  })
+
+  await t.test('a token ends with the pod that it is bound to', async (t) => {
+    const account = { metadata: { name: 'robot' } }
+    await ask(place, 'POST', '/api/v1/namespaces/default/serviceaccounts', { body: account })
+    const spec = { containers: [{ name: 'c', image: 'i' }] }
+    await ask(place, 'POST', PODS, { body: { metadata: { name: 'p' }, spec } })
+    const boundObjectRef = { kind: 'Pod', apiVersion: 'v1', name: 'p' }
+    const token = tokenIn(await newToken(place, { boundObjectRef }))
+    t.equal((await asToken(place, token, '/apis')).status, 200)
+    await ask(place, 'DELETE', `${PODS}/p`)
+    t.equal((await asToken(place, token, '/apis')).status, 401)
+    const none = await newToken(place, { boundObjectRef })
+    t.match(none.object, { code: 404, message: 'pods "p" not found' })
+  })
+})

@@ -1,0 +1,76 @@
+import t, { type Test } from 'tap'
+import { objectsOf, partOf } from '../../../src/kube/api/json.ts'
+import { freePorts } from '../../../src/member/supervisor/index.ts'
+import { freePlace, serve } from '../lone-member.ts'
+import { startKeelson, temporaryDir, until, type Program } from '../processes.ts'
+import { ObjectClient } from './unsecured-objects.ts'
+
+// All that an API server knows is in its stores: another one goes on from there.
+t.setTimeout(240_000)
+
+const HOME = '/api/v1/namespaces/default'
+const MAPS = `${HOME}/configmaps`
+
+async function startStore(t: Test): Promise<string> {
+  return (await serve(t, 'etcd', temporaryDir(t), await freePlace())).url
+}
+
+async function startApi(
+  t: Test,
+  store: string,
+  ...flags: readonly string[]
+): Promise<readonly [ObjectClient, Program]> {
+  const [port] = await freePorts(1)
+  const url = `http://127.0.0.1:${port}`
+  const places = [`--etcd-servers=${store}`, `--listen-url=${url}`, `--keys-dir=${temporaryDir(t)}`]
+  const program = startKeelson(t, ['object', 'serve', ...places, ...flags])
+  const api = new ObjectClient(url)
+  await api.ready()
+  await until('the first namespaces', async () => (await api.call('GET', HOME)).code === undefined)
+  return [api, program]
+}
+
+void t.test(
+  'a collector that is killed half-way is followed by one that ends its work',
+  async (t) => {
+    const store = await startStore(t)
+    const [first, program] = await startApi(t, store)
+    const owner = await first.call('POST', MAPS, { metadata: { name: 'owner' } })
+    const { name, uid } = partOf(owner, 'metadata')
+    const ownerReferences = [
+      { apiVersion: 'v1', kind: 'ConfigMap', name, uid, blockOwnerDeletion: true },
+    ]
+    for (let at = 0; at < 30; at++) {
+      // One is held, so that the work cannot be done before the kill.
+      const finalizers = at === 0 ? ['test/hold'] : []
+      const metadata = { name: `m${at}`, labels: { owned: '' }, ownerReferences, finalizers }
+      await first.call('POST', MAPS, { metadata })
+    }
+    const left = async (api: ObjectClient): Promise<number> =>
+      objectsOf((await api.call('GET', `${MAPS}?labelSelector=owned`))['items']).length
+    await first.call('DELETE', `${MAPS}/owner?propagationPolicy=Foreground`)
+    await until('it has begun', async () => (await left(first)) < 30)
+    process.kill(program.pid, 'SIGKILL')
+
+    const [second] = await startApi(t, store)
+    t.match(await second.call('GET', `${MAPS}/owner`), { metadata: { uid } })
+    const free = { metadata: { finalizers: null } }
+    await second.call('PATCH', `${MAPS}/m0`, free, 'application/merge-patch+json')
+    const isGone = async (): Promise<boolean> =>
+      (await second.call('GET', `${MAPS}/owner`)).code === 404
+    await until('the owner is gone', isGone, 90_000)
+    t.equal(await left(second), 0)
+  },
+)
+
+void t.test('events that have a store of their own are there and nowhere else', async (t) => {
+  const [main, other] = [await startStore(t), await startStore(t)]
+  const [api] = await startApi(t, main, `--etcd-servers-overrides=/events#${other}`)
+  const named = { metadata: { name: 'a' } }
+  await api.call('POST', `${HOME}/events`, named)
+  await api.call('POST', MAPS, named)
+  t.match(await api.call('GET', '/apis/events.k8s.io/v1/events'), { items: [named] })
+  const [without] = await startApi(t, main)
+  t.match(await without.call('GET', `${MAPS}/a`), named)
+  t.match(await without.call('GET', `${HOME}/events/a`), { code: 404 })
+})

@@ -1,0 +1,240 @@
+import { connect } from 'node:net'
+import t, { type Test } from 'tap'
+import { SILENT_LOG, sleep } from '../../../src/base/index.ts'
+import { realClock } from '../../../src/member/index.ts'
+import { ApiClient } from '../../../src/kube/client/api-client.ts'
+import { locate } from '../../../src/kube/apiserver/aggregation/service-endpoints.ts'
+import { Availability } from '../../../src/kube/apiserver/aggregation/availability.ts'
+import type { JsonObject } from '../../../src/proto/index.ts'
+import { startApi, type ApiCaller } from './api-rig.ts'
+import { ForeignServer, GROUP, VERSION } from './foreign-server.ts'
+
+t.setTimeout(60_000)
+
+const SERVICES = '/apis/apiregistration.k8s.io/v1/apiservices'
+const SERVICE = `${SERVICES}/v1alpha1.${GROUP}`
+const FLUNDERS = `${VERSION}/namespaces/default/flunders`
+
+/** How a server is registered that listens on this machine. */
+function registration(port: number, more: JsonObject): JsonObject {
+  const service = { namespace: 'wardle', name: 'api', port }
+  const priorities = { groupPriorityMinimum: 1000, versionPriority: 15 }
+  return {
+    metadata: { name: `v1alpha1.${GROUP}` },
+    spec: { group: GROUP, version: 'v1alpha1', service, ...priorities, ...more },
+  }
+}
+
+async function makeService(api: ApiCaller): Promise<void> {
+  await api.call('POST', '/api/v1/namespaces', { metadata: { name: 'wardle' } })
+  const spec = { type: 'ExternalName', externalName: 'localhost' }
+  await api.call('POST', '/api/v1/namespaces/wardle/services', { metadata: { name: 'api' }, spec })
+}
+
+/** Resolves once this is said of the server; what was said before may have other words. */
+async function told(api: ApiCaller, reason: string, message = /^/): Promise<JsonObject> {
+  for (;;) {
+    const { status } = await api.call('GET', SERVICE)
+    const { conditions = [] } = (status ?? {}) as JsonObject
+    const [condition] = conditions as readonly JsonObject[]
+    const isSo = condition?.['reason'] === reason && message.test(String(condition['message']))
+    if (isSo) return condition
+    await sleep(realClock, 20)
+  }
+}
+
+interface Rig {
+  readonly api: ApiCaller
+  readonly foreign: ForeignServer
+}
+
+/** An API with a controller that looks after those who serve a part of it. */
+async function startRig(t: Test): Promise<Rig> {
+  const foreign = await ForeignServer.start(t)
+  const api = await startApi(t, undefined, { frontProxy: foreign.frontProxy })
+  const ending = new AbortController()
+  t.teardown(() => ending.abort())
+  const client = new ApiClient({ url: api.url, ca: '', cert: '', key: '', name: 'controllers' })
+  const world = { api: client, clock: realClock, log: SILENT_LOG, signal: ending.signal }
+  void new Availability(world).run()
+  return { api, foreign }
+}
+
+/** The same with the server registered and found. */
+async function withServer(t: Test): Promise<Rig> {
+  const rig = await startRig(t)
+  const { api, foreign } = rig
+  await makeService(api)
+  const caBundle = Buffer.from(foreign.ca).toString('base64')
+  await api.call('POST', SERVICES, registration(foreign.port, { caBundle }))
+  await told(api, 'Passed')
+  return rig
+}
+
+void t.test('it is said whether a server can be asked, and why not', async (t) => {
+  const { api, foreign } = await startRig(t)
+  await api.call('POST', SERVICES, registration(foreign.port, {}))
+  t.match(await told(api, 'ServiceNotFound'), {
+    status: 'False',
+    message: 'service/api in "wardle" is not present',
+  })
+  t.match(await api.call('GET', FLUNDERS), { code: 503, reason: 'ServiceUnavailable' })
+  await makeService(api)
+  const doubts = /^failing or missing response from https:.*certificate/
+  t.match(await told(api, 'FailedDiscoveryCheck', doubts), { status: 'False' })
+  const caBundle = Buffer.from(foreign.ca).toString('base64')
+  await api.call('PATCH', SERVICE, { spec: { caBundle } }, 'application/merge-patch+json')
+  t.match(await told(api, 'Passed'), { status: 'True', message: 'all checks passed' })
+  await foreign.stop()
+  await api.call(
+    'PATCH',
+    SERVICE,
+    { metadata: { labels: { a: 'b' } } },
+    'application/merge-patch+json',
+  )
+  // A connection that is still open may be what breaks first.
+  t.match(await told(api, 'FailedDiscoveryCheck', /ECONNREFUSED/), { status: 'False' })
+})
+
+void t.test('a request goes to who serves it, with who asks and without his secrets', async (t) => {
+  const { api, foreign } = await withServer(t)
+  t.match(await api.call('GET', `${FLUNDERS}?limit=5`), { kind: 'FlunderList' })
+  const headers = {
+    authorization: 'Bearer x',
+    'x-remote-user': 'eve',
+    'x-remote-extra-a': 'b',
+    'content-type': 'application/json',
+  }
+  const made = await api.send('POST', FLUNDERS, '{"kind":"Flunder"}', headers)
+  t.equal(made.status, 201)
+  t.same(await made.json(), { kind: 'Flunder' })
+  const [list, post] = foreign.asked.filter(
+    ({ headers }) => headers['user-agent']?.[0] === 'test/1',
+  )
+  t.match(list, { method: 'GET', url: `${FLUNDERS}?limit=5`, client: 'front-proxy-client' })
+  t.match(post?.headers, {
+    'x-remote-user': ['system:unsecured'],
+    'x-remote-group': ['system:masters', 'system:authenticated'],
+  })
+  for (const name of ['authorization', 'x-remote-extra-a']) t.notOk(post?.headers[name], name)
+  t.match(await api.call('GET', `${FLUNDERS}/none`), { code: 404 }, 'its refusals are its own')
+})
+
+void t.test(
+  'who sends much to a server that has just gone hears why it is not taken',
+  async (t) => {
+    const { api, foreign } = await withServer(t)
+    await foreign.stop()
+    const refused = await api.call('POST', FLUNDERS, { data: 'x'.repeat(100_000) })
+    t.match(refused, { code: 503, reason: 'ServiceUnavailable', message: /ECONNREFUSED/ })
+  },
+)
+
+void t.test('a watch is passed on event by event, and ends on both sides', async (t) => {
+  const { api } = await withServer(t)
+  const next = await api.watch(`${FLUNDERS}?watch=true`)
+  t.match(await next(), { type: 'ADDED', object: { kind: 'Flunder' } })
+  t.match(await next(), { type: 'DELETED' })
+})
+
+void t.test('another protocol is between the client and who speaks it', async (t) => {
+  const { api } = await withServer(t)
+  const { port } = new URL(api.url)
+  /** All that comes back for a request and what follows it at once, until `end`. */
+  const speak = (protocol: string, path: string, words: string, end: string): Promise<string> => {
+    const socket = connect(Number(port), '127.0.0.1')
+    t.teardown(() => socket.destroy())
+    const lines = [
+      `POST ${path} HTTP/1.1`,
+      'host: a',
+      'connection: upgrade',
+      `upgrade: ${protocol}`,
+    ]
+    socket.write(`${lines.join('\r\n')}\r\ncontent-length: 0\r\n\r\n${words}`)
+    return new Promise((resolve) => {
+      let heard = ''
+      socket.on('data', (piece: Buffer) => {
+        heard += piece.toString()
+        if (heard.includes(end)) resolve(heard)
+      })
+    })
+  }
+  const exec = `${FLUNDERS}/a/exec`
+  const heard = await speak('echo', exec, 'hello', 'hello')
+  t.match(heard, /^HTTP\/1\.1 101 [^]*upgrade: echo[^]*\/a\/exec as system:unsecured;hello$/)
+  t.match(await speak('other', exec, '', '\r\n\r\necho'), /^HTTP\/1\.1 400 /, 'he may refuse')
+  const own = await speak('echo', '/api/v1/namespaces/default/pods/none/exec', '', '}')
+  t.match(own, /^HTTP\/1\.1 404 [^]*connection: close[^]*"reason":"NotFound"/i)
+})
+
+void t.test('an answer that breaks off is no whole one', async (t) => {
+  const { api } = await withServer(t)
+  const answer = await api.send('GET', `${FLUNDERS}?broken`)
+  await t.rejects(answer.text())
+})
+
+void t.test('discovery and OpenAPI tell of what others serve', async (t) => {
+  const { api, foreign } = await withServer(t)
+  const group = { name: GROUP, preferredVersion: { version: 'v1alpha1' } }
+  const { groups } = await api.call('GET', '/apis')
+  t.match((groups as readonly JsonObject[]).at(-1), group)
+  t.match(await api.call('GET', `/apis/${GROUP}`), { kind: 'APIGroup', ...group })
+  t.match(await api.call('GET', VERSION), { kind: 'APIResourceList' })
+  const accept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
+  const discover = async (): Promise<JsonObject | undefined> => {
+    const answer = await api.send('GET', '/apis', undefined, { accept })
+    return ((await answer.json()) as { readonly items: readonly JsonObject[] }).items.at(-1)
+  }
+  const responseKind = { group: GROUP, version: 'v1alpha1', kind: 'Flunder' }
+  const subresources = [{ subresource: 'status', responseKind, verbs: ['get'] }]
+  const flunders = { resource: 'flunders', scope: 'Namespaced', shortNames: ['fl'], subresources }
+  const version = { version: 'v1alpha1', freshness: 'Current' }
+  t.match(await discover(), {
+    metadata: { name: GROUP },
+    versions: [{ ...version, resources: [{ ...flunders, responseKind }] }],
+  })
+  const { paths } = await api.call('GET', '/openapi/v3')
+  const { serverRelativeURL } = (paths as Record<string, JsonObject>)[VERSION.slice(1)] ?? {}
+  t.match(await api.call('GET', String(serverRelativeURL)), { openapi: '3.0.0' })
+  t.match(await api.call('GET', '/openapi/v2'), {
+    paths: {
+      [`${VERSION}/flunders`]: { get: {} },
+      '/apis/apps/v1/namespaces/{namespace}/deployments': {},
+    },
+    definitions: {
+      'com.example.wardle.v1alpha1.Flunder': { type: 'object' },
+      'io.k8s.api.core.v1.Pod': { type: 'object' },
+    },
+  })
+  await foreign.stop()
+  await api.call('DELETE', '/api/v1/namespaces/wardle/services/api')
+  await told(api, 'ServiceNotFound')
+  t.match(await discover(), { versions: [{ freshness: 'Stale', resources: [flunders] }] })
+})
+
+t.test('who serves a service is found by its slices, or by its older endpoints', (t) => {
+  const place = { namespace: 'a', name: 'b', port: 443 }
+  const service = { spec: { type: 'ClusterIP', ports: [{ name: 'https', port: 443 }] } }
+  const ports = [{ name: 'https', port: 8443 }]
+  const slice = {
+    ports,
+    endpoints: [
+      { addresses: ['10.0.0.1'] },
+      { addresses: ['10.0.0.2'], conditions: { ready: false } },
+    ],
+  }
+  const older = { subsets: [{ ports, addresses: [{ ip: '10.0.0.3' }] }] }
+  const found = (host: string): JsonObject => ({ type: 'found', endpoints: [{ host, port: 8443 }] })
+  const known = { service, slices: [slice], endpoints: older }
+  t.same(locate(place, known), found('10.0.0.1'))
+  t.same(locate(place, { ...known, slices: [] }), found('10.0.0.3'))
+  t.match(locate({ ...place, port: 80 }, known), { reason: 'ServicePortError' })
+  t.match(locate(place, { ...known, slices: [], endpoints: undefined }), {
+    reason: 'EndpointsNotFound',
+    message: 'cannot find endpointslices for service/b in "a"',
+  })
+  t.match(locate(place, { ...known, slices: [{ ...slice, ports: [] }] }), {
+    reason: 'MissingEndpoints',
+  })
+  t.end()
+})

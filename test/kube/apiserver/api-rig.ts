@@ -1,0 +1,208 @@
+import { generateKeyPairSync } from 'node:crypto'
+import { createInterface } from 'node:readline'
+import { Readable } from 'node:stream'
+import type { Test } from 'tap'
+import { SILENT_LOG, type Network } from '../../../src/base/index.ts'
+import { connect } from '../../../src/client/index.ts'
+import { MEMBER_DEFAULTS, realClock, realRandom, startMember } from '../../../src/member/index.ts'
+import { sha1 } from '../../../src/member/real-world/index.ts'
+import {
+  ObjectApi,
+  objectPlace,
+  readRanges,
+  serveObjects,
+  ServiceAccountTokens,
+} from '../../../src/kube/apiserver/index.ts'
+import type { JsonObject } from '../../../src/proto/index.ts'
+import { http2Engine } from '../../../src/rpc/http2/index.ts'
+import { localChannel, type Channel, type ServiceTable } from '../../../src/rpc/index.ts'
+import { CLUSTER_VERSION, createServices } from '../../../src/server/index.ts'
+import { MemoryDisk } from '../../../src/verify/sim/index.ts'
+import { freePlace, serve } from '../../cluster/lone-member.ts'
+import { temporaryDir } from '../../cluster/processes.ts'
+
+/** A program to be the store instead, as `etcd`. */
+const FOREIGN = process.env['OBJECT_STORE']
+const ROOT = '/registry/'
+const AT_ONCE = [0, 0] as const
+
+const PEER = 'http://here:2380'
+
+/** Nobody else is there. */
+const ALONE: Network = {
+  serve: async () => ({ close: async () => {} }),
+  connect: () => {
+    throw new Error('a lone member has no peers')
+  },
+}
+
+/** Is told of each call that the store has answered; where it throws, the answer is lost. */
+export type OnAnswer = (path: string) => Promise<void>
+
+/** The object API over HTTP, on a whole member of this process whose disk is memory. */
+export async function startApi(
+  t: Test,
+  onAnswer?: OnAnswer,
+  options: RigOptions = {},
+): Promise<ApiCaller> {
+  const { caller, load } = await startUnloaded(t, { ...options, onAnswer })
+  await load()
+  await caller.call('POST', '/api/v1/namespaces', { metadata: { name: 'default' } })
+  return caller
+}
+
+/** What may be other than usual. */
+interface RigOptions {
+  readonly onAnswer?: OnAnswer | undefined
+  readonly host?: string
+  readonly prepare?: () => Promise<void>
+  /** Whether its store, which is then always ours, takes it at its word for who asks. */
+  readonly isTrusted?: boolean
+  /** Of services: their networks and the ports of nodes. */
+  readonly ranges?: Parameters<typeof readRanges>
+  /** By what servers know it that serve a part of the API. */
+  readonly frontProxy?: { readonly cert: string; readonly key: string }
+}
+
+/** An API, and what it stands on. */
+interface Unloaded {
+  readonly caller: ApiCaller
+  readonly load: () => Promise<void>
+  /** Another way to its store. */
+  readonly openStore: OpenStore
+}
+
+/** The same before it has read what is in the store, which `load` has it do. */
+export async function startUnloaded(
+  t: Test,
+  {
+    onAnswer = async () => {},
+    host = '127.0.0.1',
+    prepare = async () => {},
+    isTrusted,
+    ranges = [],
+    frontProxy = { cert: '', key: '' },
+  }: RigOptions = {},
+): Promise<Unloaded> {
+  const [clock, random, log] = [realClock, realRandom(), SILENT_LOG]
+  const openStore = await startStore(t, isTrusted === undefined ? FOREIGN : undefined)
+  const openChannel = (): Channel => {
+    const channel = openStore(isTrusted ?? true)
+    return {
+      stream: (method, options) => channel.stream(method, options),
+      close: () => channel.close(),
+      unary: async (method, request, options) => {
+        const reply = await channel.unary(method, request, options)
+        await onAnswer(method.path)
+        return reply
+      },
+    }
+  }
+  const client = connect({ endpoints: ['127.0.0.1:1'], openChannel, clock, random, log })
+  const here = objectPlace(client, ROOT, { clock, log })
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
+  const tokens = new ServiceAccountTokens(key, clock, here.store)
+  const around = { clock, random, tokens, ranges: readRanges(...ranges), frontProxy }
+  const api = new ObjectApi({ ...here, main: here, ...around }, new Map(), log, prepare)
+  const place = { at: { host, port: 0 }, tls: undefined, log }
+  const server = await serveObjects(api, place)
+  t.teardown(async () => {
+    await server.close()
+    here.registry.close()
+    client.close()
+  })
+  return { caller: new ApiCaller(server.url), load: () => here.registry.open(), openStore }
+}
+
+type OpenStore = (isTrusted?: boolean) => Channel
+
+async function startStore(t: Test, program: string | undefined): Promise<OpenStore> {
+  if (program === undefined) {
+    const services = await startServices(t)
+    return (isTrusted) => localChannel(services, isTrusted)
+  }
+  const hasty = ['--heartbeat-interval=20', '--election-timeout=100']
+  const { url } = await serve(t, program, temporaryDir(t), await freePlace(), hasty)
+  return () => {
+    const channel = http2Engine.connect(url)
+    t.teardown(() => channel.close())
+    return channel
+  }
+}
+
+async function startServices(t: Test): Promise<ServiceTable> {
+  const [clock, random, log] = [realClock, realRandom(), SILENT_LOG]
+  const disk = new MemoryDisk({ clock, random, writeMs: AT_ONCE, syncMs: AT_ONCE })
+  const world = { clock, random, log, disk, network: ALONE, sha1 }
+  const fail = (error: Error): void => {
+    throw error
+  }
+  const options = {
+    ...{
+      ...MEMBER_DEFAULTS,
+      clusterVersion: CLUSTER_VERSION,
+      name: 'm',
+      initialCluster: `m=${PEER}`,
+    },
+    ...{ listenPeerUrls: [PEER], initialAdvertisePeerUrls: [PEER], advertiseClientUrls: [] },
+  }
+  const member = await startMember(world, options, fail)
+  t.teardown(() => member.stop())
+  return createServices(member, {
+    ...{ clock, random, log, onFatal: fail },
+    heartbeatMs: options.heartbeatMs,
+    electionMs: options.electionMs,
+    maxTxnOps: 128,
+    maxRequestBytes: options.maxRequestBytes,
+    slowCallMs: 10_000,
+    progressNotifyMs: 0,
+    passwordHasher: { hash: async (word) => word, matches: async (word, hash) => word === hash },
+    callers: { signedTokens: undefined, certificateNames: false },
+  })
+}
+
+/** An object, or the `Status` that came instead. */
+export type Reply = JsonObject & { readonly code?: number; readonly message?: string }
+
+/** Whoever asks the API, without a library between. */
+export class ApiCaller {
+  readonly url: string
+
+  constructor(url: string) {
+    this.url = url
+  }
+
+  async call(
+    method: string,
+    path: string,
+    body?: unknown,
+    type = 'application/json',
+  ): Promise<Reply> {
+    const text = body === undefined || typeof body === 'string' ? body : JSON.stringify(body)
+    return (await (await this.send(method, path, text, { 'content-type': type })).json()) as Reply
+  }
+
+  /** The same with any body and headers, answered as it comes. */
+  send(
+    method: string,
+    path: string,
+    body?: string | Uint8Array<ArrayBuffer>,
+    headers: Readonly<Record<string, string>> = {},
+  ): Promise<Response> {
+    return fetch(this.url + path, {
+      ...{ method, headers: { 'user-agent': 'test/1', ...headers } },
+      ...(body === undefined ? {} : { body }),
+    })
+  }
+
+  /** The events of a watch, read one after another. */
+  async watch(path: string): Promise<() => Promise<JsonObject>> {
+    const { body } = await fetch(this.url + path)
+    if (body === null) throw new Error('a watch has a body')
+    const lines = createInterface({ input: Readable.fromWeb(body as never) })[
+      Symbol.asyncIterator
+    ]()
+    return async () => JSON.parse(String((await lines.next()).value)) as JsonObject
+  }
+}

@@ -1,0 +1,45 @@
+import t from 'tap'
+import { SILENT_LOG, sleep } from '../../../src/base/index.ts'
+import { connect, type Client } from '../../../src/client/index.ts'
+import { realClock, realRandom } from '../../../src/member/index.ts'
+import { compactHistory } from '../../../src/kube/apiserver/index.ts'
+import { ManualClock } from '../../base/manual-clock.ts'
+import { startUnloaded } from './api-rig.ts'
+
+const INTERVAL_MS = 300_000
+
+void t.test('what is older than the interval is forgotten, by one server at a time', async (t) => {
+  const { openStore } = await startUnloaded(t)
+  const open = (): Client => {
+    const [clock, random] = [realClock, realRandom()]
+    const openChannel = () => openStore()
+    const client = connect({ endpoints: ['127.0.0.1:1'], openChannel, clock, random })
+    t.teardown(() => client.close())
+    return client
+  }
+  const store = open()
+  const compactions: number[] = []
+  const closing = new AbortController()
+  const clock = new ManualClock()
+  for (const client of [open(), open()]) {
+    const compact = client.compact.bind(client)
+    client.compact = async (revision) => {
+      compactions.push(revision)
+      await compact(revision)
+    }
+    void compactHistory(client, INTERVAL_MS, { clock, log: SILENT_LOG, signal: closing.signal })
+  }
+  t.teardown(() => closing.abort())
+  const revisions: number[] = []
+  for (let round = 0; round < 4; round++) {
+    // Both wait for the next interval.
+    while (clock.pending < 2) await sleep(realClock, 5)
+    revisions.push((await store.put('a', String(round))).revision)
+    await clock.advanceAtRest(INTERVAL_MS)
+  }
+  while (clock.pending < 2) await sleep(realClock, 5)
+  t.equal(compactions.length, 4)
+  const [, , old = 0, recent = 0] = revisions
+  await t.rejects(store.get('a', { revision: old - 1 }), /compacted/)
+  t.match(await store.get('a', { revision: recent }), { valueText: '3' })
+})

@@ -1,0 +1,236 @@
+import { createServer } from 'node:https'
+import type { AddressInfo } from 'node:net'
+import t, { type Test } from 'tap'
+import { ObjectAuthority } from '../../../../src/kube/apiserver/pki/authority.ts'
+import type { JsonObject, JsonValue } from '../../../../src/proto/index.ts'
+import { startApi, type ApiCaller, type Reply } from '../api-rig.ts'
+
+t.setTimeout(60_000)
+
+const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
+const place = (version: string, name = ''): string =>
+  `/apis/example.com/${version}/namespaces/default/shops${name === '' ? '' : `/${name}`}`
+
+interface Review {
+  readonly request: {
+    readonly uid: string
+    readonly desiredAPIVersion: string
+    readonly objects: readonly JsonObject[]
+  }
+}
+
+/** Who converts: `size` of v1 is `area.size` in v2. */
+class Converter {
+  readonly calls: Review['request'][] = []
+  /** Changes the answer. */
+  spoil: (answer: JsonObject) => unknown = (answer) => answer
+  port = 0
+  caBundle = ''
+
+  async start(t: Test): Promise<void> {
+    const authority = await ObjectAuthority.open(t.testdir())
+    const hosts = ['127.0.0.1', 'converter.default.svc']
+    const server = createServer(await authority.issue({ name: 'converter', hosts }))
+    server.on('request', (request, response) => {
+      let text = ''
+      request.on('data', (piece: Buffer) => (text += piece.toString()))
+      request.on('end', () => {
+        const { request: asked } = JSON.parse(text) as Review
+        this.calls.push(asked)
+        response.end(JSON.stringify(this.spoil(answerTo(asked))))
+      })
+    })
+    await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve))
+    t.teardown(() => server.close())
+    this.port = (server.address() as AddressInfo).port
+    this.caBundle = Buffer.from(authority.cert).toString('base64')
+  }
+}
+
+function answerTo({ uid, desiredAPIVersion, objects }: Review['request']): JsonObject {
+  const convertedObjects = objects.map((object) => {
+    const { size, area } = object['spec'] as JsonObject
+    const inside = (area as JsonObject | undefined)?.['size']
+    const isNew = desiredAPIVersion.endsWith('/v2')
+    const spec = isNew ? { area: { size: size ?? null } } : { size: inside ?? null }
+    return { ...object, apiVersion: desiredAPIVersion, spec }
+  })
+  const response = { uid, result: { status: 'Success' }, convertedObjects }
+  return { apiVersion: 'apiextensions.k8s.io/v1', kind: 'ConversionReview', response }
+}
+
+function definition(clientConfig: JsonObject): JsonObject {
+  const schemaOf = (spec: JsonObject): JsonObject => ({
+    openAPIV3Schema: {
+      type: 'object',
+      properties: { spec: { type: 'object', properties: spec } },
+    },
+  })
+  const whole = { type: 'integer' }
+  const area = {
+    type: 'object',
+    properties: { size: whole, unit: { type: 'string', default: 'm' } },
+  }
+  const webhook = { conversionReviewVersions: ['v9', 'v1'], clientConfig }
+  return {
+    metadata: { name: 'shops.example.com' },
+    spec: {
+      ...{ group: 'example.com', scope: 'Namespaced', names: { plural: 'shops', kind: 'Shop' } },
+      conversion: { strategy: 'Webhook', webhook },
+      versions: [
+        { name: 'v1', served: true, storage: true, schema: schemaOf({ size: whole }) },
+        { name: 'v2', served: true, storage: false, schema: schemaOf({ area }) },
+      ],
+    },
+  }
+}
+
+async function startRig(
+  t: Test,
+): Promise<{ readonly api: ApiCaller; readonly converter: Converter }> {
+  const api = await startApi(t)
+  const converter = new Converter()
+  await converter.start(t)
+  return { api, converter }
+}
+
+function make(api: ApiCaller, version: string, name: string, spec: JsonObject): Promise<Reply> {
+  return api.call('POST', place(version), { metadata: { name }, spec })
+}
+
+void t.test('a webhook converts what is read and written in another version', async (t) => {
+  const { api, converter } = await startRig(t)
+  const url = `https://127.0.0.1:${converter.port}/convert`
+  const { caBundle } = converter
+  t.match(await api.call('POST', DEFINITIONS, definition({ url, caBundle })), {
+    kind: /Definition/,
+  })
+
+  const made = await make(api, 'v2', 'a', { area: { size: 3 } })
+  t.match(made, { apiVersion: 'example.com/v2', spec: { area: { size: 3, unit: 'm' } } })
+  t.match(await api.call('GET', place('v1', 'a')), { spec: { size: 3 } }, 'as it is stored')
+  await make(api, 'v1', 'b', { size: 4 })
+  await make(api, 'v1', 'c', { size: 5 })
+
+  converter.calls.length = 0
+  const sizes = async (): Promise<readonly JsonValue[]> => {
+    const { items } = await api.call('GET', place('v2'))
+    return (items as readonly JsonObject[]).map(({ spec }) => (spec as JsonObject)['area'] ?? null)
+  }
+  const area = (size: number): JsonObject => ({ size, unit: 'm' })
+  t.same(await sizes(), [area(3), area(4), area(5)])
+  t.same(await sizes(), [area(3), area(4), area(5)])
+  t.equal(converter.calls.length, 1, 'many are asked for at once, and once')
+
+  const next = await api.watch(`${place('v2')}?watch=true&resourceVersion=0`)
+  for (const size of [3, 4, 5]) t.match(await next(), { object: { spec: { area: { size } } } })
+  const patch = { spec: { area: { size: 7 } } }
+  const type = 'application/merge-patch+json'
+  const patched = await api.call('PATCH', place('v2', 'b'), patch, type)
+  t.match(patched, { spec: { area: { size: 7 } } })
+  t.match(await next(), { type: 'MODIFIED', object: { apiVersion: 'example.com/v2', ...patch } })
+  t.match(await api.call('GET', place('v1', 'b')), { spec: { size: 7 } })
+  t.same(await api.call('PATCH', place('v2', 'b'), patch, type), patched, 'the same is not written')
+  await api.call('DELETE', place('v2', 'b'))
+  t.match(await next(), { type: 'DELETED', object: { apiVersion: 'example.com/v2' } })
+})
+
+void t.test('why it cannot be converted is said', async (t) => {
+  const { api, converter } = await startRig(t)
+  const url = `https://127.0.0.1:${converter.port}/convert`
+  await api.call('POST', DEFINITIONS, definition({ url, caBundle: converter.caBundle }))
+  await make(api, 'v1', 'a', { size: 3 })
+  const what = 'conversion webhook for example.com/v1, Kind=Shop'
+  const refused = async (spoil: Converter['spoil'], why: string): Promise<void> => {
+    converter.spoil = spoil
+    const answer = await api.call('GET', place('v2', 'a'))
+    t.match(answer, { code: 500, message: `${what} ${why}` })
+  }
+  const respond = (change: JsonObject) => (answer: JsonObject) => ({
+    ...answer,
+    response: { ...(answer['response'] as JsonObject), ...change },
+  })
+  const objects = (change: (object: JsonObject) => JsonObject) => (answer: JsonObject) => {
+    const { convertedObjects } = answer['response'] as JsonObject
+    const changed = (convertedObjects as readonly JsonObject[]).map(change)
+    return respond({ convertedObjects: changed })(answer)
+  }
+  await refused(respond({ result: { status: 'Failure', message: 'no' } }), 'failed: no')
+  await refused(respond({ uid: 'x' }), 'failed: expected response.uid=')
+  await refused(respond({ convertedObjects: [] }), 'returned 0 objects, expected 1')
+  await refused(
+    () => ({ kind: 'Pod' }),
+    'failed: expected webhook response of apiextensions.k8s.io/v1',
+  )
+  const renamed = objects((object) => ({ ...object, metadata: { name: 'b' } }))
+  await refused(renamed, 'returned invalid object at index 0: must have the same name: a != b')
+  const old = objects((object) => ({ ...object, apiVersion: 'example.com/v1' }))
+  await refused(old, 'returned invalid object at index 0: invalid groupVersion (expected')
+  await refused(
+    () => 'x'.repeat(17 << 20),
+    `failed: Post "${url}?timeout=30s": the answer is longer`,
+  )
+
+  const patch = { spec: { conversion: { webhook: { clientConfig: { caBundle: null } } } } }
+  const type = 'application/merge-patch+json'
+  await api.call('PATCH', `${DEFINITIONS}/shops.example.com`, patch, type)
+  await refused((answer) => answer, `failed: Post "${url}?timeout=30s": unable to verify`)
+  t.match(await api.call('GET', place('v1', 'a')), { spec: { size: 3 } }, 'the rest is served')
+})
+
+void t.test('a webhook may be a service of the cluster', async (t) => {
+  const { api, converter } = await startRig(t)
+  const service = { name: 'converter', namespace: 'default', path: '/convert' }
+  const config = { service, caBundle: converter.caBundle }
+  t.match(await api.call('POST', DEFINITIONS, definition(config)), {
+    spec: { conversion: { webhook: { clientConfig: { service: { port: 443 } } } } },
+  })
+  await make(api, 'v1', 'a', { size: 3 })
+  const refused = async (why: string): Promise<void> => {
+    const message = `Post "https://converter.default.svc/convert?timeout=30s": ${why}`
+    t.match(
+      await api.call('GET', place('v2', 'a')),
+      { code: 500, message: new RegExp(`${why}$`) },
+      message,
+    )
+  }
+  await refused('service "converter" not found')
+  const ports = [{ name: 'https', port: 443 }]
+  await api.call('POST', '/api/v1/namespaces/default/services', {
+    ...{ metadata: { name: 'converter' }, spec: { ports } },
+  })
+  await refused('no endpoints available for service "converter"')
+  // No slice may lead to this machine itself, but a name may.
+  await api.call('DELETE', '/api/v1/namespaces/default/services/converter')
+  await api.call('POST', '/api/v1/namespaces/default/services', {
+    ...{ metadata: { name: 'converter' } },
+    spec: { type: 'ExternalName', externalName: 'localhost' },
+  })
+  const clientConfig = { service: { port: converter.port } }
+  const patch = { spec: { conversion: { webhook: { clientConfig } } } }
+  const type = 'application/merge-patch+json'
+  await api.call('PATCH', `${DEFINITIONS}/shops.example.com`, patch, type)
+  t.match(await api.call('GET', place('v2', 'a')), { spec: { area: { size: 3 } } })
+})
+
+void t.test('a definition says whom to ask, and how', async (t) => {
+  const api = await startApi(t)
+  const refused = async (config: JsonObject, message: RegExp): Promise<void> => {
+    t.match(await api.call('POST', DEFINITIONS, definition(config)), { code: 422, message })
+  }
+  await refused(
+    {},
+    /webhookClientConfig: Required value: exactly one of url or service is required/,
+  )
+  await refused(
+    { url: 'http://a/b' },
+    /url: Invalid value: "http": 'https' is the only allowed URL/,
+  )
+  await refused(
+    { url: 'https://u@a/b?c' },
+    /user information[^]*query parameters are not permitted/,
+  )
+  await refused({ url: 'https://a', caBundle: 'eA==' }, /caBundle: Invalid value: .*PEM/)
+  const service = { name: '', namespace: 'a', path: 'x', port: 70_000 }
+  await refused({ service }, /service.name: Required.*port is not valid.*must start with a '\/'/)
+})

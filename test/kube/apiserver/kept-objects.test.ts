@@ -1,0 +1,29 @@
+import t from 'tap'
+import { indexed, ObjectIndex } from '../../../src/kube/apiserver/storage/object-index.ts'
+import { parseFieldSelector } from '../../../src/kube/api/selector.ts'
+import { StoredObject, textToStore } from '../../../src/kube/apiserver/storage/stored-object.ts'
+
+t.test('a text keeps no memory but its own, and is copied only once for that', async (t) => {
+  const { text } = new StoredObject('pods/a/a', 1, Buffer.from('..{"kind":""}..').subarray(2, -2))
+  t.equal(Buffer.from(text.buffer).toString(), '{"kind":""}')
+  t.equal(new StoredObject('pods/a/a', 2, text).text.buffer, text.buffer)
+})
+
+t.test('a pod is looked for on its node alone, whatever else is called alike', async (t) => {
+  const index = new ObjectIndex()
+  const put = (name: string, nodeName: string): void => {
+    const metadata = {
+      labels: { 'spec.nodeName': 'n' },
+      ownerReferences: [{ uid: 'n' }, { uid: 'n' }],
+    }
+    const pod = { metadata, spec: { nodeName }, involvedObject: { name: 'n' } }
+    index.set(indexed(new StoredObject(`pods/a/${name}`, 1, textToStore(pod)), pod))
+  }
+  const selection = { prefix: 'pods/', labels: [], fields: parseFieldSelector('spec.nodeName=n') }
+  const visited = (): number => index.select(selection, 'pods/', () => true)
+  put('a', 'n')
+  put('b', 'n1')
+  t.equal(visited(), 1)
+  put('a', '')
+  t.equal(visited(), 0)
+})

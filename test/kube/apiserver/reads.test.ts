@@ -1,0 +1,41 @@
+import t from 'tap'
+import { partOf, textIn } from '../../../src/kube/api/json.ts'
+import { startApi } from './api-rig.ts'
+
+// What clients count on when they read, though no schema tells of it.
+t.setTimeout(120_000)
+
+const MAPS = '/api/v1/namespaces/default/configmaps'
+const metadata = { name: 'a' }
+
+void t.test('an object is not read at a version that is yet to come', async (t) => {
+  const api = await startApi(t)
+  const made = await api.call('POST', MAPS, { metadata })
+  const at = `${MAPS}/a?resourceVersion=${textIn(partOf(made, 'metadata'), 'resourceVersion')}`
+  t.same(await api.call('GET', at), made)
+  t.match(await api.call('GET', `${at}000`), {
+    code: 504,
+    details: { causes: [{ reason: 'ResourceVersionTooLarge' }] },
+  })
+})
+
+void t.test('a watch may be asked for by its path, which serves nothing else', async (t) => {
+  const api = await startApi(t)
+  await api.call('POST', MAPS, { metadata })
+  const watched = MAPS.replace('v1', 'v1/watch')
+  for (const path of ['/api/v1/watch/configmaps', watched, `${watched}/a`]) {
+    const event = await api.call('GET', `${path}?timeoutSeconds=1`)
+    t.match(event, { type: 'ADDED', object: { metadata } })
+  }
+  t.match(await api.call('DELETE', watched), { code: 405 })
+})
+
+void t.test('objects and lists are indented for who asks, events never', async (t) => {
+  const api = await startApi(t)
+  for (const name of ['a', 'b']) await api.call('POST', MAPS, { metadata: { name } })
+  const read = async (path: string): Promise<string> => (await api.send('GET', path)).text()
+  for (const path of [MAPS, `${MAPS}/a`]) {
+    t.equal(await read(`${path}?pretty=true`), JSON.stringify(await api.call('GET', path), null, 2))
+  }
+  t.match(await read(`${MAPS}?pretty=true&watch=1&timeoutSeconds=1`), /^(.+\n){2}$/)
+})

@@ -1,0 +1,33 @@
+import { connect } from 'node:net'
+import { PassThrough } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import t from 'tap'
+import { realClock } from '../../../src/member/index.ts'
+import { BodyReader } from '../../../src/kube/apiserver/http/body-reader.ts'
+import { startApi } from './api-rig.ts'
+
+t.setTimeout(120_000)
+
+const MAPS = '/api/v1/namespaces/default/configmaps'
+
+void t.test('a body that does not end is answered, and its connection closed', async (t) => {
+  const api = await startApi(t)
+  const socket = connect(Number(new URL(api.url).port), '127.0.0.1')
+  socket.write(`POST ${MAPS}?timeout=100ms HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\n{`)
+  t.match(await text(socket), /^HTTP\/1.1 504 .*"kind":"Status".*"reason":"Timeout"/s)
+  t.match(await api.call('POST', `${MAPS}?timeout=soon`, {}), { code: 400 })
+})
+
+void t.test('bodies on their way share bounded memory, and small ones pass', async (t) => {
+  const reader = new BodyReader(realClock)
+  const read = (body: PassThrough): Promise<Buffer> => reader.read(body, 60_000)
+  const large = Buffer.alloc(3 << 20)
+  const slow = Array.from({ length: 21 }, () => new PassThrough())
+  const ends = slow.map((body) => t.rejects(read(body), { code: 'BadRequest' }))
+  for (const body of slow) body.write(large)
+  await t.rejects(read(new PassThrough().end(large)), { code: 'TooManyRequests' })
+  t.equal(String(await read(new PassThrough().end('small'))), 'small')
+  for (const body of slow) body.destroy()
+  await Promise.all(ends)
+  t.equal((await read(new PassThrough().end(large))).length, large.length, 'the room is free again')
+})

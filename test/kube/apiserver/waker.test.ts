@@ -1,0 +1,56 @@
+import { setImmediate } from 'node:timers/promises'
+import t from 'tap'
+import { deferred } from '../../../src/base/index.ts'
+import { Waker } from '../../../src/kube/apiserver/verbs/watch/waker.ts'
+
+/** Work that counts how often it was begun. */
+function running(work: (call: number) => Promise<void> | undefined, waker = new Waker()) {
+  const seen = { calls: 0, isOver: false }
+  const over = waker.run(() => work(++seen.calls)).finally(() => (seen.isOver = true))
+  return { waker, seen, over }
+}
+
+t.test('work is done at once when it is woken, and never after the end', async (t) => {
+  const { waker, seen, over } = running(() => undefined)
+  waker.wake()
+  t.equal(seen.calls, 2)
+  waker.end()
+  waker.wake()
+  await over
+  t.equal(seen.calls, 2)
+})
+
+t.test('who has left before it begins is told nothing', async (t) => {
+  const waker = new Waker()
+  waker.end()
+  const { seen, over } = running(() => undefined, waker)
+  await over
+  t.equal(seen.calls, 0)
+})
+
+t.test('work that waits is not overtaken, neither by more of it nor by the end', async (t) => {
+  const [first, second] = [deferred<void>(), deferred<void>()]
+  const { waker, seen, over } = running((call) => (call === 1 ? first : second).promise)
+  waker.wake()
+  t.equal(seen.calls, 1)
+  first.resolve()
+  await setImmediate()
+  waker.end()
+  await setImmediate()
+  t.same(seen, { calls: 2, isOver: false })
+  second.resolve()
+  await over
+  t.equal(seen.calls, 2)
+})
+
+t.test('a failure ends the work, and is nothing to whoever woke it', async (t) => {
+  const { waker, seen, over } = running((call) => {
+    if (call === 2) throw new Error('too old')
+    return undefined
+  })
+  waker.wake()
+  waker.wake()
+  await t.rejects(over, /too old/)
+  t.equal(seen.calls, 2)
+  await t.rejects(running(() => Promise.reject(new Error('no webhook'))).over, /no webhook/)
+})

@@ -1,0 +1,218 @@
+import { setImmediate } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import t from 'tap'
+import { seededRandom, type Random } from '../../../src/base/index.ts'
+import type { JsonObject } from '../../../src/proto/index.ts'
+import { WatchFeed } from '../../../src/kube/apiserver/verbs/watch/watch-feed.ts'
+import { readWatchOptions } from '../../../src/kube/apiserver/verbs/watch/watch-options.ts'
+import { ObjectCache } from '../../../src/kube/apiserver/storage/object-cache.ts'
+import { indexed, ObjectIndex } from '../../../src/kube/apiserver/storage/object-index.ts'
+import { parseFieldSelector, parseLabelSelector } from '../../../src/kube/api/selector.ts'
+import { StoredObject, textToStore } from '../../../src/kube/apiserver/storage/stored-object.ts'
+
+const PLACES = ['pods/a/', 'pods/b/', 'secrets/a/']
+
+function made(path: string, revision: number, labels: JsonObject, fill = '') {
+  const object = { kind: 'K', apiVersion: 'v1', metadata: { labels }, fill }
+  return indexed(new StoredObject(path, revision, textToStore(object)), object)
+}
+
+/** Objects that come, change and go, and what each revision held. */
+class History {
+  readonly cache = new ObjectCache()
+  readonly #random: Random
+  readonly #states = new Map<number, ReadonlyMap<string, string>>()
+  #now = new Map<string, string>()
+
+  constructor(random: Random) {
+    this.#random = random
+    this.cache.restart(new ObjectIndex(), 1)
+    this.#states.set(1, new Map())
+  }
+
+  step(): void {
+    const revision = this.cache.revision + 1
+    const changes = Array.from({ length: this.#random.below(3) }, (_, at) => {
+      const path = `${PLACES[this.#random.below(3)]}${at}${this.#random.below(4)}`
+      if (this.#random.below(4) === 0) {
+        this.#now.delete(path)
+        return { path, now: undefined }
+      }
+      const app = String(this.#random.below(2))
+      this.#now.set(path, `${app} ${revision}`)
+      return { path, now: made(path, revision, { app }) }
+    })
+    this.cache.change(revision, changes)
+    this.#states.set(revision, new Map(this.#now))
+  }
+
+  /** What a list at `revision` of those with the label would have held. */
+  at(revision: number, prefix: string, app: string): ReadonlyMap<string, string> {
+    const all = [...(this.#states.get(revision) ?? [])]
+    return new Map(
+      all.filter(([path, text]) => path.startsWith(prefix) && (app === '' || text[0] === app)),
+    )
+  }
+}
+
+t.test('whoever lists and watches knows at any time what a list would tell him', (t) => {
+  for (let seed = 1; seed <= 300; seed++) {
+    const random = seededRandom(seed)
+    const history = new History(random)
+    for (let at = random.below(20); at > 0; at--) history.step()
+    const place = ['pods/', 'pods/a/', 'secrets/'][random.below(3)] ?? ''
+    const app = ['', '0', '1'][random.below(3)] ?? ''
+    const labels = app === '' ? [] : parseLabelSelector(`app=${app}`)
+    const selection = { prefix: place, labels, fields: [] }
+    const from = 1 + random.below(history.cache.revision)
+    const isWhole = random.below(2) === 0
+    const query = isWhole
+      ? 'sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true'
+      : `resourceVersion=${from}`
+    const options = readWatchOptions(new URLSearchParams(query), selection, 1000)
+    const feed = new WatchFeed(history.cache, options)
+    const known = new Map(isWhole ? [] : history.at(from, place, app))
+    for (let steps = random.below(30); steps >= 0; steps--) {
+      // He reads in his own time.
+      for (let reads = random.below(5); reads > 0; reads--) learn(known, feed)
+      history.step()
+    }
+    while (learn(known, feed));
+    const truth = history.at(history.cache.revision, place, app)
+    if (!t.same(new Map([...known].toSorted()), new Map([...truth].toSorted()), `seed ${seed}`)) {
+      break
+    }
+  }
+  t.end()
+})
+
+/** Takes one event; throws for one that cannot follow what is known. False when there is none. */
+function learn(known: Map<string, string>, feed: WatchFeed): boolean {
+  const told = feed.next()
+  if (told === undefined) return false
+  if (told.type === 'BOOKMARK') return true
+  const { path, revision } = told.stored
+  const before = known.get(path)
+  const isNews = before === undefined || revision > Number(before.split(' ')[1])
+  if (!isNews || (told.type === 'ADDED') !== (before === undefined)) {
+    throw new Error(`${told.type} ${path} at ${revision}, and ${before} was known`)
+  }
+  const labels = (told.stored.read()['metadata'] as JsonObject)['labels'] as JsonObject
+  if (told.type === 'DELETED') known.delete(path)
+  else known.set(path, `${String(labels['app'])} ${revision}`)
+  return true
+}
+
+t.test('who is too far behind is sent away, and nobody else', (t) => {
+  const cache = new ObjectCache()
+  cache.restart(new ObjectIndex(), 1)
+  const watching = (prefix: string): WatchFeed => {
+    const selection = { prefix, labels: [], fields: [] }
+    const query = new URLSearchParams({ resourceVersion: '1' })
+    return new WatchFeed(cache, readWatchOptions(query, selection, 1000))
+  }
+  const [busy, quiet] = [watching('pods/'), watching('namespaces/')]
+  const fill = 'x'.repeat(1 << 20)
+  for (let revision = 2; revision < 150; revision++) {
+    cache.change(revision, [{ path: 'pods/a/a', now: made('pods/a/a', revision, {}, fill) }])
+  }
+  t.throws(() => busy.next(), { code: 'Expired' })
+  t.throws(() => watching('pods/'), { code: 'Expired' })
+  t.equal(quiet.next(), undefined)
+  t.match(quiet.bookmark(), { revision: 149 })
+
+  cache.restart(new ObjectIndex(), 200)
+  t.throws(
+    () => quiet.next(),
+    { code: 'Expired' },
+    'history was lost: what came and went is not known',
+  )
+  t.end()
+})
+
+t.test('a change is encoded and read once for all, as long as it is new', (t) => {
+  const cache = new ObjectCache()
+  cache.restart(new ObjectIndex(), 1)
+  const watching = (node: string): WatchFeed => {
+    const fields = parseFieldSelector(`spec.nodeName=${node}`)
+    const query = new URLSearchParams({ resourceVersion: '1' })
+    return new WatchFeed(cache, readWatchOptions(query, { prefix: 'pods/', labels: [], fields }, 9))
+  }
+  let reads = 0
+  const change = (revision: number): void => {
+    const object = { kind: 'Pod', apiVersion: 'v1', metadata: {}, spec: { nodeName: 'a' } }
+    const stored = new StoredObject('pods/a/a', revision, textToStore(object))
+    const { text } = stored
+    text.toString = () => {
+      reads++
+      return JSON.stringify(object)
+    }
+    Object.defineProperty(stored, 'text', { value: text })
+    cache.change(revision, [{ path: stored.path, now: indexed(stored, object) }])
+  }
+  change(2)
+  change(3)
+  const [late, ...others] = ['a', 'a', 'b', 'c', 'd'].map(watching)
+  for (const feed of others) while (feed.next() !== undefined);
+  t.equal(reads, 2)
+  const encodedOf = (told: ReturnType<WatchFeed['next']>): unknown =>
+    told?.type === 'BOOKMARK' ? undefined : told?.encoded
+  const shared = encodedOf(late?.next())
+  t.ok(shared)
+  t.equal(encodedOf(watching('a').next()), shared)
+  for (let revision = 4; revision < 300; revision++) change(revision)
+  t.equal(encodedOf(late?.next()), undefined, 'nothing is kept for who comes late')
+  t.end()
+})
+
+t.test('what a watcher was told of what is there is not kept for him', async (t) => {
+  setFlagsFromString('--expose-gc')
+  const collect = runInNewContext('gc') as () => void
+  const cache = new ObjectCache()
+  const index = new ObjectIndex()
+  index.set(made('pods/a/a', 1, {}))
+  cache.restart(index, 1)
+  const query = new URLSearchParams()
+  const selection = { prefix: 'pods/', labels: [], fields: [] }
+  const feed = new WatchFeed(cache, readWatchOptions(query, selection, 1000))
+  const text = new WeakRef(index.get('pods/a/a')?.stored ?? {})
+  t.match(feed.next(), { type: 'ADDED' })
+  cache.restart(new ObjectIndex(), 2)
+  index.delete('pods/a/a')
+  // What is held weakly stays until the end of the turn.
+  await setImmediate()
+  collect()
+  t.equal(text.deref(), undefined)
+  t.throws(() => feed.next(), { code: 'Expired' })
+})
+
+t.test('who wants no state is told what comes, from whatever version on', (t) => {
+  const cache = new ObjectCache()
+  cache.restart(new ObjectIndex(), 5)
+  const query = 'resourceVersion=0&sendInitialEvents=false&resourceVersionMatch=NotOlderThan'
+  const selection = { prefix: 'pods/', labels: [], fields: [] }
+  const feed = new WatchFeed(cache, readWatchOptions(new URLSearchParams(query), selection, 1000))
+  cache.change(6, [{ path: 'pods/a/a', now: made('pods/a/a', 6, {}) }])
+  t.match(feed.next(), { type: 'ADDED' })
+  t.end()
+})
+
+t.test('names and fields of any script are found, replaced and deleted', (t) => {
+  const index = new ObjectIndex()
+  const path = 'events/a/日本'
+  for (const name of ['Ł', 'A', '日本']) {
+    const object = { kind: 'K', apiVersion: 'v1', metadata: {}, involvedObject: { name } }
+    index.set(indexed(new StoredObject(path, 1, textToStore(object)), object))
+    const fields = parseFieldSelector(`involvedObject.name=${name}`)
+    t.equal(
+      index.select({ prefix: 'events/', labels: [], fields }, 'events/', () => true),
+      1,
+      name,
+    )
+  }
+  t.equal(index.get(path)?.stored.path, path)
+  index.delete(path)
+  t.equal(index.count(''), 0)
+  t.end()
+})

@@ -1,0 +1,56 @@
+import { once } from 'node:events'
+import { createServer, type ServerResponse } from 'node:http'
+import { connect, type AddressInfo } from 'node:net'
+import t from 'tap'
+import { WatchStream } from '../../../src/kube/apiserver/verbs/watch/watch-stream.ts'
+import { startApi } from './api-rig.ts'
+
+const PLACE = '/api/v1/namespaces/default/configmaps'
+
+/** All that comes over one connection until the other side ends it. */
+function talk(url: string, text: string): Promise<string> {
+  return new Promise((resolve, reject) => {
+    let said = ''
+    const socket = connect(Number(new URL(url).port), '127.0.0.1', () => socket.write(text))
+    socket.on('data', (bytes) => (said += bytes.toString()))
+    socket.once('end', () => resolve(said)).once('error', reject)
+  })
+}
+
+void t.test('a watch ends as any answer does, whatever HTTP its reader speaks', async (t) => {
+  const api = await startApi(t)
+  await api.call('POST', PLACE, { metadata: { name: 'a' } })
+  const watch = `GET ${PLACE}?watch=true&timeoutSeconds=1 HTTP`
+  const event = /\{"type":"ADDED","object":\{.*"name":"a".*\}\}\n/
+
+  const next = 'GET /version HTTP/1.1\r\nhost: here\r\nconnection: close\r\n\r\n'
+  const both = await talk(api.url, `${watch}/1.1\r\nhost: here\r\n\r\n${next}`)
+  const [, size = '', line = ''] = /\r\n\r\n([0-9a-f]+)\r\n(.*\n)\r\n0\r\n\r\nHTTP/.exec(both) ?? []
+  t.match(line, event)
+  t.equal(Number.parseInt(size, 16), line.length)
+  t.match(both, /"gitVersion"/, 'the connection is good for what comes next')
+
+  const before = 'GET /version HTTP/1.1\r\nhost: here\r\n\r\n'
+  const behind = await talk(
+    api.url,
+    `${before}${watch}/1.1\r\nhost: here\r\nconnection: close\r\n\r\n`,
+  )
+  t.match(behind, /"gitVersion"[^]*"type":"ADDED"[^]*\r\n0\r\n\r\n$/, 'it waits for its turn')
+
+  const old = await talk(api.url, `${watch}/1.0\r\n\r\n`)
+  t.match(old.split('\r\n\r\n')[1], new RegExp(`^${event.source}$`))
+})
+
+void t.test('who has left before his watch begins is not waited for', async (t) => {
+  const server = createServer().listen(0, '127.0.0.1')
+  t.teardown(() => server.close())
+  await once(server, 'listening')
+  const { port } = server.address() as AddressInfo
+  const socket = connect(port, '127.0.0.1', () => socket.write('GET / HTTP/1.1\r\nhost: a\r\n\r\n'))
+  const [, response] = (await once(server, 'request')) as [unknown, ServerResponse]
+  socket.destroy()
+  await once(response, 'close')
+  let hasLeft = false
+  new WatchStream(response, 'application/json').onClose(() => (hasLeft = true))
+  t.ok(hasLeft)
+})

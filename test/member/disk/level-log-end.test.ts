@@ -1,0 +1,128 @@
+import fs, { cpSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { setTimeout as wait } from 'node:timers/promises'
+import t from 'tap'
+import { crc32c, SILENT_LOG } from '../../../src/base/index.ts'
+import { createLevelDisk } from '../../../src/member/disk/level/level-disk.ts'
+import { walFiles } from '../../../src/member/disk/level/files.ts'
+import type * as logEnd from '../../../src/member/disk/level/log-end.ts'
+import { forgetCut, readCut } from '../../../src/member/repair/log-cut.ts'
+import { openRaftLog } from '../../../src/raft/log/index.ts'
+import { HEAD_KEY } from '../../../src/raft/log/log-key.ts'
+import { until } from '../../cluster/processes.ts'
+import { newFolder } from './disk-kinds.ts'
+
+t.setTimeout(300_000)
+
+const hardState = { term: 3, vote: 1n, commit: 0 }
+const noteOf = (folder: string): string => join(folder, 'log', 'END')
+
+/** Appends an entry a batch; answers the length of the file and the note as each was reported. */
+async function append(folder: string, indexes: readonly number[], term = 1) {
+  const store = await createLevelDisk(folder, SILENT_LOG).open('log')
+  const log = await openRaftLog(store, { path: 'log', snapshot: () => undefined })
+  const [wal = ''] = await walFiles(join(folder, 'log'))
+  const moments = []
+  for (const index of indexes) {
+    const entries = [{ type: 'normal', index, term, data: new Uint8Array(9).fill(1) } as const]
+    await log.append([{ entries, hardState, snapshot: undefined, replies: [] }])
+    moments.push({ length: statSync(wal).size, note: readFileSync(noteOf(folder)) })
+  }
+  await log.close()
+  return { wal: basename(wal), moments }
+}
+
+const whole = newFolder()
+await append(whole, [1])
+const { wal, moments } = await append(whole, [2, 3])
+const [second, third] = moments
+if (second === undefined || third === undefined) throw new Error('two batches were written')
+
+/** Opens a copy whose file has this length, beside this note. */
+async function openWith(length: number, note: Uint8Array | undefined) {
+  const folder = newFolder()
+  cpSync(whole, folder, { recursive: true })
+  truncateSync(join(folder, 'log', wal), length)
+  if (note === undefined) rmSync(noteOf(folder))
+  else writeFileSync(noteOf(folder), note)
+  const disk = createLevelDisk(folder, SILENT_LOG)
+  await (await disk.open('log')).close()
+  return { disk, cut: await readCut(disk) }
+}
+
+function ofAnotherBoot(note: Buffer): Uint8Array {
+  const other = Buffer.from(note).fill('0', 8, 44)
+  other.writeUInt32BE(crc32c(other.subarray(0, 44)), 44)
+  return other
+}
+
+t.test('S28: a file that has lost its synced length is found, at every byte', async (t) => {
+  for (let length = 0; length < third.length; length++) {
+    const lost = length < second.length ? 2 : 1
+    const loss = `the log has lost ${lost} of its synced writes`
+    t.same((await openWith(length, third.note)).cut, { loss }, `at ${length}`)
+  }
+})
+
+const noBootId = process.platform !== 'linux' && 'only Linux names its boots'
+t.test('a process that is killed while it writes stays sure', { skip: noBootId }, async (t) => {
+  for (const length of [second.length, second.length + 1, third.length - 1, third.length]) {
+    t.notOk((await openWith(length, second.note)).cut, `at ${length}`)
+  }
+})
+
+t.test('without an exact note, an unfinished batch may have been promised', async (t) => {
+  const stale = ofAnotherBoot(second.note)
+  t.strictSame((await openWith(third.length - 1, stale)).cut, { loss: undefined })
+  t.notOk((await openWith(third.length, stale)).cut, 'a whole log is not doubted')
+  for (const lost of [new Uint8Array(third.note.length), undefined]) {
+    t.strictSame((await openWith(second.length, lost)).cut, { loss: undefined }, 'but without one')
+  }
+  t.ok((await openWith(second.length, ofAnotherBoot(third.note))).cut, 'any note shows a loss')
+})
+
+t.test('a loss is remembered until it is mended, and no longer', async (t) => {
+  const { disk } = await openWith(second.length, third.note)
+  await (await disk.open('log')).close()
+  t.ok(await readCut(disk))
+  await forgetCut(disk)
+  await (await disk.open('log')).close()
+  t.notOk(await readCut(disk))
+})
+
+t.test('the loss of a batch that took newer entries back is found too', async (t) => {
+  const folder = newFolder()
+  await append(folder, [1], 2)
+  truncateSync(join(folder, 'log', (await append(folder, [1], 1)).wal), 0)
+  const disk = createLevelDisk(folder, SILENT_LOG)
+  await (await disk.open('log')).close()
+  t.match(await readCut(disk), { loss: 'lost 1 of' })
+})
+
+t.test('the note follows its batch, and a sync that fails ends all writing', async (t) => {
+  let syncs = 0
+  const fdatasync = (_: number, done: (error: Error) => void): void => {
+    done(new Error('EIO'))
+    syncs += 1
+  }
+  const { EndNote, readNotedEnd } = await t.mockImport<typeof logEnd>(
+    new URL('../../../src/member/disk/level/log-end.js', import.meta.url).href,
+    { 'node:fs': { ...fs, fdatasync } },
+  )
+  const folder = newFolder()
+  const noted = () => readNotedEnd(folder)
+  const note = await EndNote.begin(folder, 3)
+  const batch = [{ type: 'put', key: HEAD_KEY, value: new Uint8Array(1) } as const]
+  await note.around(batch, async () => {
+    // As on a slow disk.
+    await wait(10)
+    t.match(await noted(), { batches: 3 })
+  })
+  t.match(await noted(), { batches: 4 })
+  await until('the note is synced unasked', () => syncs > 0)
+  await t.rejects(
+    note.around(batch, async () => {}),
+    /EIO/,
+  )
+  await note.close()
+})

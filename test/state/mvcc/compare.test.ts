@@ -1,0 +1,27 @@
+import t from 'tap'
+import { readTxn } from '../../../src/state/mvcc/index.ts'
+import { MemoryBackend, MemoryLeases, restoredStore } from './memory-world.ts'
+import { compareOf, op, putOf, txnOf } from './requests.ts'
+
+t.test('compares look at so many keys a txn, nested ones included', (t) => {
+  const store = restoredStore(new MemoryBackend())
+  const leases = new MemoryLeases([])
+  for (let at = 0; at < 1000; at++) store.put(putOf({ key: `k${at}` }), leases)
+  const all = compareOf({ key: 'k', rangeEnd: 'l', result: 1, version: 0 })
+  const compare = Array.from({ length: 100 }, () => all)
+  t.equal(readTxn(store, txnOf({ compare })).succeeded, true)
+  t.throws(
+    () => readTxn(store, txnOf({ compare: [...compare, all] })),
+    { code: 'tooManyOps' },
+    'one',
+  )
+  const nested = op.txn({ compare: [all] })
+  t.throws(
+    () => store.txn(txnOf({ compare, success: [nested] }), leases),
+    { code: 'tooManyOps' },
+    'nested',
+  )
+  const none = compareOf({ key: 'k', rangeEnd: 'l', result: 0, version: 0 })
+  t.equal(readTxn(store, txnOf({ compare: [none, ...compare, all] })).succeeded, false)
+  t.end()
+})

@@ -1,0 +1,134 @@
+import { spawnSync } from 'node:child_process'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import t from 'tap'
+import type { OperationRecord } from '../../../src/verify/judge/index.ts'
+
+// A run as its folder holds it: two members, a killed leader, a cut, and a write that was lost.
+
+const put = (id: number, invoked: number, returned: number): OperationRecord => ({
+  ...{ client: 1, id, invoked, returned },
+  operation: { type: 'put', key: 'a', value: `v${id}` },
+  outcome: {
+    ...{ type: 'ok', revision: id + 1, succeeded: true },
+    ...{ deleted: 0, kvs: undefined },
+  },
+})
+
+const lost =
+  'lostWrite: </pre><script>alert(1)</script>\n  client 1 #3 [7000.00 .. 7010.00 ms] put a=v3'
+
+const files = {
+  'history.jsonl': [put(1, 0, 10), put(2, 900, 1000), put(3, 7000, 7010), put(4, 9900, 10_000)],
+  'faults.jsonl': [
+    { kind: 'killLeader', members: ['m1'], fromMs: 1000, toMs: 3000 },
+    // Never undone: the run ended before.
+    { kind: 'splitPair', members: ['m1', 'm2'], fromMs: 8000 },
+  ],
+  'members.jsonl': [
+    { atMs: 0, member: 'm1', condition: 'leader', term: 2 },
+    { atMs: 0, member: 'm2', condition: 'follower', term: 2 },
+    { atMs: 1100, member: 'm1', condition: 'down' },
+    { atMs: 2500, member: 'm2', condition: 'leader', term: 3 },
+    { atMs: 2600, member: 'm2', condition: 'silent' },
+    { atMs: 2700, member: 'm2', condition: 'leader', term: 3 },
+  ],
+  'notes.jsonl': [{ atMs: 10_000, what: 'every client has ended' }],
+  'watches.jsonl': [
+    {
+      ...{ name: 'of "all" & more', span: { key: 'a' }, startRevision: 1, endRevision: 5 },
+      previousAsked: false,
+      deliveries: [
+        { type: 'events', atMs: 1010, events: [{ revision: 3 }] },
+        { type: 'events', atMs: 9010, events: [{ revision: 4 }] },
+      ],
+    },
+  ],
+}
+
+const result = {
+  ...{ seed: 42, seconds: 10, members: 2, problems: [lost, 'members do not agree'] },
+  ...{ operations: { ok: 4, fail: 0, unknown: 0 }, revisions: 5, longestGapMs: 6010 },
+  ...{ watchedEvents: 2, faults: { killLeader: 1, splitPair: 1 }, keysUndecided: [] },
+  judged: { leases: 4, locks: 3, 'observed leaders': 2, compactions: 1 },
+}
+
+function keelson(...args: readonly string[]): { status: number | null; text: string } {
+  const main = fileURLToPath(new URL('../../../src/cli/main.js', import.meta.url))
+  const { status, stderr, stdout } = spawnSync(process.execPath, [main, 'chaos', ...args])
+  return { status, text: `${stdout.toString()}${stderr.toString()}` }
+}
+
+t.test('the timeline of a run holds every member, fault and gap, each in its place', (t) => {
+  const dir = t.testdir({ 'result.json': JSON.stringify(result) })
+  for (const [name, items] of Object.entries(files)) {
+    writeFileSync(join(dir, name), items.map((item) => `${JSON.stringify(item)}\n`).join(''))
+  }
+  const file = join(dir, 'timeline.html')
+  t.same(keelson('draw', dir), { status: 0, text: `${file}\n` })
+  const page = readFileSync(file, 'utf8')
+
+  t.match(page, /<h1 class="bad">Problems found: 2</)
+  const bar = (look: string, left: number, width: number, text: string): RegExp => {
+    const place = `left:${left.toFixed(3)}%;width:${width.toFixed(3)}%`
+    return new RegExp(`class="bar ${look}"[^>]* style="${place}"><span>${text}<`)
+  }
+  t.match(page, bar('process', 10, 20, 'kill m1, the leader'))
+  t.match(page, bar('network', 80, 20, 'split m1 and m2'), 'up to the end')
+  t.match(page, bar('gap', 10, 60.1, '6.0 s without a write'))
+  t.match(page, bar('gap', 70.1, 29.9, '3.0 s without a write'))
+  t.match(page, bar('leader', 0, 11, 'term 2 as leader'))
+  t.match(page, bar('down', 11, 89, 'down'))
+  t.match(page, bar('late', 70.1, 20, '2.0 s late'), 'a watch from the answer to the event')
+  t.equal(page.match(/m2 leads term 3</g)?.length, 1, 'a leader is told of once a term')
+  t.equal(page.match(/class="cut" /g)?.length, 2, 'both ends of a split are marked')
+  for (const name of ['m1', 'm2', 'Watch of &quot;all&quot; &amp; more']) {
+    t.match(page, `<div class="name">${name}</div>`)
+  }
+  t.match(page, bar('problem', 70, 0, 'lostWrite: [^<]*'), 'a violation is where its evidence is')
+
+  t.notMatch(page, /<script|NaN|undefined|Infinity/, 'nothing gets out of its text')
+  t.notMatch(page, /(src|href)="(?!#)|url\(|@import/, 'and it needs no other file')
+  const targets = Array.from(page.matchAll(/href="#(\w+)"/g), ([, id]) => id)
+  const ids = Array.from(page.matchAll(/ id="(\w+)"/g), ([, id]) => id)
+  t.ok(targets.length >= 10)
+  t.same(
+    targets.filter((id) => !ids.includes(id)),
+    [],
+    'every link leads somewhere',
+  )
+  t.equal(new Set(ids).size, ids.length)
+  t.end()
+})
+
+t.test('what is not understood ends with 2', (t) => {
+  t.match(keelson('--minutes', '0'), { status: 2, text: /a number above 0 is needed/ })
+  t.match(keelson('--minutes', '1', '--seconds', '5'), { status: 2, text: /cannot be used with/ })
+  t.match(keelson('draw', '/nowhere'), { status: 2, text: /is not what a run leaves: ENOENT/ })
+  // Found out before anything is started.
+  t.match(keelson('--peer-bin', '/nowhere'), { status: 2, text: /no etcd runs there/ })
+  t.match(keelson('--other-build', '/nowhere'), {
+    status: 2,
+    text: /no \/nowhere\/dist\/.*build it/,
+  })
+  const file = t.testdir({ file: '' })
+  t.match(keelson('--report', join(file, 'file')), {
+    status: 2,
+    text: /^[^\n]*--report: EEXIST.*\n$/,
+  })
+  t.match(keelson('--help'), { status: 0, text: /keelson chaos \[options\]/ })
+  t.end()
+})
+
+t.test('a fault that is asked for and cannot be done to an etcd is not dropped', (t) => {
+  const dir = t.testdir()
+  const etcd = join(dir, 'etcd')
+  writeFileSync(etcd, '#!/bin/sh\necho etcd Version: 3.6.0\n', { mode: 0o700 })
+  const faults = '--faults=slowDisk,killLeader,isolateLeader'
+  t.match(keelson('--peer-bin', etcd, faults, '--report', dir, '--no-open'), {
+    status: 2,
+    text: /--faults: slowDisk,isolateLeader cannot be done to an etcd; these can: killLeader,/,
+  })
+  t.end()
+})

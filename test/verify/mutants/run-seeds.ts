@@ -1,0 +1,31 @@
+// Runs the seeds of one mutant until one of them fails, and says which; sound code passes them all.
+import { errorText } from '../../../src/base/index.ts'
+import { runMemberSeed, runRaftSeed } from '../../../src/verify/sim/index.ts'
+import { mutantNamed, type Mutant } from './mutants.ts'
+
+/** What came of it; `seed` 0 when none failed. */
+export interface Finding {
+  readonly seed: number
+  readonly what: string
+}
+
+const mutant = mutantNamed(process.env['MUTANT'] ?? '')
+const [from = 1, to = mutant.seedsMax] = process.argv.slice(2).map(Number)
+process.stdout.write(`${JSON.stringify(await search(mutant, from, to))}\n`)
+
+async function search({ world }: Mutant, first: number, last: number): Promise<Finding> {
+  for (let seed = first; seed <= last; seed++) {
+    if (world.type === 'cores') {
+      const result = runRaftSeed(seed, { profile: world.profile })
+      if (result.type === 'failed') return { seed, what: result.what }
+      continue
+    }
+    try {
+      const { violations } = await runMemberSeed(seed, world.options)
+      if (violations[0] !== undefined) return { seed, what: violations[0] }
+    } catch (error) {
+      return { seed, what: errorText(error) }
+    }
+  }
+  return { seed: 0, what: '' }
+}
