@@ -53,8 +53,11 @@ async function bundle() {
   })
   const name = '[name]-[hash].js'
   const { output } = await program.generate({
-    ...{ format: 'cjs', exports: 'named', dynamicImportInCjs: false },
-    ...{ entryFileNames: name, chunkFileNames: name },
+    format: 'cjs',
+    exports: 'named',
+    dynamicImportInCjs: false,
+    entryFileNames: name,
+    chunkFileNames: name,
   })
   return output
 }

@@ -32,7 +32,9 @@ const told = chosen.map(([name, command, more]) => {
   const began = performance.now()
   const env = { ...process.env, ...more }
   const { status } = spawnSync(process.execPath, command.split(' '), {
-    ...{ cwd: root, env, stdio: 'inherit' },
+    cwd: root,
+    env,
+    stdio: 'inherit',
   })
   const minutes = ((performance.now() - began) / 60_000).toFixed(1)
   return {

@@ -35,6 +35,7 @@ export function backupStatus(backup: EtcdBackup): BackupStatus {
       else live.add(name)
     }
   }
-  const [totalSize, version] = [backup.bytes, backup.storageVersion()]
+  const totalSize = backup.bytes
+  const version = backup.storageVersion()
   return { hash, revision, totalKey: live.size, totalSize, version }
 }

@@ -56,7 +56,8 @@ export function parseRevision(
 ): { readonly main: number; readonly sub: number; readonly isDelete: boolean } | undefined {
   const isDelete = key.length === REVISION_BYTES + 1 && key[REVISION_BYTES] === DELETE_MARK
   if ((key.length !== REVISION_BYTES && !isDelete) || key[8] !== SEPARATOR) return undefined
-  const [main, sub] = [readNumber(key, 0), readNumber(key, 9)]
+  const main = readNumber(key, 0)
+  const sub = readNumber(key, 9)
   if (!Number.isSafeInteger(main) || !Number.isSafeInteger(sub)) return undefined
   return { main, sub, isDelete }
 }

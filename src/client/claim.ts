@@ -66,7 +66,10 @@ async function holder(
   signal: AbortSignal,
 ): Promise<{ readonly kv: KeyValue | undefined; readonly revision: number }> {
   const { kvs, revision } = await client.range(prefix(`${name}/`), {
-    ...{ sortBy: 'createRevision', order: 'ascend', limit: 1, signal },
+    sortBy: 'createRevision',
+    order: 'ascend',
+    limit: 1,
+    signal,
   })
   return { kv: kvs[0], revision }
 }
@@ -108,8 +111,11 @@ async function waitForOlder(
 ): Promise<void> {
   for (;;) {
     const older = await client.range(prefix(`${name}/`), {
-      ...{ sortBy: 'createRevision', order: 'descend', limit: 1 },
-      ...{ maxCreateRevision: revision - 1, signal },
+      sortBy: 'createRevision',
+      order: 'descend',
+      limit: 1,
+      maxCreateRevision: revision - 1,
+      signal,
     })
     const [next] = older.kvs
     if (next === undefined) return

@@ -94,7 +94,11 @@ export class RunningMember implements Member {
     const promises = (this.#promises = new Promises(world.disk, raftLog))
     this.#keeper = new Housekeeper(world, options, {
       state: () => this.#state,
-      ...{ raftLog, transport, promises, identity: parts.identity, hub: this.watchHub },
+      raftLog,
+      transport,
+      promises,
+      identity: parts.identity,
+      hub: this.watchHub,
       rewriteCurrent: () => this.snapshots.rewriteCurrent(),
       raftStatus: () => this.#loop.status,
       drained: () => this.#loop.resumeApplying(),
@@ -113,8 +117,14 @@ export class RunningMember implements Member {
     })
     this.#loop = new RaftLoop(
       {
-        ...{ world, options, raft, raftLog, promises, transport },
-        ...{ proposals: this.#proposals, reads: this.#reads },
+        world,
+        options,
+        raft,
+        raftLog,
+        promises,
+        transport,
+        proposals: this.#proposals,
+        reads: this.#reads,
       },
       {
         state: () => this.#state,
@@ -129,12 +139,14 @@ export class RunningMember implements Member {
         fatal: (error) => this.#fatal(error),
       },
     )
-    const [loop, self] = [this.#loop, this.identity.id]
+    const loop = this.#loop
+    const self = this.identity.id
     const ways = { world, options, transport, loop, proposals: this.#proposals }
     const handOver = (this.#handOver = new HandOver({ self, ...ways }))
     const leaderCalls = (this.#leaderCalls = new LeaderCalls(this, ways))
     this.upkeep = new Upkeep(world, options, this, {
-      ...{ transport, keeper: this.#keeper },
+      transport,
+      keeper: this.#keeper,
       state: () => this.#state,
     })
     this.membership = this.#ownMembership(transport)
@@ -327,9 +339,17 @@ export class RunningMember implements Member {
     const { options, world } = this.#parts
     const { clusterId, id: self } = this.identity
     return new OwnMembership({
-      ...{ self, clusterId, world, options, transport },
-      ...{ loop: this.#loop, handOver: this.#handOver, leaderCalls: this.#leaderCalls },
-      ...{ keeper: this.#keeper, promises: this.#promises, proposals: this.#proposals },
+      self,
+      clusterId,
+      world,
+      options,
+      transport,
+      loop: this.#loop,
+      handOver: this.#handOver,
+      leaderCalls: this.#leaderCalls,
+      keeper: this.#keeper,
+      promises: this.#promises,
+      proposals: this.#proposals,
       applied: () => this.snapshotMeta(),
       cluster: () => this.#state.machine.cluster,
       linearizable: () => this.linearizable(),

@@ -50,7 +50,8 @@ function spansOfField(
 ): Pick<JsonPlace, 'name' | 'value'> {
   const spans = itemsOf(text, value.start)
   for (let at = spans.length - 2; at >= 0; at -= 2) {
-    const [name, found] = [spans[at], spans[at + 1]]
+    const name = spans[at]
+    const found = spans[at + 1]
     if (name === undefined || found === undefined) continue
     const spelled: unknown = JSON.parse(text.slice(name.start, name.end))
     if (spelled === field.name || spelled === field.protoName) return { name, value: found }

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** The folder of the .proto files: this module runs as <root>/dist/src/proto/generator/proto-files.js. */
+/** The folder of the .proto files, resolved from `dist/src/proto/`. */
 export const protoFolder: string = fileURLToPath(new URL('../../../proto', import.meta.url))
 
 /** Paths of all .proto files, relative to `protoFolder`, sorted: generated text depends on it. */

@@ -27,7 +27,8 @@ export function tellSlowCalls(
       end: ({ peer }, _, waitedMs = 0) => {
         if (waitedMs <= limitMs) return
         const timeSpent = (): LogFields => ({
-          ...{ remote: peer, 'response type': path },
+          remote: peer,
+          'response type': path,
           'time spent': durationText(waitedMs),
         })
         throttled.warn('request stats', timeSpent, path)

@@ -20,7 +20,8 @@ async function* snapshotOf(letter: string, go: Promise<void>) {
 t.test('a backup is not written over by one that was begun before', async (t) => {
   const dir = temporaryDir(t)
   const path = join(dir, 'backup.db')
-  const [begun, go] = [deferred<void>(), deferred<void>()]
+  const begun = deferred<void>()
+  const go = deferred<void>()
   const slow = saveBackup(snapshotOf('a', go.promise), path, () => begun.resolve())
   await begun.promise
   await saveBackup(snapshotOf('b', Promise.resolve()), path, () => {})

@@ -12,7 +12,10 @@ function listener(): Listener<unknown> & { readonly told: unknown[] } {
 }
 
 t.test('a listener is told in the very call that settles, early or late', (t) => {
-  const [value, error, early, failed] = [listener(), listener(), listener(), listener()]
+  const value = listener()
+  const error = listener()
+  const early = listener()
+  const failed = listener()
   const later = new Later<number>()
   later.listen(value)
   t.same(value.told, [])
@@ -41,7 +44,8 @@ t.test('a later value is turned into another; what that throws is its failure', 
   }
   later.map(turn).listen(found)
   later.settle(3)
-  const [wrong, failed] = [new Later<number>(), new Later<number>()]
+  const wrong = new Later<number>()
+  const failed = new Later<number>()
   wrong.map(turn).listen(found)
   wrong.settle(-1)
   failed.map(turn).listen(found)

@@ -30,8 +30,11 @@ const env = { ...process.env, KEELSON_ENDPOINTS: `127.0.0.1:${clientPort}` }
 function startMember(): Program {
   const peer = `http://127.0.0.1:${peerPort}`
   return startKeelson(t, [
-    ...['server', `--data-dir=${dataDir}`, `--listen-client-urls=${endpoint}`],
-    ...[`--advertise-client-urls=${endpoint}`, `--listen-peer-urls=${peer}`],
+    'server',
+    `--data-dir=${dataDir}`,
+    `--listen-client-urls=${endpoint}`,
+    `--advertise-client-urls=${endpoint}`,
+    `--listen-peer-urls=${peer}`,
     `--initial-advertise-peer-urls=${peer}`,
   ])
 }

@@ -37,7 +37,8 @@ function ask(port: number, word: string): Promise<string> {
 }
 
 t.test('connections go to the members in turn, and past one that is away', async (t) => {
-  const [a, b] = [await echo(t, 'a'), await echo(t, 'b')]
+  const a = await echo(t, 'a')
+  const b = await echo(t, 'b')
   const clock = new ManualClock()
   const away: string[] = []
   const log = {

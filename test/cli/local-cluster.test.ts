@@ -113,8 +113,11 @@ t.test('a cluster is broken, mended, stopped and wiped by commands', async (t) =
 t.test('a member that the record does not know of is seen, ended, and its data kept', async (t) => {
   const [, { name, client, peer } = nobody] = current().members
   const flags = [
-    ...[`--name=${name}`, `--listen-client-urls=${client}`, `--advertise-client-urls=${client}`],
-    ...[`--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`],
+    `--name=${name}`,
+    `--listen-client-urls=${client}`,
+    `--advertise-client-urls=${client}`,
+    `--listen-peer-urls=${peer}`,
+    `--initial-advertise-peer-urls=${peer}`,
   ]
   const byHand = startKeelson(t, ['server', '--data-dir', name, ...flags], { cwd: dir })
   await byHand.says('serving client traffic')

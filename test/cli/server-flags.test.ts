@@ -97,8 +97,12 @@ t.test('without a kind of tokens nobody gets one', async (t) => {
 t.test('what a member does by itself is told as etcd is', async (t) => {
   const options = async (...args: string[]) => upkeepOptions((await read(args)).flags)
   t.match(await options(), {
-    ...{ alarmEndsItself: true, compactNearQuota: false, leaseCheckpoint: true },
-    ...{ corruptCheckMs: 0, compactHashCheckMs: 0, initialCorruptCheck: false },
+    alarmEndsItself: true,
+    compactNearQuota: false,
+    leaseCheckpoint: true,
+    corruptCheckMs: 0,
+    compactHashCheckMs: 0,
+    initialCorruptCheck: false,
     autoCompaction: { mode: 'periodic', retention: 0 },
   })
   const retention = async (...args: string[]) => (await options(...args)).autoCompaction.retention
@@ -148,8 +152,12 @@ t.test('what this Node cannot do is said', async (t) => {
 t.test('what has started an older etcd starts a member', async (t) => {
   const { flags, warnings } = await read(
     [
-      ...['--experimental-initial-corrupt-check=true', '--max-snapshots', '5', '--enable-v2=false'],
-      ...['--experimental-watch-progress-notify-interval=5s', '--experimental-memory-mlock'],
+      '--experimental-initial-corrupt-check=true',
+      '--max-snapshots',
+      '5',
+      '--enable-v2=false',
+      '--experimental-watch-progress-notify-interval=5s',
+      '--experimental-memory-mlock',
     ],
     {
       ETCD_EXPERIMENTAL_COMPACT_HASH_CHECK_ENABLED: 'true',

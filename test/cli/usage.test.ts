@@ -110,8 +110,14 @@ t.test('errors say what to do next', (t) => {
 
 t.test('the picture of three members fits a terminal of 80 columns', (t) => {
   const view = (name: string): MemberView => ({
-    ...{ name, client: 'http://127.0.0.1:22379', metrics: 'http://127.0.0.1:65535' },
-    ...{ leads: false, term: 1234, revision: 12_345_678, index: 1_234_567, state: 'serves' },
+    name,
+    client: 'http://127.0.0.1:22379',
+    metrics: 'http://127.0.0.1:65535',
+    leads: false,
+    term: 1234,
+    revision: 12_345_678,
+    index: 1_234_567,
+    state: 'serves',
   })
   const lines = ['get   keelson/hello through m2: "it is 2026-11-24T21:01:46.928Z"']
   const picture = clusterPicture(['m1', 'm2', 'm3'].map(view), { lines }, '/run')

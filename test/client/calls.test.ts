@@ -279,7 +279,7 @@ t.test('what a transaction becomes on the wire', async (t) => {
   t.match(request.success[3]?.requestTxn?.failure[0]?.requestPut, { key: bytes('n') })
   t.same(
     [revision, succeeded, results.map(({ type }) => type)],
-    [7, true, [...['put', 'range', 'delete', 'txn']]],
+    [7, true, ['put', 'range', 'delete', 'txn']],
   )
   t.match(results[0], { revision: 7, previous: { valueText: 'ü', lease: 9n } })
   t.match(results[1], { revision: 6, count: 4, more: true })

@@ -21,7 +21,10 @@ t.test('a watch whose login ended before it began logs in again', async (t) => {
   const { host } = clients
   const clientOf = (login: Login, around: (channel: Channel) => Channel): Client =>
     connect({
-      ...{ endpoints: [cluster.url('m1')], clock: host.clock, random: host.random, login },
+      endpoints: [cluster.url('m1')],
+      clock: host.clock,
+      random: host.random,
+      login,
       openChannel: (url) => around(new SimChannel(host, url)),
     })
   await world.runUntil(() => cluster.leader() !== undefined)

@@ -242,7 +242,8 @@ t.test('a cluster enforces permissions, whichever member is asked', async (t) =>
   await t.test('a token ends with the password; a new one goes on', async (t) => {
     // At one member: another would know the token until it has heard of the change.
     const channel = cluster.channel(0)
-    const [u, root] = [await login(channel, 'u'), await login(channel, 'root')]
+    const u = await login(channel, 'u')
+    const root = await login(channel, 'root')
     await root.call(auth('UserChangePassword'), { name: 'u', password: 'another' })
     t.equal(await u.outcome(kv('Range'), { key: bytes('k') }), OUTDATED)
     const wrong = 'InvalidArgument: etcdserver: authentication failed, invalid user ID or password'
@@ -305,16 +306,19 @@ t.test('JWT, and certificates for who brings none', async (t) => {
   const [url = '', peer = ''] = (await freePorts(2)).map((port) => `https://127.0.0.1:${port}`)
   const peerUrl = peer.replace('https:', 'http:')
   const member = startKeelson(t, [
-    ...[
-      'server',
-      '--name=m',
-      `--data-dir=${join(folder, 'data')}`,
-      `--initial-cluster=m=${peerUrl}`,
-    ],
-    ...[`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`],
-    ...[`--listen-peer-urls=${peerUrl}`, `--initial-advertise-peer-urls=${peerUrl}`],
-    ...[`--cert-file=${server.certFile}`, `--key-file=${server.keyFile}`],
-    ...[`--trusted-ca-file=${caFile}`, '--client-cert-auth', '--bcrypt-cost=4'],
+    'server',
+    '--name=m',
+    `--data-dir=${join(folder, 'data')}`,
+    `--initial-cluster=m=${peerUrl}`,
+    `--listen-client-urls=${url}`,
+    `--advertise-client-urls=${url}`,
+    `--listen-peer-urls=${peerUrl}`,
+    `--initial-advertise-peer-urls=${peerUrl}`,
+    `--cert-file=${server.certFile}`,
+    `--key-file=${server.keyFile}`,
+    `--trusted-ca-file=${caFile}`,
+    '--client-cert-auth',
+    '--bcrypt-cost=4',
     `--auth-token=jwt,pub-key=${pub},priv-key=${priv},sign-method=ES256,ttl=10m`,
   ])
   await member.says('ready to serve client requests')

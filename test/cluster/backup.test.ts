@@ -107,7 +107,7 @@ t.test('etcd and Keelson serve what the other has saved', { skip: missing ?? fal
   await fill(etcd, 80n)
   const later = await storyOf(etcd)
   const back = join(dir, 'etcd.db')
-  const saved = await keelsonOut(t, [...['snapshot', 'save', back], '--endpoints', etcd.url])
+  const saved = await keelsonOut(t, ['snapshot', 'save', back, '--endpoints', etcd.url])
   t.match(saved, `Snapshot saved at ${back}`)
   await etcd.program.stop()
   for (const [name, source, flags] of [
@@ -235,7 +235,8 @@ t.test('a restore that is killed, at any moment, is whole or nothing that starts
 })
 
 t.test('members of one backup are a cluster; those of another are kept out', async (t) => {
-  const [backup, other] = [join(dir, 'one.db'), join(dir, 'other.db')]
+  const backup = join(dir, 'one.db')
+  const other = join(dir, 'other.db')
   await keelsonOut(t, ['snapshot', 'save', backup, '--endpoints', first.url])
   await first.channel.unary(put, putOf({ key: 'later', value: '' }))
   await keelsonOut(t, ['snapshot', 'save', other, '--endpoints', first.url])

@@ -210,7 +210,8 @@ t.test(`garbage to the services between members, seed ${SEED}`, async (t) => {
   for (let round = 0; round < 100; round++) {
     // Bare, and in an envelope that is right, so that what is inside is looked at.
     const inside = Buffer.concat([envelope, randomBytes(random.below(200))])
-    const [bare, sealed] = [randomBytes(random.below(200)), inside]
+    const bare = randomBytes(random.below(200))
+    const sealed = inside
     const method = ['lease/renew', 'transport/probe', 'transport/snapshot', 'x'][random.below(4)]
     const stream = Buffer.concat([bare, sealed].map((body) => frame(frameOf.encode({ body }))))
     const upload = [bare, sealed].map((body) => frame(uploadOf.encode({ method, body })))

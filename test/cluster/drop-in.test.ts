@@ -47,10 +47,14 @@ async function newRig(t: Test): Promise<Rig> {
     (port) => `http://127.0.0.1:${port}`,
   )
   const flags = [
-    ...['--name=lone', `--data-dir=${join(dir, 'data')}`],
-    ...[`--listen-client-urls=${client}`, `--advertise-client-urls=${client}`],
-    ...[`--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`],
-    ...['--heartbeat-interval=30', '--election-timeout=300'],
+    '--name=lone',
+    `--data-dir=${join(dir, 'data')}`,
+    `--listen-client-urls=${client}`,
+    `--advertise-client-urls=${client}`,
+    `--listen-peer-urls=${peer}`,
+    `--initial-advertise-peer-urls=${peer}`,
+    '--heartbeat-interval=30',
+    '--election-timeout=300',
   ]
   const start = (more: readonly string[] = flags, env: NodeJS.ProcessEnv = {}): Program =>
     startProgram(t, etcd, more, { cwd: dir, env: { PATH: process.env['PATH'], ...env } })
@@ -188,7 +192,10 @@ t.test('a log that is set aside when it is full', async (t) => {
   writeFileSync(join(dir, 'etcd-notes.log'), 'of somebody else')
   const rotation = { ageMsMax: 0, localTime: false }
   const file = new RotatingFile(path, {
-    ...{ ...rotation, bytesMax: 100, backupsMax: 2, compress: true },
+    ...rotation,
+    bytesMax: 100,
+    backupsMax: 2,
+    compress: true,
   })
   const asides = (): readonly string[] => readdirSync(dir).filter((name) => /^etcd-\d/.test(name))
   for (let at = 0; at < 5; at++) {
@@ -206,7 +213,10 @@ t.test('a log that is set aside when it is full', async (t) => {
   t.ok(existsSync(join(dir, 'etcd-notes.log')))
   mkdirSync(join(dir, 'sub'))
   const bad = new RotatingFile(join(dir, 'sub', 'log'), {
-    ...{ ...rotation, bytesMax: 1, backupsMax: 0, compress: false },
+    ...rotation,
+    bytesMax: 1,
+    backupsMax: 0,
+    compress: false,
   })
   bad.write('one\n')
   bad.write('two\n')

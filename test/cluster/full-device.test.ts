@@ -51,7 +51,8 @@ async function onDevice(t: Test) {
   })
   const outcome = (call: Promise<unknown>): Promise<string> => call.then(() => 'done', String)
   return {
-    ...{ channel, dataDir },
+    channel,
+    dataDir,
     put: (key: string, value: string) =>
       outcome(channel.unary(PUT, { key: bytes(key), value: bytes(value) })),
     remove: (key: string) => outcome(channel.unary(DELETE, { key: bytes(key) })),

@@ -86,8 +86,10 @@ export class GrowingCluster {
       `--initial-cluster=${initial}`,
       `--initial-cluster-state=${state}`,
       // Sooner to a leader than by default.
-      ...['--heartbeat-interval=30', '--election-timeout=300'],
-      ...[...this.#flags, ...more],
+      '--heartbeat-interval=30',
+      '--election-timeout=300',
+      ...this.#flags,
+      ...more,
     ])
     return place.program
   }

@@ -45,9 +45,13 @@ export async function serve(
   more: readonly string[] = [],
 ): Promise<Served> {
   const flags = [
-    ...[`--data-dir=${dataDir}`, `--listen-client-urls=${url}`, `--advertise-client-urls=${url}`],
-    ...[`--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`],
-    ...[`--initial-cluster=${cluster}`, `--name=${name}`],
+    `--data-dir=${dataDir}`,
+    `--listen-client-urls=${url}`,
+    `--advertise-client-urls=${url}`,
+    `--listen-peer-urls=${peer}`,
+    `--initial-advertise-peer-urls=${peer}`,
+    `--initial-cluster=${cluster}`,
+    `--name=${name}`,
     ...more,
   ]
   const program =

@@ -222,8 +222,12 @@ t.test('a member that nobody can call goes with the others all the same', async 
   const dir = temporaryDir(t)
   const programs = places.map(({ name, peer, url }) =>
     startKeelson(t, [
-      ...['server', `--name=${name}`, `--data-dir=${join(dir, name)}`, `--initial-cluster=${urls}`],
-      ...[`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`],
+      'server',
+      `--name=${name}`,
+      `--data-dir=${join(dir, name)}`,
+      `--initial-cluster=${urls}`,
+      `--listen-client-urls=${url}`,
+      `--advertise-client-urls=${url}`,
       `--listen-peer-urls=${peer}`,
       `--initial-advertise-peer-urls=${name === 'm1' ? hidden : peer}`,
     ]),

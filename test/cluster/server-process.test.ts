@@ -163,10 +163,19 @@ t.test('every form of a flag, variables, a life from start to SIGTERM', async (t
   const [port] = await freePorts(1)
   const local = `http://localhost:${port}`
   const args = [
-    ...['server', '--name', 'right', '-data-dir', place.dir],
+    'server',
+    '--name',
+    'right',
+    '-data-dir',
+    place.dir,
     `-listen-client-urls=${place.client},${local},unix:${socket}`,
-    ...['--listen-peer-urls', place.peer, '--pre-vote', '--strict-reconfig-check=false'],
-    ...['--logger=zap', '--log-outputs=stderr', '--read-mode=lease'],
+    '--listen-peer-urls',
+    place.peer,
+    '--pre-vote',
+    '--strict-reconfig-check=false',
+    '--logger=zap',
+    '--log-outputs=stderr',
+    '--read-mode=lease',
   ]
   const env = {
     ...PATH_ONLY,

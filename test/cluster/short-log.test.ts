@@ -15,8 +15,10 @@ type Truncate = (bytesLeft: number, keepsState?: boolean) => void
 async function rememberLengths(dataDir: string): Promise<Truncate> {
   const newestIn = async (store: string): Promise<string> =>
     present((await walFiles(join(dataDir, 'member', store))).at(-1))
-  const [log, state] = [await newestIn('log'), await newestIn('state-1')]
-  const [stateBytes, logBytes] = [statSync(state).size, statSync(log).size]
+  const log = await newestIn('log')
+  const state = await newestIn('state-1')
+  const stateBytes = statSync(state).size
+  const logBytes = statSync(log).size
   return (bytesLeft, keepsState = false) => {
     truncateSync(log, logBytes + bytesLeft)
     if (!keepsState) truncateSync(state, stateBytes)
@@ -39,7 +41,8 @@ for (const [where, bytesLeft] of [
   t.test(`an acknowledged put outlives a log that is truncated ${where}`, async (t) => {
     const cluster = await startCluster(t, 3)
     const holder = await cluster.leader()
-    const [loser, away] = [(holder + 1) % 3, (holder + 2) % 3]
+    const loser = (holder + 1) % 3
+    const away = (holder + 2) % 3
     await persistently(() => cluster.get(away, 'key'))
     await cluster.member(away).kill()
     const truncate = await rememberLengths(cluster.member(loser).spec.dataDir)
@@ -112,7 +115,9 @@ t.test('a lone member goes on without what it has lost only when it is told to',
 
 t.test('a --wal-dir that is not mounted is given up only by hand', async (t) => {
   const root = temporaryDir(t)
-  const [dataDir, wal, place] = [join(root, 'data'), join(root, 'wal'), await freePlace()]
+  const dataDir = join(root, 'data')
+  const wal = join(root, 'wal')
+  const place = await freePlace()
   const recover = recoverer(t, dataDir)
   const live = async (...flags: string[]): Promise<void> => {
     const { program } = await serve(t, 'keelson', dataDir, place, flags)

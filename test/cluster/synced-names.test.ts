@@ -53,8 +53,10 @@ t.test('S32: a member is founded, saved, restored and restarted, durably', { ski
     const backup = join(root, 'backup.db')
     const { cluster, peer, url } = await freePlace()
     const flags = (home: string): readonly string[] => [
-      ...[`--data-dir=${root}/${home}/data`, `--wal-dir=${root}/${home}/wal`],
-      ...[`--initial-cluster=${cluster}`, `--initial-advertise-peer-urls=${peer}`],
+      `--data-dir=${root}/${home}/data`,
+      `--wal-dir=${root}/${home}/wal`,
+      `--initial-cluster=${cluster}`,
+      `--initial-advertise-peer-urls=${peer}`,
     ]
     const urls = [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`]
     const server = [MAIN, 'server', `--listen-peer-urls=${peer}`, ...urls]

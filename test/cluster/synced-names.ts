@@ -2,7 +2,14 @@ import { dirname } from 'node:path'
 
 /** Has strace print each call that matters here once it has succeeded, descriptors with paths. */
 export const STRACE_FLAGS = [
-  ...['-D', '-f', '--seccomp-bpf', '-qq', '-z', '-y', '-s0', '--signal=none'],
+  '-D',
+  '-f',
+  '--seccomp-bpf',
+  '-qq',
+  '-z',
+  '-y',
+  '-s0',
+  '--signal=none',
   '--trace=/^(rename|(sym|un)?link|mkdir|f(data)?sync|p?write)',
 ]
 

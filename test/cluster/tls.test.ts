@@ -45,11 +45,16 @@ async function newPlaces(t: Test, count: number): Promise<readonly Place[]> {
 function start(t: Test, place: Place, all: readonly Place[], flags: readonly string[]): Program {
   const { name, dir, client, peer } = place
   const common = [
-    ...['server', `--name=${name}`, `--data-dir=${dir}`],
-    ...[`--listen-client-urls=${client}`, `--advertise-client-urls=${client}`],
-    ...[`--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`],
+    'server',
+    `--name=${name}`,
+    `--data-dir=${dir}`,
+    `--listen-client-urls=${client}`,
+    `--advertise-client-urls=${client}`,
+    `--listen-peer-urls=${peer}`,
+    `--initial-advertise-peer-urls=${peer}`,
     `--initial-cluster=${all.map((each) => `${each.name}=${each.peer}`).join(',')}`,
-    ...['--heartbeat-interval=50', '--election-timeout=500'],
+    '--heartbeat-interval=50',
+    '--election-timeout=500',
   ]
   return startKeelson(t, [...common, ...flags], { env })
 }
@@ -58,8 +63,10 @@ const forClients = [`--cert-file=${server.certFile}`, `--key-file=${server.keyFi
 
 function forPeers({ certFile, keyFile }: KeyPair): readonly string[] {
   return [
-    ...[`--peer-cert-file=${certFile}`, `--peer-key-file=${keyFile}`],
-    ...[`--peer-trusted-ca-file=${caFile}`, '--peer-client-cert-auth'],
+    `--peer-cert-file=${certFile}`,
+    `--peer-key-file=${keyFile}`,
+    `--peer-trusted-ca-file=${caFile}`,
+    '--peer-client-cert-auth',
   ]
 }
 

@@ -53,7 +53,8 @@ void t.test('a write through one member is read at once through the others', asy
     for (const reader of members) t.equal(await reader.get('k'), `v${at}`)
   }
   const key = bytes('k')
-  const [one, two] = [members[1] ?? rig.first, members[2] ?? rig.first]
+  const one = members[1] ?? rig.first
+  const two = members[2] ?? rig.first
   const txn = await one.call('etcdserverpb.KV', 'Txn', {
     compare: [{ key, target: 0, result: 0, version: 3 }],
     success: [{ requestPut: { key: bytes('t'), value: bytes('yes') } }],

@@ -69,7 +69,8 @@ async function login(channel: Channel, name: string): Promise<ReadonlyMap<string
 /** Root, and two who may do something; then auth is on. */
 async function setUp(channel: Channel): Promise<void> {
   const auth = 'etcdserverpb.Auth'
-  const [key, rangeEnd] = [bytes('b'), bytes('c')]
+  const key = bytes('b')
+  const rangeEnd = bytes('c')
   for (const [user, role] of [
     ['root', 'root'],
     ['ann', 'reader'],

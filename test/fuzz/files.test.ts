@@ -31,7 +31,8 @@ auto-compaction-retention: "1h" # of history
 void t.test('configurations', async (t) => {
   const path = join(temporaryDir(t), 'etcd.yaml')
   const corpus = [Buffer.from(CONFIG), Buffer.from('{"name": "m1", "election-timeout": 1000}')]
-  let [read, refused] = [0, 0]
+  let read = 0
+  let refused = 0
   const { slowest, grown } = await fuzz(inputsAt(40), () => {
     // ext4 waits for the disk where a file is written over.
     rmSync(path, { force: true })

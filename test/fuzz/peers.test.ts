@@ -60,9 +60,18 @@ class Listener {
   constructor() {
     this.#raft = createRaft(
       {
-        ...{ id: SELF, electionTicks: 10, heartbeatTicks: 1, preVote: true, checkQuorum: true },
-        ...{ readMode: 'safe', messageBytesMax: 1e6, inflightMessagesMax: 256 },
-        ...{ inflightBytesMax: 1e7, uncommittedBytesMax: 1e7, committedBytesMax: 1e6, random },
+        id: SELF,
+        electionTicks: 10,
+        heartbeatTicks: 1,
+        preVote: true,
+        checkQuorum: true,
+        readMode: 'safe',
+        messageBytesMax: 1e6,
+        inflightMessagesMax: 256,
+        inflightBytesMax: 1e7,
+        uncommittedBytesMax: 1e7,
+        committedBytesMax: 1e6,
+        random,
       },
       this.#log,
       { hardState: this.#log.hardState, conf: { ...conf, voters: VOTERS }, applied: 3 },
@@ -187,7 +196,8 @@ void t.test('calls and states', async (t) => {
   const never = new AbortController().signal
   const methods = ['transport/probe', 'transport/farewell', 'transport/join', 'lease/renew', '']
   const body = Buffer.from('100\nhttp://10.0.0.1:2380\nhttp://10.0.0.2:2380')
-  let [taken, refused] = [0, 0]
+  let taken = 0
+  let refused = 0
   const { slowest, grown } = await fuzz(inputsAt(20), async () => {
     const from = random.below(8) === 0 ? random.next64() | 1n : id()
     const said = mutated([Buffer.from(encodeEnvelope(header(from), [body]))])

@@ -136,8 +136,13 @@ t.test("the sum of the members has all of their records but a founder's flags", 
     sumOfMembers({ members: new Map([[member.ID, member]]), removed: new Set(removed) })
   t.equal(sum(one, 2n, 3n), sum({ ...one, name: 'b', peerURLs: ['q', 'p'] }, 3n, 2n))
   const changes = [
-    ...[{}, { ID: 2n }, { peerURLs: ['p'] }, { isLearner: true }, { joining: true } as const],
-    ...[{ clientURLs: ['c'] }, { clientURLs: ['c'], name: 'b' }],
+    {},
+    { ID: 2n },
+    { peerURLs: ['p'] },
+    { isLearner: true },
+    { joining: true } as const,
+    { clientURLs: ['c'] },
+    { clientURLs: ['c'], name: 'b' },
   ]
   const sums = [sum(one, 2n), ...changes.map((change) => sum({ ...one, ...change }))]
   t.equal(new Set(sums).size, sums.length)

@@ -426,7 +426,8 @@ t.test('a disk that is nearly full takes deletes only, until there is room', asy
   })
   const rig = new MemberRig(1, { ...MENDS, throughDisk })
   const leader = await rig.led()
-  const [key, signal] = [latin1ToBytes('k'), new AbortController().signal]
+  const key = latin1ToBytes('k')
+  const signal = new AbortController().signal
   const put = () => rig.world.settle(leader.propose({ put: { key, value: key } }, signal))
   await put()
   free = 50 * 1024 * 1024

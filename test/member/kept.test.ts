@@ -85,7 +85,8 @@ t.test('a state whose first read fails is left closed', async (t) => {
 t.test('a record that is lost while its store is open is nothing that never was', async (t) => {
   const disk = newDisk()
   const store = await openStateStore(disk, 'state-1')
-  const [lost, other] = [latin1ToBytes('k1'), latin1ToBytes('k2')]
+  const lost = latin1ToBytes('k1')
+  const other = latin1ToBytes('k2')
   for (const key of [lost, other]) await store.batch([{ type: 'put', key, value: key }], SYNC)
   disk.damage('state-1', 'lostRecord', { ...seededRandom(1), below: () => 1 })
   t.throws(() => store.get(lost), { code: 'damaged', message: /the record 6b31 is gone/ })
@@ -169,7 +170,8 @@ function newDisk(): MemoryDisk {
 }
 
 t.test('a trail that was lost is known again with the next part', (t) => {
-  const [one, other] = [new HistoryTrail(), new HistoryTrail()]
+  const one = new HistoryTrail()
+  const other = new HistoryTrail()
   const write = (trail: HistoryTrail, from: number, to: number): void => {
     for (let revision = from; revision <= to; revision++)
       trail.add(revision, Uint8Array.of(revision))

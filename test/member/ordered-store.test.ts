@@ -110,7 +110,10 @@ async function difference(
   }
   const bound = (): Uint8Array =>
     oneOf(random, [...MARKS, ...OTHERS, pageKey({ main: 5, sub: 0 }), latin1ToBytes('k')])
-  const [gte, lt, limit, reverse] = [bound(), bound(), random.below(9), random.below(2) === 0]
+  const gte = bound()
+  const lt = bound()
+  const limit = random.below(9)
+  const reverse = random.below(2) === 0
   const ranges: DiskRange[] = [{}, { gte, limit }, { lt, reverse }, { gte, lt }, { limit, reverse }]
   for (const range of ranges) {
     const found: string[] = []

@@ -110,7 +110,8 @@ t.test('proposals go in order, in pieces, and end in every way they can', async 
 t.test('a proposal that never left is proposed again, and no other', async (t) => {
   const world = createWorld(2)
   const proposals = newProposals(world)
-  const [lost, sent] = [new Uint8Array(600), new Uint8Array(300)]
+  const lost = new Uint8Array(600)
+  const sent = new Uint8Array(300)
   const a = proposals.newId()
   const seen = [watch(proposals.add(lost, FOREVER))]
   proposals.newId()
@@ -273,9 +274,16 @@ t.test('the log writer has one batch in flight and gathers the next', async (t) 
   t.same(did, ['append 1,2'])
   await world.runFor(10)
   t.same(did.slice(1), [
-    ...['persisted 1,2', 'append replies', 'persisted replies'],
-    ...['install 9', 'append 9', 'persisted 9'],
-    ...['append 10', 'persisted 10', 'append 11', 'persisted 11'],
+    'persisted 1,2',
+    'append replies',
+    'persisted replies',
+    'install 9',
+    'append 9',
+    'persisted 9',
+    'append 10',
+    'persisted 10',
+    'append 11',
+    'persisted 11',
   ])
   did.length = 0
   state.fail = true
@@ -294,7 +302,8 @@ t.test('the state backend shows what is not flushed, and keeps batches whole', a
     const random = seededRandom(seed)
     const disk = new MemoryDisk({ clock: world.clock, random, writeMs: [1, 2] })
     const backend = new StateBackend(await world.settle(disk.open('state-1')))
-    const [a, b] = [bytes('a'), bytes('b')]
+    const a = bytes('a')
+    const b = bytes('b')
     backend.put(a, bytes('1'))
     backend.put(b, bytes('1'))
     const flushed = backend.flush(true)
@@ -443,7 +452,8 @@ t.test('where too much waits to revoke a lease, not all are tried in vain', asyn
   const world = createWorld(1)
   const lessor = new Lessor(new MemoryBackend())
   for (let id = 1n; id <= 5000n; id++) lessor.grant(id, 1)
-  let [asked, revoked] = [0, 0]
+  let asked = 0
+  let revoked = 0
   let crowded = true
   const keeper = new LeaseKeeper(world.clock, SILENT_LOG, {
     lessor: () => lessor,

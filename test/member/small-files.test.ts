@@ -44,7 +44,8 @@ t.test(
     const rig = await withAllFiles()
     const { disk } = rig.cluster.process('m2')
     const read = () => rig.world.settle(Promise.all(FILES.map((file) => disk.readFile(file))))
-    const [member, whole] = [rig.member('m2'), await read()]
+    const member = rig.member('m2')
+    const whole = await read()
     for (const file of ['member.json', 'CURRENT.copy']) disk.lose(file)
     for (const file of ['member.json.copy', 'promises']) {
       await rig.world.settle(disk.writeFile(file, new Uint8Array(60)))

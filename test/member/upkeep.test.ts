@@ -6,7 +6,8 @@ import type { RunningMember } from '../../src/member/index.ts'
 import { MemberRig } from './member-rig.ts'
 
 const FOREVER = { aborted: false }
-const [NOSPACE, CORRUPT] = [1, 2]
+const NOSPACE = 1
+const CORRUPT = 2
 
 t.test('history is compacted when etcd would', (t) => {
   /** One revision a second; answers when it was compacted at what, both in minutes. */

@@ -80,7 +80,8 @@ export function withWireForms(
       if (random.next() < 0.5) return inner
       count()
       const bytes = codec(type as MessageName).encode(inner)
-      const [before, after] = [random.below(3), random.below(3)]
+      const before = random.below(3)
+      const after = random.below(3)
       const held = new Uint8Array(before + bytes.length + after).fill(0xff)
       held.set(bytes, before)
       return new EncodedMessage(held, before, before + bytes.length)

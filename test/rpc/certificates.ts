@@ -94,10 +94,8 @@ export async function makeCertificates(): Promise<Certificates> {
     const cert = certificate.toString('pem')
     const exported = await webcrypto.subtle.exportKey('pkcs8', keys.privateKey)
     const key = PemConverter.encode(exported, 'PRIVATE KEY')
-    const [certFile, keyFile] = [
-      fileOf(`${serialNumber}.pem`, cert),
-      fileOf(`${serialNumber}.key`, key),
-    ]
+    const certFile = fileOf(`${serialNumber}.pem`, cert)
+    const keyFile = fileOf(`${serialNumber}.key`, key)
     return { cert, key, certFile, keyFile, serialNumber }
   }
   const revoke = async (pairs: readonly KeyPair[]): Promise<string> => {

@@ -18,9 +18,23 @@ t.teardown(() => rmSync(folder, { recursive: true, force: true }))
 
 /** What a client says of each, in this order. */
 const CASES = [
-  ...['unary', 'metadata', 'failure', 'odd text', 'unknown method', 'deadline', 'cancellation'],
-  ...['server stream', 'bidi', 'bidi failure', 'large messages', 'too large', 'gzip'],
-  ...['many calls', 'many streams', 'keepalive', 'goaway'],
+  'unary',
+  'metadata',
+  'failure',
+  'odd text',
+  'unknown method',
+  'deadline',
+  'cancellation',
+  'server stream',
+  'bidi',
+  'bidi failure',
+  'large messages',
+  'too large',
+  'gzip',
+  'many calls',
+  'many streams',
+  'keepalive',
+  'goaway',
 ]
 
 /** Builds and tools to download; a busy machine takes its time. */

@@ -56,7 +56,8 @@ void t.test('a little is read at once, whatever it takes', async (t) => {
 // Node hands over all messages of a thread at once, too: of 40,000 calls that was six seconds.
 void t.test('what a thread of connections hands over is taken in turns as well', async (t) => {
   const engine = threaded()
-  let [served, most] = [0, 0]
+  let served = 0
+  let most = 0
   const put = (): object => {
     work(2)
     most = Math.max(most, (served += 1))

@@ -87,7 +87,9 @@ t.test('S26: a lease ends in its time, though its leader changes three times', a
 })
 
 t.test('S27: 500 leases end a second, and one of 100,000 keys, as the leader dies', async (t) => {
-  const [small, keys, batch] = [2_000, 100_000, 1_000]
+  const small = 2_000
+  const keys = 100_000
+  const batch = 1_000
   const put = (name: string, lease: bigint) => ({ key: latin1ToBytes(name), lease })
   for (const seed of seedsOf(t, 0)) {
     const { leader, rig } = await leased(seed, 10)

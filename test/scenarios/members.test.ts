@@ -53,7 +53,8 @@ t.test('S22: two of three serve, whether a wrong URL is added before or after', 
     for (const running of [3, 2]) {
       const rig = new MemberRig(seed, LAX)
       await rig.led()
-      const [leader, down] = [rig.cluster.leader() ?? '', follower(rig)]
+      const leader = rig.cluster.leader() ?? ''
+      const down = follower(rig)
       if (running === 2) rig.crash(down)
       const peerURLs = ['http://nowhere:2380']
       const id = await rig.change(leader, { type: 'add', peerURLs, isLearner: false })
@@ -72,7 +73,8 @@ t.test('S28: a put outlasts a torn end in one of the two logs that had it', asyn
     const { cluster, world } = rig
     await rig.led()
     await world.runFor(2_000)
-    const [leader, torn] = [cluster.leader() ?? '', follower(rig)]
+    const leader = cluster.leader() ?? ''
+    const torn = follower(rig)
     const behind = cluster.names.find((name) => name !== leader && name !== torn) ?? ''
     rig.crash(behind)
     await rig.putAll(leader, 1, 1)

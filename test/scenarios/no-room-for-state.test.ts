@@ -38,7 +38,10 @@ async function cluster(seed: number) {
   const [behind = ''] = names.filter((name) => name !== leader)
   await world.runFor(2_000)
   return {
-    ...{ rig, world, leader, behind },
+    rig,
+    world,
+    leader,
+    behind,
     device: devices[names.indexOf(behind)] as Device,
     /** The follower is cut off until it needs a state. */
     lag: async (): Promise<void> => {

@@ -207,8 +207,13 @@ t.test('who asks for a leader is refused while there is none', async (t) => {
   t.same(
     ends,
     {
-      ...{ Range: none, SerializableRange: none, RangeStream: none, Put: none },
-      ...{ LeaseKeepAlive: 'OK', Status: none, MemberList: none },
+      Range: none,
+      SerializableRange: none,
+      RangeStream: none,
+      Put: none,
+      LeaseKeepAlive: 'OK',
+      Status: none,
+      MemberList: none,
     },
     'a stream of requests looks after that itself',
   )

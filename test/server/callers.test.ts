@@ -161,7 +161,8 @@ async function signsAndVerifies(
   method: string,
   keys: { readonly privateKey: KeyObject; readonly publicKey: KeyObject },
 ): Promise<void> {
-  const [privateKey, publicKey] = [pem(keys.privateKey), pem(keys.publicKey)]
+  const privateKey = pem(keys.privateKey)
+  const publicKey = pem(keys.publicKey)
   const tokens = await jwtTokens({ method, privateKey, publicKey, ttlMs })
   const reader = await jwtTokens({ method, privateKey: undefined, publicKey, ttlMs })
   const token = await tokens.sign(author)
@@ -281,7 +282,8 @@ t.test('who calls is told by the token, else by the certificate', async (t) => {
 })
 
 t.test('who is known only once a peer has sent its state is judged by that', async (t) => {
-  const [before, after] = [authWith('secret'), authWith('secret')]
+  const before = authWith('secret')
+  const after = authWith('secret')
   before.grantRole('u', 'root')
   after.login('u', 'late.7')
   const lagging = () => {

@@ -67,18 +67,35 @@ export class FakeMember {
     const raft = {
       id: this.identity.id,
       role: 'follower' as const,
-      ...{ leader: this.#leader, vote: 0n, transferee: 0n, cutTerm: 0 },
-      ...{ term: 7, commit: 21, applied: 20, lastIndex: 22 },
+      leader: this.#leader,
+      vote: 0n,
+      transferee: 0n,
+      cutTerm: 0,
+      term: 7,
+      commit: 21,
+      applied: 20,
+      lastIndex: 22,
       conf: {
-        ...{ voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false },
+        voters: [],
+        learners: [],
+        votersOutgoing: [],
+        learnersNext: [],
+        autoLeave: false,
       },
       progress: [],
     }
     const { alarms, isLearner: learner } = this
     return {
-      ...{ raft, dbSize: 4096, dbSizeInUse: 10, quotaBytes: 1000, learner },
-      ...{ alarms, aside: this.aside, downgrade: undefined },
-      ...{ proposalsPending: 2, proposalsFailed: 3 },
+      raft,
+      dbSize: 4096,
+      dbSizeInUse: 10,
+      quotaBytes: 1000,
+      learner,
+      alarms,
+      aside: this.aside,
+      downgrade: undefined,
+      proposalsPending: 2,
+      proposalsFailed: 3,
     }
   }
 
@@ -108,8 +125,12 @@ export class FakeMember {
       snapshotApplying: true,
       peers: [
         {
-          ...{ id: 0xcdn, active: true, disconnects: 12, framesDropped: 13 },
-          ...{ bytesSent: 18, bytesReceived: 19 },
+          id: 0xcdn,
+          active: true,
+          disconnects: 12,
+          framesDropped: 13,
+          bytesSent: 18,
+          bytesReceived: 19,
           roundTrips: { bounds: [0.0001], counts: [1, 1], sumSeconds: 0.5 },
           sent: { inFlight: 1, succeeded: 14, failed: 15, times: NO_TIMES },
           received: { inFlight: 0, succeeded: 16, failed: 17, times: NO_TIMES },

@@ -159,7 +159,8 @@ t.test('with --metrics extensive ranges are timed, and what watches send', async
     const wire = codec('etcdserverpb.RangeRequest')
     return kv.Range?.(wire.decode(wire.encode(request)), context)
   }
-  const [key, rangeEnd] = [latin1ToBytes('k'), latin1ToBytes('l')]
+  const key = latin1ToBytes('k')
+  const rangeEnd = latin1ToBytes('l')
   await world.settle(range({ key }))
   await world.settle(range({ key, serializable: true }))
   await world.settle(range({ key, rangeEnd }))

@@ -34,7 +34,8 @@ t.test('one request, one reply, in either spelling', async (t) => {
 
 t.test('what is wrong in a large text costs little more than reading it', (t) => {
   const inner = `{"x":[${'0,'.repeat(500_000)}0],"success":5}`
-  const [open, close] = ['{"success":[{"requestTxn":', '}]}']
+  const open = '{"success":[{"requestTxn":'
+  const close = '}]}'
   const text = open.repeat(40) + inner + close.repeat(40)
   const before = performance.now()
   const read = () => readRequest(codec('etcdserverpb.TxnRequest'), Buffer.from(text), 2 ** 21)
@@ -220,7 +221,8 @@ t.test('calls over websockets', async (t) => {
       '{"result":{"watch_id":"2","created":true}}',
       '{"error":{"code":14,"message":"etcdserver: no leader"}}',
     ],
-    ...{ code: 1005, protocol: 'Bearer' },
+    code: 1005,
+    protocol: 'Bearer',
   })
   t.equal(seen.metadata.get('authorization'), 'Bearer abc.1')
   const put = await talk(`${server.url}/v3beta/kv/put`, ['{"key":"YQ=="}'], [], {

@@ -81,12 +81,10 @@ t.test('/livez and /readyz run their checks, all, some or one', async (t) => {
   const { member, get, series } = await start(t)
   t.equal(await get('/livez'), '200 ok\n')
   t.equal(await get('/readyz'), '200 ok\n')
-  const [data, local, whole, voter] = [
-    '[+]data_corruption ok\n',
-    '[+]serializable_read ok\n',
-    '[+]linearizable_read ok\n',
-    '[+]non_learner ok\n',
-  ]
+  const data = '[+]data_corruption ok\n'
+  const local = '[+]serializable_read ok\n'
+  const whole = '[+]linearizable_read ok\n'
+  const voter = '[+]non_learner ok\n'
   t.equal(await get('/readyz?verbose'), `200 ${data}${local}${whole}${voter}ok\n`)
   t.equal(
     await get('/readyz?verbose&exclude=linearizable_read&exclude=odd'),
@@ -420,8 +418,11 @@ t.test("HTTP/1 at the clients' address, under all engines", async (t) => {
     const server = engine.createServer(
       { 'etcdserverpb.KV': { Range: ({ limit }) => ({ count: limit }) } },
       {
-        ...{ receiveBytesMax: 1000, concurrentStreamsMax: 10, keepaliveMinTimeMs: 5000 },
-        ...{ keepaliveIntervalMs: 7_200_000, keepaliveTimeoutMs: 20_000 },
+        receiveBytesMax: 1000,
+        concurrentStreamsMax: 10,
+        keepaliveMinTimeMs: 5000,
+        keepaliveIntervalMs: 7_200_000,
+        keepaliveTimeoutMs: 20_000,
         onHttp1: site.accept,
       },
     )

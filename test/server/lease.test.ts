@@ -20,8 +20,10 @@ const reply = codec('etcdserverpb.LeaseTimeToLiveResponse')
 function serve(member: object, clock: SlowClock): ReturnType<typeof createLeaseService> {
   const options = { electionMs: 1000, heartbeatMs: 100, random: seededRandom(1) }
   const served = {
-    ...{ auth: { enabled: false }, identity: { clusterId: 7n, id: 8n } },
-    ...{ store: { revision: 1 }, term: () => 3 },
+    auth: { enabled: false },
+    identity: { clusterId: 7n, id: 8n },
+    store: { revision: 1 },
+    term: () => 3,
     linearizable: () => Promise.resolve(),
     ...member,
   }

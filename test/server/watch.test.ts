@@ -150,7 +150,8 @@ t.test('a transaction is one reply in the order of its writes', async (t) => {
 
 t.test('very many events are encoded in turns of their own, and come as one reply', async (t) => {
   const rig = new Rig()
-  const [call, wordy] = [rig.open(), rig.open()]
+  const call = rig.open()
+  const wordy = rig.open()
   await call.create('g', PREFIX_G)
   await call.create('x')
   await wordy.create('g', { ...PREFIX_G, prev_kv: true })

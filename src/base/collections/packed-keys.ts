@@ -260,7 +260,8 @@ export class PackedKeys implements Iterable<string> {
     const bytesMax = Math.max(Math.ceil(bytes * spare), this.#bytesMax)
     const ends = this.endsOf(0, this.#length)
     const records = this.bytesOf(0, this.#length)
-    const [room, units] = [this.#room, this.#units]
+    const room = this.#room
+    const units = this.#units
     if (this.#rooms === undefined) this.#moveAlone(endsMax, bytesMax)
     else this.#moveWithin(this.#rooms, endsMax, bytesMax)
     this.#ends.set(ends, this.#endsFrom)

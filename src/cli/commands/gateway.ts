@@ -6,7 +6,8 @@ import { duration } from '../flags/read-argument.ts'
 import { TcpGateway, type Place } from '../tcp-gateway.ts'
 
 /** Where etcd's gateway and its members are, unless told. */
-const [LISTEN, MEMBER] = ['127.0.0.1:23790', '127.0.0.1:2379']
+const LISTEN = '127.0.0.1:23790'
+const MEMBER = '127.0.0.1:2379'
 
 interface GatewayFlags {
   readonly endpoints: readonly Place[]

@@ -123,7 +123,9 @@ async function serve(flags: ServeFlags): Promise<void> {
   const site = await openObjectSite(
     {
       doors: [await ObjectDoor.listen(listenUrl)],
-      ...{ keysDir, overrides, runsControllers: controllers },
+      keysDir,
+      overrides,
+      runsControllers: controllers,
       eventTtlMs: flags.eventTtl,
       compactionMs: flags.etcdCompactionInterval,
       ranges: readRanges(flags.serviceClusterIpRange, flags.serviceNodePortRange),
@@ -141,10 +143,15 @@ async function openStore(endpoints: readonly string[], flags: ServeFlags): Promi
   const { realClock, realRandom } = await import('../../member/real-world/index.ts')
   const { etcdCafile = '', etcdCertfile = '', etcdKeyfile = '' } = flags
   const target = {
-    ...{ endpoints, cacert: etcdCafile, cert: etcdCertfile, key: etcdKeyfile },
+    endpoints,
+    cacert: etcdCafile,
+    cert: etcdCertfile,
+    key: etcdKeyfile,
     insecureTransport: etcdCafile === '' && etcdCertfile === '',
     insecureSkipTlsVerify: false,
-    ...{ keepaliveTime: 10_000, keepaliveTimeout: 6000, commandTimeout: TIMEOUT_MS },
+    keepaliveTime: 10_000,
+    keepaliveTimeout: 6000,
+    commandTimeout: TIMEOUT_MS,
   }
   const world = { clock: realClock, random: realRandom() }
   return (await openConnection(target, undefined, world)).client

@@ -180,7 +180,8 @@ function viewOf(found: readonly (Candidate | Unreadable)[], { best, removed }: F
       if ('error' in each) return [each.dir, each.fault, '', '', '', '', '', '']
       const { memberId, lastTerm, lastIndex, revision, applied } = each.survivor
       const positions = [lastTerm, lastIndex, revision, applied].map(String)
-      const [name, when] = [nameOf(each), each.writtenAt.toISOString()]
+      const name = nameOf(each)
+      const when = each.writtenAt.toISOString()
       const who = showId(memberId) + (removed.has(each) ? REMOVED : '')
       return [each.dir, who, name, ...positions, when]
     }),

@@ -210,7 +210,9 @@ async function serve(
     disk: around.disk(createLevelDisk(folder, log, { neverSync })),
     logDevice: await logDeviceOf(folder, log),
     network: around.network(network),
-    ...{ random: realRandom(), log, sha1 },
+    random: realRandom(),
+    log,
+    sha1,
   }
   const options = { ...memberOptions(flags), ...(await foundCluster(flags, world.disk, log)) }
   const member = await startMember(world, options, onFatal)
@@ -222,8 +224,12 @@ async function serve(
 
   const workTimes = flags.text('metrics') === 'extensive' ? new WorkTimes(world.clock) : undefined
   const services = createServices(member, {
-    ...{ clock: world.clock, random: world.random, log, workTimes },
-    ...{ ...callLimits(flags), ...auth },
+    clock: world.clock,
+    random: world.random,
+    log,
+    workTimes,
+    ...callLimits(flags),
+    ...auth,
     onFatal: (error) => member.fail(error),
   })
   const metrics = createMetrics(member, {
@@ -277,9 +283,13 @@ function dataDirOf(flags: ServerFlags): string {
 /** What an operator looks for first when a member behaves in another way than its peers. */
 function pace(flags: ServerFlags): LogFields {
   const names = [
-    ...(['heartbeat-interval', 'election-timeout', 'snapshot-count'] as const),
-    ...(['snapshot-catchup-entries', 'quota-backend-bytes', 'max-request-bytes'] as const),
-  ]
+    'heartbeat-interval',
+    'election-timeout',
+    'snapshot-count',
+    'snapshot-catchup-entries',
+    'quota-backend-bytes',
+    'max-request-bytes',
+  ] as const
   return Object.fromEntries(names.map((name) => [name, flags.number(name)]))
 }
 

@@ -60,7 +60,9 @@ async function up(options: UpOptions): Promise<number> {
   const ports = options.json === true ? {} : { clientPorts: CLIENT_PORTS.slice(0, count) }
   const objects = options.objects ? await planObjects(options, count) : undefined
   const cluster = await openCluster(options.dataDir, {
-    ...{ members: count, flags: CARE, ...ports },
+    members: count,
+    flags: CARE,
+    ...ports,
     ...(objects === undefined ? {} : { ownFlags: (at) => objects.flagsOf(at) }),
   })
   if (cluster === undefined) return 1

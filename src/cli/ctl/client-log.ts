@@ -11,8 +11,10 @@ export function clientLog(io: Io, clock: Clock, bound: LogFields = {}): Log {
     }
   }
   return {
-    ...{ debug: writer('debug'), info: writer('info') },
-    ...{ warn: writer('warn'), error: writer('error') },
+    debug: writer('debug'),
+    info: writer('info'),
+    warn: writer('warn'),
+    error: writer('error'),
     with: (fields) => clientLog(io, clock, { ...bound, ...fields }),
   }
 }

@@ -62,7 +62,11 @@ export async function openConnection(
   }
   const timeoutMs = Math.max(target.commandTimeout, 1)
   const client = connect({
-    ...{ login, clock, random, log, timeoutMs },
+    login,
+    clock,
+    random,
+    log,
+    timeoutMs,
     endpoints: target.endpoints.map(urlOf),
     // Leaves time for a second endpoint, where there is one.
     attemptTimeoutMs: target.endpoints.length > 1 ? timeoutMs / 2 : timeoutMs,

@@ -27,8 +27,11 @@ export async function openOther(
   const target = {
     ...ctl.globals,
     endpoints: [endpoint],
-    ...{ cert: flags.destCert, key: flags.destKey, cacert: flags.destCacert },
-    ...{ insecureTransport: flags.destInsecureTransport, insecureSkipTlsVerify: false },
+    cert: flags.destCert,
+    key: flags.destKey,
+    cacert: flags.destCacert,
+    insecureTransport: flags.destInsecureTransport,
+    insecureSkipTlsVerify: false,
   }
   return (await openConnection(target, login, ctl.world)).client
 }

@@ -5,9 +5,22 @@ import type { Io } from './io.ts'
 
 /** Signals as Go on Linux calls them, by number. */
 const SIGNALS = [
-  ...['', 'hangup', 'interrupt', 'quit', 'illegal instruction', 'trace/breakpoint trap'],
-  ...['aborted', 'bus error', 'floating point exception', 'killed', 'user defined signal 1'],
-  ...['segmentation fault', 'user defined signal 2', 'broken pipe', 'alarm clock', 'terminated'],
+  '',
+  'hangup',
+  'interrupt',
+  'quit',
+  'illegal instruction',
+  'trace/breakpoint trap',
+  'aborted',
+  'bus error',
+  'floating point exception',
+  'killed',
+  'user defined signal 1',
+  'segmentation fault',
+  'user defined signal 2',
+  'broken pipe',
+  'alarm clock',
+  'terminated',
 ]
 
 /** Go has no exit code for who was ended by a signal, and says -1. */

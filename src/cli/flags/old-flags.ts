@@ -19,14 +19,24 @@ const gone = (why = 'of older etcds and has no effect'): OldFlag & { readonly ty
 
 /** Names that lost nothing but `experimental-`, which etcd had before it until 3.6. */
 const PROMOTED: readonly FlagName[] = [
-  ...(['backend-bbolt-freelist-type', 'bootstrap-defrag-threshold-megabytes'] as const),
-  ...(['compact-hash-check-time', 'compaction-batch-limit', 'compaction-sleep-interval'] as const),
-  ...(['corrupt-check-time', 'distributed-tracing-address'] as const),
-  ...(['distributed-tracing-instance-id', 'distributed-tracing-sampling-rate'] as const),
-  ...(['distributed-tracing-service-name', 'downgrade-check-time'] as const),
-  ...(['enable-distributed-tracing', 'max-learners', 'memory-mlock'] as const),
-  ...(['peer-skip-client-san-verification', 'snapshot-catchup-entries'] as const),
-  ...(['warning-apply-duration', 'warning-unary-request-duration'] as const),
+  'backend-bbolt-freelist-type',
+  'bootstrap-defrag-threshold-megabytes',
+  'compact-hash-check-time',
+  'compaction-batch-limit',
+  'compaction-sleep-interval',
+  'corrupt-check-time',
+  'distributed-tracing-address',
+  'distributed-tracing-instance-id',
+  'distributed-tracing-sampling-rate',
+  'distributed-tracing-service-name',
+  'downgrade-check-time',
+  'enable-distributed-tracing',
+  'max-learners',
+  'memory-mlock',
+  'peer-skip-client-san-verification',
+  'snapshot-catchup-entries',
+  'warning-apply-duration',
+  'warning-unary-request-duration',
   'watch-progress-notify-interval',
 ]
 

@@ -11,7 +11,8 @@ const rangeMethod = method('etcdserverpb.KV', 'Range')
 const OBJECTS = {
   key: Buffer.from('/registry/'),
   rangeEnd: Buffer.from('/registry0'),
-  ...{ countOnly: true, serializable: true },
+  countOnly: true,
+  serializable: true,
 }
 
 /** Asks each member how it is, over connections that it keeps. */

@@ -70,7 +70,8 @@ export async function serveOwnObjects(
  */
 function ownStore(services: ServiceTable, isTrusted: boolean, log: Log): Client {
   const openChannel = (): ReturnType<typeof localChannel> => localChannel(services, isTrusted)
-  const [clock, random] = [realClock, realRandom()]
+  const clock = realClock
+  const random = realRandom()
   return connect({ endpoints: ['127.0.0.1:1'], openChannel, clock, random, log })
 }
 

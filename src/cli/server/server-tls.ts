@@ -47,7 +47,8 @@ export function refuseTlsFlags(flags: ServerFlags): string | undefined {
 
 function refuseRange(flags: ServerFlags): string | undefined {
   const suites = flags.list('cipher-suites')
-  const [min, max] = [flags.text('tls-min-version'), flags.text('tls-max-version')]
+  const min = flags.text('tls-min-version')
+  const max = flags.text('tls-max-version')
   for (const name of ['tls-min-version', 'tls-max-version'] as const) {
     const version = flags.text(name)
     if (version !== '' && !Object.hasOwn(VERSIONS, version)) return `--${name} is TLS1.2 or TLS1.3`

@@ -15,12 +15,15 @@ export async function compareKeys(
   target: Client,
   onCompared: (keys: number) => void = () => {},
 ): Promise<Comparison> {
-  const [ours, theirs] = [keysOf(source), keysOf(target)]
+  const ours = keysOf(source)
+  const theirs = keysOf(target)
   let alike = 0
   for (;;) {
-    const [one, other] = [await ours.next(), await theirs.next()]
+    const one = await ours.next()
+    const other = await theirs.next()
     if (one.done === true && other.done === true) return { alike, differs: undefined }
-    const [mine, its] = [one.value, other.value]
+    const mine = one.value
+    const its = other.value
     if (mine === undefined || its === undefined || !isAlike(mine, its)) {
       return { alike, differs: mine?.key ?? its?.key }
     }

@@ -71,7 +71,8 @@ export class Migration {
     const { position } = this.target
     if (position?.copied === undefined) return
     const { count } = await this.#source.range(fromKey(Buffer.from(position.copied, 'hex')), {
-      ...{ countOnly: true, signal },
+      countOnly: true,
+      signal,
     })
     let copied = 0
     await copyKeys(this.#source, this.target, position, signal, (keys) => {

@@ -48,10 +48,8 @@ export function addressText({ family, value }: Address): string {
   const runs = [...text.matchAll(/\b0(?::0)+\b/g)].toSorted((a, b) => b[0].length - a[0].length)
   const [longest] = runs
   if (longest === undefined) return text
-  const [before, after] = [
-    text.slice(0, longest.index),
-    text.slice(longest.index + longest[0].length),
-  ]
+  const before = text.slice(0, longest.index)
+  const after = text.slice(longest.index + longest[0].length)
   return `${before || ':'}${after || ':'}`
 }
 

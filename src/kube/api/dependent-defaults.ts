@@ -137,7 +137,8 @@ function scalingPace(behavior: JsonObject): JsonObject {
 /** A container that says nothing may use the most, and asks for that too. */
 function limits(item: JsonObject): JsonObject {
   if (item['type'] !== 'Container') return {}
-  const [min, max] = [partOf(item, 'min'), partOf(item, 'max')]
+  const min = partOf(item, 'min')
+  const max = partOf(item, 'max')
   const most = { ...max, ...partOf(item, 'default') }
   return { default: most, defaultRequest: { ...min, ...most, ...partOf(item, 'defaultRequest') } }
 }

@@ -46,8 +46,10 @@ function isEscaped(text: string, at: number): boolean {
 
 /** The same for YAML, where a level begins with a bracket, a dash or a column. */
 export function checkYamlNesting(text: string): void {
-  let [inBrackets, inLine] = [0, 0]
-  let [isScalar, isStart] = [false, true]
+  let inBrackets = 0
+  let inLine = 0
+  let isScalar = false
+  let isStart = true
   for (const token of new Lexer().lex(text)) {
     if (isScalar) isScalar = false
     else if (token === SCALAR) isScalar = true

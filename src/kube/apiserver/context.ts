@@ -73,7 +73,12 @@ export function writeTarget(world: World, call: Call): WriteTarget {
   const { apiVersion } = kind
   const writer = { name: managerOf(call), apiVersion, subresource, time: timeIn(world, 0) }
   return {
-    ...{ kind, storedAs: call.storedAs, path: pathOf(call), name, subresource, writer },
+    kind,
+    storedAs: call.storedAs,
+    path: pathOf(call),
+    name,
+    subresource,
+    writer,
     isDryRun: isDryRun(call),
     pause: (msMax) => sleep(world.clock, world.random.below(msMax)),
     allocator: subresource === '' ? allocatorOf(world, kind) : undefined,

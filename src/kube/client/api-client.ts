@@ -85,7 +85,10 @@ export class ApiClient {
     const content =
       text === '' ? {} : { 'content-type': type, 'content-length': Buffer.byteLength(text) }
     const options: RequestOptions = {
-      ...{ method, ca, cert, key },
+      method,
+      ca,
+      cert,
+      key,
       headers: { 'user-agent': `${name}/1`, accept, ...content },
       ...(signal === undefined ? {} : { signal }),
     }

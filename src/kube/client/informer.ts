@@ -73,8 +73,11 @@ export class Informer {
     const { api, signal } = this.#world
     const { metadataOnly, query } = this.#options
     const asked = new URLSearchParams({
-      ...{ watch: 'true', sendInitialEvents: 'true', allowWatchBookmarks: 'true' },
-      ...{ resourceVersionMatch: 'NotOlderThan', ...query },
+      watch: 'true',
+      sendInitialEvents: 'true',
+      allowWatchBookmarks: 'true',
+      resourceVersionMatch: 'NotOlderThan',
+      ...query,
     })
     const seen = new Set<string>()
     let isWhole = false
@@ -112,8 +115,13 @@ function trimmed(object: JsonObject): JsonObject {
 }
 
 const ESSENTIAL = [
-  ...['name', 'namespace', 'uid', 'resourceVersion'],
-  ...['finalizers', 'ownerReferences', 'deletionTimestamp'],
+  'name',
+  'namespace',
+  'uid',
+  'resourceVersion',
+  'finalizers',
+  'ownerReferences',
+  'deletionTimestamp',
 ]
 
 /** Of each object that there is, a few words must do. */

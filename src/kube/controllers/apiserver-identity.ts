@@ -31,7 +31,8 @@ export async function announceServer(
   while (!signal.aborted) {
     const renewTime = microTimeText(clock.wallTime())
     const lease = {
-      ...{ kind: 'Lease', apiVersion: 'coordination.k8s.io/v1' },
+      kind: 'Lease',
+      apiVersion: 'coordination.k8s.io/v1',
       metadata: { name, labels: { [IDENTITY]: 'kube-apiserver' } },
       spec: { holderIdentity: holder, leaseDurationSeconds: TTL_S, renewTime },
     }
@@ -111,7 +112,9 @@ function endpointsOf(groups: readonly Group[]): JsonObject {
   // It has slices of its own: nobody is to make others of it.
   const labels = { 'endpointslice.kubernetes.io/skip-mirror': 'true' }
   return {
-    ...{ kind: 'Endpoints', apiVersion: 'v1', metadata: { name: 'kubernetes', labels } },
+    kind: 'Endpoints',
+    apiVersion: 'v1',
+    metadata: { name: 'kubernetes', labels },
     subsets: groups.map(({ port, addresses }) => ({
       addresses: addresses.map((ip) => ({ ip })),
       ports: [{ name: 'https', port, protocol: 'TCP' }],
@@ -123,7 +126,9 @@ function endpointsOf(groups: readonly Group[]): JsonObject {
 function sliceOf({ family, port, addresses }: Group, at: number): JsonObject {
   const name = at === 0 ? 'kubernetes' : `kubernetes-${family.toLowerCase()}-${port}`
   return {
-    ...{ kind: 'EndpointSlice', apiVersion: 'discovery.k8s.io/v1', addressType: family },
+    kind: 'EndpointSlice',
+    apiVersion: 'discovery.k8s.io/v1',
+    addressType: family,
     metadata: { name, labels: { [SERVICE]: 'kubernetes' } },
     endpoints: addresses.map((one) => ({ addresses: [one], conditions: { ready: true } })),
     ports: [{ name: 'https', port, protocol: 'TCP' }],

@@ -27,8 +27,10 @@ export async function foundCluster(world: InformerWorld, place: ServedPlace): Pr
       return found(world, '/api/v1/namespaces', namespace)
     }),
     found(world, '/apis/networking.k8s.io/v1/servicecidrs', {
-      ...{ kind: 'ServiceCIDR', apiVersion: 'networking.k8s.io/v1' },
-      ...{ metadata: { name: 'kubernetes' }, spec: { cidrs: place.networks } },
+      kind: 'ServiceCIDR',
+      apiVersion: 'networking.k8s.io/v1',
+      metadata: { name: 'kubernetes' },
+      spec: { cidrs: place.networks },
     }),
   ])
   await found(world, '/api/v1/namespaces/default/services', ownService(place))
@@ -37,7 +39,9 @@ export async function foundCluster(world: InformerWorld, place: ServedPlace): Pr
 function ownService({ serviceAddress, port }: ServedPlace): JsonObject {
   const labels = { component: 'apiserver', provider: 'kubernetes' }
   return {
-    ...{ kind: 'Service', apiVersion: 'v1', metadata: { name: 'kubernetes', labels } },
+    kind: 'Service',
+    apiVersion: 'v1',
+    metadata: { name: 'kubernetes', labels },
     spec: {
       clusterIP: serviceAddress,
       ipFamilyPolicy: 'SingleStack',

@@ -28,10 +28,17 @@ export async function runUnscheduled(world: InformerWorld): Promise<void> {
     const status = { metadata: { resourceVersion }, status: { conditions } }
     await api.call('PATCH', `${place}/pods/${name}/status`, status, 'merge-patch+json')
     await api.call('POST', `${place}/events`, {
-      ...{ kind: 'Event', apiVersion: 'v1', metadata: { generateName: `${name}.` } },
+      kind: 'Event',
+      apiVersion: 'v1',
+      metadata: { generateName: `${name}.` },
       involvedObject: { kind: 'Pod', apiVersion: 'v1', namespace, name, uid },
-      ...{ type: 'Warning', reason: 'FailedScheduling', message: MESSAGE, count: 1 },
-      ...{ firstTimestamp: time(), lastTimestamp: time(), source: { component: 'keelson' } },
+      type: 'Warning',
+      reason: 'FailedScheduling',
+      message: MESSAGE,
+      count: 1,
+      firstTimestamp: time(),
+      lastTimestamp: time(),
+      source: { component: 'keelson' },
     })
   }
   const queue = new WorkQueue(tell, world)

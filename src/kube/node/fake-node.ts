@@ -98,9 +98,13 @@ function nextStatus(pod: JsonObject, clock: Clock): JsonObject | undefined {
   const time = now(clock)
   const known = objectsOf(status['conditions']).filter(({ type }) => type === 'PodScheduled')
   const containerStatuses = objectsOf(spec['containers']).map((container) => ({
-    ...{ name: textIn(container, 'name'), image: textIn(container, 'image') },
-    ...{ imageID: `fake://${textIn(container, 'image')}`, containerID: `fake://${uidOf(pod)}` },
-    ...{ ready: !isOver, started: !isOver, restartCount: 0 },
+    name: textIn(container, 'name'),
+    image: textIn(container, 'image'),
+    imageID: `fake://${textIn(container, 'image')}`,
+    containerID: `fake://${uidOf(pod)}`,
+    ready: !isOver,
+    started: !isOver,
+    restartCount: 0,
     state: isOver
       ? { terminated: { exitCode: 0, reason: 'Completed', finishedAt: time } }
       : { running: { startedAt: time } },

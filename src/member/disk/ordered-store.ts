@@ -233,7 +233,8 @@ function recordOf([key, value]: Record, riding: Marks): Record {
 }
 
 function overlap(a: DiskSpan, b: DiskSpan): { readonly gte: Uint8Array; readonly lt?: Uint8Array } {
-  const [from, to] = [a.gte ?? EMPTY_BYTES, b.gte ?? EMPTY_BYTES]
+  const from = a.gte ?? EMPTY_BYTES
+  const to = b.gte ?? EMPTY_BYTES
   const gte = compareBytes(from, to) > 0 ? from : to
   if (a.lt === undefined || b.lt === undefined) {
     const lt = a.lt ?? b.lt

@@ -42,7 +42,8 @@ export async function openMember(
     })
     const applied = state.machine.appliedIndex
     const raftLog = await openRaftLog(logStore, {
-      ...{ path: LOG_PATH, snapshot },
+      path: LOG_PATH,
+      snapshot,
       applied: mends ? applied : 0,
     })
     if (raftLog.skipped !== undefined) {

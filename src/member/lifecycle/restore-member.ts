@@ -83,7 +83,8 @@ async function writeState<Result>(
   fill: (state: EmptyState) => Promise<Result>,
 ): Promise<Result> {
   const store = await openStateStore(disk, FIRST_STATE)
-  const [backend, history] = [new StateBackend(store), new StateBackend(store)]
+  const backend = new StateBackend(store)
+  const history = new StateBackend(store)
   try {
     const machine = createStateMachine({ backend })
     for (const [at, { ID, name, peerURLs }] of members.entries()) {

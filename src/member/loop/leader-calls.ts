@@ -32,8 +32,11 @@ const KEYS_AT_ONCE = 1000
 const IDLE_REFUSALS: ReadonlySet<string> = new Set(['notLeader', 'noLeader'])
 /** Of a leader that is going, or cannot prove any more that it leads. */
 const PASSING_REFUSALS: ReadonlySet<string> = new Set([
-  ...[...IDLE_REFUSALS, 'unreachable'],
-  ...['leaderChanged', 'stopped', 'timeout'],
+  ...IDLE_REFUSALS,
+  'unreachable',
+  'leaderChanged',
+  'stopped',
+  'timeout',
 ])
 
 /** A question as its asker has it, and as it travels to another member. */
@@ -208,7 +211,8 @@ export class LeaderCalls {
   async #proveLeading({ recentProof }: { readonly recentProof?: true }): Promise<void> {
     const { leading } = this.#host
     if (leading && !(recentProof && this.#provenLately())) {
-      const [since, wallSince] = [this.#clock.now(), this.#clock.wallTime()]
+      const since = this.#clock.now()
+      const wallSince = this.#clock.wallTime()
       const proof = { term: this.#loop.status.term, since, wallSince }
       await this.#host.linearizable()
       if (proof.term === this.#loop.status.term) this.#proof = proof

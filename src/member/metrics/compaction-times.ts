@@ -42,7 +42,8 @@ export class CompactionTimes {
   }
 
   figures(): CompactionFigures {
-    const [slices, whole] = [this.#slices.figures(), this.#whole.figures()]
+    const slices = this.#slices.figures()
+    const whole = this.#whole.figures()
     return { slices, indexSlices: this.#indexSlices.figures(), whole, lastAt: this.#lastAt }
   }
 }

@@ -89,8 +89,13 @@ export class PeerCounts {
       const { id, upSince, framesDropped, bytesReceived, bytesSent } = peer
       const { disconnects, roundTrips, sent, received } = this.#of(id)
       return {
-        ...{ id, active: upSince !== undefined, disconnects, framesDropped },
-        ...{ bytesSent, bytesReceived, roundTrips: roundTrips.figures() },
+        id,
+        active: upSince !== undefined,
+        disconnects,
+        framesDropped,
+        bytesSent,
+        bytesReceived,
+        roundTrips: roundTrips.figures(),
         sent: { ...sent, times: sent.times.figures() },
         received: { ...received, times: received.times.figures() },
       }

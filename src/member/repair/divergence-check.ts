@@ -75,7 +75,8 @@ export class TrailCheck {
       }),
     )
     trails.set(self, this.#host.trail())
-    const [history, records] = [compareHistories(trails), compareRecords(trails)]
+    const history = compareHistories(trails)
+    const records = compareRecords(trails)
     let isEqual = true
     for (const comparison of [history, records]) {
       const odd = membersAtOdds(comparison.sums, peers.length + 1)

@@ -57,7 +57,8 @@ export class FullDisk {
   }
 
   async #outlast(): Promise<void> {
-    let [hadRoom, stuckAt] = [false, -1]
+    let hadRoom = false
+    let stuckAt = -1
     while (!this.#isHalted) {
       const hasRoom = await this.#hasRoom()
       const { applied, commit } = this.#host.loop.status

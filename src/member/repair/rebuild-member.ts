@@ -89,7 +89,11 @@ export async function renewMember(
   log.warn('damage that this member cannot mend: its peers are asked', { error: damageText(fault) })
   const inbox = new Inbox(world, options, self, wanted)
   const transport = createPeerTransport({
-    ...{ network, self, clusterId, log, clock: world.clock },
+    network,
+    self,
+    clusterId,
+    log,
+    clock: world.clock,
     handlers: inbox,
   })
   inbox.transport = transport
@@ -376,7 +380,10 @@ async function giveState(
     throw new MemberError('stopped', 'only members are given the state')
   const { id: from } = source.identity
   await source.snapshots.give({
-    ...{ type: 'snapshot', from, to, term: 0 },
+    type: 'snapshot',
+    from,
+    to,
+    term: 0,
     snapshot: source.snapshotMeta(),
   })
   return EMPTY_BYTES

@@ -40,7 +40,8 @@ function majorityResult(
 ): VoteResult {
   const needed = (voters.length >> 1) + 1
   const count = (ballot?: Ballot) => voters.filter((id) => votes.get(id) === ballot).length
-  const [granted, open] = [count('granted'), count(undefined)]
+  const granted = count('granted')
+  const open = count(undefined)
   if (granted >= needed) return 'won'
   if (count('refused') === 0) return open === 0 ? 'won' : 'pending'
   return granted + open >= needed ? 'pending' : 'lost'

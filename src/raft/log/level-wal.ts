@@ -223,7 +223,8 @@ function howTorn(bytes: Uint8Array, at: number, goesOn: boolean): TornHow {
 function isBegun(bytes: Uint8Array, at: number, goesOn: boolean): boolean {
   if (at + HEADER_BYTES > bytes.length) return true
   const view = new DataView(bytes.buffer, bytes.byteOffset + at, HEADER_BYTES)
-  const [length, type] = [view.getUint16(4, true), FRAGMENT_TYPES[view.getUint8(6)]]
+  const length = view.getUint16(4, true)
+  const type = FRAGMENT_TYPES[view.getUint8(6)]
   const room = BLOCK_BYTES - (at % BLOCK_BYTES) - HEADER_BYTES
   const [filling, ending] = goesOn ? ['middle', 'last'] : ['first', 'full']
   if (!(type === filling ? length === room : type === ending && length <= room)) return false

@@ -184,8 +184,10 @@ export class RaftLog implements LogReader {
 
   stats(): RaftLogStats {
     const { count, bytes } = this.#records
-    const [firstIndex, lastIndex] = [this.firstIndex(), this.#lastIndex]
-    const [tailBytes, writtenBytes] = [this.#tail.bytes, this.#writtenBytes]
+    const firstIndex = this.firstIndex()
+    const lastIndex = this.#lastIndex
+    const tailBytes = this.#tail.bytes
+    const writtenBytes = this.#writtenBytes
     return { firstIndex, lastIndex, records: count, bytes, tailBytes, writtenBytes }
   }
 

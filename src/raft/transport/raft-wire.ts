@@ -40,7 +40,8 @@ export class SharedEntries {
   readonly #runs = new Map<Entry, { readonly last: Entry; readonly bytes: Uint8Array }>()
 
   encode(entries: readonly Entry[]): Uint8Array {
-    const [first, last] = [entries[0], entries.at(-1)]
+    const first = entries[0]
+    const last = entries.at(-1)
     if (first === undefined || last === undefined) return EMPTY_BYTES
     // Entries of a log have no gaps: those between the same two are the same.
     const known = this.#runs.get(first)
@@ -120,7 +121,8 @@ export function decodeMessage(bytes: Uint8Array): Message {
     case MessageType.MsgAppResp:
       return { type: 'appendReply', ...envelope, ...decodeAppendReply(found) }
     case MessageType.MsgHeartbeat: {
-      const [commit, round] = [position(found.commit), contextPosition(found)]
+      const commit = position(found.commit)
+      const round = contextPosition(found)
       return { type: 'heartbeat', ...envelope, commit, round }
     }
     case MessageType.MsgHeartbeatResp:
@@ -136,7 +138,8 @@ export function decodeMessage(bytes: Uint8Array): Message {
     case MessageType.MsgReadIndex:
       return { type: 'readIndex', ...envelope, readId: contextPosition(found) }
     case MessageType.MsgReadIndexResp: {
-      const [index, readId] = [position(found.index), contextPosition(found)]
+      const index = position(found.index)
+      const readId = contextPosition(found)
       return { type: 'readIndexReply', ...envelope, index, readId }
     }
     default:
@@ -185,12 +188,14 @@ function decodeKnown({ commit, rejectHint }: WireMessage): Known {
 function decodeAppend({ index, logTerm, commit, entries, reject: quiet }: WireMessage) {
   const prevIndex = position(index)
   const decoded = entries.map((entry, at) => decodeEntry(entry, prevIndex + 1 + at))
-  const [prevTerm, committed] = [position(logTerm), position(commit)]
+  const prevTerm = position(logTerm)
+  const committed = position(commit)
   return { prevIndex, prevTerm, commit: committed, entries: decoded, quiet }
 }
 
 function decodeAppendReply({ index, reject, rejectHint, logTerm }: WireMessage) {
-  const [hintIndex, hintTerm] = [position(rejectHint), position(logTerm)]
+  const hintIndex = position(rejectHint)
+  const hintTerm = position(logTerm)
   return { index: position(index), reject, hintIndex, hintTerm }
 }
 
@@ -223,7 +228,8 @@ function wireEntry(proposal: Proposal, Term: number, Index: number): WireEntry {
 }
 
 function decodeEntry(found: WireEntry, indexDue: number): Entry {
-  const [index, term] = [position(found.Index), position(found.Term)]
+  const index = position(found.Index)
+  const term = position(found.Term)
   if (index !== indexDue) throw malformed('entries that do not follow one another')
   const proposal = decodeProposal(found)
   const { type, data } = proposal

@@ -22,7 +22,8 @@ export function timeoutFault(text: string): string {
   const quoted = JSON.stringify(text)
   if (text.length < 2) return fault(`transport: timeout string is too short: ${quoted}`)
   if (text.length > 9) return fault(`transport: timeout string is too long: ${quoted}`)
-  const [digits, unit] = [text.slice(0, -1), text.slice(-1)]
+  const digits = text.slice(0, -1)
+  const unit = text.slice(-1)
   if (!(unit in units)) return fault(`transport: timeout unit is not recognized: ${quoted}`)
   return fault(`strconv.ParseUint: parsing ${JSON.stringify(digits)}: invalid syntax`)
 }

@@ -17,7 +17,8 @@ export class TrafficCount {
   }
 
   read(): Traffic {
-    let [sent, received] = [this.#sent, this.#received]
+    let sent = this.#sent
+    let received = this.#received
     for (const { bytesRead, bytesWritten } of this.#open) {
       sent += bytesWritten
       received += bytesRead

@@ -14,9 +14,15 @@ export interface JwtOptions {
 
 /** What each kind of signature needs of its key. */
 const KEY_OF: Readonly<Record<string, { readonly type: string; readonly curve?: string }>> = {
-  ...{ HS256: { type: 'secret' }, HS384: { type: 'secret' }, HS512: { type: 'secret' } },
-  ...{ RS256: { type: 'rsa' }, RS384: { type: 'rsa' }, RS512: { type: 'rsa' } },
-  ...{ PS256: { type: 'rsa' }, PS384: { type: 'rsa' }, PS512: { type: 'rsa' } },
+  HS256: { type: 'secret' },
+  HS384: { type: 'secret' },
+  HS512: { type: 'secret' },
+  RS256: { type: 'rsa' },
+  RS384: { type: 'rsa' },
+  RS512: { type: 'rsa' },
+  PS256: { type: 'rsa' },
+  PS384: { type: 'rsa' },
+  PS512: { type: 'rsa' },
   ES256: { type: 'ec', curve: 'prime256v1' },
   ES384: { type: 'ec', curve: 'secp384r1' },
   ES512: { type: 'ec', curve: 'secp521r1' },
@@ -80,7 +86,8 @@ function readKeys({ method, privateKey, publicKey }: JwtOptions): {
   readonly signKey: KeyObject | undefined
   readonly verifyKey: KeyObject
 } {
-  const [privatePem, publicPem] = [keyIn(privateKey), keyIn(publicKey)]
+  const privatePem = keyIn(privateKey)
+  const publicPem = keyIn(publicKey)
   const wanted = KEY_OF[method]
   if (wanted === undefined) {
     throw new Error(`sign-method is one of ${Object.keys(KEY_OF).join(', ')}`)

@@ -74,7 +74,10 @@ function addCounts(calls: readonly MethodCounts[], registry: Registry): void {
   const registers = [registry]
   const all = (name: string, help: string, read: (of: MethodCounts) => number | undefined) => {
     const counter: Counter = new Counter({
-      ...{ name, help, labelNames: LABELS, registers },
+      name,
+      help,
+      labelNames: LABELS,
+      registers,
       collect: () => {
         counter.reset()
         for (const counts of calls) {
@@ -144,7 +147,9 @@ function addWork(calls: readonly MethodCounts[], registry: Registry): void {
   }
   const open = (name: string, help: string, path: string): void => {
     const gauge: Gauge = new Gauge({
-      ...{ name, help, registers: [registry] },
+      name,
+      help,
+      registers: [registry],
       collect: () => gauge.set(underWay(of(path))),
     })
   }

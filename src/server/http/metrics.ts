@@ -140,7 +140,9 @@ function addFigures(
 function addTraffic(read: () => Traffic, registry: Registry): void {
   const add = (name: string, help: string, bytes: () => number): void => {
     const counter: Counter = new Counter({
-      ...{ name, help, registers: [registry] },
+      name,
+      help,
+      registers: [registry],
       collect: () => {
         counter.reset()
         counter.inc(bytes())
@@ -233,7 +235,9 @@ function addFacts(member: MeasuredMember, registry: Registry): void {
 function addFiles(registry: Registry): void {
   const add = (name: string, help: string, read: () => number | undefined): void => {
     const gauge: Gauge = new Gauge({
-      ...{ name, help, registers: [registry] },
+      name,
+      help,
+      registers: [registry],
       collect: () => gauge.set(read() ?? Number.NaN),
     })
   }

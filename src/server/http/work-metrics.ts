@@ -46,7 +46,8 @@ export function addWork(times: WorkTimes, registry: Registry): void {
   for (const { read, ...named } of SENT) {
     const durations = read(times.watch)
     addDurations(registry, {
-      ...{ ...named, labelNames: [] },
+      ...named,
+      labelNames: [],
       read: () => [{ labels: {}, durations: durations.figures() }],
     })
   }

@@ -61,7 +61,11 @@ export async function standInLine(
   const known = stood?.responseRange?.kvs[0]
   assert(succeeded || known !== undefined, 'a key that exists is read')
   return {
-    ...{ prefix, key, lease, header, isNew: succeeded },
+    prefix,
+    key,
+    lease,
+    header,
+    isNew: succeeded,
     createRevision: known?.createRevision ?? header?.revision ?? 0,
     value: known?.value ?? value,
     isAlone: all?.responseRange?.count === 1,

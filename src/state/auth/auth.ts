@@ -215,7 +215,8 @@ export class Auth {
     if (role === undefined) throw new AuthError('roleNotFound')
     const others = role.permissions.filter((other) => !sameRange(other, permission))
     // Of its own: the request's may be a small part of much more memory.
-    const [key, rangeEnd] = [permission.key.slice(), permission.rangeEnd.slice()]
+    const key = permission.key.slice()
+    const rangeEnd = permission.rangeEnd.slice()
     const granted = { ...permission, key, rangeEnd }
     const permissions = [...others, granted].toSorted((a, b) => compareBytes(a.key, b.key))
     this.#putRole({ name, permissions })

@@ -104,7 +104,8 @@ export class RevisionWrite implements View {
     const leases = new Set<bigint>()
     let last = NO_LEASE
     let piece: PackedKeys | undefined
-    let [from, to] = [0, 0]
+    let from = 0
+    let to = 0
     this.keys.visitLive(span, (index, keys, place) => {
       seen(index)
       const { lease } = index

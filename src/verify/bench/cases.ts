@@ -64,7 +64,8 @@ function calls(members: number): readonly Case[] {
 function streams(members: number): readonly Case[] {
   const one = members === 1
   const at = { members, keys: KEYS, quick: one }
-  const [event, calm] = [{ inFlight: 4 }, { rate: WATCHED_PUTS }]
+  const event = { inFlight: 4 }
+  const calm = { rate: WATCHED_PUTS }
   return [
     line(at, 'event to 1,000 watchers, 4 puts in flight', loadAt('watch event', event), {
       ...(one ? { cpu: ratio(0.4, 0.15) } : {}),

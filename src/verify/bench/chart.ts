@@ -93,7 +93,8 @@ function drawBar(
   top: number,
   x: (times: number) => number,
 ): readonly string[] {
-  const [from, to] = [Math.min(x(1), x(times)), Math.max(x(1), x(times))]
+  const from = Math.min(x(1), x(times))
+  const to = Math.max(x(1), x(times))
   const y = top + (ROW_HEIGHT - BAR_HEIGHT) / 2
   const kind = times < 1 ? 'worse' : 'better'
   const rect = { class: kind, x: from, y, width: to - from, height: BAR_HEIGHT }

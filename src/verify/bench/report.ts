@@ -90,7 +90,8 @@ function ratioOf(
   ours: Figures | undefined,
   theirs: Figures | undefined,
 ): number | undefined {
-  const [a, b] = [ours?.[name], theirs?.[name]]
+  const a = ours?.[name]
+  const b = theirs?.[name]
   return a === undefined || b === undefined ? undefined : a / b
 }
 

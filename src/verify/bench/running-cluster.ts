@@ -126,9 +126,13 @@ async function placeMembers(
   return places.map(({ name, client, peer }) => {
     const dataDir = join(dir, name)
     const flags = [
-      ...[`--name=${name}`, `--data-dir=${dataDir}`, `--initial-cluster=${cluster}`],
-      ...[`--listen-client-urls=${client}`, `--advertise-client-urls=${client}`],
-      ...[`--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`],
+      `--name=${name}`,
+      `--data-dir=${dataDir}`,
+      `--initial-cluster=${cluster}`,
+      `--listen-client-urls=${client}`,
+      `--advertise-client-urls=${client}`,
+      `--listen-peer-urls=${peer}`,
+      `--initial-advertise-peer-urls=${peer}`,
     ]
     const logFile = join(dir, `${name}.log`)
     return new ServerProcess([...command, ...flags], { endpoint: client, dataDir, logFile })

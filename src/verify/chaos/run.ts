@@ -178,7 +178,12 @@ class ChaosRun {
     const faults: Record<string, number> = {}
     for (const { kind } of this.#faults?.hits ?? []) faults[kind] = (faults[kind] ?? 0) + 1
     return {
-      ...{ seed, seconds: this.#seconds, members, operations, faults, artifacts },
+      seed,
+      seconds: this.#seconds,
+      members,
+      operations,
+      faults,
+      artifacts,
       timeline: join(this.#artifacts.dir, TIMELINE_FILE),
       problems: this.problems,
       revisions: this.#revisions,

@@ -65,9 +65,12 @@ export function serviceSlices(
       .map(({ invoked, returned }) => returned - invoked)
       .toSorted((a, b) => a - b)
     return {
-      ...{ fromMs: at * widthMs, toMs: (at + 1) * widthMs },
-      ...{ ok: answered.length, errors: all.length - answered.length },
-      ...{ p50Ms: took[Math.floor(took.length / 2)], worstMs: took.at(-1) },
+      fromMs: at * widthMs,
+      toMs: (at + 1) * widthMs,
+      ok: answered.length,
+      errors: all.length - answered.length,
+      p50Ms: took[Math.floor(took.length / 2)],
+      worstMs: took.at(-1),
     }
   })
 }

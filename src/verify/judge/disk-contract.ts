@@ -73,7 +73,8 @@ export const diskChecks: readonly DiskCheck[] = [
     mustEqual(await collect(store.scan({})), pairs, 'a scan goes in byte order')
     await store.batch([{ type: 'put', key: bytes('void'), value: new Uint8Array(0) }], NO_SYNC)
     must(store.get(bytes('void'))?.length === 0, 'an empty value is a value')
-    const [key, value] = [noise(3000, 1), noise(3_000_000, 2)]
+    const key = noise(3000, 1)
+    const value = noise(3_000_000, 2)
     await store.batch([{ type: 'put', key, value }], SYNC)
     must(equalBytes(store.get(key) ?? bytes(''), value), 'a value of megabytes comes back whole')
     await store.close()
@@ -81,7 +82,8 @@ export const diskChecks: readonly DiskCheck[] = [
 
   check('what was written is not what the caller holds', async (factory) => {
     const store = await (await factory.make()).open('log')
-    const [key, value] = [bytes('key'), bytes('value')]
+    const key = bytes('key')
+    const value = bytes('value')
     await store.batch([{ type: 'put', key, value }], NO_SYNC)
     key.fill(0)
     value.fill(0)

@@ -18,8 +18,12 @@ export async function tapeClientWatch(
 ): Promise<void> {
   const { span, startRevision, previousAsked, without } = tape.wish
   const options = {
-    ...{ startRevision, previous: previousAsked, progress: true, signal },
-    ...{ withoutPuts: without === 'put', withoutDeletes: without === 'delete' },
+    startRevision,
+    previous: previousAsked,
+    progress: true,
+    signal,
+    withoutPuts: without === 'put',
+    withoutDeletes: without === 'delete',
   }
   const watch = client.watch(keysOf(span), options)
   const askAgain = (): Timer =>

@@ -36,7 +36,8 @@ export async function runClient(
   while (!signal.aborted) {
     const id = context.nextId()
     const operation = randomOperation(random, memory, `v${id}`)
-    const [nested, looksBack] = [random.below(4) === 0, random.below(8) === 0]
+    const nested = random.below(4) === 0
+    const looksBack = random.below(8) === 0
     const past = looksBack && context.sparesEtcd !== true ? pastRevision(random, memory) : 0
     const options = { tells: random.below(2) === 0, nested, past }
     const record = await recorded(number, id, client, operation, options, context)

@@ -35,7 +35,8 @@ t.test('bbolt itself takes what is written, and we what it makes of it', (t) => 
   }
   for (const seed of seedsOf(t, 12)) {
     const database = randomDatabase(seededRandom(seed))
-    const [file, changed] = [join(folder, 'file'), join(folder, 'changed')]
+    const file = join(folder, 'file')
+    const changed = join(folder, 'changed')
     writeFileSync(file, fileOf(database))
     const { status, stderr, stdout } = spawnSync(program, [file, changed, `${seed}`], {
       encoding: 'utf8',

@@ -79,10 +79,12 @@ async function fill(client: Client): Promise<void> {
 }
 
 t.test('from etcd, with every part killed on the way', async (t) => {
-  const [here, there] = [await freePlace(), await freePlace()]
+  const here = await freePlace()
+  const there = await freePlace()
   let source = await serve(t, other, join(dir, 'source'), here)
   let target = await serve(t, 'keelson', join(dir, 'target'), there)
-  const [from, to] = [clientOf(source), clientOf(target)]
+  const from = clientOf(source)
+  const to = clientOf(target)
   await fill(from)
   await from.call(addRole, { name: 'reader' })
   const perm = { permType: 0, key: Buffer.from('k/'), rangeEnd: Buffer.from('k0') }
@@ -153,12 +155,15 @@ async function killOnTheWay(t: Test, way: 'from' | 'to'): Promise<void> {
   const seed = Number(process.env['SEED'] ?? Date.now() % 1_000_000)
   t.comment(`seed ${seed} (SEED=${seed} repeats it)`)
   const random = seededRandom(seed)
-  const [here, there] = [await freePlace(), await freePlace()]
+  const here = await freePlace()
+  const there = await freePlace()
   const [fromKind, toKind] = way === 'from' ? [other, 'keelson'] : ['keelson', other]
-  const [fromDir, toDir] = [join(dir, `busy-${way}`), join(dir, `filled-${way}`)]
+  const fromDir = join(dir, `busy-${way}`)
+  const toDir = join(dir, `filled-${way}`)
   let source = await serve(t, fromKind, fromDir, here)
   let target = await serve(t, toKind, toDir, there)
-  const [from, to] = [clientOf(source), clientOf(target)]
+  const from = clientOf(source)
+  const to = clientOf(target)
   await fill(from)
   const endLoad = startLoad(from)
   const [own, far] = way === 'from' ? [there, here] : [here, there]
@@ -258,7 +263,8 @@ t.test('and out again, but not into what holds keys', async (t) => {
   t.match(away, { code: 1, err: `cannot connect ECONNREFUSED ${new URL(nobody).host}` })
 
   // A mirror is only of keys, into a cluster that may hold others.
-  const [from, to] = [clientOf(source), clientOf(target)]
+  const from = clientOf(source)
+  const to = clientOf(target)
   for (const name of ['1', '2', '3']) await from.put(`big/${name}`, name.repeat(700_000))
   const flags = ['--prefix=big/', '--dest-prefix=copy/']
   const mirror = startKeelson(t, ['make-mirror', `--endpoints=${source.url}`, ...flags, target.url])

@@ -56,7 +56,11 @@ t.test('top shows each cluster that an endpoint belongs to, also once it is sile
   const served = places.map((place) => serve(t, 'keelson', join(dir, place.name), place))
   const [one, other] = await Promise.all(served)
   const top = startProgram(t, process.execPath, [
-    ...[MAIN, 'top', `--endpoints=${one?.url},${other?.url}`, '--count=1000', '--interval=100ms'],
+    MAIN,
+    'top',
+    `--endpoints=${one?.url},${other?.url}`,
+    '--count=1000',
+    '--interval=100ms',
   ])
   const screen = /cluster [0-9a-f]+\nleader one .*\n[^]*?\n\ncluster [0-9a-f]+\nleader other .*\n/
   await until('both', () => screen.test(top.stdout))

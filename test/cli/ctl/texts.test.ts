@@ -44,17 +44,13 @@ t.test('texts as Go writes and reads them', (t) => {
     t.equal(unquote(bad), undefined, bad)
   }
   const durations: readonly (readonly [number, string])[] = [
-    ...([
-      [0, '0s'],
-      [0.0005, '500ns'],
-      [0.0125, '12.5µs'],
-      [1.234567, '1.234567ms'],
-    ] as const),
-    ...([
-      [1500, '1.5s'],
-      [60_000, '1m0s'],
-      [3_723_004.5, '1h2m3.0045s'],
-    ] as const),
+    [0, '0s'],
+    [0.0005, '500ns'],
+    [0.0125, '12.5µs'],
+    [1.234567, '1.234567ms'],
+    [1500, '1.5s'],
+    [60_000, '1m0s'],
+    [3_723_004.5, '1h2m3.0045s'],
   ]
   for (const [milliseconds, text] of durations) {
     t.equal(durationText(milliseconds), text)
@@ -75,7 +71,9 @@ t.test('JSON as Go makes it of messages', (t) => {
   const shown = `{"header":{"cluster_id":9223372036854775808,"member_id":1,"revision":3},${range64}`
   t.equal(goJson(goObject('etcdserverpb.RangeResponse', range)), `${shown},"count":1}`)
   const op = {
-    ...{ responsePut: undefined, responseDeleteRange: undefined, responseTxn: undefined },
+    responsePut: undefined,
+    responseDeleteRange: undefined,
+    responseTxn: undefined,
     responseRange: { header: undefined, kvs: [], more: true, count: 0 },
   }
   t.equal(
@@ -115,8 +113,13 @@ t.test('arguments in the way of etcdctl', (t) => {
 
 t.test('variables for flags, and what --debug tells of them', (t) => {
   const env = {
-    ...{ ETCDCTL_DIAL_TIMEOUT: 'soon', ETCDCTL_USER: 'root:secret', KEELSON_ENDPOINTS: 'a,b' },
-    ...{ ETCDCTL_ENDPOINTS: 'c', ETCDCTL_API: '3', ETCDCTL_ENPOINTS: 'd', ETCDCTL_HEX: 'true' },
+    ETCDCTL_DIAL_TIMEOUT: 'soon',
+    ETCDCTL_USER: 'root:secret',
+    KEELSON_ENDPOINTS: 'a,b',
+    ETCDCTL_ENDPOINTS: 'c',
+    ETCDCTL_API: '3',
+    ETCDCTL_ENPOINTS: 'd',
+    ETCDCTL_HEX: 'true',
   }
   const warnings: unknown[] = []
   const { flags, given } = parse(PROGRAM, ['get', 'k', '--hex=false', '--password=secret'])
@@ -231,16 +234,27 @@ t.test('metrics, and the screen of top', (t) => {
 
   const member = (name: string, at: number, leads: boolean) => {
     const status: MemberStatus = {
-      ...{ memberId: 1n, clusterId: 2n, leader: 1n, isLeader: leads, isLearner: false },
-      ...{ version: '3.7.0', dbBytes: 12_345_678, dbBytesInUse: 1, errors: ['alarm:NOSPACE'] },
-      ...{ revision: 12_345_000 + at, raftTerm: 12, raftIndex: 5, raftAppliedIndex: 5 },
+      memberId: 1n,
+      clusterId: 2n,
+      leader: 1n,
+      isLeader: leads,
+      isLearner: false,
+      version: '3.7.0',
+      dbBytes: 12_345_678,
+      dbBytesInUse: 1,
+      errors: ['alarm:NOSPACE'],
+      revision: 12_345_000 + at,
+      raftTerm: 12,
+      raftIndex: 5,
+      raftAppliedIndex: 5,
     }
     return { name, status, answerMs: 1234.56, metrics: METRICS(at) }
   }
   const sample = (at: number): Sample => ({
     atMs: at,
     members: [
-      ...[member('m1', at, true), member('a-long-name', at - 10, false)],
+      member('m1', at, true),
+      member('a-long-name', at - 10, false),
       { name: 'm3', status: undefined, answerMs: 5000, metrics: '' },
     ],
   })

@@ -35,7 +35,9 @@ export function ctlTool(endpoint: string, clock: Clock = realClock): Tool {
     const io: Io = {
       env: { PATH: process.env['PATH'] },
       stdin: inputOf(args, stdin),
-      ...{ colors: false, stdoutIsTerminal: false, stderrIsTerminal: false },
+      colors: false,
+      stdoutIsTerminal: false,
+      stderrIsTerminal: false,
       write: async (chunk) => {
         ran.out += Buffer.from(chunk).toString()
         if (lineCount(ran.out) >= linesMax) stopping.abort(2)

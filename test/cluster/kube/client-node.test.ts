@@ -58,7 +58,9 @@ void t.test('the official client for JavaScript', async (t) => {
   await t.test('scales, and applies any kind by what it says of itself', async (t) => {
     const objects = KubernetesObjectApi.makeApiClient(access)
     const deployment: V1Deployment = {
-      ...{ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web', namespace } },
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name: 'web', namespace },
       spec: {
         selector: { matchLabels: { a: 'b' } },
         template: {
@@ -76,7 +78,11 @@ void t.test('the official client for JavaScript', async (t) => {
     deployment.metadata = { name: 'web', namespace, labels: { by: 'apply' } }
     const applied = await objects.patch(
       deployment,
-      ...([undefined, undefined, 'node', true, PatchStrategy.ServerSideApply] as const),
+      undefined,
+      undefined,
+      'node',
+      true,
+      PatchStrategy.ServerSideApply,
     )
     t.match(applied.metadata, { labels: { by: 'apply' } })
   })
@@ -126,7 +132,8 @@ async function fulfil(access: KubeConfig, set: V1ReplicaSet): Promise<void> {
 void t.test('a controller of somebody else drives a ReplicaSet and its pods', async (t) => {
   const access = new KubeConfig()
   access.loadFromFile((await startObjects(t)).kubeconfig)
-  const [core, apps] = [access.makeApiClient(CoreV1Api), access.makeApiClient(AppsV1Api)]
+  const core = access.makeApiClient(CoreV1Api)
+  const apps = access.makeApiClient(AppsV1Api)
   const informer = makeInformer(access, '/apis/apps/v1/replicasets', () =>
     apps.listReplicaSetForAllNamespaces(),
   )
@@ -136,7 +143,8 @@ void t.test('a controller of somebody else drives a ReplicaSet and its pods', as
   await informer.start()
   t.teardown(() => informer.stop())
 
-  const [named, labels] = [{ namespace, name: 'web' }, { app: 'web' }]
+  const named = { namespace, name: 'web' }
+  const labels = { app: 'web' }
   const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'i' }] } }
   const spec = { replicas: 2, selector: { matchLabels: labels }, template }
   await apps.createNamespacedReplicaSet({ namespace, body: { metadata: named, spec } })

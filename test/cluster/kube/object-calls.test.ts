@@ -68,7 +68,8 @@ void t.test('calls beside the plain verbs', async (t) => {
     t.match(object, { status: { disruptionsAllowed: 0, disruptedPods: { e1: String } } })
     const { object: refused } = await evict('e2')
     t.match(refused, {
-      ...{ code: 429, reason: 'TooManyRequests' },
+      code: 429,
+      reason: 'TooManyRequests',
       details: { causes: [{ reason: 'DisruptionBudget', message: /needs 1 healthy pods/ }] },
     })
   })

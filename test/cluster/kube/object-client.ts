@@ -35,7 +35,9 @@ export async function startObjects(t: Test, members = 1): Promise<ObjectPlace> {
   const pem = (data: string | undefined): string => Buffer.from(data ?? '', 'base64').toString()
   const user = users[0]?.user ?? {}
   const place = {
-    ...{ dir, kubeconfig, url: clusters[0]?.cluster['server'] ?? '' },
+    dir,
+    kubeconfig,
+    url: clusters[0]?.cluster['server'] ?? '',
     ca: readFileSync(join(dir, 'object-keys', 'ca.crt'), 'utf8'),
     admin: { cert: pem(user['client-certificate-data']), key: pem(user['client-key-data']) },
   }

@@ -36,8 +36,11 @@ void t.test('controllers', async (t) => {
   /** Makes a map that is owned by these. */
   const own = async (name: string, ...owners: readonly JsonObject[]): Promise<JsonObject> => {
     const ownerReferences = owners.map((owner) => ({
-      ...{ apiVersion: 'v1', kind: 'ConfigMap', blockOwnerDeletion: true },
-      ...{ name: metadataOf(owner)['name'], uid: metadataOf(owner)['uid'] },
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      blockOwnerDeletion: true,
+      name: metadataOf(owner)['name'],
+      uid: metadataOf(owner)['uid'],
     }))
     return api.call('POST', MAPS, { metadata: { name, ownerReferences } })
   }
@@ -46,7 +49,8 @@ void t.test('controllers', async (t) => {
   }
 
   await t.test('what has lost its owners goes; who has another one stays', async (t) => {
-    const [one, other] = [await own('one'), await own('other')]
+    const one = await own('one')
+    const other = await own('other')
     await own('child', one)
     await own('shared', one, other)
     await end('one', 'Background')

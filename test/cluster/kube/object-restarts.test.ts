@@ -64,7 +64,8 @@ void t.test(
 )
 
 void t.test('events that have a store of their own are there and nowhere else', async (t) => {
-  const [main, other] = [await startStore(t), await startStore(t)]
+  const main = await startStore(t)
+  const other = await startStore(t)
   const [api] = await startApi(t, main, `--etcd-servers-overrides=/events#${other}`)
   const named = { metadata: { name: 'a' } }
   await api.call('POST', `${HOME}/events`, named)

@@ -38,7 +38,8 @@ async function serveOver(t: Test, kind: string): Promise<Served> {
   const store = connect({
     endpoints: [member.url],
     openChannel: (endpoint) => http2Engine.connect(endpoint),
-    ...{ clock: realClock, random: realRandom() },
+    clock: realClock,
+    random: realRandom(),
   })
   t.teardown(() => store.close())
   const api = new ObjectClient(url)

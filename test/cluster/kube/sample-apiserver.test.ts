@@ -23,7 +23,10 @@ function findServer(dir: string): { readonly program: string } | { readonly miss
   const cwd = join('test', 'cluster', 'sample-apiserver')
   const args = ['build', '-o', program, 'k8s.io/sample-apiserver']
   const { status, error, stderr } = spawnSync('go', args, {
-    ...{ cwd, env, timeout: BUILD_MS, encoding: 'utf8' },
+    cwd,
+    env,
+    timeout: BUILD_MS,
+    encoding: 'utf8',
   })
   return status === 0 ? { program } : { missing: error?.message ?? stderr.slice(-500) }
 }

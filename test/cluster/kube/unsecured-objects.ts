@@ -34,7 +34,8 @@ export class ObjectClient {
   ): Promise<JsonObject & { readonly code?: number }> {
     const headers = { 'content-type': type, 'user-agent': 'test/1' }
     const response = await fetch(this.#url + path, {
-      ...{ method, headers },
+      method,
+      headers,
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     })
     return (await response.json()) as JsonObject

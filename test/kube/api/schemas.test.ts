@@ -60,12 +60,21 @@ void t.test(
     )
     const inner = { apiVersion: 'v1', kind: 'Any', metadata: { name: 'i' } }
     const given = {
-      ...{ name: null, note: null, tags: { a: null }, floors: { first: [{ extra: 1 }] } },
-      ...{ bare: { extra: 1 }, open: { name: null, extra: null }, inner },
+      name: null,
+      note: null,
+      tags: { a: null },
+      floors: { first: [{ extra: 1 }] },
+      bare: { extra: 1 },
+      open: { name: null, extra: null },
+      inner,
     }
     t.strictSame(await tried(api, given), {
-      ...{ note: null, tags: {}, floors: { first: [{ color: 'red' }] } },
-      ...{ bare: {}, open: { extra: null }, inner },
+      note: null,
+      tags: {},
+      floors: { first: [{ color: 'red' }] },
+      bare: {},
+      open: { extra: null },
+      inner,
     })
   },
 )

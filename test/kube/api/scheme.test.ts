@@ -17,11 +17,32 @@ import type { JsonObject, JsonValue } from '../../../src/proto/index.ts'
 
 t.test('a quantity has one text', (t) => {
   const same: Readonly<Record<string, string>> = {
-    ...{ '0': '0', '0.0': '0', '0.5': '500m', '1000m': '1', '1.5': '1500m', '-2': '-2' },
-    ...{ '1024Mi': '1Gi', '1.5Gi': '1536Mi', '512': '512', '0.5Ki': '512', '1000Ki': '1000Ki' },
-    ...{ '100000k': '100M', '1e3': '1e3', '1000e3': '1e6', '12E': '12E', '1Ei': '1Ei' },
-    ...{ '0.1n': '1n', '1.0000000001': '1000000001n', '.5': '500m', '5.': '5', '+7m': '7m' },
-    ...{ '2048': '2048', '2Ki': '2Ki', '0.3Ki': '307200m', '.': '0', Gi: '0' },
+    '0': '0',
+    '0.0': '0',
+    '0.5': '500m',
+    '1000m': '1',
+    '1.5': '1500m',
+    '-2': '-2',
+    '1024Mi': '1Gi',
+    '1.5Gi': '1536Mi',
+    '512': '512',
+    '0.5Ki': '512',
+    '1000Ki': '1000Ki',
+    '100000k': '100M',
+    '1e3': '1e3',
+    '1000e3': '1e6',
+    '12E': '12E',
+    '1Ei': '1Ei',
+    '0.1n': '1n',
+    '1.0000000001': '1000000001n',
+    '.5': '500m',
+    '5.': '5',
+    '+7m': '7m',
+    '2048': '2048',
+    '2Ki': '2Ki',
+    '0.3Ki': '307200m',
+    '.': '0',
+    Gi: '0',
   }
   for (const [given, wanted] of Object.entries(same)) {
     const quantity = parseQuantity(given)
@@ -39,7 +60,9 @@ t.test('an object in canonical form is what Go would write', (t) => {
   const pod = kindSchema('v1', 'Pod') as TypeSchema
   const unknown: string[] = []
   const given = {
-    ...{ kind: 'Pod', apiVersion: 'v1', color: 'red' },
+    kind: 'Pod',
+    apiVersion: 'v1',
+    color: 'red',
     metadata: { name: 'a', labels: { b: 'c' }, annotations: {}, resourceVersion: null },
     spec: {
       hostNetwork: false,
@@ -48,7 +71,8 @@ t.test('an object in canonical form is what Go would write', (t) => {
     },
   }
   t.same(canonicalObject(pod, given, { unknown: (path) => unknown.push(path) }), {
-    ...{ kind: 'Pod', apiVersion: 'v1' },
+    kind: 'Pod',
+    apiVersion: 'v1',
     metadata: { name: 'a', labels: { b: 'c' } },
     spec: {
       terminationGracePeriodSeconds: 0,

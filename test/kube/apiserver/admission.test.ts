@@ -104,7 +104,9 @@ void t.test('who made an object does not own what the server added', async (t) =
   const place = '/apis/batch/v1/namespaces/default/jobs'
   const containers = [{ name: 'c', image: 'i' }]
   const job = {
-    ...{ apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'a' } },
+    apiVersion: 'batch/v1',
+    kind: 'Job',
+    metadata: { name: 'a' },
     spec: { template: { spec: { restartPolicy: 'Never', containers } } },
   }
   const made = await api.call('POST', `${place}?fieldManager=helm`, job)
@@ -244,7 +246,7 @@ void t.test('who writes what will hardly do what he means is told', async (t) =>
   const ports = [{ containerPort: 80 }, { containerPort: 80, name: 'a' }]
   const resources = { limits: { memory: '1500m' } }
   const pod = {
-    ...{ containers: [{ name: 'c', image: 'i', env, ports, resources }] },
+    containers: [{ name: 'c', image: 'i', env, ports, resources }],
     nodeSelector: { 'beta.kubernetes.io/os': 'linux' },
   }
   const told = await write('POST', `${place}/pods`, { metadata: { name: 'a.b' }, spec: pod })
@@ -277,7 +279,8 @@ void t.test('who writes what will hardly do what he means is told', async (t) =>
 
   const service = { clusterIP: 'None', sessionAffinity: 'ClientIP', ports: [{ port: 80 }] }
   const headless = await write('POST', `${place}/services`, {
-    ...{ metadata: { name: 'a' }, spec: service },
+    metadata: { name: 'a' },
+    spec: service,
   })
   t.match(headless, /spec\.SessionAffinity is ignored for headless services/)
   const { headers } = await api.send('GET', `${place}/endpoints`)

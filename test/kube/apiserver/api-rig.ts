@@ -84,7 +84,9 @@ export async function startUnloaded(
     frontProxy = { cert: '', key: '' },
   }: RigOptions = {},
 ): Promise<Unloaded> {
-  const [clock, random, log] = [realClock, realRandom(), SILENT_LOG]
+  const clock = realClock
+  const random = realRandom()
+  const log = SILENT_LOG
   const openStore = await startStore(t, isTrusted === undefined ? FOREIGN : undefined)
   const openChannel = (): Channel => {
     const channel = openStore(isTrusted ?? true)
@@ -132,25 +134,30 @@ async function startStore(t: Test, program: string | undefined): Promise<OpenSto
 }
 
 async function startServices(t: Test): Promise<ServiceTable> {
-  const [clock, random, log] = [realClock, realRandom(), SILENT_LOG]
+  const clock = realClock
+  const random = realRandom()
+  const log = SILENT_LOG
   const disk = new MemoryDisk({ clock, random, writeMs: AT_ONCE, syncMs: AT_ONCE })
   const world = { clock, random, log, disk, network: ALONE, sha1 }
   const fail = (error: Error): void => {
     throw error
   }
   const options = {
-    ...{
-      ...MEMBER_DEFAULTS,
-      clusterVersion: CLUSTER_VERSION,
-      name: 'm',
-      initialCluster: `m=${PEER}`,
-    },
-    ...{ listenPeerUrls: [PEER], initialAdvertisePeerUrls: [PEER], advertiseClientUrls: [] },
+    ...MEMBER_DEFAULTS,
+    clusterVersion: CLUSTER_VERSION,
+    name: 'm',
+    initialCluster: `m=${PEER}`,
+    listenPeerUrls: [PEER],
+    initialAdvertisePeerUrls: [PEER],
+    advertiseClientUrls: [],
   }
   const member = await startMember(world, options, fail)
   t.teardown(() => member.stop())
   return createServices(member, {
-    ...{ clock, random, log, onFatal: fail },
+    clock,
+    random,
+    log,
+    onFatal: fail,
     heartbeatMs: options.heartbeatMs,
     electionMs: options.electionMs,
     maxTxnOps: 128,
@@ -191,7 +198,8 @@ export class ApiCaller {
     headers: Readonly<Record<string, string>> = {},
   ): Promise<Response> {
     return fetch(this.url + path, {
-      ...{ method, headers: { 'user-agent': 'test/1', ...headers } },
+      method,
+      headers: { 'user-agent': 'test/1', ...headers },
       ...(body === undefined ? {} : { body }),
     })
   }

@@ -32,7 +32,8 @@ void t.test('a pod that has just begun to serve is not evicted as one that does 
     meanwhile = async () => undefined
     await act()
   })
-  const [pod, labels] = [`${SPACE}/pods/a`, { app: 'a' }]
+  const pod = `${SPACE}/pods/a`
+  const labels = { app: 'a' }
   const spec = { containers: [{ name: 'c', image: 'i' }] }
   await api.call('POST', `${SPACE}/pods`, { metadata: { name: 'a', labels }, spec })
   const budget = { metadata: { name: 'a' }, spec: { selector: { matchLabels: labels } } }

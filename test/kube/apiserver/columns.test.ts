@@ -86,7 +86,10 @@ t.test('a pod that begins says how far it is', (t) => {
 })
 
 t.test('times are told in as many units as say something', (t) => {
-  const [second, minute, hour, day] = [1000, 60_000, 3_600_000, 86_400_000]
+  const second = 1000
+  const minute = 60_000
+  const hour = 3_600_000
+  const day = 86_400_000
   const cases: readonly (readonly [number, string])[] = [
     [-5 * second, '0s'],
     [119 * second, '119s'],

@@ -11,7 +11,8 @@ const INTERVAL_MS = 300_000
 void t.test('what is older than the interval is forgotten, by one server at a time', async (t) => {
   const { openStore } = await startUnloaded(t)
   const open = (): Client => {
-    const [clock, random] = [realClock, realRandom()]
+    const clock = realClock
+    const random = realRandom()
     const openChannel = () => openStore()
     const client = connect({ endpoints: ['127.0.0.1:1'], openChannel, clock, random })
     t.teardown(() => client.close())

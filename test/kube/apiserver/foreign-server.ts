@@ -31,8 +31,12 @@ const DOCUMENTS: Readonly<Record<string, JsonObject>> = {
     groupVersion: `${GROUP}/v1alpha1`,
     resources: [
       {
-        ...{ name: 'flunders', singularName: 'flunder', namespaced: true, kind: 'Flunder' },
-        ...{ verbs: ['get', 'list', 'watch', 'create'], shortNames: ['fl'] },
+        name: 'flunders',
+        singularName: 'flunder',
+        namespaced: true,
+        kind: 'Flunder',
+        verbs: ['get', 'list', 'watch', 'create'],
+        shortNames: ['fl'],
       },
       {
         name: 'flunders/status',

@@ -22,10 +22,8 @@ const names = (list: JsonValue | undefined) => objectsOf(list).map(({ name }) =>
 const containers = [{ name: 'c', image: 'i' }]
 
 void t.test('a pod has the token of its account, unless either says no', async (t) => {
-  const [yes, no] = [
-    { automountServiceAccountToken: true },
-    { automountServiceAccountToken: false },
-  ]
+  const yes = { automountServiceAccountToken: true }
+  const no = { automountServiceAccountToken: false }
   const volumeMounts = [{ name: 'own', mountPath: '/var/run/secrets/kubernetes.io/serviceaccount' }]
   const cases: readonly (readonly [pod: JsonObject, account: JsonObject, mounted: string[]])[] = [
     [{}, {}, ['kube-api-access-12345']],

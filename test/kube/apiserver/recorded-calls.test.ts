@@ -19,12 +19,26 @@ const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 
 /** What Kubernetes documents of a request. */
 const PARAMETERS = new Set([
-  ...['watch', 'sendInitialEvents', 'allowWatchBookmarks', 'resourceVersionMatch'],
-  ...['resourceVersion', 'fieldSelector', 'labelSelector', 'limit', 'continue', 'timeoutSeconds'],
-  ...['fieldManager', 'force'],
+  'watch',
+  'sendInitialEvents',
+  'allowWatchBookmarks',
+  'resourceVersionMatch',
+  'resourceVersion',
+  'fieldSelector',
+  'labelSelector',
+  'limit',
+  'continue',
+  'timeoutSeconds',
+  'fieldManager',
+  'force',
 ])
 const HEADERS = new Set([
-  ...['accept', 'connection', 'content-length', 'content-type', 'host', 'user-agent'],
+  'accept',
+  'connection',
+  'content-length',
+  'content-type',
+  'host',
+  'user-agent',
 ])
 
 const VERBS: Readonly<Record<string, readonly [one: string, all: string]>> = {

@@ -67,8 +67,11 @@ void t.test('a service has one address from its first to its last day', async (t
   t.match(clusterIP, /^10\.0\.0\.\d+$/)
   const plain = { internalTrafficPolicy: 'Cluster', sessionAffinity: 'None', type: 'ClusterIP' }
   t.match(specOf(made), {
-    ...{ clusterIPs: [clusterIP], ipFamilies: ['IPv4'], ipFamilyPolicy: 'SingleStack' },
-    ...{ ...plain, ports: [{ port: 80, targetPort: 80, protocol: 'TCP' }] },
+    clusterIPs: [clusterIP],
+    ipFamilies: ['IPv4'],
+    ipFamilyPolicy: 'SingleStack',
+    ...plain,
+    ports: [{ port: 80, targetPort: 80, protocol: 'TCP' }],
   })
   const { managedFields } = made['metadata'] as JsonObject
   t.notMatch(JSON.stringify(managedFields), /clusterIP/, 'nobody who writes it has said that')
@@ -102,7 +105,8 @@ void t.test('no two have one address, however many come at once', async (t) => {
   const addresses = new Set(made.map((one) => specOf(one)['clusterIP']))
   t.equal(addresses.size, 30)
   t.match(await services.make('late'), {
-    ...{ code: 500, reason: 'InternalError' },
+    code: 500,
+    reason: 'InternalError',
     message:
       'Internal error occurred: failed to allocate a serviceIP for Service "late": range is full',
   })
@@ -120,7 +124,8 @@ void t.test('whoever asks for an address has that or hears why not', async (t) =
     const reason = 'FieldValueInvalid'
     const message = `Invalid value: ["${address}"]: failed to allocate IP ${address}: ${why}`
     t.match(await services.make('b', { clusterIP: address }), {
-      ...{ code: 422, message: `Service "b" is invalid: ${field}: ${message}` },
+      code: 422,
+      message: `Service "b" is invalid: ${field}: ${message}`,
       details: { name: 'b', kind: 'Service', causes: [{ reason, message, field }] },
     })
   }
@@ -219,7 +224,8 @@ void t.test('nodes have a port for each service that is to be reached there', as
     spec: { ports: [{ nodePort: Number }] },
   })
   t.match(await services.make('c', { type: 'NodePort' }), {
-    ...{ code: 500, message: /failed to allocate a nodePort: range is full$/ },
+    code: 500,
+    message: /failed to allocate a nodePort: range is full$/,
   })
   t.equal((await services.claimed()).length, 3, 'nor does it keep an address')
 

@@ -134,7 +134,8 @@ void t.test('a version is described anew when its own kinds change', async (t) =
     () => kinds,
     () => Promise.resolve(),
   )
-  const [core, apps] = [await api.version('v1'), await api.version('apps/v1')]
+  const core = await api.version('v1')
+  const apps = await api.version('apps/v1')
   const addresses = (): JsonObject => {
     const { paths } = JSON.parse(Buffer.from(api.index().bytes).toString()) as { paths: JsonObject }
     return paths

@@ -29,7 +29,8 @@ t.test('who has left before it begins is told nothing', async (t) => {
 })
 
 t.test('work that waits is not overtaken, neither by more of it nor by the end', async (t) => {
-  const [first, second] = [deferred<void>(), deferred<void>()]
+  const first = deferred<void>()
+  const second = deferred<void>()
   const { waker, seen, over } = running((call) => (call === 1 ? first : second).promise)
   waker.wake()
   t.equal(seen.calls, 1)

@@ -112,7 +112,8 @@ t.test('who is too far behind is sent away, and nobody else', (t) => {
     const query = new URLSearchParams({ resourceVersion: '1' })
     return new WatchFeed(cache, readWatchOptions(query, selection, 1000))
   }
-  const [busy, quiet] = [watching('pods/'), watching('namespaces/')]
+  const busy = watching('pods/')
+  const quiet = watching('namespaces/')
   const fill = 'x'.repeat(1 << 20)
   for (let revision = 2; revision < 150; revision++) {
     cache.change(revision, [{ path: 'pods/a/a', now: made('pods/a/a', revision, {}, fill) }])

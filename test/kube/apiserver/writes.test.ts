@@ -32,7 +32,8 @@ void t.test('a switch is on however a language spells that', async (t) => {
   await api.call('POST', MAPS, { metadata, data: { k: 'old' } })
   t.match(await api.call('GET', `${MAPS}?watch=True&timeoutSeconds=1`), { type: 'ADDED' })
   t.match(await api.call('GET', `${MAPS}?watch=False`), { kind: 'ConfigMapList' })
-  const [forced, config] = [`${MAPS}/a?fieldManager=m&force=`, { data: { k: 'new' } }]
+  const forced = `${MAPS}/a?fieldManager=m&force=`
+  const config = { data: { k: 'new' } }
   t.match(await api.call('PATCH', `${forced}0`, config, APPLY), { code: 409 })
   t.match(await api.call('PATCH', `${forced}True`, config, APPLY), config)
   t.match(await api.call('DELETE', `${MAPS}/a?orphanDependents=True`), {
@@ -112,7 +113,8 @@ void t.test(
 void t.test('who first asks for what nothing does yet is told', async (t) => {
   const api = await startApi(t)
   const told = async (place: string, config: unknown): Promise<string | null> => {
-    const [path, type] = [`${place}/a?fieldManager=m`, { 'content-type': APPLY }]
+    const path = `${place}/a?fieldManager=m`
+    const type = { 'content-type': APPLY }
     return (await api.send('PATCH', path, JSON.stringify(config), type)).headers.get('warning')
   }
   const guarded = { metadata: { labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } } }

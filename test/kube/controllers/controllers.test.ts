@@ -72,7 +72,9 @@ async function until(isSo: () => boolean | Promise<boolean>): Promise<void> {
 async function defineThings({ caller }: Rig): Promise<void> {
   const schema = { openAPIV3Schema: { type: 'object' } }
   const spec = {
-    ...{ group: 'example.com', scope: 'Namespaced', names: { plural: 'things', kind: 'Thing' } },
+    group: 'example.com',
+    scope: 'Namespaced',
+    names: { plural: 'things', kind: 'Thing' },
     versions: [{ name: 'v1', served: true, storage: true, schema }],
   }
   await caller.call('POST', DEFINITIONS, { metadata: { name: 'things.example.com' }, spec })
@@ -130,7 +132,8 @@ t.test('what is in no namespace stays where its owner would be in one', async (t
 t.test('a namespace that was made anew keeps what is in it', async (t) => {
   const rig = await startRig(t)
   const { caller, api, world } = rig
-  const [spaces, space] = ['/api/v1/namespaces', '/api/v1/namespaces/again']
+  const spaces = '/api/v1/namespaces'
+  const space = '/api/v1/namespaces/again'
   const metadata = { name: 'again', finalizers: ['example.com/operator'] }
   await caller.call('POST', spaces, { metadata })
   let isAnew = false

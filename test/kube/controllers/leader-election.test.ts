@@ -57,7 +57,8 @@ void t.test('a wrong clock takes the lease from nobody who renews it', async (t)
     after: (milliseconds, fire) => clock.after(milliseconds, fire),
     defer: (fire) => clock.defer(fire),
   }
-  const [first, second] = [new AbortController(), new AbortController()]
+  const first = new AbortController()
+  const second = new AbortController()
   const work: Record<string, AbortSignal> = {}
   const lead = (holder: string, its: Clock, { signal }: AbortController): void => {
     void whileLeading({ ...world, clock: its, signal }, { name: 'l', holder }, async (leading) => {

@@ -172,7 +172,9 @@ t.test('a header whose sum and length are both wrong hides no batch behind it', 
 t.test('write-ahead files follow one another, or a hole is refused', async (t) => {
   const cut = (bytes: Uint8Array): Uint8Array => bytes.subarray(0, bytes.length - 3)
   const part = new Uint8Array(40).fill(7)
-  const [a, b, c] = [walBatch(1, 3), walBatch(4, 1), walBatch(5, 2)]
+  const a = walBatch(1, 3)
+  const b = walBatch(4, 1)
+  const c = walBatch(5, 2)
   const cases: readonly (readonly [string, readonly Uint8Array[], string])[] = [
     ['one after the other', [concatBytes([a, b]), c], 'whole'],
     ['torn at the end', [a, concatBytes([b, cut(c)])], 'torn'],

@@ -104,7 +104,9 @@ const asText = (value: unknown): string =>
   'unfit'
 
 t.test(`changes do what a plain twin does, seed ${SEED}`, (t) => {
-  let [conf, fitted, unfit] = [EMPTY, 0, 0]
+  let conf = EMPTY
+  let fitted = 0
+  let unfit = 0
   for (let round = 0; round < 20_000; round++) {
     if (round % 50 === 0) conf = EMPTY
     const change = someChange()
@@ -125,7 +127,8 @@ t.test(`changes do what a plain twin does, seed ${SEED}`, (t) => {
 })
 
 t.test(`no change lets two majorities decide apart, seed ${SEED}`, (t) => {
-  let [conf, joint] = [EMPTY, 0]
+  let conf = EMPTY
+  let joint = 0
   for (let round = 0; round < 2_000; round++) {
     if (round % 50 === 0) conf = EMPTY
     const change = someChange()

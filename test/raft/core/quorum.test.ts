@@ -90,10 +90,12 @@ t.test(`the window holds what was sent and not acknowledged, seed ${SEED}`, (t) 
 
 /** Drives a window and a plain list alike; returns how often it was full. */
 function compareWindows(t: Test, random: Random): number {
-  const [messagesMax, bytesMax] = [1 + random.below(6), 1 + random.below(40)]
+  const messagesMax = 1 + random.below(6)
+  const bytesMax = 1 + random.below(40)
   const window = createInflights(messagesMax, bytesMax)
   let list: { index: number; bytes: number }[] = []
-  let [index, full] = [0, 0]
+  let index = 0
+  let full = 0
   for (let step = 0; step < 40; step++) {
     const bytes = list.reduce((sum, sent) => sum + sent.bytes, 0)
     const expected = list.length >= messagesMax || bytes >= bytesMax

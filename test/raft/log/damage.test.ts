@@ -141,7 +141,8 @@ t.test('a record of a newer format is refused by its number', async (t) => {
   const store = await filled()
   const body = encodeRecord(entriesOf(9, 10, 2), 1).slice(0, -4)
   body[0] = 2
-  const [place, sum] = [new Uint8Array(8), new Uint8Array(4)]
+  const place = new Uint8Array(8)
+  const sum = new Uint8Array(4)
   place[7] = 9
   new DataView(sum.buffer).setUint32(0, crc32c(body, crc32c(place)))
   await store.batch([put(9, concatBytes([body, sum]))], SYNC)

@@ -197,7 +197,8 @@ t.test('few truncated records are deleted at a time', async (t) => {
 t.test('the disk gets the room of truncated records back while the log is written', async (t) => {
   const factory = new LevelFactory()
   const { disk, log } = await newLog(factory)
-  const [count, megabyte] = [40, 1024 * 1024]
+  const count = 40
+  const megabyte = 1024 * 1024
   const folder = join(factory.folderOf(disk), 'log')
   const size = (): number =>
     readdirSync(folder).reduce((sum, name) => {
@@ -343,7 +344,8 @@ async function randomLife(factory: DiskFactory, random: Random): Promise<string 
       log.append(writes).catch(() => {})
       disk = await factory.crash(disk)
       log = await openAt(disk, tailBytesMax)
-      const [before, wholly] = [differs(log, durable), differs(log, after)]
+      const before = differs(log, durable)
+      const wholly = differs(log, after)
       if (before !== undefined && wholly !== undefined) return `crash: ${before}; ${wholly}`
       model = before === undefined ? durable : after
       durable = model

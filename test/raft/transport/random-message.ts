@@ -49,7 +49,8 @@ export class MessageMaker {
       return { type: 'appendReply', ...this.#envelope(), index, reject: this.#flag(), ...hint }
     },
     () => {
-      const [commit, round] = [this.#count(), this.#count()]
+      const commit = this.#count()
+      const round = this.#count()
       return { type: 'heartbeat', ...this.#envelope(), commit, round }
     },
     () => ({ type: 'heartbeatReply', ...this.#envelope(), round: this.#count() }),
@@ -65,7 +66,8 @@ export class MessageMaker {
     () => ({ type: 'propose', ...this.#envelope(), entries: this.#list(() => this.#proposal()) }),
     () => ({ type: 'readIndex', ...this.#envelope(), readId: this.#count() }),
     () => {
-      const [readId, index] = [this.#count(), this.#count()]
+      const readId = this.#count()
+      const index = this.#count()
       return { type: 'readIndexReply', ...this.#envelope(), readId, index }
     },
   ]

@@ -124,7 +124,8 @@ void t.test('what is no raft message is refused by name, never by a crash', (t) 
 
 void t.test('a membership change is the same bytes in the log and between members', (t) => {
   for (let round = 0; round < 100; round++) {
-    const [one, data] = [maker.change(), randomBytes(20)]
+    const one = maker.change()
+    const data = randomBytes(20)
     const bytes = encodeConfChange(one, data)
     t.strictSame(decodeConfChange(bytes), { change: one, context: data })
   }

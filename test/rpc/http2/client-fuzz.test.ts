@@ -32,39 +32,37 @@ const count = Buffer.from([0x20, 5])
 
 /** One written by hand, of what servers seldom say. */
 const odd = Buffer.concat([
-  ...[
-    settings([1, 0], [3, 5], [4, 20]),
-    windowUpdate(0, 1000),
-    ping(),
-    frame(6, 1, 0, Buffer.alloc(8)),
-  ],
-  ...[frame(1, 4, 1, block([[':status', '103']])), frame(1, 0, 1, answerHead.subarray(0, 9))],
-  ...[frame(9, 4, 1, answerHead.subarray(9)), frame(0, 8, 1, Buffer.from([2, 0, 0, 0, 0]))],
-  ...[frame(0, 0, 1, message(count)), frame(1, 5, 1, trailers('0'))],
-  ...[frame(1, 5, 3, Buffer.concat([answerHead, trailers('5')])), settings([3, 100], [4, 70_000])],
-  ...[
-    frame(
-      1,
-      5,
-      5,
-      block([
-        [':status', '503'],
-        ['content-type', 'text/html'],
-      ]),
-    ),
-  ],
-  ...[
-    frame(1, 4, 7, answerHead),
-    frame(0, 0, 7, message(Buffer.alloc(40_000)).subarray(0, 16_000)),
-  ],
-  ...[
-    reset(7, 7),
-    windowUpdate(13, 50),
-    frame(1, 4, 13, answerHead),
-    frame(0, 0, 13, message(count)),
-  ],
-  ...[frame(5, 4, 13, Buffer.concat([uint32(2), answerHead])), frame(2, 0, 9, Buffer.alloc(5))],
-  ...[frame(7, 0, 0, Buffer.concat([uint32(9), uint32(0), Buffer.from('bye')])), frame(0xfa)],
+  settings([1, 0], [3, 5], [4, 20]),
+  windowUpdate(0, 1000),
+  ping(),
+  frame(6, 1, 0, Buffer.alloc(8)),
+  frame(1, 4, 1, block([[':status', '103']])),
+  frame(1, 0, 1, answerHead.subarray(0, 9)),
+  frame(9, 4, 1, answerHead.subarray(9)),
+  frame(0, 8, 1, Buffer.from([2, 0, 0, 0, 0])),
+  frame(0, 0, 1, message(count)),
+  frame(1, 5, 1, trailers('0')),
+  frame(1, 5, 3, Buffer.concat([answerHead, trailers('5')])),
+  settings([3, 100], [4, 70_000]),
+  frame(
+    1,
+    5,
+    5,
+    block([
+      [':status', '503'],
+      ['content-type', 'text/html'],
+    ]),
+  ),
+  frame(1, 4, 7, answerHead),
+  frame(0, 0, 7, message(Buffer.alloc(40_000)).subarray(0, 16_000)),
+  reset(7, 7),
+  windowUpdate(13, 50),
+  frame(1, 4, 13, answerHead),
+  frame(0, 0, 13, message(count)),
+  frame(5, 4, 13, Buffer.concat([uint32(2), answerHead])),
+  frame(2, 0, 9, Buffer.alloc(5)),
+  frame(7, 0, 0, Buffer.concat([uint32(9), uint32(0), Buffer.from('bye')])),
+  frame(0xfa),
 ])
 
 const recorded = [await record(http2Engine), await record(grpcJsEngine)]

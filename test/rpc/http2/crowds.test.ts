@@ -61,7 +61,9 @@ const acceptFor = (web: Server) => (socket: Duplex) => {
 
 const get = (id: number): Buffer =>
   frame(
-    ...([1, 4, id] as const),
+    1,
+    4,
+    id,
     block([
       [':method', 'GET'],
       [':scheme', 'http'],

@@ -145,7 +145,8 @@ void t.test('a server that closes lets go on who takes in a long answer', async 
   for (const engine of [http2Engine, threaded()]) {
     const server = engine.createServer({ 'etcdserverpb.KV': { Range } }, large)
     const url = await server.listen('http://127.0.0.1:0')
-    const [reader, idler] = [await RawPeer.connect(url), await RawPeer.connect(url)]
+    const reader = await RawPeer.connect(url)
+    const idler = await RawPeer.connect(url)
     for (const peer of [reader, idler]) peer.send(wholeCall(1, 'KV/Range', request.encode({})))
     t.ok(await until(() => reader.dataBytes(1) === 65_535 && idler.dataBytes(1) === 65_535))
     const begun = performance.now()
@@ -358,7 +359,8 @@ void t.test('a server that goes away: calls under way end, later ones are made a
   t.teardown(() => channel.close())
   const ask = () =>
     channel.unary(kvRange, { key: bytes('k') }).catch((error: unknown) => error as RpcError)
-  const [first, second] = [ask(), ask()]
+  const first = ask()
+  const second = ask()
   t.ok(await until(() => peers[0]?.of(0).length === 2))
   peers[0]?.send(frame(7, 0, 0, Buffer.concat([uint32(1), uint32(0), Buffer.from('bye')])))
   t.match(await second, { code: 'Unavailable', neverSent: true }, 'it was not looked at')

@@ -30,28 +30,30 @@ const range = codec('etcdserverpb.RangeRequest').encode({ limit: 3 })
 
 /** One written by hand, of the frames that clients seldom send. */
 const odd = Buffer.concat([
-  ...[preface, settings([1, 0], [3, 5], [4, 20], [1, 4096]), windowUpdate(0, 1000), ping()],
-  ...[
-    frame(
-      1,
-      0x28,
-      1,
-      Buffer.concat([Buffer.from([2, 0, 0, 0, 0, 9]), callBlock('KV/Range'), Buffer.alloc(2)]),
-    ),
-  ],
-  ...[
-    frame(9, 4, 1, Buffer.from([0, 1, 0x61, 1, 0x62])),
-    frame(0, 8, 1, Buffer.from([2, 0, 0, 0, 0])),
-  ],
-  ...[wholeCall(3, 'KV/Range', range), wholeCall(5, 'Maintenance/Snapshot', Buffer.alloc(0))],
-  ...[
-    windowUpdate(5, 50_000),
-    settings([4, 100_000]),
-    frame(2, 0, 3, Buffer.alloc(5)),
-    frame(0xfa),
-  ],
-  ...[callHeaders(7, 'Watch/Watch'), frame(0, 0, 7, message(range)), frame(1, 5, 7), reset(5)],
-  ...[callHeaders(9, 'Watch/Watch', ['grpc-encoding', 'gzip']), frame(0, 0, 9, message(range, 1))],
+  preface,
+  settings([1, 0], [3, 5], [4, 20], [1, 4096]),
+  windowUpdate(0, 1000),
+  ping(),
+  frame(
+    1,
+    0x28,
+    1,
+    Buffer.concat([Buffer.from([2, 0, 0, 0, 0, 9]), callBlock('KV/Range'), Buffer.alloc(2)]),
+  ),
+  frame(9, 4, 1, Buffer.from([0, 1, 0x61, 1, 0x62])),
+  frame(0, 8, 1, Buffer.from([2, 0, 0, 0, 0])),
+  wholeCall(3, 'KV/Range', range),
+  wholeCall(5, 'Maintenance/Snapshot', Buffer.alloc(0)),
+  windowUpdate(5, 50_000),
+  settings([4, 100_000]),
+  frame(2, 0, 3, Buffer.alloc(5)),
+  frame(0xfa),
+  callHeaders(7, 'Watch/Watch'),
+  frame(0, 0, 7, message(range)),
+  frame(1, 5, 7),
+  reset(5),
+  callHeaders(9, 'Watch/Watch', ['grpc-encoding', 'gzip']),
+  frame(0, 0, 9, message(range, 1)),
 ])
 
 const corpus = [...(await record(http2Engine)).said, odd]
@@ -96,7 +98,8 @@ void t.test('mutated header blocks', async (t) => {
   )
   t.ok(blocks.length >= 10)
   let decoder = new HpackDecoder(4096, 65_536)
-  let [whole, refused] = [0, 0]
+  let whole = 0
+  let refused = 0
   const { slowest, grown } = await fuzz(inputsAt(5 / 2), () => {
     const bytes = mutated(blocks)
     try {

@@ -139,7 +139,9 @@ void t.test('who has stood still the longest lets go', (t) => {
   const held = new HeldBytes(100)
   const gone: string[] = []
   const open = (name: string) => held.open(() => gone.push(name))
-  const [a, b, c] = [open('a'), open('b'), open('c')]
+  const a = open('a')
+  const b = open('b')
+  const c = open('c')
   for (const one of [a, b, c]) one.change(30)
   a.moved()
   c.change(20)
@@ -325,7 +327,9 @@ void t.test('no block is written again while the socket still holds it', async (
 void t.test('who does not read is not read from, whoever else had the socket wait', (t) => {
   let reads = true
   const socket = Object.assign(new EventEmitter(), {
-    ...{ destroyed: false, writableLength: 4 * 1024 * 1024, writableNeedDrain: true },
+    destroyed: false,
+    writableLength: 4 * 1024 * 1024,
+    writableNeedDrain: true,
     pause: () => (reads = false),
     resume: () => (reads = true),
   })

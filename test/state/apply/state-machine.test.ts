@@ -132,7 +132,12 @@ t.test('an alarm forbids on all members what etcd forbids, and outlives a restar
   const alarm = (action: number, alarm: number, memberID = 42n): unknown =>
     (member.reply({ alarm: { action, alarm, memberID } }) as { alarm: unknown }).alarm
   const header = { revision: 2 }
-  const [get, on, off, none, noSpace, corrupt] = [0, 1, 2, 0, 1, 2]
+  const get = 0
+  const on = 1
+  const off = 2
+  const none = 0
+  const noSpace = 1
+  const corrupt = 2
   t.strictSame(alarm(on, none), { header, alarms: [] })
   t.strictSame(alarm(off, noSpace), { header, alarms: [] })
   const full = [{ memberID: 42n, alarm: noSpace }]

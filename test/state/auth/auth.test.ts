@@ -183,7 +183,8 @@ t.test('permissions of all roles count together, as a naive twin finds', (t) => 
       auth.addRole(role)
       auth.grantRole('u', role)
       for (let at = 0; at < 3; at++) {
-        const [key, rangeEnd] = [oneOf(random, KEYS), randomEnd(random)]
+        const key = oneOf(random, KEYS)
+        const rangeEnd = randomEnd(random)
         const one = permission(oneOf(random, [READ, WRITE, READWRITE]), key, rangeEnd)
         const isTaken = outcome(() => auth.grantPermission(role, one)) === 'ok'
         // Of two on one range within a role the newer counts.

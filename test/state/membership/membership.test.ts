@@ -95,7 +95,8 @@ t.test('three members come to the same cluster from the same text in any order',
 
 t.test('a cluster is known again by its id or by any of its founders', (t) => {
   const initial = parseInitialCluster('a=http://h:1,b=http://h:2')
-  const [old, next] = [newCluster(initial, 'old', sha1), newCluster(initial, 'next', sha1)]
+  const old = newCluster(initial, 'old', sha1)
+  const next = newCluster(initial, 'next', sha1)
   const [founder] = old.members
   const added = { ID: 1n, name: 'a', peerURLs: ['http://h:1'], clientURLs: [], isLearner: false }
   t.equal(isSameCluster(old, old.id, [added]), true, 'all were replaced')

@@ -271,7 +271,8 @@ t.test('records of any size and number come back as they went in', async (t) => 
       store.put(putOf({ key, value, lease: oneOf(random, [0n, ...ids]) }), leases)
     }
     const again = restoredStore(backend)
-    const [before, after] = [range(store, allKeys()), range(again, allKeys())]
+    const before = range(store, allKeys())
+    const after = range(again, allKeys())
     t.strictSame(kvTexts(after.kvs), kvTexts(before.kvs), `seed ${seed}, from revision ${base}`)
     t.equal(again.revision, base + 60)
     t.equal(again.liveBytes, store.liveBytes)

@@ -39,7 +39,8 @@ t.test('packed keys answer like a sorted array', (t) => {
         model.splice(below, 1)
       } else if (roll >= 98) {
         const cut = random.below(model.length + 1)
-        const [first, rest] = [packed.slice(0, cut), packed.slice(cut)]
+        const first = packed.slice(0, cut)
+        const rest = packed.slice(cut)
         t.strictSame([all(first), all(rest)], [model.slice(0, cut), model.slice(cut)])
         if (random.below(2) === 0) first.append(packed, cut)
         else model = model.slice(0, cut)
@@ -131,7 +132,8 @@ t.test('keys that are read back by the thousand are those that were written', (t
   for (const seed of seedsOf(t, 3)) {
     const random = seededRandom(seed)
     const parts = new KeyValueParts()
-    const [written, restored] = [new KeyTree(1000), new KeyTree(1000)]
+    const written = new KeyTree(1000)
+    const restored = new KeyTree(1000)
     const space = 100 + random.below(8000)
     for (let main = 2; main < 12_000; main++) {
       // Now in the order of keys, now in none.

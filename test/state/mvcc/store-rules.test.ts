@@ -279,8 +279,15 @@ t.test('nested compares are decided before any write, and nested headers are emp
 t.test('compares follow etcd, for absent keys and mismatched sides too', (t) => {
   const { store, put } = world('a', 'b')
   put('a', '2', 1n)
-  const [EQUAL, GREATER, LESS, NOT_EQUAL] = [0, 1, 2, 3]
-  const [VERSION, CREATE, MOD, VALUE, LEASE] = [0, 1, 2, 3, 4]
+  const EQUAL = 0
+  const GREATER = 1
+  const LESS = 2
+  const NOT_EQUAL = 3
+  const VERSION = 0
+  const CREATE = 1
+  const MOD = 2
+  const VALUE = 3
+  const LEASE = 4
   const cases: [boolean, string, Parameters<typeof compareOf>[0]][] = [
     [true, 'version', { key: 'a', target: VERSION, result: EQUAL, version: 2 }],
     [true, 'create', { key: 'a', target: CREATE, result: LESS, createRevision: 3 }],

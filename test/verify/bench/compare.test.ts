@@ -32,7 +32,9 @@ t.test('servers are measured in turn, judged by marks, and shown', async (t) => 
   const contenders = [keelson(), { ...keelson('--rpc-engine=grpc-js'), name: 'reference' }]
   const cases: readonly Case[] = [
     {
-      ...{ ...one, name: 'swap', prepare: loadAt('compare and swap', { inFlight: 10 }) },
+      ...one,
+      name: 'swap',
+      prepare: loadAt('compare and swap', { inFlight: 10 }),
       marks: { cpu: ratio(0.9, 0.0001), rate: ratio(1_000_000, 2_000_000) },
     },
     { ...one, name: 'calm', prepare: latencyAtLoad('get') },

@@ -15,8 +15,15 @@ t.setTimeout(seconds * 1000 + 240_000)
 t.test('under faults nothing is lost, stale or out of order, and all comes back', async (t) => {
   console.error(`chaos seed ${seed} (replay it with SEED=${seed})`)
   const result = await runChaos({
-    ...{ seed, seconds, members: 3, clients: 6, kinds: FAULT_KINDS },
-    ...{ dir: 'artifacts', keep: false, auth: false, other: { flags: OTHER_FLAGS } },
+    seed,
+    seconds,
+    members: 3,
+    clients: 6,
+    kinds: FAULT_KINDS,
+    dir: 'artifacts',
+    keep: false,
+    auth: false,
+    other: { flags: OTHER_FLAGS },
   })
   t.comment(JSON.stringify(result))
   t.same(result.problems, [], `seed ${seed}, evidence kept: ${result.artifacts ?? 'none'}`)
@@ -33,8 +40,15 @@ t.test('under faults nothing is lost, stale or out of order, and all comes back'
 t.test('with auth, every judge has evidence, and finds what is planted in it', async (t) => {
   // Faults that keep no load from its work, however long a process takes to start.
   const result = await runChaos({
-    ...{ seed: seed + 1, seconds: 15, members: 3, clients: 2, kinds: ['dropConnections'] },
-    ...{ dir: 'artifacts', keep: true, auth: true, other: {} },
+    seed: seed + 1,
+    seconds: 15,
+    members: 3,
+    clients: 2,
+    kinds: ['dropConnections'],
+    dir: 'artifacts',
+    keep: true,
+    auth: true,
+    other: {},
   })
   t.same(result.problems, [], `evidence kept: ${result.artifacts ?? 'none'}`)
   // These come seldom: the test of rounds asks for them, with a fixed seed.

@@ -23,7 +23,8 @@ t.test('every point at a disk is reached in the life of a cluster', async (t) =>
   const points = new CrashPoints((name) => reached.add(name))
   for (const name of CRASH_POINTS) points.set(name, 'panic')
   const rig = new MemberRig(1, {
-    ...{ snapshotCount: 20, snapshotCatchupEntries: 5 },
+    snapshotCount: 20,
+    snapshotCatchupEntries: 5,
     throughDisk: (disk) => pointedDisk(disk, points),
   })
   const leader = await rig.led()
@@ -112,9 +113,12 @@ t.test('a harness sets points as those of etcd, and the process dies there', asy
   const [client = 0, peer = 0, control = 0] = await freePorts(3)
   const url = `http://127.0.0.1:${client}`
   const flags = [
-    ...['server', `--data-dir=${dir}`, `--listen-client-urls=${url}`],
-    ...[`--advertise-client-urls=${url}`, `--listen-peer-urls=http://127.0.0.1:${peer}`],
-    ...[`--initial-advertise-peer-urls=http://127.0.0.1:${peer}`],
+    'server',
+    `--data-dir=${dir}`,
+    `--listen-client-urls=${url}`,
+    `--advertise-client-urls=${url}`,
+    `--listen-peer-urls=http://127.0.0.1:${peer}`,
+    `--initial-advertise-peer-urls=http://127.0.0.1:${peer}`,
   ]
   const ask = async (name: string, verb = 'GET', body?: string) => {
     const options = body === undefined ? { method: verb } : { method: verb, body }
@@ -164,7 +168,8 @@ t.test('a crash between a received state and the log that names it', async (t) =
     rig.crash('m3')
   })
   const rig: MemberRig = new MemberRig(2, {
-    ...{ snapshotCount: 20, snapshotCatchupEntries: 5 },
+    snapshotCount: 20,
+    snapshotCatchupEntries: 5,
     throughDisk: (disk) => pointedDisk(disk, points),
   })
   await rig.led()

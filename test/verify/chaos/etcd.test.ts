@@ -11,8 +11,15 @@ t.setTimeout(120_000)
 
 t.test('the judges can be tried on an etcd', { skip }, async (t) => {
   const { judged, problems, watchedEvents } = await runChaos({
-    ...{ seed: 6, seconds: 3, members: 3, clients: 3, kinds: [], other: {} },
-    ...{ dir: temporaryDir(t), keep: false, program },
+    seed: 6,
+    seconds: 3,
+    members: 3,
+    clients: 3,
+    kinds: [],
+    other: {},
+    dir: temporaryDir(t),
+    keep: false,
+    program,
   })
   // An old one does report progress ahead of events: etcd-io/etcd#15220.
   const others = problems.filter((problem) => !problem.startsWith('watchProgress: '))

@@ -44,7 +44,8 @@ void t.test('who ends a little late by its fault has not ended by itself', async
   const client = connect({
     endpoints: processes.members.map(({ spec }) => spec.client),
     openChannel: (url) => http2Engine.connect(url),
-    ...{ clock: realClock, random: seededRandom(1) },
+    clock: realClock,
+    random: seededRandom(1),
   })
   t.teardown(() => client.close())
   const machines = [await MemberMachine.open(join(dir, 'clock'))]

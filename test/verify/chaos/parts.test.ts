@@ -110,7 +110,8 @@ t.test('a held direction is silent and open, and loses nothing', async (t) => {
   const proxy = await openProxy(t, server.url)
   const near = dial(t, proxy.url)
   const far = await server.next()
-  const [atNear, atFar] = [collect(near), collect(far)]
+  const atNear = collect(near)
+  const atFar = collect(far)
   near.write('one ')
   far.write('eins ')
   const seen = (): string[] => [atFar(), atNear()]
@@ -146,7 +147,8 @@ t.test('the end of a connection is told, but not through a held direction', asyn
   proxy.set('forth', { held: false })
   await becomes(t, () => [ended], ['ended'], 'once it is not')
 
-  const [dropped, seen] = [dial(t, proxy.url), await server.next()]
+  const dropped = dial(t, proxy.url)
+  const seen = await server.next()
   const closed = Promise.all([gone(dropped), gone(seen)])
   proxy.dropConnections()
   await closed
@@ -234,7 +236,9 @@ t.test('a member’s bytes to another are held on whichever connection they trav
     const far = await accepted
     return { near, far, atNear: collect(near), atFar: collect(far) }
   }
-  const [dialled01, dialled10, dialled02] = [await link(0, 1), await link(1, 0), await link(0, 2)]
+  const dialled01 = await link(0, 1)
+  const dialled10 = await link(1, 0)
+  const dialled02 = await link(0, 2)
   const say = (text: string): void => {
     for (const { near, far } of [dialled01, dialled10, dialled02]) {
       near.write(text)
@@ -275,7 +279,8 @@ t.test('what a run has left can be judged again, and bad input is told', async (
   write('watches.jsonl', [randomWatch(random, events)])
   write('states.jsonl', [{ name: 'm1', revision: 0, kvs: [] }])
   // Nobody knows at which revision this permission ended, and JSON has no word for that.
-  const [span, change] = [{ key: 'a' }, { asked: 0, done: 1, revision: Infinity }]
+  const span = { key: 'a' }
+  const change = { asked: 0, done: 1, revision: Infinity }
   const terms = [{ kinds: ['read'], span, began: change, ended: change }]
   const given = { invoked: 2, returned: 3, outcome: 'given', laggedAt: 5 }
   const access = { terms, records: [{ ...given, needs: [{ kind: 'read', span }] }] }

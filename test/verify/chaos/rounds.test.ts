@@ -12,8 +12,14 @@ t.test('a long run is rounds that can each be replayed, and are told together', 
   const rounds: ChaosResult[] = []
   const whole = await runRounds(
     {
-      ...{ seed: 5, seconds: 5, members: 1, clients: 2, kinds: [], other: {} },
-      ...{ dir, keep: false },
+      seed: 5,
+      seconds: 5,
+      members: 1,
+      clients: 2,
+      kinds: [],
+      other: {},
+      dir,
+      keep: false,
     },
     (round) => rounds.push(round),
     2.5,

@@ -17,7 +17,10 @@ t.test('recovery lasts until the last member is back', async (t) => {
     cluster.processes,
     cluster.client(1, cluster.urls.slice(0, 2)),
     {
-      ...{ clock: realClock, zero: realClock.now(), thinkMs: 0, nextId: () => (ids += 1) },
+      clock: realClock,
+      zero: realClock.now(),
+      thinkMs: 0,
+      nextId: () => (ids += 1),
       recorder: ({ outcome }) => {
         if (outcome.type === 'ok') realClock.after(1000, () => late?.resume())
       },

@@ -8,11 +8,17 @@ import type { OperationRecord } from '../../../src/verify/judge/index.ts'
 // A run as its folder holds it: two members, a killed leader, a cut, and a write that was lost.
 
 const put = (id: number, invoked: number, returned: number): OperationRecord => ({
-  ...{ client: 1, id, invoked, returned },
+  client: 1,
+  id,
+  invoked,
+  returned,
   operation: { type: 'put', key: 'a', value: `v${id}` },
   outcome: {
-    ...{ type: 'ok', revision: id + 1, succeeded: true },
-    ...{ deleted: 0, kvs: undefined },
+    type: 'ok',
+    revision: id + 1,
+    succeeded: true,
+    deleted: 0,
+    kvs: undefined,
   },
 })
 
@@ -37,7 +43,10 @@ const files = {
   'notes.jsonl': [{ atMs: 10_000, what: 'every client has ended' }],
   'watches.jsonl': [
     {
-      ...{ name: 'of "all" & more', span: { key: 'a' }, startRevision: 1, endRevision: 5 },
+      name: 'of "all" & more',
+      span: { key: 'a' },
+      startRevision: 1,
+      endRevision: 5,
       previousAsked: false,
       deliveries: [
         { type: 'events', atMs: 1010, events: [{ revision: 3 }] },
@@ -48,9 +57,16 @@ const files = {
 }
 
 const result = {
-  ...{ seed: 42, seconds: 10, members: 2, problems: [lost, 'members do not agree'] },
-  ...{ operations: { ok: 4, fail: 0, unknown: 0 }, revisions: 5, longestGapMs: 6010 },
-  ...{ watchedEvents: 2, faults: { killLeader: 1, splitPair: 1 }, keysUndecided: [] },
+  seed: 42,
+  seconds: 10,
+  members: 2,
+  problems: [lost, 'members do not agree'],
+  operations: { ok: 4, fail: 0, unknown: 0 },
+  revisions: 5,
+  longestGapMs: 6010,
+  watchedEvents: 2,
+  faults: { killLeader: 1, splitPair: 1 },
+  keysUndecided: [],
   judged: { leases: 4, locks: 3, 'observed leaders': 2, compactions: 1 },
 }
 

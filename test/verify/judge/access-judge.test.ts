@@ -23,8 +23,12 @@ const term: AccessTerm = {
 
 function judged(given: Partial<AccessRecord>, terms: readonly AccessTerm[] = [term]): Rule[] {
   const record: AccessRecord = {
-    ...{ user: 'u', what: 'look', needs: [{ kind: 'read', span: { key: 'a', end: 'b' } }] },
-    ...{ invoked: 120, returned: 130, outcome: 'given' },
+    user: 'u',
+    what: 'look',
+    needs: [{ kind: 'read', span: { key: 'a', end: 'b' } }],
+    invoked: 120,
+    returned: 130,
+    outcome: 'given',
     ...given,
   }
   return judgeAccess([record], terms).map(({ rule }) => rule)

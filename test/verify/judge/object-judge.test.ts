@@ -23,7 +23,10 @@ function swap(seen: number, revision: number, write: Write): OperationRecord {
   const conditions = [{ type: 'modRevision', key, revision: seen }] as const
   const gone = write.type === 'delete' ? 1 : 0
   return {
-    ...{ client: 1, id: revision, invoked: revision, returned: revision },
+    client: 1,
+    id: revision,
+    invoked: revision,
+    returned: revision,
     operation: { type: 'txn', conditions, writes: [write] },
     outcome: { type: 'ok', revision, succeeded: true, deleted: gone, kvs: undefined },
   }

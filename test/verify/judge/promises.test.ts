@@ -21,7 +21,11 @@ import {
 // Leases, locks, hashes and compactions: for each judge a sound history and planted violations.
 
 const put = (revision: number, key: string): HistoryEvent => ({
-  ...{ type: 'put', revision, key, value: `${key}${revision}`, createRevision: revision },
+  type: 'put',
+  revision,
+  key,
+  value: `${key}${revision}`,
+  createRevision: revision,
   version: 1,
 })
 const del = (revision: number, key: string): HistoryEvent => ({ type: 'delete', revision, key })
@@ -57,7 +61,8 @@ t.test('an observer sees leaders in their order', (t) => {
     if (found === undefined) throw new Error('no such key')
     return found
   }
-  const [a, b] = [state('l/a', 2), state('l/b', 5)]
+  const a = state('l/a', 2)
+  const b = state('l/b', 5)
   const judged = (...seen: readonly KeyState[]) => rules(judgeObserver({ name: 'l', seen }, LOCK))
   t.same(judged(a, a, b), [])
   t.same(judged(b, a), ['leaderBack'])
@@ -158,8 +163,12 @@ t.test('a watch with a filter tells of the rest, and of nothing else', (t) => {
     rules(
       judgeWatch(
         {
-          ...{ name: 'w', span: { key: 'k' }, startRevision: 2, endRevision: 4 },
-          ...{ previousAsked: false, without: 'delete' },
+          name: 'w',
+          span: { key: 'k' },
+          startRevision: 2,
+          endRevision: 4,
+          previousAsked: false,
+          without: 'delete',
           deliveries: [{ type: 'events', events: told }],
         },
         history,

@@ -43,7 +43,8 @@ t.test('a minute of three members and their clients, twice the same', async (t) 
 
 t.test('another seed is another life', async (t) => {
   const short = { ...QUIET, lifeMs: 5_000 }
-  const [one, other] = [await runMemberSeed(1, short), await runMemberSeed(2, short)]
+  const one = await runMemberSeed(1, short)
+  const other = await runMemberSeed(2, short)
   t.not(one.trace.join('\n'), other.trace.join('\n'))
 })
 

@@ -85,10 +85,8 @@ t.test('bad weather that overlaps ends each by itself', async (t) => {
   serve(world, 'b', { onFrame: (frame) => got.push(frame[0] ?? -1) })
   const { link, states } = connect(bystander(world, 'a'), 'b')
   await world.runUntil(() => states[0] === 'up')
-  const [endLosses, endDelays] = [
-    world.setWeather({ lossRate: 1 }),
-    world.setWeather({ latencyMs: [50, 51] }),
-  ]
+  const endLosses = world.setWeather({ lossRate: 1 })
+  const endDelays = world.setWeather({ latencyMs: [50, 51] })
   for (const [value, end] of [endDelays, endLosses, () => {}].entries()) {
     link.post(new Uint8Array([value]))
     await world.runFor(100)

@@ -37,7 +37,8 @@ export const GLOBAL_FLAGS = {
   password: text('password for authentication (--user then has none)'),
   user: text('username[:password] for authentication (prompt if password is not supplied)'),
   writeOut: text(`set the output format (${FORMS.join(', ')})`, 'simple', {
-    ...{ short: 'w', choices: FORMS },
+    short: 'w',
+    choices: FORMS,
   }),
 } as const
 

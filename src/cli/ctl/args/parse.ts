@@ -35,7 +35,10 @@ export function parse(program: CtlCommand, given: readonly string[]): Parsed {
   }
   const flags = Object.assign({}, ...path.map((each) => fallbacks(each.flags)))
   return {
-    ...{ path, afterDashes, help, given: new Set(values.keys()) },
+    path,
+    afterDashes,
+    help,
+    given: new Set(values.keys()),
     args: [...args, ...(afterDashes ?? [])],
     flags: { ...(flags as object), ...Object.fromEntries(values) },
   }

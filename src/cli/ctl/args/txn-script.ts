@@ -39,8 +39,10 @@ const TARGETS: readonly (readonly [string, string, number, Wanted])[] = [
 ]
 
 const RESULTS: Readonly<Record<string, number>> = {
-  ...{ '=': CompareResult.EQUAL, '!=': CompareResult.NOT_EQUAL },
-  ...{ '>': CompareResult.GREATER, '<': CompareResult.LESS },
+  '=': CompareResult.EQUAL,
+  '!=': CompareResult.NOT_EQUAL,
+  '>': CompareResult.GREATER,
+  '<': CompareResult.LESS,
 }
 
 /** What stands behind the first parenthesis, as far as it reads. */

@@ -45,11 +45,9 @@ function alarmView(reply: AlarmResponse, hex: boolean): View {
     fields: () => [
       ...headerFields(header, hex),
       ...alarms.flatMap(({ memberID, alarm }) => [
-        ...[
-          `"MemberID" : ${idText(memberID, hex)}`,
-          `"AlarmType" : ${enumName(AlarmType, alarm)}`,
-          '',
-        ],
+        `"MemberID" : ${idText(memberID, hex)}`,
+        `"AlarmType" : ${enumName(AlarmType, alarm)}`,
+        '',
       ]),
     ],
   }
@@ -57,5 +55,6 @@ function alarmView(reply: AlarmResponse, hex: boolean): View {
 
 /** `alarm`: shows and clears what keeps the cluster from writing. */
 export const alarmCommand: CtlCommand = commandGroup('alarm', 'Alarm related commands', [
-  ...[disarmCommand, listCommand],
+  disarmCommand,
+  listCommand,
 ])

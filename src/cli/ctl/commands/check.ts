@@ -56,8 +56,13 @@ const perfCommand = command('perf', {
       const time = AbortSignal.timeout(PERF_SECONDS * 1000)
       try {
         return await runLoad({
-          ...{ clients: connected, rate, prefix: flags.prefix, clock: ctl.world.clock },
-          ...{ puts: Infinity, keyBytes: 256, valueBytes: 1024 },
+          clients: connected,
+          rate,
+          prefix: flags.prefix,
+          clock: ctl.world.clock,
+          puts: Infinity,
+          keyBytes: 256,
+          valueBytes: 1024,
           signal: AbortSignal.any([time, ctl.io.interruption()]),
           onDone: (puts) => progress.set(puts, rate * PERF_SECONDS),
         })
@@ -114,8 +119,13 @@ const datascaleCommand = command('datascale', {
       const progress = await showProgress(ctl.io, String)
       try {
         return await runLoad({
-          ...{ clients: connected, prefix: flags.prefix, clock: ctl.world.clock },
-          ...{ puts: keys, keyBytes: 512, valueBytes: 512, signal },
+          clients: connected,
+          prefix: flags.prefix,
+          clock: ctl.world.clock,
+          puts: keys,
+          keyBytes: 512,
+          valueBytes: 512,
+          signal,
           onDone: (puts) => progress.set(puts, keys),
         })
       } finally {

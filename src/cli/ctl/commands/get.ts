@@ -17,12 +17,18 @@ import { headerFields, wireView, type View } from '../output/view.ts'
 const rangeMethod = method('etcdserverpb.KV', 'Range')
 
 const ORDERS: Readonly<Record<string, number>> = {
-  ...{ '': SortOrder.NONE, ASCEND: SortOrder.ASCEND, DESCEND: SortOrder.DESCEND },
+  '': SortOrder.NONE,
+  ASCEND: SortOrder.ASCEND,
+  DESCEND: SortOrder.DESCEND,
 }
 
 const TARGETS: Readonly<Record<string, number>> = {
-  ...{ '': SortTarget.KEY, KEY: SortTarget.KEY, CREATE: SortTarget.CREATE },
-  ...{ MODIFY: SortTarget.MOD, VALUE: SortTarget.VALUE, VERSION: SortTarget.VERSION },
+  '': SortTarget.KEY,
+  KEY: SortTarget.KEY,
+  CREATE: SortTarget.CREATE,
+  MODIFY: SortTarget.MOD,
+  VALUE: SortTarget.VALUE,
+  VERSION: SortTarget.VERSION,
 }
 
 /** The flag of every command that reads. */
@@ -95,8 +101,13 @@ export function readGet(args: readonly string[], flags: GetFlags): Init<RangeReq
   const { keysOnly, countOnly } = flags
   return {
     ...span,
-    ...{ serializable, sortOrder, sortTarget, keysOnly, countOnly },
-    ...{ limit: flags.limit, revision: Math.max(flags.rev, 0) },
+    serializable,
+    sortOrder,
+    sortTarget,
+    keysOnly,
+    countOnly,
+    limit: flags.limit,
+    revision: Math.max(flags.rev, 0),
     ...readRevisions('CreateRev', 'CreateRevision', flags.minCreateRev, flags.maxCreateRev),
     ...readRevisions('ModRev', 'ModRevision', flags.minModRev, flags.maxModRev),
   }

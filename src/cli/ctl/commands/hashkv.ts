@@ -22,7 +22,8 @@ export const hashKvCommand = command('hashkv', {
         table: () => ({ head: ['hash', 'hash revision', 'compact revision'], rows: [row] }),
         json: () => ({ hash, hashRevision: revision, compactRevision }),
         fields: () => [
-          ...[`"Hash" : ${hash}`, `"Hash revision" : ${revision}`],
+          `"Hash" : ${hash}`,
+          `"Hash revision" : ${revision}`,
           `"Compact revision" : ${compactRevision}`,
         ],
       })

@@ -65,7 +65,8 @@ const timeToLiveCommand = command('timetolive', {
     }
     const request = { ID: readLease(given, BAD_ID), keys: flags.keys }
     const reply = await ctl.call(timeToLiveMethod, request, {
-      ...{ kind: 'read', failure: 'badConnection' },
+      kind: 'read',
+      failure: 'badConnection',
     })
     await ctl.show(timeToLiveView(reply, flags.keys, ctl.globals.hex))
   },
@@ -88,7 +89,9 @@ function timeToLiveView(reply: LeaseTimeToLiveResponse, withKeys: boolean, hex: 
     ],
     json: () => ({
       ...headerObject(header),
-      ...{ id: ID, ttl: TTL, 'granted-ttl': grantedTTL },
+      id: ID,
+      ttl: TTL,
+      'granted-ttl': grantedTTL,
       keys: keys.length === 0 ? null : keys,
     }),
     protobuf: () => headerBytes(header),
@@ -115,5 +118,9 @@ const listCommand = command('list', {
 
 /** `lease`: grants, ends, shows and renews leases. */
 export const leaseCommand: CtlCommand = commandGroup('lease', 'Lease related commands', [
-  ...[grantCommand, revokeCommand, timeToLiveCommand, listCommand, keepAliveCommand],
+  grantCommand,
+  revokeCommand,
+  timeToLiveCommand,
+  listCommand,
+  keepAliveCommand,
 ])

@@ -49,7 +49,8 @@ async function runLocked(
   { key, wonAt }: { readonly key: string; readonly wonAt: number },
 ): Promise<void> {
   const { exitCode, text } = await runProgram(ctl.io, program, {
-    ...{ ETCD_LOCK_KEY: key, ETCD_LOCK_REV: String(wonAt) },
+    ETCD_LOCK_KEY: key,
+    ETCD_LOCK_REV: String(wonAt),
   })
   if (text !== '') throw new CtlError('failed', text, { exitCode })
 }

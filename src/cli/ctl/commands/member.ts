@@ -253,5 +253,10 @@ const listCommand = command('list', {
 
 /** `member`: shows and changes who belongs to the cluster. */
 export const memberCommand: CtlCommand = commandGroup('member', 'Membership related commands', [
-  ...[addCommand, removeCommand, updateCommand, listCommand, promoteCommand, rejoinCommand],
+  addCommand,
+  removeCommand,
+  updateCommand,
+  listCommand,
+  promoteCommand,
+  rejoinCommand,
 ])

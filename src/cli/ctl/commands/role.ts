@@ -150,5 +150,10 @@ function spanText(key: string, rangeEnd: Uint8Array): (string | Uint8Array)[] {
 
 /** `role`: names for sets of permissions. */
 export const roleCommand: CtlCommand = commandGroup('role', 'Role related commands', [
-  ...[addCommand, deleteCommand, getCommand, listCommand, grantCommand, revokeCommand],
+  addCommand,
+  deleteCommand,
+  getCommand,
+  listCommand,
+  grantCommand,
+  revokeCommand,
 ])

@@ -91,7 +91,10 @@ function ask(
   return new Promise((resolve) => {
     const input = openTerminal()
     const reader = createInterface({
-      ...{ input, output: process.stdout, prompt, history: [...history] },
+      input,
+      output: process.stdout,
+      prompt,
+      history: [...history],
       historySize: HISTORY_LINES,
       completer: (line: string) => {
         const words = line.trimStart().split(/\s+/)

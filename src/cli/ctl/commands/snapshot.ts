@@ -64,8 +64,11 @@ const statusCommand = command('status', {
         }),
         json: () => ({ hash, revision, totalKey, totalSize, version }),
         fields: () => [
-          ...[`"Hash" : ${hash}`, `"Revision" : ${revision}`, `"Keys" : ${totalKey}`],
-          ...[`"Size" : ${totalSize}`, `"Version" : ${version}`],
+          `"Hash" : ${hash}`,
+          `"Revision" : ${revision}`,
+          `"Keys" : ${totalKey}`,
+          `"Size" : ${totalSize}`,
+          `"Version" : ${version}`,
         ],
       })
     } finally {

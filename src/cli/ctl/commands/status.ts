@@ -16,8 +16,16 @@ export interface EndpointReport {
 }
 
 const HEAD = [
-  ...['endpoint', 'id', 'version', 'db size', 'role', 'term', 'index', 'applied'],
-  ...['revision', 'errors'],
+  'endpoint',
+  'id',
+  'version',
+  'db size',
+  'role',
+  'term',
+  'index',
+  'applied',
+  'revision',
+  'errors',
 ]
 
 /** `status`, of our own: how each member stands, also those that are silent. */
@@ -67,7 +75,10 @@ function reportRow({ endpoint, status }: EndpointReport, colors: boolean): strin
     return [endpoint, '', '', '', createColors(colors).red('silent'), '', '', '', '', '']
   }
   return [
-    ...[endpoint, status.memberId.toString(16), status.version, bytesText(status.dbBytes)],
+    endpoint,
+    status.memberId.toString(16),
+    status.version,
+    bytesText(status.dbBytes),
     roleText(status, colors),
     ...[status.raftTerm, status.raftIndex, status.raftAppliedIndex, status.revision].map(String),
     status.errors.join(' '),

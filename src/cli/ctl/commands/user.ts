@@ -166,6 +166,11 @@ const revokeCommand = command('revoke-role', {
 
 /** `user`: who may call, and with which roles. */
 export const userCommand: CtlCommand = commandGroup('user', 'User related commands', [
-  ...[addCommand, deleteCommand, getCommand, listCommand],
-  ...[passwordCommand, grantCommand, revokeCommand],
+  addCommand,
+  deleteCommand,
+  getCommand,
+  listCommand,
+  passwordCommand,
+  grantCommand,
+  revokeCommand,
 ])

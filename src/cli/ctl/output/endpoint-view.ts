@@ -40,12 +40,18 @@ export function healthView(reports: readonly Health[]): View {
       ]),
     json: () =>
       reports.map(({ endpoint, took, error }) => ({
-        ...{ endpoint, health: error === undefined, took, error },
+        endpoint,
+        health: error === undefined,
+        took,
+        error,
       })),
     table: () => ({
       head: ['endpoint', 'health', 'took', 'error'],
       rows: reports.map(({ endpoint, took, error }) => [
-        ...[endpoint, String(error === undefined), took, error ?? ''],
+        endpoint,
+        String(error === undefined),
+        took,
+        error ?? '',
       ]),
     }),
   }
@@ -54,9 +60,22 @@ export function healthView(reports: readonly Health[]): View {
 type StatusAt = AtEndpoint<StatusResponse>
 
 const STATUS_HEAD = [
-  ...['endpoint', 'ID', 'version', 'storage version', 'db size', 'in use'],
-  ...['percentage not in use', 'quota', 'is leader', 'is learner', 'raft term', 'raft index'],
-  ...['raft applied index', 'errors', 'downgrade target version', 'downgrade enabled'],
+  'endpoint',
+  'ID',
+  'version',
+  'storage version',
+  'db size',
+  'in use',
+  'percentage not in use',
+  'quota',
+  'is leader',
+  'is learner',
+  'raft term',
+  'raft index',
+  'raft applied index',
+  'errors',
+  'downgrade target version',
+  'downgrade enabled',
 ]
 
 export function statusView(answers: readonly StatusAt[], hex: boolean): View {
@@ -73,11 +92,18 @@ function statusRow({ endpoint, answer }: StatusAt): string[] {
   const memberId = header?.memberId ?? 0n
   const unused = 100 - Math.trunc((dbSizeInUse * 100) / Math.max(dbSize, 1))
   return [
-    ...[endpoint, memberId.toString(16), answer.version, answer.storageVersion],
-    ...[bytesText(dbSize), bytesText(dbSizeInUse), `${unused}%`, bytesText(answer.dbSizeQuota)],
+    endpoint,
+    memberId.toString(16),
+    answer.version,
+    answer.storageVersion,
+    bytesText(dbSize),
+    bytesText(dbSizeInUse),
+    `${unused}%`,
+    bytesText(answer.dbSizeQuota),
     ...[leader === memberId, answer.isLearner].map(String),
     ...[answer.raftTerm, answer.raftIndex, answer.raftAppliedIndex].map(String),
-    ...[answer.errors.join(', '), downgradeInfo?.targetVersion ?? ''],
+    answer.errors.join(', '),
+    downgradeInfo?.targetVersion ?? '',
     String(downgradeInfo?.enabled ?? false),
   ]
 }
@@ -105,7 +131,9 @@ function statusFields({ endpoint, answer }: StatusAt, hex: boolean): string[] {
 
 export function hashView(answers: readonly AtEndpoint<HashKVResponse>[], hex: boolean): View {
   const rows = answers.map(({ endpoint, answer: { hash, hashRevision } }) => [
-    ...[endpoint, String(hash), String(hashRevision)],
+    endpoint,
+    String(hash),
+    String(hashRevision),
   ])
   return {
     simple: () => rows.map((row) => row.join(', ')),

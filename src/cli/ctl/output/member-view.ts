@@ -25,8 +25,10 @@ export function membersJson(answer: MembersAnswer, hex: boolean): GoValue {
 
 function hexHeader({ clusterId, memberId, revision, raftTerm }: ResponseHeader): GoObject {
   return {
-    ...{ cluster_id: clusterId.toString(16), member_id: memberId.toString(16) },
-    ...{ revision: revision || undefined, raft_term: raftTerm || undefined },
+    cluster_id: clusterId.toString(16),
+    member_id: memberId.toString(16),
+    revision: revision || undefined,
+    raft_term: raftTerm || undefined,
   }
 }
 
@@ -38,8 +40,12 @@ function hexMember(member: Member): GoObject {
 /** All members: id, whether it has ever started, name, URLs, whether it is a learner. */
 export function memberListView(answer: MembersAnswer, hex: boolean): Omit<View, 'protobuf'> {
   const rows = answer.members.map(({ ID, name, peerURLs, clientURLs, isLearner }) => [
-    ...[ID.toString(16), name === '' ? 'unstarted' : 'started', name],
-    ...[peerURLs.join(','), clientURLs.join(','), String(isLearner)],
+    ID.toString(16),
+    name === '' ? 'unstarted' : 'started',
+    name,
+    peerURLs.join(','),
+    clientURLs.join(','),
+    String(isLearner),
   ])
   return {
     simple: () => rows.map((row) => row.join(', ')),

@@ -17,7 +17,8 @@ export function roleView(role: string, reply: AuthRoleGetResponse, hex: boolean)
   return {
     ...wireView('etcdserverpb.AuthRoleGetResponse', reply),
     simple: () => [
-      ...[`Role ${role}`, 'KV Read:'],
+      `Role ${role}`,
+      'KV Read:',
       ...keysOf(PermissionType.READ),
       'KV Write:',
       ...keysOf(PermissionType.WRITE),

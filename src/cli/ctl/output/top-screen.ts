@@ -68,7 +68,8 @@ export function repaint(lines: readonly string[]): string {
 export function writeRate(before: Sample, now: Sample): number {
   const revisionOf = ({ members }: Sample): number =>
     Math.max(0, ...members.map(({ status }) => status?.revision ?? 0))
-  const [from, to] = [revisionOf(before), revisionOf(now)]
+  const from = revisionOf(before)
+  const to = revisionOf(now)
   return from === 0 ? 0 : Math.max(to - from, 0) / ((now.atMs - before.atMs) / 1000)
 }
 
@@ -89,10 +90,14 @@ function memberCells(
   )
   const fsync = quantile(old ?? [], fresh ?? [], 0.99)
   return [
-    ...[name, roleText(status, colors), `${answerMs.toFixed(1)} ms`],
-    ...[rateOf('etcd_mvcc_range_total'), rateOf('etcd_mvcc_put_total')],
+    name,
+    roleText(status, colors),
+    `${answerMs.toFixed(1)} ms`,
+    rateOf('etcd_mvcc_range_total'),
+    rateOf('etcd_mvcc_put_total'),
     fsync === undefined ? '-' : `≤${Number((fsync * 1000).toFixed(1))} ms`,
-    ...[String(Math.max(revision - status.revision, 0)), bytesText(status.dbBytes)],
+    String(Math.max(revision - status.revision, 0)),
+    bytesText(status.dbBytes),
   ]
 }
 

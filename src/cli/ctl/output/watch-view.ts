@@ -19,12 +19,18 @@ export function watchView(response: WatchResponse, hex: boolean, colors: boolean
     json: () => ({
       Header: header === undefined ? null : goObject('etcdserverpb.ResponseHeader', header),
       Events: events.length === 0 ? null : events.map((event) => goObject('mvccpb.Event', event)),
-      ...{ CompactRevision: compactRevision, Canceled: canceled, Created: created },
+      CompactRevision: compactRevision,
+      Canceled: canceled,
+      Created: created,
       CancelReason: cancelReason,
     }),
     protobuf: () =>
       codec('etcdserverpb.WatchResponse').encode({
-        ...{ header, events, compactRevision, canceled, created },
+        header,
+        events,
+        compactRevision,
+        canceled,
+        created,
       }),
   }
 }

@@ -3,8 +3,16 @@ import { shortName } from '../type-names.ts'
 
 /** Texts that are named in the API but that others may add to. */
 const OPEN = new Set([
-  ...['ResourceName', 'SecretType', 'FinalizerName', 'KeyUsage', 'StorageMedium', 'Identifier'],
-  ...['BindMountOption', 'CoordinatedLeaseStrategy', 'ConditionStatus', 'LimitType'],
+  'ResourceName',
+  'SecretType',
+  'FinalizerName',
+  'KeyUsage',
+  'StorageMedium',
+  'Identifier',
+  'BindMountOption',
+  'CoordinatedLeaseStrategy',
+  'ConditionStatus',
+  'LimitType',
 ])
 const OPEN_ENDS = /(ConditionType|AddressType|EventType|Reason)$/
 

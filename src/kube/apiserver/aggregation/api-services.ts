@@ -67,11 +67,14 @@ export function foreignVersion(apiService: JsonObject): ForeignVersion | undefin
   const spec = partOf(apiService, 'spec')
   const service = partOf(spec, 'service')
   if (textIn(service, 'name') === '') return undefined
-  const [group, version] = [textIn(spec, 'group'), textIn(spec, 'version')]
+  const group = textIn(spec, 'group')
+  const version = textIn(spec, 'version')
   const caBundle = textIn(spec, 'caBundle')
   const conditions = objectsOf(partOf(apiService, 'status')['conditions'])
   return {
-    ...{ group, version, apiVersion: `${group}/${version}` },
+    group,
+    version,
+    apiVersion: `${group}/${version}`,
     service: {
       namespace: textIn(service, 'namespace'),
       name: textIn(service, 'name'),

@@ -13,7 +13,8 @@ import { WorkQueue } from '../../client/work-queue.ts'
 const PLACE = '/apis/apiregistration.k8s.io/v1/apiservices'
 /** What decides where a server is. */
 const SERVICES = [
-  ...['/api/v1/services', '/api/v1/endpoints'],
+  '/api/v1/services',
+  '/api/v1/endpoints',
   '/apis/discovery.k8s.io/v1/endpointslices',
 ]
 /** Nobody tells when a server hangs. */

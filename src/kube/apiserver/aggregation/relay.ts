@@ -6,8 +6,15 @@ import { deferred } from '../../../base/index.ts'
 
 /** What is said of one connection, and not of what is sent over it (RFC 9110, 7.6.1). */
 const OF_CONNECTION = [
-  ...['connection', 'keep-alive', 'proxy-authenticate', 'proxy-authorization'],
-  ...['proxy-connection', 'te', 'trailer', 'transfer-encoding', 'upgrade'],
+  'connection',
+  'keep-alive',
+  'proxy-authenticate',
+  'proxy-authorization',
+  'proxy-connection',
+  'te',
+  'trailer',
+  'transfer-encoding',
+  'upgrade',
 ]
 
 /** Headers with all their values. */

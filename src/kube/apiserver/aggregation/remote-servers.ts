@@ -66,7 +66,9 @@ export class ForeignServers {
     const limitMs = isDescription ? DESCRIPTION_MS : CALL_MS
     await this.#reach(version, url.pathname + url.search, (place) => {
       return relay(request, response, {
-        ...{ ...place, method, headers: headersOf(withUser(passedThrough(request), user)) },
+        ...place,
+        method,
+        headers: headersOf(withUser(passedThrough(request), user)),
         ...(isLong ? {} : { signal: AbortSignal.timeout(limitMs) }),
       })
     })
@@ -97,7 +99,11 @@ export class ForeignServers {
     const { host, port } = this.#endpoint(service)
     try {
       return await ask({
-        ...{ host, port, path, agent: this.#agent, ...this.#world.frontProxy },
+        host,
+        port,
+        path,
+        agent: this.#agent,
+        ...this.#world.frontProxy,
         ...(ca === undefined ? {} : { ca }),
         servername: `${service.name}.${service.namespace}.svc`,
         rejectUnauthorized: !isUnverified,

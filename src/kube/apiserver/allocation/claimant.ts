@@ -39,7 +39,12 @@ export class Claimant {
     const kind = kindOf(claim.object)
     const writer = { name: 'keelson', apiVersion: kind.apiVersion, subresource: '', time }
     const target: WriteTarget = {
-      ...{ kind, storedAs: kind, path: claim.path, name: claim.name, subresource: '', writer },
+      kind,
+      storedAs: kind,
+      path: claim.path,
+      name: claim.name,
+      subresource: '',
+      writer,
       isDryRun: this.#isDryRun,
     }
     try {

@@ -32,8 +32,10 @@ export function addressClaim(address: string, service: JsonObject): Claim {
   const labels = { 'ipaddress.kubernetes.io/ip-family': family, ...MANAGED.addresses }
   const parentRef = { resource: 'services', namespace, name }
   const object = {
-    ...{ kind: 'IPAddress', apiVersion: 'networking.k8s.io/v1' },
-    ...{ metadata: { name: address, labels }, spec: { parentRef } },
+    kind: 'IPAddress',
+    apiVersion: 'networking.k8s.io/v1',
+    metadata: { name: address, labels },
+    spec: { parentRef },
   }
   return { path: `ipaddresses/${address}`, url: ADDRESSES_URL, name: address, object }
 }
@@ -45,7 +47,8 @@ export function addressClaim(address: string, service: JsonObject): Claim {
 export function portClaim(port: number, service: JsonObject): Claim {
   const name = `node-port-${port}`
   const object = {
-    ...{ kind: 'Lease', apiVersion: 'coordination.k8s.io/v1' },
+    kind: 'Lease',
+    apiVersion: 'coordination.k8s.io/v1',
     metadata: { name, namespace: 'kube-system', labels: MANAGED.ports },
     spec: { holderIdentity: keyOf(service) },
   }

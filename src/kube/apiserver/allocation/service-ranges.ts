@@ -50,7 +50,8 @@ export function readRanges(
 export function serviceNetwork(network: Network): ServiceNetwork {
   const { family } = network.address
   const [lowest, highest] = boundsOf(network)
-  const [first, last] = [lowest + 1n, family === 'IPv4' ? highest - 1n : highest]
+  const first = lowest + 1n
+  const last = family === 'IPv4' ? highest - 1n : highest
   const text = `${addressText({ family, value: lowest })}/${network.length}`
   return { family, text, first, last, kept: keptOf(highest - lowest + 1n, 16n, 256n) }
 }
@@ -61,7 +62,8 @@ export function isWithin({ family, first, last }: ServiceNetwork, address: Addre
 
 function readPorts(text: string): Pool {
   const [, from, to] = /^(\d{1,5})-(\d{1,5})$/.exec(text) ?? []
-  const [first, last] = [BigInt(from ?? 0), BigInt(to ?? 0)]
+  const first = BigInt(from ?? 0)
+  const last = BigInt(to ?? 0)
   if (first < 1n || last < first || last > 65_535n) {
     throw new Error(`--service-node-port-range: ${text} is no range of ports, as 30000-32767`)
   }

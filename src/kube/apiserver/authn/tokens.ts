@@ -92,8 +92,11 @@ export class ServiceAccountTokens {
    */
   async read(token: string, audiences: readonly string[]): Promise<TokenUser | undefined> {
     const options = {
-      ...{ issuer: ISSUER, algorithms: [ALGORITHM], audience: [...audiences] },
-      ...{ currentDate: new Date(this.#clock.wallTime()), clockTolerance: TOLERANCE_S },
+      issuer: ISSUER,
+      algorithms: [ALGORITHM],
+      audience: [...audiences],
+      currentDate: new Date(this.#clock.wallTime()),
+      clockTolerance: TOLERANCE_S,
     }
     try {
       const { payload } = await jwtVerify(token, this.#publicKey, options)
@@ -124,7 +127,8 @@ export class ServiceAccountTokens {
     for (const kind of ['Pod', 'Secret', 'Node'] as const) {
       const bound = own[kind.toLowerCase()]
       if (!isObject(bound)) continue
-      const [boundName, uid] = [textIn(bound, 'name'), textIn(bound, 'uid')]
+      const boundName = textIn(bound, 'name')
+      const uid = textIn(bound, 'uid')
       if (!(await this.#isThere(kind, namespace, boundName, uid))) return undefined
       const place = `authentication.kubernetes.io/${kind.toLowerCase()}`
       extra[`${place}-name`] = [boundName]

@@ -39,7 +39,11 @@ export function deedOf(
   const verb = isWatch ? 'watch' : VERBS[method]?.[name === '' ? 1 : 0]
   const { group } = groupVersion(apiVersion)
   return {
-    ...{ type: 'resource', verb: verb ?? method.toLowerCase(), group, resource, subresource },
+    type: 'resource',
+    verb: verb ?? method.toLowerCase(),
+    group,
+    resource,
+    subresource,
     // A namespace lies in itself.
     namespace: resource === 'namespaces' ? name : namespace,
     name,

@@ -38,7 +38,8 @@ export function argumentAt(
   { args: [, , all], end }: MethodCall,
   at: number,
 ): SourceRange {
-  const [before, own] = [all[at - 1]?.end ?? end, all[at]?.end ?? end]
+  const before = all[at - 1]?.end ?? end
+  const own = all[at]?.end ?? end
   const isLast = at === all.length - 1
   return { start: text.indexOf(',', before) + 1, end: isLast ? end - 1 : text.indexOf(',', own) }
 }

@@ -35,7 +35,8 @@ function sum(list: readonly unknown[]): unknown {
 /** Lists of lists are compared by what is in them. */
 function isSame(a: unknown, b: unknown): boolean {
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return a === b
-  const [left, right] = [Object.entries(a), Object.entries(b)]
+  const left = Object.entries(a)
+  const right = Object.entries(b)
   return (
     left.length === right.length &&
     left.every(([name, value]) => isSame(value, (b as Readonly<Record<string, unknown>>)[name]))

@@ -5,8 +5,18 @@ const PREDICATES = new Set(['all', 'exists', 'exists_one', 'filter'])
 /** What goes through its operands, and the methods that go through what they are called on. */
 const THROUGH = new Set(['in', '==', '!=', '+'])
 const METHODS = new Set([
-  ...['size', 'contains', 'indexOf', 'lastIndexOf', 'lowerAscii', 'upperAscii', 'trim'],
-  ...['split', 'join', 'substring', 'endsWith', 'startsWith'],
+  'size',
+  'contains',
+  'indexOf',
+  'lastIndexOf',
+  'lowerAscii',
+  'upperAscii',
+  'trim',
+  'split',
+  'join',
+  'substring',
+  'endsWith',
+  'startsWith',
 ])
 
 /**

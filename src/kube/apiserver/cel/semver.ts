@@ -63,7 +63,8 @@ function compare(a: Version, b: Version): bigint {
 
 /** Numbers come before words. */
 function compareParts(a: string, b: string): bigint {
-  const [isNumber, isOther] = [/^\d+$/.test(a), /^\d+$/.test(b)]
+  const isNumber = /^\d+$/.test(a)
+  const isOther = /^\d+$/.test(b)
   if (isNumber !== isOther) return isNumber ? -1n : 1n
   const isLess = isNumber ? BigInt(a) < BigInt(b) : a < b
   return isLess ? -1n : 1n

@@ -37,7 +37,11 @@ function allVersions(definition: JsonObject): readonly CustomKind[] {
       const type = structuralType(`${group}.${version}.${kind}`, openApi)
       const plural = textIn(names, 'plural')
       return {
-        ...{ group, version, apiVersion, kind, plural },
+        group,
+        version,
+        apiVersion,
+        kind,
+        plural,
         singular: textIn(names, 'singular') || kind.toLowerCase(),
         shortNames: textsOf(names['shortNames']),
         categories: textsOf(names['categories']),
@@ -92,7 +96,8 @@ function subresourcesOf(
 
 /** Kubernetes' order: released versions before betas before alphas, later ones first. */
 export function compareVersions(a: string, b: string): number {
-  const [left, right] = [rank(a), rank(b)]
+  const left = rank(a)
+  const right = rank(b)
   for (const [at, value] of left.entries()) {
     const difference = (right[at] ?? 0) - value
     if (difference !== 0) return difference

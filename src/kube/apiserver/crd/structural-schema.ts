@@ -68,18 +68,22 @@ function field(
 ): FieldSchema {
   const keys = schema['x-kubernetes-list-map-keys']
   return {
-    ...{
-      name,
-      number: 0,
-      shape: 'single',
-      scalar: object === undefined ? 'raw' : undefined,
-      object,
-    },
-    ...{ isPointer: true, isKept: false, isRequired: false, isWrapped: false },
+    name,
+    number: 0,
+    shape: 'single',
+    scalar: object === undefined ? 'raw' : undefined,
+    object,
+    isPointer: true,
+    isKept: false,
+    isRequired: false,
+    isWrapped: false,
     keepsNull: schema['nullable'] === true,
     relation: relationOf(schema),
     keys: Array.isArray(keys) ? (keys as readonly string[]) : [],
-    ...{ mergeKey: undefined, isMerged: false, retainsKeys: false, enumName: undefined },
+    mergeKey: undefined,
+    isMerged: false,
+    retainsKeys: false,
+    enumName: undefined,
     filled: schema['default'],
   }
 }

@@ -54,7 +54,10 @@ const compiled = new WeakMap<JsonObject, ValidateFunction>()
 
 /** Mistakes with which an object has not the form that rules are written for. */
 const FORMLESS = new Set([
-  ...['FieldValueNotSupported', 'FieldValueRequired', 'FieldValueTooLong', 'FieldValueTooMany'],
+  'FieldValueNotSupported',
+  'FieldValueRequired',
+  'FieldValueTooLong',
+  'FieldValueTooMany',
   'FieldValueTypeInvalid',
 ])
 

@@ -40,7 +40,9 @@ function ask({ url, host, port, ca }: WebhookPlace, body: Buffer): Promise<JsonO
     ...(ca === '' ? {} : { ca }),
   }
   const headers = {
-    ...{ host: url.host, accept: 'application/json', 'content-type': 'application/json' },
+    host: url.host,
+    accept: 'application/json',
+    'content-type': 'application/json',
     'content-length': body.length,
   }
   return new Promise((resolve, reject) => {

@@ -24,7 +24,8 @@ export class BodyReader {
   async read(body: Readable, timeoutMs: number): Promise<Buffer> {
     const { promise, resolve, reject } = deferred<void>()
     const pieces: Buffer[] = []
-    let [size, held] = [0, 0]
+    let size = 0
+    let held = 0
     const take = (piece: Buffer): void => {
       pieces.push(piece)
       size += piece.length

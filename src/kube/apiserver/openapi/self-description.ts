@@ -14,9 +14,15 @@ import type { World } from '../context.ts'
 
 /** The version whose objects and rules are served. */
 const VERSION: JsonObject = {
-  ...{ major: '1', minor: '37', gitVersion: 'v1.37.2+keelson', gitCommit: '' },
-  ...{ gitTreeState: 'clean', buildDate: '2026-11-23T00:00:00Z' },
-  ...{ goVersion: '', compiler: '', platform: 'linux/amd64' },
+  major: '1',
+  minor: '37',
+  gitVersion: 'v1.37.2+keelson',
+  gitCommit: '',
+  gitTreeState: 'clean',
+  buildDate: '2026-11-23T00:00:00Z',
+  goVersion: '',
+  compiler: '',
+  platform: 'linux/amd64',
 }
 
 const KEYS = '/openid/v1/jwks'

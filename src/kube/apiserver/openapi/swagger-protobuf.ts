@@ -104,30 +104,45 @@ function writeObject(
 }
 
 const SCHEMA: Form = object(31, () => ({
-  ...{ $ref: [1, TEXT], format: [2, TEXT], title: [3, TEXT], description: [4, TEXT] },
-  ...{ default: [5, ANY], required: [19, TEXT], enum: [20, ANY] },
+  $ref: [1, TEXT],
+  format: [2, TEXT],
+  title: [3, TEXT],
+  description: [4, TEXT],
+  default: [5, ANY],
+  required: [19, TEXT],
+  enum: [20, ANY],
   additionalProperties: [21, wrapped(1, SCHEMA)],
-  ...{ type: [22, wrapped(1, TEXT)], items: [23, wrapped(1, SCHEMA)] },
+  type: [22, wrapped(1, TEXT)],
+  items: [23, wrapped(1, SCHEMA)],
   properties: [25, pairsOf(1, () => SCHEMA)],
 }))
 
 const QUERY_PARAMETER = object(23, () => ({
-  ...{ required: [1, FLAG], in: [2, TEXT], description: [3, TEXT], name: [4, TEXT] },
-  ...{ type: [6, TEXT], format: [7, TEXT], uniqueItems: [20, FLAG] },
+  required: [1, FLAG],
+  in: [2, TEXT],
+  description: [3, TEXT],
+  name: [4, TEXT],
+  type: [6, TEXT],
+  format: [7, TEXT],
+  uniqueItems: [20, FLAG],
 }))
 
 const RESPONSE = object(5, () => ({ description: [1, TEXT], schema: [2, wrapped(1, SCHEMA)] }))
 
 const OPERATION = object(13, () => ({
-  ...{ description: [3, TEXT], operationId: [5, TEXT] },
+  description: [3, TEXT],
+  operationId: [5, TEXT],
   // Parameters are one of several things, and the parameters of a query are one of those.
   parameters: [8, wrapped(1, wrapped(2, wrapped(3, QUERY_PARAMETER)))],
   responses: [9, pairsOf(1, () => wrapped(1, RESPONSE))],
 }))
 
 const PATH = object(10, () => ({
-  ...{ get: [2, OPERATION], put: [3, OPERATION], post: [4, OPERATION] },
-  ...{ delete: [5, OPERATION], patch: [8, OPERATION] },
+  get: [2, OPERATION],
+  put: [3, OPERATION],
+  post: [4, OPERATION],
+  delete: [5, OPERATION],
+  patch: [8, OPERATION],
 }))
 
 const DOCUMENT: Fields = {

@@ -26,7 +26,8 @@ export function equippedSpec(pod: JsonObject, account: JsonObject | undefined): 
 }
 
 function withToken(spec: JsonObject, suffix: string): JsonObject {
-  const [first, main] = [objectsOf(spec['initContainers']), objectsOf(spec['containers'])]
+  const first = objectsOf(spec['initContainers'])
+  const main = objectsOf(spec['containers'])
   if ([...first, ...main].every(hasToken)) return spec
   const volumes = objectsOf(spec['volumes'])
   const given = volumes.find((volume) => textIn(volume, 'name').startsWith(VOLUME_PREFIX))

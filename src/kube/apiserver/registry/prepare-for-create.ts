@@ -133,7 +133,9 @@ function withOwnSelector(job: JsonObject): JsonObject {
   const metadata = partOf(template, 'metadata')
   const older = { 'controller-uid': uid, 'job-name': name }
   const labels = {
-    ...{ ...owner, 'batch.kubernetes.io/job-name': name, ...older },
+    ...owner,
+    'batch.kubernetes.io/job-name': name,
+    ...older,
     ...partOf(metadata, 'labels'),
   }
   const selector = partOf(spec, 'selector')

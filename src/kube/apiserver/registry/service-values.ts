@@ -17,7 +17,8 @@ export function withAddressList(spec: JsonObject): JsonObject {
  * without what he repeats though its new type has no use for it.
  */
 export function withGivenValues(service: JsonObject, live: JsonObject): JsonObject {
-  const [spec, before] = [partOf(service, 'spec'), partOf(live, 'spec')]
+  const spec = partOf(service, 'spec')
+  const before = partOf(live, 'spec')
   const kept = withoutUseless(withAddresses(withPorts(spec, before), before), before)
   if (kept['type'] === 'LoadBalancer') return { ...service, spec: kept }
   return { ...service, spec: kept, status: { ...partOf(service, 'status'), loadBalancer: {} } }

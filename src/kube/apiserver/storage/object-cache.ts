@@ -116,7 +116,8 @@ export class ObjectCache {
     if (revision <= this.#revision) return
     this.#revision = revision
     if (this.#waiting.length === 0) return
-    const [ready, waiting] = [this.#waiting, [] as Waiting[]]
+    const ready = this.#waiting
+    const waiting = [] as Waiting[]
     this.#waiting = waiting
     for (const one of ready) {
       if (one.revision > revision) waiting.push(one)

@@ -6,13 +6,22 @@ const REFERENCE = ['apiVersion', 'fieldPath', 'kind', 'name', 'namespace', 'reso
 const FIELDS: Readonly<Record<string, readonly string[]>> = {
   '/Event': [
     ...REFERENCE.map((name) => `involvedObject.${name}`),
-    ...['reason', 'reportingComponent', 'source', 'type'],
+    'reason',
+    'reportingComponent',
+    'source',
+    'type',
   ],
   '/Namespace': ['status.phase'],
   '/Node': ['spec.unschedulable'],
   '/Pod': [
-    ...['spec.hostNetwork', 'spec.nodeName', 'spec.restartPolicy', 'spec.schedulerName'],
-    ...['spec.serviceAccountName', 'status.nominatedNodeName', 'status.phase', 'status.podIP'],
+    'spec.hostNetwork',
+    'spec.nodeName',
+    'spec.restartPolicy',
+    'spec.schedulerName',
+    'spec.serviceAccountName',
+    'status.nominatedNodeName',
+    'status.phase',
+    'status.podIP',
   ],
   '/ReplicationController': ['status.replicas'],
   '/Secret': ['type'],
@@ -23,7 +32,9 @@ const FIELDS: Readonly<Record<string, readonly string[]>> = {
   'certificates.k8s.io/PodCertificateRequest': ['spec.nodeName', 'spec.podName', 'spec.signerName'],
   'events.k8s.io/Event': [
     ...REFERENCE.map((name) => `regarding.${name}`),
-    ...['reason', 'reportingController', 'type'],
+    'reason',
+    'reportingController',
+    'type',
   ],
   'resource.k8s.io/ResourceSlice': ['spec.driver', 'spec.nodeName', 'spec.pool.name'],
 }

@@ -46,7 +46,9 @@ export function customColumns({ columns }: CustomKind): readonly Column[] {
     const type = textOf(one['type'] ?? 'string') as Column['type']
     const path = textOf(one['jsonPath'] ?? '')
     return {
-      ...{ name: textOf(one['name'] ?? ''), type, priority: Number(one['priority'] ?? 0) },
+      name: textOf(one['name'] ?? ''),
+      type,
+      priority: Number(one['priority'] ?? 0),
       cell: (object, now) => {
         const [value] = valuesAt(object, path)
         if (value === undefined) return ''

@@ -53,7 +53,8 @@ const EVENT: readonly Column[] = [
     'Last Seen',
     cell((event, now) => ageOf(lastSeen(event), now)),
   ),
-  ...[column('Type', text('type')), column('Reason', text('reason'))],
+  column('Type', text('type')),
+  column('Reason', text('reason')),
   column('Object', cell(objectOf)),
   column(
     'Subobject',

@@ -16,8 +16,12 @@ import { serviceColumns } from './service-columns.ts'
 import { workloadColumns } from './workload-columns.ts'
 
 const COLUMNS: Columns = {
-  ...{ ...coreColumns, ...eventColumns, ...workloadColumns },
-  ...{ ...serviceColumns, ...policyColumns, ...resourceColumns },
+  ...coreColumns,
+  ...eventColumns,
+  ...workloadColumns,
+  ...serviceColumns,
+  ...policyColumns,
+  ...resourceColumns,
 }
 
 /** The columns of a kind: those that kubectl's users know, else name and time. */

@@ -44,7 +44,10 @@ const BINDING: readonly Column[] = [
 const WEBHOOKS = [NAME, whole('Webhooks', size('webhooks')), AGE]
 
 const POLICY_BINDING = [
-  ...[NAME, column('PolicyName', text('spec.policyName')), column('ParamRef', paramRef), AGE],
+  NAME,
+  column('PolicyName', text('spec.policyName')),
+  column('ParamRef', paramRef),
+  AGE,
 ]
 
 function requestStatus(request: JsonObject): string {
@@ -91,23 +94,28 @@ function storageVersions(object: JsonObject): string {
 /** Of what says who may do what, and how the API behaves. */
 export const policyColumns: Columns = {
   'admissionregistration.k8s.io/MutatingAdmissionPolicy': [
-    ...[NAME, whole('Mutations', size('spec.mutations')), column('ParamKind', paramKind), AGE],
+    NAME,
+    whole('Mutations', size('spec.mutations')),
+    column('ParamKind', paramKind),
+    AGE,
   ],
   'admissionregistration.k8s.io/MutatingAdmissionPolicyBinding': POLICY_BINDING,
   'admissionregistration.k8s.io/MutatingWebhookConfiguration': WEBHOOKS,
   'admissionregistration.k8s.io/ValidatingAdmissionPolicy': [
-    ...[NAME, whole('Validations', size('spec.validations')), column('ParamKind', paramKind), AGE],
+    NAME,
+    whole('Validations', size('spec.validations')),
+    column('ParamKind', paramKind),
+    AGE,
   ],
   'admissionregistration.k8s.io/ValidatingAdmissionPolicyBinding': POLICY_BINDING,
   'admissionregistration.k8s.io/ValidatingWebhookConfiguration': WEBHOOKS,
   'apiextensions.k8s.io/CustomResourceDefinition': [
-    ...[NAME, column('Scope', text('spec.scope'))],
+    NAME,
+    column('Scope', text('spec.scope')),
     column('Versions', servedVersions),
-    ...[
-      CREATED,
-      column('Group', text('spec.group'), 1),
-      column('Kind', text('spec.names.kind'), 1),
-    ],
+    CREATED,
+    column('Group', text('spec.group'), 1),
+    column('Kind', text('spec.names.kind'), 1),
     column('ShortNames', (one) => listAt(one, 'spec.names.shortNames').map(textOf).join(), 1),
     choice('Established', (definition) => isTrue(definition, 'Established'), 1),
   ],
@@ -117,25 +125,32 @@ export const policyColumns: Columns = {
       const place = at(service, 'spec.service')
       return isObject(place) ? `${textIn(place, 'namespace')}/${textIn(place, 'name')}` : 'Local'
     }),
-    ...[column('Available', available), AGE],
+    column('Available', available),
+    AGE,
   ],
   'certificates.k8s.io/CertificateSigningRequest': [
-    ...[NAME, AGE, column('SignerName', text('spec.signerName', '<none>'))],
+    NAME,
+    AGE,
+    column('SignerName', text('spec.signerName', '<none>')),
     column('Requestor', text('spec.username')),
     column('RequestedDuration', requestedDuration),
     column('Condition', requestStatus),
   ],
   'certificates.k8s.io/ClusterTrustBundle': [
-    ...[NAME, column('SignerName', text('spec.signerName', '<none>'))],
+    NAME,
+    column('SignerName', text('spec.signerName', '<none>')),
   ],
   'coordination.k8s.io/Lease': [NAME, column('Holder', text('spec.holderIdentity')), AGE],
   'coordination.k8s.io/LeaseCandidate': [
-    ...[NAME, column('LeaseName', text('spec.leaseName'))],
+    NAME,
+    column('LeaseName', text('spec.leaseName')),
     column('BinaryVersion', text('spec.binaryVersion')),
-    ...[column('EmulationVersion', text('spec.emulationVersion')), AGE],
+    column('EmulationVersion', text('spec.emulationVersion')),
+    AGE,
   ],
   'flowcontrol.apiserver.k8s.io/FlowSchema': [
-    ...[NAME, column('PriorityLevel', text('spec.priorityLevelConfiguration.name'))],
+    NAME,
+    column('PriorityLevel', text('spec.priorityLevelConfiguration.name')),
     column('MatchingPrecedence', flag('spec.matchingPrecedence')),
     column('DistinguisherMethod', text('spec.distinguisherMethod.type', '<none>')),
     AGE,
@@ -145,14 +160,19 @@ export const policyColumns: Columns = {
     }),
   ],
   'flowcontrol.apiserver.k8s.io/PriorityLevelConfiguration': [
-    ...[NAME, column('Type', text('spec.type'))],
+    NAME,
+    column('Type', text('spec.type')),
     column('NominalConcurrencyShares', text('spec.limited.nominalConcurrencyShares', '<none>')),
-    ...[column('Queues', queuing('queues')), column('HandSize', queuing('handSize'))],
-    ...[column('QueueLengthLimit', queuing('queueLengthLimit')), AGE],
+    column('Queues', queuing('queues')),
+    column('HandSize', queuing('handSize')),
+    column('QueueLengthLimit', queuing('queueLengthLimit')),
+    AGE,
   ],
   'internal.apiserver.k8s.io/StorageVersion': [
-    ...[NAME, column('CommonEncodingVersion', text('status.commonEncodingVersion', '<unset>'))],
-    ...[column('StorageVersions', storageVersions), AGE],
+    NAME,
+    column('CommonEncodingVersion', text('status.commonEncodingVersion', '<unset>')),
+    column('StorageVersions', storageVersions),
+    AGE,
   ],
   'node.k8s.io/RuntimeClass': [NAME, column('Handler', text('handler')), AGE],
   'rbac.authorization.k8s.io/ClusterRoleBinding': BINDING,

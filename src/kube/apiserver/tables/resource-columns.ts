@@ -66,7 +66,8 @@ function evictionStatus(eviction: JsonObject): string {
 }
 
 const EVICTED: readonly Column[] = [
-  ...[NAME, column('Target', text('spec.target.pod.name', '<unset>'))],
+  NAME,
+  column('Target', text('spec.target.pod.name', '<unset>')),
   column('Target Type', (one) => (isObject(at(one, 'spec.target.pod')) ? 'Pod' : '<unset>')),
   column('Status', evictionStatus),
 ]
@@ -124,7 +125,8 @@ function pooled(name: string): (request: JsonObject) => string {
 
 function poolStatus(request: JsonObject): string {
   const status = ['Complete', 'Failed'].find((type) => isTrue(request, type)) ?? 'Pending'
-  const [shown, all] = [listAt(request, 'status.pools').length, at(request, 'status.poolCount')]
+  const shown = listAt(request, 'status.pools').length
+  const all = at(request, 'status.poolCount')
   const isPart = status === 'Complete' && Number(all ?? 0) > shown
   return isPart ? `${status} (${shown}/${textOf(all)} pools)` : status
 }
@@ -138,17 +140,21 @@ function completed(request: JsonObject, now: number): string {
 /** Of devices, of pods that are scheduled together, and of what is to move or go. */
 export const resourceColumns: Columns = {
   'certificates.k8s.io/PodCertificateRequest': [
-    ...[NAME, column('PodName', text('spec.podName'))],
+    NAME,
+    column('PodName', text('spec.podName')),
     column('ServiceAccountName', text('spec.serviceAccountName')),
     column('NodeName', text('spec.nodeName')),
-    ...[column('SignerName', text('spec.signerName')), column('State', certificateState)],
+    column('SignerName', text('spec.signerName')),
+    column('State', certificateState),
     column('UnverifiedUserAnnotations', labels('spec.unverifiedUserAnnotations')),
   ],
   'lifecycle.k8s.io/Eviction': [
-    ...[...EVICTED, column('Active Responder', activeResponder)],
+    ...EVICTED,
+    column('Active Responder', activeResponder),
     column('Responder Status', responderStatus),
     column('Responder Expected Finish', expectedFinish),
-    ...[column('Requesters', requesters), AGE],
+    column('Requesters', requesters),
+    AGE,
     column(
       'Responder Heartbeat',
       (one, now) => {
@@ -164,37 +170,54 @@ export const resourceColumns: Columns = {
     ),
   ],
   'lifecycle.k8s.io/EvictionRequest': [
-    ...[...EVICTED, column('Requester', text('spec.requester'))],
-    ...[column('Intent', text('spec.intent')), AGE],
+    ...EVICTED,
+    column('Requester', text('spec.requester')),
+    column('Intent', text('spec.intent')),
+    AGE,
   ],
   'resource.k8s.io/DeviceClass': [NAME, AGE],
   'resource.k8s.io/DeviceTaintRule': [
-    ...[NAME, column('Key', text('spec.taint.key')), column('Value', text('spec.taint.value'))],
+    NAME,
+    column('Key', text('spec.taint.key')),
+    column('Value', text('spec.taint.value')),
     column('Effect', text('spec.taint.effect')),
-    ...[column('TimeAdded', age('spec.taint.timeAdded', '')), AGE],
+    column('TimeAdded', age('spec.taint.timeAdded', '')),
+    AGE,
   ],
   'resource.k8s.io/ResourceClaim': [NAME, column('State', claimState), AGE],
   'resource.k8s.io/ResourceClaimTemplate': [NAME, AGE],
   'resource.k8s.io/ResourcePoolStatusRequest': [
-    ...[NAME, column('Driver', text('spec.driver')), column('Total', pooled('totalDevices'))],
+    NAME,
+    column('Driver', text('spec.driver')),
+    column('Total', pooled('totalDevices')),
     column('Available', pooled('availableDevices')),
     column('Allocated', pooled('allocatedDevices')),
     column('Unavailable', pooled('unavailableDevices')),
-    ...[column('Errors', pooled('validationError')), whole('Pools', 'status.poolCount')],
-    ...[column('Status', poolStatus), column('Completed', completed)],
+    column('Errors', pooled('validationError')),
+    whole('Pools', 'status.poolCount'),
+    column('Status', poolStatus),
+    column('Completed', completed),
   ],
   'resource.k8s.io/ResourceSlice': [
-    ...[NAME, column('Node', text('spec.nodeName')), column('Driver', text('spec.driver'))],
-    ...[column('Pool', text('spec.pool.name')), AGE],
+    NAME,
+    column('Node', text('spec.nodeName')),
+    column('Driver', text('spec.driver')),
+    column('Pool', text('spec.pool.name')),
+    AGE,
   ],
   'scheduling.k8s.io/CompositePodGroup': [...GROUP, AGE],
   'scheduling.k8s.io/PodGroup': [...GROUP, column('Status', groupStatus), AGE],
   'scheduling.k8s.io/PriorityClass': [
-    ...[NAME, whole('Value', 'value'), choice('Global-Default', flag('globalDefault')), AGE],
+    NAME,
+    whole('Value', 'value'),
+    choice('Global-Default', flag('globalDefault')),
+    AGE,
     column('PreemptionPolicy', text('preemptionPolicy')),
   ],
   'scheduling.k8s.io/Workload': [NAME, AGE],
   'storagemigration.k8s.io/StorageVersionMigration': [
-    ...[NAME, column('Resource', migrated), column('Status', migrationStatus)],
+    NAME,
+    column('Resource', migrated),
+    column('Status', migrationStatus),
   ],
 }

@@ -63,18 +63,25 @@ function audiences(driver: JsonObject): string {
 /** Of networks and of storage. */
 export const serviceColumns: Columns = {
   'discovery.k8s.io/EndpointSlice': [
-    ...[NAME, column('AddressType', text('addressType')), column('Ports', slicePorts)],
-    ...[column('Endpoints', sliceEndpoints), AGE],
+    NAME,
+    column('AddressType', text('addressType')),
+    column('Ports', slicePorts),
+    column('Endpoints', sliceEndpoints),
+    AGE,
   ],
   'networking.k8s.io/Ingress': [
-    ...[NAME, column('Class', text('spec.ingressClassName', '<none>')), column('Hosts', hosts)],
+    NAME,
+    column('Class', text('spec.ingressClassName', '<none>')),
+    column('Hosts', hosts),
     column('Address', balancerAddress),
     column('Ports', (ingress) => (listAt(ingress, 'spec.tls').length === 0 ? '80' : '80, 443')),
     AGE,
   ],
   'networking.k8s.io/IngressClass': [
     defaulted('ingressclass.kubernetes.io/is-default-class'),
-    ...[column('Controller', text('spec.controller')), column('Parameters', parameters), AGE],
+    column('Controller', text('spec.controller')),
+    column('Parameters', parameters),
+    AGE,
   ],
   'networking.k8s.io/IPAddress': [NAME, column('ParentRef', parentRef)],
   'networking.k8s.io/NetworkPolicy': [
@@ -84,12 +91,14 @@ export const serviceColumns: Columns = {
   ],
   'networking.k8s.io/ServiceCIDR': [NAME, column('CIDRs', joined('spec.cidrs', '')), AGE],
   'storage.k8s.io/CSIDriver': [
-    ...[NAME, choice('AttachRequired', flag('spec.attachRequired', true))],
+    NAME,
+    choice('AttachRequired', flag('spec.attachRequired', true)),
     choice('PodInfoOnMount', flag('spec.podInfoOnMount')),
     choice('StorageCapacity', flag('spec.storageCapacity')),
     column('TokenRequests', audiences),
     choice('RequiresRepublish', flag('spec.requiresRepublish')),
-    ...[column('Modes', joined('spec.volumeLifecycleModes', '<none>')), AGE],
+    column('Modes', joined('spec.volumeLifecycleModes', '<none>')),
+    AGE,
   ],
   'storage.k8s.io/CSINode': [NAME, whole('Drivers', size('spec.drivers')), AGE],
   'storage.k8s.io/CSIStorageCapacity': [
@@ -102,13 +111,16 @@ export const serviceColumns: Columns = {
     column('Provisioner', text('provisioner')),
     column('ReclaimPolicy', text('reclaimPolicy', 'Delete')),
     column('VolumeBindingMode', text('volumeBindingMode', 'Immediate')),
-    ...[column('AllowVolumeExpansion', flag('allowVolumeExpansion')), AGE],
+    column('AllowVolumeExpansion', flag('allowVolumeExpansion')),
+    AGE,
   ],
   'storage.k8s.io/VolumeAttachment': [
-    ...[NAME, column('Attacher', text('spec.attacher'))],
+    NAME,
+    column('Attacher', text('spec.attacher')),
     column('PV', text('spec.source.persistentVolumeName')),
     column('Node', text('spec.nodeName')),
-    ...[choice('Attached', flag('status.attached')), AGE],
+    choice('Attached', flag('status.attached')),
+    AGE,
   ],
   'storage.k8s.io/VolumeAttributesClass': [NAME, column('DriverName', text('driverName')), AGE],
 }

@@ -19,7 +19,10 @@ export function tableOf(
     metadata,
     columnDefinitions: withColumns
       ? columns.map(({ name, type, format = '', priority = 0 }) => ({
-          ...{ name, type, format, priority },
+          name,
+          type,
+          format,
+          priority,
           description: `${name} of the object`,
         }))
       : null,

@@ -19,8 +19,12 @@ const READY = column('Ready', (object) => {
 
 /** What a job is, by the first of these conditions that is true. */
 const JOB_STATES = [
-  ...(['Complete', 'Failed', 'Terminating', 'Suspended'] as const),
-  ...(['FailureTarget', 'SuccessCriteriaMet'] as const),
+  'Complete',
+  'Failed',
+  'Terminating',
+  'Suspended',
+  'FailureTarget',
+  'SuccessCriteriaMet',
 ]
 
 function jobStatus(job: JsonObject): string {
@@ -91,24 +95,37 @@ function controller(object: JsonObject): string {
 /** Of what runs pods, and of what watches over them. */
 export const workloadColumns: Columns = {
   'apps/ControllerRevision': [
-    ...[NAME, column('Controller', controller), column('Revision', text('revision')), AGE],
+    NAME,
+    column('Controller', controller),
+    column('Revision', text('revision')),
+    AGE,
   ],
   'apps/DaemonSet': [
-    ...[NAME, whole('Desired', 'status.desiredNumberScheduled')],
+    NAME,
+    whole('Desired', 'status.desiredNumberScheduled'),
     whole('Current', 'status.currentNumberScheduled'),
     whole('Ready', 'status.numberReady'),
     whole('Up-to-date', 'status.updatedNumberScheduled'),
     whole('Available', 'status.numberAvailable'),
     column('Node Selector', labels('spec.template.spec.nodeSelector')),
-    ...[AGE, ...WORKLOAD],
+    AGE,
+    ...WORKLOAD,
   ],
   'apps/Deployment': [
-    ...[NAME, READY, column('Up-to-date', text('status.updatedReplicas', '0'))],
-    ...[column('Available', text('status.availableReplicas', '0')), AGE, ...WORKLOAD],
+    NAME,
+    READY,
+    column('Up-to-date', text('status.updatedReplicas', '0')),
+    column('Available', text('status.availableReplicas', '0')),
+    AGE,
+    ...WORKLOAD,
   ],
   'apps/ReplicaSet': [
-    ...[NAME, whole('Desired', 'spec.replicas'), whole('Current', 'status.replicas')],
-    ...[whole('Ready', 'status.readyReplicas'), AGE, ...WORKLOAD],
+    NAME,
+    whole('Desired', 'spec.replicas'),
+    whole('Current', 'status.replicas'),
+    whole('Ready', 'status.readyReplicas'),
+    AGE,
+    ...WORKLOAD,
   ],
   'apps/StatefulSet': [NAME, READY, AGE, ...CONTAINERS],
   'autoscaling/HorizontalPodAutoscaler': [
@@ -117,30 +134,42 @@ export const workloadColumns: Columns = {
       const { kind, name } = (at(object, 'spec.scaleTargetRef') ?? {}) as JsonObject
       return `${textOf(kind)}/${textOf(name)}`
     }),
-    ...[column('Targets', metrics), column('MinPods', text('spec.minReplicas', '<unset>'))],
+    column('Targets', metrics),
+    column('MinPods', text('spec.minReplicas', '<unset>')),
     column('MaxPods', (object) => Number(at(object, 'spec.maxReplicas') ?? 0)),
-    ...[column('Replicas', (object) => Number(at(object, 'status.currentReplicas') ?? 0)), AGE],
+    column('Replicas', (object) => Number(at(object, 'status.currentReplicas') ?? 0)),
+    AGE,
   ],
   'autoscaling/Scale': [
     NAME,
-    ...[whole('Desired', 'spec.replicas'), whole('Available', 'status.replicas'), AGE],
+    whole('Desired', 'spec.replicas'),
+    whole('Available', 'status.replicas'),
+    AGE,
   ],
   'batch/CronJob': [
-    ...[NAME, column('Schedule', text('spec.schedule'))],
+    NAME,
+    column('Schedule', text('spec.schedule')),
     column('Timezone', text('spec.timeZone', '<none>')),
     { ...column('Suspend', suspended), type: 'boolean' },
     whole('Active', size('status.active')),
-    ...[column('Last Schedule', age('status.lastScheduleTime', '<none>')), AGE],
+    column('Last Schedule', age('status.lastScheduleTime', '<none>')),
+    AGE,
     ...containers('spec.jobTemplate.spec.template.spec.containers'),
     column('Selector', selector('spec.jobTemplate.spec.selector'), 1),
   ],
   'batch/Job': [
-    ...[NAME, column('Status', jobStatus), column('Completions', completions)],
-    ...[column('Duration', jobDuration), AGE, ...WORKLOAD],
+    NAME,
+    column('Status', jobStatus),
+    column('Completions', completions),
+    column('Duration', jobDuration),
+    AGE,
+    ...WORKLOAD,
   ],
   'policy/PodDisruptionBudget': [
-    ...[NAME, column('Min Available', text('spec.minAvailable', 'N/A'))],
+    NAME,
+    column('Min Available', text('spec.minAvailable', 'N/A')),
     column('Max Unavailable', text('spec.maxUnavailable', 'N/A')),
-    ...[whole('Allowed Disruptions', 'status.disruptionsAllowed'), AGE],
+    whole('Allowed Disruptions', 'status.disruptionsAllowed'),
+    AGE,
   ],
 }

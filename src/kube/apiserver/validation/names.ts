@@ -20,8 +20,13 @@ const QUALIFIED_RULE =
 
 /** Kinds whose names may hold all that a path can. */
 const FREE = new Set([
-  ...['Role', 'ClusterRole', 'RoleBinding', 'ClusterRoleBinding'],
-  ...['CertificateSigningRequest', 'ClusterTrustBundle', 'IPAddress'],
+  'Role',
+  'ClusterRole',
+  'RoleBinding',
+  'ClusterRoleBinding',
+  'CertificateSigningRequest',
+  'ClusterTrustBundle',
+  'IPAddress',
   'APIService',
 ])
 

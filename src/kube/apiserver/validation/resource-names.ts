@@ -3,13 +3,25 @@ import { labelKeyProblem } from './names.ts'
 /** What every node has; of anything else only a driver knows. */
 const OF_CONTAINERS = /^(cpu|memory|ephemeral-storage|hugepages-.+)$/
 const IN_QUOTAS = new Set([
-  ...['limits.cpu', 'limits.ephemeral-storage', 'limits.memory'],
-  ...['requests.cpu', 'requests.ephemeral-storage', 'requests.memory', 'requests.storage'],
+  'limits.cpu',
+  'limits.ephemeral-storage',
+  'limits.memory',
+  'requests.cpu',
+  'requests.ephemeral-storage',
+  'requests.memory',
+  'requests.storage',
 ])
 /** There are so many of them: no part of one. */
 const COUNTED = new Set([
-  ...['configmaps', 'persistentvolumeclaims', 'pods', 'replicationcontrollers', 'resourcequotas'],
-  ...['secrets', 'services', 'services.loadbalancers', 'services.nodeports'],
+  'configmaps',
+  'persistentvolumeclaims',
+  'pods',
+  'replicationcontrollers',
+  'resourcequotas',
+  'secrets',
+  'services',
+  'services.loadbalancers',
+  'services.nodeports',
 ])
 
 export function isOfContainers(name: string): boolean {

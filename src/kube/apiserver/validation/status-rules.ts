@@ -39,7 +39,8 @@ export function statusProblems(
   live: JsonObject = {},
 ): readonly Problem[] {
   const rules = RULES[`${group}/${kind}`]
-  const [status, before] = [partOf(object, 'status'), partOf(live, 'status')]
+  const status = partOf(object, 'status')
+  const before = partOf(live, 'status')
   if (rules === undefined || isDeepStrictEqual(status, before)) return []
   return rules.flatMap((rule) => rule(status, before, object))
 }

@@ -96,7 +96,8 @@ function overlap(port: JsonObject, other: JsonObject): string | undefined {
 function containerDoubts(container: JsonObject, at: string): readonly string[] {
   const seen = new Set<string>()
   return objectsOf(container['env']).flatMap((variable, index) => {
-    const [name, value] = [textIn(variable, 'name'), textIn(variable, 'value')]
+    const name = textIn(variable, 'name')
+    const value = textIn(variable, 'value')
     const isKnown = seen.has(name)
     seen.add(name)
     const own = `$(${name})`

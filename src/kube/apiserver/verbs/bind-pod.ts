@@ -17,7 +17,8 @@ export function bound(pod: JsonObject, binding: JsonObject, time: string): JsonO
   const others = objectsOf(status['conditions']).filter(({ type }) => type !== 'PodScheduled')
   const scheduled = { type: 'PodScheduled', status: 'True', lastProbeTime: null }
   const { nominatedNodeName: _, ...kept } = status
-  const [own, given] = [metadataOf(pod), metadataOf(binding)]
+  const own = metadataOf(pod)
+  const given = metadataOf(binding)
   const merged = (name: string): JsonObject => ({ ...partOf(own, name), ...partOf(given, name) })
   return {
     ...withMetadata(pod, { labels: merged('labels'), annotations: merged('annotations') }),

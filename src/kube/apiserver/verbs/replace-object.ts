@@ -14,18 +14,45 @@ import {
 
 /** Built-in kinds whose objects are made by an update where they are not there. */
 const MADE = new Set([
-  ...['ClusterRole', 'ClusterRoleBinding', 'Endpoints', 'Event', 'Lease', 'LeaseCandidate'],
-  ...['LimitRange', 'Role', 'RoleBinding', 'RuntimeClass', 'Service'],
+  'ClusterRole',
+  'ClusterRoleBinding',
+  'Endpoints',
+  'Event',
+  'Lease',
+  'LeaseCandidate',
+  'LimitRange',
+  'Role',
+  'RoleBinding',
+  'RuntimeClass',
+  'Service',
 ])
 
 /** Those that are replaced only by who says what he has seen, as a definition's objects are. */
 const GUARDED = new Set([
-  ...['ClusterTrustBundle', 'CompositePodGroup', 'CSIDriver', 'CSINode', 'CSIStorageCapacity'],
-  ...['CustomResourceDefinition', 'Eviction', 'EvictionRequest', 'Lease', 'LeaseCandidate'],
-  ...['MutatingAdmissionPolicy', 'MutatingAdmissionPolicyBinding', 'MutatingWebhookConfiguration'],
-  ...['PodCertificateRequest', 'PodDisruptionBudget', 'PodGroup', 'ResourcePoolStatusRequest'],
-  ...['RuntimeClass', 'StorageVersion', 'StorageVersionMigration', 'ValidatingAdmissionPolicy'],
-  ...['ValidatingAdmissionPolicyBinding', 'ValidatingWebhookConfiguration', 'VolumeAttachment'],
+  'ClusterTrustBundle',
+  'CompositePodGroup',
+  'CSIDriver',
+  'CSINode',
+  'CSIStorageCapacity',
+  'CustomResourceDefinition',
+  'Eviction',
+  'EvictionRequest',
+  'Lease',
+  'LeaseCandidate',
+  'MutatingAdmissionPolicy',
+  'MutatingAdmissionPolicyBinding',
+  'MutatingWebhookConfiguration',
+  'PodCertificateRequest',
+  'PodDisruptionBudget',
+  'PodGroup',
+  'ResourcePoolStatusRequest',
+  'RuntimeClass',
+  'StorageVersion',
+  'StorageVersionMigration',
+  'ValidatingAdmissionPolicy',
+  'ValidatingAdmissionPolicyBinding',
+  'ValidatingWebhookConfiguration',
+  'VolumeAttachment',
   'Workload',
 ])
 

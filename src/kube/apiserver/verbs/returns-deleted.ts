@@ -2,12 +2,22 @@ import type { Kind } from '../../api/kinds.ts'
 
 /** By their groups; the first is the core. */
 const GIVEN_BACK = new Set([
-  ...['/pods', '/podtemplates', '/resourcequotas', '/serviceaccounts', '/services'],
-  ...['/persistentvolumeclaims', '/persistentvolumes'],
-  ...['storage.k8s.io/csidrivers', 'storage.k8s.io/csinodes', 'storage.k8s.io/storageclasses'],
-  ...['storage.k8s.io/volumeattachments', 'storage.k8s.io/volumeattributesclasses'],
-  ...['resource.k8s.io/deviceclasses', 'resource.k8s.io/devicetaintrules'],
-  ...['resource.k8s.io/resourceclaims', 'resource.k8s.io/resourceclaimtemplates'],
+  '/pods',
+  '/podtemplates',
+  '/resourcequotas',
+  '/serviceaccounts',
+  '/services',
+  '/persistentvolumeclaims',
+  '/persistentvolumes',
+  'storage.k8s.io/csidrivers',
+  'storage.k8s.io/csinodes',
+  'storage.k8s.io/storageclasses',
+  'storage.k8s.io/volumeattachments',
+  'storage.k8s.io/volumeattributesclasses',
+  'resource.k8s.io/deviceclasses',
+  'resource.k8s.io/devicetaintrules',
+  'resource.k8s.io/resourceclaims',
+  'resource.k8s.io/resourceclaimtemplates',
   'resource.k8s.io/resourceslices',
 ])
 

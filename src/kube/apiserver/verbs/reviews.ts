@@ -16,8 +16,13 @@ type Review = (asked: JsonObject, asker: Asker) => JsonObject | Promise<JsonObje
 
 const ALL = { apiGroups: ['*'], resources: ['*'], verbs: ['*'] }
 const ANY: Deed = {
-  ...{ type: 'resource', verb: '*', group: '*', resource: '*', subresource: '' },
-  ...{ namespace: '', name: '' },
+  type: 'resource',
+  verb: '*',
+  group: '*',
+  resource: '*',
+  subresource: '',
+  namespace: '',
+  name: '',
 }
 const REVIEWS = ['selfsubjectreviews', 'selfsubjectaccessreviews', 'selfsubjectrulesreviews']
 const OF_ALL = {
@@ -44,8 +49,13 @@ function deedIn(spec: JsonObject): Deed {
   const asked = partOf(spec, 'resourceAttributes')
   const text = (name: string): string => textIn(asked, name)
   return {
-    ...{ type: 'resource', verb: text('verb'), group: text('group'), resource: text('resource') },
-    ...{ subresource: text('subresource'), namespace: text('namespace'), name: text('name') },
+    type: 'resource',
+    verb: text('verb'),
+    group: text('group'),
+    resource: text('resource'),
+    subresource: text('subresource'),
+    namespace: text('namespace'),
+    name: text('name'),
   }
 }
 

@@ -26,7 +26,11 @@ import { changeObject } from './write-object.ts'
 type Act = (world: World, call: Call) => Promise<Outcome>
 
 const DONE: JsonObject = {
-  ...{ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 },
+  kind: 'Status',
+  apiVersion: 'v1',
+  metadata: {},
+  status: 'Success',
+  code: 201,
 }
 
 /** By the subresource that takes it. */

@@ -26,11 +26,17 @@ export async function requestToken(
   const namespace = textIn(metadataOf(account), 'namespace')
   const boundTo = await boundObject(world, namespace, spec['boundObjectRef'])
   const token = await world.tokens.issue({
-    ...{ namespace, name: nameOf(account), uid: uidOf(account) },
-    ...{ audiences, seconds, id: newUid(world.random), bound: boundTo },
+    namespace,
+    name: nameOf(account),
+    uid: uidOf(account),
+    audiences,
+    seconds,
+    id: newUid(world.random),
+    bound: boundTo,
   })
   return {
-    ...{ kind: 'TokenRequest', apiVersion: 'authentication.k8s.io/v1' },
+    kind: 'TokenRequest',
+    apiVersion: 'authentication.k8s.io/v1',
     metadata: { name: nameOf(account), namespace, creationTimestamp: timeIn(world, 0) },
     spec: { ...spec, audiences, expirationSeconds: seconds },
     status: { token, expirationTimestamp: timeIn(world, seconds) },
@@ -49,7 +55,8 @@ function lifeProblem(seconds: number): Problem | undefined {
 function refused({ field, message, reason }: Problem): ApiError {
   const what = 'TokenRequest.authentication.k8s.io "" is invalid'
   return new ApiError('Invalid', `${what}: ${field}: ${message}`, {
-    ...{ group: 'authentication.k8s.io', kind: 'TokenRequest' },
+    group: 'authentication.k8s.io',
+    kind: 'TokenRequest',
     causes: [{ reason, message, field }],
   })
 }
@@ -61,7 +68,8 @@ async function boundObject(
   reference: JsonValue | undefined,
 ): Promise<BoundObject | undefined> {
   if (!isObject(reference)) return undefined
-  const [given, name] = [textIn(reference, 'kind'), textIn(reference, 'name')]
+  const given = textIn(reference, 'kind')
+  const name = textIn(reference, 'name')
   const kind = KINDS.find((one) => one === given)
   if (kind === undefined) {
     throw new ApiError('BadRequest', `cannot bind token for serviceaccount to a ${given}`)

@@ -36,7 +36,8 @@ export async function compactParts(
 
 /** In the middle of all keys that could be there; undefined when these two are neighbours. */
 function keyBetween(first: Uint8Array, last: Uint8Array): Uint8Array | undefined {
-  const [low, high] = [numberOf(first), numberOf(last)]
+  const low = numberOf(first)
+  const high = numberOf(last)
   const middle = (low + high) / 2n
   if (middle <= low) return undefined
   return new Uint8Array(Buffer.from(middle.toString(16).padStart(2 * KEY_BYTES, '0'), 'hex'))

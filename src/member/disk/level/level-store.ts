@@ -119,7 +119,8 @@ export class LevelStore implements DiskStore {
 
   snapshot(): DiskSnapshot {
     this.#assertOpen()
-    const [db, folder] = [this.#db, this.#folder]
+    const db = this.#db
+    const folder = this.#folder
     const pinned = db.snapshot()
     return {
       get: (key) => getFrom(db, folder, key, pinned),

@@ -21,11 +21,15 @@ const SYNC_AFTER_MS = 100
  */
 const QUICK_MS = 5
 /** The number of the batch (8), the boot (36), CRC-32C (4). */
-const [BOOT_AT, SUM_AT, NOTE_BYTES] = [8, 44, 48]
+const BOOT_AT = 8
+const SUM_AT = 44
+const NOTE_BYTES = 48
 const BOOT_ID = '/proc/sys/kernel/random/boot_id'
 
-const [openFd, closeFd] = [promisify(open), promisify(close)]
-const [writeAt, syncFd] = [promisify(write), promisify(fdatasync)]
+const openFd = promisify(open)
+const closeFd = promisify(close)
+const writeAt = promisify(write)
+const syncFd = promisify(fdatasync)
 
 /** What was noted of a log. */
 export interface NotedEnd {
@@ -65,7 +69,8 @@ export class EndNote {
 
   /** Replaces the note in `folder` durably: what the old one told must have been acted on. */
   static async begin(folder: string, batches: number): Promise<EndNote> {
-    const [path, note] = [join(folder, END), Buffer.alloc(NOTE_BYTES)]
+    const path = join(folder, END)
+    const note = Buffer.alloc(NOTE_BYTES)
     note.write((await bootId()) ?? '', BOOT_AT, 'latin1')
     await replaceFile(path, numbered(note, batches))
     return new EndNote(await openFd(path, 'r+'), note, batches)

@@ -84,7 +84,8 @@ export class FrameReader {
         (byteAt(bytes, at + 7) << 8) |
         byteAt(bytes, at + 8)) >>>
       0
-    const [type, flags] = [byteAt(bytes, at + 3), byteAt(bytes, at + 4)]
+    const type = byteAt(bytes, at + 3)
+    const flags = byteAt(bytes, at + 4)
     this.#onFrame(type, flags, id, bytes, at + FRAME_HEAD_BYTES, end)
   }
 }

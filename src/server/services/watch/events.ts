@@ -51,7 +51,8 @@ export function areMany(events: readonly unknown[]): boolean {
 export function joinReply(reply: EventsReply): Uint8Array {
   const parts = [replyCodec.encode({ ...reply, events: [] })]
   let room: Uint8Array | undefined
-  let [from, to] = [0, 0]
+  let from = 0
+  let to = 0
   for (const { bytes, end, start } of reply.events) {
     const begin = start - headBytes(end - start)
     if (bytes !== room || begin !== to) {

@@ -183,7 +183,8 @@ export class Compaction {
 
   /** Whether the index still names the record. */
   #lives(page: Page, at: number): boolean {
-    const [main, sub] = [page.mainAt(at), page.subAt(at)]
+    const main = page.mainAt(at)
+    const sub = page.subAt(at)
     const index = this.#keys.get(keyAt(page, at))
     const place = index?.placeOf(main, sub) ?? -1
     return place >= 0

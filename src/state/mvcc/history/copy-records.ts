@@ -15,7 +15,8 @@ export function copyRecords(from: Page, records: readonly number[], bytes: numbe
 /** Adds some records of one page to another, which has room for them. */
 export function copyInto(to: Page, from: Page, records: readonly number[]): Page {
   for (const at of records) {
-    const [start, end] = [from.startAt(at), from.endAt(at)]
+    const start = from.startAt(at)
+    const end = from.endAt(at)
     const place = { main: from.mainAt(at), sub: from.subAt(at) }
     to.bytes.set(from.bytes.subarray(start, end), to.append(place, from.deleteAt(at), end - start))
   }

@@ -206,10 +206,14 @@ export class Page implements RecordPlace {
 
   /** Places rise, and the records fill the page. */
   #check(): void {
-    let [main, sub, end] = [this.main, this.sub - 1, 0]
+    let main = this.main
+    let sub = this.sub - 1
+    let end = 0
     let rises = this.mainAt(0) === main && this.subAt(0) === this.sub
     for (let at = 0; at < this.count; at++) {
-      const [mainBefore, subBefore, start] = [main, sub, end]
+      const mainBefore = main
+      const subBefore = sub
+      const start = end
       main = this.mainAt(at)
       sub = this.subAt(at)
       end = this.endAt(at)
@@ -274,7 +278,9 @@ export function writeUint32(bytes: Uint8Array, at: number, value: number): void 
 
 /** The inverse of {@link writeUint32}. */
 export function readUint32(bytes: Uint8Array, at: number): number {
-  const [first, second] = [bytes[at] as number, bytes[at + 1] as number]
-  const [third, fourth] = [bytes[at + 2] as number, bytes[at + 3] as number]
+  const first = bytes[at] as number
+  const second = bytes[at + 1] as number
+  const third = bytes[at + 2] as number
+  const fourth = bytes[at + 3] as number
   return ((first << 24) | (second << 16) | (third << 8) | fourth) >>> 0
 }

@@ -43,7 +43,8 @@ export class KeyBatch {
     const order = Array.from(this.#numbers, (_, place) => place)
     // What was written first comes first of its key.
     order.sort((a, b) => this.#compare(a, b) || a - b)
-    const [keys, ends] = [new Uint8Array(this.#end), new Uint32Array(order.length)]
+    const keys = new Uint8Array(this.#end)
+    const ends = new Uint32Array(order.length)
     const values: number[] = []
     let end = 0
     for (let at = 0; at < order.length; at++) {
@@ -63,8 +64,10 @@ export class KeyBatch {
   /** Below 0 where the first of two keys is below the other. */
   #compare(first: number, second: number): number {
     const bytes = this.#bytes
-    const [a, b] = [this.#startOf(first), this.#startOf(second)]
-    const [aBytes, bBytes] = [this.#startOf(first + 1) - a, this.#startOf(second + 1) - b]
+    const a = this.#startOf(first)
+    const b = this.#startOf(second)
+    const aBytes = this.#startOf(first + 1) - a
+    const bBytes = this.#startOf(second + 1) - b
     const shared = aBytes < bBytes ? aBytes : bBytes
     for (let at = 0; at < shared; at++) {
       const difference = (bytes[a + at] as number) - (bytes[b + at] as number)

@@ -65,7 +65,8 @@ export class RecordPiece {
 
   clear(record: number): void {
     const half = 2 * record * RECORD_NUMBERS
-    const [count, list] = [this.halves[half + OLDER] as number, this.halves[half + OLDER_LIST]]
+    const count = this.halves[half + OLDER] as number
+    const list = this.halves[half + OLDER_LIST]
     this.older.forget(list as number, count, count)
     this.numbers.fill(0, record * RECORD_NUMBERS, (record + 1) * RECORD_NUMBERS)
   }

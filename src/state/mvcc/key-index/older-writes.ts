@@ -41,7 +41,8 @@ export class OlderWrites {
 
   /** Gives a list the room for `wanted` writes, and begins it with its write `from`. */
   #fit(list: number, length: number, from: number, wanted: number): number {
-    const [units, unitsWanted] = [roomFor(length), roomFor(wanted)]
+    const units = roomFor(length)
+    const unitsWanted = roomFor(wanted)
     if (units === unitsWanted && from === 0) return list
     const rooms = this.#rooms
     const start = rooms.startOf(list) / 8

@@ -73,9 +73,15 @@ async function shoot(
     const file = join(dir, 'body')
     await writeFile(file, body)
     const text = await run([
-      ...[`--duration=${Math.ceil(ms)}ms`, `--clients=${Math.min(CONNECTIONS, inFlight)}`],
+      `--duration=${Math.ceil(ms)}ms`,
+      `--clients=${Math.min(CONNECTIONS, inFlight)}`,
       `--max-concurrent-streams=${Math.ceil(inFlight / CONNECTIONS)}`,
-      ...['--data', file, '-H', 'content-type: application/grpc', '-H', 'te: trailers'],
+      '--data',
+      file,
+      '-H',
+      'content-type: application/grpc',
+      '-H',
+      'te: trailers',
       `${endpoint}${path}`,
     ])
     const rate = Number(/finished in \S+, ([\d.]+) req\/s/.exec(text)?.[1])

@@ -30,7 +30,10 @@ export class Tally {
     return {
       calls: took.length,
       seconds,
-      ...{ p50: at(0.5), p99: at(0.99), p999: at(0.999), longest: took.at(-1) ?? Number.NaN },
+      p50: at(0.5),
+      p99: at(0.99),
+      p999: at(0.999),
+      longest: took.at(-1) ?? Number.NaN,
       ownCpu: (user + system) / took.length,
     }
   }

@@ -29,7 +29,8 @@ export class MemberMachine {
   get environment(): Readonly<Record<string, string>> {
     const options = `${process.env['NODE_OPTIONS'] ?? ''} --import=${CLOCK}`.trim()
     return {
-      ...{ NODE_OPTIONS: options, [CLOCK_FILE]: this.#clock },
+      NODE_OPTIONS: options,
+      [CLOCK_FILE]: this.#clock,
       GOFAIL_HTTP: `127.0.0.1:${this.#port}`,
     }
   }
@@ -50,7 +51,10 @@ export class MemberMachine {
   async at(point: CrashPoint, payload: string): Promise<void> {
     this.#set.add(point)
     const options = {
-      ...{ host: '127.0.0.1', port: this.#port, path: `/${point}`, timeout: TIMEOUT_MS },
+      host: '127.0.0.1',
+      port: this.#port,
+      path: `/${point}`,
+      timeout: TIMEOUT_MS,
       method: payload === '' ? 'DELETE' : 'PUT',
     }
     await new Promise<void>((resolve) => {

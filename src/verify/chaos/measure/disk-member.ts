@@ -35,9 +35,14 @@ export class DiskMember {
     this.folder = folder
     this.#log = log
     this.#options = {
-      ...{ ...MEMBER_DEFAULTS, ...SETTINGS, name, clusterVersion: '3.7.0' },
+      ...MEMBER_DEFAULTS,
+      ...SETTINGS,
+      name,
+      clusterVersion: '3.7.0',
       initialCluster: Array.from(urls, ([each, url]) => `${each}=${url}`).join(','),
-      ...{ listenPeerUrls: own, initialAdvertisePeerUrls: own, advertiseClientUrls: own },
+      listenPeerUrls: own,
+      initialAdvertisePeerUrls: own,
+      advertiseClientUrls: own,
     }
   }
 
@@ -52,7 +57,10 @@ export class DiskMember {
   async start(): Promise<void> {
     this.#failure = undefined
     const world = {
-      ...{ clock: realClock, random: realRandom(), sha1, log: this.#log },
+      clock: realClock,
+      random: realRandom(),
+      sha1,
+      log: this.#log,
       disk: createLevelDisk(this.folder, this.#log),
       network: grpcNetwork(http2Engine, realClock),
     }

@@ -86,7 +86,8 @@ async function prepare(
 ): Promise<() => Promise<void>> {
   const endpoints = `--endpoints=${(await cluster.leader()).spec.client}`
   const { dir } = cluster.processes
-  const [file, restored] = [join(dir, 'backup.db'), join(dir, 'restored')]
+  const file = join(dir, 'backup.db')
+  const restored = join(dir, 'restored')
   switch (work) {
     case 'defragment':
       await scatterGarbage(cluster.client, keys)

@@ -189,7 +189,10 @@ function podText(at: number): string {
   const ten = Math.floor(at / 10)
   const name = `pod-${String(at).padStart(7, '0')}`
   const metadata = {
-    ...{ name, namespace: 'load', uid: `0000-${at}`, creationTimestamp: '2026-01-01T00:00:00Z' },
+    name,
+    namespace: 'load',
+    uid: `0000-${at}`,
+    creationTimestamp: '2026-01-01T00:00:00Z',
     labels: { app: 'web', group: `g${ten}` },
   }
   const spec = { containers: [{ name: 'web', image: 'nginx' }], nodeName: `n${ten}` }

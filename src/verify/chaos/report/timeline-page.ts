@@ -191,8 +191,11 @@ function rates(slices: readonly ServiceSlice[], most: number): string {
     errors === 0
       ? ''
       : element('rect', {
-          ...{ class: 'errors', x, width: 1 },
-          ...{ y: CHART_HEIGHT - height(ok + errors), height: height(errors) },
+          class: 'errors',
+          x,
+          width: 1,
+          y: CHART_HEIGHT - height(ok + errors),
+          height: height(errors),
         }),
   ])
   return drawing(slices.length, bars)

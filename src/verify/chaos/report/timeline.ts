@@ -40,18 +40,32 @@ export interface Timeline {
 }
 
 const FAULTS: Readonly<Record<FaultKind, string>> = {
-  ...{ killLeader: 'kill', killFollower: 'kill', killAll: 'kill all:' },
-  ...{ restartLeader: 'restart', restartFollower: 'restart' },
+  killLeader: 'kill',
+  killFollower: 'kill',
+  killAll: 'kill all:',
+  restartLeader: 'restart',
+  restartFollower: 'restart',
   rollingRestart: 'rolling restart:',
-  ...{ pauseLeader: 'pause', pauseFollower: 'pause' },
-  ...{ isolateLeader: 'cut off', isolateFollower: 'cut off' },
-  ...{ muteLeader: 'mute', muteFollower: 'mute' },
-  ...{ deafenLeader: 'deafen', deafenFollower: 'deafen' },
-  ...{ splitPair: 'split', slowNetwork: 'slow network', dropConnections: 'drop connections' },
-  ...{ slowDisk: 'slow disk of', hangDiskLeader: 'disk hangs:', hangDiskFollower: 'disk hangs:' },
-  ...{ failDiskLeader: 'disk fails:', failDiskFollower: 'disk fails:' },
-  ...{ crashLeader: 'crash', crashFollower: 'crash' },
-  ...{ shiftClock: 'wrong clock of', rollingUpgrade: 'rolling upgrade:' },
+  pauseLeader: 'pause',
+  pauseFollower: 'pause',
+  isolateLeader: 'cut off',
+  isolateFollower: 'cut off',
+  muteLeader: 'mute',
+  muteFollower: 'mute',
+  deafenLeader: 'deafen',
+  deafenFollower: 'deafen',
+  splitPair: 'split',
+  slowNetwork: 'slow network',
+  dropConnections: 'drop connections',
+  slowDisk: 'slow disk of',
+  hangDiskLeader: 'disk hangs:',
+  hangDiskFollower: 'disk hangs:',
+  failDiskLeader: 'disk fails:',
+  failDiskFollower: 'disk fails:',
+  crashLeader: 'crash',
+  crashFollower: 'crash',
+  shiftClock: 'wrong clock of',
+  rollingUpgrade: 'rolling upgrade:',
 }
 
 /** Brings the evidence of a run into the order of time. */
@@ -98,7 +112,9 @@ function faultOf(hit: FaultHit, endMs: number): Happening {
   const lane = isOf(NETWORK_FAULTS) ? 'network' : isOf(MACHINE_FAULTS) ? 'machine' : 'process'
   const role = kind.endsWith('Leader') ? ', the leader' : ''
   return {
-    ...{ fromMs, toMs: Math.min(toMs, endMs), members },
+    fromMs,
+    toMs: Math.min(toMs, endMs),
+    members,
     kind: lane,
     text: `${FAULTS[kind]} ${members.join(' and ')}${role} ${detail}`.trim(),
   }
@@ -118,7 +134,9 @@ function leadersOf(stands: readonly Stand[]): readonly Happening[] {
 function phasesOf(name: string, stands: readonly Stand[], endMs: number): readonly Phase[] {
   const own = stands.filter(({ member }) => member === name)
   return own.map(({ atMs, condition, term }, at) => ({
-    ...{ fromMs: atMs, toMs: own[at + 1]?.atMs ?? endMs, look: condition },
+    fromMs: atMs,
+    toMs: own[at + 1]?.atMs ?? endMs,
+    look: condition,
     text: condition === 'leader' ? `term ${term} as leader` : condition,
   }))
 }

@@ -47,7 +47,9 @@ export async function bootMember(
     running = member
     life.started(member)
     const services = createServices(member, {
-      ...{ clock, random, log },
+      clock,
+      random,
+      log,
       heartbeatMs: options.heartbeatMs,
       electionMs: options.electionMs,
       maxTxnOps: 128,

@@ -170,9 +170,15 @@ export class MemberCluster {
     const { name } = host
     const { settings, readMode, snapshotCount, snapshotCatchupEntries, throughDisk } = this.#options
     const options = {
-      ...{ ...MEMBER_DEFAULTS, mendsDisk: false, clusterVersion: CLUSTER_VERSION, ...settings },
-      ...{ name, initialClusterState },
-      ...{ readMode, snapshotCount, snapshotCatchupEntries },
+      ...MEMBER_DEFAULTS,
+      mendsDisk: false,
+      clusterVersion: CLUSTER_VERSION,
+      ...settings,
+      name,
+      initialClusterState,
+      readMode,
+      snapshotCount,
+      snapshotCatchupEntries,
       initialCluster: this.names.map((each) => `${each}=${this.peerUrl(each)}`).join(','),
       listenPeerUrls: [this.peerUrl(name)],
       initialAdvertisePeerUrls: [this.peerUrl(name)],

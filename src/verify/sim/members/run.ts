@@ -70,7 +70,9 @@ export async function runMemberSeed(
 ): Promise<MemberRunResult> {
   const { added = 0, lifeMs, traceTraffic = false } = options
   const world = createWorld(seed, {
-    ...{ traceTraffic, traceLinesMax: TRACE_LINES, mayStray: mayRepeat },
+    traceTraffic,
+    traceLinesMax: TRACE_LINES,
+    mayStray: mayRepeat,
   })
   const cluster = new MemberCluster(world, options)
   await world.runUntil(() => cluster.leader() !== undefined, START_MS)
@@ -114,7 +116,11 @@ export async function runMemberSeed(
   })
   const trace = world.trace.recent(TRACE_LINES)
   return {
-    ...{ seed, records, trace, revision, recoveryMs: recovery.agreedMs },
+    seed,
+    records,
+    trace,
+    revision,
+    recoveryMs: recovery.agreedMs,
     violations: [...judged.violations, ...accusations(trace)],
     replaced: load.turnover.replaced,
     watchedEvents: watches.reduce((sum, { deliveries }) => sum + deliveries.length, 0),

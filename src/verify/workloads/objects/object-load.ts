@@ -101,7 +101,8 @@ export class ObjectLoad {
     const path = pick(random, PATHS)
     const seen = chance(random, 0.5) ? registry.index.get(path)?.stored : await store.read(path)
     await this.#rest(thinkMs)
-    const [id, invoked] = [nextId(), clock.now() - zero]
+    const id = nextId()
+    const invoked = clock.now() - zero
     const text = textToStore({ kind: 'Thing', apiVersion: 'v1', id })
     const removes = seen !== undefined && chance(random, 0.3)
     const asked = removes ? store.remove(path, seen) : store.write(path, seen, text)

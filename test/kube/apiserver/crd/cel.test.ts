@@ -152,14 +152,17 @@ for (const [library, rules] of Object.entries(TRUE)) {
 
 t.test('what has no value is an error', (t) => {
   const none = [
-    ...['[].min()', "url('../relative')", "url('https://a:b:c/')", "ip('127.0.0.256')"],
-    ...[
-      "cidr('192.168.0.0/33')",
-      "quantity('200K')",
-      "semver('200K')",
-      "quantity('500m').asInteger()",
-    ],
-    ...["ip('::ffff:1.2.3.4')", "'%d'.format([])", "'a'.charAt(2)"],
+    '[].min()',
+    "url('../relative')",
+    "url('https://a:b:c/')",
+    "ip('127.0.0.256')",
+    "cidr('192.168.0.0/33')",
+    "quantity('200K')",
+    "semver('200K')",
+    "quantity('500m').asInteger()",
+    "ip('::ffff:1.2.3.4')",
+    "'%d'.format([])",
+    "'a'.charAt(2)",
   ]
   for (const rule of none) t.equal(valueOf(rule), 'error', rule)
   t.end()
@@ -168,13 +171,12 @@ t.test('what has no value is an error', (t) => {
 t.test('what goes through long texts and lists in loops is paid for', (t) => {
   const self = { items: Array.from({ length: 20_000 }, (_, at) => `${at}`), text: 'a'.repeat(1e6) }
   const rules = [
-    ...['self.items.all(a, a in self.items)', 'self.items.all(a, self.text.size() > 0)'],
-    ...[
-      'self.items.all(a, self.items.indexOf(a) >= 0)',
-      "self.items.all(a, self.text.find('b') == '')",
-    ],
-    ...['self.items.map(a, false || self.items == self.items, a).size() > 0'],
-    ...["self.items.all(a, self.text.contains('b') || true)"],
+    'self.items.all(a, a in self.items)',
+    'self.items.all(a, self.text.size() > 0)',
+    'self.items.all(a, self.items.indexOf(a) >= 0)',
+    "self.items.all(a, self.text.find('b') == '')",
+    'self.items.map(a, false || self.items == self.items, a).size() > 0',
+    "self.items.all(a, self.text.contains('b') || true)",
     'lists.range(9000000).size() > 0',
   ]
   for (const rule of rules) {

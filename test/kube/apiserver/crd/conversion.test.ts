@@ -75,7 +75,9 @@ function definition(clientConfig: JsonObject): JsonObject {
   return {
     metadata: { name: 'shops.example.com' },
     spec: {
-      ...{ group: 'example.com', scope: 'Namespaced', names: { plural: 'shops', kind: 'Shop' } },
+      group: 'example.com',
+      scope: 'Namespaced',
+      names: { plural: 'shops', kind: 'Shop' },
       conversion: { strategy: 'Webhook', webhook },
       versions: [
         { name: 'v1', served: true, storage: true, schema: schemaOf({ size: whole }) },
@@ -197,13 +199,14 @@ void t.test('a webhook may be a service of the cluster', async (t) => {
   await refused('service "converter" not found')
   const ports = [{ name: 'https', port: 443 }]
   await api.call('POST', '/api/v1/namespaces/default/services', {
-    ...{ metadata: { name: 'converter' }, spec: { ports } },
+    metadata: { name: 'converter' },
+    spec: { ports },
   })
   await refused('no endpoints available for service "converter"')
   // No slice may lead to this machine itself, but a name may.
   await api.call('DELETE', '/api/v1/namespaces/default/services/converter')
   await api.call('POST', '/api/v1/namespaces/default/services', {
-    ...{ metadata: { name: 'converter' } },
+    metadata: { name: 'converter' },
     spec: { type: 'ExternalName', externalName: 'localhost' },
   })
   const clientConfig = { service: { port: converter.port } }

@@ -127,7 +127,12 @@ void t.test('objects of a definition are pruned, filled in and judged at once', 
   }
   const made = await api.call('POST', PLACE, shop(given))
   t.same(made['spec'], {
-    ...{ size: 3, replicas: 1, kind: 'Small', port: 'http', note: null, free: { any: [1, null] } },
+    size: 3,
+    replicas: 1,
+    kind: 'Small',
+    port: 'http',
+    note: null,
+    free: { any: [1, null] },
     wait: '30s',
     doors: [{ name: 'a', color: 'red' }],
   })

@@ -30,8 +30,14 @@ const NOBODYS = treeFromJson({
   'f:kind': {},
   'f:metadata': Object.fromEntries(
     [
-      ...['name', 'namespace', 'creationTimestamp', 'selfLink', 'uid', 'generation'],
-      ...['managedFields', 'resourceVersion'],
+      'name',
+      'namespace',
+      'creationTimestamp',
+      'selfLink',
+      'uid',
+      'generation',
+      'managedFields',
+      'resourceVersion',
     ].map((name) => [`f:${name}`, {}]),
   ),
 })

@@ -8,7 +8,8 @@ export function mergedOrder(live: readonly string[], stated: readonly string[]):
   /** What both have, in the order in which it comes. */
   const shared = stated.filter((item) => there.has(item))
   const order = new Set<string>()
-  let [atLive, atShared] = [0, 0]
+  let atLive = 0
+  let atShared = 0
   for (const item of stated) {
     for (; atLive < live.length; atLive++) {
       const old = live[atLive] ?? ''

@@ -16,11 +16,9 @@ const VERSION_RULE =
 /** What is wrong with who serves a version of a group. */
 function apiServiceProblems(apiService: JsonObject): readonly Problem[] {
   const spec = partOf(apiService, 'spec')
-  const [group, version, name] = [
-    textIn(spec, 'group'),
-    textIn(spec, 'version'),
-    nameOf(apiService),
-  ]
+  const group = textIn(spec, 'group')
+  const version = textIn(spec, 'version')
+  const name = nameOf(apiService)
   const wanted = `${version}.${group}`
   const why = `must be \`spec.version+"."+spec.group\`: ${JSON.stringify(wanted)}`
   return [

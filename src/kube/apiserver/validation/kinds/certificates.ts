@@ -13,17 +13,36 @@ import { repeats } from '../repeated-names.ts'
 import type { TypeRule } from '../type-rules.ts'
 
 const USAGES = [
-  ...['any', 'cert sign', 'client auth', 'code signing', 'content commitment', 'crl sign'],
-  ...['data encipherment', 'decipher only', 'digital signature', 'email protection'],
-  ...['encipher only', 'ipsec end system', 'ipsec tunnel', 'ipsec user', 'key agreement'],
-  ...['key encipherment', 'microsoft sgc', 'netscape sgc', 'ocsp signing', 's/mime'],
-  ...['server auth', 'signing', 'timestamping'],
+  'any',
+  'cert sign',
+  'client auth',
+  'code signing',
+  'content commitment',
+  'crl sign',
+  'data encipherment',
+  'decipher only',
+  'digital signature',
+  'email protection',
+  'encipher only',
+  'ipsec end system',
+  'ipsec tunnel',
+  'ipsec user',
+  'key agreement',
+  'key encipherment',
+  'microsoft sgc',
+  'netscape sgc',
+  'ocsp signing',
+  's/mime',
+  'server auth',
+  'signing',
+  'timestamping',
 ]
 const VERDICTS = ['Approved', 'Denied', 'Failed']
 
 function requestProblems(spec: JsonObject, at: string): readonly Problem[] {
   const { expirationSeconds: seconds } = spec
-  const [signer, usages] = [textIn(spec, 'signerName'), textsOf(spec['usages'])]
+  const signer = textIn(spec, 'signerName')
+  const usages = textsOf(spec['usages'])
   const why = 'may not specify a duration less than 600 seconds (10 minutes)'
   return [
     ...usages.flatMap((usage, index) => {

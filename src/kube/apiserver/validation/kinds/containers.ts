@@ -58,7 +58,8 @@ function manyVariablesProblems(source: JsonObject, at: string): readonly Problem
 
 /** Nobody asks for more than he may use, nor for a part of what comes in pieces. */
 function amountProblems(resources: JsonObject, at: string): readonly Problem[] {
-  const [limits, requests] = [partOf(resources, 'limits'), partOf(resources, 'requests')]
+  const limits = partOf(resources, 'limits')
+  const requests = partOf(resources, 'requests')
   return [
     ...Object.entries(limits).flatMap(([name, value]) => {
       return resourceProblems(name, value, `${at}.limits[${name}]`)
@@ -88,7 +89,8 @@ function requestProblems(
     const why = 'Limit must be set for non overcommitable resources'
     return isCommon ? [] : [required(`${at}.limits`, why)]
   }
-  const [least, most] = [nanoOf(asked), nanoOf(limit)]
+  const least = nanoOf(asked)
+  const most = nanoOf(limit)
   if (least === most || (isCommon && least < most)) return []
   const relation = isCommon ? 'less than or equal to' : 'equal to'
   const why = `must be ${relation} ${name} limit of ${textOf(limit)}`

@@ -8,14 +8,23 @@ const IDENTITY = ['metadata.name', 'metadata.namespace', 'metadata.uid']
 const MAPS = ['metadata.annotations', 'metadata.labels']
 /** What a variable can hold of the pod that it is in; a file has room for its labels. */
 const IN_VARIABLES = [
-  ...[...IDENTITY, 'spec.nodeName', 'spec.serviceAccountName'],
-  ...['status.hostIP', 'status.hostIPs', 'status.podIP', 'status.podIPs'],
+  ...IDENTITY,
+  'spec.nodeName',
+  'spec.serviceAccountName',
+  'status.hostIP',
+  'status.hostIPs',
+  'status.podIP',
+  'status.podIPs',
 ]
 const IN_FILES = [...MAPS, ...IDENTITY]
 /** What of a pod has a name at all. */
 const NAMED = new Set([
-  ...[...MAPS, ...IN_VARIABLES, 'spec.host'],
-  ...['spec.restartPolicy', 'spec.schedulerName', 'status.phase'],
+  ...MAPS,
+  ...IN_VARIABLES,
+  'spec.host',
+  'spec.restartPolicy',
+  'spec.schedulerName',
+  'status.phase',
 ])
 
 const AMOUNTS = ['limits', 'requests'].flatMap((part) => {
@@ -66,7 +75,8 @@ function fieldProblems(
   at: string,
   known: readonly string[],
 ): readonly Problem[] {
-  const [version, path] = [textIn(selector, 'apiVersion'), textIn(selector, 'fieldPath')]
+  const version = textIn(selector, 'apiVersion')
+  const path = textIn(selector, 'fieldPath')
   if (path === '') return []
   const place = `${at}.fieldPath`
   const [, map, key = ''] = /^(.+?)\['(.*)'\]$/s.exec(path) ?? []
@@ -90,7 +100,8 @@ function fieldProblems(
 
 /** What a container may use, in units that make whole numbers of it. */
 function amountProblems(selector: JsonObject, at: string): readonly Problem[] {
-  const [name, divisor] = [textIn(selector, 'resource'), textIn(selector, 'divisor')]
+  const name = textIn(selector, 'resource')
+  const divisor = textIn(selector, 'divisor')
   if (name === '') return []
   const isPages = /^(limits|requests)\.hugepages-/.test(name)
   if (!AMOUNTS.includes(name) && !isPages) return [unsupported(`${at}.resource`, name, AMOUNTS)]

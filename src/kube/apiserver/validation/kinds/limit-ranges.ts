@@ -9,7 +9,10 @@ const DEFAULTS = ['default', 'defaultRequest']
 const AMOUNTS = ['max', 'min', ...DEFAULTS, 'maxLimitRequestRatio']
 
 const NAMES: Readonly<Record<string, string>> = {
-  ...{ min: 'min', max: 'max', default: 'default', defaultRequest: 'default request' },
+  min: 'min',
+  max: 'max',
+  default: 'default',
+  defaultRequest: 'default request',
 }
 /** What may not be more than what, and at which field that is said. */
 const ORDERS = [
@@ -72,7 +75,8 @@ function orderProblems(
   { less, more, at: field }: (typeof ORDERS)[number],
   at: string,
 ): readonly Problem[] {
-  const [lower, upper] = [partOf(item, less)[name], partOf(item, more)[name]]
+  const lower = partOf(item, less)[name]
+  const upper = partOf(item, more)[name]
   if (lower === undefined || upper === undefined || nanoOf(lower) <= nanoOf(upper)) return []
   const limit = less === 'defaultRequest' && more === 'default' ? 'default limit' : NAMES[more]
   const why = `${NAMES[less]} value ${textOf(lower)} is greater than ${limit} value ${textOf(upper)}`
@@ -86,7 +90,8 @@ function ratioProblems(item: JsonObject, name: string, at: string): readonly Pro
   const ratio = partOf(item, 'maxLimitRequestRatio')[name]
   if (ratio === undefined) return []
   const place = `${at}.maxLimitRequestRatio[${name}]`
-  const [min, max] = [partOf(item, 'min')[name], partOf(item, 'max')[name]]
+  const min = partOf(item, 'min')[name]
+  const max = partOf(item, 'max')[name]
   const most = Number(nanoOf(max ?? 1)) / Number(nanoOf(min ?? 0))
   const isAbove =
     min !== undefined && max !== undefined && Number(nanoOf(ratio)) / Number(NANO) > most

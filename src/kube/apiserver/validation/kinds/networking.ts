@@ -91,7 +91,8 @@ function blockProblems({ cidr, except }: JsonObject, at: string): readonly Probl
 }
 
 function isPartOf(part: Network, whole: Network): boolean {
-  const [[first, last], [low, high]] = [boundsOf(part), boundsOf(whole)]
+  const [first, last] = boundsOf(part)
+  const [low, high] = boundsOf(whole)
   const isWithin = part.address.family === whole.address.family && first >= low && last <= high
   return isWithin && part.length > whole.length
 }

@@ -25,7 +25,8 @@ function taintProblems(node: JsonObject): readonly Problem[] {
 
 /** Its networks and its machine may be told late, but only once. */
 export function nodeIsKept(node: JsonObject, live: JsonObject): readonly Problem[] {
-  const [now, before] = [partOf(node, 'spec'), partOf(live, 'spec')]
+  const now = partOf(node, 'spec')
+  const before = partOf(live, 'spec')
   const isKept = (name: string): boolean =>
     !(name in before) || isDeepStrictEqual(now[name], before[name])
   const moved = 'node updates may not change podCIDR except from "" to valid'

@@ -5,7 +5,8 @@ import { forbidden, invalidValue, type Problem } from '../problem.ts'
 
 /** Of a pod that is there only few fields can change: what runs, runs as it was asked for. */
 export function podIsKept(pod: JsonObject, live: JsonObject): readonly Problem[] {
-  const [now, before] = [partOf(pod, 'spec'), partOf(live, 'spec')]
+  const now = partOf(pod, 'spec')
+  const before = partOf(live, 'spec')
   for (const list of ['containers', 'initContainers']) {
     if (objectsOf(now[list]).length === objectsOf(before[list]).length) continue
     return [forbidden(`spec.${list}`, 'pod updates may not add or remove containers')]
@@ -118,7 +119,9 @@ function fixedSpec(spec: JsonObject, before: JsonObject, isGated: boolean): Json
   const isEnded = grace === 1 && Number(before['terminationGracePeriodSeconds']) < 0
   const affinity = withFields(partOf(spec, 'affinity'), { nodeAffinity: undefined })
   return withFields(spec, {
-    ...{ activeDeadlineSeconds: undefined, tolerations: undefined, schedulingGates: undefined },
+    activeDeadlineSeconds: undefined,
+    tolerations: undefined,
+    schedulingGates: undefined,
     ...(isEnded ? { terminationGracePeriodSeconds: before['terminationGracePeriodSeconds'] } : {}),
     ...(isGated ? { nodeSelector: undefined, affinity } : {}),
     containers: imageless(spec['containers']),

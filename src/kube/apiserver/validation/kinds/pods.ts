@@ -46,7 +46,8 @@ function podProblems(spec: JsonObject, at: string): readonly Problem[] {
   const containers = objectsOf(spec['containers'])
   const names = new Set(containers.map((one) => textIn(one, 'name')))
   const volumes = objectsOf(spec['volumes'])
-  const [first, main] = [placed(spec, 'initContainers', at), placed(spec, 'containers', at)]
+  const first = placed(spec, 'initContainers', at)
+  const main = placed(spec, 'containers', at)
   const claims = objectsOf(spec['resourceClaims']).map((one) => textIn(one, 'name'))
   return [
     ...repeatedNames(volumes, `${at}.volumes`),
@@ -73,7 +74,8 @@ function mountProblems(
 ): readonly Problem[] {
   const paths = new Set<string>()
   return objectsOf(container['volumeMounts']).flatMap((mount, index) => {
-    const [name, path] = [textIn(mount, 'name'), textIn(mount, 'mountPath')]
+    const name = textIn(mount, 'name')
+    const path = textIn(mount, 'mountPath')
     const isKnown = name === '' || volumes.some((volume) => volume['name'] === name)
     const isTaken = path !== '' && paths.has(path)
     paths.add(path)

@@ -188,7 +188,8 @@ function trafficProblems(spec: JsonObject, at: string): readonly Problem[] {
 
 /** What of a service stays as it was once it has it, unless it leads elsewhere for a while. */
 export function serviceChangeProblems(service: JsonObject, live: JsonObject): readonly Problem[] {
-  const [spec, before] = [partOf(service, 'spec'), partOf(live, 'spec')]
+  const spec = partOf(service, 'spec')
+  const before = partOf(live, 'spec')
   const found: Problem[] = []
   if (spec['type'] === 'LoadBalancer' && before['type'] === 'LoadBalancer') {
     const { loadBalancerClass } = spec

@@ -15,7 +15,8 @@ const RENAMED: Readonly<Record<string, string>> = {
 
 /** What is written stays where it is: its volume cannot come from elsewhere, nor go. */
 export function volumeIsKept(volume: JsonObject, live: JsonObject): readonly Problem[] {
-  const [now, before] = [partOf(volume, 'spec'), partOf(live, 'spec')]
+  const now = partOf(volume, 'spec')
+  const before = partOf(live, 'spec')
   const { volumeMode: mode, nodeAffinity: place } = now
   const known = before['nodeAffinity']
   const isMoved =
