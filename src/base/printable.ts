@@ -1,0 +1,24 @@
+const UNSAFE = /[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu
+
+const NAMED_ESCAPES = new Map([
+  ['\t', '\\t'],
+  ['\n', '\\n'],
+  ['\r', '\\r'],
+])
+
+/**
+ * Makes untrusted text safe to print on one line of a terminal. Control characters, line separators
+ * and bidirectional controls become escapes such as `\n`, `\x1b` and `\u202e`.
+ *
+ * Backslashes stay as they are, so a second call changes nothing. The result is for people to read
+ * and cannot be decoded.
+ */
+export function printable(text: string): string {
+  return text.replaceAll(UNSAFE, (character) => NAMED_ESCAPES.get(character) ?? inHex(character))
+}
+
+function inHex(character: string): string {
+  const code = character.charCodeAt(0)
+  const digits = code.toString(16)
+  return code < 0x80 ? `\\x${digits.padStart(2, '0')}` : `\\u${digits.padStart(4, '0')}`
+}
