@@ -1,0 +1,17 @@
+/**
+ * base/yaml: the one YAML reader, for config files, kubeconfigs and request bodies.
+ *
+ * It gives the result of Go's sigs.k8s.io/yaml, which etcd and Kubernetes use: YAML 1.1 booleans and
+ * numbers, merge keys, `!!binary`, the first document only, and the last of duplicate keys. Nesting
+ * and alias expansion are bounded, and errors never quote the input, which may hold a password.
+ *
+ * base/index.ts does not export it, because loading the `yaml` library would slow every start.
+ */
+export { readYaml, readYamlDocument } from './read.ts'
+export {
+  YamlError,
+  type YamlDocument,
+  type YamlOptions,
+  type YamlPath,
+  type YamlValue,
+} from './types.ts'
