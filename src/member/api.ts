@@ -2,7 +2,6 @@ import type { ApplyReply } from '../state/apply/index.ts'
 import type { Auth, Author } from '../state/auth/index.ts'
 import { KeelsonError, type DiskSnapshot, type Later } from '../base/index.ts'
 import type {
-  AlarmMember,
   Encodable,
   Init,
   InternalRaftRequest,
@@ -11,15 +10,13 @@ import type {
   MemberListResponse,
 } from '../proto/generated/messages.ts'
 import type { Lessor } from '../state/lease/index.ts'
-import type { Store, WatchHub } from '../state/mvcc/index.ts'
-import type { RaftStatus } from '../raft/core/index.ts'
-import type { MemberFigures } from './metrics/figures.ts'
-import type { Upkeep } from './upkeep/upkeep.ts'
+import type { HistoryHash, Store, WatchHub } from '../state/mvcc/index.ts'
+import type { MemberFigures, MemberStatus } from './metrics/figures.ts'
 
 export type { ApplyReply } from '../state/apply/index.ts'
 export type { OperationFigures } from './metrics/apply-times.ts'
 export type { DurationFigures } from './metrics/durations.ts'
-export type { MemberFigures } from './metrics/figures.ts'
+export type { MemberFigures, MemberStatus } from './metrics/figures.ts'
 export type { PeerFigures } from './metrics/peer-counts.ts'
 
 /** Why a member could not serve a call. The state's own refusals are MvccError and LeaseError. */
@@ -49,27 +46,6 @@ export interface MemberIdentity {
   readonly name: string
 }
 
-/** Sizes and positions for Maintenance.Status and metrics. */
-export interface MemberStatus {
-  readonly raft: RaftStatus
-  /** Bytes on disk of the state, and those of the history in it. */
-  readonly dbSize: number
-  readonly dbSizeInUse: number
-  /** On history; negative is none. */
-  readonly quotaBytes: number
-  readonly learner: boolean
-  readonly alarms: readonly AlarmMember[]
-  /** Members that differed from the majority, and rebuild themselves. */
-  readonly aside: readonly bigint[]
-  /** The version that the cluster is being downgraded to. */
-  readonly downgrade: string | undefined
-  /**
-   * This member's callers whose requests are not applied yet; and those that failed since start.
-   */
-  readonly proposalsPending: number
-  readonly proposalsFailed: number
-}
-
 /** Who waits for an answer; an AbortSignal is one, and so is a call. */
 export interface Caller {
   /** Nobody does any more. */
@@ -93,6 +69,16 @@ export interface MembersChanged {
   readonly id: bigint
   /** All there are after it, sorted by id, as a reply takes them. */
   readonly members: Encodable<MemberListResponse>['members']
+}
+
+/** The operations behind the Maintenance service's Defragment, HashKV and Hash. */
+export interface MemberMaintenance {
+  /** Returns the state store's free space to the file system. Concurrent calls share one run. */
+  defragment(): Promise<void>
+  /** Hashes the MVCC history up to `revision` (0 for all). The hash is equal on all members. */
+  hashHistory(revision: number, caller: Caller): Promise<HistoryHash>
+  /** Hashes the state as it is stored on this member's disk. */
+  hashState(): Promise<number>
 }
 
 /** One running member, as the services of `server/` see it. */
@@ -149,7 +135,7 @@ export interface Member {
   /** All that metrics show, read at one moment. */
   figures(): MemberFigures
   /** Hashes, and the state's store put in order. */
-  readonly upkeep: Pick<Upkeep, 'defragment' | 'hashHistory' | 'hashState'>
+  readonly upkeep: MemberMaintenance
   /** Hands leadership to `to` and resolves once it leads. */
   moveLeader(to: bigint, signal: AbortSignal): Promise<void>
   /** Hands leadership over where it has it, stops, and closes what it opened. */

@@ -10,18 +10,18 @@ import { MemberError, type Caller, type Member, type ProposedRequest } from './a
 import type { MemberIdentity, MemberStatus, MembersChanged, MembershipWish } from './api.ts'
 import { storeFigures, type MemberFigures } from './metrics/figures.ts'
 import { FullDisk, isNoSpace } from './repair/full-disk.ts'
-import { HandOver } from './loop/leader-handover.ts'
+import { LeaderHandover } from './loop/leader-handover.ts'
 import { Housekeeper } from './upkeep/housekeeper.ts'
 import { LeaderCalls } from './loop/leader-calls.ts'
-import { LeaseKeeper } from './upkeep/lease-expiry.ts'
+import { LeaseExpiry } from './upkeep/lease-expiry.ts'
 import { LIMITS, requestTimeoutMs } from './limits.ts'
 import type { MemberOptions, World } from './options.ts'
 import { OwnMembership } from './lifecycle/own-membership.ts'
 import { PeerCounts } from './metrics/peer-counts.ts'
 import { peerEvents } from './loop/peer-events.ts'
 import { Proposals } from './loop/proposals.ts'
-import { propose, type WayIn } from './loop/propose.ts'
-import { Promises } from './disk/vote-file.ts'
+import { propose, type ProposalPath } from './loop/propose.ts'
+import { VoteFile } from './disk/vote-file.ts'
 import { RaftLoop } from './loop/raft-loop.ts'
 import { ReadQueue } from './loop/read-queue.ts'
 import { RequestEncoder } from './loop/request-encoder.ts'
@@ -57,16 +57,16 @@ export class RunningMember implements Member {
   readonly upkeep: Upkeep
   readonly #parts: Omit<MemberParts, 'state'>
   readonly #proposals: Proposals
-  readonly #wayIn: WayIn
+  readonly #wayIn: ProposalPath
   readonly #full: FullDisk
   readonly #reads: ReadQueue
   readonly #loop: RaftLoop
-  readonly #leases: LeaseKeeper
+  readonly #leases: LeaseExpiry
   readonly #keeper: Housekeeper
   readonly #leaderCalls: LeaderCalls
   readonly #peerCounts: PeerCounts
-  readonly #handOver: HandOver
-  readonly #promises: Promises
+  readonly #handover: LeaderHandover
+  readonly #voteFile: VoteFile
   #state: State
   #stopped = false
   #failure: Error | undefined
@@ -91,12 +91,12 @@ export class RunningMember implements Member {
       applied: () => this.#state.machine.appliedIndex,
     })
     this.#leases = this.#leaseKeeper(clock, log, options.leaseCheckpoint)
-    const promises = (this.#promises = new Promises(world.disk, raftLog))
+    const voteFile = (this.#voteFile = new VoteFile(world.disk, raftLog))
     this.#keeper = new Housekeeper(world, options, {
       state: () => this.#state,
       raftLog,
       transport,
-      promises,
+      voteFile,
       identity: parts.identity,
       hub: this.watchHub,
       rewriteCurrent: () => this.snapshots.rewriteCurrent(),
@@ -121,7 +121,7 @@ export class RunningMember implements Member {
         options,
         raft,
         raftLog,
-        promises,
+        voteFile,
         transport,
         proposals: this.#proposals,
         reads: this.#reads,
@@ -142,7 +142,7 @@ export class RunningMember implements Member {
     const loop = this.#loop
     const self = this.identity.id
     const ways = { world, options, transport, loop, proposals: this.#proposals }
-    const handOver = (this.#handOver = new HandOver({ self, ...ways }))
+    const handover = (this.#handover = new LeaderHandover({ self, ...ways }))
     const leaderCalls = (this.#leaderCalls = new LeaderCalls(this, ways))
     this.upkeep = new Upkeep(world, options, this, {
       transport,
@@ -151,7 +151,7 @@ export class RunningMember implements Member {
     })
     this.membership = this.#ownMembership(transport)
     const { membership, snapshots, upkeep } = this
-    const heard = { raft, loop, handOver, leaderCalls, membership, upkeep, snapshots }
+    const heard = { raft, loop, handover, leaderCalls, membership, upkeep, snapshots }
     this.peerEvents = peerEvents({ ...heard, source: this })
     this.#wayIn = { ...ways, quota: upkeep.quota, encoder: new RequestEncoder() }
     this.#full = new FullDisk(world, { ...ways, end: (error) => this.#die(error) })
@@ -182,7 +182,7 @@ export class RunningMember implements Member {
   /** Begins to tick. Throws `corrupt` when what it was left with differs from the others'. */
   async start(): Promise<void> {
     this.membership.changed()
-    await this.#promises.begin()
+    await this.#voteFile.begin()
     if (this.store.revision > 1) await this.upkeep.checkAtStart()
     // The awaits above may have outlasted it.
     if (!this.#stopped) this.#loop.start()
@@ -287,12 +287,12 @@ export class RunningMember implements Member {
   }
 
   moveLeader(to: bigint, signal: AbortSignal): Promise<void> {
-    return this.#handOver.move(to, signal)
+    return this.#handover.move(to, signal)
   }
 
   /** Gives leadership to another, where this member has it, so that nobody has to wait for one. */
   async resign(): Promise<void> {
-    if (!this.#stopped) await this.#handOver.run()
+    if (!this.#stopped) await this.#handover.run()
   }
 
   stop(): Promise<void> {
@@ -305,7 +305,7 @@ export class RunningMember implements Member {
   }
 
   get #sendsAway(): boolean {
-    return this.#stopped || this.snapshots.lacksRoom
+    return this.#stopped || this.snapshots.lacksSpace
   }
 
   #whyAway(): MemberError {
@@ -325,8 +325,8 @@ export class RunningMember implements Member {
     if (this.#full.error === undefined) this.membership.ticked()
   }
 
-  #leaseKeeper(clock: Clock, log: Log, checkpoints: boolean): LeaseKeeper {
-    return new LeaseKeeper(clock, log, {
+  #leaseKeeper(clock: Clock, log: Log, checkpoints: boolean): LeaseExpiry {
+    return new LeaseExpiry(clock, log, {
       lessor: () => this.lessor,
       revoke: async (ID, signal) => {
         await this.propose({ leaseRevoke: { ID } }, new RootCall(signal, this.auth))
@@ -345,10 +345,10 @@ export class RunningMember implements Member {
       options,
       transport,
       loop: this.#loop,
-      handOver: this.#handOver,
+      handover: this.#handover,
       leaderCalls: this.#leaderCalls,
       keeper: this.#keeper,
-      promises: this.#promises,
+      voteFile: this.#voteFile,
       proposals: this.#proposals,
       applied: () => this.snapshotMeta(),
       cluster: () => this.#state.machine.cluster,
@@ -381,7 +381,7 @@ export class RunningMember implements Member {
       () => this.#keeper.stop(),
       // After a fault nothing is written any more: the log has all that counts.
       async () => (this.#failure === undefined ? this.#keeper.writeOut() : undefined),
-      () => this.#promises.close(this.#failure),
+      () => this.#voteFile.close(this.#failure),
       () => this.#state.backend.close(),
       () => raftLog.close(),
     ]

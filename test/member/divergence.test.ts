@@ -2,7 +2,7 @@ import t from 'tap'
 import { decodeJson, EMPTY_BYTES, encodeJson, SILENT_LOG } from '../../src/base/index.ts'
 import type { ProposedRequest } from '../../src/member/api.ts'
 import type { RunningMember } from '../../src/member/index.ts'
-import { TrailCheck } from '../../src/member/repair/divergence-check.ts'
+import { DivergenceCheck } from '../../src/member/repair/divergence-check.ts'
 import { AlarmAction, AlarmType } from '../../src/proto/index.ts'
 import type { StoredMember } from '../../src/state/membership/index.ts'
 import { sumOfMembers } from '../../src/state/membership/record.ts'
@@ -179,7 +179,7 @@ function accusations({ world }: MemberRig): number {
 /** Who has an alarm after a leader with the sum 1 at index 256 has had these answers. */
 async function told(...answers: readonly (number[][] | undefined)[]): Promise<readonly bigint[]> {
   const odd: bigint[] = []
-  await new TrailCheck(SILENT_LOG, {
+  await new DivergenceCheck(SILENT_LOG, {
     self: 1n,
     peers: () => [2n, 3n],
     trail: () => ({ applied: 256, marks: [], records: [{ index: 256, sum: 1 }] }),

@@ -8,7 +8,7 @@ import {
   type Disk,
   type DiskStore,
 } from '../../src/base/index.ts'
-import { noteDoubt } from '../../src/member/repair/rebuild-marker.ts'
+import { writeRebuildMarker } from '../../src/member/repair/rebuild-marker.ts'
 import { noteCut } from '../../src/member/repair/log-cut.ts'
 import { AlarmType } from '../../src/proto/index.ts'
 import { shownAlarms } from '../../src/server/services/shown-alarms.ts'
@@ -364,7 +364,7 @@ t.test('a member that is needed for the quorum is mended once it is not', async 
     rig.crash('m3')
     if (away === 'renewed') {
       const { disk } = rig.cluster.process('m3')
-      await rig.world.settle(noteDoubt(disk, 'a doubt'))
+      await rig.world.settle(writeRebuildMarker(disk, 'a doubt'))
       rig.restart('m3')
       await rig.world.runUntil(said('its peers are asked'), 10_000)
       disk.hang(900_000)
@@ -407,7 +407,7 @@ t.test('a needed member that cannot give its state to another goes on all the sa
       .find(({ name }) => name !== 'm3')?.name ?? ''
   const before = rig.member(asked)
   rig.crash('m3')
-  await rig.world.settle(noteDoubt(rig.cluster.process('m3').disk, 'a doubt'))
+  await rig.world.settle(writeRebuildMarker(rig.cluster.process('m3').disk, 'a doubt'))
   bad = disks[rig.cluster.names.indexOf(asked)]
   rig.restart('m3')
   const said = (text: string) => (): boolean =>

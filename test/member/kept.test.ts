@@ -1,8 +1,8 @@
 import t from 'tap'
 import { concatBytes, latin1ToBytes, seededRandom } from '../../src/base/index.ts'
-import { readKept, writeKept } from '../../src/member/disk/checksummed-file.ts'
-import { keepPromises } from '../../src/member/lifecycle/open-member.ts'
-import { Promises, readPromised } from '../../src/member/disk/vote-file.ts'
+import { readMirrored, writeMirrored } from '../../src/member/disk/checksummed-file.ts'
+import { reconcileWithVoteFile } from '../../src/member/lifecycle/open-member.ts'
+import { VoteFile, readVoteFile } from '../../src/member/disk/vote-file.ts'
 import { openStateStore } from '../../src/member/disk/summed-store.ts'
 import { HistoryTrail } from '../../src/state/mvcc/history/history-trail.ts'
 import { newestCommon } from '../../src/member/repair/divergence-check.ts'
@@ -15,30 +15,33 @@ const SYNC = { sync: true }
 
 t.test('a file that is kept twice survives the loss of either copy', async (t) => {
   const disk = newDisk()
-  t.equal(await readKept(disk, 'who'), undefined)
-  await writeKept(disk, 'who', 'a line')
+  t.equal(await readMirrored(disk, 'who'), undefined)
+  await writeMirrored(disk, 'who', 'a line')
   for (const name of ['who', 'who.copy']) {
     const whole = (await disk.readFile(name)) ?? new Uint8Array()
     for (let at = 0; at < whole.length; at++) {
       const harmed = whole.slice()
       harmed[at] = (harmed[at] ?? 0) ^ 1
       await disk.writeFile(name, harmed)
-      t.equal(await readKept(disk, 'who'), 'a line', `${name}, byte ${at}`)
+      t.equal(await readMirrored(disk, 'who'), 'a line', `${name}, byte ${at}`)
       t.strictSame(await disk.readFile(name), whole, 'the other copy brings it back')
     }
     await disk.remove(name)
-    t.equal(await readKept(disk, 'who'), 'a line')
+    t.equal(await readMirrored(disk, 'who'), 'a line')
   }
   await disk.writeFile('who', new Uint8Array(5))
   await disk.writeFile('who.copy', latin1ToBytes('a line\n'))
-  await t.rejects(readKept(disk, 'who'), { code: 'damaged', message: /neither who nor its copy/ })
+  await t.rejects(readMirrored(disk, 'who'), {
+    code: 'damaged',
+    message: /neither who nor its copy/,
+  })
 })
 
 t.test('promises that do not read are none', async (t) => {
   const disk = newDisk()
-  t.equal(await readPromised(disk), undefined)
+  t.equal(await readVoteFile(disk), undefined)
   await disk.writeFile('promises', latin1ToBytes('{"term":7}\ncrc32c 00000000\n'))
-  t.equal(await readPromised(disk), undefined)
+  t.equal(await readVoteFile(disk), undefined)
 })
 
 t.test('a log whose end is replaced by older entries has not lost it', async (t) => {
@@ -57,17 +60,17 @@ t.test('a log whose end is replaced by older entries has not lost it', async (t)
   const first = { type: 'normal', index: 1, term: 1, data: new Uint8Array(1) } as const
   await log.append([{ ...write(3), entries: [first] }])
   await log.append([write(3, 3)])
-  const promises = new Promises(disk, log)
+  const promises = new VoteFile(disk, log)
   await promises.begin()
   // The leader of term 4 has much from term 2, and sends its own entry last.
   for (const term of [4, 5]) {
     await promises.append([write(term, 2, 2)])
-    await keepPromises(log, await readPromised(disk))
+    await reconcileWithVoteFile(log, await readVoteFile(disk))
     t.equal(log.lastIndex(), 3)
   }
   await promises.append([write(5, 2, 2, 5)])
   await promises.close(undefined)
-  t.strictSame((await readPromised(disk))?.end, { index: 4, term: 5 })
+  t.strictSame((await readVoteFile(disk))?.end, { index: 4, term: 5 })
 })
 
 // Seed 2088214604: a member could take no state from its leader any more.

@@ -1,8 +1,8 @@
 import t from 'tap'
 import { KeelsonError, NetworkError } from '../../src/base/index.ts'
-import { noteDoubt } from '../../src/member/repair/rebuild-marker.ts'
+import { writeRebuildMarker } from '../../src/member/repair/rebuild-marker.ts'
 import { readSurvivor, recoverAlone } from '../../src/member/index.ts'
-import { sealLine } from '../../src/member/disk/checksummed-file.ts'
+import { checksummedLine } from '../../src/member/disk/checksummed-file.ts'
 import type { MemberClusterOptions } from '../../src/verify/sim/index.ts'
 import { seedsOf } from '../state/mvcc/seeds.ts'
 import { MemberRig } from './member-rig.ts'
@@ -73,9 +73,9 @@ t.test('who goes on alone waits for nobody to mend what was in doubt', async (t)
   const name = rig.cluster.leader() ?? ''
   for (const each of rig.cluster.names) rig.crash(each)
   const { disk } = rig.cluster.process(name)
-  await rig.world.settle(noteDoubt(disk, 'its history differs'))
+  await rig.world.settle(writeRebuildMarker(disk, 'its history differs'))
   const line = JSON.stringify({ term: 9, vote: '0', end: [1e6, 9], peerUrls: ['http://m9:2380'] })
-  await rig.world.settle(disk.writeFile('promises', sealLine(line)))
+  await rig.world.settle(disk.writeFile('promises', checksummedLine(line)))
   await rig.world.settle(recoverAlone(disk))
   rig.restart(name)
   await rig.up(name)

@@ -5,7 +5,7 @@ import { Lessor } from '../../src/state/lease/index.ts'
 // The parts are no one else's business, so the door does not show them.
 import { Applier } from '../../src/member/loop/applier.ts'
 import type { Caller } from '../../src/member/api.ts'
-import { LeaseKeeper } from '../../src/member/upkeep/lease-expiry.ts'
+import { LeaseExpiry } from '../../src/member/upkeep/lease-expiry.ts'
 import { BATCH_BYTES_MAX, LogWriter } from '../../src/member/loop/log-writer.ts'
 import { Proposals } from '../../src/member/loop/proposals.ts'
 import { ReadQueue } from '../../src/member/loop/read-queue.ts'
@@ -418,7 +418,7 @@ t.test('the lease keeper takes back what raft does not have when it stops to lea
   for (let id = 1n; id <= 400n; id++) lessor.grant(id, 1)
   const revoked: bigint[] = []
   let waiting: (() => void)[] = []
-  const keeper = new LeaseKeeper(world.clock, SILENT_LOG, {
+  const keeper = new LeaseExpiry(world.clock, SILENT_LOG, {
     lessor: () => lessor,
     revoke: (id, signal) => {
       revoked.push(id)
@@ -455,7 +455,7 @@ t.test('where too much waits to revoke a lease, not all are tried in vain', asyn
   let asked = 0
   let revoked = 0
   let crowded = true
-  const keeper = new LeaseKeeper(world.clock, SILENT_LOG, {
+  const keeper = new LeaseExpiry(world.clock, SILENT_LOG, {
     lessor: () => lessor,
     revoke: async (id) => {
       asked += 1
@@ -478,7 +478,7 @@ t.test('a leader that was deposed tells nobody what it thinks is left of leases'
   const lessor = new Lessor(new MemoryBackend())
   lessor.grant(1n, 20)
   const told: Caller[] = []
-  const keeper = new LeaseKeeper(world.clock, SILENT_LOG, {
+  const keeper = new LeaseExpiry(world.clock, SILENT_LOG, {
     lessor: () => lessor,
     revoke: async () => {},
     checkpoint: (_, caller) => told.push(caller),

@@ -1,13 +1,13 @@
 import t from 'tap'
 // No one else's business, so the door does not show it.
-import { rehearse } from '../../src/member/upkeep/warm-up.ts'
+import { warmUp } from '../../src/member/upkeep/warm-up.ts'
 
 t.test('a rehearsal gives way to others all the time, and ends', async (t) => {
   const rounds: (() => void)[] = []
   let time = 0
   const clock = { now: () => time, defer: (fire: () => void) => void rounds.push(fire) }
   let ended = false
-  void rehearse(clock).then(() => {
+  void warmUp(clock).then(() => {
     ended = true
   })
   let longest = 0

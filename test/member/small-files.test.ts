@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { Disk } from '../../src/base/index.ts'
-import { readSealed } from '../../src/member/disk/checksummed-file.ts'
-import { readPromised } from '../../src/member/disk/vote-file.ts'
+import { readChecksummed } from '../../src/member/disk/checksummed-file.ts'
+import { readVoteFile } from '../../src/member/disk/vote-file.ts'
 import { MemberRig } from './member-rig.ts'
 
 t.setTimeout(300_000)
@@ -57,7 +57,7 @@ t.test(
     )
     t.strictSame(await read(), whole)
     t.equal(rig.member('m2'), member, 'it has gone on')
-    t.equal((await rig.world.settle(readPromised(disk)))?.term, member.term())
+    t.equal((await rig.world.settle(readVoteFile(disk)))?.term, member.term())
   },
 )
 
@@ -94,7 +94,7 @@ t.test('CURRENT is never written anew for a state that is being replaced', async
     t.strictSame(await rig.faults('m2'), [])
     const { disk } = rig.cluster.process('m2')
     for (const file of ['CURRENT', 'CURRENT.copy']) {
-      const found = await rig.world.settle(readSealed(disk, file))
+      const found = await rig.world.settle(readChecksummed(disk, file))
       t.match(found?.line, /^state-3 /, `${heldFor} is slow: ${file}`)
     }
   }

@@ -4,11 +4,11 @@ import { bytesToLatin1, crc32c, DiskError, latin1ToBytes, type Disk } from '../.
 const COPY = '.copy'
 
 /** One line of ASCII, and behind it another with its sum. */
-export function sealLine(line: string): Uint8Array {
+export function checksummedLine(line: string): Uint8Array {
   return latin1ToBytes(`${line}\n${sumOf(line)}\n`)
 }
 
-function unsealLine(bytes: Uint8Array): string | undefined {
+function verifiedLine(bytes: Uint8Array): string | undefined {
   const [line = '', sum, rest] = bytesToLatin1(bytes).split('\n')
   return sum === sumOf(line) && rest === '' ? line : undefined
 }
@@ -18,15 +18,15 @@ function unsealLine(bytes: Uint8Array): string | undefined {
  * of the disk can take it along: what one copy has lost the other gives back. Undefined when there
  * is none; throws a `damaged` DiskError when no copy reads.
  */
-export async function readKept(disk: Disk, name: string): Promise<string | undefined> {
-  const copies = [await readSealed(disk, name), await readSealed(disk, name + COPY)]
+export async function readMirrored(disk: Disk, name: string): Promise<string | undefined> {
+  const copies = [await readChecksummed(disk, name), await readChecksummed(disk, name + COPY)]
   const line = copies[0]?.line ?? copies[1]?.line
   if (line === undefined) {
     if (copies.every((copy) => copy === undefined)) return undefined
     throw new DiskError('damaged', `neither ${name} nor its copy reads`)
   }
   // The first is written first: where they differ, a crash has come in between.
-  if (copies.some((copy) => copy?.line !== line)) await writeKept(disk, name, line)
+  if (copies.some((copy) => copy?.line !== line)) await writeMirrored(disk, name, line)
   return line
 }
 
@@ -45,28 +45,28 @@ export interface Flaw {
 export async function flawsOf(disk: Disk, files: readonly string[]): Promise<Flaw[]> {
   const flaws: Flaw[] = []
   for (const file of files) {
-    const found = await readSealed(disk, file)
+    const found = await readChecksummed(disk, file)
     if (found?.line === undefined) flaws.push({ file, isMissing: found === undefined })
   }
   return flaws
 }
 
 /** Replaces such a file; both copies are durable when this resolves. */
-export async function writeKept(disk: Disk, name: string, line: string): Promise<void> {
-  for (const file of copiesOf(name)) await disk.writeFile(file, sealLine(line))
+export async function writeMirrored(disk: Disk, name: string, line: string): Promise<void> {
+  for (const file of copiesOf(name)) await disk.writeFile(file, checksummedLine(line))
 }
 
 /**
  * One copy of a sealed line; undefined when there is none. A file that the device cannot read any
  * more is as good as one with a wrong sum: its line is undefined.
  */
-export async function readSealed(
+export async function readChecksummed(
   disk: Disk,
   name: string,
 ): Promise<{ readonly line: string | undefined } | undefined> {
   try {
     const bytes = await disk.readFile(name)
-    return bytes === undefined ? undefined : { line: unsealLine(bytes) }
+    return bytes === undefined ? undefined : { line: verifiedLine(bytes) }
   } catch (error) {
     if (error instanceof DiskError && error.code === 'io') return { line: undefined }
     throw error

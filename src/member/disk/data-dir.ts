@@ -1,8 +1,8 @@
 import { bytesToLatin1, DiskError, EMPTY_BYTES, KeelsonError } from '../../base/index.ts'
 import type { Disk } from '../../base/index.ts'
 import { DAMAGE_ADVICE } from '../../raft/log/index.ts'
-import { copiesOf, readKept, writeKept } from './checksummed-file.ts'
-import { PROMISES } from './vote-file.ts'
+import { copiesOf, readMirrored, writeMirrored } from './checksummed-file.ts'
+import { VOTE_FILE } from './vote-file.ts'
 
 /**
  * Of what the directory holds as a whole; raised when an older Keelson could not read it. Format 1
@@ -74,7 +74,7 @@ export async function writeIdentity(disk: Disk, identity: DataDirIdentity): Prom
     memberId: String(identity.memberId),
     clusterId: String(identity.clusterId),
   }
-  await writeKept(disk, IDENTITY, JSON.stringify(record))
+  await writeMirrored(disk, IDENTITY, JSON.stringify(record))
 }
 
 /**
@@ -98,13 +98,13 @@ export async function clearUnfinished(disk: Disk): Promise<void> {
     )
   }
   // Written only once the identity is.
-  if (names.length > 0 && (await disk.exists(PROMISES))) throw damaged()
+  if (names.length > 0 && (await disk.exists(VOTE_FILE))) throw damaged()
   for (const name of names) await disk.remove(name)
 }
 
 async function readLine(disk: Disk): Promise<string | undefined> {
   try {
-    return await readKept(disk, IDENTITY)
+    return await readMirrored(disk, IDENTITY)
   } catch (cause) {
     if (!(cause instanceof DiskError) || cause.code !== 'damaged') throw cause
     // Another format may be sealed in another way: its number is all that is asked for then.

@@ -12,7 +12,7 @@ export class SnapshotRefused extends KeelsonError<'busy' | 'stale' | 'mismatch'>
  * durable then. Throws `mismatch` when it is not what `meta` says, and what `chunks` throws;
  * nothing is left there then.
  */
-export async function storeState(
+export async function receiveState(
   disk: Disk,
   path: string,
   meta: SnapshotMeta,

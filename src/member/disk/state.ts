@@ -3,7 +3,7 @@ import { assert, DiskError, type Disk } from '../../base/index.ts'
 import { RECORD_PREFIX } from '../../state/mvcc/index.ts'
 import type { SnapshotMeta } from '../../raft/core/index.ts'
 import { DAMAGE_ADVICE } from '../../raft/log/index.ts'
-import { readKept, readSealed, writeKept } from './checksummed-file.ts'
+import { readMirrored, readChecksummed, writeMirrored } from './checksummed-file.ts'
 import { openStateStore, type SummedStore } from './summed-store.ts'
 import { StateBackend } from './state-backend.ts'
 
@@ -43,7 +43,7 @@ export async function openState(
 
 /** Which store is the member's state, and the index at which it was received. */
 export async function readCurrent(disk: Disk): Promise<Pick<State, 'path' | 'receivedAt'>> {
-  return parseCurrent(await readKept(disk, CURRENT))
+  return parseCurrent(await readMirrored(disk, CURRENT))
 }
 
 function parseCurrent(line = FIRST_STATE): Pick<State, 'path' | 'receivedAt'> {
@@ -90,7 +90,7 @@ export function nextStatePath(path: string): string {
  */
 export async function freeStatePath(disk: Disk): Promise<string> {
   const names = (await disk.list('')).filter((name) => name.startsWith('state-'))
-  const current = parseCurrent((await readSealed(disk, CURRENT))?.line)
+  const current = parseCurrent((await readChecksummed(disk, CURRENT))?.line)
   return `state-${Math.max(...[current.path, ...names].map(numberOf)) + 1}`
 }
 
@@ -105,7 +105,7 @@ export async function makeCurrent(
   disk: Disk,
   { path, receivedAt }: Pick<State, 'path' | 'receivedAt'>,
 ): Promise<void> {
-  await writeKept(disk, CURRENT, `${path} ${receivedAt}`)
+  await writeMirrored(disk, CURRENT, `${path} ${receivedAt}`)
 }
 
 /** What a crash left of a state that was received or replaced. */

@@ -1,14 +1,14 @@
 import { decodeJson, latin1ToBytes, type Disk, type JsonRecord } from '../../base/index.ts'
 import { LostLogError, type HardState, type Write } from '../../raft/core/index.ts'
 import type { Position, RaftLog } from '../../raft/log/index.ts'
-import { noteDoubt } from '../repair/rebuild-marker.ts'
-import { readSealed, sealLine } from './checksummed-file.ts'
+import { writeRebuildMarker } from '../repair/rebuild-marker.ts'
+import { readChecksummed, checksummedLine } from './checksummed-file.ts'
 
 /** The file that has them. */
-export const PROMISES = 'promises'
+export const VOTE_FILE = 'promises'
 
 /** What a member must not forget, whatever becomes of its log. */
-export interface Promised {
+export interface VoteRecord {
   readonly term: number
   readonly vote: bigint
   /** The log has held an entry at least as new. */
@@ -23,13 +23,13 @@ export interface Promised {
 }
 
 /** Undefined when there are none, or they do not read. */
-export async function readPromised(disk: Disk): Promise<Promised | undefined> {
-  const line = (await readSealed(disk, PROMISES))?.line
+export async function readVoteFile(disk: Disk): Promise<VoteRecord | undefined> {
+  const line = (await readChecksummed(disk, VOTE_FILE))?.line
   const record = line === undefined ? undefined : decodeJson(latin1ToBytes(line))
   return record === undefined ? undefined : decode(record)
 }
 
-function decode({ term, vote, end, committed, peerUrls }: JsonRecord): Promised {
+function decode({ term, vote, end, committed, peerUrls }: JsonRecord): VoteRecord {
   return {
     term: Number(term),
     vote: BigInt(String(vote)),
@@ -54,10 +54,10 @@ export function isNewer(one: Position, other: Position): boolean {
  * twice in one term. With them it can have everything else from its peers. They change once an
  * election, so that costs a put nothing.
  */
-export class Promises {
+export class VoteFile {
   readonly #disk: Disk
   readonly #raftLog: RaftLog
-  #record: Promised
+  #record: VoteRecord
   #isBegun = false
 
   /** What is in the log counts: whoever opened it has brought both together. */
@@ -106,7 +106,7 @@ export class Promises {
    * doubt, since that life could not tell.
    */
   async close(failure: Error | undefined): Promise<void> {
-    if (failure instanceof LostLogError) await noteDoubt(this.#disk, failure.message)
+    if (failure instanceof LostLogError) await writeRebuildMarker(this.#disk, failure.message)
     if (failure !== undefined) return
     const end = endOf(this.#raftLog)
     if (!isNewer(end, this.#record.end)) return
@@ -122,7 +122,7 @@ export class Promises {
     const { term, vote, end, committed, peerUrls } = this.#record
     const places = { end: [end.index, end.term], committed: [committed.index, committed.term] }
     const line = JSON.stringify({ term, vote: String(vote), ...places, peerUrls })
-    return this.#disk.writeFile(PROMISES, sealLine(line))
+    return this.#disk.writeFile(VOTE_FILE, checksummedLine(line))
   }
 
   /**

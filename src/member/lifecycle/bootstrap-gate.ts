@@ -10,7 +10,7 @@ import type { Member as MemberRecord } from '../../proto/index.ts'
 import type { MemberId } from '../../raft/core/index.ts'
 import type { PeerHandlers, PeerTransport } from '../../raft/transport/index.ts'
 import { MemberError } from '../api.ts'
-import { writeBirth, type Birth } from './bootstrap-record.ts'
+import { writeBootstrapRecord, type BootstrapRecord } from './bootstrap-record.ts'
 import { writeIdentity, type DataDirIdentity } from '../disk/data-dir.ts'
 import { findCluster } from './join-cluster.ts'
 import type { World } from '../options.ts'
@@ -37,12 +37,12 @@ export interface Founders {
   readonly others: readonly MemberRecord[]
 }
 
-export interface AdmissionParts {
+export interface BootstrapGateParts {
   readonly world: World
   readonly identity: DataDirIdentity
   /** Undefined where this member founds nothing, or was admitted in an earlier life. */
   readonly founders: Founders | undefined
-  readonly birth: Birth
+  readonly birth: BootstrapRecord
   readonly transport: PeerTransport
 }
 
@@ -54,14 +54,14 @@ export interface AdmissionParts {
  * then, or a majority has no data. Or if the others have a quorum without it, and do not
  * know that it has run. Until then its directory is nobody's, and the next start begins anew.
  */
-export class Admission {
-  readonly #parts: AdmissionParts
+export class BootstrapGate {
+  readonly #parts: BootstrapGateParts
   #isOpen: boolean
-  #birth: Birth
+  #birth: BootstrapRecord
   /** Ends the pause between two rounds of questions. */
   #news = new AbortController()
 
-  constructor(parts: AdmissionParts) {
+  constructor(parts: BootstrapGateParts) {
     this.#parts = parts
     this.#isOpen = parts.founders === undefined
     this.#birth = parts.birth
@@ -114,10 +114,10 @@ export class Admission {
   /** Who hears until the end that this member is new counts on being remembered. */
   async #open(): Promise<void> {
     const { disk } = this.#parts.world
-    let written: Birth | undefined
+    let written: BootstrapRecord | undefined
     while (written !== this.#birth) {
       written = this.#birth
-      await writeBirth(disk, written)
+      await writeBootstrapRecord(disk, written)
       await writeIdentity(disk, this.#parts.identity)
     }
     this.#isOpen = true

@@ -1,11 +1,11 @@
 import type { Disk, Random } from '../../base/index.ts'
 import type { MemberId } from '../../raft/core/index.ts'
-import { readSealed, sealLine } from '../disk/checksummed-file.ts'
+import { readChecksummed, checksummedLine } from '../disk/checksummed-file.ts'
 
-const BIRTH = 'birth'
+const RECORD_FILE = 'birth'
 
 /** What tells a member with an empty disk from one that has lost its own: it goes with all else. */
-export interface Birth {
+export interface BootstrapRecord {
   /** Drawn at random when the disk was empty. */
   readonly own: string
   /** Of the members that were new together with this one, by their ids. */
@@ -13,8 +13,8 @@ export interface Birth {
 }
 
 /** What lies there, or else a new one. */
-export async function readBirth(disk: Disk, random: Random): Promise<Birth> {
-  const line = (await readSealed(disk, BIRTH))?.line
+export async function readBootstrapRecord(disk: Disk, random: Random): Promise<BootstrapRecord> {
+  const line = (await readChecksummed(disk, RECORD_FILE))?.line
   const { own, others } = JSON.parse(line ?? '{}') as { own?: string; others?: [string, string][] }
   return {
     own: own ?? random.next64().toString(16),
@@ -23,7 +23,7 @@ export async function readBirth(disk: Disk, random: Random): Promise<Birth> {
 }
 
 /** Durable when this resolves. */
-export function writeBirth(disk: Disk, { others, own }: Birth): Promise<void> {
+export function writeBootstrapRecord(disk: Disk, { others, own }: BootstrapRecord): Promise<void> {
   const known = Array.from(others, ([id, birth]) => [String(id), birth])
-  return disk.writeFile(BIRTH, sealLine(JSON.stringify({ own, others: known })))
+  return disk.writeFile(RECORD_FILE, checksummedLine(JSON.stringify({ own, others: known })))
 }

@@ -26,7 +26,7 @@ const memberCodec = codec('membershippb.Member')
 /** Who a member is whose directory was empty. */
 export interface Newcomer {
   readonly identity: DataDirIdentity
-  /** Where it founds its cluster: the directory does not say yet who it is, see `Admission`. */
+  /** Where it founds its cluster: the directory does not say yet who it is, see `BootstrapGate`. */
   readonly founders?: Founders
 }
 
@@ -34,7 +34,7 @@ export interface Newcomer {
  * Begins the log of a founding member with one entry a member, the same on all of them (as etcd's
  * do).
  */
-export async function foundCluster(
+export async function bootstrapCluster(
   world: World,
   options: MemberOptions,
   raftLog: RaftLog,

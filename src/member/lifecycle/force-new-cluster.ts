@@ -36,7 +36,7 @@ export async function forceNewCluster(
       const text = '--force-new-cluster is ignored, since another member runs: leave it out'
       log.warn(`${text}, or stop the others and use keelson recover`)
     } else {
-      const removed = await standAlone(raftLog, state, self)
+      const removed = await makeOnlyMember(raftLog, state, self)
       await forgetCut(disk)
       log.warn('forced a new cluster of this member alone: leave --force-new-cluster out now', {
         removed: removed.map((id) => id.toString(16)).join(','),
@@ -67,7 +67,7 @@ export async function noteForced(
  * One synced write, so that a crash leaves the cluster as it was, or as it is to be: a log that
  * had only been brought up to the state would look whole, and vote without what it has lost.
  */
-export async function standAlone(
+export async function makeOnlyMember(
   raftLog: RaftLog,
   state: State,
   self: bigint,

@@ -54,7 +54,7 @@ export async function joinCluster(
  * Whether a cluster has a quorum while `self` is away. Who is being renewed himself does not
  * answer, and does not count.
  */
-export async function othersSuffice(
+export async function hasQuorumWithout(
   world: World,
   { cluster, confState: { voters } }: StateMachine,
   self: bigint,

@@ -1,11 +1,11 @@
 import { DiskError, KeelsonError, type Disk } from '../../base/index.ts'
 import type { SnapshotMeta } from '../../raft/core/index.ts'
 import { DAMAGE_ADVICE, damageText, openRaftLog, type RaftLog } from '../../raft/log/index.ts'
-import { noteDoubt } from '../repair/rebuild-marker.ts'
+import { writeRebuildMarker } from '../repair/rebuild-marker.ts'
 import { finishInstall } from './finish-install.ts'
 import { isNoSpace } from '../repair/full-disk.ts'
 import type { MemberOptions, World } from '../options.ts'
-import { endOf, isNewer, type Promised } from '../disk/vote-file.ts'
+import { endOf, isNewer, type VoteRecord } from '../disk/vote-file.ts'
 import { freeStatePath, loadState, makeCurrent, openState, type State } from '../disk/state.ts'
 
 /** Where a person finds the log. */
@@ -24,7 +24,7 @@ export interface OpenedMember {
  */
 export async function openMember(
   { disk, log }: Pick<World, 'disk' | 'log'>,
-  promised: Promised | undefined,
+  voteRecord: VoteRecord | undefined,
   snapshot: () => SnapshotMeta | undefined,
   { mendsDisk: mends, prefixQuotas }: Pick<MemberOptions, 'mendsDisk' | 'prefixQuotas'>,
 ): Promise<OpenedMember> {
@@ -32,7 +32,7 @@ export async function openMember(
   const logStore = await disk.open('log')
   let state: State | undefined
   try {
-    state = await openState(disk, prefixes, promised !== undefined).catch(async (error) => {
+    state = await openState(disk, prefixes, voteRecord !== undefined).catch(async (error) => {
       if (!isDamage(error) || !mends) throw error
       // Nothing is given up unless the log has all of it.
       const whole = await openRaftLog(logStore, { path: LOG_PATH, snapshot })
@@ -57,10 +57,14 @@ export async function openMember(
     }
     await finishInstall(state, raftLog, log)
     if (mends && applied > raftLog.lastIndex()) {
-      await doubtLog(disk, promised, lost(`has lost its end: the state is at index ${applied}`))
+      await markLogForRebuild(
+        disk,
+        voteRecord,
+        lost(`has lost its end: the state is at index ${applied}`),
+      )
     }
     raftLog.checkJoins(applied)
-    await keepPromises(raftLog, promised)
+    await reconcileWithVoteFile(raftLog, voteRecord)
     return { raftLog, state }
   } catch (error) {
     await logStore.close()
@@ -93,23 +97,23 @@ export function isMendable(error: unknown): error is KeelsonError {
  * What is in the log and what is beside it: the more that was promised counts. Throws `damaged`
  * where the log is not all that it has been.
  */
-export async function keepPromises(
+export async function reconcileWithVoteFile(
   raftLog: RaftLog,
-  promised: Promised | undefined,
+  voteRecord: VoteRecord | undefined,
 ): Promise<void> {
   const { term, vote, commit } = raftLog.hardState()
-  if (promised === undefined) return
-  if (isNewer(promised.end, endOf(raftLog))) {
-    throw lost(`has lost its end: it reached index ${promised.end.index}`)
+  if (voteRecord === undefined) return
+  if (isNewer(voteRecord.end, endOf(raftLog))) {
+    throw lost(`has lost its end: it reached index ${voteRecord.end.index}`)
   }
-  const { index, term: committedTerm } = promised.committed
+  const { index, term: committedTerm } = voteRecord.committed
   if (index >= raftLog.firstIndex() && raftLog.term(index) !== committedTerm) {
     throw lost(`has lost its end: it had index ${index} committed`)
   }
   const isMore =
-    promised.term > term || (promised.term === term && vote === 0n && promised.vote > 0n)
+    voteRecord.term > term || (voteRecord.term === term && vote === 0n && voteRecord.vote > 0n)
   if (!isMore && index <= commit) return
-  const newer = isMore ? promised : { term, vote }
+  const newer = isMore ? voteRecord : { term, vote }
   const hardState = { term: newer.term, vote: newer.vote, commit: Math.max(commit, index) }
   await raftLog.append([{ entries: [], hardState, snapshot: undefined, replies: [] }])
 }
@@ -120,13 +124,13 @@ export async function keepPromises(
  * peers the log is as good as any. A single one has all that the two have ever committed, and
  * nobody is elected without its vote: but it has no quorum to bring anything back with.
  */
-async function doubtLog(
+async function markLogForRebuild(
   disk: Disk,
-  promised: Promised | undefined,
+  voteRecord: VoteRecord | undefined,
   fault: KeelsonError,
 ): Promise<void> {
-  if (promised === undefined || promised.peerUrls.length < 2) return
-  await noteDoubt(disk, fault.message)
+  if (voteRecord === undefined || voteRecord.peerUrls.length < 2) return
+  await writeRebuildMarker(disk, fault.message)
   throw fault
 }
 

@@ -5,7 +5,7 @@ import type { Position } from '../../raft/log/index.ts'
 import type { Introduction } from '../../raft/transport/index.ts'
 import type { MembersChanged, MembershipWish } from '../api.ts'
 import type { Housekeeper } from '../upkeep/housekeeper.ts'
-import type { Promises } from '../disk/vote-file.ts'
+import type { VoteFile } from '../disk/vote-file.ts'
 import { Promoter } from './promoter.ts'
 import { Reconfigurer, type ReconfigurerHost } from './reconfigurer.ts'
 
@@ -18,7 +18,7 @@ const listCodec = codec('etcdserverpb.MemberListResponse')
 export interface OwnMembershipHost extends ReconfigurerHost {
   readonly clusterId: bigint
   /** Has the next start know who votes and where they listen, whatever it has lost. */
-  readonly promises: Pick<Promises, 'setMembers'>
+  readonly voteFile: Pick<VoteFile, 'setMembers'>
   readonly keeper: Pick<Housekeeper, 'syncSoon'>
   /** The last entry that the state has. */
   applied(): Position
@@ -54,17 +54,17 @@ export class OwnMembership {
   /** A heartbeat interval is over. */
   ticked(): void {
     this.#promoter.ticked()
-    this.#host.handOver.ticked()
+    this.#host.handover.ticked()
   }
 
   /** The state has other members than before. */
   changed(): void {
-    const { promises, self, transport } = this.#host
+    const { voteFile, self, transport } = this.#host
     const cluster = this.#host.cluster()
     const others = cluster.members().filter((member) => member.ID !== self)
     transport.setPeers(others.map(({ ID, peerURLs }) => ({ id: ID, urls: peerURLs })))
     const urls = others.flatMap(({ peerURLs }) => peerURLs)
-    promises
+    voteFile
       .setMembers(this.#host.applied(), urls)
       .catch((error: unknown) => this.#host.fatal(error))
     // The state knows it too, should `promises` be lost.
@@ -90,7 +90,7 @@ export class OwnMembership {
     const error = new MembershipError('removed', text)
     this.#host.world.clock.after(LEAVE_MS, () => {
       // Where it still leads, the others would otherwise have to miss it first.
-      void this.#host.handOver.run().then(() => this.#host.fatal(error))
+      void this.#host.handover.run().then(() => this.#host.fatal(error))
     })
   }
 

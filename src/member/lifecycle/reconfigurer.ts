@@ -13,7 +13,7 @@ import type { Refusal } from '../../raft/core/index.ts'
 import { decodeConfChange, encodeConfChange } from '../../raft/log/index.ts'
 import type { PeerTransport } from '../../raft/transport/index.ts'
 import { MemberError, type MembersChanged, type MembershipWish } from '../api.ts'
-import type { HandOver } from '../loop/leader-handover.ts'
+import type { LeaderHandover } from '../loop/leader-handover.ts'
 import type { LeaderCalls, LeaderQuestion } from '../loop/leader-calls.ts'
 import type { MemberOptions, World } from '../options.ts'
 import type { Proposals } from '../loop/proposals.ts'
@@ -34,7 +34,7 @@ export interface ReconfigurerHost {
   readonly transport: PeerTransport
   readonly proposals: Proposals
   readonly loop: RaftLoop
-  readonly handOver: HandOver
+  readonly handover: LeaderHandover
   readonly leaderCalls: LeaderCalls
   cluster(): Cluster
   linearizable(): Later<void>
@@ -99,12 +99,12 @@ export class Reconfigurer {
   }
 
   async #make(change: Change): Promise<void> {
-    const { handOver, loop, self } = this.#host
+    const { handover, loop, self } = this.#host
     const { step, context } = change
     checkReconfiguration(this.#host.cluster(), this.#rules(), step, context)
     if (step.type === 'remove' && step.id === self) {
       // Its successor removes it, so that there is no moment without a leader.
-      await handOver.run()
+      await handover.run()
       if (loop.status.role !== 'leader') throw notNow()
     }
     await this.#propose(change)

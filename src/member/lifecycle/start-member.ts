@@ -3,22 +3,22 @@ import { hasVote } from '../../state/membership/index.ts'
 import { createRaft, type RaftConfig, type SnapshotMeta } from '../../raft/core/index.ts'
 import { DAMAGE_ADVICE, openRaftLog } from '../../raft/log/index.ts'
 import { createPeerTransport } from '../../raft/transport/index.ts'
-import { Admission } from './bootstrap-gate.ts'
-import { readBirth, writeBirth } from './bootstrap-record.ts'
+import { BootstrapGate } from './bootstrap-gate.ts'
+import { readBootstrapRecord, writeBootstrapRecord } from './bootstrap-record.ts'
 import { clearUnfinished, type DataDirIdentity } from '../disk/data-dir.ts'
 import { devicesOf, useReserve } from '../disk/disk-space.ts'
-import { forgetDoubt, readDoubt } from '../repair/rebuild-marker.ts'
-import { foundCluster, type Newcomer } from './bootstrap.ts'
+import { removeRebuildMarker, readRebuildMarker } from '../repair/rebuild-marker.ts'
+import { bootstrapCluster, type Newcomer } from './bootstrap.ts'
 import { joinCluster } from './join-cluster.ts'
 import { LIMITS } from '../limits.ts'
 import { lossOfLoneMember, readCut } from '../repair/log-cut.ts'
 import { membersAtEnd } from './members-at-end.ts'
 import { isDamage, LOG_PATH, openMember, type OpenedMember } from './open-member.ts'
 import type { MemberOptions, World } from '../options.ts'
-import { readPromised } from '../disk/vote-file.ts'
-import { renewMember } from '../repair/rebuild-member.ts'
+import { readVoteFile } from '../disk/vote-file.ts'
+import { rebuildMember } from '../repair/rebuild-member.ts'
 import { RunningMember } from '../running-member.ts'
-import { nameFlawedFiles, nameMissingPromises } from '../repair/small-files.ts'
+import { reportFlawedFiles, reportMissingVoteFile } from '../repair/small-files.ts'
 import { forceNewCluster, noteForced } from './force-new-cluster.ts'
 import { readMember } from './upgrade-data.ts'
 
@@ -39,16 +39,16 @@ export async function startMember(
 ): Promise<RunningMember> {
   if (options.mendsDisk) {
     for (const device of devicesOf(world)) await useReserve(device)
-    await nameFlawedFiles(world.disk, world.log)
+    await reportFlawedFiles(world.disk, world.log)
   }
   const known = await readMember(world.disk)
   const newcomer = known === undefined ? await initialise(world, options) : { identity: known }
   const running: { member?: RunningMember } = {}
   const snapshot = (): SnapshotMeta | undefined => running.member?.snapshotMeta()
-  const opened = await openOrRenew(world, options, newcomer.identity, snapshot)
+  const opened = await openOrRebuild(world, options, newcomer.identity, snapshot)
   try {
     if (known !== undefined) {
-      if (options.mendsDisk) await nameMissingPromises(world.disk, world.log, opened.raftLog)
+      if (options.mendsDisk) await reportMissingVoteFile(world.disk, world.log, opened.raftLog)
       await forceNewCluster(world, options, opened.raftLog, opened.state, known.memberId)
     }
     running.member = await assemble(world, options, newcomer, opened, onFatal)
@@ -65,7 +65,7 @@ async function initialise(world: World, options: MemberOptions): Promise<Newcome
   await clearUnfinished(world.disk)
   // Before there is anything to force: a flag that is there from the start never counts.
   await noteForced(world.disk, options)
-  const begin = options.initialClusterState === 'existing' ? joinCluster : foundCluster
+  const begin = options.initialClusterState === 'existing' ? joinCluster : bootstrapCluster
   const store = await world.disk.open('log')
   try {
     const raftLog = await openRaftLog(store, { path: LOG_PATH, snapshot: () => undefined })
@@ -75,25 +75,25 @@ async function initialise(world: World, options: MemberOptions): Promise<Newcome
   }
 }
 
-async function openOrRenew(
+async function openOrRebuild(
   world: World,
   options: MemberOptions,
   identity: DataDirIdentity,
   snapshot: () => SnapshotMeta | undefined,
 ): Promise<OpenedMember> {
-  const promised = await readPromised(world.disk)
-  let fault: Error | undefined = await readDoubt(world.disk)
+  const voteRecord = await readVoteFile(world.disk)
+  let fault: Error | undefined = await readRebuildMarker(world.disk)
   try {
-    if (fault === undefined) return await openMember(world, promised, snapshot, options)
+    if (fault === undefined) return await openMember(world, voteRecord, snapshot, options)
   } catch (error) {
     if (!isDamage(error) || !options.mendsDisk) throw error
     fault = error
   }
   // It may have come up only now.
-  const keepsLog = (await readDoubt(world.disk)) === undefined
-  await renewMember(world, options, identity, promised, { fault, keepsLog })
-  await forgetDoubt(world.disk)
-  return openMember(world, promised, snapshot, { ...options, mendsDisk: true })
+  const keepsLog = (await readRebuildMarker(world.disk)) === undefined
+  await rebuildMember(world, options, identity, voteRecord, { fault, keepsLog })
+  await removeRebuildMarker(world.disk)
+  return openMember(world, voteRecord, snapshot, { ...options, mendsDisk: true })
 }
 
 async function assemble(
@@ -139,12 +139,12 @@ async function assemble(
     transport,
     onFatal,
   })
-  const birth = await readBirth(world.disk, world.random)
-  const admission = new Admission({ world, identity, founders, birth, transport })
+  const birth = await readBootstrapRecord(world.disk, world.random)
+  const admission = new BootstrapGate({ world, identity, founders, birth, transport })
   const handlers = admission.guard(member.peerEvents)
   try {
     // The others will remember it: it must be the same after a crash.
-    if (founders !== undefined) await writeBirth(world.disk, birth)
+    if (founders !== undefined) await writeBootstrapRecord(world.disk, birth)
     await transport.serve(options.listenPeerUrls)
     const isOver = (): boolean => member.membership.stopped
     const started = admission.admit(isOver).then((isIn) => (isIn ? member.start() : undefined))
@@ -166,7 +166,7 @@ function isOnlyVoter(self: bigint, { raftLog, state }: OpenedMember): boolean {
 /** Term and vote may have been in the end that a log has lost: their copy is all that tells. */
 async function checkVoteKnown(disk: Disk, { raftLog, state }: OpenedMember): Promise<void> {
   const isAlone = membersAtEnd(raftLog, state.machine).members.size === 1
-  if (isAlone || (await readPromised(disk)) !== undefined) return
+  if (isAlone || (await readVoteFile(disk)) !== undefined) return
   const what = `the log in ${LOG_PATH} has lost its end, and the copy of its vote does not read`
   throw new DiskError('damaged', `${what}; ${DAMAGE_ADVICE}`)
 }

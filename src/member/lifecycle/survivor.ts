@@ -2,12 +2,12 @@ import type { Disk } from '../../base/index.ts'
 import type { Member as MemberRecord } from '../../proto/index.ts'
 import { openRaftLog, type RaftLog } from '../../raft/log/index.ts'
 import { DataDirError, type DataDirIdentity } from '../disk/data-dir.ts'
-import { forgetDoubt } from '../repair/rebuild-marker.ts'
+import { removeRebuildMarker } from '../repair/rebuild-marker.ts'
 import { isAheadOfLog } from './finish-install.ts'
 import { forgetCut, readCut } from '../repair/log-cut.ts'
 import { membersAtEnd } from './members-at-end.ts'
-import { Promises } from '../disk/vote-file.ts'
-import { standAlone } from './force-new-cluster.ts'
+import { VoteFile } from '../disk/vote-file.ts'
+import { makeOnlyMember } from './force-new-cluster.ts'
 import { loadState, readCurrent, type State } from '../disk/state.ts'
 import { readMember } from './upgrade-data.ts'
 
@@ -52,10 +52,10 @@ export function readSurvivor(disk: Disk): Promise<Survivor> {
 /** Makes the member that lives there the only one of its cluster; answers who is removed. */
 export function recoverAlone(disk: Disk): Promise<readonly bigint[]> {
   return withParts(disk, async ({ identity, raftLog, state }) => {
-    const removed = await standAlone(raftLog, state, identity.memberId)
+    const removed = await makeOnlyMember(raftLog, state, identity.memberId)
     // Its next start must not wait for the others to bring back what they alone had.
-    await new Promises(disk, raftLog).begin()
-    await forgetDoubt(disk)
+    await new VoteFile(disk, raftLog).begin()
+    await removeRebuildMarker(disk)
     await forgetCut(disk)
     return removed
   })

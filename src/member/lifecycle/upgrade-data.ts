@@ -1,6 +1,6 @@
 import { bytesToLatin1, EMPTY_BYTES, type Disk } from '../../base/index.ts'
 import { readIdentity, writeIdentity, type DataDirIdentity } from '../disk/data-dir.ts'
-import { readSealed } from '../disk/checksummed-file.ts'
+import { readChecksummed } from '../disk/checksummed-file.ts'
 import { isDamage } from './open-member.ts'
 import { bringInOrder } from '../disk/ordered-store.ts'
 import { CURRENT, FIRST_STATE, freeStatePath, makeCurrent, readCurrent } from '../disk/state.ts'
@@ -24,7 +24,7 @@ export async function readMember(disk: Disk): Promise<DataDirIdentity | undefine
 /** Format 2 had no sums. */
 async function addSums(disk: Disk): Promise<void> {
   // Where that has a sum itself, a crash came when the state had been copied: once is enough.
-  if ((await readSealed(disk, CURRENT))?.line === undefined) await copyState(disk)
+  if ((await readChecksummed(disk, CURRENT))?.line === undefined) await copyState(disk)
 }
 
 /** Copies the state beside the old one, with its sums. A crash in between has it done again. */

@@ -6,7 +6,7 @@ import type { RaftLoop } from './raft-loop.ts'
 /** What one write of state may take: where memory was full of it, a slow disk has much to do. */
 const STATE_WRITE_MS = 10_000
 
-export interface HandOverParts {
+export interface LeaderHandoverParts {
   readonly self: bigint
   readonly world: World
   readonly options: MemberOptions
@@ -18,17 +18,17 @@ export interface HandOverParts {
  * A leader that stops, or whose disk hangs, gives the others a leader at once: in the first case
  * they would miss it for an election timeout, in the second never, since it goes on to speak.
  */
-export class HandOver {
-  readonly #parts: HandOverParts
+export class LeaderHandover {
+  readonly #parts: LeaderHandoverParts
   /** Who is asked now. */
-  #heir: { readonly id: bigint; readonly lost: () => void } | undefined
+  #transferee: { readonly id: bigint; readonly lost: () => void } | undefined
 
   /** When the disk hung last. */
   #triedAt = -Infinity
   /** Since when this member leads, as far as it has looked. */
   #ledSince = -Infinity
 
-  constructor(parts: HandOverParts) {
+  constructor(parts: LeaderHandoverParts) {
     this.#parts = parts
   }
 
@@ -55,19 +55,19 @@ export class HandOver {
     const { self, transport, world, loop } = this.#parts
     const { role, progress } = loop.status
     if (role !== 'leader') return
-    const heirs = progress
+    const candidates = progress
       .filter((peer) => peer.id !== self && !peer.learner && peer.recentActive)
       .toSorted((a, b) => b.matched - a.matched)
-    for (const { id } of heirs) {
+    for (const { id } of candidates) {
       if (loop.status.role !== 'leader') return
-      // When a whole cluster is stopped, the heirs go away while they are asked.
+      // When a whole cluster is stopped, the candidates go away while they are asked.
       if (transport.peers().find((peer) => peer.id === id)?.upSince === undefined) continue
       if (await this.#to(id)) {
         world.log.info('handed leadership over', { to: id.toString(16) })
         return
       }
     }
-    if (heirs.length > 0) world.log.warn('nobody took leadership over')
+    if (candidates.length > 0) world.log.warn('nobody took leadership over')
   }
 
   /** Hands over to `to` and resolves once it leads; see `Member.moveLeader`. */
@@ -86,7 +86,7 @@ export class HandOver {
 
   /** Messages to this peer are being lost. */
   unreachable(id: bigint): void {
-    if (this.#heir?.id === id) this.#heir.lost()
+    if (this.#transferee?.id === id) this.#transferee.lost()
   }
 
   /** Whether another leads in the end. Raft itself gives up after an election timeout. */
@@ -94,7 +94,7 @@ export class HandOver {
     const { self, world, options, loop } = this.#parts
     const limit = new AbortController()
     const timer = world.clock.after(options.electionMs, () => limit.abort())
-    this.#heir = { id, lost: () => limit.abort() }
+    this.#transferee = { id, lost: () => limit.abort() }
     try {
       loop.tell((raft) => raft.transferLeader(id))
       await loop.leaderIs((leader) => leader !== self, limit.signal)
@@ -104,7 +104,7 @@ export class HandOver {
       throw error
     } finally {
       timer.cancel()
-      this.#heir = undefined
+      this.#transferee = undefined
     }
   }
 }

@@ -5,7 +5,7 @@ import type { PeerTransport } from '../../raft/transport/index.ts'
  * Followers that are sent the state, until they have caught up. Were the log behind it cut before,
  * they would need another state, and the next one after that: under load they never got there.
  */
-export class LogNeeds {
+export class LogRetention {
   readonly #transport: Pick<PeerTransport, 'peers'>
   readonly #behind = new Set<MemberId>()
 

@@ -1,10 +1,10 @@
 import type { Raft } from '../../raft/core/index.ts'
 import type { PeerHandlers } from '../../raft/transport/index.ts'
-import type { HandOver } from './leader-handover.ts'
+import type { LeaderHandover } from './leader-handover.ts'
 import type { LeaderCalls } from './leader-calls.ts'
 import type { OwnMembership } from '../lifecycle/own-membership.ts'
 import type { RaftLoop } from './raft-loop.ts'
-import { answerRenewal, type RenewalSource } from '../repair/rebuild-member.ts'
+import { answerRebuild, type RebuildSource } from '../repair/rebuild-member.ts'
 import type { SnapshotTransfer } from './snapshot-transfer.ts'
 import type { Upkeep } from '../upkeep/upkeep.ts'
 
@@ -12,22 +12,22 @@ import type { Upkeep } from '../upkeep/upkeep.ts'
 export interface PeerEventParts {
   readonly raft: Pick<Raft, 'hears'>
   readonly loop: RaftLoop
-  readonly handOver: HandOver
+  readonly handover: LeaderHandover
   readonly leaderCalls: LeaderCalls
   readonly membership: OwnMembership
   readonly upkeep: Upkeep
   readonly snapshots: SnapshotTransfer
-  readonly source: RenewalSource
+  readonly source: RebuildSource
 }
 
 /** What a member does with what its peers say, and with what becomes of them. */
 export function peerEvents(parts: PeerEventParts): PeerHandlers {
-  const { raft, loop, handOver, leaderCalls, membership, upkeep, snapshots, source } = parts
+  const { raft, loop, handover, leaderCalls, membership, upkeep, snapshots, source } = parts
   return {
     onMessages: (messages) => loop.step(messages),
     onUnreachable: (id) => {
       loop.tell((raft) => raft.reportUnreachable(id))
-      handOver.unreachable(id)
+      handover.unreachable(id)
     },
     onGone: (id) => loop.tell((raft) => raft.reportGone(id)),
     onUndelivered: (messages) => loop.undelivered(messages),
@@ -38,7 +38,7 @@ export function peerEvents(parts: PeerEventParts): PeerHandlers {
     onAsked: (question) => membership.describe(question),
     onCall: (from, method, body) =>
       upkeep.answer(method, body) ??
-      answerRenewal(source, from, method) ??
+      answerRebuild(source, from, method) ??
       leaderCalls.answer(method, body),
     onSnapshot: (message, chunks) => snapshots.receive(message, chunks),
   }

@@ -9,7 +9,7 @@ import type { RaftLoop } from './raft-loop.ts'
 import type { RequestEncoder } from './request-encoder.ts'
 
 /** What a request passes on its way to the log. */
-export interface WayIn {
+export interface ProposalPath {
   readonly loop: Pick<RaftLoop, 'backlog' | 'schedule' | 'writer'>
   readonly proposals: Proposals
   readonly quota: Quota
@@ -19,7 +19,7 @@ export interface WayIn {
 
 /** Queues a request for raft's next turn, or refuses it at once: then it will never be done. */
 export function propose(
-  { encoder, loop, options, proposals, quota }: WayIn,
+  { encoder, loop, options, proposals, quota }: ProposalPath,
   request: ProposedRequest,
   caller: Caller,
   author: Caller['author'],

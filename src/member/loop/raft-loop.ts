@@ -19,7 +19,7 @@ import type { MemberFigures } from '../metrics/figures.ts'
 import { LIMITS } from '../limits.ts'
 import { LogWriter } from './log-writer.ts'
 import type { MemberOptions, World } from '../options.ts'
-import type { Promises } from '../disk/vote-file.ts'
+import type { VoteFile } from '../disk/vote-file.ts'
 import type { Proposals } from './proposals.ts'
 import type { ReadQueue } from './read-queue.ts'
 import type { State } from '../disk/state.ts'
@@ -38,7 +38,7 @@ export interface RaftLoopParts {
   readonly options: MemberOptions
   readonly raft: Raft
   readonly raftLog: RaftLog
-  readonly promises: Promises
+  readonly voteFile: VoteFile
   readonly transport: PeerTransport
   readonly proposals: Proposals
   readonly reads: ReadQueue
@@ -82,7 +82,7 @@ export class RaftLoop {
   #turnDue = false
   #turning = false
   /** What was forwarded to the leader came back: nothing more is, until the next tick. */
-  #wayClosed = false
+  #forwardingPaused = false
   /** Before its start and after its end nothing happens, whoever asks. */
   #runs = false
 
@@ -92,7 +92,7 @@ export class RaftLoop {
     this.#status = parts.raft.status()
     this.#appliedTerm = host.state().machine.appliedTerm
     this.writer = new LogWriter(parts.world.clock, {
-      append: (writes) => parts.promises.append(writes),
+      append: (writes) => parts.voteFile.append(writes),
       installSnapshot: (write) => host.installSnapshot(write),
       persisted: (writes) => this.#persisted(writes),
       fatal: (error) => host.fatal(error),
@@ -183,7 +183,7 @@ export class RaftLoop {
         : [],
     )
     if (lost.length === 0) return
-    this.#wayClosed = true
+    this.#forwardingPaused = true
     this.#parts.proposals.giveBack(new Set(lost))
   }
 
@@ -247,7 +247,7 @@ export class RaftLoop {
       // etcd's bound too: two intervals after the last one.
       const late = clock.now() - due > heartbeatMs
       if (late && this.#status.role === 'leader') this.#lateHeartbeats += 1
-      this.#wayClosed = false
+      this.#forwardingPaused = false
       this.#parts.raft.tick()
       this.#host.ticked()
       this.#tick()
@@ -291,7 +291,7 @@ export class RaftLoop {
     if (proposals.queued === 0) return
     // A leader that was deposed just now must not forward what it wanted as the leader.
     this.#noteStatus()
-    if (this.#wayClosed) return
+    if (this.#forwardingPaused) return
     proposals.dropAborted()
     while (proposals.queued > 0) {
       // What a follower forwards in one piece is one message.
@@ -346,7 +346,7 @@ export class RaftLoop {
     if (role === 'leader' && term === this.#appliedTerm) this.#host.leads()
     if (leader === NOBODY && isOnlyVoter(this.#status)) this.tell((raft) => raft.campaign())
     if (leader === before.leader) return
-    this.#wayClosed = false
+    this.#forwardingPaused = false
     const { log } = this.#parts.world
     if (leader === NOBODY) log.info('there is no leader', { term })
     else log.info('the leader changed', { leader: leader.toString(16), term })

@@ -7,7 +7,7 @@ const LONGEST_MS = 10_000
  * How long a leader waits before it sends its state again to a peer whose disk did not take it.
  * Raft would with the next heartbeat, and each time costs a reading of the state.
  */
-export class ResendPauses {
+export class SnapshotBackoff {
   readonly #lastMs = new Map<bigint, number>()
 
   /**

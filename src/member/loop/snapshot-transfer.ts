@@ -6,10 +6,10 @@ import { Durations, SNAPSHOT_BUCKETS } from '../metrics/durations.ts'
 import { isNoSpace } from '../repair/full-disk.ts'
 import type { World } from '../options.ts'
 import type { PeerCounts } from '../metrics/peer-counts.ts'
-import { ResendPauses } from './snapshot-backoff.ts'
+import { SnapshotBackoff } from './snapshot-backoff.ts'
 import { packRecords } from './snapshot-chunks.ts'
 import { makeCurrent, nextStatePath, type State } from '../disk/state.ts'
-import { discardState, SnapshotRefused, storeState } from '../disk/receive-state.ts'
+import { discardState, SnapshotRefused, receiveState } from '../disk/receive-state.ts'
 
 type SnapshotMessage = Extract<Message, { type: 'snapshot' }>
 
@@ -38,7 +38,7 @@ export class SnapshotTransfer {
   readonly #world: World
   readonly #host: SnapshotTransferHost
   readonly #sending = new Map<bigint, Promise<void>>()
-  readonly #pauses = new ResendPauses()
+  readonly #pauses = new SnapshotBackoff()
   #sends = new AbortController()
   #stopped = false
   #receiving: Promise<void> | undefined
@@ -60,13 +60,13 @@ export class SnapshotTransfer {
   }
 
   /** Whether there is no room for the state that this member needs: callers would wait in vain. */
-  get lacksRoom(): boolean {
+  get lacksSpace(): boolean {
     return this.#unstored > 0 && this.#unstored > this.#host.state().machine.appliedIndex
   }
 
   /** Whether this member applies nothing until it has another state. */
   get awaited(): boolean {
-    return this.#receiving !== undefined || this.#installing || this.lacksRoom
+    return this.#receiving !== undefined || this.#installing || this.lacksSpace
   }
 
   /** Starts to stream the state to the follower that raft names; tells raft how it ended. */
@@ -227,7 +227,7 @@ export class SnapshotTransfer {
       const prefixes = machine.store.prefixUsages.map(({ prefix }) => prefix)
       const { disk } = this.#world
       const next = nextStatePath(path)
-      const state = await storeState(disk, next, message.snapshot, chunks, prefixes)
+      const state = await receiveState(disk, next, message.snapshot, chunks, prefixes)
       counts.succeeded += 1
       const took = clock.now() - begun
       counts.times.note(took)
@@ -244,7 +244,7 @@ export class SnapshotTransfer {
 
   #noteUnstored(index: number, { message: error }: DiskError): void {
     const text = "no room for the leader's state beside this member's own: free some on its disk"
-    if (!this.lacksRoom) this.#world.log.error(text, { error })
+    if (!this.lacksSpace) this.#world.log.error(text, { error })
     this.#unstored = Math.max(this.#unstored, index)
   }
 

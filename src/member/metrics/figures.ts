@@ -1,6 +1,7 @@
 import type { PrefixUsage, Store, WatchHubStats } from '../../state/mvcc/index.ts'
 import type { RefusedCounts } from '../../raft/transport/index.ts'
-import type { MemberStatus } from '../api.ts'
+import type { AlarmMember } from '../../proto/index.ts'
+import type { RaftStatus } from '../../raft/core/index.ts'
 import type { OperationFigures } from './apply-times.ts'
 import type { CompactionFigures } from './compaction-times.ts'
 import type { DurationFigures } from './durations.ts'
@@ -88,4 +89,25 @@ export interface ReadFigures {
   readonly failed: number
   /** Rounds of ReadIndex that were not answered in time and asked again. */
   readonly slow: number
+}
+
+/** Sizes and positions for Maintenance.Status and metrics. */
+export interface MemberStatus {
+  readonly raft: RaftStatus
+  /** Bytes on disk of the state, and those of the history in it. */
+  readonly dbSize: number
+  readonly dbSizeInUse: number
+  /** On history; negative is none. */
+  readonly quotaBytes: number
+  readonly learner: boolean
+  readonly alarms: readonly AlarmMember[]
+  /** Members that differed from the majority, and rebuild themselves. */
+  readonly aside: readonly bigint[]
+  /** The version that the cluster is being downgraded to. */
+  readonly downgrade: string | undefined
+  /**
+   * This member's callers whose requests are not applied yet; and those that failed since start.
+   */
+  readonly proposalsPending: number
+  readonly proposalsFailed: number
 }

@@ -58,7 +58,7 @@ export class CorruptionCheck {
         if (finding !== undefined) findings.set(peer, finding)
       }),
     )
-    const odd = membersAtOdds(findings, peers.length + 1)
+    const odd = divergentMembers(findings, peers.length + 1)
     if (odd.length > 0) await this.raise(odd, own)
     return findings.size - 1
   }
@@ -147,7 +147,7 @@ export class CorruptionCheck {
  * Who has something else than the majority of all members; 0, which stands for the whole cluster,
  * where there is no such majority (etcd).
  */
-export function membersAtOdds(
+export function divergentMembers(
   findings: ReadonlyMap<bigint, Finding>,
   members: number,
 ): readonly bigint[] {

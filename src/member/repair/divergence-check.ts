@@ -2,7 +2,7 @@ import type { RecordMark } from '../../state/apply/index.ts'
 import { decodeJson, EMPTY_BYTES, encodeJson, errorText, type Log } from '../../base/index.ts'
 import type { TrailMark } from '../../state/mvcc/index.ts'
 import { MemberError } from '../api.ts'
-import { membersAtOdds } from './corruption-check.ts'
+import { divergentMembers } from './corruption-check.ts'
 
 /** What the leader asks the others, and what it tells one that differs. */
 const MARKS = 'trail/marks'
@@ -27,7 +27,7 @@ interface Comparison {
   readonly sums: ReadonlyMap<bigint, number>
 }
 
-export interface TrailCheckHost {
+export interface DivergenceCheckHost {
   readonly self: bigint
   /** The other members. */
   peers(): readonly bigint[]
@@ -51,11 +51,11 @@ export interface TrailCheckHost {
  * agrees with them again. They go on meanwhile: the alarm ends all writing only where there is no
  * majority, or the odd one does not mend itself.
  */
-export class TrailCheck {
+export class DivergenceCheck {
   readonly #log: Log
-  readonly #host: TrailCheckHost
+  readonly #host: DivergenceCheckHost
 
-  constructor(log: Log, host: TrailCheckHost) {
+  constructor(log: Log, host: DivergenceCheckHost) {
     this.#log = log
     this.#host = host
   }
@@ -79,17 +79,17 @@ export class TrailCheck {
     const records = compareRecords(trails)
     let isEqual = true
     for (const comparison of [history, records]) {
-      const odd = membersAtOdds(comparison.sums, peers.length + 1)
+      const odd = divergentMembers(comparison.sums, peers.length + 1)
       if (odd.length === 0) continue
       isEqual = false
       // Two that differ do not say who is right: the others are waited for.
       if (odd[0] !== 0n || comparison.sums.size > peers.length)
-        return this.#sendAside(odd, comparison)
+        return this.#quarantine(odd, comparison)
     }
     if (!isEqual) return
     const equal = [...history.sums.keys()]
     const isCleared = (id: bigint) => records.sums.has(id) || trails.get(id)?.records.length === 0
-    await this.#welcomeBack([self, ...peers], equal, isCleared)
+    await this.#clearAlarms([self, ...peers], equal, isCleared)
   }
 
   /** Answers a leader that compares; undefined when it asks for something else. */
@@ -98,7 +98,7 @@ export class TrailCheck {
     return method === DOUBT ? this.#answerDoubt() : undefined
   }
 
-  async #sendAside(odd: readonly bigint[], { what, at }: Comparison): Promise<void> {
+  async #quarantine(odd: readonly bigint[], { what, at }: Comparison): Promise<void> {
     const members = odd.map((id) => id.toString(16)).join()
     this.#log.error(`the ${what} of the members differ`, { ...at, members })
     const left: bigint[] = []
@@ -108,7 +108,7 @@ export class TrailCheck {
   }
 
   /** Ends the alarm of who has the same as a majority again, or is a member no more. */
-  async #welcomeBack(
+  async #clearAlarms(
     members: readonly bigint[],
     equal: readonly bigint[],
     isCleared: (id: bigint) => boolean,

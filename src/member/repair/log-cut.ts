@@ -1,6 +1,6 @@
 import { DiskError, type Disk } from '../../base/index.ts'
 import { NOBODY, type RaftStatus } from '../../raft/core/index.ts'
-import { readSealed, sealLine } from '../disk/checksummed-file.ts'
+import { readChecksummed, checksummedLine } from '../disk/checksummed-file.ts'
 import type { World } from '../options.ts'
 
 const CUT = 'cut'
@@ -21,12 +21,12 @@ export interface Cut {
 
 /** Keeps a {@link Cut} for later lives. Durable when this resolves. */
 export function noteCut(disk: Disk, loss?: string): Promise<void> {
-  return disk.writeFile(CUT, sealLine(loss ?? TORN))
+  return disk.writeFile(CUT, checksummedLine(loss ?? TORN))
 }
 
 /** That of this life, or of one that ended before the log was whole again; else undefined. */
 export async function readCut(disk: Disk): Promise<Cut | undefined> {
-  const found = await readSealed(disk, CUT)
+  const found = await readChecksummed(disk, CUT)
   return found && { loss: found.line === TORN ? undefined : found.line }
 }
 

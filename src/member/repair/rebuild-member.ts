@@ -20,13 +20,13 @@ import { MemberError, type Caller, type ProposedRequest } from '../api.ts'
 import type { DataDirIdentity } from '../disk/data-dir.ts'
 import { findCluster } from '../lifecycle/join-cluster.ts'
 import { forgetCut, lossOfLoneMember, readCut } from './log-cut.ts'
-import { isDamage, keepPromises, LOG_PATH, openMember } from '../lifecycle/open-member.ts'
+import { isDamage, reconcileWithVoteFile, LOG_PATH, openMember } from '../lifecycle/open-member.ts'
 import type { MemberOptions, World } from '../options.ts'
 import type { OwnMembership } from '../lifecycle/own-membership.ts'
-import { endOf, isNewer, type Promised } from '../disk/vote-file.ts'
+import { endOf, isNewer, type VoteRecord } from '../disk/vote-file.ts'
 import type { SnapshotTransfer } from '../loop/snapshot-transfer.ts'
 import { freeStatePath, makeCurrent, type State } from '../disk/state.ts'
-import { discardState, SnapshotRefused, storeState } from '../disk/receive-state.ts'
+import { discardState, SnapshotRefused, receiveState } from '../disk/receive-state.ts'
 
 /** What a member that lost something asks a peer for: a state to come, or the one that it has. */
 const RENEW = 'state/renew'
@@ -70,19 +70,19 @@ interface Wanted {
  *
  * Throws `fault`, which says what is lost, where there is nobody to ask.
  */
-export async function renewMember(
+export async function rebuildMember(
   world: World,
   options: MemberOptions,
   identity: DataDirIdentity,
-  promised: Promised | undefined,
+  voteRecord: VoteRecord | undefined,
   { fault, keepsLog }: Loss,
 ): Promise<void> {
   const { disk, log, network } = world
   const { clusterId, memberId: self } = identity
-  const urls = peerUrlsOf(options, promised)
-  const raftLog = keepsLog ? await openWholeLog(disk, promised) : undefined
+  const urls = peerUrlsOf(options, voteRecord)
+  const raftLog = keepsLog ? await openWholeLog(disk, voteRecord) : undefined
   await raftLog?.close()
-  const wanted = raftLog === undefined ? stateToCome(promised) : stateBefore(raftLog)
+  const wanted = raftLog === undefined ? stateToCome(voteRecord) : stateBefore(raftLog)
   const loss = urls.length === 0 ? (await readCut(disk))?.loss : undefined
   if (loss !== undefined) throw lossOfLoneMember(loss)
   if (wanted === undefined || urls.length === 0) throw fault
@@ -104,9 +104,9 @@ export async function renewMember(
     await state.backend.close()
     await makeCurrent(disk, state)
     const snapshot = { index, term, conf }
-    if (raftLog === undefined && promised !== undefined) {
-      if (!keepsLog || !(await isLogWhole(world, promised)))
-        await replaceLog(disk, snapshot, promised)
+    if (raftLog === undefined && voteRecord !== undefined) {
+      if (!keepsLog || !(await isLogWhole(world, voteRecord)))
+        await replaceLog(disk, snapshot, voteRecord)
       await forgetCut(disk)
     }
     log.info('renewed by the peers', { 'snapshot-index': index })
@@ -116,11 +116,11 @@ export async function renewMember(
 }
 
 /** Where peers were last known to listen, and where they were told to be at first. */
-function peerUrlsOf(options: MemberOptions, promised: Promised | undefined): readonly string[] {
+function peerUrlsOf(options: MemberOptions, voteRecord: VoteRecord | undefined): readonly string[] {
   const own = new Set([...options.initialAdvertisePeerUrls, ...options.listenPeerUrls])
   const initial = parseInitialCluster(options.initialCluster)
   const others = initial.filter(({ name }) => name !== options.name)
-  const urls = [...(promised?.peerUrls ?? []), ...others.flatMap(({ peerURLs }) => peerURLs)]
+  const urls = [...(voteRecord?.peerUrls ?? []), ...others.flatMap(({ peerURLs }) => peerURLs)]
   return [...new Set(urls)].filter((url) => !own.has(url))
 }
 
@@ -165,7 +165,7 @@ async function askAll(
 /** The log, if it holds all that this member has ever promised. */
 async function openWholeLog(
   disk: Disk,
-  promised: Promised | undefined,
+  voteRecord: VoteRecord | undefined,
 ): Promise<RaftLog | undefined> {
   let store: DiskStore | undefined
   try {
@@ -173,7 +173,7 @@ async function openWholeLog(
     const raftLog = await openRaftLog(store, { path: LOG_PATH, snapshot: () => undefined })
     // One that is gone reads well, too. Who joined, and has seen no election, knows of no end.
     if (raftLog.hardState().term > 0) {
-      await keepPromises(raftLog, promised)
+      await reconcileWithVoteFile(raftLog, voteRecord)
       return raftLog
     }
   } catch (error) {
@@ -184,9 +184,9 @@ async function openWholeLog(
 }
 
 /** A state that has come to the term that was known here, some time after the question. */
-function stateToCome(promised: Promised | undefined): Wanted | undefined {
-  if (promised === undefined) return undefined
-  const { term } = promised
+function stateToCome(voteRecord: VoteRecord | undefined): Wanted | undefined {
+  if (voteRecord === undefined) return undefined
+  const { term } = voteRecord
   return { method: RENEW, term, takes: (state) => state.term >= term }
 }
 
@@ -204,9 +204,9 @@ function stateBefore(raftLog: RaftLog): Wanted {
 }
 
 /** Whether the log is good enough beside the new state. */
-async function isLogWhole(world: World, promised: Promised): Promise<boolean> {
+async function isLogWhole(world: World, voteRecord: VoteRecord): Promise<boolean> {
   try {
-    const { raftLog, state } = await openMember(world, promised, () => undefined, {
+    const { raftLog, state } = await openMember(world, voteRecord, () => undefined, {
       mendsDisk: true,
       prefixQuotas: [],
     })
@@ -220,12 +220,16 @@ async function isLogWhole(world: World, promised: Promised): Promise<boolean> {
 }
 
 /** The new log begins behind the new state, which has all that the old one had promised. */
-async function replaceLog(disk: Disk, snapshot: SnapshotMeta, promised: Promised): Promise<void> {
+async function replaceLog(
+  disk: Disk,
+  snapshot: SnapshotMeta,
+  voteRecord: VoteRecord,
+): Promise<void> {
   await disk.remove('log')
   const store = await disk.open('log')
   const raftLog = await openRaftLog(store, { path: LOG_PATH, snapshot: () => undefined })
-  const isLater = snapshot.term > promised.term
-  const { term, vote } = isLater ? { term: snapshot.term, vote: NOBODY } : promised
+  const isLater = snapshot.term > voteRecord.term
+  const { term, vote } = isLater ? { term: snapshot.term, vote: NOBODY } : voteRecord
   const hardState = { term, vote, commit: snapshot.index }
   await raftLog.append([{ entries: [], hardState, snapshot, replies: [] }])
   await raftLog.close()
@@ -338,7 +342,7 @@ class Inbox implements PeerHandlers {
     const { disk } = this.#world
     this.#storing = true
     const path = await freeStatePath(disk)
-    const state = await storeState(disk, path, message.snapshot, chunks).finally(() => {
+    const state = await receiveState(disk, path, message.snapshot, chunks).finally(() => {
       this.#storing = false
     })
     if (message.from === this.#asked) this.#received = state
@@ -351,7 +355,7 @@ function silent(): MemberError {
 }
 
 /** The member that a peer asks. */
-export interface RenewalSource {
+export interface RebuildSource {
   readonly identity: { readonly id: MemberId }
   readonly snapshots: Pick<SnapshotTransfer, 'give'>
   snapshotMeta(): SnapshotMeta
@@ -360,8 +364,8 @@ export interface RenewalSource {
 }
 
 /** Answers a peer that lost something; undefined when it asks for something else. */
-export function answerRenewal(
-  source: RenewalSource,
+export function answerRebuild(
+  source: RebuildSource,
   to: MemberId,
   method: string,
 ): Promise<Uint8Array> | undefined {
@@ -369,7 +373,7 @@ export function answerRenewal(
 }
 
 async function giveState(
-  source: RenewalSource,
+  source: RebuildSource,
   to: MemberId,
   isToCome: boolean,
 ): Promise<Uint8Array> {

@@ -3,7 +3,7 @@ import type { RaftLog } from '../../raft/log/index.ts'
 import type { MemberIdentity } from '../api.ts'
 import { IDENTITY, writeIdentity } from '../disk/data-dir.ts'
 import { copiesOf, flawsOf, type Flaw } from '../disk/checksummed-file.ts'
-import { endOf, PROMISES, type Promises } from '../disk/vote-file.ts'
+import { endOf, VOTE_FILE, type VoteFile } from '../disk/vote-file.ts'
 import { CURRENT, FIRST_STATE, type State } from '../disk/state.ts'
 
 /** A small file of a member that runs, and that has in memory what it says. */
@@ -18,7 +18,7 @@ export interface SmallFile {
 /** Who writes the small files while a member runs. */
 export interface SmallFilesHost {
   readonly identity: MemberIdentity
-  readonly promises: Pick<Promises, 'save'>
+  readonly voteFile: Pick<VoteFile, 'save'>
   state(): State
   rewriteCurrent(): Promise<void>
 }
@@ -37,16 +37,16 @@ export function smallFiles(disk: Disk, host: SmallFilesHost): readonly SmallFile
       isWritten: () => host.state().path !== FIRST_STATE,
       rewrite: () => host.rewriteCurrent(),
     },
-    { copies: [PROMISES], isWritten: () => true, rewrite: () => host.promises.save() },
+    { copies: [VOTE_FILE], isWritten: () => true, rewrite: () => host.voteFile.save() },
   ]
 }
 
 /** Before a start reads them, which mends them. A file of which no copy is there may be to come. */
-export async function nameFlawedFiles(disk: Disk, log: Log): Promise<void> {
-  for (const copies of [copiesOf(IDENTITY), copiesOf(CURRENT), [PROMISES]]) {
+export async function reportFlawedFiles(disk: Disk, log: Log): Promise<void> {
+  for (const copies of [copiesOf(IDENTITY), copiesOf(CURRENT), [VOTE_FILE]]) {
     const flaws = await flawsOf(disk, copies)
     if (flaws.filter(({ isMissing }) => isMissing).length === copies.length) continue
-    for (const flaw of flaws) nameFlaw(log, flaw)
+    for (const flaw of flaws) reportFlaw(log, flaw)
   }
 }
 
@@ -54,12 +54,12 @@ export async function nameFlawedFiles(disk: Disk, log: Log): Promise<void> {
  * Only the log tells whether `promises` should be there: one that was just founded or restored has
  * no entry of an elected leader, whose terms begin with 2.
  */
-export async function nameMissingPromises(disk: Disk, log: Log, raftLog: RaftLog): Promise<void> {
-  if (endOf(raftLog).term < 2 || (await disk.exists(PROMISES))) return
-  nameFlaw(log, { file: PROMISES, isMissing: true })
+export async function reportMissingVoteFile(disk: Disk, log: Log, raftLog: RaftLog): Promise<void> {
+  if (endOf(raftLog).term < 2 || (await disk.exists(VOTE_FILE))) return
+  reportFlaw(log, { file: VOTE_FILE, isMissing: true })
 }
 
-function nameFlaw(log: Log, { file, isMissing }: Flaw): void {
+function reportFlaw(log: Log, { file, isMissing }: Flaw): void {
   const what = isMissing ? 'is missing' : 'does not check'
   log.warn(`a small file ${what}: its other copy counts`, { file })
 }

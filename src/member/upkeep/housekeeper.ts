@@ -9,11 +9,11 @@ import { DISK_BUCKETS, Durations } from '../metrics/durations.ts'
 import type { MemberFigures } from '../metrics/figures.ts'
 import { LIMITS } from '../limits.ts'
 import { CutLog, forgetCut } from '../repair/log-cut.ts'
-import { LogNeeds } from '../loop/log-retention.ts'
+import { LogRetention } from '../loop/log-retention.ts'
 import { isDamage } from '../lifecycle/open-member.ts'
-import { othersSuffice } from '../lifecycle/join-cluster.ts'
+import { hasQuorumWithout } from '../lifecycle/join-cluster.ts'
 import type { MemberOptions, World } from '../options.ts'
-import { rehearse } from './warm-up.ts'
+import { warmUp } from './warm-up.ts'
 import { Scrubber } from '../repair/scrubber.ts'
 import { smallFiles, type SmallFilesHost } from '../repair/small-files.ts'
 import { FLUSH_BYTES } from '../disk/state-backend.ts'
@@ -40,7 +40,7 @@ const COMPACT_PAUSE_MS = 10
  */
 const COMPACT_AHEAD_BYTES = 4 * FLUSH_BYTES
 /** A lease with so many keys may get ten times as many, and then be revoked. */
-const REHEARSE_FROM_KEYS = 10_000
+const WARM_UP_FROM_KEYS = 10_000
 const SIZE_REFRESH_MS = 2_000
 
 export interface HousekeeperHost extends SmallFilesHost {
@@ -71,7 +71,7 @@ export class Housekeeper {
   readonly #world: World
   readonly #options: MemberOptions
   readonly #host: HousekeeperHost
-  readonly #needs: LogNeeds
+  readonly #needs: LogRetention
   readonly #compactionWaiters = new Set<CompactionWaiter>()
   readonly #scrubber: Scrubber
   readonly #cut: CutLog
@@ -82,7 +82,7 @@ export class Housekeeper {
   #compacting = false
   #hearing = false
   #pumping = false
-  #rehearsed = false
+  #warmedUp = false
   #dbSize = 0
   #dbSizeAt = -Infinity
   #stopped = false
@@ -93,12 +93,12 @@ export class Housekeeper {
     this.#cut = new CutLog(world)
     this.#options = options
     this.#host = host
-    this.#needs = new LogNeeds(host.transport)
+    this.#needs = new LogRetention(host.transport)
     this.#scrubber = new Scrubber(world, {
       raftLog: host.raftLog,
       smallFiles: smallFiles(world.disk, host),
       state: () => host.state(),
-      isSpare: () => othersSuffice(world, host.state().machine, host.identity.id),
+      isSpare: () => hasQuorumWithout(world, host.state().machine, host.identity.id),
       fatal: (error) => host.fatal(error),
       forgetLog: (to) => this.#forgetLog(to),
     })
@@ -119,9 +119,9 @@ export class Housekeeper {
     if (this.#cut.isJustMended(this.#host.raftStatus(), appliedTerm)) {
       this.#run(() => forgetCut(this.#world.disk))
     }
-    if (!this.#rehearsed && lessor.keysMost >= REHEARSE_FROM_KEYS) {
-      this.#rehearsed = true
-      void rehearse(this.#world.clock)
+    if (!this.#warmedUp && lessor.keysMost >= WARM_UP_FROM_KEYS) {
+      this.#warmedUp = true
+      void warmUp(this.#world.clock)
     }
     auth.logins.pass(this.#world.clock.now(), this.#options.authTokenTtlMs)
   }

@@ -5,7 +5,7 @@ import type { Init, LeaseCheckpoint } from '../../proto/index.ts'
 import { MemberError, type Caller } from '../api.ts'
 import { LIMITS } from '../limits.ts'
 
-export interface LeaseKeeperHost {
+export interface LeaseExpiryHost {
   lessor(): Lessor
   /** Revokes through the log, unless aborted before raft has it. */
   revoke(id: bigint, signal: AbortSignal): Promise<void>
@@ -21,12 +21,12 @@ export interface LeaseKeeperHost {
  * The leader's duty over leases: it alone decides that one has expired, and revokes it through the
  * log. Runs between `lead` and `follow`.
  */
-export class LeaseKeeper {
+export class LeaseExpiry {
   /** Leases that this member, as the leader, revoked since their time was over. */
   expired = 0
   readonly #clock: Clock
   readonly #log: Log
-  readonly #host: LeaseKeeperHost
+  readonly #host: LeaseExpiryHost
   /** Each with its own way to take it back. */
   readonly #revoking = new Map<bigint, AbortController>()
   #timer: Timer | undefined
@@ -37,7 +37,7 @@ export class LeaseKeeper {
   /** Until then no lease is revoked: one was refused, as where too much waits. */
   #refusedUntilMs = 0
 
-  constructor(clock: Clock, log: Log, host: LeaseKeeperHost) {
+  constructor(clock: Clock, log: Log, host: LeaseExpiryHost) {
     this.#clock = clock
     this.#log = log
     this.#host = host

@@ -88,7 +88,7 @@ export class Quota {
     const isFull = used >= this.#limit || this.#host.diskIsLow()
     if (isFull && !alarms.has(AlarmType.NOSPACE)) void this.#raise()
     else if (this.#mayEnd(used)) void this.#change(AlarmAction.DEACTIVATE)
-    else this.#endOfGone()
+    else this.#endAbsentMembersAlarm()
     if (this.#options.compactNearQuota && store.compactFinished) this.#compactNearly(used)
   }
 
@@ -138,7 +138,7 @@ export class Quota {
    * A member that was removed, or is down, cannot end its alarm: the leader does. Who has no space
    * either raises another.
    */
-  #endOfGone(): void {
+  #endAbsentMembersAlarm(): void {
     const { alarms, cluster } = this.#host.machine()
     const isGone = (id: bigint): boolean => cluster.isRemoved(id) || this.#host.isDown(id)
     const left = alarms.active.find(

@@ -14,7 +14,7 @@ import type { Caller, MemberIdentity, ProposedRequest } from '../api.ts'
 import { AutoCompactor } from './auto-compaction.ts'
 import { CorruptionCheck } from '../repair/corruption-check.ts'
 import { devicesOf, DiskSpace } from '../disk/disk-space.ts'
-import { noteDoubt } from '../repair/rebuild-marker.ts'
+import { writeRebuildMarker } from '../repair/rebuild-marker.ts'
 import { hashHistory, hashState } from '../repair/hashes.ts'
 import type { Housekeeper } from './housekeeper.ts'
 import { LIMITS } from '../limits.ts'
@@ -22,7 +22,7 @@ import type { MemberOptions, World } from '../options.ts'
 import { Quota } from './quota.ts'
 import type { SnapshotTransfer } from '../loop/snapshot-transfer.ts'
 import type { State } from '../disk/state.ts'
-import { TrailCheck } from '../repair/divergence-check.ts'
+import { DivergenceCheck } from '../repair/divergence-check.ts'
 
 /** The member that is looked after, as it looks after itself. */
 export interface UpkeepMember {
@@ -49,7 +49,7 @@ const STEP_ASIDE_MS = 100
 const WORTH_FREEING_BYTES = 4 * 1024 * 1024
 
 /** For what a member does by itself: only its time ends it. */
-const NOBODY_WAITS: Caller = { aborted: false }
+const BACKGROUND_CALLER: Caller = { aborted: false }
 
 /**
  * What a member does by itself for the good order of the cluster: it tells of itself, keeps to the
@@ -63,7 +63,7 @@ export class Upkeep {
   readonly #parts: UpkeepParts
   readonly #compactor: AutoCompactor | undefined
   readonly #check: CorruptionCheck
-  readonly #trails: TrailCheck
+  readonly #trails: DivergenceCheck
   readonly #spaces: readonly DiskSpace[]
   /** By what they are for. */
   readonly #timers = new Map<() => void, Timer>()
@@ -82,7 +82,7 @@ export class Upkeep {
     this.#parts = parts
     const { transport } = parts
     const self = member.identity.id
-    const propose = (request: ProposedRequest) => member.propose(request, NOBODY_WAITS)
+    const propose = (request: ProposedRequest) => member.propose(request, BACKGROUND_CALLER)
     this.#spaces = devicesOf(world).map((device) => new DiskSpace(device))
     this.quota = new Quota(options, self, world, {
       machine: () => this.#machine,
@@ -111,10 +111,10 @@ export class Upkeep {
     this.#check = new CorruptionCheck(clock, log, {
       ...others,
       revision: () => this.#machine.store.revision,
-      hash: (revision) => this.hashHistory(revision, NOBODY_WAITS),
+      hash: (revision) => this.hashHistory(revision, BACKGROUND_CALLER),
       propose,
     })
-    this.#trails = new TrailCheck(log, {
+    this.#trails = new DivergenceCheck(log, {
       ...others,
       trail: () => ({
         applied: this.#machine.appliedIndex,
@@ -141,7 +141,7 @@ export class Upkeep {
     const { clock, log } = this.#world
     const memberID = this.#member.identity.id
     const attributes = { memberID, memberAttributes: { name, clientUrls } }
-    const propose = (request: ProposedRequest) => this.#member.propose(request, NOBODY_WAITS)
+    const propose = (request: ProposedRequest) => this.#member.propose(request, BACKGROUND_CALLER)
     const failures = new ThrottledLog(clock, log)
     while (!this.#stopped) {
       try {
@@ -175,7 +175,7 @@ export class Upkeep {
   /** Has all members know what is left of leases, for the next leader; 0 is the whole time. */
   checkpointLeases(
     checkpoints: readonly Init<LeaseCheckpoint>[],
-    caller = NOBODY_WAITS,
+    caller = BACKGROUND_CALLER,
   ): Later<ApplyReply> {
     return this.#member.propose({ leaseCheckpoint: { checkpoints } }, caller)
   }
@@ -251,7 +251,7 @@ export class Upkeep {
     const { cluster } = this.#machine
     const ver = cluster.downgrade ?? this.#options.clusterVersion
     if (!this.#member.leading || cluster.version === ver) return
-    await this.#member.propose({ clusterVersionSet: { ver } }, NOBODY_WAITS)
+    await this.#member.propose({ clusterVersionSet: { ver } }, BACKGROUND_CALLER)
     this.#world.log.info('updated the cluster version', { 'cluster-version': ver })
   }
 
@@ -276,7 +276,7 @@ export class Upkeep {
   /** Has the next start take the state of the peers, and that be soon. */
   async #doubt(why: string): Promise<void> {
     const { clock, disk } = this.#world
-    await noteDoubt(disk, why)
+    await writeRebuildMarker(disk, why)
     // Whoever found out is answered first.
     clock.after(STEP_ASIDE_MS, () => {
       const error = new DiskError('damaged', why)

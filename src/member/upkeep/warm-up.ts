@@ -16,7 +16,7 @@ const ID = 1n
  * slices. The engine compiles what runs often, and a lease with a hundred thousand keys is revoked
  * so seldom that all others waited twice as long for the first as for the next.
  */
-export async function rehearse(clock: Pick<Clock, 'defer' | 'now'>): Promise<void> {
+export async function warmUp(clock: Pick<Clock, 'defer' | 'now'>): Promise<void> {
   const turns = new Turns(clock)
   const machine = createStateMachine({ backend: new StateBackend() })
   let index = 0
