@@ -276,6 +276,25 @@ void t.test('deadlines', async (t) => {
   session.destroy()
 })
 
+// etcd's Go client repeats a write that ends with DeadlineExceeded before its own deadline.
+void t.test("a call ends only after the client's own deadline has expired", async (t) => {
+  const session = http2Connect(shared.url, { ...tls })
+  t.teardown(() => session.destroy())
+  const body = range('slow')
+  let shortestMs = Infinity
+  for (let call = 0; call < 20; call++) {
+    const sent = performance.now()
+    const stream = session.request({ ...grpcHeaders('KV/Range'), 'grpc-timeout': '9999u' })
+    stream.end(Buffer.concat([Buffer.from([0, 0, 0, 0, body.length]), body]))
+    const headers = await new Promise<IncomingHttpHeaders>((resolve) =>
+      stream.once('response', resolve),
+    )
+    shortestMs = Math.min(shortestMs, performance.now() - sent)
+    t.equal(headers['grpc-status'], '4')
+  }
+  t.ok(shortestMs > 15, `a timeout of 10 ms ends after ${shortestMs} ms, with 5 ms to spare`)
+})
+
 void t.test('a deadline that is over when it comes is answered at once', async (t) => {
   const { seen, url } = shared
   const before = seen.contexts.length

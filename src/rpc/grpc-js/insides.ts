@@ -7,8 +7,10 @@ import {
   type ServerHttp2Session,
   type ServerHttp2Stream,
 } from 'node:http2'
-import { assert } from '../../base/index.ts'
+import { assert, TIMER_MS_MAX } from '../../base/index.ts'
 import { deadlineExceeded, unknownMethod } from '../answers.ts'
+import { formatTimeout, parseTimeout } from '../http2/grpc-text.ts'
+import { serverDeadlineMs, TIMEOUT_MS_MIN } from '../server-deadline.ts'
 import { sameBytes } from './bytes.ts'
 import { goStatus, statusOf } from './outgoing-status.ts'
 
@@ -92,18 +94,18 @@ export function onSession(server: Http2Server, open: (session: ServerHttp2Sessio
   server.prependListener('session', open)
 }
 
-const timeoutUnitMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1 }
-const timeoutMsMax = 2 ** 31 - 1
-
 /**
- * Drops deadlines of more than 24 days before the library reads them: it keeps them in 32 bits, so
- * that the far future would be the past.
+ * Replaces each `grpc-timeout` by {@link serverDeadlineMs} before the library reads it. The library
+ * rounds a timeout down, and keeps it in 32 bits, so that one of more than 24 days has expired.
  */
-export function dropFarDeadlines(server: Http2Server): void {
+export function extendDeadlines(server: Http2Server): void {
   server.prependListener('stream', (_stream, headers: IncomingHttpHeaders) => {
     const timeout = headers['grpc-timeout']
-    if (typeof timeout !== 'string') return
-    const unit = timeoutUnitMs[timeout.slice(-1)] ?? 0
-    if (Number(timeout.slice(0, -1)) * unit > timeoutMsMax) delete headers['grpc-timeout']
+    const timeoutMs = typeof timeout === 'string' ? parseTimeout(timeout) : undefined
+    if (timeoutMs === undefined || timeoutMs < TIMEOUT_MS_MIN) return
+    const waitMs = serverDeadlineMs(timeoutMs)
+    // Whole seconds, which long timeouts are rounded up to, must fit the timer as well.
+    if (waitMs === undefined || waitMs + 1000 > TIMER_MS_MAX) delete headers['grpc-timeout']
+    else headers['grpc-timeout'] = formatTimeout(waitMs)
   })
 }

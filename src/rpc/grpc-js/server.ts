@@ -11,8 +11,8 @@ import { TrafficCount } from '../listener/traffic-count.ts'
 import { asBuffer, sameBytes } from './bytes.ts'
 import {
   answerUnknown,
-  dropFarDeadlines,
   endAnswered,
+  extendDeadlines,
   goTexts,
   http2ServersOf,
   onSession,
@@ -40,7 +40,7 @@ export class GrpcJsServer implements RpcServer {
     this.#inject = (socket) => injector.injectConnection(socket)
     for (const http2Server of http2ServersOf(this.#server)) {
       onSession(http2Server, (session) => prepare(session, options))
-      dropFarDeadlines(http2Server)
+      extendDeadlines(http2Server)
     }
   }
 

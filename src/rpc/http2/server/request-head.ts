@@ -1,13 +1,11 @@
 import { deadlineExceeded } from '../../answers.ts'
+import { TIMEOUT_MS_MIN } from '../../server-deadline.ts'
 import { RpcError } from '../../status.ts'
 import { StreamError } from '../errors.ts'
 import { parseTimeout, timeoutFault } from '../grpc-text.ts'
 import type { HeaderBlock, RequestHead } from '../frames/header-block.ts'
 import { FieldKind, isPseudo } from '../hpack/field.ts'
 import { sayAuthority } from '../client/authority.ts'
-
-/** Less time is over before anybody has read that there was any. */
-const TIMEOUT_MS_MIN = 1e-3
 
 /** What a request's header block says, checked (RFC 9113, 8.3.1). Throws StreamError. */
 export function requestHead(id: number, block: HeaderBlock): RequestHead {

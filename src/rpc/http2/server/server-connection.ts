@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net'
-import { assert, tell, TIMER_MS_MAX } from '../../../base/index.ts'
+import { assert, tell } from '../../../base/index.ts'
 import { decodeRequest, encodeFailure } from '../../answers.ts'
 import { EncodedPieces } from '../../encoded-pieces.ts'
 import {
@@ -7,6 +7,7 @@ import {
   connectionQueueBytesMax,
   streamWindowBytes,
 } from '../../limits.ts'
+import { serverDeadlineMs } from '../../server-deadline.ts'
 import { RpcError } from '../../status.ts'
 import { callerGone, tellGone } from '../../caller-gone.ts'
 import type { ConnectionEvents } from '../connection-events.ts'
@@ -125,9 +126,8 @@ export class ServerConnection
 
   #begin(call: ServerCall, head: RequestHead): void {
     const { route } = call
-    if (head.timeoutMs !== undefined && head.timeoutMs <= TIMER_MS_MAX) {
-      call.deadline = setTimeout(() => this.#late(call), head.timeoutMs)
-    }
+    const waitMs = head.timeoutMs === undefined ? undefined : serverDeadlineMs(head.timeoutMs)
+    if (waitMs !== undefined) call.deadline = setTimeout(() => this.#late(call), waitMs)
     if (route.type === 'refused') this.#refuse(call, route.error)
     else if (route.type === 'bidi') this.#startBidi(call, route)
   }
