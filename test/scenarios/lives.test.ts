@@ -88,6 +88,11 @@ const LIVES: readonly Life[] = [
     title: 'S40: answers are lost, and no put is done twice',
     kinds: ['isolate', 'lossyNetwork', 'crash'],
   },
+  {
+    title: "S40: a firewalled member forwards puts that time out, and etcd's client repeats none",
+    kinds: ['firewall'],
+    workloads: ['deadlines'],
+  },
 ]
 
 for (const { title, kinds, options, workloads = [] } of LIVES) {

@@ -6,14 +6,17 @@ import type { AccessSeat } from '../workloads/access-recorder.ts'
 import type { ChaosCluster } from './chaos-cluster.ts'
 import { runContender, runObserver } from '../workloads/claim-load.ts'
 import { runCompactions, type Archive } from '../workloads/compaction-load.ts'
+import { runDeadlineWriter } from '../workloads/deadline-load.ts'
 import type { AccessEvidence } from '../judge/judge-run.ts'
 import { runLeases } from '../workloads/lease-load.ts'
 import { CLIENTS_MAX, COMPACT_EVERY_MS, SIDE_THINK_MS } from '../workloads/limits.ts'
 import { runPermissions, USERS } from '../workloads/permission-load.ts'
 import type { WorkloadContext } from '../workloads/workload.ts'
+import { PutSession } from './put-session.ts'
 
 const LEASE_HOLDERS = 6
 const CONTENDERS = 3
+const DEADLINE_WRITERS = 3
 
 /** What those found who hold leases, want a lock, observe who has it, compact, and log in. */
 export interface SideEvidence extends Archive {
@@ -49,14 +52,36 @@ export async function runSideLoads(
   )
   const { client, random } = seat()
   const openChannel = () => cluster.channel(random.below(cluster.urls.length))
+  // Those writers do not log in, and count on a margin that etcd does not leave.
+  const testsDeadlines = !cluster.auth && shared.sparesEtcd !== true
   const [leases, claims, observer, archive, access] = await Promise.all([
     Promise.all(holding),
     Promise.all(contending),
     runObserver(seat().client, signal),
     runCompactions({ client, openChannel }, random, context, COMPACT_EVERY_MS, signal),
     cluster.auth ? runAccess(seat, shared, signal) : { records: [], terms: [] },
+    testsDeadlines ? runDeadlineWriters(cluster.urls, seat, context, signal) : undefined,
   ])
   return { ...archive, access, leases: leases.flat(), claims: claims.flat(), observers: [observer] }
+}
+
+async function runDeadlineWriters(
+  urls: readonly string[],
+  seat: () => Pick<AccessSeat, 'number' | 'random'>,
+  context: WorkloadContext,
+  signal: AbortSignal,
+): Promise<void> {
+  const sessions = urls.map((url) => new PutSession(url))
+  const members = sessions.map(({ send }) => send)
+  const writers = Array.from({ length: DEADLINE_WRITERS }, () => {
+    const { number, random } = seat()
+    return runDeadlineWriter(number, members, random, context, signal)
+  })
+  try {
+    await Promise.all(writers)
+  } finally {
+    for (const session of sessions) session.close()
+  }
 }
 
 /** Users whose permissions change while they do things. */

@@ -99,6 +99,18 @@ export class World {
     this.#fabric.changed()
   }
 
+  /** Blocks connections that `from` open to `to`, until the returned function is called. */
+  firewall(from: readonly string[], to: string): () => void {
+    this.note(`firewall at ${to}`)
+    const remove = this.#fabric.topology.firewall(from, to)
+    this.#fabric.changed()
+    return () => {
+      this.note(`no firewall at ${to}`)
+      remove()
+      this.#fabric.changed()
+    }
+  }
+
   /** Changes how the network fares, until the answer is called: faults overlap. */
   setWeather(change: Partial<Weather>): () => void {
     this.#weather.add(change)

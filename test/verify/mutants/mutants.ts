@@ -3,6 +3,7 @@ import {
   BEHIND,
   contests,
   CORES,
+  FIREWALLED,
   HASTE,
   HEIRS,
   LOST_ENDS,
@@ -515,6 +516,16 @@ const CLIENT: readonly Mutant[] = [
       'void 0',
     ),
     world: members(['locks']),
+    seedsMax: 5,
+  },
+  {
+    name: "ends a call just before its deadline, so that etcd's client repeats a write",
+    patch: patch(
+      'rpc/server-deadline',
+      'Math.ceil(timeoutMs * (1 + CLOCK_DRIFT_MAX)) + MARGIN_MS',
+      'timeoutMs',
+    ),
+    world: FIREWALLED,
     seedsMax: 5,
   },
 ]

@@ -101,6 +101,9 @@ export function sleepy(kinds: MemberRunOptions['faults']['kinds']): MutantWorld 
   return { type: 'members', options }
 }
 
+/** Followers that forward puts and never learn the result, so that the puts' deadlines expire. */
+export const FIREWALLED: MutantWorld = members(['deadlines'], ['firewall'])
+
 export function members(
   workloads: MemberRunOptions['load']['workloads'],
   kinds: MemberRunOptions['faults']['kinds'] = STORM.faults.kinds,

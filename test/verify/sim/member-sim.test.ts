@@ -66,10 +66,12 @@ t.test('seeds that have found a fault pass', async (t) => {
   // A read that met damage; a watch that was to begin with a write that never came.
   for (const seed of [73_500_031, 73_500_076]) {
     // As they were drawn then.
-    const { load, ...drawn } = drawMemberRun(seed)
-    const workloads = load.workloads.filter((kind) => kind !== 'objects')
+    const { faults, load, ...drawn } = drawMemberRun(seed)
+    const workloads = load.workloads.filter((kind) => kind !== 'objects' && kind !== 'deadlines')
+    const kinds = faults.kinds.filter((kind) => kind !== 'firewall')
+    const options = { ...drawn, load: { ...load, workloads }, faults: { ...faults, kinds } }
     const report = ({ problem }: SeedReport) => t.equal(problem, undefined, `seed ${seed}`)
-    await runMemberSeeds(seed, 1, 1, report, { ...drawn, load: { ...load, workloads } })
+    await runMemberSeeds(seed, 1, 1, report, options)
   }
 })
 

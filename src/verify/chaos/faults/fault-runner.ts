@@ -136,6 +136,9 @@ export class FaultRunner {
       case 'deafenFollower':
       case 'splitPair':
         return this.#cut(await this.#choose(step), step, kind)
+      case 'firewallLeader':
+      case 'firewallFollower':
+        return this.#firewall(await this.#choose(step), kind)
       case 'slowDisk':
       case 'hangDiskLeader':
       case 'hangDiskFollower':
@@ -208,6 +211,16 @@ export class FaultRunner {
     }
     const pair = kind === 'splitPair' ? cutOff.flatMap((other) => this.#member(other)) : []
     return this.#healLater(kind, [victim, ...pair])
+  }
+
+  #firewall(
+    [victim]: readonly MemberProcess[],
+    kind: FaultKind,
+  ): (() => Promise<void>) | undefined {
+    if (victim === undefined) return undefined
+    const { members } = this.#cluster
+    for (const other of members.keys()) this.#network.block(other, members.indexOf(victim))
+    return this.#healLater(kind, [victim])
   }
 
   async #harm(

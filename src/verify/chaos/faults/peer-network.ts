@@ -52,6 +52,15 @@ export class PeerNetwork {
     }
   }
 
+  /** Holds both directions of the connections that `from` dials to `to`, and no others. */
+  block(from: number, to: number): void {
+    for (const way of this.#ways) {
+      if (way.from !== from || way.to !== to) continue
+      way.proxy.set('forth', { held: true })
+      way.proxy.set('back', { held: true })
+    }
+  }
+
   /** Every byte between members takes so much longer, each way. */
   delay(delayMs: number): void {
     for (const { proxy } of this.#ways) {

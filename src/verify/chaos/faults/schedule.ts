@@ -20,6 +20,7 @@ export const PROCESS_FAULTS = [
  * Faults of the network between members, each undone by healing all of it.
  * - `isolate`: one member and the others hear nothing of each other.
  * - `mute`: the others hear nothing of one member. - `deafen`: it hears nothing of them.
+ * - `firewall`: connections to one member carry nothing, while its own connections work.
  * - `split`: two members hear nothing of each other, though all others hear both.
  * - `slow`: everything is late. - `drop`: connections end, and may be made again at once.
  */
@@ -30,6 +31,8 @@ export const NETWORK_FAULTS = [
   'muteFollower',
   'deafenLeader',
   'deafenFollower',
+  'firewallLeader',
+  'firewallFollower',
   'splitPair',
   'slowNetwork',
   'dropConnections',

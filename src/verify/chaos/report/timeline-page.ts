@@ -241,6 +241,7 @@ function legend(): string {
     item('late', 'a watch is late'),
     element('span', {}, 'mute: others do not hear it'),
     element('span', {}, 'deafen: it does not hear others'),
+    element('span', {}, 'firewall: only connections that it opens work'),
   )
 }
 

@@ -54,6 +54,8 @@ const FAULTS: Readonly<Record<FaultKind, string>> = {
   muteFollower: 'mute',
   deafenLeader: 'deafen',
   deafenFollower: 'deafen',
+  firewallLeader: 'firewall',
+  firewallFollower: 'firewall',
   splitPair: 'split',
   slowNetwork: 'slow network',
   dropConnections: 'drop connections',

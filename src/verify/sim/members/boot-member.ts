@@ -61,7 +61,7 @@ export async function bootMember(
       onFatal: (error) => clock.defer(() => member.fail(error)),
     })
     const [url = ''] = options.advertiseClientUrls
-    await network.serve([url], rpcHandler(services, name))
+    await network.serve([url], rpcHandler(services, { clock, name, random }))
     await member.upkeep.publish()
   } catch (error) {
     end(error)

@@ -140,6 +140,9 @@ const FAULTS = {
   ...UNSTEADY_CLOCKS,
   ...SILENT_FAULTS,
   powerCut: (scene) => cutPower(scene),
+  /** Peers cannot connect to a member, while the connections that it opens work. */
+  firewall: ({ victim, others, world }) =>
+    others.length === 0 ? undefined : world.firewall(others, victim),
 } satisfies Readonly<Record<string, Strike>>
 
 /** Everything that can be done to a cluster of whole members. */

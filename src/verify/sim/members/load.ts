@@ -4,6 +4,7 @@ import { PASSWORD, ROOT, runPermissions, USERS } from '../../workloads/permissio
 import { runClient, type WorkloadContext } from '../../workloads/workload.ts'
 import { runCompactions, type Archive } from '../../workloads/compaction-load.ts'
 import { runContender, runObserver } from '../../workloads/claim-load.ts'
+import { runDeadlineWriter, type SendPut } from '../../workloads/deadline-load.ts'
 import { runLeases } from '../../workloads/lease-load.ts'
 import { runUpkeep } from '../../workloads/upkeep-load.ts'
 import { runUser } from '../../workloads/access-load.ts'
@@ -20,6 +21,7 @@ import type {
   ObserverRecord,
   OperationRecord,
 } from '../../judge/index.ts'
+import { method } from '../../../proto/index.ts'
 import { pick } from '../draw.ts'
 import { CLIENTS } from './fault-kinds.ts'
 import type { SimHost } from '../host.ts'
@@ -37,6 +39,7 @@ export const WORKLOADS = [
   'upkeep',
   'turnover',
   'objects',
+  'deadlines',
 ] as const
 
 /** One of {@link WORKLOADS}. */
@@ -81,6 +84,8 @@ const REST_MS = 1_500
 const LOGIN_MS = 2_000
 /** Watches that begin where a compaction has ended. */
 const REST_WATCHES_MAX = 4
+
+const putMethod = method('etcdserverpb.KV', 'Put')
 
 /** The clients of one run, on one simulated machine that never fails. */
 export class MemberLoad {
@@ -206,13 +211,26 @@ export class MemberLoad {
     const kept = has('upkeep')
       ? runUpkeep(this.connect(), randomOf(601), context, signal)
       : undefined
-    await Promise.all([clients, turned, kept, this.objects?.run(signal)])
+    const writers = some(has('deadlines') ? 2 : 0, 801, (number) => {
+      const members = this.#cluster.names.map((name) => this.#putSender(name))
+      return runDeadlineWriter(number, members, randomOf(number), context, signal)
+    })
+    await Promise.all([clients, turned, kept, writers, this.objects?.run(signal)])
     return {
       leases: (await leases).flat(),
       claims: (await claims).flat(),
       observers: await observers,
       archive: (await archive) ?? { events: [], compactions: [], compactedAt: [] },
       access: (await access) ?? { records: [], terms: [] },
+    }
+  }
+
+  #putSender(name: string): SendPut {
+    const channel = this.channel(name)
+    return async (request, grpcTimeout, signal) => {
+      const metadata = new Map([['grpc-timeout', grpcTimeout]])
+      const { header } = await channel.unary(putMethod, request, { metadata, signal })
+      return header?.revision ?? 0
     }
   }
 

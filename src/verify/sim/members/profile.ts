@@ -1,11 +1,13 @@
 import { seededRandom, type Random } from '../../../base/index.ts'
 import { between, chance, pick } from '../draw.ts'
-import { DAMAGING_FAULTS, SAFE_MODE_FAULTS, STEADY_FAULTS } from './fault-kinds.ts'
-import { WORKLOADS } from './load.ts'
+import { DAMAGING_FAULTS, driftOf, SAFE_MODE_FAULTS, STEADY_FAULTS } from './fault-kinds.ts'
+import { WORKLOADS, type Workload } from './load.ts'
 import type { MemberRunOptions } from './run.ts'
 
 /** Each is in every other run; the others are drawn apart. */
-const COMMON_WORKLOADS = WORKLOADS.filter((kind) => kind !== 'turnover' && kind !== 'objects')
+const COMMON_WORKLOADS = WORKLOADS.filter(
+  (kind) => kind !== 'turnover' && kind !== 'objects' && kind !== 'deadlines',
+)
 
 /**
  * Draws all that one seed decides at once: each plays with some faults and workloads, not with all,
@@ -14,8 +16,14 @@ const COMMON_WORKLOADS = WORKLOADS.filter((kind) => kind !== 'turnover' && kind 
 export function drawMemberRun(seed: number): MemberRunOptions {
   const random = seededRandom(seed)
   const drawn = drawWithoutObjects(random)
-  if (!chance(random, 0.25)) return drawn
-  return { ...drawn, load: { ...drawn.load, workloads: [...drawn.load.workloads, 'objects'] } }
+  const workloads: Workload[] = [...drawn.load.workloads]
+  if (chance(random, 0.25)) workloads.push('objects')
+  // These writers do not log in. And a member whose clock runs fast ends calls early, as etcd does.
+  const allowsDeadlines = !workloads.includes('access') && driftOf(drawn.faults.kinds) === 0
+  if (allowsDeadlines && chance(random, 0.5)) workloads.push('deadlines')
+  const kinds = [...drawn.faults.kinds]
+  if (chance(random, 0.25)) kinds.push('firewall')
+  return { ...drawn, load: { ...drawn.load, workloads }, faults: { ...drawn.faults, kinds } }
 }
 
 function drawWithoutObjects(random: Random): MemberRunOptions {

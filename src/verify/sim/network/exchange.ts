@@ -235,7 +235,11 @@ class Exchange implements Conduit {
     const travel = (milliseconds: number): void => {
       fabric.after(milliseconds, undefined, () => {
         if (!this.#open) return
-        if (!fabric.topology.reaches(from.name, to.name)) return travel(fabric.options.retransmitMs)
+        const { topology } = fabric
+        const blocked = topology.blocks(this.near.name, this.far.life.name)
+        if (blocked || !topology.reaches(from.name, to.name)) {
+          return travel(fabric.options.retransmitMs)
+        }
         to.run(() => {
           if (this.#open) arrive()
         })

@@ -14,11 +14,13 @@ export class SimLink implements PeerLink, Conduit {
   readonly #fabric: Fabric
   readonly #urls: readonly string[]
   readonly #onState: (state: LinkState) => void
+  readonly #onFrame: (frame: Uint8Array) => void
   #far: Listener | undefined
   /** Should nobody listen there, that has not been told yet. */
   #lost = true
   #closed = false
   #lastArrival = 0
+  #lastAnswerArrival = 0
   #bytesOnTheWay = 0
 
   constructor(
@@ -26,11 +28,13 @@ export class SimLink implements PeerLink, Conduit {
     life: Life,
     urls: readonly string[],
     onState: (state: LinkState) => void,
+    onFrame: (frame: Uint8Array) => void = () => {},
   ) {
     this.#fabric = fabric
     this.near = life
     this.#urls = urls
     this.#onState = onState
+    this.#onFrame = onFrame
     fabric.watch(this)
     this.#attempt()
   }
@@ -98,12 +102,28 @@ export class SimLink implements PeerLink, Conduit {
     this.#bytesOnTheWay += frame.length
     fabric.after(milliseconds, undefined, () => {
       const reached = fabric.topology.reaches(near.name, far.life.name)
-      if (!reached || !far.open) return this.#leave(frame)
+      const blocked = fabric.topology.blocks(near.name, far.life.name)
+      if (!reached || blocked || !far.open) return this.#leave(frame)
       far.life.run(() => {
         this.#leave(frame)
-        if (far.open) far.handler.onFrame(frame)
+        if (far.open) far.handler.onFrame(frame, (reply) => this.#answer(far, reply))
       })
     })
+  }
+
+  /** Carries a frame back from the peer, while a firewall blocks the peer's own link. */
+  #answer(far: Listener, frame: Uint8Array): boolean {
+    const fabric = this.#fabric
+    const { near } = this
+    if (this.#far !== far || !fabric.topology.blocks(far.life.name, near.name)) return false
+    fabric.note(far.life, near, 'frame', frame)
+    const copy = frame.slice()
+    this.#lastAnswerArrival = Math.max(this.#lastAnswerArrival, fabric.now + fabric.latency())
+    fabric.after(this.#lastAnswerArrival - fabric.now, near, () => {
+      const open = this.#far === far && fabric.topology.connects(near.name, far.life.name)
+      if (open) this.#onFrame(copy)
+    })
+    return true
   }
 
   #leave(frame: Uint8Array): void {

@@ -27,7 +27,11 @@ export class SimNetwork implements Network {
     return Promise.resolve({ close })
   }
 
-  connect(urls: readonly string[], onState: (state: LinkState) => void): PeerLink {
-    return new SimLink(this.#fabric, this.#life, urls, onState)
+  connect(
+    urls: readonly string[],
+    onState: (state: LinkState) => void,
+    onFrame?: (frame: Uint8Array) => void,
+  ): PeerLink {
+    return new SimLink(this.#fabric, this.#life, urls, onState, onFrame)
   }
 }

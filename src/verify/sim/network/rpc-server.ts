@@ -1,7 +1,10 @@
 import { errorText, type PeerHandler } from '../../../base/index.ts'
 import { methodByPath, type Method } from '../../../proto/index.ts'
 import {
+  deadlineExceeded,
+  parseTimeout,
   RpcError,
+  serverDeadlineMs,
   wholeReply,
   type BidiHandler,
   type CallContext,
@@ -10,6 +13,7 @@ import {
   type ServiceTable,
   type UnaryHandler,
 } from '../../../rpc/index.ts'
+import type { SimHost } from '../host.ts'
 import { StreamQueue } from './stream-queue.ts'
 import { packStream, unpackCall, unpackOpening } from './stream-wire.ts'
 
@@ -25,6 +29,11 @@ export const STREAM_CALLS = {
 /** Replies that may wait for a client before `send` says to stop: few, so that watches lag. */
 const REPLIES_MAX = 8
 
+/** Node's timers count whole milliseconds, and so fire up to this much early. */
+const TIMER_EARLY_MS = 2
+
+type ServerHost = Pick<SimHost, 'clock' | 'name' | 'random'>
+
 interface ServedStream {
   readonly method: Method
   readonly requests: StreamQueue<Uint8Array>
@@ -33,7 +42,8 @@ interface ServedStream {
 }
 
 /** Services as a simulated process serves them: a call of the network is one step of an rpc. */
-export function rpcHandler(services: ServiceTable, peer: string): PeerHandler {
+export function rpcHandler(services: ServiceTable, host: ServerHost): PeerHandler {
+  const peer = host.name
   const streams = new Map<string, ServedStream>()
   return {
     onFrame: () => {},
@@ -64,7 +74,9 @@ export function rpcHandler(services: ServiceTable, peer: string): PeerHandler {
           return new Uint8Array(0)
         }
         default:
-          return unary(services, methodAt(name), body, contextOf(signal, { peer, metadata }))
+          return withDeadline(host, metadata.get('grpc-timeout'), signal, (callSignal) =>
+            unary(services, methodAt(name), body, contextOf(callSignal, { peer, metadata })),
+          )
       }
     },
   }
@@ -81,6 +93,30 @@ function contextOf(signal: AbortSignal, caller: CallerFacts): CallContext {
       return signal.aborted
     },
   }
+}
+
+/** Ends a call that has a `grpc-timeout` when the real engines do. */
+function withDeadline(
+  { clock, random }: ServerHost,
+  grpcTimeout: string | undefined,
+  signal: AbortSignal,
+  handle: (signal: AbortSignal) => Promise<Uint8Array>,
+): Promise<Uint8Array> {
+  const timeoutMs = grpcTimeout === undefined ? undefined : parseTimeout(grpcTimeout)
+  const waitMs = timeoutMs === undefined ? undefined : serverDeadlineMs(timeoutMs)
+  if (waitMs === undefined) return handle(signal)
+  const abort = new AbortController()
+  signal.addEventListener('abort', () => abort.abort(signal.reason), { once: true })
+  return new Promise((resolve, reject) => {
+    const timer = clock.after(Math.max(waitMs - TIMER_EARLY_MS * random.next(), 0), () => {
+      const error = deadlineExceeded()
+      reject(error)
+      abort.abort(error)
+    })
+    void handle(abort.signal)
+      .then(resolve, reject)
+      .finally(() => timer.cancel())
+  })
 }
 
 async function unary(

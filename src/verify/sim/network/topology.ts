@@ -2,6 +2,7 @@
 export class Topology {
   /** How many cuts lie on a way: faults overlap, and each ends its own. */
   readonly #cuts = new Map<string, number>()
+  readonly #firewalls = new Set<{ readonly from: readonly string[]; readonly to: string }>()
 
   /** Nothing gets from `from` to `to` any more; the other way is untouched. */
   cut(from: string, to: string): void {
@@ -27,16 +28,33 @@ export class Topology {
     }
   }
 
+  /**
+   * Connections that one of `from` opens to `to` carry nothing, until the returned function is
+   * called. Connections that `to` opens work in both directions.
+   */
+  firewall(from: readonly string[], to: string): () => void {
+    const firewall = { from, to }
+    this.#firewalls.add(firewall)
+    return () => void this.#firewalls.delete(firewall)
+  }
+
+  /** Whether a firewall blocks connections that `from` opens to `to`. */
+  blocks(from: string, to: string): boolean {
+    for (const each of this.#firewalls) if (each.to === to && each.from.includes(from)) return true
+    return false
+  }
+
   heal(): void {
     this.#cuts.clear()
+    this.#firewalls.clear()
   }
 
   reaches(from: string, to: string): boolean {
     return this.#cuts.size === 0 || !this.#cuts.has(`${from}>${to}`)
   }
 
-  /** Whether both ways are open. */
-  connects(one: string, other: string): boolean {
-    return this.reaches(one, other) && this.reaches(other, one)
+  /** Whether a connection that `from` opens to `to` works in both directions. */
+  connects(from: string, to: string): boolean {
+    return this.reaches(from, to) && this.reaches(to, from) && !this.blocks(from, to)
   }
 }
