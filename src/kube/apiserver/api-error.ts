@@ -2,14 +2,14 @@ import { KeelsonError } from '../../base/index.ts'
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import type { Kind } from '../api/kinds.ts'
 
-/** What is wrong with one field. */
+/** One entry of `Status.details.causes`. */
 export interface Cause {
   readonly reason: string
   readonly message: string
   readonly field: string
 }
 
-/** Why a request is refused, by Kubernetes' names; each has its HTTP status. */
+/** The HTTP status code of each Kubernetes `StatusReason`. */
 const STATUS = {
   AlreadyExists: 409,
   BadRequest: 400,
@@ -32,10 +32,10 @@ const STATUS = {
 
 export type Reason = keyof typeof STATUS
 
-/** A refusal, with all that clients read of it. */
+/** A failed request, which the client receives as a `Status` object. */
 export class ApiError extends KeelsonError<Reason> {
   readonly details: JsonObject | undefined
-  /** Of a list that ends here: how it can go on. */
+  /** Carries the `continue` token of an expired list. */
   readonly metadata: JsonObject
 
   constructor(reason: Reason, message: string, details?: JsonObject, metadata: JsonObject = {}) {
@@ -48,7 +48,7 @@ export class ApiError extends KeelsonError<Reason> {
     return STATUS[this.code]
   }
 
-  /** The `Status` object that clients are sent. */
+  /** The response body. */
   toStatus(): JsonObject {
     return {
       kind: 'Status',
@@ -63,7 +63,7 @@ export class ApiError extends KeelsonError<Reason> {
   }
 }
 
-/** `deployments.apps`, as messages name resources. */
+/** A resource's name in error messages, such as `deployments.apps`. */
 export function resourceName({ plural, group }: Kind): string {
   return group === '' ? plural : `${plural}.${group}`
 }
@@ -77,7 +77,7 @@ export function notFound(kind: Kind, name: string): ApiError {
   return new ApiError('NotFound', message, detailsOf(kind, name))
 }
 
-/** Nobody serves that path. */
+/** The 404 for a path that is not served. */
 export function nothingHere(): ApiError {
   return new ApiError('NotFound', 'the server could not find the requested resource')
 }
@@ -92,11 +92,11 @@ export function conflict(kind: Kind, name: string, why: string): ApiError {
   return new ApiError('Conflict', message, detailsOf(kind, name))
 }
 
-/** The object was read before somebody else wrote it. */
+/** Kubernetes' message for a stale `resourceVersion`. */
 export const OUTDATED =
   'the object has been modified; please apply your changes to the latest version and try again'
 
-/** An object that breaks the rules of its kind. */
+/** The 422 for an object that fails validation. */
 export function invalid(
   kind: Pick<Kind, 'group' | 'kind'>,
   name: string,
@@ -114,7 +114,7 @@ export function invalid(
   })
 }
 
-/** The answer to what was done and leaves no object to show. */
+/** The response to a successful request that returns no object. */
 export function successStatus(kind: Kind, name: string, uid: string): JsonObject {
   const details = { ...detailsOf(kind, name), uid }
   return { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', details }

@@ -17,32 +17,32 @@ import { newUid } from './verbs/generate-name.ts'
 import { listObjects, type Listed, type ListOptions } from './verbs/list-objects.ts'
 import type { WriteTarget } from './verbs/write-object.ts'
 
-/** What the verbs work on: the place of the call's objects, and what is around it. */
+/** What the verb handlers work with: the storage of the requested resource, and shared services. */
 export interface World extends ObjectPlace {
-  /** Where all objects are whose kind has no store of its own. */
+  /** The storage of all resources that `--etcd-servers-overrides` does not name. */
   readonly main: ObjectPlace
   readonly clock: Clock
   readonly random: Random
   readonly tokens: ServiceAccountTokens
   readonly ranges: ServiceRanges
-  /** Of a kind whose objects only a webhook turns into other versions. */
+  /** Set for a custom resource with a conversion webhook. */
   readonly convert?: Convert | undefined
-  /** With what others are asked who serve a part of the API. */
+  /** The credentials for requests to aggregated API servers. */
   readonly frontProxy: FrontProxy
 }
 
-/** An answer, with what its receiver should be warned of. */
+/** A handler's response and the warnings for the client. */
 export interface Outcome {
   readonly answer: Answer
   readonly warnings: readonly string[]
 }
 
-/** An answer with nothing to warn of. */
+/** A response without warnings. */
 export function answered(answer: Answer): Outcome {
   return { answer, warnings: [] }
 }
 
-/** The object of a call as its client wants to see it. */
+/** Builds the response for one object, in the requested subresource and format. */
 export function writtenAnswer(
   world: World,
   call: Call,
@@ -55,7 +55,7 @@ export function writtenAnswer(
   return objectAnswer(isNew ? 201 : 200, kind, shown, call.form, world.clock.wallTime())
 }
 
-/** A list in the version of a kind. Throws `ApiError`. */
+/** Lists objects, calling the conversion webhook if there is one. Throws `ApiError`. */
 export async function listConverted(
   world: World,
   kind: Kind,
@@ -66,7 +66,7 @@ export async function listConverted(
   return { ...listed, objects: await world.convert(listed.objects, kind) }
 }
 
-/** What a call writes to, and for whom. */
+/** The object that a request writes, and its field manager. */
 export function writeTarget(world: World, call: Call): WriteTarget {
   const { kind, target } = call
   const { name, subresource } = target
@@ -85,18 +85,18 @@ export function writeTarget(world: World, call: Call): WriteTarget {
   }
 }
 
-/** What gives objects of a kind that of which no two may have the same. */
+/** The allocator of a kind; only Services have one. */
 export function allocatorOf(world: World, kind: Kind): Allocator | undefined {
   const isService = kind.apiVersion === 'v1' && kind.kind === 'Service'
   return isService ? new ServiceAllocator(kind, world) : undefined
 }
 
-/** What a new object gets from the server. */
+/** Generates the UID and creation timestamp of a new object. */
 export function birth(world: World): Birth {
   return { uid: newUid(world.random), time: timeIn(world, 0) }
 }
 
-/** Now, or so many seconds on, as objects have times. */
+/** The RFC 3339 timestamp `seconds` from now. */
 export function timeIn({ clock }: World, seconds: number): string {
   return timeText(clock.wallTime() + seconds * 1000)
 }

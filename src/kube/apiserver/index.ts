@@ -1,8 +1,16 @@
 /**
- * object: the Kubernetes API over the store.
+ * The Kubernetes API server, on any etcd v3.
  *
- * Invariants owned: an object has one canonical form, so that a write that changes nothing is seen.
- * It must never reach the store but through a client's interface: any etcd v3 will do.
+ * - `http/` parses requests and writes responses; `authn/`, `authz/` and `pki/` secure them.
+ * - `verbs/` has the handlers. A write passes `admission/`, `merge/` (patches and server-side
+ *   apply), `registry/` (per-kind preparation), `validation/` and `allocation/` (Service IPs and
+ *   node ports).
+ * - `storage/` writes by compare-and-swap, and holds the watch cache.
+ * - `crd/` and `cel/` serve custom resources; `aggregation/` proxies to extension servers.
+ * - `tables/` prints for `kubectl get`; `openapi/` serves discovery and schemas.
+ *
+ * Every object has one canonical form, so a write that changes nothing is detected and skipped. The
+ * store is reached only through the etcd client.
  */
 export { readRanges, type ServiceRanges } from './allocation/service-ranges.ts'
 export { ObjectApi } from './object-api.ts'

@@ -5,22 +5,22 @@ import type { ObjectCache } from './storage/object-cache.ts'
 import type { StoredObject } from './storage/stored-object.ts'
 import { kindKey } from './http/request-path.ts'
 
-/** Where the definitions are. */
+/** The storage path of CustomResourceDefinitions. */
 export const DEFINITIONS = 'apiextensions.k8s.io/customresourcedefinitions/'
 
-/** A kind and where its objects are. */
+/** A served kind and the storage path (`home`) of its objects. */
 export interface Served {
   readonly kind: Kind
   readonly home: string
-  /** The version in which they are stored. */
+  /** The same kind in its storage version. */
   readonly storedAs: Kind
 }
 
-/** The kinds that are served now: the API's own, and those that definitions in the store add. */
+/** The kinds that are currently served: the built-in ones and those of the stored CRDs. */
 export class KindTable {
   readonly #registry: ObjectCache
   readonly #builtIn: readonly Kind[] = builtInKinds()
-  /** What definitions say: one that changes leaves the kinds of all others, and their schemas. */
+  /** Parsed CRDs, so that a change to one keeps the kinds and compiled schemas of the others. */
   readonly #read = new WeakMap<StoredObject, readonly CustomKind[]>()
   #byPath = new Map<string, Served>()
   #all: readonly Kind[] = this.#builtIn
@@ -55,7 +55,8 @@ export class KindTable {
       return true
     })
     this.#all = [...this.#builtIn, ...custom]
-    // The first version of what lies in one place; events have two groups.
+    // The storage version by path; for built-in kinds the first listed. Both Event groups share a
+    // path.
     const stored = new Map<string, Kind>()
     for (const kind of custom) {
       const home = resourcePath('', kind, false)

@@ -27,13 +27,13 @@ import type { World } from './context.ts'
 
 const JSON_FORM: Form = { encoding: 'json', as: 'object', version: '' }
 
-/** Whoever comes first need not come again. */
+/** How long a request waits for the cache to load, so that early clients need not retry. */
 const LOADING_MS = 2000
 
-/** Resolves when a request for objects may be answered; nobody is waited for who may not ask. */
+/** Resolves when a resource request may be served. Called only after authorization. */
 type Prepare = (request: IncomingMessage) => Promise<void>
 
-/** The Kubernetes API over HTTP: finds out who asks for what, and has it done. */
+/** The API server's HTTP handler: authenticates, authorizes and routes each request. */
 export class ObjectApi {
   readonly #world: World
   readonly #elsewhere: ReadonlyMap<string, ObjectPlace>
@@ -46,7 +46,7 @@ export class ObjectApi {
   readonly #others: ForeignServers
   readonly #bodies: BodyReader
 
-  /** `elsewhere` are the kinds that have a store of their own, by where they would be here. */
+  /** `elsewhere` holds the resources with a store of their own, by storage path. */
   constructor(
     world: World,
     elsewhere: ReadonlyMap<string, ObjectPlace>,
@@ -65,7 +65,7 @@ export class ObjectApi {
     this.#health = new Health([world, ...elsewhere.values()], world.clock)
   }
 
-  /** Answers a request; whatever goes wrong is an answer too. */
+  /** Serves a request. Every error becomes a `Status` response. */
   async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     try {
       if (await this.#health.answer(response, request.url ?? '/')) return
@@ -122,7 +122,9 @@ export class ObjectApi {
     return send(request, response, answer, [...kindWarnings(call.kind), ...warnings])
   }
 
-  /** A definition that is newer than what is known here counts too: whoever made it may go on. */
+  /**
+   * On a miss, waits for the cache to catch up, so that a CRD is usable right after its creation.
+   */
   async #served(target: Target): Promise<Served | undefined> {
     const known = this.#kinds.find(target)
     if (known !== undefined) return known
@@ -130,7 +132,7 @@ export class ObjectApi {
     return this.#kinds.find(target)
   }
 
-  /** Who asks, or as whom: masters may be treated as anybody. */
+  /** Authenticates the request, and applies impersonation if the user is allowed to. */
   async #userOf(request: IncomingMessage): Promise<User> {
     const { tokens } = this.#world
     const user = await authenticate(request, async (token) => {
@@ -152,7 +154,7 @@ export class ObjectApi {
   }
 }
 
-/** Before all is known, what is there would be taken for gone. Rejects with `ApiError`. */
+/** Rejects with a 503 until the cache is loaded: clients would take missing objects as deleted. */
 async function loaded({ registry }: ObjectPlace): Promise<void> {
   if (await registry.reachedWithin(1, LOADING_MS)) return
   const details = { retryAfterSeconds: 1 }
@@ -172,7 +174,7 @@ function urlOf({ url = '/' }: IncomingMessage): URL {
   throw new ApiError('BadRequest', 'the address of the request is malformed')
 }
 
-/** A refusal is told in the encoding that was asked for, where that is known. */
+/** Errors use the encoding of the Accept header, or JSON if that is unsupported. */
 function errorForm({ headers }: IncomingMessage): Form {
   try {
     return readAccept(headers.accept)

@@ -6,10 +6,10 @@ import { DEFINITIONS } from '../kind-table.ts'
 import type { ObjectPlace } from '../storage/object-place.ts'
 import type { StoredObject } from '../storage/stored-object.ts'
 
-/** Every client takes them for granted. */
+/** Clients assume that these namespaces exist. */
 const LASTING = new Set(['default', 'kube-system', 'kube-public'])
 
-/** What every cluster has stays. Throws `ApiError`. */
+/** Throws `ApiError` for the deletion of a system namespace. */
 export function admitDeletion({ kind, target: { name } }: Call): void {
   if (kind.kind !== 'Namespace' || kind.group !== '' || !LASTING.has(name)) return
   const why = `namespaces "${name}" is forbidden: this namespace may not be deleted`
@@ -17,9 +17,8 @@ export function admitDeletion({ kind, target: { name } }: Call): void {
 }
 
 /**
- * Nothing new comes into a namespace, or by a definition, that is not there or on its way out.
- * Answers both as they were seen, which may be long ago unless they must be `latest`. Throws
- * `ApiError`.
+ * Refuses a create whose namespace or CRD is missing or terminating (`ApiError`). Returns the
+ * namespace and CRD that were checked: cached copies, which may be stale, unless `latest` is set.
  */
 export async function admitNew(
   place: ObjectPlace,
@@ -54,7 +53,7 @@ export async function admitNew(
   return admitting
 }
 
-/** It may be newer than what is known here. */
+/** Falls back to the store on a cache miss: the object may be newer than the cache. */
 async function find(
   { registry, store }: ObjectPlace,
   path: string,
@@ -64,7 +63,7 @@ async function find(
   return known ?? store.read(path)
 }
 
-/** Definitions are long, and are asked about for each of their objects. */
+/** Memoized: CRDs are large, and every create of a custom resource checks its CRD. */
 const known = new WeakMap<StoredObject, boolean>()
 
 function isGoing(stored: StoredObject): boolean {

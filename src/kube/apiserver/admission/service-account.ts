@@ -6,7 +6,7 @@ import type { Call } from '../http/request.ts'
 import { partOf, textIn } from '../../api/json.ts'
 import type { ObjectPlace } from '../storage/object-place.ts'
 
-/** A new pod acts as somebody who is there: answers his account. Throws `ApiError`. */
+/** Returns the service account of a new pod. Throws `ApiError` if it does not exist. */
 export async function admitServiceAccount(
   { registry, store }: ObjectPlace,
   { kind, target: { namespace } }: Call,
@@ -19,7 +19,7 @@ export async function admitServiceAccount(
   const path = `serviceaccounts/${namespace}/${account}`
   const stored = registry.index.get(path)?.stored ?? (await store.read(path))
   if (stored !== undefined) return stored.read()
-  // The default one comes with its namespace, which may have come a moment ago.
+  // In a new namespace the controller may not have created the default account yet.
   if (account === DEFAULT_ACCOUNT) return {}
   const name = nameOf(object)
   const why = `error looking up service account ${namespace}/${account}`

@@ -1,17 +1,15 @@
 import type { JsonObject } from '../../../proto/index.ts'
 
 /**
- * What gives objects of a kind that of which no two may have the same. Each such thing is claimed
- * by a write of its own before the object is written, and let go after it: whoever ends between
- * the two leaves a claim without an object, which is mended, and never two objects with one.
+ * Assigns cluster-unique values, such as IPs and node ports, to objects of one kind. Each value is
+ * claimed by a separate write before the object is written, and released afterwards. A crash in
+ * between leaks a claim, which is repaired later; it never gives one value to two objects.
  */
 export interface Allocator {
-  /**
-   * The object with all that it asks for, as far as that can be said at once. Throws `ApiError`.
-   */
+  /** Fills in what can be decided without a claim. Throws `ApiError`. */
   plan(object: JsonObject, live: JsonObject | undefined): JsonObject
-  /** Gives a planned object what it lacks. Throws `ApiError`, and has taken nothing then. */
+  /** Claims the values that a planned object needs. On `ApiError` its claims are rolled back. */
   allocate(object: JsonObject, live: JsonObject | undefined, isDryRun: boolean): Promise<JsonObject>
-  /** Lets go of what `before` had and `now` has not. */
+  /** Releases the values that `before` held and `now` does not. */
   release(before: JsonObject | undefined, now: JsonObject | undefined): Promise<void>
 }

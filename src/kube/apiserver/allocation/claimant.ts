@@ -13,7 +13,7 @@ import type { ServiceRanges } from './service-ranges.ts'
 
 let kinds: ReadonlyMap<string, Kind> | undefined
 
-/** What services are given their addresses and ports by. */
+/** What the allocation of Service IPs and node ports depends on. */
 export interface ServiceWorld {
   readonly main: ObjectPlace
   readonly clock: Clock
@@ -21,7 +21,7 @@ export interface ServiceWorld {
   readonly ranges: ServiceRanges
 }
 
-/** Makes claims for one service, and knows which, so that they can be given back. */
+/** Creates the claims of one Service, and records them for a rollback. */
 export class Claimant {
   readonly #world: ServiceWorld
   readonly #isDryRun: boolean
@@ -32,7 +32,7 @@ export class Claimant {
     this.#isDryRun = isDryRun
   }
 
-  /** False when somebody else has it. */
+  /** Returns false if the claim already exists. */
   async take(claim: Claim): Promise<boolean> {
     const { main, clock, random } = this.#world
     const time = timeText(clock.wallTime())
@@ -59,7 +59,7 @@ export class Claimant {
     }
   }
 
-  /** The same, without asking the store for what is known to be somebody's. */
+  /** Like `take`, but skips the write if the cache already has the claim. */
   async takeIfFree(claim: Claim): Promise<boolean> {
     const { registry } = this.#world.main
     await registry.turn()
@@ -70,12 +70,12 @@ export class Claimant {
     return this.release(this.#taken.splice(0))
   }
 
-  /** Deletes claims. One that cannot be deleted now is found without its service, and mended. */
+  /** Deletes claims, ignoring failures: the repair controller removes leaked claims. */
   async release(claims: readonly Claim[]): Promise<void> {
     for (const claim of claims) await this.#release(claim).catch(() => undefined)
   }
 
-  /** What is somebody else's by now stays. */
+  /** Keeps a claim that another Service holds by now. */
   async #release({ path, object }: Claim): Promise<void> {
     const { store } = this.#world.main
     const stored = await store.read(path)

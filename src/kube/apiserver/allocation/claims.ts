@@ -4,19 +4,19 @@ import { parseAddress } from '../../api/addresses.ts'
 import { isObject, objectsOf, partOf, textIn, textOf } from '../../api/json.ts'
 
 /**
- * What a service has that no other may have: an address, or a port of all nodes. For each there is
- * an object that is called after it, so that of two who want it one makes that object, and has it.
+ * The reservation of a cluster IP or a node port. It is an object named after the value, so only
+ * one of two concurrent creates succeeds.
  */
 export interface Claim {
-  /** `ipaddresses/10.0.0.1`. */
+  /** The storage path, such as `ipaddresses/10.0.0.1`. */
   readonly path: string
-  /** Where the API has such objects. */
+  /** The API path of the claim's collection. */
   readonly url: string
   readonly name: string
   readonly object: JsonObject
 }
 
-/** Of the objects that are made here; others may make more. */
+/** Labels that tell the server's claims from other IPAddresses and Leases. */
 export const MANAGED = {
   addresses: { 'ipaddress.kubernetes.io/managed-by': 'ipallocator.k8s.io' },
   ports: { 'app.kubernetes.io/managed-by': 'keelson-node-ports' },
@@ -25,7 +25,7 @@ export const MANAGED = {
 export const ADDRESSES_URL = '/apis/networking.k8s.io/v1/ipaddresses'
 export const PORTS_URL = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases'
 
-/** As Kubernetes' own server claims it. */
+/** Claims an IP with an IPAddress object, as kube-apiserver does. */
 export function addressClaim(address: string, service: JsonObject): Claim {
   const { name = '', namespace = '' } = metadataOf(service)
   const family = parseAddress(address)?.family ?? ''
@@ -41,8 +41,8 @@ export function addressClaim(address: string, service: JsonObject): Claim {
 }
 
 /**
- * Kubernetes has one object for all ports, which all who make services would have to write by
- * turns. It makes that anew at each start, from the services.
+ * Claims a node port with a Lease. kube-apiserver keeps all ports in one object, on which all
+ * Service writes would contend. It rebuilds that object from the Services at each start.
  */
 export function portClaim(port: number, service: JsonObject): Claim {
   const name = `node-port-${port}`
@@ -55,7 +55,7 @@ export function portClaim(port: number, service: JsonObject): Claim {
   return { path: `leases/kube-system/${name}`, url: PORTS_URL, name, object }
 }
 
-/** All that a service has. */
+/** The claims for all IPs and node ports of a Service. */
 export function claimsOf(service: JsonObject): readonly Claim[] {
   return [
     ...addressesOf(service).map((address) => addressClaim(address, service)),
@@ -63,7 +63,7 @@ export function claimsOf(service: JsonObject): readonly Claim[] {
   ]
 }
 
-/** Of what service a claim is, as `keyOf` names it. */
+/** The Service that holds a claim, as `namespace/name`. */
 export function holderOf({ spec }: JsonObject): string {
   if (!isObject(spec)) return ''
   const { resource, namespace, name } = partOf(spec, 'parentRef')
@@ -76,14 +76,14 @@ export function keyOf(service: JsonObject): string {
   return `${textIn(metadataOf(service), 'namespace')}/${nameOf(service)}`
 }
 
-/** `None` is an answer too, but no address. */
+/** The cluster IPs of a Service, without `None`. */
 export function addressesOf({ spec }: JsonObject): readonly string[] {
   const { clusterIPs } = isObject(spec) ? spec : {}
   const all = Array.isArray(clusterIPs) ? (clusterIPs as readonly string[]) : []
   return all.filter((address) => address !== 'None' && address !== '')
 }
 
-/** Two protocols may share one. */
+/** The distinct node ports of a Service; two protocols may share one. */
 export function nodePortsOf({ spec }: JsonObject): ReadonlySet<number> {
   const { ports, healthCheckNodePort } = isObject(spec) ? spec : {}
   const all = [...objectsOf(ports).map(({ nodePort }) => nodePort), healthCheckNodePort]

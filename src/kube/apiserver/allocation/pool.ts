@@ -1,13 +1,16 @@
 import type { Random } from '../../../base/index.ts'
 
-/** Numbers that are given out, of which the lowest are kept for who asks for a certain one. */
+/**
+ * A range of numbers to allocate. The lowest `kept` are picked last, leaving them for explicit
+ * requests.
+ */
 export interface Pool {
   readonly first: bigint
   readonly last: bigint
   readonly kept: bigint
 }
 
-/** How many are kept: a share of them, within limits, and none where there are few. */
+/** The size of the static band: `size / share`, between 16 and `most`; 0 for pools of up to 16. */
 export function keptOf(size: bigint, share: bigint, most: bigint): bigint {
   const LEAST = 16n
   if (size <= LEAST) return 0n
@@ -15,7 +18,10 @@ export function keptOf(size: bigint, share: bigint, most: bigint): bigint {
   return kept < LEAST ? LEAST : kept > most ? most : kept
 }
 
-/** All numbers of a pool in the order in which they are tried, from a random one on. */
+/**
+ * Yields a pool in allocation order: the dynamic band, then the static one, each from a random
+ * start.
+ */
 export function* numbersOf({ first, last, kept }: Pool, random: Random): Generator<bigint> {
   yield* around(first + kept, last, random)
   yield* around(first, first + kept - 1n, random)

@@ -14,18 +14,18 @@ import { ApiRefusal } from '../../client/api-client.ts'
 import { Informer, type InformerWorld, type OnChange } from '../../client/informer.ts'
 import { WorkQueue } from '../../client/work-queue.ts'
 
-/** As long as a request may take that claims something and then makes its service. */
+/** The longest expected time between a request's claim and the write of its Service. */
 const GRACE_MS = 60_000
 
 /**
- * Mends what is left where a server ended between a claim and its service, or where services came
- * from elsewhere: each has its claims in the end, and each claim its service.
+ * Creates missing claims and deletes leaked ones. They arise when a server crashes between writing
+ * a claim and its Service, or when another API server wrote the Services.
  */
 export class ServiceClaims {
   readonly #world: InformerWorld
   /** By `namespace/name`. */
   readonly #services = new Map<string, JsonObject>()
-  /** By where the API has them. */
+  /** By API path. */
   readonly #claims = new Map<string, JsonObject>()
   readonly #incomplete: WorkQueue
   readonly #doubtful: WorkQueue
@@ -37,7 +37,7 @@ export class ServiceClaims {
     this.#doubtful = new WorkQueue((place) => this.#release(place), world)
   }
 
-  /** Resolves when the signal ends it. */
+  /** Runs until the signal aborts. */
   async run(): Promise<void> {
     const informers = [
       new Informer('/api/v1/services', this.#onService, this.#world),
@@ -57,7 +57,7 @@ export class ServiceClaims {
       if (now === undefined) this.#claims.delete(place)
       else this.#claims.set(place, now)
       this.#doubtful.add(place)
-      // Whoever has lost his claim gets another.
+      // Recreate the claim if its Service still needs it.
       if (now === undefined && before !== undefined) this.#incomplete.add(holderOf(before))
     }
     return new Informer(url, onClaim, this.#world, { query: { labelSelector } })
@@ -71,17 +71,17 @@ export class ServiceClaims {
     for (const { url, name } of claimsOf(before ?? {})) this.#doubtful.add(`${url}/${name}`)
   }
 
-  /** Claims what a service has. */
+  /** Creates the missing claims of a Service. */
   async #complete(key: string): Promise<void> {
     await this.#synced
     const { api } = this.#world
     const service = this.#services.get(key)
     if (service === undefined) return
-    // Any write gives it an address.
+    // Any write allocates the missing cluster IP.
     if (lacksAddress(service)) await api.call('PATCH', urlOf(service), {}, 'merge-patch+json')
     for (const { url, name, object } of claimsOf(service)) {
       if (this.#claims.has(`${url}/${name}`)) continue
-      // Where it has gone, and its claims with it, this throws, and it is looked at again.
+      // Throws if the Service was deleted with its claims; the queue then retries the key.
       await api.call('GET', urlOf(service))
       await api.call('POST', url, object).catch((error: unknown) => {
         if (!(error instanceof ApiRefusal) || error.code !== 'AlreadyExists') throw error
@@ -89,7 +89,7 @@ export class ServiceClaims {
     }
   }
 
-  /** Gives back what no service has. */
+  /** Deletes a claim that no Service uses. */
   async #release(place: string): Promise<void> {
     await this.#synced
     const { api, clock, log } = this.#world

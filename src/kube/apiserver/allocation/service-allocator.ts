@@ -15,7 +15,7 @@ import { isWithin, serviceNetwork, type ServiceNetwork } from './service-ranges.
 
 const FULL = 'range is full'
 
-/** Gives services their addresses and the ports that nodes have for them. */
+/** Allocates the cluster IPs and node ports of Services. */
 export class ServiceAllocator implements Allocator {
   readonly #kind: Kind
   readonly #world: ServiceWorld
@@ -95,7 +95,7 @@ export class ServiceAllocator implements Allocator {
     throw internal(`failed to allocate a serviceIP for Service "${nameIn(service)}": ${FULL}`)
   }
 
-  /** Those of the server's flags, and those that somebody has added since. */
+  /** The ranges from the server's flags, then those of the usable ServiceCIDR objects. */
   #networks(): readonly ServiceNetwork[] {
     const { main, ranges } = this.#world
     const added: ServiceNetwork[] = []
@@ -113,7 +113,7 @@ export class ServiceAllocator implements Allocator {
     return [...ranges.networks, ...added]
   }
 
-  /** Ports of one number and several protocols share the port of the nodes. */
+  /** Service ports that differ only in protocol share a node port. */
   async #withPorts(
     service: JsonObject,
     live: JsonObject | undefined,
@@ -148,7 +148,7 @@ export class ServiceAllocator implements Allocator {
     }
   }
 
-  /** Where a balancer asks whether a node has pods of the service. */
+  /** Allocates `healthCheckNodePort`, on which a load balancer probes for local endpoints. */
   async #healthPort(
     service: JsonObject,
     had: ReadonlySet<number>,
@@ -163,7 +163,7 @@ export class ServiceAllocator implements Allocator {
     throw internal(`failed to allocate requested HealthCheck NodePort ${asked}: ${why}`)
   }
 
-  /** Why it cannot be had; undefined when it is. */
+  /** Returns why the port cannot be claimed, or undefined on success. */
   async #claimPort(
     service: JsonObject,
     port: number,

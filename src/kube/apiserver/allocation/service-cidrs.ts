@@ -10,16 +10,16 @@ import { WorkQueue } from '../../client/work-queue.ts'
 
 const NETWORKS = '/apis/networking.k8s.io/v1/servicecidrs'
 const ADDRESSES = '/apis/networking.k8s.io/v1/ipaddresses'
-/** Kubernetes' own, so that either may go on where the other has ended. */
+/** Kubernetes' finalizer, so that either implementation can take over from the other. */
 const HOLD = 'networking.k8s.io/service-cidr-finalizer'
-/** A server that has not heard of the end may still give addresses of the network. */
+/** An API server that has not seen the deletion yet may still allocate from the range. */
 const GRACE_MS = 10_000
 const MERGE = 'merge-patch+json'
 const IN_USE =
   'There are still IPAddresses referencing the ServiceCIDR, please remove them or create a new ' +
   'ServiceCIDR'
 
-/** Keeps a network of services from going while a service has an address that no other holds. */
+/** Blocks the deletion of a ServiceCIDR while it is the only one that covers an allocated IP. */
 export class ServiceNetworks {
   readonly #world: InformerWorld
   readonly #queue: WorkQueue
@@ -37,11 +37,11 @@ export class ServiceNetworks {
       .join()
     const options = { metadataOnly: true, query: { labelSelector } }
     this.#networks = new Informer(NETWORKS, look, world)
-    // One that has come makes nothing free.
+    // Only the deletion of an IPAddress can unblock a ServiceCIDR.
     this.#addresses = new Informer(ADDRESSES, (now) => now ?? look(), world, options)
   }
 
-  /** Resolves when the signal ends it. */
+  /** Runs until the signal aborts. */
   async run(): Promise<void> {
     await Promise.all([this.#networks.run(), this.#addresses.run()])
   }
@@ -68,7 +68,7 @@ export class ServiceNetworks {
     else await hold(finalizers.filter((one) => one !== HOLD))
   }
 
-  /** Whether an address would belong to no network without this one. */
+  /** Whether an allocated IP lies in this ServiceCIDR and in no other that remains. */
   #isUsed(network: JsonObject): boolean {
     const others = [...this.#networks.objects.values()].filter(
       (other) => metadataOf(other)['deletionTimestamp'] === undefined,

@@ -8,26 +8,26 @@ import {
 } from '../../api/addresses.ts'
 import { keptOf, type Pool } from './pool.ts'
 
-/** What the services of a cluster are given addresses and ports of. */
+/** The ranges from which Services get cluster IPs and node ports. */
 export interface ServiceRanges {
-  /** The first is of the family that services have who ask for none. */
+  /** The first network sets the default IP family. */
   readonly networks: readonly ServiceNetwork[]
   readonly nodePorts: Pool
 }
 
-/** Addresses of one family. */
+/** The allocatable addresses of one CIDR. */
 export interface ServiceNetwork extends Pool {
   readonly family: Family
-  /** As it is written: `10.0.0.0/24`. */
+  /** In CIDR notation: `10.0.0.0/24`. */
   readonly text: string
 }
 
 const SHORTEST = { IPv4: 0, IPv6: 64 } as const
 
-/** What Kubernetes' own server takes where it is not told. */
+/** kube-apiserver's defaults. */
 const DEFAULTS = { networks: '10.0.0.0/24', nodePorts: '30000-32767' }
 
-/** Reads the flags of Kubernetes' own server. Throws where they make no sense. */
+/** Parses `--service-cluster-ip-range` and `--service-node-port-range`. Throws if invalid. */
 export function readRanges(
   networks = DEFAULTS.networks,
   nodePorts = DEFAULTS.nodePorts,
@@ -46,7 +46,7 @@ export function readRanges(
   return { networks: read, nodePorts: readPorts(nodePorts) }
 }
 
-/** All of a network but its first address, and the last where that means everybody. */
+/** A CIDR without its network address and, for IPv4, its broadcast address. */
 export function serviceNetwork(network: Network): ServiceNetwork {
   const { family } = network.address
   const [lowest, highest] = boundsOf(network)

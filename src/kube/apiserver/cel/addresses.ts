@@ -9,7 +9,7 @@ import {
   type Network,
 } from '../../api/addresses.ts'
 
-/** An address as rules have it. */
+/** CEL's IP type. */
 class Ip {
   readonly address: Address
   readonly text: string
@@ -19,7 +19,7 @@ class Ip {
     this.text = addressText(address)
   }
 
-  /** Whether its first bits are those of the address in either family. */
+  /** Whether the address lies in any of the CIDRs. */
   isIn(...networks: readonly string[]): boolean {
     return networks.some((text) => {
       const network = parseNetwork(text)
@@ -28,7 +28,7 @@ class Ip {
   }
 }
 
-/** A network as rules have it. */
+/** CEL's CIDR type. */
 class Cidr {
   readonly network: Network
   readonly text: string
@@ -70,7 +70,7 @@ const LOOPBACK = ['127.0.0.0/8', '::1/128']
 const LINK_LOCAL = ['169.254.0.0/16', 'fe80::/10']
 const MULTICAST = ['224.0.0.0/4', 'ff00::/8']
 
-/** Any bits may stand between `ff` and the `2` that means one's own link. */
+/** In IPv6, any flag bits may stand between `ff` and the link-local scope `2`. */
 function isLinkLocalMulticast(one: Ip): boolean {
   const { family, value } = one.address
   return family === 'IPv6' ? ((value >> 112n) & 0xff0fn) === 0xff02n : one.isIn('224.0.0.0/24')
@@ -80,7 +80,7 @@ function containsNetwork(outer: Cidr, inner: Cidr): boolean {
   return outer.network.length <= inner.network.length && outer.contains(inner.network.address)
 }
 
-/** Kubernetes' functions on addresses and networks. */
+/** Kubernetes' IP and CIDR libraries. */
 export const addresses: CelLibrary = {
   types: { Ip, Cidr },
   spaces: ['ip'],

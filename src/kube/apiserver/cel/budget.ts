@@ -1,13 +1,13 @@
-/** The rules of one object would take too long. */
+/** Thrown when the rules of one object exceed their cost budget. */
 export const OVER_BUDGET = new Error('cost budget exceeded')
 
-/** Steps of loops that the rules of one object may take together: some tenths of a second. */
+/** The budget for all rules of one object, in loop iterations: a few tenths of a second. */
 const STEPS_MAX = 100_000
 
-/** What the rules that run now may still take: they never wait, so there is one at a time. */
+/** The remaining budget. It can be global because evaluation is synchronous. */
 let left = STEPS_MAX
 
-/** Gives the rules of another object their whole budget. */
+/** Resets the budget; called before each object is validated. */
 export function renewBudget(): void {
   left = STEPS_MAX
 }
@@ -16,19 +16,19 @@ export function isOverBudget(): boolean {
   return left < 0
 }
 
-/** Takes `steps`; throws `OVER_BUDGET` when there are none left. */
+/** Charges `steps`. Throws `OVER_BUDGET` when the budget is exhausted. */
 export function spend(steps = 1): true {
   left -= steps
   if (left < 0) throw OVER_BUDGET
   return true
 }
 
-/** So many letters or items are gone through in a step. */
+/** Scanning this many characters or items costs one step. */
 const IN_A_STEP = 100
-/** Lists and maps are counted once, however often rules use them. */
+/** Caches the sizes of lists and maps, which rules may use many times. */
 const counts = new WeakMap<object, number>()
 
-/** The steps that it takes to go through a value once. */
+/** The cost, in steps, of scanning a value once. */
 export function costOf(value: unknown): number {
   return (typeof value === 'string' ? value.length : countOf(value)) / IN_A_STEP
 }

@@ -13,7 +13,7 @@ import { compiledOnce } from './compiled.ts'
 import { metered } from './metered-rule.ts'
 import { withPlainLoops } from './paired-loops.ts'
 
-/** A rule that can be asked again and again. */
+/** A compiled CEL expression. */
 export type CelRule = (variables: Readonly<Record<string, unknown>>) => unknown
 
 const environment = new Environment({
@@ -26,7 +26,7 @@ const environment = new Environment({
     spend(costOf(value))
     return value
   })
-// Rules convert fields that their format has made times already.
+// Rules may call `duration()` or `timestamp()` on a field that its `format` has already converted.
 for (const type of ['Duration', 'Timestamp']) {
   const name = `google.protobuf.${type}`
   environment.registerFunction(`${type.toLowerCase()}(${name}): ${name}`, (value: unknown) => value)
@@ -35,7 +35,7 @@ for (const library of [addresses, formats, lists, pairs, quantities, texts, urls
   register(environment, library)
 }
 
-/** Reads a rule of a definition. Throws where it is none, or asks for what is not there. */
+/** Compiles a CRD's validation rule. Throws if it does not parse or type-check. */
 export const celRule = compiledOnce((text): CelRule => {
   const plain = withPlainLoops(text, environment.parse(text).ast)
   const rule = environment.parse(metered(plain, environment.parse(plain).ast))
@@ -44,7 +44,7 @@ export const celRule = compiledOnce((text): CelRule => {
   return rule
 })
 
-/** A value that a rule may find missing. */
+/** Wraps a value in a CEL optional; undefined becomes `optional.none()`. */
 export function optional(value: unknown): unknown {
   return value === undefined ? Optional.none() : Optional.of(value)
 }

@@ -1,6 +1,6 @@
 const KNOWN_MAX = 1000
 
-/** Compiles each text once, and begins anew after very many. What throws is tried each time. */
+/** Memoizes `compile`. The cache is cleared when full, and failures are not cached. */
 export function compiledOnce<T>(compile: (text: string) => T): (text: string) => T {
   const known = new Map<string, T>()
   return (text) => {

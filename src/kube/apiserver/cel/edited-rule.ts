@@ -1,23 +1,23 @@
 import type { ASTNode } from '@marcbachmann/cel-js'
 
-/** A text that goes into a rule at a place; outer ones are found first. */
+/** An edit of a rule's source. Edits of outer expressions must come before those of inner ones. */
 export interface Insert {
   readonly at: number
   readonly text: string
-  /** Of the rule's own text that it replaces. */
+  /** The number of source characters that it replaces. */
   readonly length: number
-  /** Whether it ends something that begins before it. */
+  /** Whether it closes a construct that an earlier edit opened. */
   readonly isEnd: boolean
 }
 
-/** What stands behind a dot, with all that it is called on and given. */
+/** A call of the form `receiver.name(args)`. */
 export type MethodCall = Extract<ASTNode, { readonly op: 'rcall' }>
 type SourceRange = Pick<ASTNode, 'start' | 'end'>
 
-/** The rule with all that was found to go into it. */
+/** Applies the edits to a rule's source. */
 export function edited(text: string, found: Iterable<Insert>): string {
   const inserts = [...found].map((one, order) => ({ ...one, order }))
-  // At one place what ends comes before what begins, and inner ones end first.
+  // At one offset, closing edits precede opening ones, and inner constructs close first.
   inserts.sort((a, b) => {
     if (a.at !== b.at) return a.at - b.at
     if (a.isEnd !== b.isEnd) return a.isEnd ? -1 : 1
@@ -32,7 +32,7 @@ export function edited(text: string, found: Iterable<Insert>): string {
   return next + text.slice(done)
 }
 
-/** Where an argument stands: its own node does not know of parentheses around its parts. */
+/** The source range of an argument, including parentheses that its AST node leaves out. */
 export function argumentAt(
   text: string,
   { args: [, , all], end }: MethodCall,

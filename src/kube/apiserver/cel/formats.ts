@@ -10,9 +10,9 @@ import { entryOf } from '../../api/json.ts'
 import { spaceType, type CelLibrary } from './library.ts'
 import { readLink } from './urls.ts'
 
-/** What a text may be asked to be. */
+/** CEL's named format type. */
 class Format {
-  /** Undefined when it is. */
+  /** Returns undefined for a valid string. */
   readonly problem: (text: string) => string | undefined
 
   constructor(problem: (text: string) => string | undefined) {
@@ -38,14 +38,14 @@ function matching(isRight: (text: string) => boolean, why: string): Format {
   return new Format((text) => (isRight(text) ? undefined : why))
 }
 
-/** Of what names begin with: a dash may end it. */
+/** The format of a `generateName` prefix, which may end with a dash. */
 function prefixOf(problem: (text: string) => string | undefined): Format {
   return new Format((text) => problem(text.replace(/(?<=.)-$/, 'a')))
 }
 
 function isDate(text: string): boolean {
   const time = /^\d{4}-\d\d-\d\d$/.test(text) ? Date.parse(`${text}T00:00:00Z`) : NaN
-  // What the thirtieth of February is taken for is another day.
+  // `Date.parse` rolls February 30 over into March.
   return !Number.isNaN(time) && new Date(time).toISOString().startsWith(text)
 }
 
@@ -63,7 +63,7 @@ function linkProblem(text: string): string | undefined {
   }
 }
 
-/** By the names that rules know them by. */
+/** By their names in CEL. */
 const FORMATS: Readonly<Record<string, Format>> = {
   dns1123Label: new Format(labelProblem),
   dns1123Subdomain: new Format(subdomainProblem),
@@ -82,7 +82,7 @@ const FORMATS: Readonly<Record<string, Format>> = {
 
 const SPACE = spaceType('format')
 
-/** Kubernetes' functions on the forms that its own texts have. */
+/** Kubernetes' format library. */
 export const formats: CelLibrary = {
   types: { Format },
   spaces: ['format'],

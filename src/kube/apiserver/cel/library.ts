@@ -3,29 +3,29 @@ import { costOf, spend } from './budget.ts'
 
 type Handler = (...given: readonly never[]) => unknown
 
-/** Functions that rules have beside those of the language. */
+/** A set of extension functions for CEL. */
 export interface CelLibrary {
-  /** Classes of values that only such functions make, by what rules call them. */
+  /** The classes of the library's opaque types, by CEL type name. */
   readonly types?: Readonly<Record<string, new (...given: never[]) => object>>
-  /** What functions may stand behind, as `format` in `format.uuid()`: a type of its own each. */
+  /** Function namespaces, such as `format` in `format.uuid()`. Each gets a type of its own. */
   readonly spaces?: readonly string[]
-  /** By signature, as `string.find(string): string`. */
+  /** By signature, such as `string.find(string): string`. */
   readonly functions: Readonly<Record<string, Handler>>
-  /** By signature too, as `Quantity == Quantity`. */
+  /** By signature, such as `Quantity == Quantity`. */
   readonly operators?: Readonly<Record<string, Handler>>
 }
 
-/** The type of what stands before the dot. */
+/** The name of the CEL type that represents a function namespace. */
 export function spaceType(name: string): string {
   return `${name.charAt(0).toUpperCase()}${name.slice(1)}Functions`
 }
 
-/** Gives rules the functions of a library; each costs by what it is given. */
+/** Registers a library. Each function call is charged by the size of its arguments. */
 export function register(environment: Environment, library: CelLibrary): void {
   const { types = {}, spaces = [], functions, operators = {} } = library
   for (const [name, type] of Object.entries(types)) environment.registerType(name, type)
   for (const name of spaces) {
-    // Types are told apart by their classes.
+    // The CEL engine identifies a type by its class.
     const Space = class {
       readonly name = name
     }

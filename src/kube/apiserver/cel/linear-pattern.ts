@@ -1,14 +1,14 @@
 import { RE2JS } from 're2js'
 import { compiledOnce } from './compiled.ts'
 
-/** A regular expression that takes time in proportion to the text, whoever wrote either. */
+/** A regular expression that matches in linear time, and so is safe on untrusted input. */
 export interface LinearPattern {
   test(text: string): boolean
-  /** The parts of the text that match, `most` at the most. */
+  /** Returns up to `most` matches. */
   findAll(text: string, most: number): readonly string[]
 }
 
-/** Compiles a pattern as Go reads them. Throws where it is none, or needs more than one pass. */
+/** Compiles a pattern in Go's RE2 syntax. Throws if it is invalid or needs backtracking. */
 export const linearPattern = compiledOnce((source): LinearPattern => {
   const pattern = RE2JS.compile(source)
   return {
@@ -17,7 +17,7 @@ export const linearPattern = compiledOnce((source): LinearPattern => {
       const found: string[] = []
       const matcher = pattern.matcher(text)
       for (let end = -1; found.length < most && matcher.find(); end = matcher.end()) {
-        // Nothing right behind a match is no match of its own.
+        // As in Go, an empty match directly after another match is skipped.
         if (matcher.end() > matcher.start() || matcher.start() !== end) {
           found.push(matcher.group() ?? '')
         }

@@ -1,19 +1,19 @@
 import { spend } from './budget.ts'
 import type { CelLibrary } from './library.ts'
 
-/** As the library has it. */
+/** The CEL engine's duration type. */
 interface Duration {
   addDuration(other: Duration): Duration
 }
 
-/** What has an order among its own kind. */
+/** The types that have an ordering. */
 export type Comparable = bigint | number | string | boolean | Date
 
 function isSorted(list: readonly Comparable[]): boolean {
   return list.every((item, at) => at === 0 || (list[at - 1] ?? item) <= item)
 }
 
-/** The first of the least, or of the greatest. */
+/** Builds `min` or `max`; the first of equal items wins. */
 function extreme(name: string, isBetter: (a: Comparable, b: Comparable) => boolean) {
   return (list: readonly Comparable[]): Comparable => {
     const [first, ...rest] = list
@@ -32,7 +32,7 @@ function sum(list: readonly unknown[]): unknown {
   return (list as readonly number[]).reduce((all, one) => all + one)
 }
 
-/** Lists of lists are compared by what is in them. */
+/** Deep equality. */
 function isSame(a: unknown, b: unknown): boolean {
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return a === b
   const left = Object.entries(a)
@@ -51,7 +51,7 @@ function isWithin(all: readonly unknown[], some: readonly unknown[]): boolean {
   return some.every((item) => includes(all, item))
 }
 
-/** In a new list, by what each item goes by; those that are equal stay as they are. */
+/** Returns a copy, stably sorted by the key `by`. */
 export function sorted<T>(list: readonly T[], by: (item: T) => Comparable): readonly T[] {
   const keyed = list.map((item) => ({ item, key: by(item) }))
   const types = new Set(keyed.map(({ key }) => (key instanceof Date ? 'date' : typeof key)))
@@ -63,7 +63,7 @@ export function sorted<T>(list: readonly T[], by: (item: T) => Comparable): read
 function distinct(list: readonly unknown[]): readonly unknown[] {
   const found: unknown[] = []
   for (const item of list) {
-    // Each is compared with all before it.
+    // Each item is compared with all distinct items so far.
     spend(found.length / 100)
     if (!includes(found, item)) found.push(item)
   }
@@ -82,15 +82,15 @@ function slice(list: readonly unknown[], start: bigint, end: bigint): readonly u
   return list.slice(Number(start), Number(end))
 }
 
-/** The numbers below `end`, from 0 on. */
+/** The integers from 0 up to, but not including, `end`. */
 function range(_: object, end: bigint): readonly bigint[] {
   const length = Math.max(0, Number(end))
-  // Each takes memory, of which nothing was there before.
+  // Charged per item, since a small argument can allocate a large list.
   spend(length)
   return Array.from({ length }, (_none, at) => BigInt(at))
 }
 
-/** Kubernetes' functions on lists, and CEL's own on lists and sets. */
+/** Kubernetes' list library, and CEL's list and set extensions. */
 export const lists: CelLibrary = {
   spaces: ['sets', 'lists'],
   functions: {

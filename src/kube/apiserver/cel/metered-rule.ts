@@ -2,7 +2,7 @@ import type { ASTNode } from '@marcbachmann/cel-js'
 import { argumentAt, around, edited, nodesIn, type Insert } from './edited-rule.ts'
 
 const PREDICATES = new Set(['all', 'exists', 'exists_one', 'filter'])
-/** What goes through its operands, and the methods that go through what they are called on. */
+/** Operators and methods whose cost grows with the size of their operands. */
 const THROUGH = new Set(['in', '==', '!=', '+'])
 const METHODS = new Set([
   'size',
@@ -20,9 +20,9 @@ const METHODS = new Set([
 ])
 
 /**
- * The rule with a price: each step of a loop asks for it first, and what looks at whole texts and
- * lists within a loop pays by their size. The loops of CEL are these five, so no rule can run on
- * without paying. Patterns are matched by the function that has a price.
+ * Instruments a rule to charge the cost budget: one step per loop iteration, and inside loops the
+ * size of every string or list that is scanned. CEL has only these five looping macros, so no rule
+ * can run long uncharged. `matches` is replaced by its metered version.
  */
 export function metered(text: string, tree: ASTNode): string {
   return edited(text, insertsOf(text, tree, false))
@@ -33,7 +33,7 @@ function* insertsOf(text: string, node: ASTNode, isInLoop: boolean): Generator<I
     for (const operand of nodesIn(node.args)) yield* around(operand, 'paid(', ')')
   }
   if (node.op !== 'rcall') {
-    // It asks for a field and takes nothing else.
+    // `has` accepts only a field selection, so its argument cannot be wrapped.
     if (node.op === 'call' && node.args[0] === 'has') return
     for (const inner of nodesIn(node.args)) yield* insertsOf(text, inner, isInLoop)
     return
@@ -45,7 +45,8 @@ function* insertsOf(text: string, node: ASTNode, isInLoop: boolean): Generator<I
     const at = text.lastIndexOf(name, args[0].start)
     if (at >= receiver.end) yield { at, text: 'matchesInTime', length: name.length, isEnd: false }
   } else if (isLoop) {
-    // What is asked at each step comes second; it may be what the step makes.
+    // The second argument runs on each iteration: a predicate, or the result of a two-argument
+    // `map`.
     const isMade = name === 'map' && args.length === 2
     const body = argumentAt(text, node, 1)
     yield* around(body, `step() ? ${isMade ? 'dyn' : ''}(`, `) : ${isMade ? 'dyn(null)' : 'false'}`)

@@ -3,15 +3,15 @@ import { argumentAt, around, edited, nodesIn, type Insert, type MethodCall } fro
 
 type Call = Extract<ASTNode, { readonly op: 'call' }>
 
-/** A loop of the plain language over pairs, and what makes a value of all that it has found. */
+/** The one-variable macro that iterates over the pairs, and the function that builds the result. */
 interface PlainLoop {
   readonly name: string
   readonly maker?: string
-  /** Whether each step finds the value of its key, and not a pair of its own. */
+  /** Whether the body yields the new value for the same key, rather than whole entries. */
   readonly keepsKey?: boolean
 }
 
-/** Loops over keys, or places in a list, with their values. */
+/** The two-variable comprehensions, over keys or indexes and their values. */
 const LOOPS: Readonly<Record<string, PlainLoop>> = {
   all: { name: 'all' },
   exists: { name: 'exists' },
@@ -23,9 +23,9 @@ const LOOPS: Readonly<Record<string, PlainLoop>> = {
 }
 
 /**
- * The rule with loops of one variable alone, which are all that the language's library has:
- * `l.all(i, v, i < v)` goes through `pairs(l)`, and so is counted as others are. `l.sortBy(v,
- * v.size)` sorts pairs too, of each item and what it goes by. `has` is put into its words as well.
+ * Rewrites a rule to the one-variable macros, the only ones that the CEL engine has. `l.all(i, v, i
+ * < v)` iterates over `pairs(l)`, and is metered like any loop. `l.sortBy(v, v.size)` sorts pairs
+ * of item and key. `has` is rewritten too.
  */
 export function withPlainLoops(text: string, tree: ASTNode): string {
   return edited(text, insertsOf(text, tree))
@@ -45,8 +45,8 @@ function* insertsOf(text: string, node: ASTNode): Generator<Insert, void, void> 
 }
 
 /**
- * The library's `has` asks for fields of a variable alone: `has(l[0].a)` becomes
- * `cel.bind(has__, l[0], has(has__.a))`.
+ * The engine's `has` accepts only fields of a variable: `has(l[0].a)` becomes `cel.bind(has__,
+ * l[0], has(has__.a))`.
  */
 function* fieldAsked(text: string, { args: [, [field]], start, end }: Call): Generator<Insert> {
   let owner = field

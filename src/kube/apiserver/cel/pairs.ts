@@ -19,7 +19,7 @@ function mapOf(found: readonly Pair[]): object {
   return Object.fromEntries(map)
 }
 
-/** What loops over keys and values are made of, which rules are written with. */
+/** The helper functions that rewritten comprehensions call (see paired-loops.ts). */
 export const pairs: CelLibrary = {
   functions: {
     'pairs(dyn): list<dyn>': pairsOf,

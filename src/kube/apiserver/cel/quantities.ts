@@ -4,7 +4,7 @@ import { parseQuantity } from '../../api/quantity.ts'
 const NANO = 1_000_000_000n
 const INT_MAX = 2n ** 63n - 1n
 
-/** An amount of a resource, as rules compare them. */
+/** CEL's Quantity type. */
 class Amount {
   readonly nano: bigint
 
@@ -35,7 +35,7 @@ function compare({ nano: a }: Amount, { nano: b }: Amount): bigint {
   return a === b ? 0n : a < b ? -1n : 1n
 }
 
-/** Kubernetes' functions on amounts of resources. */
+/** Kubernetes' quantity library. */
 export const quantities: CelLibrary = {
   types: { Quantity: Amount },
   functions: {

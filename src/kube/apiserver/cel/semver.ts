@@ -7,10 +7,10 @@ const VERSION = new RegExp(
   `^${NUMBER}\\.${NUMBER}\\.${NUMBER}(?:-(${PART}(?:\\.${PART})*))?(?:\\+${BUILD}(?:\\.${BUILD})*)?$`,
 )
 
-/** A semantic version (semver.org), as rules compare them. */
+/** CEL's Semver type (semver.org). */
 class Version {
   readonly numbers: readonly bigint[]
-  /** Of what comes before a release, as `beta.2`. */
+  /** The pre-release identifiers, as in `beta.2`. */
   readonly parts: readonly string[]
 
   constructor(numbers: readonly bigint[], parts: readonly string[]) {
@@ -20,8 +20,8 @@ class Version {
 }
 
 /**
- * Undefined for what is none; with `isLoose` a `v` may stand before it, zeros, and numbers may
- * lack.
+ * Returns undefined for an invalid version. `isLoose` allows a leading `v`, leading zeros, and a
+ * missing minor or patch number.
  */
 function readVersion(text: string, isLoose = false): Version | undefined {
   const [, major, minor, patch, before = ''] = VERSION.exec(isLoose ? whole(text) : text) ?? []
@@ -49,7 +49,7 @@ function compare(a: Version, b: Version): bigint {
     const other = b.numbers[at] ?? 0n
     if (number !== other) return number < other ? -1n : 1n
   }
-  // What comes before a release is less than that.
+  // A pre-release sorts before its release.
   if (a.parts.length === 0 || b.parts.length === 0) {
     return BigInt(Math.sign(b.parts.length - a.parts.length))
   }
@@ -61,7 +61,7 @@ function compare(a: Version, b: Version): bigint {
   return a.parts.length < b.parts.length ? -1n : 0n
 }
 
-/** Numbers come before words. */
+/** Numeric identifiers sort before alphanumeric ones. */
 function compareParts(a: string, b: string): bigint {
   const isNumber = /^\d+$/.test(a)
   const isOther = /^\d+$/.test(b)
@@ -70,7 +70,7 @@ function compareParts(a: string, b: string): bigint {
   return isLess ? -1n : 1n
 }
 
-/** Kubernetes' functions on semantic versions. */
+/** Kubernetes' semver library. */
 export const versions: CelLibrary = {
   types: { Semver: Version },
   functions: {

@@ -2,7 +2,7 @@ import type { CelLibrary } from './library.ts'
 import { spend } from './budget.ts'
 import { linearPattern, type LinearPattern } from './linear-pattern.ts'
 
-/** A pattern, paid for by its length and that of the text: it is tried at each letter. */
+/** Compiles a pattern and charges the worst case of a match: pattern length times text length. */
 function paidPattern(text: string, pattern: string): LinearPattern {
   spend(1 + (text.length * pattern.length) / 4000)
   return linearPattern(pattern)
@@ -27,7 +27,7 @@ function charAt(text: string, at: bigint): string {
 
 const VERB = /%(?:%|(?:\.(\d{1,2}))?([sdfebxXo]))/g
 
-/** Writes values into a text as Go does: `"%s has %d".format([name, count])`. */
+/** CEL's `format`: `"%s has %d".format([name, count])`. */
 function format(text: string, values: readonly unknown[]): string {
   let next = 0
   const whole = text.replace(VERB, (verb, precision: string | undefined, letter?: string) => {
@@ -60,14 +60,14 @@ function written(value: unknown, letter: string, precision: number, verb: string
 function plain(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(plain).join(', ')}]`
   if (typeof value !== 'object' || value === null) return String(value)
-  // Times and the like have a text of their own.
+  // Timestamps and similar types have their own string form.
   const { toString } = value as { readonly toString: () => string }
   if (toString !== Object.prototype.toString) return toString.call(value)
   const entries = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1))
   return `{${entries.map(([key, one]) => `${key}: ${plain(one)}`).join(', ')}}`
 }
 
-/** Kubernetes' functions on patterns, and those of CEL on texts that the library lacks. */
+/** Kubernetes' regex library, and the CEL string extensions that the engine lacks. */
 export const texts: CelLibrary = {
   functions: {
     'string.matchesInTime(string): bool': (text: string, pattern: string) =>

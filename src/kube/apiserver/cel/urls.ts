@@ -1,10 +1,10 @@
 import type { CelLibrary } from './library.ts'
 import { parseAddress } from '../../api/addresses.ts'
 
-/** An address of the web in its parts, as rules have it. */
+/** CEL's URL type. */
 class Link {
   readonly scheme: string
-  /** With the port. */
+  /** Includes the port. */
   readonly host: string
   readonly path: string
   readonly query: string
@@ -25,8 +25,8 @@ const BAD_ESCAPE = /%(?![0-9a-f]{2})/i
 const PLAIN_PATH = /^[\w\-.~!$&'()*+,;=:@/%[\]]*$/
 
 /**
- * Reads a whole address, or a path from the root, as Go's `ParseRequestURI` does, which says what
- * is one in Kubernetes. Throws.
+ * Parses an absolute URL or absolute path like Go's `ParseRequestURI`, which defines validity in
+ * Kubernetes. Throws if invalid.
  */
 export function readLink(text: string): Link {
   const fail = (why: string): never => {
@@ -54,7 +54,7 @@ export function readLink(text: string): Link {
   return new Link(scheme.toLowerCase(), host, path, query)
 }
 
-/** Of the web a port is all that may follow a colon; lists of hosts have several. */
+/** For http and https only a port may follow a colon. Other schemes may list several hosts. */
 function isHost(text: string, isWeb: boolean): boolean {
   const [, inside, behind = ''] = /^\[([^\]]*)\](.*)$/.exec(text) ?? []
   if (inside !== undefined) {
@@ -65,7 +65,7 @@ function isHost(text: string, isWeb: boolean): boolean {
   return HOST.test(text) && (colon < 0 || /^:\d*$/.test(text.slice(colon)))
 }
 
-/** What follows `#` is no part of what is asked for, but must not make it another address. */
+/** Drops the fragment; the URL must be valid both with and without it. */
 function url(text: string): Link {
   readLink(text)
   return readLink(text.split('#', 1)[0] ?? '')
@@ -90,7 +90,7 @@ function escapedPath({ path }: Link): string {
     .replace(/[!'()*]/g, (letter) => `%${letter.charCodeAt(0).toString(16).toUpperCase()}`)
 }
 
-/** Undefined for what is malformed. */
+/** Returns undefined for a malformed escape. */
 function unescaped(text: string): string | undefined {
   try {
     return decodeURIComponent(text)
@@ -110,7 +110,7 @@ function queryOf({ query }: Link): ReadonlyMap<string, readonly string[]> {
   return found
 }
 
-/** Kubernetes' functions on addresses of the web. */
+/** Kubernetes' URL library. */
 export const urls: CelLibrary = {
   types: { URL: Link },
   functions: {

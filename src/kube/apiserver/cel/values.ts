@@ -3,10 +3,10 @@ import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { isObject } from '../../api/json.ts'
 
 const readDuration = parse('duration(text)')
-/** Reading one is not counted among the steps of a rule. */
+/** Limits the input, because parsing a duration is not charged to the cost budget. */
 const DURATION_CHARS_MAX = 64
 
-/** A value as rules see it: CEL tells whole numbers from others, which the schema knows. */
+/** Converts JSON to a CEL value. The schema decides between `int` and `double`. */
 export function celValue(schema: JsonObject, value: JsonValue): unknown {
   if (typeof value === 'number') {
     const isWhole = schema['type'] === 'integer' || schema['type'] === undefined
@@ -18,7 +18,7 @@ export function celValue(schema: JsonObject, value: JsonValue): unknown {
     return value.map((item: JsonValue) => celValue(items, item))
   }
   if (!isObject(value)) return value
-  // The keys of a map are its contents, and not what rules write.
+  // Map keys are data, so only property names are escaped.
   const isMap = isObject(schema['additionalProperties'])
   return Object.fromEntries(
     Object.entries(value).map(([name, inner]) => [
@@ -28,7 +28,7 @@ export function celValue(schema: JsonObject, value: JsonValue): unknown {
   )
 }
 
-/** Times, spans of time and bytes are written as texts, but are none to rules. */
+/** Converts a string to the timestamp, duration or bytes that its `format` declares. */
 function formatted(format: JsonValue | undefined, text: string): unknown {
   if (format === 'date' || format === 'date-time') return new Date(text)
   if (format === 'byte') return new Uint8Array(Buffer.from(text, 'base64'))
@@ -36,12 +36,12 @@ function formatted(format: JsonValue | undefined, text: string): unknown {
   try {
     return readDuration({ text })
   } catch {
-    // The rule that takes it for a span of time says that it is none.
+    // Left as a string, so a rule that uses it as a duration reports the error.
     return text
   }
 }
 
-/** The schema of what stands in an object under that name. */
+/** The schema of the named property or map entry. */
 export function schemaOf(schema: JsonObject, name: string): JsonObject {
   const { properties, additionalProperties } = schema
   const own = isObject(properties) ? properties[name] : undefined
@@ -56,7 +56,7 @@ const ESCAPES: readonly (readonly [string, string])[] = [
   ['/', '__slash__'],
 ]
 
-/** Words of the language, and such as it may have one day. */
+/** CEL's keywords and reserved words. */
 const RESERVED = new Set(
   (
     'true false null in as break const continue else for function if import let loop package ' +
@@ -64,7 +64,7 @@ const RESERVED = new Set(
   ).split(' '),
 )
 
-/** A name that CEL's identifiers cannot hold is written otherwise in rules. */
+/** Escapes a property name that is not a valid CEL identifier. */
 function celName(name: string): string {
   if (RESERVED.has(name)) return `__${name}__`
   if (/^[A-Za-z_]\w*$/.test(name) && !name.includes('__')) return name

@@ -4,10 +4,10 @@ import { subdomainProblem } from '../validation/names.ts'
 import { forbidden, invalidValue, required, type Problem } from '../validation/problem.ts'
 import { isObject, partOf, textIn, textOf } from '../../api/json.ts'
 
-/** The forms of a review that are spoken here, the one that is liked best first. */
+/** The supported ConversionReview versions, preferred first. */
 export const REVIEW_VERSIONS = ['v1', 'v1beta1']
 
-/** What is wrong with how a definition has its objects converted. */
+/** Validates a CRD's `spec.conversion`. */
 export function conversionProblems(conversion: JsonObject, at: string): readonly Problem[] {
   const place = `${at}.webhookClientConfig`
   const { webhook } = conversion
@@ -32,7 +32,7 @@ function reviewProblems(versions: JsonValue | undefined, at: string): readonly P
   return [invalidValue(at, given, why)]
 }
 
-/** What is wrong with how a webhook is reached. */
+/** Validates a webhook's `clientConfig`. */
 export function clientProblems(config: JsonObject, at: string): readonly Problem[] {
   const { url, service, caBundle } = config
   if ((url === undefined) === (service === undefined)) {

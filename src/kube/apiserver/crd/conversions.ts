@@ -17,25 +17,23 @@ import { ConvertingStore } from './converting-store.ts'
 import { newUid } from '../verbs/generate-name.ts'
 import type { World } from '../context.ts'
 
-/**
- * Objects in the version of a kind, whatever version they are stored in. Rejects with `ApiError`.
- */
+/** Converts stored objects of any version to the version of `kind`. Rejects with `ApiError`. */
 export type Convert = (
   objects: readonly StoredObject[],
   kind: Kind,
 ) => Promise<readonly StoredObject[]>
 
-/** Of what is sent at a time. */
+/** The size at which a batch for the webhook is closed. */
 const QUESTION_BYTES = 1 << 20
 
 /**
- * Has webhooks convert what only they can. An object is sent once for each version that is asked
- * for, and its other forms are kept as long as it is: lists and watches share them.
+ * Converts custom resources through their webhooks. An object is sent once per target version. The
+ * result is cached while the stored object is in memory, and shared by lists and watches.
  */
 export class Conversions {
   readonly #registry: ObjectCache
   readonly #random: Random
-  /** By the memory of an object's text, and by the version. */
+  /** By the buffer of the stored JSON, then by API version. */
   readonly #known = new WeakMap<ArrayBufferLike, Map<string, Buffer>>()
 
   constructor(registry: ObjectCache, random: Random) {
@@ -43,7 +41,7 @@ export class Conversions {
     this.#random = random
   }
 
-  /** The same call, where its objects are seen in its own version. */
+  /** Wraps a request's storage so that handlers see objects in the requested version. */
   seen(world: World, call: Call): { readonly world: World; readonly call: Call } {
     const { kind, storedAs } = call
     const convert = this.of(kind)
@@ -52,7 +50,7 @@ export class Conversions {
     return { world: { ...world, store, convert }, call: { ...call, storedAs: kind } }
   }
 
-  /** Undefined for a kind whose versions differ in nothing but their name. */
+  /** Returns undefined for a kind without a conversion webhook. */
   of(kind: Kind): Convert | undefined {
     const { webhook } = kind as Partial<CustomKind>
     if (webhook === undefined) return undefined
@@ -75,7 +73,7 @@ export class Conversions {
 
   async #ask(webhook: JsonObject, some: readonly StoredObject[], wanted: Kind): Promise<void> {
     const { conversionReviewVersions: spoken = [] } = webhook
-    // What is only about to be stored has no version yet.
+    // An object that is not stored yet has no resourceVersion.
     const objects = some.map((one) =>
       one.revision > 0 ? one.read() : withMetadata(one.read(), { resourceVersion: undefined }),
     )
@@ -100,7 +98,7 @@ export class Conversions {
     }
   }
 
-  /** Throws where a service has nobody who serves it. */
+  /** Resolves a `clientConfig`. Throws if its Service has no endpoint. */
   #placeOf(config: JsonObject): WebhookPlace {
     const ca = Buffer.from(textIn(config, 'caBundle'), 'base64').toString().trim()
     const { url, service } = config

@@ -4,14 +4,14 @@ import { metadataOf, withMetadata } from '../../api/metadata.ts'
 import { isObject, objectsOf, partOf, textIn, textOf } from '../../api/json.ts'
 import { REVIEW_VERSIONS } from './conversion-rules.ts'
 
-/** Asks whoever converts the objects of a definition. */
+/** Sends a ConversionReview to a CRD's webhook. */
 export type AskReview = (review: JsonObject) => Promise<JsonObject>
 
 const GROUP = 'apiextensions.k8s.io'
 
 /**
- * Objects in another version of their kind, as the definition's webhook makes them of these. What
- * they are called, and all else that is the server's, stays. Rejects with why it cannot be.
+ * Converts objects through a CRD's webhook. Of the metadata, the webhook may change only labels and
+ * annotations. Rejects if the call fails or its response is invalid.
  */
 export async function convertByWebhook(
   ask: AskReview,
@@ -44,11 +44,11 @@ export async function convertByWebhook(
   })
 }
 
-/** The objects of an answer. Throws when it is none to what was asked, or no success. */
+/** The converted objects. Throws if the response reports failure or does not match the request. */
 function objectsIn(answer: JsonObject, apiVersion: string, uid: string): readonly JsonObject[] {
   const given = `${textOf(answer['apiVersion'])}, Kind=${textOf(answer['kind'])}`
   const wanted = `${apiVersion}, Kind=ConversionReview`
-  // The older form was never looked at so closely.
+  // Kubernetes does not check the type and UID of a v1beta1 response.
   const isStrict = apiVersion.endsWith('/v1')
   if (isStrict && given !== wanted) {
     throw new Error(`expected webhook response of ${wanted}, got ${given}`)
@@ -63,7 +63,7 @@ function objectsIn(answer: JsonObject, apiVersion: string, uid: string): readonl
   throw new Error(textOf(message) || fallback)
 }
 
-/** Why an object is not the other in that version; undefined when it is. */
+/** Returns why `now` is not a valid conversion of `before`, or undefined if it is. */
 function mismatch(before: JsonObject, now: JsonObject, version: string): string | undefined {
   const given = textOf(now['apiVersion'])
   if (given !== version) return `invalid groupVersion (expected ${version}, received ${given})`

@@ -3,7 +3,9 @@ import type { ObjectAccess, WriteResult } from '../storage/object-store.ts'
 import { StoredObject } from '../storage/stored-object.ts'
 import type { Convert } from './conversions.ts'
 
-/** A store whose objects are read and written in one version, though they are kept in another. */
+/**
+ * Reads and writes objects in the requested version, converting from and to the storage version.
+ */
 export class ConvertingStore implements ObjectAccess {
   readonly #store: ObjectAccess
   readonly #convert: Convert

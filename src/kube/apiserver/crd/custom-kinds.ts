@@ -8,11 +8,11 @@ import { isObject, objectsOf, partOf, textIn, textsOf } from '../../api/json.ts'
 const STORED = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch']
 const OF_OBJECT = ['get', 'patch', 'update']
 
-/** The kinds that a CustomResourceDefinition adds, one a served version, the newest first. */
+/** The kinds that a CustomResourceDefinition adds: one per served version, by version priority. */
 export function customKinds(definition: JsonObject): readonly CustomKind[] {
   const kinds = allVersions(definition)
   const types = new Map(kinds.map(({ apiVersion, schema }) => [apiVersion, schema()]))
-  // By the version in which it is stored, which need not be served.
+  // Defaults come from the version that the object is stored in, which need not be served.
   const fill = (stored: JsonObject): JsonObject => {
     const type = types.get(textIn(stored, 'apiVersion'))
     return type === undefined ? stored : withDefaults(type, stored)
@@ -66,17 +66,17 @@ function allVersions(definition: JsonObject): readonly CustomKind[] {
     })
 }
 
-/** A kind that came by a definition. */
+/** A kind defined by a CRD. */
 export interface CustomKind extends Kind {
-  /** The definition's name. */
+  /** The CRD's name. */
   readonly definition: string
   readonly isServed: boolean
   readonly openApi: JsonObject
   readonly columns: readonly JsonObject[]
-  /** Where replicas and selector are, for whoever scales. */
+  /** The JSON paths of the scale subresource. */
   readonly scale: JsonObject | undefined
   readonly storageVersion: string
-  /** Who converts its objects; undefined where its versions differ in nothing but their names. */
+  /** The conversion webhook; undefined for the strategy `None`. */
   readonly webhook: JsonObject | undefined
 }
 
@@ -94,7 +94,7 @@ function subresourcesOf(
   ]
 }
 
-/** Kubernetes' order: released versions before betas before alphas, later ones first. */
+/** Kubernetes' version priority: GA, then beta, then alpha, and higher numbers first. */
 export function compareVersions(a: string, b: string): number {
   const left = rank(a)
   const right = rank(b)

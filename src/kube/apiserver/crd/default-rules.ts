@@ -8,8 +8,8 @@ import { structuralType } from './structural-schema.ts'
 import { customProblems } from './validate-custom.ts'
 
 /**
- * What is wrong with the defaults of a definition whose schemas are sound. They are judged as one
- * object with a field for each, called after its place: one schema to compile, one budget of steps.
+ * Validates the defaults of a CRD whose schemas are valid. All defaults are checked as one object
+ * with a field for each, named by its path, so there is one schema to compile and one cost budget.
  */
 export function defaultProblems(definition: JsonObject, live: JsonObject = {}): readonly Problem[] {
   const { versions } = partOf(definition, 'spec')
@@ -28,7 +28,7 @@ export function defaultProblems(definition: JsonObject, live: JsonObject = {}): 
   return found
 }
 
-/** The schemas that have a default, by its place. Kubernetes does not look into maps either. */
+/** Yields the schemas that have a default, by path. Like Kubernetes, it skips map values. */
 function* withDefault(schema: JsonObject, at: string): Generator<readonly [string, JsonObject]> {
   const { default: value = null, items } = schema
   if (value !== null) yield [`${at}.default`, schema]

@@ -16,7 +16,7 @@ import { linearPattern } from '../cel/linear-pattern.ts'
 const TYPES = ['array', 'boolean', 'integer', 'number', 'object', 'string']
 const UNSUPPORTED = ['$ref', 'definitions', 'dependencies', 'id', 'patternProperties']
 
-/** What is wrong with a definition, so that no object of it meets a schema that makes no sense. */
+/** Validates a CustomResourceDefinition, including its schemas. */
 export function definitionProblems(definition: JsonObject): readonly Problem[] {
   const spec = partOf(definition, 'spec')
   const versions = objectsOf(spec['versions'])
@@ -35,7 +35,7 @@ export function definitionProblems(definition: JsonObject): readonly Problem[] {
   ]
 }
 
-/** A version in which objects may lie is not given up. */
+/** A version listed in `status.storedVersions` cannot be removed. */
 function storedProblems(
   definition: JsonObject,
   versions: readonly JsonObject[],
@@ -96,7 +96,7 @@ function partProblems(schema: JsonValue, at: string, what: string): readonly Pro
   return [...(isTyped ? [] : [required(`${at}.type`, why)]), ...schemaProblems(schema, at)]
 }
 
-/** Words by which no object could be judged, or none in time. */
+/** Refuses schema keywords that are unsupported or too slow to check. */
 function wordProblems(schema: JsonObject, at: string): readonly Problem[] {
   const type = textIn(schema, 'type')
   const slow = 'uniqueItems cannot be set to true since the runtime complexity becomes quadratic'
@@ -109,7 +109,7 @@ function wordProblems(schema: JsonObject, at: string): readonly Problem[] {
   ]
 }
 
-/** Patterns and rules must be such. */
+/** Checks that patterns and CEL rules compile. */
 function textProblems(schema: JsonObject, at: string): readonly Problem[] {
   const found: Problem[] = []
   const pattern = textIn(schema, 'pattern')

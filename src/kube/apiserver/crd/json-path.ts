@@ -10,9 +10,7 @@ const STEPS = [
 ]
 const STEP = new RegExp(`^(?:${STEPS.map(({ source }) => source).join('|')})`)
 
-/**
- * The values at a path as definitions write it: `.status.conditions[?(@.type=="Ready")].status`.
- */
+/** Evaluates the JSONPath subset that CRDs use: `.status.conditions[?(@.type=="Ready")].status`. */
 export function valuesAt(value: JsonValue, path: string): readonly JsonValue[] {
   let found: readonly JsonValue[] = [value]
   for (let rest = path.replaceAll('\\.', '\u0000'); rest !== '' && rest !== '.';) {

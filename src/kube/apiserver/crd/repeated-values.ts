@@ -3,7 +3,7 @@ import { duplicate, type Problem } from '../validation/problem.ts'
 import { isObject } from '../../api/json.ts'
 import { schemaOf } from '../cel/values.ts'
 
-/** Items that lists have twice though their schema says that they are sets, or have keys. */
+/** Finds duplicates in lists whose `x-kubernetes-list-type` is `set` or `map`. */
 export function repeatedValues(schema: JsonObject, value: JsonValue, at = ''): readonly Problem[] {
   if (Array.isArray(value)) {
     const list: readonly JsonValue[] = value
@@ -17,7 +17,7 @@ export function repeatedValues(schema: JsonObject, value: JsonValue, at = ''): r
   })
 }
 
-/** What of an item no other may have; undefined where all may be alike. */
+/** Builds the function that gives an item's unique key, or undefined in an atomic list. */
 function identityIn(schema: JsonObject): (item: JsonValue) => JsonValue | undefined {
   const keys = schema['x-kubernetes-list-map-keys']
   switch (schema['x-kubernetes-list-type']) {
@@ -35,7 +35,7 @@ function identityIn(schema: JsonObject): (item: JsonValue) => JsonValue | undefi
   }
 }
 
-/** The second of each, as Kubernetes tells it. */
+/** Reports only the second occurrence of each key, as Kubernetes does. */
 function repeated(identities: readonly (JsonValue | undefined)[], at: string): readonly Problem[] {
   const times = new Map<string, number>()
   return identities.flatMap((identity, index) => {

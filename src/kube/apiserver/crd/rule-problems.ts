@@ -17,7 +17,7 @@ import { formerItems } from './unchanged.ts'
 const BROKE =
   'validation failed due to running out of cost budget, no further validation rules will be run'
 
-/** What the rules of a definition say of an object, and of what became of `live`. */
+/** Evaluates a CRD's `x-kubernetes-validations` on an object; `live` supplies `oldSelf`. */
 export function ruleProblems(
   schema: JsonObject,
   object: JsonObject,
@@ -47,7 +47,7 @@ function inside(
   at: string,
 ): readonly Problem[] {
   if (Array.isArray(value)) {
-    // Items without keys have no past of their own: they are unchanged where their list is.
+    // Items without keys have no `oldSelf`. They count as unchanged if the whole list is.
     if (schema['x-kubernetes-list-type'] !== 'map' && isDeepStrictEqual(value, live)) return []
     const items = isObject(schema['items']) ? schema['items'] : {}
     const former = formerItems(schema, live)
@@ -73,7 +73,7 @@ function judged(
   const isOptional = rule['optionalOldSelf'] === true
   const usesOld = /\boldSelf\b/.test(text)
   if (usesOld && live === undefined && !isOptional) return []
-  // A rule that came later than the value does not hold up other changes.
+  // Ratcheting: an unchanged value passes, so that a newer rule does not block other updates.
   if (!usesOld && isDeepStrictEqual(value, live)) return []
   const before = live === undefined ? undefined : celValue(schema, live)
   const variables = {

@@ -6,8 +6,7 @@ import { isObject, textOf } from '../../api/json.ts'
 const KEEPS_UNKNOWN = 'x-kubernetes-preserve-unknown-fields'
 
 /**
- * The type that a structural schema describes. Objects of it keep every value as it was given:
- * unlike Go's types it knows no zero that could be left out.
+ * Builds the type that a structural schema describes. Unlike a Go type, it never omits zero values.
  */
 export function structuralType(name: string, schema: JsonObject): TypeSchema {
   const type = objectType(name, schema)
@@ -20,7 +19,7 @@ export function structuralType(name: string, schema: JsonObject): TypeSchema {
 function objectType(name: string, schema: JsonObject): TypeSchema {
   const properties = isObject(schema['properties']) ? schema['properties'] : {}
   const isKind = schema['x-kubernetes-embedded-resource'] === true
-  // An object within another has its metadata, whatever the schema says of that.
+  // An embedded resource keeps its metadata, whatever the schema says.
   const all = isKind ? { ...properties, metadata: {} } : properties
   const fields = Object.entries(all).map(([key, inner]) => {
     return fieldOf(`${name}.${key}`, key, isObject(inner) ? inner : {})
@@ -53,7 +52,7 @@ function innerOf(schema: JsonObject): JsonObject | undefined {
   return schema[KEEPS_UNKNOWN] === true ? { ...items, [KEEPS_UNKNOWN]: true } : items
 }
 
-/** Undefined for what is kept as it is: scalars, and objects that may hold anything. */
+/** Returns undefined for values that are not pruned: scalars and free-form objects. */
 function objectIn(path: string, schema: JsonObject): (() => TypeSchema) | undefined {
   const isFree = schema[KEEPS_UNKNOWN] === true || schema['additionalProperties'] === true
   if (schema['type'] !== 'object' || (isFree && !isObject(schema['properties']))) return undefined

@@ -4,7 +4,7 @@ const DATE = /^\d{4}-\d\d-\d\d$/
 const TIME = /^T([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/i
 const UUID = /^[\da-f]{8}(-?[\da-f]{4}){3}-?[\da-f]{12}$/i
 
-/** Whether a text is of a schema's `format`. Those of other formats are taken as they come. */
+/** Validators by schema `format`. Strings of any other format are accepted unchecked. */
 export const textFormats: Readonly<Record<string, (text: string) => boolean>> = {
   byte: (text) => text.length % 4 === 0 && /^[A-Za-z\d+/]*={0,2}$/.test(text),
   cidr: isNetwork,
@@ -16,7 +16,7 @@ export const textFormats: Readonly<Record<string, (text: string) => boolean>> = 
 }
 
 function isDate(text: string): boolean {
-  // The 30th of February would be read as a day of March.
+  // `Date` rolls February 30 over into March.
   return DATE.test(text) && new Date(text).getUTCDate() === Number(text.slice(-2))
 }
 

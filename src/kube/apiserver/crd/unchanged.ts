@@ -3,7 +3,9 @@ import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { entryOf, isObject, objectsOf, partOf } from '../../api/json.ts'
 import { schemaOf } from '../cel/values.ts'
 
-/** Tells of a JSON pointer whether a write leaves what is there as it was. */
+/**
+ * For ratcheting: builds a test of whether an update leaves the value at a JSON pointer unchanged.
+ */
 export function unchangedIn(
   schema: JsonObject,
   object: JsonObject,
@@ -16,7 +18,7 @@ export function unchangedIn(
   }
 }
 
-/** The pointers of the largest parts that are the same. */
+/** The JSON pointers of the largest unchanged subtrees. */
 function keptParts(
   schema: JsonObject,
   value: JsonValue,
@@ -38,7 +40,7 @@ function keptParts(
   })
 }
 
-/** What an item was before is known only where items have keys. */
+/** Builds a lookup of an item's previous value. Only items of keyed lists can be correlated. */
 export function formerItems(
   schema: JsonObject,
   live: JsonValue | undefined,

@@ -18,9 +18,9 @@ import { unchangedIn } from './unchanged.ts'
 import { isObject, textOf, withFields } from '../../api/json.ts'
 
 /**
- * What ajv asks of an engine. It takes patterns that are the same text for the same: without one of
- * their own all fields of a schema would be held to its first. Only code that it would write to a
- * file needs the name.
+ * The regex engine for ajv. ajv caches patterns by `toString()`, so without one every field would
+ * be checked against the schema's first pattern. `code` matters only for standalone code
+ * generation.
  */
 const regExp = Object.assign(
   (source: string) => ({ ...linearPattern(source), toString: () => source }),
@@ -33,7 +33,7 @@ const OPTIONS: Options = {
   strict: false,
   strictNumbers: true,
   formats: textFormats,
-  // One that is rounded out of 64 bits would make the whole list unreadable to clients in Go.
+  // One integer that rounds to beyond 64 bits would make the whole list unreadable to Go clients.
   keywords: [
     {
       keyword: 'int64',
@@ -42,9 +42,9 @@ const OPTIONS: Options = {
       validate: (value: number) => Math.abs(value) < 2 ** 63,
     },
   ],
-  // Else 0.3 is no multiple of 0.1.
+  // Without a tolerance, 0.3 is not a multiple of 0.1.
   multipleOfPrecision: 9,
-  // The definition was checked; a schema of schemas would have to be compiled here each time.
+  // The CRD is already validated, and each Ajv instance would compile the meta-schema again.
   validateSchema: false,
   meta: false,
   logger: false,
@@ -52,7 +52,9 @@ const OPTIONS: Options = {
 }
 const compiled = new WeakMap<JsonObject, ValidateFunction>()
 
-/** Mistakes with which an object has not the form that rules are written for. */
+/**
+ * Errors after which CEL rules are skipped, because the object lacks the shape that they assume.
+ */
 const FORMLESS = new Set([
   'FieldValueNotSupported',
   'FieldValueRequired',
@@ -69,8 +71,8 @@ const UNCHECKED = invalidValue(
 )
 
 /**
- * What the definition's schema says is wrong with an object, in the words that clients know; its
- * rules are asked only of what has the right form.
+ * Validates a custom resource against its schema, with Kubernetes' error texts. CEL rules run only
+ * if the object has the right shape.
  */
 export function customProblems(
   { openApi }: Pick<CustomKind, 'openApi'>,
@@ -79,7 +81,7 @@ export function customProblems(
 ): readonly Problem[] {
   let validate = compiled.get(openApi)
   if (validate === undefined) {
-    // A compiler keeps all that it has ever compiled.
+    // One Ajv instance per schema, because an instance retains everything that it compiles.
     validate = new Ajv(OPTIONS).compile(toJsonSchema(openApi) as object)
     compiled.set(openApi, validate)
   }
@@ -87,7 +89,7 @@ export function customProblems(
     ? []
     : newErrors(validate.errors ?? [], unchangedIn(openApi, object, live))
   const wrong = errors.flatMap((one) => problemOf(one))
-  // What was there twice before anybody looked can still be changed otherwise.
+  // Ratcheting: an object that already had duplicates can still be updated.
   const wasRepeated = live !== undefined && repeatedValues(openApi, live).length > 0
   const found = [...wrong, ...(wasRepeated ? [] : repeatedValues(openApi, object))]
   if (!found.some(({ reason }) => FORMLESS.has(reason))) {
@@ -96,13 +98,13 @@ export function customProblems(
   return hasRules(openApi) ? [...found, UNCHECKED] : found
 }
 
-/** What was right by an earlier schema may stay, or not even a finalizer could be taken away. */
+/** Ratcheting: drops errors in unchanged values, which would block even a finalizer's removal. */
 function newErrors(
   errors: readonly ErrorObject[],
   isUnchanged: (pointer: string) => boolean,
 ): readonly ErrorObject[] {
   const found = errors.filter(({ instancePath }) => !isUnchanged(instancePath))
-  // That is told by the errors of its choices, which may all be about unchanged fields.
+  // `anyOf` is reported through the errors of its branches, which may all be in unchanged fields.
   return found.some(({ keyword }) => keyword === 'anyOf') ? errors : found
 }
 
@@ -111,7 +113,7 @@ function hasRules(schema: JsonValue): boolean {
   return 'x-kubernetes-validations' in schema || Object.values(schema).some(hasRules)
 }
 
-/** OpenAPI's own words as JSON schema has them. */
+/** Translates an OpenAPI schema to JSON Schema. */
 function toJsonSchema(schema: JsonValue): JsonValue {
   if (Array.isArray(schema)) return schema.map((one: JsonValue) => toJsonSchema(one))
   if (!isObject(schema)) return schema
@@ -129,7 +131,7 @@ function toJsonSchema(schema: JsonValue): JsonValue {
     : made
 }
 
-/** OpenAPI says beside a bound that it is left out, JSON schema by another name of the bound. */
+/** `exclusiveMinimum` and `exclusiveMaximum` are flags in OpenAPI, but bounds in JSON Schema. */
 function withBounds(schema: JsonObject): JsonObject {
   const { minimum, maximum, exclusiveMinimum, exclusiveMaximum, ...rest } = schema
   return withFields(rest, {
@@ -141,7 +143,7 @@ function withBounds(schema: JsonObject): JsonObject {
 function partToJsonSchema(word: string, value: JsonValue): JsonValue {
   if (word === 'enum') return value
   if (word !== 'properties' || !isObject(value)) return toJsonSchema(value)
-  // Fields may be called as words of a schema are.
+  // A property may have the name of a schema keyword.
   const fields = Object.entries(value).map(([name, one]) => [name, toJsonSchema(one)] as const)
   return Object.fromEntries(fields)
 }
@@ -201,7 +203,7 @@ function problemOf({ keyword, instancePath, params, data }: ErrorObject): readon
       ]
     case 'maxItems':
       return [tooMany(field, (value as readonly unknown[]).length, Number(limit))]
-    // What follows from others that are told.
+    // The errors of their branches are reported instead.
     case 'anyOf':
     case 'if':
       return []
@@ -210,7 +212,7 @@ function problemOf({ keyword, instancePath, params, data }: ErrorObject): readon
   }
 }
 
-/** `/spec/items/0/name` as Kubernetes writes it. */
+/** Converts `/spec/items/0/name` to `spec.items[0].name`. */
 function pathOf(pointer: string): string {
   return pointer
     .split('/')

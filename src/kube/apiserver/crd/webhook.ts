@@ -4,22 +4,22 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { isObject } from '../../api/json.ts'
 import { parseJson } from '../../api/nesting.ts'
 
-/** Where somebody answers questions of the API. */
+/** How to reach a webhook. */
 export interface WebhookPlace {
-  /** As it is told. */
+  /** Gives the path, the Host header and the TLS server name. */
   readonly url: URL
-  /** Whom the connection goes to, where that is not who the address names. */
+  /** The address to connect to, if not the URL's host. */
   readonly host?: string
   readonly port?: number
-  /** Who signs for it, as PEM; the usual ones where it is empty. */
+  /** The CA bundle as PEM; empty for the default roots. */
   readonly ca: string
 }
 
 const TIMEOUT_S = 30
-/** More than any question, so that an answer may be longer. */
+/** Larger than any request, since converted objects may grow. */
 const ANSWER_BYTES_MAX = 16 << 20
 
-/** Asks a webhook, for a limited time and for an answer of limited size. Rejects with why not. */
+/** Calls a webhook, with limits on time and response size. Rejects with the cause of a failure. */
 export async function askWebhook(place: WebhookPlace, question: JsonObject): Promise<JsonObject> {
   try {
     return await ask(place, Buffer.from(JSON.stringify(question)))
@@ -69,7 +69,7 @@ function ask({ url, host, port, ca }: WebhookPlace, body: Buffer): Promise<JsonO
   })
 }
 
-/** Throws for what is none. */
+/** Throws unless the response is a 2xx with a JSON object. */
 function answerIn(status: number, text: string): JsonObject {
   if (status < 200 || status > 299) {
     throw new Error(`the server responded with the status code ${status}`)

@@ -10,8 +10,8 @@ const unpack = promisify(gunzip)
 type Form = 'v3' | 'v2' | 'v2 names'
 
 /**
- * For the build: all that `packedDocuments` is to hold. To make it takes a new server, whose code
- * is not compiled well yet, half a second of CPU, and its first client would wait for that.
+ * Generates the content of `packedDocuments` at build time. On a cold server this takes half a
+ * second of CPU, for which the first client would wait.
  */
 export function packDocuments(): Readonly<Record<string, string>> {
   const kinds = builtInKinds()
@@ -25,7 +25,7 @@ export function packDocuments(): Readonly<Record<string, string>> {
   return packed
 }
 
-/** A version's document, which the build has made if all of its kinds are the API's own. */
+/** The OpenAPI 3 document of a group version; prebuilt if all its kinds are built in. */
 export async function* versionDocument(
   kinds: readonly Kind[],
 ): AsyncGenerator<Uint8Array, void, void> {
@@ -34,7 +34,7 @@ export async function* versionDocument(
   else yield made
 }
 
-/** The Swagger document in protobuf: what others have added stands behind what the build made. */
+/** The Swagger document in protobuf: the prebuilt part, then CRDs and aggregated APIs. */
 export async function* swaggerProtobufDocument(
   kinds: readonly Kind[],
   others: readonly ForeignTypes[],

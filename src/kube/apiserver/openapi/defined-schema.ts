@@ -6,8 +6,8 @@ import { referenceTo } from '../../api/open-api-schemas.ts'
 const TEXT = { type: 'string' } as const
 
 /**
- * The type that a definition has described, in its own words, as `kubectl explain` shows it.
- * Swagger has no words for much of that, and tells the names of its fields.
+ * A CRD's own schema for OpenAPI 3, as `kubectl explain` shows it. Swagger cannot express much of
+ * it, so the v2 document lists only the field names.
  */
 export function definedSchema({ apiVersion, kind }: Kind, said: JsonObject): JsonObject {
   const metadata = referenceTo('meta.v1.ObjectMeta', 'v3')

@@ -4,10 +4,10 @@ import type { ForeignDescription } from '../aggregation/remote-discovery.ts'
 import type { Kind, Subresource } from '../../api/kinds.ts'
 import { groupVersion } from '../../api/kinds.ts'
 
-/** A version of a group, which kinds and what others serve have. */
+/** The group version of a kind or of an aggregated API. */
 type Versioned = Pick<Kind, 'group' | 'version'>
 
-/** Each group's versions in the order in which they are preferred. */
+/** Each group's versions, in order of preference. */
 export function groupsOf(all: readonly Versioned[]): ReadonlyMap<string, readonly string[]> {
   const groups = new Map<string, string[]>()
   for (const { group, version } of all) {
@@ -31,7 +31,7 @@ export function groupList(all: readonly Versioned[]): JsonObject {
   return { kind: 'APIGroupList', apiVersion: 'v1', groups }
 }
 
-/** `/apis/GROUP`; undefined when there is none. */
+/** `/apis/GROUP`; undefined for an unknown group. */
 export function groupInfo(all: readonly Versioned[], group: string): JsonObject | undefined {
   const versions = groupsOf(all).get(group)
   if (versions === undefined) return undefined
@@ -43,7 +43,7 @@ function groupEntry(name: string, versions: readonly string[]): JsonObject {
   return { name, versions: entries, preferredVersion: entries[0] ?? null }
 }
 
-/** `/api/v1` and `/apis/GROUP/VERSION`; undefined when there is none. */
+/** `/api/v1` and `/apis/GROUP/VERSION`; undefined for an unknown version. */
 export function resourceList(kinds: readonly Kind[], apiVersion: string): JsonObject | undefined {
   const served = kinds.filter((kind) => kind.apiVersion === apiVersion)
   if (served.length === 0) return undefined
@@ -86,7 +86,7 @@ function subresourceEntry(
   }
 }
 
-/** All of it at once, as newer clients ask: `/api` for the core group, `/apis` for the others. */
+/** Aggregated discovery: `/api` for the core group, `/apis` for the others. */
 export function aggregated(
   kinds: readonly Kind[],
   others: readonly ForeignDescription[],

@@ -7,8 +7,8 @@ const marks = new WeakMap<Kind, string>()
 let tableMark: string | undefined
 
 /**
- * Changes with all that is said of some kinds. It costs little: who asks where the documents are
- * wants one or two of them, so they are not all made for their hashes.
+ * A hash that changes whenever the OpenAPI document of these kinds does. It is computed without
+ * building the document, because a client that reads the index fetches only one or two.
  */
 export function markOf(kinds: readonly Kind[]): string {
   return hashOf(kinds.map(markOfOne).join(''))
@@ -23,12 +23,12 @@ function markOfOne(kind: Kind): string {
   return mark
 }
 
-/** As clients know hashes. */
+/** SHA-256 in upper-case hex, for ETags and `hash` parameters. */
 export function hashOf(content: string | Uint8Array): string {
   return createHash('sha256').update(content).digest('hex').toUpperCase()
 }
 
-/** The kinds of each version. */
+/** Groups kinds by API version. */
 export function byVersion(kinds: readonly Kind[]): ReadonlyMap<string, readonly Kind[]> {
   const versions = new Map<string, Kind[]>()
   for (const kind of kinds) {

@@ -13,16 +13,16 @@ import { swaggerProtobuf } from './swagger-protobuf.ts'
 
 const INFO = { title: 'Kubernetes', version: 'v1.37.2' } as const
 const QUERY = { in: 'query', uniqueItems: true } as const
-/** What clients look for to know what the server can do for them. */
+/** Clients detect server features by these parameters. */
 const WRITE_PARAMETERS = ['dryRun', 'fieldManager', 'fieldValidation'] as const
 
-/** What is deleted is answered with it, but for a few kinds. */
+/** The response type of a delete, unless the kind returns the deleted object. */
 const STATUS = 'meta.v1.Status'
 
-/** A part of an object that has many, by its name there. */
+/** One entry of `paths`, `definitions` or `schemas`. */
 type Entry = readonly [name: string, value: JsonObject]
 
-/** A version's types and calls as OpenAPI 3, each in a piece of its own. */
+/** Yields a group version's OpenAPI 3 document, one path or schema at a time. */
 export function* versionPieces(kinds: readonly Kind[]): Generator<Uint8Array, void, void> {
   yield text(`{"openapi":"3.0.0","info":${JSON.stringify(INFO)},"paths":{`)
   yield* listed(pathsOf(kinds, 'v3'))
@@ -31,7 +31,7 @@ export function* versionPieces(kinds: readonly Kind[]): Generator<Uint8Array, vo
   yield text('}}}')
 }
 
-/** The same of all versions as one Swagger document, those of others last. */
+/** Yields the Swagger document of all versions, with aggregated APIs last. */
 export function* swaggerPieces(
   kinds: readonly Kind[],
   others: readonly ForeignTypes[] = [],
@@ -43,14 +43,14 @@ export function* swaggerPieces(
   yield text('}}')
 }
 
-/** The types that such a document has of some kinds. */
+/** The names of the Swagger definitions for these kinds. */
 export function swaggerNames(kinds: readonly Kind[]): readonly string[] {
   return Array.from(schemasOf(kinds, 'v2'), ([name]) => name)
 }
 
 /**
- * That in protobuf: messages that stand behind one another are one. So it may stand behind another,
- * whose types are `told`.
+ * Yields the Swagger document in protobuf. Concatenated messages merge, so the output can follow an
+ * earlier document; `told` names the definitions which that one has.
  */
 export function* swaggerProtobufPieces(
   kinds: readonly Kind[],
@@ -66,7 +66,7 @@ export function* swaggerProtobufPieces(
   }
 }
 
-/** What several have under one name, as the types of all metadata, is told once, and by us. */
+/** Yields each name once. For shared types such as ObjectMeta, this server's definition wins. */
 function* joined(
   own: Iterable<Entry>,
   others: readonly ForeignTypes[],
@@ -92,7 +92,7 @@ function text(piece: string): Uint8Array {
   return Buffer.from(piece)
 }
 
-/** What stands between the braces of an object. */
+/** Yields the members of a JSON object, without the braces. */
 function* listed(entries: Iterable<Entry>): Generator<Uint8Array, void, void> {
   let comma = ''
   for (const [name, value] of entries) {

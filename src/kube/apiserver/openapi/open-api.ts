@@ -6,7 +6,7 @@ import { byVersion, hashOf, markOf } from './kind-hashes.ts'
 import { swaggerPieces } from './open-api-pieces.ts'
 import { swaggerProtobufDocument, versionDocument } from './built-in-documents.ts'
 
-/** A document as it is sent, and what tells it from others. */
+/** An encoded document and its hash. */
 export interface Document {
   readonly bytes: Uint8Array
   readonly hash: string
@@ -18,23 +18,23 @@ export function documentOf(bytes: Uint8Array): Document {
 
 type Pieces = Iterable<Uint8Array> | AsyncIterable<Uint8Array>
 
-/** Resolves when it is time for the next piece of long work. */
+/** Yields to the event loop when the current time slice is used up. */
 type Turn = () => Promise<void>
 
-/** A document, and what it was made of. */
+/** A cached document and the inputs that it was built from. */
 interface Kept {
   readonly parts: readonly object[]
   readonly document: Promise<Document>
 }
 
 /**
- * What a server says of its types, made when it is first asked and kept as long as they stay. It is
- * much, so it is made a type and a path at a time, between other work.
+ * Builds OpenAPI documents on first request, and caches them until their kinds change. They are
+ * large, so they are built in time slices.
  */
 export class OpenApi {
   readonly #kinds: () => readonly Kind[]
   readonly #turn: Turn
-  /** By the first kind of each version: what is known of those that have gone goes too. */
+  /** Keyed weakly by each version's first kind, so the documents of deleted CRDs are freed. */
   readonly #versions = new WeakMap<Kind, Kept>()
   readonly #swagger = new Map<string, Kept>()
 
@@ -44,8 +44,8 @@ export class OpenApi {
   }
 
   /**
-   * `/openapi/v3`: where each version's document is; its address changes when it does. `others` are
-   * described by who serves them.
+   * `/openapi/v3`: the URL of each version's document, which changes with its content. `others` are
+   * the aggregated APIs, whose servers supply their documents.
    */
   index(others: readonly ForeignDescription[] = []): Document {
     const paths: Record<string, JsonObject> = {}
@@ -59,7 +59,7 @@ export class OpenApi {
     return documentOf(Buffer.from(JSON.stringify({ paths })))
   }
 
-  /** One version's types and calls as OpenAPI 3; undefined when it is not served. */
+  /** The OpenAPI 3 document of a group version; undefined if it is not served. */
   async version(apiVersion: string): Promise<Document | undefined> {
     const kinds = this.#kinds().filter((kind) => kind.apiVersion === apiVersion)
     const [first] = kinds
@@ -67,7 +67,7 @@ export class OpenApi {
     return this.#kept(this.#versions, first, kinds, () => versionDocument(kinds))
   }
 
-  /** `/openapi/v2`: all of it as one Swagger document, with what `others` say of theirs. */
+  /** `/openapi/v2`: one Swagger document, including the aggregated APIs in `others`. */
   swagger(form: 'json' | 'protobuf', others: readonly ForeignTypes[] = []): Promise<Document> {
     const pieces = form === 'json' ? swaggerPieces : swaggerProtobufDocument
     const kinds = this.#kinds()

@@ -1,5 +1,5 @@
 /**
- * What there is to say of the API's own kinds, packed. In loose modules it is nothing: the bundle
- * has what `packDocuments` made in place of this (`cluster-scripts/bundle.mjs`).
+ * The gzipped OpenAPI documents of the built-in kinds. Empty here: `cluster-scripts/bundle.mjs`
+ * replaces this module with the output of `packDocuments`.
  */
 export const packedDocuments: Readonly<Record<string, string>> = {}

@@ -12,7 +12,7 @@ import { readParameters } from '../http/negotiate.ts'
 import { documentOf, OpenApi, type Document } from './open-api.ts'
 import type { World } from '../context.ts'
 
-/** The version whose objects and rules are served. */
+/** The Kubernetes version that this server implements. */
 const VERSION: JsonObject = {
   major: '1',
   minor: '37',
@@ -29,7 +29,7 @@ const KEYS = '/openid/v1/jwks'
 const OPEN_ID = '/.well-known/openid-configuration'
 const SWAGGER_PROTOBUF = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf'
 
-/** What the API says of itself: versions, resources and types. */
+/** Serves discovery, OpenAPI, `/version` and the OpenID configuration. */
 export class SelfDescription {
   readonly #kinds: KindTable
   readonly #others: ForeignServers
@@ -58,7 +58,7 @@ export class SelfDescription {
     )
   }
 
-  /** Undefined when the path is not about the API itself. */
+  /** Returns undefined for any other path. */
   async answer(path: string, { headers }: IncomingMessage): Promise<Answer | undefined> {
     const place = path.length > 1 ? path.replace(/\/$/, '') : path
     const accept = headers.accept ?? ''
@@ -81,7 +81,7 @@ export class SelfDescription {
 
   async #document(place: string, accept: string): Promise<Answer | undefined> {
     if (place === '/openapi/v2') {
-      // Newer clients name it with a dot where older ones have an `@`.
+      // Newer clients write a dot in this media type where older ones write `@`.
       const wantsProtobuf = /^application\/com\.github\.proto-openapi\.spec\.v2[.@]v1\.0\+protobuf/
       const form = wantsProtobuf.test(accept.trim()) ? 'protobuf' : 'json'
       const document = await this.#openApi.swagger(form, await this.#types.all())
@@ -133,7 +133,7 @@ export class SelfDescription {
   }
 }
 
-/** The first version of the aggregated form that a client asks for; undefined for the plain one. */
+/** The first aggregated discovery version in an Accept header; undefined for legacy discovery. */
 function discoveryVersion(accept: string): 'v2' | 'v2beta1' | undefined {
   for (const choice of accept.split(',')) {
     const { type, parameters } = readParameters(choice)
@@ -154,7 +154,7 @@ function jsonBytes(object: JsonObject): Uint8Array {
   return Buffer.from(JSON.stringify(object))
 }
 
-/** Where others learn how to check the tokens of service accounts. */
+/** The OpenID discovery document, with which other systems verify service account tokens. */
 function openIdConfiguration(address: string): JsonObject {
   return {
     issuer: ISSUER,

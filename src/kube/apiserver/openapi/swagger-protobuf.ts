@@ -2,18 +2,18 @@ import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { BackWriter } from '../../api/protobuf/back-writer.ts'
 import { isObject, textOf } from '../../api/json.ts'
 
-/** Writes a value with its length, or a number: what stands behind its tag. */
+/** The wire type of a field, and the writer of what follows its tag. */
 interface Form {
   readonly wire: 0 | 2
   readonly write: (writer: BackWriter, value: JsonValue) => void
 }
 
-/** By the name that JSON has: the field's number and form. */
+/** Field number and encoding, by JSON name. */
 type Fields = Readonly<Record<string, readonly [number, Form]>>
 
 const TEXT: Form = { wire: 2, write: (writer, value) => writer.text(textOf(value)) }
 const FLAG: Form = { wire: 0, write: (writer, value) => writer.varint(value === true ? 1 : 0) }
-/** A value of any form, as YAML: JSON is some. */
+/** gnostic's `Any` holds YAML, of which JSON is a subset. */
 const ANY: Form = {
   wire: 2,
   write: (writer, value) => {
@@ -24,7 +24,7 @@ const ANY: Form = {
   },
 }
 
-/** A message with one field, which a list has for each of its items. */
+/** A message with a single field, which is repeated for a list. */
 function wrapped(number: number, form: Form): Form {
   return {
     wire: 2,
@@ -46,7 +46,7 @@ function put(writer: BackWriter, number: number, { wire, write }: Form, value: J
   writer.tag((number << 3) | wire)
 }
 
-/** An object with keys of any name: a message of pairs, each of a name and a value. */
+/** A map, encoded as a message of name and value pairs. */
 function pairsOf(number: number, form: () => Form): Form {
   return {
     wire: 2,
@@ -73,9 +73,9 @@ function writePairs(
   }
 }
 
-/** A message by its fields; what begins with `x-` has a common place. */
+/** A message with known fields. `x-` extensions go into the field numbered `extensions`. */
 function object(extensions: number, fields: () => Fields): Form {
-  // Schemas hold schemas: their fields are asked for when there are some.
+  // Resolved lazily, because schemas are recursive.
   let known: Fields | undefined
   return {
     wire: 2,
@@ -132,7 +132,7 @@ const RESPONSE = object(5, () => ({ description: [1, TEXT], schema: [2, wrapped(
 const OPERATION = object(13, () => ({
   description: [3, TEXT],
   operationId: [5, TEXT],
-  // Parameters are one of several things, and the parameters of a query are one of those.
+  // gnostic nests a query parameter in three oneof messages.
   parameters: [8, wrapped(1, wrapped(2, wrapped(3, QUERY_PARAMETER)))],
   responses: [9, pairsOf(1, () => wrapped(1, RESPONSE))],
 }))
@@ -155,8 +155,8 @@ const DOCUMENT: Fields = {
 const writer = new BackWriter()
 
 /**
- * A Swagger document as gnostic's `openapi.v2.Document` in protobuf, which older clients insist on.
- * It has the fields that our documents have.
+ * Encodes a Swagger document as gnostic's `openapi.v2.Document`, which older clients require. Only
+ * the fields that this server's documents use are supported.
  */
 export function swaggerProtobuf(document: JsonObject): Uint8Array {
   writeObject(writer, 16, DOCUMENT, document)

@@ -5,7 +5,7 @@ import { metadataOf, uidOf } from '../../api/metadata.ts'
 const VOLUME_PREFIX = 'kube-api-access-'
 const MOUNT_PATH = '/var/run/secrets/kubernetes.io/serviceaccount'
 
-/** What a client in a pod needs to call the API. */
+/** The sources of the projected volume with which a pod calls the API. */
 const SOURCES: readonly JsonObject[] = [
   { serviceAccountToken: { path: 'token', expirationSeconds: 3607 } },
   { configMap: { name: 'kube-root-ca.crt', items: [{ key: 'ca.crt', path: 'ca.crt' }] } },
@@ -14,10 +14,10 @@ const SOURCES: readonly JsonObject[] = [
   },
 ]
 
-/** The spec of a new pod with what its account gives it: a token, and secrets to pull images. */
+/** Returns a new pod's spec with its service account's token volume and image pull secrets. */
 export function equippedSpec(pod: JsonObject, account: JsonObject | undefined): JsonObject {
   const own = partOf(pod, 'spec')
-  // It only shows what a node runs by itself.
+  // A mirror pod only reflects a static pod of its node.
   const isMirror = 'kubernetes.io/config.mirror' in partOf(metadataOf(pod), 'annotations')
   if (account === undefined || isMirror) return own
   const spec = { imagePullSecrets: objectsOf(account['imagePullSecrets']), ...own }

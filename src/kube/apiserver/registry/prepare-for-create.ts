@@ -11,27 +11,27 @@ import {
 import { equippedSpec } from './pod-service-account.ts'
 import { withAddressList, withGivenValues } from './service-values.ts'
 
-/** The object with what follows from it. */
+/** Sets the derived fields of an object. */
 type Complete = (object: JsonObject) => JsonObject
 
-/** What admission has found out about a new object. */
+/** What admission determined about a new object. */
 export interface Origin {
-  /** Who asks for it. */
+  /** The requesting user. */
   readonly user?: User
   /** The service account of a pod. */
   readonly account?: JsonObject | undefined
 }
 
-/** Whom a pod acts as where it names nobody. */
+/** The service account of a pod that names none. */
 export const DEFAULT_ACCOUNT = 'default'
 
 const NAMESPACE_LABEL = 'kubernetes.io/metadata.name'
 
-/** What a new object has that nobody writes, by `apiVersion/Kind`. */
+/** Sets the server-owned fields of a new object, by `apiVersion/Kind`. */
 export const newborn: Readonly<Record<string, (draft: JsonObject, origin: Origin) => JsonObject>> =
   {
     'v1/Namespace': (namespace) => {
-      // Until a controller has emptied it, this keeps it from going.
+      // This finalizer blocks deletion until the namespace controller has emptied the namespace.
       const finalizers = [...new Set([...contentFinalizersOf(namespace), 'kubernetes'])]
       return { ...namespace, spec: { finalizers }, status: { phase: 'Active' } }
     },
@@ -48,12 +48,12 @@ export const newborn: Readonly<Record<string, (draft: JsonObject, origin: Origin
     'v1/Service': (service) => ({ ...service, spec: withAddressList(partOf(service, 'spec')) }),
   }
 
-/** What the next version has of the last though its writer does not repeat it, by the same. */
+/** Carries over the fields that an update omits or may not change, by `apiVersion/Kind`. */
 export const continued: Readonly<
   Record<string, (next: JsonObject, live: JsonObject) => JsonObject>
 > = {
   'certificates.k8s.io/v1/CertificateSigningRequest': withLastSpec,
-  // They go by its `finalize` alone.
+  // `spec.finalizers` changes only through the `finalize` subresource.
   'v1/Namespace': withLastSpec,
   'v1/Pod': (pod, live) => {
     const account = partOf(live, 'spec')['serviceAccountName']
@@ -66,19 +66,19 @@ function withLastSpec(next: JsonObject, live: JsonObject): JsonObject {
   return { ...next, spec: partOf(live, 'spec') }
 }
 
-/** Whom a pod acts as, by both names that this has. */
+/** Sets both `serviceAccountName` and its deprecated alias `serviceAccount`. */
 function withAccount(spec: JsonObject, account: JsonValue | undefined): JsonObject {
   const { serviceAccount = account, serviceAccountName = serviceAccount } = spec
   return withFields(spec, { serviceAccountName, serviceAccount: serviceAccountName })
 }
 
-/** Whoever approves a request goes by who made it, so that is not for its writer to say. */
+/** Approvers rely on the requestor's identity, so the server sets it. */
 function withRequestor(request: JsonObject, { user }: Origin): JsonObject {
   const who = { username: user?.name, uid: user?.uid, groups: user?.groups, extra: user?.extra }
   return { ...request, spec: withFields(partOf(request, 'spec'), who) }
 }
 
-/** Services are given addresses of it from now on. */
+/** A new ServiceCIDR is usable at once. */
 function readyNetwork(network: JsonObject): JsonObject {
   const lastTransitionTime = metadataOf(network)['creationTimestamp'] ?? null
   const ready = { type: 'Ready', status: 'True', reason: '', lastTransitionTime }
@@ -86,7 +86,7 @@ function readyNetwork(network: JsonObject): JsonObject {
   return { ...network, status: { conditions: [{ ...ready, message }] } }
 }
 
-/** A definition is established at once: whoever waits for that need not wait. */
+/** A CRD is established at once, so clients that wait for the condition continue immediately. */
 function established(definition: JsonObject): JsonObject {
   const spec = isObject(definition['spec']) ? definition['spec'] : {}
   const time = metadataOf(definition)['creationTimestamp'] ?? null
@@ -98,13 +98,13 @@ function established(definition: JsonObject): JsonObject {
     condition('Established', 'InitialNamesAccepted', 'the initial names have been accepted'),
   ]
   const status = { conditions, acceptedNames: spec['names'] ?? null, storedVersions: [] }
-  // Its objects go before it does.
+  // Its custom resources are deleted before the CRD is.
   const cleanup = 'customresourcecleanup.apiextensions.k8s.io'
   const finalizers = [...new Set([...finalizersOf(definition), cleanup])]
   return { ...withMetadata(definition, { finalizers }), status }
 }
 
-/** What this server has itself is there; of others a controller finds that out. */
+/** A local APIService is always available; a controller probes the remote ones. */
 function available(apiService: JsonObject): JsonObject {
   if (isObject(partOf(apiService, 'spec')['service'])) return apiService
   const { creationTimestamp: lastTransitionTime = null } = metadataOf(apiService)
@@ -113,7 +113,7 @@ function available(apiService: JsonObject): JsonObject {
   return { ...apiService, status: { conditions: [{ ...condition, lastTransitionTime }] } }
 }
 
-/** Somebody has to take away its gates before it goes anywhere. */
+/** The initial conditions of a pod: `SchedulingGated` if it has scheduling gates. */
 function heldBack(pod: JsonObject): readonly JsonObject[] {
   if (objectsOf(partOf(pod, 'spec')['schedulingGates']).length === 0) return []
   const { creationTimestamp: lastTransitionTime = null } = metadataOf(pod)
@@ -122,7 +122,7 @@ function heldBack(pod: JsonObject): readonly JsonObject[] {
   return [{ ...condition, lastTransitionTime }]
 }
 
-/** A job selects its pods by its own uid, unless its writer sees to that. */
+/** Generates a Job's selector and pod labels from its UID, unless `manualSelector` is set. */
 function withOwnSelector(job: JsonObject): JsonObject {
   const spec = partOf(job, 'spec')
   if (spec['manualSelector'] === true) return job
@@ -150,7 +150,7 @@ function withOwnSelector(job: JsonObject): JsonObject {
   }
 }
 
-/** A version in which objects may lie in the store stays among those. */
+/** Adds the current storage version to `status.storedVersions`. */
 function withStoredVersions(definition: JsonObject): JsonObject {
   const status = partOf(definition, 'status')
   const { storedVersions } = status
@@ -164,7 +164,7 @@ function withStoredVersions(definition: JsonObject): JsonObject {
   }
 }
 
-/** What every write of a kind comes to, by `apiVersion/Kind`. */
+/** Normalizes an object on every write, by `apiVersion/Kind`. */
 export const written: Readonly<Record<string, Complete>> = {
   'apiextensions.k8s.io/v1/CustomResourceDefinition': withStoredVersions,
   'v1/Namespace': (namespace) => {
@@ -182,7 +182,7 @@ export const written: Readonly<Record<string, Complete>> = {
     const podIPs = ledBy(textIn(status, 'podIP'), listed).map((ip) => ({ ip }))
     return { ...pod, status: withFields(status, { podIP: podIPs[0]?.ip, podIPs }) }
   },
-  // Text is for who writes it; what is read is data.
+  // `stringData` is write-only: it is merged into `data`.
   'v1/Secret': ({ stringData, ...secret }) => {
     if (!isObject(stringData)) return secret
     const written = Object.entries(stringData).map(([key, value]) => {
@@ -193,12 +193,12 @@ export const written: Readonly<Record<string, Complete>> = {
   },
 }
 
-/** A list whose first item has an older field of its own, which is right where they differ. */
+/** Reconciles a plural field with its older singular form, which wins if they differ. */
 function ledBy(first: string, all: readonly string[]): readonly string[] {
   return first === '' || first === all[0] ? all : [first]
 }
 
-/** How sure a pod is of what it needs: who asks for all that he may use comes last to suffer. */
+/** A pod's QoS class, from the requests and limits of its containers. */
 function qosClass({ spec }: JsonObject): string {
   const all = isObject(spec) ? [spec['containers'], spec['initContainers']] : []
   const containers = all.flatMap((list) =>

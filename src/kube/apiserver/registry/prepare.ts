@@ -7,7 +7,7 @@ import type { Kind } from '../../api/kinds.ts'
 import { metadataOf, withMetadata } from '../../api/metadata.ts'
 import { continued, newborn, written, type Origin } from './prepare-for-create.ts'
 
-/** Built-in kinds whose changes Kubernetes counts. */
+/** The built-in kinds that have `metadata.generation`. */
 const COUNTED: ReadonlySet<string> = new Set([
   'CronJob',
   'CustomResourceDefinition',
@@ -41,19 +41,19 @@ const COUNTED: ReadonlySet<string> = new Set([
   'ValidatingWebhookConfiguration',
 ])
 
-/** What only a server knows of a new object. */
+/** The server-assigned data of a new object. */
 export interface Birth extends Origin {
   readonly uid: string
   /** RFC 3339, in seconds. */
   readonly time: string
 }
 
-/** A new object as it is stored. */
+/** Prepares a new object for storage. */
 export function prepareNew(kind: Kind, object: JsonObject, birth: Birth): JsonObject {
   return finishNew(kind, draftNew(kind, object, birth), birth)
 }
 
-/** A new object as its writer has it: with defaults, and with what clients may not say left out. */
+/** The client's part of a new object: defaulted, with the fields that clients cannot set reset. */
 export function draftNew(kind: Kind, object: JsonObject, { uid, time }: Birth): JsonObject {
   const named = withMetadata(object, {
     uid,
@@ -64,20 +64,20 @@ export function draftNew(kind: Kind, object: JsonObject, { uid, time }: Birth): 
     deletionTimestamp: undefined,
     deletionGracePeriodSeconds: undefined,
   })
-  // A node registers itself with what it has.
+  // A node registers itself with its status.
   const isWhole = !hasStatus(kind) || nameOf(kind) === 'v1/Node'
   return complete(kind, isWhole ? named : without(named, 'status'))
 }
 
-/** A draft with what the server adds to it, which no writer owns. */
+/** Adds the server-set fields to a draft. No field manager owns them. */
 export function finishNew(kind: Kind, draft: JsonObject, origin: Origin): JsonObject {
   const finish = newborn[nameOf(kind)]
   return finish === undefined ? draft : complete(kind, finish(draft, origin))
 }
 
 /**
- * The next version of an object. A write of the whole leaves the status, one of the status all
- * else; what the server keeps is never a client's to change.
+ * Prepares an update for storage. A write to the main resource keeps the status, and a write to
+ * `status` keeps the spec. Server-owned metadata is always kept.
  */
 export function prepareNext(
   kind: Kind,
@@ -106,7 +106,7 @@ export function prepareNext(
   return withMetadata(whole, { generation: generation + 1 })
 }
 
-/** What of the next version comes from its writer, and what stays. */
+/** Takes from `next` what the subresource may change, and the rest from `live`. */
 function parted(kind: Kind, live: JsonObject, next: JsonObject, subresource: string): JsonObject {
   if (subresource === 'status') {
     return withPart({ ...live, metadata: metadataOf(next) }, 'status', next)
@@ -121,21 +121,21 @@ function parted(kind: Kind, live: JsonObject, next: JsonObject, subresource: str
 }
 
 /**
- * What of an applied configuration is heard where it is sent: nobody comes to own what he cannot
- * write there, as the status in what was read and is applied again.
+ * Drops the parts of an applied configuration that the endpoint ignores. Otherwise a client that
+ * applies an object it has read would own its status.
  */
 export function heardPart(kind: Kind, config: JsonObject, subresource: string): JsonObject {
   if (subresource === 'status' || subresource === 'approval') return without(config, 'spec')
   return hasStatus(kind) ? without(config, 'status') : config
 }
 
-/** The object with a field as another one has it, or without it. */
+/** Copies a field from another object, or removes it if that has none. */
 function withPart(object: JsonObject, name: string, from: JsonObject): JsonObject {
   const value = from[name]
   return value === undefined ? without(object, name) : { ...object, [name]: value }
 }
 
-/** What somebody wants of the object: all but how it is named and how it stands. */
+/** The desired state, whose changes raise `generation`: the object without metadata and status. */
 function wanted(kind: Kind, object: JsonObject): JsonObject {
   const { metadata: _, ...rest } = object
   return isCustom(kind) && !hasStatus(kind) ? rest : without(rest, 'status')

@@ -7,15 +7,15 @@ import { addressProblems } from '../validation/kinds/services.ts'
 
 const POLICY = 'spec.ipFamilyPolicy'
 
-/** The service's spec with its families, or what is wrong with what it asks for. */
+/** A Service spec with its IP families resolved, or the errors that prevented that. */
 export interface Familied {
   readonly spec: JsonObject
   readonly problems: readonly Problem[]
 }
 
 /**
- * Which families of addresses a service is to have, by what it says and by what the cluster has,
- * the usual one first. Follows Kubernetes' own steps, as clients see their order in the refusals.
+ * Resolves `ipFamilies` and `ipFamilyPolicy` from the spec and the cluster's families (primary
+ * first). The checks run in Kubernetes' order, which clients see in the errors.
  */
 export function withFamilies(
   spec: JsonObject,
@@ -48,7 +48,7 @@ export function withFamilies(
   ]
   if (problems.length > 0) return { spec, problems }
   const missing = isBare ? [] : missingProblems(policy, families, configured)
-  // Whoever says himself where a name leads may name addresses that the cluster does not have.
+  // A headless Service without a selector may use families that the cluster does not have.
   const most = isBare ? (['IPv4', 'IPv6'] as const) : configured
   const first = families.length === 0 ? configured.slice(0, 1) : families
   const others = most.filter((family) => !first.includes(family))
@@ -56,7 +56,7 @@ export function withFamilies(
   return { spec: withFields(kept, { ipFamilies: all }), problems: missing }
 }
 
-/** What may have two families, and has what it had, is not changed by a change of the cluster. */
+/** An unchanged PreferDualStack Service keeps its families when the cluster's families change. */
 function staysAsItIs(spec: JsonObject, before: JsonObject | undefined): boolean {
   if (before === undefined) return false
   const named = ['type', 'ipFamilyPolicy', 'clusterIPs', 'ipFamilies']
@@ -64,7 +64,7 @@ function staysAsItIs(spec: JsonObject, before: JsonObject | undefined): boolean 
   return isSame && spec['ipFamilyPolicy'] === 'PreferDualStack'
 }
 
-/** To ask for one family alone is enough to let go of the other. */
+/** Switching to SingleStack releases the secondary IP and family without further edits. */
 function withOne(spec: JsonObject, before: JsonObject | undefined): JsonObject {
   if (before === undefined) return spec
   const shorter = ['clusterIPs', 'ipFamilies']

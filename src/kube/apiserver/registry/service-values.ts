@@ -4,7 +4,7 @@ import { objectsOf, partOf, textIn, textOf, withFields } from '../../api/json.ts
 
 const OUTSIDE = new Set(['NodePort', 'LoadBalancer'])
 
-/** Old clients know of one address alone. */
+/** Fills `clusterIPs` from `clusterIP`, the only field that old clients know. */
 export function withAddressList(spec: JsonObject): JsonObject {
   const { clusterIP, clusterIPs = clusterIP } = spec
   return clusterIPs === undefined || clusterIPs !== clusterIP
@@ -13,8 +13,8 @@ export function withAddressList(spec: JsonObject): JsonObject {
 }
 
 /**
- * The next version of a service with what the last was given and its writer does not repeat, and
- * without what he repeats though its new type has no use for it.
+ * Prepares a Service update: keeps allocated values that the client omitted, and drops unchanged
+ * values that the new type does not use.
  */
 export function withGivenValues(service: JsonObject, live: JsonObject): JsonObject {
   const spec = partOf(service, 'spec')
@@ -29,7 +29,7 @@ function withAddresses(spec: JsonObject, before: JsonObject): JsonObject {
   const isKept = hasAddress(spec) && hasAddress(before)
   const address = spec['clusterIP'] ?? (isKept ? had : undefined)
   const all = spec['clusterIPs'] ?? (isKept || address === had ? before['clusterIPs'] : undefined)
-  // Who changes the one means the list as well.
+  // A client that changes only `clusterIP` means to change `clusterIPs` too.
   const isOld = address !== had && isDeepStrictEqual(all, before['clusterIPs'])
   const clusterIPs = isOld ? undefined : all
   const families = ['ipFamilies', 'ipFamilyPolicy'].map((name) => {
@@ -39,7 +39,7 @@ function withAddresses(spec: JsonObject, before: JsonObject): JsonObject {
   return withAddressList(kept)
 }
 
-/** Ports of nodes are known again by the name of the service's port. */
+/** Carries node ports over, matching Service ports by name. */
 function withPorts(spec: JsonObject, before: JsonObject): JsonObject {
   if (!OUTSIDE.has(textIn(spec, 'type')) || !OUTSIDE.has(textIn(before, 'type'))) return spec
   const ports = objectsOf(spec['ports'])
@@ -56,7 +56,7 @@ function withPorts(spec: JsonObject, before: JsonObject): JsonObject {
   return withFields(spec, { ports: filled, healthCheckNodePort })
 }
 
-/** Fields that belong to some types only, by whether a service has use for them. */
+/** The fields that only some Service types use, each with the test for that. */
 const USES: Readonly<Record<string, (spec: JsonObject) => boolean>> = {
   clusterIP: hasAddress,
   clusterIPs: hasAddress,
@@ -88,18 +88,18 @@ function hasAddress({ type }: JsonObject): boolean {
   return type !== 'ExternalName'
 }
 
-/** Whether a balancer asks nodes if they have pods of it. */
+/** Whether the Service needs a `healthCheckNodePort`. */
 export function isHealthChecked({ type, externalTrafficPolicy }: JsonObject): boolean {
   return type === 'LoadBalancer' && externalTrafficPolicy === 'Local'
 }
 
-/** Whether others than the cluster's own may come to it. */
+/** Whether the Service is reachable from outside the cluster. */
 export function isReachable({ type, externalIPs }: JsonObject): boolean {
   const isNamed = type === 'ClusterIP' && Array.isArray(externalIPs) && externalIPs.length > 0
   return isNamed || OUTSIDE.has(textOf(type))
 }
 
-/** Whether its ports are ports of all nodes too. */
+/** Whether node ports are allocated for the Service automatically. */
 export function takesNodePorts({
   type,
   allocateLoadBalancerNodePorts: asked,

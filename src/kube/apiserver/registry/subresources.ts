@@ -5,14 +5,14 @@ import { metadataOf } from '../../api/metadata.ts'
 import { isObject, objectsOf, partOf, textOf } from '../../api/json.ts'
 
 /**
- * A subresource with a kind of its own: a part of the object in another form, which many kinds can
- * have, so that whoever scales need not know what.
+ * A subresource that presents part of an object as another kind. `Scale` is one: it lets an
+ * autoscaler work on any kind.
  */
 export interface View {
-  /** What it is then. */
+  /** The kind that clients see. */
   readonly shown: Pick<Kind, 'group' | 'kind'>
   readonly read: (object: JsonObject) => JsonObject
-  /** The object with what the view says in its place. */
+  /** Applies a written view to the object. */
   readonly write: (object: JsonObject, view: JsonObject) => JsonObject
 }
 
@@ -45,13 +45,13 @@ const scale: View = {
   },
 }
 
-/** The view that a subresource of a kind is; undefined for what shows the object itself. */
+/** The view for a subresource; undefined if the subresource returns the object itself. */
 export function viewOf(kind: Kind, subresource: string): View | undefined {
   if (subresource !== 'scale') return undefined
   return 'scale' in kind ? customScale(partOf(kind as unknown as JsonObject, 'scale')) : scale
 }
 
-/** Replicas and their selector are where the definition says. */
+/** The scale subresource of a custom resource, using the JSON paths from its CRD. */
 function customScale(paths: JsonObject): View {
   const { specReplicasPath, statusReplicasPath, labelSelectorPath } = paths
   const at = (object: JsonObject, path: JsonValue | undefined): JsonValue | undefined =>
@@ -83,7 +83,9 @@ function withValue(object: JsonObject, steps: readonly string[], value: JsonValu
   return { ...object, [name]: inner }
 }
 
-/** A selector as a query has it, by key. Older kinds have the labels alone. */
+/**
+ * Formats a label selector as a query string, sorted by key. Accepts older kinds' label maps too.
+ */
 export function selectorText(selector: JsonValue | undefined): string {
   if (!isObject(selector)) return ''
   const { matchLabels, matchExpressions } = selector

@@ -1,25 +1,24 @@
 import { errorText, sleep, type Clock, type Log } from '../../../base/index.ts'
 import { compare, op, type Client } from '../../../client/index.ts'
 
-/** As Kubernetes' own servers have it, so that they and these take turns. */
+/** The key that kube-apiserver uses, so that both kinds of server coordinate. */
 const KEY = 'compact_rev_key'
 
-/** What is around a compaction. */
 export interface CompactionWorld {
   readonly clock: Clock
   readonly log: Log
   readonly signal: AbortSignal
 }
 
-/** How often somebody has had his turn, and where the store was then. */
+/** The version of the compaction key and the store's revision, as of the last round. */
 interface Seen {
   readonly turns: number
   readonly revision: number
 }
 
 /**
- * Has a store forget what is older than the interval, until the signal: etcd keeps all history by
- * itself, and refuses writes once that fills its quota. One of all servers does it each time.
+ * Compacts history older than the interval, until the signal aborts. By default etcd keeps all
+ * history, and refuses writes once it fills the quota. One API server compacts in each round.
  */
 export async function compactHistory(
   client: Client,
@@ -48,7 +47,7 @@ async function takeTurn(client: Client, { turns, revision }: Seen): Promise<Seen
     const others = found?.type === 'range' ? found.kvs[0]?.version : undefined
     return { turns: others ?? 0, revision: turn.revision }
   }
-  // Where nobody has ever done it, it is not known yet how long ago which revision was.
+  // In the first round no revision is known to be an interval old.
   if (revision > 0) await client.compact(revision)
   return { turns: turns + 1, revision: turn.revision }
 }

@@ -1,13 +1,13 @@
 import type { Clock } from '../../../base/index.ts'
 import type { Client } from '../../../client/index.ts'
 
-/** Kubernetes' own. */
+/** kube-apiserver's default `--event-ttl`. */
 const TTL_MS = 3_600_000
 const SHARED_MS_MAX = 60_000
 
 /**
- * Events are forgotten an hour after they were last written: the store's leases see to that. Those
- * that are written within a minute share one, since a lease costs as much as an event.
+ * Supplies the etcd leases that expire Events an hour after their last write. Events written within
+ * a minute share a lease, since a grant costs as much as writing an Event.
  */
 export class EventLease {
   readonly #client: Client
@@ -22,7 +22,7 @@ export class EventLease {
     this.#ttlMs = ttlMs
   }
 
-  /** The lease of what is written now. */
+  /** The lease for an Event written now. */
   current(): Promise<bigint> {
     const now = this.#clock.now()
     if (this.#lease !== undefined && now < this.#until) return this.#lease

@@ -8,18 +8,18 @@ export interface ObjectEvent {
   readonly before: Indexed | undefined
 }
 
-/** So many of the latest events are not old. */
+/** Encodings are cached for this many of the latest events. */
 const FRESH = 256
 
 /**
- * The latest changes in order. Watchers keep their place in it instead of a queue each, so that one
- * that stands still costs nothing; what has left it must be listed anew.
+ * The recent changes, in order. Each watcher keeps a position in this log instead of a queue, so a
+ * stalled watcher costs no memory. A watcher whose position is dropped must list again.
  */
 export class EventLog {
   #events: ObjectEvent[] = []
-  /** By place, of those fresh events that somebody was told of. */
+  /** Cached encodings of recent events, by position. */
   readonly #encoded = new Map<number, Map<string, Uint8Array>>()
-  /** The place of the first event that is here. */
+  /** The position of the oldest retained event. */
   #first = 0
   #bytes = 0
   /** Changes up to this revision may be missing. */
@@ -29,7 +29,7 @@ export class EventLog {
     this.#forgotten = startRevision
   }
 
-  /** The place behind the last event. */
+  /** The position after the last event. */
   get end(): number {
     return this.#first + this.#events.length
   }
@@ -38,7 +38,10 @@ export class EventLog {
     return this.#forgotten
   }
 
-  /** Of the texts that are kept. Those that the index has too count: they may outlive it here. */
+  /**
+   * The size of the retained objects. Those still in the index count, since the log may outlast
+   * them.
+   */
   get bytes(): number {
     return this.#bytes
   }
@@ -49,14 +52,14 @@ export class EventLog {
     this.#encoded.delete(this.end - FRESH - 1)
   }
 
-  /** The event at a place; undefined when it has left. */
+  /** The event at a position; undefined if it was dropped. */
   at(place: number): ObjectEvent | undefined {
     return this.#events[place - this.#first]
   }
 
   /**
-   * What was made of that event for watchers, by form: all who want the same form share the bytes.
-   * It is undefined once the event is old: whoever is further behind encodes for himself.
+   * The encodings of an event by format, shared by all watchers. Undefined for an older event,
+   * which a lagging watcher encodes for itself.
    */
   encodedAt(place: number): Map<string, Uint8Array> | undefined {
     if (place < this.end - FRESH) return undefined
@@ -64,7 +67,7 @@ export class EventLog {
     return this.#encoded.get(place)
   }
 
-  /** The place of the first change after `revision`; undefined when such a one may have left. */
+  /** The position of the first change after `revision`; undefined if it may have been dropped. */
   after(revision: number): number | undefined {
     if (revision < this.#forgotten) return undefined
     let low = 0
@@ -77,12 +80,12 @@ export class EventLog {
     return this.#first + low
   }
 
-  /** Half of it goes at once, so that an event costs no copying. */
+  /** Drops the older half by size, so that the cost of copying is amortized. */
   forgetHalf(): void {
     const left = this.#bytes / 2
     let count = 0
     for (const event of this.#events) {
-      // The events of one revision stay or go together.
+      // The events of one revision are dropped together.
       if (this.#bytes <= left && event.revision > this.#forgotten) break
       this.#bytes -= sizeOf(event)
       this.#forgotten = event.revision

@@ -1,8 +1,8 @@
 import { EventLog, type ObjectEvent } from './event-log.ts'
 
 /**
- * A log for each corner of the store, within one budget. It is the longest that forgets: thousands
- * of pods a minute do not send away who watches the few namespaces.
+ * One event log per first path segment, under a shared byte limit. The largest log is trimmed
+ * first, so that pod churn does not expire watches on namespaces.
  */
 export class EventLogs {
   readonly #startRevision: number
@@ -14,7 +14,7 @@ export class EventLogs {
     this.#bytesMax = bytesMax
   }
 
-  /** Where all changes below `path` are, which is that of a resource or longer. */
+  /** The log for `path`, which must include at least the resource. */
   of(path: string): EventLog {
     const corner = path.slice(0, path.indexOf('/'))
     let log = this.#logs.get(corner)

@@ -4,24 +4,24 @@ import { ObjectIndex, type Indexed } from './object-index.ts'
 const HISTORY_BYTES = 64 << 20
 const LOOK_BACK_MAX = 1000
 
-/** What became of the object at a path: undefined when it is gone. */
+/** The new state of a path; `now` is undefined after a deletion. */
 export interface Change {
   readonly path: string
   readonly now: Indexed | undefined
 }
 
-/** Whoever waits for a revision. */
+/** A caller that waits for a revision. */
 interface Waiting {
   readonly revision: number
   readonly resolve: () => void
 }
 
 /**
- * All objects as they stood at one revision, with the changes that led there. It goes from one
- * revision to the next at once, so that whoever looks sees nothing half-done.
+ * All objects at one revision, and the recent changes. Each revision is applied atomically, so
+ * readers never see part of one.
  */
 export class ObjectCache {
-  /** What lists have cost, and what came of it. */
+  /** How many objects lists have scanned and returned. */
   readonly counts = { visited: 0, returned: 0 }
   readonly #listeners = new Map<string, Set<() => void>>()
   #index = new ObjectIndex()
@@ -33,24 +33,22 @@ export class ObjectCache {
     return this.#index
   }
 
-  /** All changes up to here are in; 0 as long as nothing was loaded. */
+  /** The cache has all changes up to this revision; 0 before it is loaded. */
   get revision(): number {
     return this.#revision
   }
 
-  /** Whether somebody waits for a revision that is not in yet. */
+  /** Whether a caller is waiting for a later revision. */
   get isAwaited(): boolean {
     return this.#waiting.length > 0
   }
 
-  /** The changes that led here; others once some of them were lost. */
+  /** The recent changes. `restart` replaces this object, which tells watchers of the gap. */
   get logs(): EventLogs {
     return this.#logs
   }
 
-  /**
-   * Whether nothing below `path` is known to have changed since `revision`; false when in doubt.
-   */
+  /** Whether nothing below `path` has changed since `revision`; false if that is unknown. */
   isUnchanged(path: string, revision: number): boolean {
     const log = this.#logs.of(path)
     const place = log.after(revision)
@@ -62,7 +60,7 @@ export class ObjectCache {
   }
 
   /**
-   * Calls `listener` after changes of objects whose paths begin with `path`, until it is undone.
+   * Calls `listener` after changes to objects below `path`. Returns a function that unsubscribes.
    */
   listen(path: string, listener: () => void): () => void {
     const listeners = this.#listeners.get(path) ?? new Set()
@@ -74,7 +72,7 @@ export class ObjectCache {
     }
   }
 
-  /** Resolves once the changes up to `revision` are in; never when the signal came before. */
+  /** Resolves once the cache has reached `revision`. Never settles if the signal aborts first. */
   reached(revision: number, signal?: AbortSignal): Promise<void> {
     if (revision <= this.#revision) return Promise.resolve()
     return new Promise((resolve) => {
@@ -86,10 +84,7 @@ export class ObjectCache {
     })
   }
 
-  /**
-   * Begins anew with these objects: what happened before is not known any more. At revision 0
-   * they are not known to be there either.
-   */
+  /** Replaces all objects and discards the history. Revision 0 marks the cache as not loaded. */
   restart(index: ObjectIndex, revision: number): void {
     this.#index = index
     this.#revision = 0
@@ -98,7 +93,7 @@ export class ObjectCache {
     for (const listeners of this.#listeners.values()) for (const listener of listeners) listener()
   }
 
-  /** Takes all that has changed at a revision. */
+  /** Applies all changes of one revision. */
   change(revision: number, changes: readonly Change[]): void {
     const told = new Set<() => void>()
     for (const { path, now } of changes) {
@@ -111,7 +106,7 @@ export class ObjectCache {
     for (const listener of told) listener()
   }
 
-  /** Nothing else has changed up to `revision`. */
+  /** Records that nothing else has changed up to `revision`. */
   advance(revision: number): void {
     if (revision <= this.#revision) return
     this.#revision = revision

@@ -5,20 +5,20 @@ import { isSelected, type Selection } from './selection.ts'
 import type { Requirement } from '../../api/selector.ts'
 import type { StoredObject } from './stored-object.ts'
 
-/** A stored object with what lists look for. */
+/** A stored object with its index keys. */
 export interface Indexed {
   readonly stored: StoredObject
   readonly labels: Readonly<Record<string, string>>
-  /** What else it is found by, each with its `END`: a list would take five times the memory. */
+  /** The other index terms, each followed by a NUL. An array would take five times the memory. */
   readonly terms: string
 }
 
-/** Ends a term: no label, name or path has it. */
+/** Terminates a term; no label, name or path contains it. */
 const END = '\u0000'
 
 /**
- * Fields that lists of one node's pods and of one object's events are selected by, and what their
- * terms begin with. That is short, since it is kept for each object, and no label begins so.
+ * The indexed fields (for a node's pods and an object's events) and their term prefixes. A prefix
+ * is short because it is stored per object, and no label can start with it.
  */
 const FIELDS = new Map([
   ['spec.nodeName', '@'],
@@ -27,8 +27,8 @@ const FIELDS = new Map([
 const OWNER = '^'
 
 /**
- * All objects in the order of their paths, and beside that in the order of each label and term, so
- * that a list costs what it answers and not what there is.
+ * All objects ordered by path, with a secondary index on labels and terms. The cost of an indexed
+ * list depends on its result, not on the total number of objects.
  */
 export class ObjectIndex {
   readonly #byPath = new BTree<Indexed>(() => 1, roomsForKeys())
@@ -38,7 +38,7 @@ export class ObjectIndex {
     return this.#byPath.get(keyOf(path))
   }
 
-  /** Puts a version in the place of what was there, which it answers. */
+  /** Inserts or replaces an object, and returns the previous version. */
   set(next: Indexed): Indexed | undefined {
     const before = this.delete(next.stored.path)
     const key = keyOf(next.stored.path)
@@ -60,14 +60,14 @@ export class ObjectIndex {
     return this.#byPath.weight(keyOf(from), endOf(prefix))
   }
 
-  /** Visits the objects whose paths begin with `prefix`, in order, until it answers false. */
+  /** Visits the objects below `prefix` in path order, until `visit` returns false. */
   visit({ prefix }: { readonly prefix: string }, visit: (found: Indexed) => boolean): void {
     this.#byPath.ascend(keyOf(prefix), endOf(prefix), visit)
   }
 
   /**
-   * Visits what is selected, in the order of paths from `from` on, until it answers false. Answers
-   * how many objects it has looked at for that.
+   * Visits the selected objects in path order, starting at `from`, until `visit` returns false.
+   * Returns the number of objects scanned.
    */
   select(selection: Selection, from: string, visit: (found: Indexed) => boolean): number {
     let visited = 0
@@ -79,7 +79,7 @@ export class ObjectIndex {
     return visited
   }
 
-  /** Of the orders in which all that is selected stands together, the one with fewest others. */
+  /** Picks the index range that covers the selection with the fewest entries. */
   #narrowest({ prefix, labels, fields }: Selection) {
     let best = { tree: this.#byPath, start: '', count: this.count(prefix) }
     for (const term of [...labels.map(labelTerm), ...fields.map(fieldTerm)]) {
@@ -92,7 +92,7 @@ export class ObjectIndex {
   }
 }
 
-/** What the object is found by. */
+/** Extracts an object's index keys. */
 export function indexed(stored: StoredObject, object: JsonObject): Indexed {
   const metadata = partOf(object, 'metadata')
   const terms = objectsOf(metadata['ownerReferences']).map(({ uid }) => OWNER + textOf(uid))
@@ -120,12 +120,15 @@ function fieldTerm({ key, operator, values }: Requirement): string | undefined {
   return isOne && sign !== undefined ? `${sign}${values[0]}` : undefined
 }
 
-/** A tree's keys have a character a byte, and roles may have any name: UTF-8, as in the store. */
+/**
+ * Encodes text as UTF-8, one character per byte, as the B-tree requires. Role names may be
+ * non-ASCII.
+ */
 function keyOf(text: string): string {
   return /^\p{ASCII}*$/u.test(text) ? text : Buffer.from(text).toString('latin1')
 }
 
-/** The first key behind all that begin with `prefix`. */
+/** The first key after all keys that begin with `prefix`. */
 function endOf(prefix: string): string | undefined {
   if (prefix === '') return undefined
   const key = keyOf(prefix)

@@ -4,24 +4,23 @@ import { EventLease } from './event-lease.ts'
 import { ObjectStore, type ObjectAccess } from './object-store.ts'
 import { Registry } from './registry.ts'
 
-/** A store that has objects, and how they are read and written there. */
+/** One etcd cluster that holds objects: its client, its writer and its watch cache. */
 export interface ObjectPlace {
   readonly client: Client
-  /** All objects' keys begin with it. */
+  /** The key prefix of all objects. */
   readonly root: string
   readonly store: ObjectAccess
   readonly registry: Registry
 }
 
-/** What is around a place. */
 export interface PlaceOptions {
   readonly clock: Clock
   readonly log: Log
-  /** How long events are kept; an hour. */
+  /** How long Events are kept; one hour by default. */
   readonly eventTtlMs?: number | undefined
 }
 
-/** Follows no objects before its registry is opened. */
+/** Creates the storage. Its watch cache stays empty until it is opened. */
 export function objectPlace(
   client: Client,
   root: string,

@@ -12,18 +12,20 @@ import { storedObject } from './stored-value.ts'
 
 const ATTEMPTS_MAX = 5
 
-/** What a write met: it is done, or somebody else was faster, and this is there now. */
+/**
+ * The result of a conditional write. `changed` means that it lost, and carries the current object.
+ */
 export type WriteResult =
   | { readonly type: 'done'; readonly stored: StoredObject }
   | { readonly type: 'changed'; readonly stored: StoredObject | undefined }
 
-/** Single objects, read and written by their paths. */
+/** Reads and writes single objects by path. */
 export interface ObjectAccess {
-  /** The object as it is now. */
+  /** Reads the current object from the store. */
   read(path: string): Promise<StoredObject | undefined>
   /**
-   * Puts `text` where `seen` is, or where nothing is. It does so only as long as all of `within` is
-   * as it was seen, too.
+   * Writes `text` if the object is still `seen` (undefined: absent) and all objects in `within` are
+   * unchanged.
    */
   write(
     path: string,
@@ -31,13 +33,13 @@ export interface ObjectAccess {
     text: Buffer,
     within?: readonly StoredObject[],
   ): Promise<WriteResult>
-  /** Deletes `seen`. What is done is answered with the revision at which it went. */
+  /** Deletes the object if it is still `seen`. The result carries the revision of the deletion. */
   remove(path: string, seen: StoredObject): Promise<WriteResult>
 }
 
 /**
- * Writes objects, each on the condition that it is still the version that the writer saw. Nothing
- * is ever locked, and no write spans two objects.
+ * Writes objects by compare-and-swap on their revision. It takes no locks, and no write changes
+ * more than one object.
  */
 export class ObjectStore implements ObjectAccess {
   readonly #client: Client
@@ -68,9 +70,9 @@ export class ObjectStore implements ObjectAccess {
   }
 
   /**
-   * A write that was not answered may be done, or come yet. Where something is replaced it can be
-   * repeated: no version comes twice, so one of them is done at most, and what is there then may
-   * say whose it was.
+   * A write with an unknown outcome may have been applied, or may still be. Updates and deletes are
+   * safe to retry: revisions never repeat, so at most one attempt succeeds, and the current value
+   * may show whether one did.
    */
   async #replace(
     path: string,
@@ -97,14 +99,14 @@ export class ObjectStore implements ObjectAccess {
         const stored = this.#stored(path, kv)
         if (unknown === undefined) return { type: 'changed', stored }
         if (text !== undefined) return doneIfOurs(stored, text, unknown)
-        // Where it is gone somebody may have made another by now.
+        // The object may have been deleted and then recreated by another client.
         const isGone = kv === undefined || kv.createRevision > (seen?.revision ?? 0)
         return isGone ? { type: 'done', stored: written } : { type: 'changed', stored }
       } catch (error) {
         if (error === unknown) throw error
         const isUnknown = error instanceof ClientError && error.code === 'unknownOutcome'
         if (isUnknown) unknown ??= error
-        // Whatever ends the others, the first may be done.
+        // However a retry fails, the first attempt may have been applied.
         if (!isUnknown || attempt === ATTEMPTS_MAX) throw unknown ?? error
         if (seen === undefined && text !== undefined) return this.#look(path, text, error)
       }
@@ -115,7 +117,7 @@ export class ObjectStore implements ObjectAccess {
     return compare.modRevision(this.#root + path).equals(seen?.revision ?? 0)
   }
 
-  /** Where there is nothing, what was new may have been made and deleted: it is not made again. */
+  /** Resolves an unanswered create by reading. A retry could recreate an object deleted since. */
   async #look(path: string, text: Buffer, error: ClientError): Promise<WriteResult> {
     const stored = await this.read(path).catch(() => undefined)
     return doneIfOurs(stored, text, error)
@@ -127,8 +129,9 @@ export class ObjectStore implements ObjectAccess {
 }
 
 /**
- * What is there after a write without an answer. Where it is another's, ours may have come before
- * it: to say `changed` would have a patch applied twice. So that throws `unknown`.
+ * Decides a write with an unknown outcome from the current value. If that differs, the write may
+ * have been applied and then overwritten. Reporting `changed` could apply a patch twice, so this
+ * throws `unknown`.
  */
 function doneIfOurs(
   stored: StoredObject | undefined,

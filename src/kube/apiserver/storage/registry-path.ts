@@ -1,6 +1,9 @@
 import { builtInKinds, type Kind } from '../../api/kinds.ts'
 
-/** Where Kubernetes keeps resources whose place is not their name: each finds the other's so. */
+/**
+ * Resources that kube-apiserver stores under another name. Using its paths keeps the data
+ * compatible.
+ */
 const PLACES: Readonly<Record<string, string>> = {
   '/nodes': 'minions',
   '/services': 'services/specs',
@@ -12,20 +15,20 @@ const PLACES: Readonly<Record<string, string>> = {
     'apiextensions.k8s.io/customresourcedefinitions',
 }
 
-/** The keys of all objects of a resource begin with this, in whatever version they are served. */
+/** The key prefix of a resource, which is the same for all its versions. */
 export function resourcePath(root: string, { group, plural }: Kind, isBuiltIn: boolean): string {
   const place = PLACES[`${group}/${plural}`] ?? (isBuiltIn ? plural : `${group}/${plural}`)
   return `${root}${place}/`
 }
 
-/** The same for what `--etcd-servers-overrides` names, as `apps/deployments` or `/events`. */
+/** The storage path for a name in `--etcd-servers-overrides`: `apps/deployments`, `/events`. */
 export function homeOf(resource: string): string {
   const [group = '', plural = ''] = resource.split('/')
   const kind = builtInKinds().find((one) => one.group === group && one.plural === plural)
   return kind === undefined ? `${group}/${plural}/` : resourcePath('', kind, true)
 }
 
-/** What follows it: `namespace/name`, or the name alone. */
+/** The rest of an object's key: `namespace/name`, or only the name. */
 export function objectPath(namespace: string, name: string): string {
   return namespace === '' ? name : `${namespace}/${name}`
 }

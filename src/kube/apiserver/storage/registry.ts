@@ -13,12 +13,11 @@ import { ObjectIndex, type Indexed } from './object-index.ts'
 import { MARK, progressOf } from './store-progress.ts'
 import { indexedObject } from './stored-value.ts'
 
-/** What the registry stands on. */
 export interface RegistryOptions {
   readonly client: Client
   readonly clock: Clock
   readonly log: Log
-  /** All objects' keys begin with this. */
+  /** The key prefix of all objects. */
   readonly root: string
 }
 
@@ -26,19 +25,19 @@ const RETRY_MS = 500
 const ASK_AGAIN_MS = 100
 
 /**
- * All objects as the store has them, followed by one watch. Lists and watches are answered from
- * here, writes go to the store. It may be behind, and says so: who needs the latest waits for it.
+ * The watch cache: a copy of all objects, kept current by one etcd watch. It serves lists and
+ * watches, while writes go to the store. It may lag; a consistent read awaits `latest()` first.
  */
 export class Registry extends ObjectCache {
   readonly #options: RegistryOptions
   readonly #turns: Turns
   readonly #closing = new AbortController()
-  /** Until then this may go on without letting others have their turn. */
+  /** When the current time slice ends. */
   #turnEnd = 0
   #watch: Watch | undefined
   #askProgress: (watch: Watch) => void = () => {}
   #isAsking = false
-  /** Settles with the round that is under way. */
+  /** Settles when the revision request in flight does. */
   #round: Promise<unknown> = Promise.resolve()
   #nextRound: Promise<number> | undefined
 
@@ -48,7 +47,7 @@ export class Registry extends ObjectCache {
     this.#turns = new Turns(options.clock)
   }
 
-  /** Loads all objects and begins to follow them; rejects when the store cannot be read. */
+  /** Loads all objects and starts the watch. Rejects if the store cannot be read. */
   async open(): Promise<void> {
     await this.#load()
     void this.#follow()
@@ -58,9 +57,9 @@ export class Registry extends ObjectCache {
     this.#closing.abort()
   }
 
-  /** Resolves once all that was written before the call is in: at the store's revision then. */
+  /** Resolves with the store's revision, once the cache has every write made before the call. */
   latest(): Promise<number> {
-    // A round that has begun may have asked too early: the next is for all who come until it ends.
+    // A request in flight may predate this call, so callers share the next one.
     this.#nextRound ??= this.#round.then(() => {
       const round = this.#askStore()
       this.#round = round.catch(() => undefined)
@@ -76,7 +75,7 @@ export class Registry extends ObjectCache {
     const { revision } = await client.range(root, { countOnly: true })
     if (revision < seen) {
       log.warn('the store has gone back, as one that was restored: all is read anew')
-      // Until then nobody new is answered, and who is being answered finds the objects of before.
+      // New requests wait for the reload; those in progress still see the old objects.
       this.restart(this.index, 0)
       this.#watch?.close()
     }
@@ -90,7 +89,7 @@ export class Registry extends ObjectCache {
     return reached
   }
 
-  /** The same, if it does not take longer. */
+  /** Like `reached`, but resolves to false after the timeout. */
   reachedWithin(revision: number, milliseconds: number): Promise<boolean> {
     if (revision <= this.revision) return Promise.resolve(true)
     return new Promise((resolve) => {
@@ -106,7 +105,7 @@ export class Registry extends ObjectCache {
     })
   }
 
-  /** A member leaves the question unanswered while it is behind, and so does one that is lost. */
+  /** Repeats the progress request, because a lagging or unreachable member does not answer it. */
   #askOn(): void {
     this.#isAsking = this.isAwaited && !this.#closing.signal.aborted
     if (!this.#isAsking) return
@@ -122,7 +121,7 @@ export class Registry extends ObjectCache {
       for (const kv of kvs) {
         await this.turn()
         const path = this.#pathOf(kv)
-        // A store that has gone back may give a revision to something else.
+        // After a restore, the same revision may hold different data.
         const known = this.revision === 0 ? undefined : this.index.get(path)
         const now = known?.stored.revision === kv.modRevision ? known : this.#read(path, kv)
         if (now !== undefined) index.set(now)
@@ -149,10 +148,10 @@ export class Registry extends ObjectCache {
       } catch (error) {
         if (signal.aborted) return
         log.warn('the watch of all objects ended', { error: errorText(error) })
-        // What happened meanwhile is gone from history, but not what it led to.
+        // The missed events are compacted, so reload the current state.
         if (error instanceof CompactedError) await this.#load().catch(() => undefined)
       }
-      // However it ended: a closed client's watches end at once, each time.
+      // Always pause: the watches of a closed client end immediately, which would spin.
       await sleep(clock, RETRY_MS, signal).catch(() => undefined)
     }
   }
@@ -165,17 +164,21 @@ export class Registry extends ObjectCache {
     this.change(revision, changes)
   }
 
-  /** Before each piece of long work: resolves at once, or when others have had their turn. */
+  /**
+   * Call before each piece of long work. Yields to the event loop when the time slice is used up.
+   */
   async turn(): Promise<void> {
     if (this.#options.clock.now() >= this.#turnEnd) this.#turnEnd = await this.#turns.next()
   }
 
   #pathOf(kv: KeyValue): string {
-    // A slice of the key's text would keep all of that.
+    // A substring would keep the whole key string in memory.
     return Buffer.from(kv.key).toString('utf8', Buffer.byteLength(this.#options.root))
   }
 
-  /** Undefined for what is no object: one strange key must not hide all others. */
+  /**
+   * Returns undefined for a value that does not decode, so that one bad key cannot hide the others.
+   */
   #read(path: string, kv: KeyValue): Indexed | undefined {
     if (path === MARK) return undefined
     try {

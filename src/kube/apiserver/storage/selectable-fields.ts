@@ -2,7 +2,7 @@ import type { Kind } from '../../api/kinds.ts'
 
 const REFERENCE = ['apiVersion', 'fieldPath', 'kind', 'name', 'namespace', 'resourceVersion', 'uid']
 
-/** By `group/Kind`: what objects may be selected by beside their name and namespace. */
+/** The fields that a field selector may use besides name and namespace, by `group/Kind`. */
 const FIELDS: Readonly<Record<string, readonly string[]>> = {
   '/Event': [
     ...REFERENCE.map((name) => `involvedObject.${name}`),
@@ -39,7 +39,7 @@ const FIELDS: Readonly<Record<string, readonly string[]>> = {
   'resource.k8s.io/ResourceSlice': ['spec.driver', 'spec.nodeName', 'spec.pool.name'],
 }
 
-/** Those that are called otherwise where they are stored. */
+/** Selector fields whose path in the stored object differs. */
 const STORED: Readonly<Record<string, string>> = {
   reportingController: 'reportingComponent',
   source: 'source.component',
@@ -47,8 +47,8 @@ const STORED: Readonly<Record<string, string>> = {
 }
 
 /**
- * Where the value lies that a field selector asks for. Undefined where nobody may ask: a field that
- * is misspelt would select nothing, or all, and whoever deletes by it would learn that too late.
+ * The path of a selector field in the stored object, or undefined if it is unsupported. Callers
+ * must refuse those: a misspelled field would select nothing or, in a delete, everything.
  */
 export function selectableField(kind: Kind, name: string): string | undefined {
   if (name === 'metadata.name' || name === 'metadata.namespace') return name

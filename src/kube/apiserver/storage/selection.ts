@@ -5,26 +5,26 @@ import { selects, type Requirement } from '../../api/selector.ts'
 import { StoredObject } from './stored-object.ts'
 import { entryOf, textOf, valueAt } from '../../api/json.ts'
 
-/** Which objects somebody wants: those below a path that meet all conditions. */
+/** The objects that a list or watch selects: those below a path that match both selectors. */
 export interface Selection {
-  /** Where the only object that can be meant has a name, it ends with that. */
+  /** Ends with the object's name if only one object can match. */
   readonly prefix: string
   readonly labels: readonly Requirement[]
   readonly fields: readonly Requirement[]
 }
 
-/** Whether all objects below the path are meant. */
+/** Whether both selectors are empty. */
 export function isUnconditional({ labels, fields }: Selection): boolean {
   return labels.length === 0 && fields.length === 0
 }
 
-/** Whether an object below the prefix meets the conditions. */
+/** Whether an object below the prefix matches the selectors. */
 export function isSelected({ labels, fields }: Selection, found: Indexed): boolean {
   if (!selects(labels, (key) => entryOf(found.labels, key))) return false
   return fields.length === 0 || selects(fields, (key) => fieldOf(found, key))
 }
 
-/** What a change is for somebody who sees only what is selected; undefined when it is nothing. */
+/** The watch event that a change produces for a selection; undefined if it produces none. */
 export function seenChange(
   selection: Selection,
   { revision, path, now, before }: ObjectEvent,
@@ -33,7 +33,7 @@ export function seenChange(
   const wasIn = before !== undefined && isSelected(selection, before)
   if (isIn) return { type: wasIn ? 'MODIFIED' : 'ADDED', stored: now.stored }
   if (!wasIn) return undefined
-  // It is shown as it was when it was last seen, at the revision at which it left.
+  // The event carries the last matching state, at the revision at which it stopped matching.
   return { type: 'DELETED', stored: new StoredObject(path, revision, before.stored.text) }
 }
 
@@ -42,10 +42,7 @@ interface Read {
   readonly object: JsonObject
 }
 
-/**
- * The two objects that were read last: the watchers of a change ask, one after another, for what is
- * there now and what was before.
- */
+/** The last two objects parsed. Each watcher of a change evaluates the same new and old object. */
 let lately: readonly Read[] = []
 
 function readOnce(found: Indexed): JsonObject {
@@ -56,7 +53,7 @@ function readOnce(found: Indexed): JsonObject {
   return object
 }
 
-/** What fields that are no text are where they are left out. */
+/** The zero values of omitted non-string fields. */
 const EMPTY: Readonly<Record<string, string>> = {
   'spec.hostNetwork': 'false',
   'spec.unschedulable': 'false',
@@ -65,9 +62,9 @@ const EMPTY: Readonly<Record<string, string>> = {
 
 function fieldOf(found: Indexed, field: string): string {
   const { path } = found.stored
-  // Who waits for one object by its name should not read all others for it.
+  // Taken from the path, so that a watch by name parses no objects.
   if (field === 'metadata.name') return path.slice(path.lastIndexOf('/') + 1)
   const value = valueAt(readOnce(found), field)
-  // An empty field and none are the same to a selector.
+  // A selector treats an absent field as empty.
   return value === null || value === undefined ? (EMPTY[field] ?? '') : textOf(value)
 }

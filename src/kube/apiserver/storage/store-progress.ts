@@ -1,18 +1,18 @@
 import type { Client, Watch } from '../../../client/index.ts'
 
-/** Begins with no resource's name, so that it is no object. */
+/** The key that is written to force progress. No resource path starts like it. */
 export const MARK = '.keelson-progress'
 
-/** From these releases on etcd does not answer before the events that it is asked about. */
+/** The first etcd patch releases whose progress notifications never overtake events. */
 const SOUND = new Map([
   ['3.4', 31],
   ['3.5', 13],
 ])
 
 /**
- * How the watch of all objects is made to say how far it has come. Older releases of etcd may tell
- * of a revision before its events, which would then be lost (etcd's issue 15220); there a key is
- * written, whose event comes in its turn.
+ * Returns a function that makes the cache's watch report its progress. Older etcd releases may
+ * report a revision before its events, which would then be lost (etcd's issue 15220). For those it
+ * writes a key instead, whose event arrives in order.
  */
 export async function progressOf(client: Client, root: string): Promise<(watch: Watch) => void> {
   const versions = await Promise.all(
@@ -27,7 +27,7 @@ export async function progressOf(client: Client, root: string): Promise<(watch: 
   return () => void client.put(root + MARK, '').catch(() => undefined)
 }
 
-/** One that does not answer is taken to be as the others. */
+/** An unreachable endpoint (empty version) counts as sound, so the others decide. */
 function isSound(version: string): boolean {
   const [major = '', minor = '', patch = ''] = version.split('.')
   const first = SOUND.get(`${major}.${minor}`)

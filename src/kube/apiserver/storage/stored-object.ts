@@ -5,14 +5,14 @@ import { checkJsonNesting } from '../../api/nesting.ts'
 const METADATA = Buffer.from('"metadata":{')
 
 /**
- * One version of an object, as the text that is in the store. Its revision is the store's, so the
- * text does not hold it: it is put in where the text is sent, and nothing is parsed for that.
+ * One version of an object, as its stored JSON. The JSON has no `resourceVersion`: the store's
+ * revision is spliced in on output, without parsing.
  */
 export class StoredObject {
-  /** `pods/namespace/name`, or what else the key is below the root. */
+  /** The key below the root, such as `pods/namespace/name`. */
   readonly path: string
   readonly revision: number
-  /** Just the text: a `Buffer` for it would be a hundred bytes more. */
+  /** The bare memory: keeping a `Buffer` would add about 100 bytes per object. */
   readonly #memory: ArrayBufferLike
 
   constructor(path: string, revision: number, text: Buffer) {
@@ -21,16 +21,16 @@ export class StoredObject {
     this.#memory = unshared(text).buffer
   }
 
-  /** Another view each time, of the same `buffer`; not to be changed. */
+  /** A new view of the same memory on each call. Callers must not modify it. */
   get text(): Buffer {
     return Buffer.from(this.#memory)
   }
 
-  /** The object, with its `resourceVersion`. Each call reads the text anew. */
+  /** Parses the object on each call, and adds its `resourceVersion`. */
   read(): JsonObject {
     const object = JSON.parse(this.text.toString()) as JsonObject
     const version = { resourceVersion: String(this.revision) }
-    // Not spread: for a field that is added to a copy Node 20 makes a hidden class each time.
+    // Not a spread: Node 20 creates a hidden class each time a field is added to a copy.
     return Object.assign(object, { metadata: Object.assign(partOf(object, 'metadata'), version) })
   }
 
@@ -45,8 +45,8 @@ export class StoredObject {
 }
 
 /**
- * The bytes in memory that holds nothing else. Small buffers are cut from pieces of 8 KB, and one
- * that stays would keep all of its piece.
+ * Copies bytes out of a shared allocation. Node slices small buffers from 8 KB pools, and one
+ * long-lived slice would retain its whole pool.
  */
 export function unshared(bytes: Buffer): Buffer {
   if (bytes.length === bytes.buffer.byteLength) return bytes
@@ -54,14 +54,14 @@ export function unshared(bytes: Buffer): Buffer {
 }
 
 /**
- * The text to store: all but the version, which the store gives, and metadata before the rest.
- * Throws `MalformedObjectError` when it is nested too deeply.
+ * Serializes an object for storage: type and metadata first, without `resourceVersion`. Throws
+ * `MalformedObjectError` if it is nested too deeply.
  */
 export function textToStore(object: JsonObject): Buffer {
   const { kind = '', apiVersion = '', metadata: _, ...rest } = object
   const { resourceVersion: __, ...metadata } = partOf(object, 'metadata')
   const text = JSON.stringify({ kind, apiVersion, metadata, ...rest })
-  // Patch after patch it could grow deeper than anybody can read.
+  // Successive patches could nest an object too deeply to be read back.
   checkJsonNesting(text)
   return Buffer.from(text)
 }

@@ -6,13 +6,13 @@ import { decodeObject, openEnvelope } from '../../api/protobuf/protobuf.ts'
 import { indexed, type Indexed } from './object-index.ts'
 import { StoredObject, textToStore } from './stored-object.ts'
 
-/** What texts of ours begin with. */
+/** The prefix of the values that this server writes. */
 const OURS = Buffer.from('{"kind":"')
 const PROTOBUF = Buffer.from('k8s\0')
 
 /**
- * The object that a key holds. Where Kubernetes' own server has kept its objects before, most are
- * protobuf: they are read as well, and become ours when they are written. Throws for anything else.
+ * Decodes a stored value. kube-apiserver stores most kinds as protobuf; those are read too, and
+ * become JSON on their next write. Throws for any other format.
  */
 export function storedObject(path: string, { value, modRevision }: KeyValue): StoredObject {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.length)
@@ -20,7 +20,7 @@ export function storedObject(path: string, { value, modRevision }: KeyValue): St
   return new StoredObject(path, modRevision, text)
 }
 
-/** The same, with what lists look for. */
+/** Decodes a stored value and extracts its index keys. */
 export function indexedObject(path: string, kv: KeyValue): Indexed {
   const stored = storedObject(path, kv)
   return indexed(stored, JSON.parse(stored.text.toString()) as JsonObject)

@@ -1,18 +1,18 @@
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { isObject, objectsOf, textOf } from '../../api/json.ts'
 
-/** What a column shows of an object. */
+/** Computes a column's value for an object. */
 export type Cell = (object: JsonObject, now: number) => JsonValue
 
 const NONE = '<none>'
 
-/** How long ago, in the largest units that say enough: `5d`, `3h2m`, `47s`. */
+/** The age of a timestamp: `5d`, `3h2m`, `47s`. */
 export function ageOf(time: JsonValue | undefined, now: number): string {
   const since = typeof time === 'string' ? Date.parse(time) : Number.NaN
   return Number.isNaN(since) ? '<unknown>' : durationText(now - since)
 }
 
-/** A length of time as kubectl's users know it. */
+/** Formats a duration as kubectl does. */
 export function durationText(milliseconds: number): string {
   const seconds = Math.max(0, Math.floor(milliseconds / 1000))
   const minutes = Math.floor(seconds / 60)
@@ -29,7 +29,7 @@ export function durationText(milliseconds: number): string {
   return years < 8 && days % 365 !== 0 ? `${years}y${days % 365}d` : `${years}y`
 }
 
-/** What stands at `a.b.c`. */
+/** The value at a dotted path. */
 export function at(object: JsonObject, path: string): JsonValue | undefined {
   let value: JsonValue | undefined = object
   for (const step of path.split('.')) value = isObject(value) ? value[step] : undefined
@@ -51,7 +51,7 @@ export function text(path: string, none = ''): Cell {
   return (object) => textOf(at(object, path)) || none
 }
 
-/** A condition or a switch, as it is; false where nothing is said. */
+/** A cell with the raw value at a path, or `none` if it is unset. */
 export function flag(path: string, none = false): Cell {
   return (object) => at(object, path) ?? none
 }
@@ -60,7 +60,7 @@ export function age(path: string, none = '<unknown>'): Cell {
   return (object, now) => (textOf(at(object, path)) === '' ? none : ageOf(at(object, path), now))
 }
 
-/** How many there are, of items or of keys. */
+/** A cell with the total number of items or keys at the paths. */
 export function size(...paths: readonly string[]): Cell {
   return (object) => {
     const sizes = paths.map((path) => {
@@ -80,7 +80,7 @@ export function labels(path: string): Cell {
   }
 }
 
-/** The first few of many, and how many more there are. */
+/** Joins the first `most` items and appends the count of the rest. */
 export function someOf(items: readonly string[], most: number, none: string, joint = ','): string {
   if (items.length === 0) return none
   const shown = items.slice(0, most).join(joint)

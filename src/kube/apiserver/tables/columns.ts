@@ -9,7 +9,7 @@ export interface Column {
   readonly name: string
   readonly type: 'string' | 'integer' | 'number' | 'boolean' | 'date'
   readonly format?: string
-  /** Above 0 it is for `-o wide`. */
+  /** Columns with a priority above 0 appear only with `-o wide`. */
   readonly priority?: number
   readonly cell: Cell
 }
@@ -22,7 +22,7 @@ export const CREATED: Column = {
   cell: (object) => at(object, 'metadata.creationTimestamp') ?? null,
 }
 
-/** The first column, where the name alone does not say enough. */
+/** A Name column with a custom cell. */
 export function named(cell: Cell): Column {
   return { name: 'Name', type: 'string', format: 'name', cell }
 }
@@ -40,7 +40,7 @@ export function choice(name: string, cell: Cell, priority = 0): Column {
   return { name, type: 'boolean', priority, cell }
 }
 
-/** Those that a definition names; the age where it names none. */
+/** A CRD's printer columns, or Age if it defines none. */
 export function customColumns({ columns }: CustomKind): readonly Column[] {
   const own = columns.map((one): Column => {
     const type = textOf(one['type'] ?? 'string') as Column['type']
@@ -62,8 +62,7 @@ export function customColumns({ columns }: CustomKind): readonly Column[] {
 /** By `group/Kind`. */
 export type Columns = Readonly<Record<string, readonly Column[]>>
 
-/** What kinds are in {@link Columns}. */
-/** What columns hang on: the views of an object have their own. */
+/** The kind whose columns apply. A subresource such as `Scale` has its own. */
 export type Shown = Pick<Kind, 'group' | 'kind'>
 
 export function columnsKey({ group, kind }: Shown): string {

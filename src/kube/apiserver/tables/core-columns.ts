@@ -25,7 +25,7 @@ function ingressOf(object: JsonObject): readonly string[] {
   return found.map((one) => textIn(one, 'ip') || textIn(one, 'hostname')).toSorted()
 }
 
-/** Where the world outside reaches what balances load. */
+/** The ingress addresses of a load balancer. */
 export function balancerAddress(object: JsonObject): string {
   return ingressOf(object).join()
 }
@@ -138,7 +138,7 @@ function componentCell(name: 'status' | 'message' | 'error'): (object: JsonObjec
   }
 }
 
-/** Of the core group. */
+/** The columns of the core group. */
 export const coreColumns: Columns = {
   '/ComponentStatus': [
     NAME,

@@ -3,7 +3,7 @@ import { textIn, textOf } from '../../api/json.ts'
 import { ageOf, at, text } from './cells.ts'
 import { column, named, type Column, type Columns } from './columns.ts'
 
-/** What the newer group calls the same fields. */
+/** The names of core Event fields in `events.k8s.io`. */
 const NEWER: Readonly<Record<string, string>> = {
   involvedObject: 'regarding',
   message: 'note',
@@ -14,7 +14,7 @@ const NEWER: Readonly<Record<string, string>> = {
   reportingComponent: 'reportingController',
 }
 
-/** An event as the core group has it. */
+/** An event with the core group's field names. */
 function plain(event: JsonObject): JsonObject {
   const known = Object.entries(NEWER).flatMap(([name, newer]) => {
     const value = event[name] ?? event[newer]
@@ -23,7 +23,7 @@ function plain(event: JsonObject): JsonObject {
   return { ...event, ...Object.fromEntries(known) }
 }
 
-/** A cell by the core group's names. */
+/** Adapts a cell written for core Events to both groups. */
 function cell(show: (event: JsonObject, now: number) => string | number): Column['cell'] {
   return (event, now) => show(plain(event), now)
 }
@@ -76,9 +76,9 @@ const EVENT: readonly Column[] = [
     cell((event) => Number(at(event, 'series.count') ?? event['count'] ?? 1)),
     1,
   ),
-  // Of an event the name says nothing.
+  // An event's name is generated, so only `-o wide` shows it.
   { ...named(text('metadata.name')), priority: 1 },
 ]
 
-/** Of events, in both groups. */
+/** The columns of Events in both groups. */
 export const eventColumns: Columns = { '/Event': EVENT, 'events.k8s.io/Event': EVENT }

@@ -24,7 +24,7 @@ const COLUMNS: Columns = {
   ...resourceColumns,
 }
 
-/** The columns of a kind: those that kubectl's users know, else name and time. */
+/** Kubernetes' columns for a kind, or name and creation time if it has none. */
 export function columnsOf(kind: Shown): readonly Column[] {
   if ('columns' in kind) return customColumns(kind as CustomKind)
   return COLUMNS[columnsKey(kind)] ?? [NAME, CREATED]

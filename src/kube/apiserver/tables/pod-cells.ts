@@ -2,7 +2,7 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { isObject, textOf } from '../../api/json.ts'
 import { ageOf, at, isTrue, listAt, objectsAt } from './cells.ts'
 
-/** A pod in the few words that its users look at. */
+/** The STATUS, READY and RESTARTS cells of a pod. */
 export interface PodLook {
   readonly status: string
   readonly ready: string
@@ -12,12 +12,12 @@ export interface PodLook {
 /** Sums over containers. */
 interface Counted {
   restarts: number
-  /** When the last of them ended; RFC 3339 sorts as it is. */
+  /** The latest termination time. RFC 3339 timestamps compare as strings. */
   lastEnd: string
   ready: number
 }
 
-/** Sums up what the containers of a pod do, in the order in which they start. */
+/** Summarizes a pod's container statuses, in start order. */
 export function lookAt(pod: JsonObject, now: number): PodLook {
   const inits = objectsAt(pod, 'spec.initContainers')
   const lasting = new Set(inits.filter(isLasting).map(({ name }) => name))
@@ -48,7 +48,7 @@ export function lookAt(pod: JsonObject, now: number): PodLook {
   }
 }
 
-/** A container that starts before the others and stays. */
+/** Whether an init container is a sidecar. */
 function isLasting(container: JsonObject): boolean {
   return container['restartPolicy'] === 'Always'
 }
@@ -71,7 +71,7 @@ function exitReason({ reason, signal, exitCode }: JsonObject): string {
   return Number(signal ?? 0) === 0 ? `ExitCode:${textOf(exitCode)}` : `Signal:${textOf(signal)}`
 }
 
-/** Why the pod is as it is: the first container that has something to say. */
+/** The STATUS after initialization: the reason of the first waiting or terminated container. */
 function mainReason(pod: JsonObject, counted: Counted, initial: string | undefined): string {
   let reason = initial ?? phaseReason(pod)
   let failure = ''
@@ -102,7 +102,7 @@ function phaseReason(pod: JsonObject): string {
   return textOf(at(pod, 'status.reason')) || textOf(at(pod, 'status.phase'))
 }
 
-/** What is said of a pod that is to go, whatever its containers do. */
+/** The STATUS of a pod that is being deleted, which overrides those of its containers. */
 function endReason(pod: JsonObject): string | undefined {
   if (at(pod, 'metadata.deletionTimestamp') === undefined) return undefined
   if (at(pod, 'status.reason') === 'NodeLost') return 'Unknown'
@@ -110,7 +110,7 @@ function endReason(pod: JsonObject): string | undefined {
   return phase === 'Succeeded' || phase === 'Failed' ? undefined : 'Terminating'
 }
 
-/** How many of the conditions that others set for its readiness are true. */
+/** The READINESS GATES cell: how many gates are true, out of all. */
 export function readinessGates(pod: JsonObject): string {
   const gates = objectsAt(pod, 'spec.readinessGates').map((one) => textOf(one['conditionType']))
   if (gates.length === 0) return '<none>'

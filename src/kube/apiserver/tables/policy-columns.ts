@@ -17,7 +17,7 @@ function paramRef(binding: JsonObject): string {
   return `${textIn(reference, 'namespace') || '*'}/${name}`
 }
 
-/** What a binding binds, by kind. */
+/** A cell with a binding's subjects of one kind. */
 function subjects(kind: string): (binding: JsonObject) => string {
   return (binding) =>
     objectsAt(binding, 'subjects')
@@ -91,7 +91,7 @@ function storageVersions(object: JsonObject): string {
   return someOf(found, 3, '<unset>')
 }
 
-/** Of what says who may do what, and how the API behaves. */
+/** The columns of RBAC, admission and other kinds that configure the API server. */
 export const policyColumns: Columns = {
   'admissionregistration.k8s.io/MutatingAdmissionPolicy': [
     NAME,

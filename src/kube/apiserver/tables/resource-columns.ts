@@ -57,7 +57,7 @@ const GROUP: readonly Column[] = [
   column('Workload', text('spec.workloadRef.workloadName', '<none>')),
 ]
 
-/** How far an eviction has come, by the conditions that end it. */
+/** An eviction's status, from its terminal conditions. */
 function evictionStatus(eviction: JsonObject): string {
   const ended = ['TargetEvicted', 'Failed'].find((type) => isTrue(eviction, type))
   const found = objectsAt(eviction, 'status.conditions').find(({ type }) => type === ended)
@@ -72,7 +72,7 @@ const EVICTED: readonly Column[] = [
   column('Status', evictionStatus),
 ]
 
-/** Who ends the pod now, or did so last. */
+/** The active responder of an eviction, or else the last one that started. */
 function responder(eviction: JsonObject): { readonly state: string; readonly own: JsonObject } {
   const all = objectsAt(eviction, 'status.targetResponders')
   const begun = all.filter(({ state }) => textOf(state) !== '' && state !== 'Inactive')
@@ -111,7 +111,7 @@ function requesters(eviction: JsonObject): string {
   return someOf(names.toSorted(), 1, all.length === 0 ? '<none>' : '<withdrawn>')
 }
 
-/** What the pools of a finished request have, all together. */
+/** A cell that sums a field over the pools of a completed request. */
 function pooled(name: string): (request: JsonObject) => string {
   return (request) => {
     if (!isObject(at(request, 'status')) || isTrue(request, 'Failed')) return '-'
@@ -137,7 +137,7 @@ function completed(request: JsonObject, now: number): string {
   return ageOf(found?.['lastTransitionTime'], now)
 }
 
-/** Of devices, of pods that are scheduled together, and of what is to move or go. */
+/** The columns of device, scheduling, eviction and migration kinds. */
 export const resourceColumns: Columns = {
   'certificates.k8s.io/PodCertificateRequest': [
     NAME,

@@ -14,7 +14,7 @@ function hosts(ingress: JsonObject): string {
   )
 }
 
-/** The name, marked where it is what is taken when nobody says another. */
+/** A Name column that marks the default class. */
 function defaulted(annotation: string): Column {
   return named((object) => {
     const annotations = at(object, 'metadata.annotations')
@@ -60,7 +60,7 @@ function audiences(driver: JsonObject): string {
   return at(driver, 'spec.tokenRequests') === undefined ? '<unset>' : requests.join()
 }
 
-/** Of networks and of storage. */
+/** The columns of networking and storage kinds. */
 export const serviceColumns: Columns = {
   'discovery.k8s.io/EndpointSlice': [
     NAME,

@@ -4,7 +4,7 @@ import type { Shown } from './columns.ts'
 import { columnsOf } from './kind-columns.ts'
 import type { Form } from '../http/negotiate.ts'
 
-/** The objects as rows, as `kubectl get` shows them. */
+/** Builds the `Table` that `kubectl get` prints. */
 export function tableOf(
   kind: Shown,
   objects: readonly JsonObject[],
@@ -33,7 +33,7 @@ export function tableOf(
   }
 }
 
-/** The metadata alone, for who counts or names objects. */
+/** An object as `PartialObjectMetadata`. */
 export function partialOf(object: JsonObject, version: string): JsonObject {
   const apiVersion = `meta.k8s.io/${version}`
   return { kind: 'PartialObjectMetadata', apiVersion, metadata: metadataOf(object) }

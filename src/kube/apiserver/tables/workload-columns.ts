@@ -17,7 +17,7 @@ const READY = column('Ready', (object) => {
   return `${count('status.readyReplicas')}/${count('spec.replicas')}`
 })
 
-/** What a job is, by the first of these conditions that is true. */
+/** A Job's status is the first of these that holds. */
 const JOB_STATES = [
   'Complete',
   'Failed',
@@ -53,7 +53,7 @@ function suspended(job: JsonObject): string {
   return typeof value !== 'boolean' ? '<unset>' : value ? 'True' : 'False'
 }
 
-/** Each metric of an autoscaler: where it is, and where it should be. */
+/** The TARGETS cell of an autoscaler: the current and target value of each metric. */
 function metrics(scaler: JsonObject): string {
   const current = objectsAt(scaler, 'status.currentMetrics')
   const shown = objectsAt(scaler, 'spec.metrics').map((metric, index) => {
@@ -92,7 +92,7 @@ function controller(object: JsonObject): string {
   return `${kind.toLowerCase()}/${textIn(owner, 'name')}`
 }
 
-/** Of what runs pods, and of what watches over them. */
+/** The columns of workloads, autoscalers and disruption budgets. */
 export const workloadColumns: Columns = {
   'apps/ControllerRevision': [
     NAME,

@@ -1,4 +1,4 @@
-/** What a field of cron counts; its names begin at the least. */
+/** The range of a cron field. Its first name stands for `least`. */
 type Unit = readonly [least: number, most: number, names?: readonly string[]]
 
 const UNITS: readonly Unit[] = [
@@ -11,7 +11,7 @@ const UNITS: readonly Unit[] = [
 const WORD = /^@(yearly|annually|monthly|weekly|daily|midnight|hourly)$/
 const EVERY = /^@every [-+]?(0|((\d+(\.\d*)?|\.\d+)([nuµμm]?s|m|h))+)$/
 
-/** The five fields of cron, or one of its words. */
+/** Validates a schedule: five cron fields, or a descriptor such as `@daily`. */
 export function scheduleProblem(schedule: string): string | undefined {
   if (WORD.test(schedule) || EVERY.test(schedule)) return undefined
   if (schedule.startsWith('@every ')) return `failed to parse duration ${schedule}`
@@ -28,7 +28,7 @@ export function scheduleProblem(schedule: string): string | undefined {
   })[0]
 }
 
-/** Of `5`, `mon-fri`, `10-30/5` or the like. */
+/** Validates one range, such as `5`, `mon-fri` or `10-30/5`. */
 function rangeProblem(range: string, [least, most, names = []]: Unit): string | undefined {
   const [span = '', step = '1', ...slashes] = range.split('/')
   const ends = /^[*?](-|$)/.test(span) ? [] : span.split('-')

@@ -35,7 +35,7 @@ const fileMode: ValueRule = (value) =>
 const aboveZero: ValueRule = (value) =>
   Number(value) > 0 ? undefined : 'must be greater than zero'
 
-/** Of an autoscaler, which says it in words of its own. */
+/** A range check with the autoscaler's own error texts. */
 const seconds =
   (least: 0 | 1, most: number): ValueRule =>
   (value) =>
@@ -45,7 +45,7 @@ const seconds =
         ? `must be less than or equal to ${most}`
         : undefined
 
-/** What is asked of a field's value, or of each of its values, by `package.Type.field`. */
+/** The rule for a field's value, or for each of its items, by `package.Type.field`. */
 export const fieldRules: Readonly<Record<string, ValueRule>> = {
   'core.Container.name': text(labelProblem),
   'core.EphemeralContainer.name': text(labelProblem),
@@ -179,7 +179,7 @@ export const fieldRules: Readonly<Record<string, ValueRule>> = {
   'discovery.EndpointPort.name': text(labelProblem),
 }
 
-/** Fields without which an object makes no sense though their type allows it, and why. */
+/** Required fields that their type marks as optional, with the detail for the error. */
 export const alsoRequired: Readonly<Record<string, string>> = {
   'core.Container.image': '',
   'core.ContainerPort.containerPort': '',
@@ -208,9 +208,9 @@ export const alsoRequired: Readonly<Record<string, string>> = {
   'rbac.PolicyRule.verbs': 'verbs must contain at least one value',
 }
 
-/** Fields that their type requires, but that may say nothing. */
+/** Fields that their type marks as required, but that may be empty. */
 export const mayBeEmpty: ReadonlySet<string> = new Set([
-  // Asked for with the rest of a webhook's address.
+  // Checked with the rest of a webhook's `clientConfig`.
   'admissionregistration.ServiceReference.name',
   'admissionregistration.ServiceReference.namespace',
   'batch.PodFailurePolicy.rules',

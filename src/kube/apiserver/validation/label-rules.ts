@@ -4,10 +4,10 @@ import { labelKeyProblem, labelValueProblem } from './names.ts'
 import { forbidden, invalidValue, required, tooLong, type Problem } from './problem.ts'
 import type { TypeRule } from './type-rules.ts'
 
-/** Of one object, keys and values together. */
+/** The total size of an object's annotation keys and values. */
 const ANNOTATION_BYTES_MAX = 256 << 10
 
-/** What is wrong with labels. */
+/** Validates label keys and values. */
 export function labelProblems(field: string, labels: JsonValue | undefined): readonly Problem[] {
   return Object.entries(isObject(labels) ? labels : {}).flatMap(([key, value]) => {
     const inKey = labelKeyProblem(key)
@@ -19,7 +19,7 @@ export function labelProblems(field: string, labels: JsonValue | undefined): rea
   })
 }
 
-/** What is wrong with annotations; of their keys only the case is free. */
+/** Validates annotations. Their keys follow the rule for label keys, ignoring case. */
 export function annotationProblems(
   field: string,
   annotations: JsonValue | undefined,

@@ -18,7 +18,7 @@ const QUALIFIED_RULE =
   "alphanumeric character (e.g. 'MyName',  or 'my.name',  or '123-abc', regex used for " +
   "validation is '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]')"
 
-/** Kinds whose names may hold all that a path can. */
+/** Kinds whose name may be any valid path segment. */
 const FREE = new Set([
   'Role',
   'ClusterRole',
@@ -30,36 +30,36 @@ const FREE = new Set([
   'APIService',
 ])
 
-/** Kinds whose names become names of hosts. */
+/** Kinds whose name must be a DNS label, because it becomes part of host names. */
 const HOSTS = new Set(['Namespace', 'Service', 'StatefulSet'])
 
-/** Why an object of this kind cannot have that name; undefined when it can. */
+/** Returns why a name is invalid for this kind, or undefined if it is valid. */
 export function nameProblem({ group, kind, openApi }: Kind, name: string): string | undefined {
-  // A definition may call its kind as one of these.
+  // A CRD may reuse the name of a built-in kind.
   if (openApi !== undefined) return subdomainProblem(name)
-  // An event is called after what it tells of.
+  // An event is named after its involved object, which may be of any kind.
   if (FREE.has(kind) || (kind === 'Event' && group === '')) return pathSegmentProblem(name)
   return HOSTS.has(kind) ? labelProblem(name) : subdomainProblem(name)
 }
 
-/** Why a text cannot be a step of a path. */
+/** Validates a URL path segment. */
 export function pathSegmentProblem(text: string): string | undefined {
   if (text === '.' || text === '..') return `may not be '${text}'`
   const wrong = /[/%]/.exec(text)
   return wrong === null ? undefined : `may not contain '${wrong[0]}'`
 }
 
-/** Why a text is no name of a domain, as most names are. */
+/** Validates an RFC 1123 subdomain, the rule for most names. */
 export function subdomainProblem(text: string): string | undefined {
   return tooLong(text, 253) ?? (SUBDOMAIN.test(text) ? undefined : SUBDOMAIN_RULE)
 }
 
-/** Why a text is no DNS label, as names of containers and ports are. */
+/** Validates an RFC 1123 label, the rule for container and port names. */
 export function labelProblem(text: string): string | undefined {
   return tooLong(text, 63) ?? (LABEL.test(text) ? undefined : LABEL_RULE)
 }
 
-/** Why a text cannot be the key of a label: a name, perhaps behind a domain and a slash. */
+/** Validates a label key: a name with an optional DNS prefix and slash. */
 export function labelKeyProblem(key: string): string | undefined {
   const [first = '', second, ...more] = key.split('/')
   if (more.length > 0) {

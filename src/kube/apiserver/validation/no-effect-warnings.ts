@@ -3,7 +3,7 @@ import { partOf } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { metadataOf } from '../../api/metadata.ts'
 
-/** Kinds that are kept for others: nothing of ours acts on them yet. */
+/** Kinds that are stored and served, but that no Keelson component acts on yet. */
 const KINDS: Readonly<Record<string, readonly string[]>> = {
   '': [
     'LimitRange',
@@ -34,7 +34,7 @@ const KINDS: Readonly<Record<string, readonly string[]>> = {
   'storagemigration.k8s.io': ['StorageVersionMigration'],
 }
 
-/** The same of what is said in objects of other kinds, by `apiVersion/Kind`. */
+/** Fields of other kinds that have no effect yet, by `apiVersion/Kind`. */
 const FEATURES: Readonly<Record<string, (object: JsonObject) => readonly string[]>> = {
   'v1/Namespace': (namespace) =>
     Object.keys(partOf(metadataOf(namespace), 'labels'))
@@ -50,7 +50,7 @@ const FEATURES: Readonly<Record<string, (object: JsonObject) => readonly string[
     partOf(service, 'spec')['type'] === 'LoadBalancer' ? ['spec.type LoadBalancer'] : [],
 }
 
-/** What whoever first asks for such a thing is told, since he would wait in vain or feel safe. */
+/** Warns when an object first uses an unimplemented feature, so that users do not rely on it. */
 export function withoutEffect(
   { apiVersion, group, kind }: Kind,
   object: JsonObject,

@@ -1,6 +1,6 @@
 import type { JsonValue } from '../../../proto/index.ts'
 
-/** What is wrong with one field, in the words that clients know. */
+/** A validation error for one field, with Kubernetes' reason and message. */
 export interface Problem {
   readonly reason: string
   readonly message: string
@@ -15,7 +15,7 @@ export function invalidValue(field: string, value: JsonValue | undefined, why: s
   return problem('FieldValueInvalid', field, `Invalid value: ${JSON.stringify(value ?? null)}`, why)
 }
 
-/** The same if a rule has found a reason. */
+/** An `invalidValue` error if `why` is set. */
 export function invalidIf(
   field: string,
   value: JsonValue,
@@ -24,12 +24,12 @@ export function invalidIf(
   return why === undefined ? [] : [invalidValue(field, value, why)]
 }
 
-/** It is no value of its type. */
+/** The value has the wrong type. */
 export function wrongType(field: string, type: string, why: string): Problem {
   return problem('FieldValueTypeInvalid', field, `Invalid value: "${type}"`, why)
 }
 
-/** The same of a part that is too large to be shown. */
+/** Like `invalidValue`, for a value that is too large to show. */
 export function invalid(field: string, why: string): Problem {
   return problem('FieldValueInvalid', field, 'Invalid value', why)
 }
@@ -48,7 +48,7 @@ export function duplicate(field: string, value: JsonValue, why = ''): Problem {
   return problem('FieldValueDuplicate', field, `Duplicate value: ${JSON.stringify(value)}`, why)
 }
 
-/** It names something that is not there. */
+/** The field refers to something that does not exist. */
 export function unknownName(field: string, value: string, why = ''): Problem {
   return problem('FieldValueNotFound', field, `Not found: "${value}"`, why)
 }

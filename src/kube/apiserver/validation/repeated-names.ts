@@ -2,7 +2,7 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { textIn } from '../../api/json.ts'
 import { duplicate, type Problem } from './problem.ts'
 
-/** The items whose name another one before them has. */
+/** Reports each item whose name is in `taken` or used by an earlier item. */
 export function repeatedNames(
   items: readonly JsonObject[],
   at: string,
@@ -17,7 +17,7 @@ export function repeatedNames(
   })
 }
 
-/** The texts that stand in a list once more, and where. */
+/** The repeated occurrences in a list of strings, with their positions. */
 export function repeats(
   texts: readonly string[],
 ): readonly (readonly [at: number, text: string])[] {

@@ -1,6 +1,6 @@
 import { labelKeyProblem } from './names.ts'
 
-/** What every node has; of anything else only a driver knows. */
+/** The standard container resources. */
 const OF_CONTAINERS = /^(cpu|memory|ephemeral-storage|hugepages-.+)$/
 const IN_QUOTAS = new Set([
   'limits.cpu',
@@ -11,7 +11,7 @@ const IN_QUOTAS = new Set([
   'requests.memory',
   'requests.storage',
 ])
-/** There are so many of them: no part of one. */
+/** The object counts that a quota can limit; they must be integers. */
 const COUNTED = new Set([
   'configmaps',
   'persistentvolumeclaims',
@@ -28,19 +28,19 @@ export function isOfContainers(name: string): boolean {
   return OF_CONTAINERS.test(name)
 }
 
-/** Whether a quota knows it by itself. */
+/** Whether it is a standard quota resource. */
 export function isInQuotas(name: string): boolean {
   const isPages = name.startsWith('requests.hugepages-')
   return isOfContainers(name) || isPages || IN_QUOTAS.has(name) || COUNTED.has(name)
 }
 
-/** Whether there can be only so many of it, as of all that drivers add. */
+/** Whether quantities must be integers, as for object counts and extended resources. */
 export function isWhole(name: string): boolean {
   const isAdded = name.includes('/') && !/kubernetes\.io\/|^requests\./.test(name)
   return COUNTED.has(name) || isAdded
 }
 
-/** Why a resource cannot be called so: what has no domain is Kubernetes' own. */
+/** Validates a resource name. A name without a domain must be a standard resource. */
 export function resourceNameProblems(
   name: string,
   place: 'containers' | 'quota' | 'anywhere',

@@ -12,7 +12,7 @@ import { amount, atLeast, text } from './value-rules.ts'
 
 type StatusRule = (status: JsonObject, before: JsonObject, whole: JsonObject) => readonly Problem[]
 
-/** By `group/Kind`. A status is not held to its type: Kubernetes takes any phase, and any gap. */
+/** By `group/Kind`. Enums and required fields are not checked in a status, as in Kubernetes. */
 const RULES: Readonly<Record<string, readonly StatusRule[]>> = {
   '/Namespace': [phaseProblems],
   '/Node': [amounts('capacity', 'allocatable')],
@@ -32,7 +32,7 @@ const RULES: Readonly<Record<string, readonly StatusRule[]>> = {
   'policy/PodDisruptionBudget': [counts(/(Allowed|Healthy|Pods)$/)],
 }
 
-/** All that is wrong with a status; who leaves it as it was does not answer for it. */
+/** Validates a status, unless the write leaves it unchanged. */
 export function statusProblems(
   { group, kind }: Kind,
   object: JsonObject,
@@ -45,7 +45,7 @@ export function statusProblems(
   return rules.flatMap((rule) => rule(status, before, object))
 }
 
-/** Its numbers, or those with such names, count something. */
+/** Requires the numeric fields whose names match to be non-negative. */
 function counts(names = /./): StatusRule {
   return (status) =>
     Object.entries(status)

@@ -7,12 +7,12 @@ import { invalidValue, required, unsupported, type Problem } from './problem.ts'
 import { typeRules } from './type-rules.ts'
 import { withMadePods } from './kinds/workloads.ts'
 
-/** What the server writes, or what is looked at by itself. */
+/** Top-level fields that are validated separately. */
 const NOT_HERE = new Set(['metadata', 'status'])
 
 /**
- * All that is wrong in an object, which stands at the path `at`. What is asked hangs on the types
- * of its parts, so it is the same wherever such a part stands.
+ * Validates an object at the path `at`, recursively. Rules belong to types, so a PodSpec is checked
+ * the same way wherever it is embedded.
  */
 export function typeProblems(type: TypeSchema, given: JsonObject, at = ''): readonly Problem[] {
   const name = rulesOf(type)
@@ -26,7 +26,7 @@ export function typeProblems(type: TypeSchema, given: JsonObject, at = ''): read
   return [...found, ...(typeRules[name]?.(object, at) ?? [])]
 }
 
-/** All versions of a type follow the same rules: `core.Pod` for `core.v1.Pod`. */
+/** The key of a type's rules, which all versions share: `core.Pod` for `core.v1.Pod`. */
 export function rulesOf({ name }: TypeSchema): string {
   return name.replace(/\.v[^.]+\./, '.')
 }

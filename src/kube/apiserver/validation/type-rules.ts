@@ -19,7 +19,7 @@ import { volumeRules } from './kinds/volumes.ts'
 import { webhookRules } from './kinds/webhooks.ts'
 import { workloadRules } from './kinds/workloads.ts'
 
-/** What is wrong between the fields of an object, which stands at the path `at`. */
+/** The cross-field validation of an object at the path `at`. */
 export type TypeRule = (object: JsonObject, at: string) => readonly Problem[]
 
 /** By `package.Type`. */

@@ -2,7 +2,7 @@ import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { entryOf, isObject, objectsOf, partOf, textIn, textOf } from '../../api/json.ts'
 import { NANO, nanoOf } from '../../api/quantity.ts'
 
-/** What will hardly do what was meant, though it breaks no rule, in an object at the path `at`. */
+/** Returns warnings about valid but probably unintended values in an object at the path `at`. */
 type Doubts = (object: JsonObject, at: string) => readonly string[]
 
 const OLD_LABELS: Readonly<Record<string, string>> = {
@@ -56,7 +56,7 @@ function repeated(list: JsonValue | undefined, field: string, at: string): reado
   })
 }
 
-/** The containers of a pod share its ports and their names. */
+/** Port numbers and names are shared by all containers of a pod. */
 function portDoubts(spec: JsonObject, at: string): readonly string[] {
   const ports = ['initContainers', 'containers'].flatMap((list) =>
     objectsOf(spec[list]).flatMap((container, index) =>
@@ -82,7 +82,7 @@ function portDoubts(spec: JsonObject, at: string): readonly string[] {
   })
 }
 
-/** How two ports are in each other's way: several of the node may lead to one of the pod. */
+/** How two ports conflict, if they do. Different host ports may map to one container port. */
 function overlap(port: JsonObject, other: JsonObject): string | undefined {
   const isSame = (name: string): boolean => textOf(port[name]) === textOf(other[name])
   if (!isSame('containerPort') || !isSame('protocol')) return undefined
@@ -92,7 +92,7 @@ function overlap(port: JsonObject, other: JsonObject): string | undefined {
   return isSame('hostPort') && isEverywhere ? 'dangerously ambiguous' : undefined
 }
 
-/** Of two variables with one name the first is lost, unless the second is made of it. */
+/** A repeated variable hides the earlier one, unless its value builds on it. */
 function containerDoubts(container: JsonObject, at: string): readonly string[] {
   const seen = new Set<string>()
   return objectsOf(container['env']).flatMap((variable, index) => {
@@ -124,7 +124,7 @@ function volumeDoubts(volume: JsonObject, at: string): readonly string[] {
   })
 }
 
-/** Without a selector it is about no pod at all. */
+/** A null selector matches no pod. */
 function selectorDoubts(object: JsonObject, at: string): readonly string[] {
   if (isObject(object['labelSelector'])) return []
   return [`${at}.labelSelector: a null labelSelector results in matching no pod`]

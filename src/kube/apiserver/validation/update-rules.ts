@@ -8,10 +8,10 @@ import { forbidden, invalidValue, type Problem } from './problem.ts'
 import { serviceChangeProblems } from './kinds/services.ts'
 import { claimIsKept, volumeIsKept } from './kinds/volume-updates.ts'
 
-/** What a kind forbids of a change. */
+/** Validates an update of one kind. */
 type ChangeRule = (object: JsonObject, live: JsonObject) => readonly Problem[]
 
-/** Fields that stay as an object was made with them, by `group/Kind`. */
+/** The immutable fields, by `group/Kind`. */
 const KEPT: Readonly<Record<string, readonly string[]>> = {
   '/ResourceQuota': ['spec.scopes'],
   '/Secret': ['type'],
@@ -72,7 +72,7 @@ const RULES: Readonly<Record<string, ChangeRule>> = {
       : [forbidden('value', 'may not be changed in an update.')],
 }
 
-/** All that is wrong with the change of an object that is there. */
+/** Validates the change from `live` to `object`. */
 export function changeProblems(
   { group, kind }: Kind,
   object: JsonObject,
@@ -93,7 +93,7 @@ function valueAt(object: JsonObject, path: string): JsonValue | undefined {
   return value
 }
 
-/** Once it is said to be immutable, its data stays, and so does that word. */
+/** With `immutable: true`, neither the data nor that flag can change. */
 function dataIsKept(object: JsonObject, live: JsonObject): readonly Problem[] {
   if (live['immutable'] !== true) return []
   return ['immutable', 'data', 'binaryData']
@@ -101,7 +101,7 @@ function dataIsKept(object: JsonObject, live: JsonObject): readonly Problem[] {
     .map((name) => forbidden(name, 'field is immutable when `immutable` is set'))
 }
 
-/** A job whose pods have numbers may have more of them, if they run side by side. */
+/** `completions` may change only in an indexed Job, and only to equal `parallelism`. */
 function completionsAreKept(job: JsonObject, live: JsonObject): readonly Problem[] {
   const { completions, parallelism, completionMode } = partOf(job, 'spec')
   if (isDeepStrictEqual(completions, partOf(live, 'spec')['completions'])) return []

@@ -12,7 +12,7 @@ import { typeProblems } from './type-problems.ts'
 
 const STANDARD_FINALIZERS = new Set(['foregroundDeletion', 'kubernetes', 'orphan'])
 
-/** All that is wrong with an object, or with its change from `live`. */
+/** Validates an object and, for an update, its change from `live`. */
 export function validate(
   kind: Kind,
   object: JsonObject,
@@ -27,7 +27,7 @@ export function validate(
   ]
 }
 
-/** Who has not asked to be waited for by then may come too late. */
+/** No finalizer may be added once deletion has begun. */
 function lateFinalizerProblems(object: JsonObject, live: JsonObject): readonly Problem[] {
   if (metadataOf(live)['deletionTimestamp'] === undefined) return []
   const before = finalizersOf(live)
@@ -40,7 +40,7 @@ function lateFinalizerProblems(object: JsonObject, live: JsonObject): readonly P
   return [forbidden('metadata.finalizers', why)]
 }
 
-/** Definitions, what they add, and who else serves a part: held by anybody, under any name. */
+/** CRDs, custom resources and APIServices may have unqualified finalizer names. */
 function isExtension(kind: Kind): boolean {
   return 'definition' in kind || /^api(extensions|registration)\./.test(kind.group)
 }
@@ -53,7 +53,7 @@ function finalizerProblems(object: JsonObject): readonly Problem[] {
   })
 }
 
-/** Of two who adopt an object one must fail; and its own dependents either stay or go. */
+/** An object has at most one controller, and at most one of the two deletion policy finalizers. */
 function ownershipProblems(object: JsonObject): readonly Problem[] {
   const found: Problem[] = []
   const owners = objectsOf(metadataOf(object)['ownerReferences'])

@@ -3,7 +3,7 @@ import { textOf } from '../../api/json.ts'
 import { parseQuantity } from '../../api/quantity.ts'
 import { labelKeyProblem, subdomainProblem } from './names.ts'
 
-/** Why a value will not do; undefined when it will. */
+/** Returns why a value is invalid, or undefined if it is valid. */
 export type ValueRule = (value: JsonValue) => string | undefined
 
 const PORT_MAX = 65_535
@@ -22,12 +22,12 @@ export function atLeast(least: number): ValueRule {
 export const portNumber = between(1, PORT_MAX)
 export const positiveInt = between(1, INT_MAX)
 
-/** A rule for texts. */
+/** Applies a rule to non-empty strings only. */
 export function text(rule: (text: string) => string | undefined): ValueRule {
   return (value) => (typeof value === 'string' && value !== '' ? rule(value) : undefined)
 }
 
-/** The name that a container gives a port. */
+/** Validates a named container port. */
 export function portNameProblem(name: string): string | undefined {
   if (name.length > 15) return 'must be no more than 15 characters'
   if (!/^[-a-z0-9]+$/.test(name)) {
@@ -38,12 +38,12 @@ export function portNameProblem(name: string): string | undefined {
   return /^-|-$/.test(name) ? 'must not begin or end with a hyphen' : undefined
 }
 
-/** A port by its number, or by the name that a container gives it. */
+/** Validates a port number or port name. */
 export const portOrName: ValueRule = (value) =>
   typeof value === 'string' ? portNameProblem(value) : portNumber(value)
 
 export function variableNameProblem(name: string): string | undefined {
-  // All that can be printed, but for what ends the name.
+  // Printable ASCII except `=`.
   return /^[ -<>-~]+$/.test(name)
     ? undefined
     : 'a valid environment variable name must consist only of printable ASCII characters ' +
@@ -57,7 +57,7 @@ export function headerNameProblem(name: string): string | undefined {
         "regex used for validation is '[-A-Za-z0-9]+')"
 }
 
-/** The name of an entry of a ConfigMap or Secret: it may become a file. */
+/** Validates a ConfigMap or Secret key, which may become a file name. */
 export function dataKeyProblem(key: string): string | undefined {
   if (key.length > 253) return 'must be no more than 253 characters'
   if (!/^[-._a-zA-Z0-9]+$/.test(key)) {
@@ -71,18 +71,18 @@ export function dataKeyProblem(key: string): string | undefined {
   return key.startsWith('..') ? "must not start with '..'" : undefined
 }
 
-/** A place below a folder, which nobody is to leave. */
+/** Validates a relative path, which must not escape its directory. */
 export function innerPathProblem(path: string): string | undefined {
   if (path.startsWith('/')) return 'must be a relative path'
   return path.split('/').includes('..') ? "must not contain '..'" : undefined
 }
 
-/** The same of a file beside those that the node keeps for itself. */
+/** Also refuses the prefix `..`, which the kubelet reserves for its own files in a volume. */
 export function ownPathProblem(path: string): string | undefined {
   return innerPathProblem(path) ?? (path.startsWith('..') ? "must not start with '..'" : undefined)
 }
 
-/** A number, or a share of what there is. */
+/** Validates a non-negative integer or percentage. */
 export const countOrAnyPercent: ValueRule = (value) => {
   if (typeof value !== 'string') return atLeast(0)(value)
   if (!/^[0-9]+%$/.test(value)) {
@@ -94,13 +94,13 @@ export const countOrAnyPercent: ValueRule = (value) => {
   return undefined
 }
 
-/** The same where it cannot be more than all. */
+/** Like `countOrAnyPercent`, up to 100%. */
 export const countOrPercent: ValueRule = (value) => {
   const isMore = typeof value === 'string' && Number.parseInt(value, 10) > 100
   return countOrAnyPercent(value) ?? (isMore ? 'must not be greater than 100%' : undefined)
 }
 
-/** An amount of which there cannot be less than nothing. */
+/** Validates a non-negative quantity. */
 export const amount: ValueRule = (value) => {
   const quantity = parseQuantity(textOf(value))
   return quantity !== undefined && quantity.nano < 0n
@@ -108,14 +108,14 @@ export const amount: ValueRule = (value) => {
     : undefined
 }
 
-/** What amounts are limited for: what Kubernetes has, or something of another's. */
+/** Validates a LimitRange type: a standard one or a qualified name. */
 export function limitTypeProblem(type: string): string | undefined {
   const isKnown = type.includes('/') || ['Container', 'PersistentVolumeClaim', 'Pod'].includes(type)
   const why = isKnown ? undefined : 'must be a standard limit type or fully qualified'
   return labelKeyProblem(type) ?? why
 }
 
-/** Who does something, as `example.com/controller`. */
+/** Validates a domain-prefixed path, such as `example.com/controller`. */
 export function domainPathProblem(name: string): string | undefined {
   const [, domain] = /^([^/]+)\/./.exec(name) ?? []
   return domain === undefined
@@ -127,7 +127,7 @@ export function apiVersionProblem(name: string): string | undefined {
   return /^([^/]*\/)?[^/]+$/.test(name) ? undefined : 'must be <group>/<version> or <version>'
 }
 
-/** A name of the IANA's, as `Europe/Berlin`. */
+/** Validates an IANA time zone, such as `Europe/Berlin`. */
 export function timeZoneProblem(name: string): string | undefined {
   if (name.toLowerCase() === 'local') {
     return 'timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones'

@@ -8,23 +8,23 @@ import { labelProblem } from './names.ts'
 import { rulesOf, valuesOf } from './type-problems.ts'
 import { withoutEffect } from './no-effect-warnings.ts'
 
-/** Kinds that something better has taken the place of, by `apiVersion Kind`. */
+/** Deprecated kinds, by `apiVersion Kind`. */
 const OUTLIVED: Readonly<Record<string, string>> = {
   'v1 ComponentStatus': 'deprecated in v1.19+',
   'v1 Endpoints': 'deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice',
 }
 
-/** What whoever asks for a kind is told, however he does. */
+/** The deprecation warning for any request for a kind. */
 export function kindWarnings({ apiVersion, kind }: Kind): readonly string[] {
   const name = `${apiVersion} ${kind}`
   const why = entryOf(OUTLIVED, name)
   return why === undefined ? [] : [`${name} is ${why}`]
 }
 
-/** What names its pods after itself. */
+/** Kinds whose name becomes a prefix of pod names. */
 const PARENTS = new Set(['CronJob', 'Deployment', 'Job', 'ReplicaSet', 'ReplicationController'])
 
-/** What the writer of an object is told of it; `before` is the version in whose place it is. */
+/** The warnings for a write. `before` is the replaced version, or undefined for a create. */
 export function warningsOf(
   kind: Kind,
   object: JsonObject,
@@ -33,7 +33,7 @@ export function warningsOf(
   const doubts = (): readonly string[] => typeWarnings(kind.schema(), object)
   const idle = withoutEffect(kind, object, before)
   if (before === undefined) return [...nameWarnings(kind, object), ...doubts(), ...idle]
-  // Programs write pods all the time, and what is wanted of others is seldom written.
+  // Updates warn only if the generation changes, and not for pods, which controllers write often.
   const { generation } = metadataOf(object)
   const isAsked = generation === undefined || generation !== metadataOf(before)['generation']
   return isAsked && kind.kind !== 'Pod' ? [...doubts(), ...idle] : idle

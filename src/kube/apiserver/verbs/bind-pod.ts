@@ -5,7 +5,7 @@ import { invalidValue, required, unsupported, type Problem } from '../validation
 import { objectsOf, partOf, textIn, textOf } from '../../api/json.ts'
 import { ApiError } from '../api-error.ts'
 
-/** A pod with the node that a scheduler has chosen. Throws `ApiError` when it cannot go there. */
+/** Assigns a pod to the node of a Binding. Throws `ApiError` if the pod cannot be bound. */
 export function bound(pod: JsonObject, binding: JsonObject, time: string): JsonObject {
   const why = obstacle(pod, binding)
   const name = nameOf(pod)
@@ -27,7 +27,7 @@ export function bound(pod: JsonObject, binding: JsonObject, time: string): JsonO
   }
 }
 
-/** What is wrong with a binding, whatever its pod is. */
+/** Validates a Binding by itself, without its pod. */
 export function bindingProblems(binding: JsonObject): readonly Problem[] {
   const { kind = 'Node', name = '' } = partOf(binding, 'target')
   const why = name === '' ? undefined : subdomainProblem(textOf(name))

@@ -1,19 +1,22 @@
 import { ApiError } from '../api-error.ts'
 
-/** Where a list goes on. */
+/** The position at which a paginated list resumes. */
 export interface Continue {
-  /** Of the whole list; -1 when the rest is to be of now. */
+  /** The list's revision; -1 to continue at the current one. */
   readonly revision: number
   readonly start: string
 }
 
-/** In Kubernetes' own form. What it holds is relative to the list: it cannot lead out of there. */
+/**
+ * Encodes a token in Kubernetes' format. Its key is relative, so it cannot escape the list's
+ * prefix.
+ */
 export function writeContinue(revision: number, prefix: string, start: string): string {
   const token = { v: 'meta.k8s.io/v1', rv: revision, start: start.slice(prefix.length) }
   return Buffer.from(JSON.stringify(token)).toString('base64url')
 }
 
-/** Throws `ApiError`. */
+/** Decodes a token. Throws `ApiError` if it is invalid. */
 export function readContinue(text: string, prefix: string): Continue {
   try {
     const { rv, start } = JSON.parse(Buffer.from(text, 'base64url').toString()) as {
@@ -25,7 +28,7 @@ export function readContinue(text: string, prefix: string): Continue {
       return { revision: Number(rv), start: prefix + start }
     }
   } catch {
-    // Said below.
+    // Reported below.
   }
   throw new ApiError('BadRequest', 'continue key is not valid')
 }

@@ -14,21 +14,21 @@ import { conflict, notFound, OUTDATED } from '../api-error.ts'
 import { isObject, textIn, textOf } from '../../api/json.ts'
 import type { WriteTarget } from './write-object.ts'
 
-/** How an object is to go. */
+/** The parsed options of a delete. */
 export interface DeleteOptions {
   readonly graceSeconds: number | undefined
   readonly propagation: 'Background' | 'Foreground' | 'Orphan' | undefined
   readonly uid: string
   readonly resourceVersion: string
   readonly isDryRun: boolean
-  /** Now, as RFC 3339 in seconds, that many seconds on. */
+  /** Returns the RFC 3339 timestamp that many seconds from now. */
   readonly timeIn: (seconds: number) => string
 }
 
-/** The object that is to go. */
+/** The object to delete. */
 export type DeleteTarget = Pick<WriteTarget, 'kind' | 'path' | 'name' | 'allocator'>
 
-/** It is gone, or on its way. */
+/** The result of a delete. `isGone` is false if the object was only marked for deletion. */
 export interface Deleted {
   readonly object: JsonObject
   readonly isGone: boolean
@@ -38,9 +38,8 @@ const ATTEMPTS_MAX = 30
 const WAITS_FOR = { Foreground: 'foregroundDeletion', Orphan: 'orphan' } as const
 
 /**
- * Deletes an object, or marks it as going where somebody must do something before: a finalizer, or
- * the node that runs a pod. `admit` is asked about each version before that goes. Throws
- * `ApiError`.
+ * Deletes an object, or sets its `deletionTimestamp` if a finalizer or a pod's grace period delays
+ * that. `admit` is called for each version that it tries to delete. Throws `ApiError`.
  */
 export async function deleteObject(
   store: ObjectAccess,
@@ -70,7 +69,7 @@ export async function deleteObject(
   throw conflict(kind, name, OUTDATED)
 }
 
-/** The object as it waits for its end; undefined when nothing holds it. */
+/** The object marked for deletion; undefined if it can be removed at once. */
 function markDeleted(
   kind: Kind,
   live: JsonObject,
@@ -89,7 +88,7 @@ function markDeleted(
   if (!isHeld && grace === 0) return undefined
   const isShorter = grace < Number(given ?? Infinity)
   if (deletionTimestamp !== undefined && !isShorter && propagation === undefined) return live
-  // That it is to go is a new wish.
+  // Starting a deletion raises the generation.
   const isCounted = deletionTimestamp === undefined && Number(generation ?? 0) > 0
   const marked = withMetadata(live, {
     generation: isCounted ? Number(generation) + 1 : generation,
@@ -100,7 +99,7 @@ function markDeleted(
   return isNamespace(live) ? { ...marked, status: { phase: 'Terminating' } } : marked
 }
 
-/** A pod that a node runs is given time; nobody would end one that has no node. */
+/** Only an unfinished pod on a node gets a grace period: no kubelet would finalize any other. */
 function graceOf(kind: Kind, live: JsonObject, asked: number | undefined): number {
   const { spec, status } = live
   const isPod = kind.apiVersion === 'v1' && kind.kind === 'Pod'

@@ -22,7 +22,7 @@ import {
   type World,
 } from '../context.ts'
 
-/** One object, or its end begun. */
+/** The `delete` verb. */
 export async function remove(world: World, call: Call): Promise<Outcome> {
   const { kind, target, form } = call
   admitDeletion(call)
@@ -36,7 +36,7 @@ export async function remove(world: World, call: Call): Promise<Outcome> {
   return answered(metaAnswer(200, successStatus(kind, target.name, uidOf(object)), form))
 }
 
-/** All objects that are selected, each by itself. */
+/** The `deletecollection` verb: deletes the selected objects one by one. */
 export async function removeMany(world: World, call: Call): Promise<Outcome> {
   const { kind, home, form } = call
   const options = await deleteOptions(world, call)
@@ -48,7 +48,7 @@ export async function removeMany(world: World, call: Call): Promise<Outcome> {
     const name = path.slice(home.length).split('/').at(-1) ?? ''
     await deleteObject(world.store, { kind, path, name, allocator }, options).catch(
       (error: unknown) => {
-        // Somebody else was faster.
+        // Another client may have deleted it first.
         if (!(error instanceof ApiError) || error.code !== 'NotFound') throw error
       },
     )
@@ -67,7 +67,7 @@ async function deleteOptions(world: World, call: Call): Promise<DeleteOptions> {
   return readDeleteOptions(world, call, readObject(body, encoding, expected, 'Ignore').object)
 }
 
-/** How an object is to go, by the body and by the query. Throws `ApiError`. */
+/** Reads the delete options from the body and the query. Throws `ApiError`. */
 export function readDeleteOptions(world: World, call: Call, given: JsonObject): DeleteOptions {
   const { query } = call
   const { preconditions, gracePeriodSeconds, propagationPolicy, orphanDependents } = given

@@ -9,14 +9,14 @@ import { timeIn, type World } from '../context.ts'
 import { changeObject, type WriteTarget } from './write-object.ts'
 
 const RETRY_SECONDS = 10
-/** Pods that nobody counts on any more, or not yet. */
+/** Pods in these phases can be evicted regardless of any budget. */
 const IDLE = new Set(['Succeeded', 'Failed', 'Pending'])
 
 let kind: Kind | undefined
 
 /**
- * Takes an eviction from the budget that protects a pod; false where it counts for none. Throws
- * `ApiError` while the pod is needed where it is.
+ * Charges an eviction to the pod's PodDisruptionBudget. Returns false if no budget is charged.
+ * Throws `ApiError` if the budget forbids the eviction.
  */
 export async function spendBudget(
   world: World,
@@ -25,7 +25,7 @@ export async function spendBudget(
 ): Promise<boolean> {
   const isGoing = metadataOf(pod)['deletionTimestamp'] !== undefined
   if (isGoing || IDLE.has(textIn(partOf(pod, 'status'), 'phase'))) return false
-  // Whoever has just made a budget relies on it.
+  // A budget that was just created must already protect its pods.
   await world.main.registry.latest()
   const [found, another] = budgetsOf(world, pod)
   if (found === undefined) return false
@@ -61,7 +61,7 @@ function budgetsOf(
   return found
 }
 
-/** A pod that is not ready counts for nothing, where the budget is content without it. */
+/** An unready pod can be evicted for free if the budget is met, or its policy is `AlwaysAllow`. */
 function isSpare(pod: JsonObject, budget: JsonObject): boolean {
   if (isTrue(pod, 'Ready')) return false
   if (partOf(budget, 'spec')['unhealthyPodEvictionPolicy'] === 'AlwaysAllow') return true
@@ -69,7 +69,7 @@ function isSpare(pod: JsonObject, budget: JsonObject): boolean {
   return Number(desiredHealthy) > 0 && Number(currentHealthy) >= Number(desiredHealthy)
 }
 
-/** The budget with one disruption less. Throws `ApiError` when it allows none. */
+/** Records one disruption in a budget's status. Throws `ApiError` if none is allowed. */
 function spent(budget: JsonObject, pod: string, time: string): JsonObject {
   const status = partOf(budget, 'status')
   const name = nameOf(budget)

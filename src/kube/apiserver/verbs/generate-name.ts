@@ -1,11 +1,11 @@
 import type { Random } from '../../../base/index.ts'
 
-/** No vowels, and nothing that reads like something else: no name says what nobody meant. */
+/** No vowels or digits that resemble them, so that a suffix never spells a word. */
 const LETTERS = 'bcdfghjklmnpqrstvwxz2456789'
 const SUFFIX = 5
 const PREFIX_MAX = 63 - SUFFIX
 
-/** A name that begins as the client wishes. */
+/** Appends a random suffix to a `generateName` prefix. */
 export function generatedName(random: Random, prefix: string): string {
   const suffix = Array.from({ length: SUFFIX }, () => LETTERS.charAt(random.below(LETTERS.length)))
   return prefix.slice(0, PREFIX_MAX) + suffix.join('')

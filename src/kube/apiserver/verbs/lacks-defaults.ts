@@ -2,10 +2,10 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Kind } from '../../api/kinds.ts'
 import type { StoredObject } from '../storage/stored-object.ts'
 
-/** Those that were found to lack none; a definition that changes makes new kinds. */
+/** Objects known to have all defaults. A changed CRD yields new kinds, which resets this. */
 const complete = new WeakMap<Kind, WeakSet<StoredObject>>()
 
-/** Whether its definition has a default that it is stored without. Most are read once for that. */
+/** Whether a stored object lacks a default of its CRD. An object that lacks none is parsed once. */
 export function lacksDefaults(kind: Kind, stored: StoredObject): boolean {
   if (kind.filled === undefined) return false
   const known = complete.get(kind) ?? new WeakSet()

@@ -13,34 +13,34 @@ import { indexedObject } from '../storage/stored-value.ts'
 import { ApiError } from '../api-error.ts'
 import { readContinue, writeContinue } from './continue-token.ts'
 
-/** What a list asks for. */
+/** The parsed options of a list. */
 export interface ListOptions {
   readonly selection: Selection
-  /** 0: all. */
+  /** 0 means no limit. */
   readonly limit: number
-  /** From an earlier page. */
+  /** The continue token from the previous page. */
   readonly continued: string
-  /** Empty: the latest; `0`: whatever is at hand. */
+  /** Empty for the latest revision; `0` for any cached one. */
   readonly resourceVersion: string
   readonly match: string
 }
 
-/** Some objects as they stood at one revision. */
+/** One page of a list, at one revision. */
 export interface Listed {
   readonly revision: number
   readonly objects: readonly StoredObject[]
-  /** For the next page; empty when this is the last. */
+  /** The continue token; empty on the last page. */
   readonly next: string
   readonly remaining: number | undefined
 }
 
-/** How long somebody waits for a revision that this server has not seen yet. */
+/** How long a request waits for a revision that the cache has not reached. */
 const FUTURE_MS = 3000
-/** Few enough that a store has them at hand, and many enough that a call is worth its while. */
+/** The keys per range request: a balance between response size and round trips. */
 const PAGE = 500
 const MATCHES = ['Exact', 'NotOlderThan']
 
-/** Answers a list. Throws `ApiError`. */
+/** Lists objects from the cache, or from the store for an older revision. Throws `ApiError`. */
 export async function listObjects(source: ObjectPlace, options: ListOptions): Promise<Listed> {
   const { selection, limit, continued, resourceVersion, match } = options
   checkVersionMatch(options)
@@ -48,7 +48,7 @@ export async function listObjects(source: ObjectPlace, options: ListOptions): Pr
   if (continued !== '') {
     const { revision, start } = readContinue(continued, selection.prefix)
     if (revision < 0) {
-      // The rest of a list whose beginning is forgotten, for whom that is better than nothing.
+      // The list's revision was compacted, and the client accepts an inconsistent remainder.
       await registry.latest()
       return listNow(registry, options, registry.revision, start)
     }
@@ -60,7 +60,7 @@ export async function listObjects(source: ObjectPlace, options: ListOptions): Pr
   const asked = readVersion(resourceVersion)
   if (resourceVersion === '') await registry.latest()
   else await waitFor(registry, asked)
-  // Pages of a version that was named have always been of that version.
+  // Legacy rule: a resourceVersion with a limit implies `Exact`.
   const isExact = match === 'Exact' || (match === '' && limit > 0)
   if (isExact && asked > 0 && !registry.isUnchanged(selection.prefix, asked)) {
     return listAt(source, options, asked, selection.prefix)
@@ -68,7 +68,7 @@ export async function listObjects(source: ObjectPlace, options: ListOptions): Pr
   return listNow(registry, options, isExact ? asked || registry.revision : registry.revision)
 }
 
-/** Throws `ApiError` for what contradicts itself. */
+/** Throws `ApiError` for an invalid combination of options. */
 function checkVersionMatch({ match, continued, resourceVersion }: ListOptions): void {
   if (continued !== '' && resourceVersion !== '' && resourceVersion !== '0') {
     const message = 'specifying resource version is not allowed when using continue'
@@ -89,9 +89,9 @@ function checkVersionMatch({ match, continued, resourceVersion }: ListOptions): 
   if (broken !== undefined) throw new ApiError('Invalid', `resourceVersionMatch: ${broken[1]}`)
 }
 
-/** Waits for a revision that another server may have told of. Throws `ApiError` when none comes. */
+/** Waits for a revision, which may come from another API server. Throws `ApiError` on timeout. */
 export async function waitFor(registry: Registry, revision: number): Promise<void> {
-  // Before anything is loaded, nothing is at hand.
+  // Even revision 0 requires a loaded cache.
   if (await registry.reachedWithin(Math.max(revision, 1), FUTURE_MS)) return
   const message = `Too large resource version: ${revision}, current: ${registry.revision}`
   const causes = [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }]
@@ -117,7 +117,7 @@ function listNow(
   return { revision, objects, next: writeContinue(revision, selection.prefix, end), remaining }
 }
 
-/** A list as it was, from the store's history. */
+/** Lists at a past revision, from the store's history. */
 async function listAt(
   { client, root }: ObjectPlace,
   { selection, limit }: ListOptions,
@@ -127,7 +127,7 @@ async function listAt(
   const objects: StoredObject[] = []
   const { rangeEnd } = prefix(root + selection.prefix)
   const isAll = isUnconditional(selection)
-  // Of those that are read, conditions may leave few.
+  // A selector may discard most keys, so full pages are read.
   const page = isAll && limit > 0 ? limit + 1 : PAGE
   for (let start: string | undefined = from; start !== undefined;) {
     const { kvs, more, count }: RangeResult = await client
@@ -156,7 +156,9 @@ function isGone(error: unknown): boolean {
   return error instanceof ClientError && error.message.includes('compacted')
 }
 
-/** The history that a list needs is gone: it begins anew, or goes on with what is there now. */
+/**
+ * The 410 for a compacted revision. After the first page it has a token to continue inconsistently.
+ */
 function pageExpired({ prefix: home }: Selection, from: string): ApiError {
   if (from === home) {
     return new ApiError('Expired', 'The resourceVersion for the provided list is too old.')
@@ -170,7 +172,7 @@ function pageExpired({ prefix: home }: Selection, from: string): ApiError {
   return new ApiError('Expired', message, undefined, { continue: writeContinue(-1, home, from) })
 }
 
-/** A `resourceVersion` of a request. Throws `ApiError`. */
+/** Parses a request's `resourceVersion`. Throws `ApiError`. */
 export function readVersion(text: string): number {
   const version = text === '' ? 0 : Number(text)
   if (Number.isSafeInteger(version) && version >= 0) return version

@@ -10,20 +10,20 @@ import type { Listed } from './list-objects.ts'
 import { MEDIA_TYPES, type Form } from '../http/negotiate.ts'
 import { tableOf } from '../tables/table.ts'
 
-/** Sent at a time. */
+/** The size of each write to the client. */
 const BLOCK_BYTES = 64 << 10
-/** Of so few the length may be said before they are sent. */
+/** Lists of up to this many objects are buffered, so that their length is known in advance. */
 const SHORT = 100
 const COMMA = Buffer.from(',')
 const METADATA = Buffer.from('"metadata"')
 const OPEN = Buffer.from('{')
 
-/** Lets others have their turn, where this has gone on for long enough. */
+/** Yields to the event loop when the current time slice is used up. */
 export type Turn = () => Promise<void>
 
 /**
- * A list in the form that was asked for. It is made while it is sent, in slices between other work:
- * ten thousand objects take as long as a member may stand still before it is taken for dead.
+ * Encodes a list in the requested format. It is streamed in time slices, because encoding 10,000
+ * objects at once would block the thread for about an election timeout.
  */
 export async function listAnswer(
   kind: Kind,
@@ -62,7 +62,7 @@ export async function listAnswer(
   return { status: 200, type, pieces }
 }
 
-/** The list without what is in it. */
+/** The list object without its items. */
 function headOf(kind: Kind, form: Form, metadata: JsonObject): JsonObject {
   const { as, version } = form
   if (as === 'object') return { kind: `${kind.kind}List`, apiVersion: kind.apiVersion, metadata }
@@ -75,7 +75,7 @@ function headOf(kind: Kind, form: Form, metadata: JsonObject): JsonObject {
 
 type WriteItem = (stored: StoredObject) => readonly Uint8Array[]
 
-/** What every item has in common is said once, by the list; a definition's objects are whole. */
+/** Items omit `kind` and `apiVersion`, except in lists of custom resources. */
 function itemWriter(
   kind: Kind,
   { as }: Form,
@@ -89,7 +89,7 @@ function itemWriter(
   const ours = Buffer.from(`{"kind":"${kind.kind}","apiVersion":"${kind.apiVersion}",`)
   const isWhole = 'definition' in kind
   return (stored) => {
-    // Most are stored in the version that is asked for, and need not be read then.
+    // Fast path: an object stored in the requested version is sent without parsing.
     if (ours.equals(stored.text.subarray(0, ours.length)) && !lacksDefaults(kind, stored)) {
       if (isWhole) return stored.pieces()
       const [start, version, rest] = stored.pieces()
@@ -127,7 +127,7 @@ function indented(item: readonly Uint8Array[]): Uint8Array {
   return Buffer.from(`\n${text}`.replaceAll('\n', '\n    '))
 }
 
-/** Its length stands before it, so that all must be encoded before the first is sent. */
+/** Protobuf prefixes the total length, so all items are encoded before the first is sent. */
 async function* protobufList(
   empty: Uint8Array,
   objects: readonly StoredObject[],

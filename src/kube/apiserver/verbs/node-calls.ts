@@ -7,8 +7,8 @@ import { listAt, objectsAt } from '../tables/cells.ts'
 import type { World } from '../context.ts'
 
 /**
- * What only a node could answer: logs, commands and connections. Nodes are not asked yet, so this
- * is what a server says that cannot reach them. Throws `ApiError`.
+ * Serves the subresources that need a kubelet: log, exec, attach, portforward and proxy. Kubelets
+ * are not contacted yet, so this responds as if the node were unreachable. Throws `ApiError`.
  */
 export async function askNode(world: World, call: Call, object: JsonObject): Promise<Answer> {
   const { target, kind } = call
@@ -21,7 +21,7 @@ export async function askNode(world: World, call: Call, object: JsonObject): Pro
   if (target.subresource !== 'portforward') checkContainer(call, object)
   const node = textIn(partOf(object, 'spec'), 'nodeName')
   if (node !== '') return unreachable(node, (await world.store.read(`minions/${node}`))?.read())
-  // A pod that never ran has said nothing.
+  // An unscheduled pod has an empty log.
   if (target.subresource === 'log') return { status: 200, type: 'text/plain', pieces: [] }
   throw new ApiError('BadRequest', `pod ${target.name} does not have a host assigned`)
 }

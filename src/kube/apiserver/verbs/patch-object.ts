@@ -9,7 +9,7 @@ import { parseJson } from '../../api/nesting.ts'
 import { ApiError } from '../api-error.ts'
 import { entryOf, isObject } from '../../api/json.ts'
 
-/** The patches that are made of an object that is there; an apply is none of them. */
+/** The patch types other than server-side apply. */
 export type PatchType = 'json' | 'merge' | 'strategic'
 
 const TYPES: Readonly<Record<string, PatchType | 'apply'>> = {
@@ -19,10 +19,10 @@ const TYPES: Readonly<Record<string, PatchType | 'apply'>> = {
   'application/apply-patch+yaml': 'apply',
 }
 
-/** What kind of patch a body is. Throws `ApiError`. */
+/** The patch type of a Content-Type header. Throws `ApiError` if it is unsupported. */
 export function readPatchType(kind: Kind, header: string | undefined): PatchType | 'apply' {
   const type = entryOf(TYPES, header?.split(';', 1)[0]?.trim() ?? '')
-  // A definition cannot say by what its lists would be merged.
+  // A CRD cannot declare patch merge keys.
   const refused = 'definition' in kind ? 'strategic' : undefined
   if (type !== undefined && type !== refused) return type
   const known = Object.keys(TYPES)
@@ -33,10 +33,10 @@ export function readPatchType(kind: Kind, header: string | undefined): PatchType
 }
 
 const OPERATIONS_MAX = 10_000
-/** Of what a JSON patch copies or moves: a few copies of copies would fill any memory. */
+/** Limits the bytes that a JSON patch copies or moves: repeated copies grow exponentially. */
 const COPIED_BYTES_MAX = 3 << 20
 
-/** Reads a patch once; the answer makes it of as many versions as it takes. Throws `ApiError`. */
+/** Parses a patch into a function that can be applied again on each retry. Throws `ApiError`. */
 export function readPatch(
   kind: Kind,
   type: PatchType,
@@ -65,7 +65,8 @@ function applyOperations(live: JsonObject, patch: JsonValue): JsonObject {
   }
   const operations = patch as unknown as Parameters<typeof jsonPatch.applyPatch>[1]
   try {
-    // An operation may change what an earlier one has added, and the patch may be made again.
+    // Cloned, because an operation may mutate a value that an earlier one added, and a retry reuses
+    // it.
     checkCopies(live, structuredClone(operations))
     return jsonPatch.applyPatch(live, structuredClone(operations), true, false).newDocument
   } catch (error) {
@@ -80,7 +81,7 @@ const REASONS = {
   tooLarge: 'RequestEntityTooLarge',
 } as const
 
-/** Does what comes before each copy, to see how much it is; a move is made of copies too. */
+/** Runs the patch on a clone, to measure each copy or move before it happens. */
 function checkCopies(live: JsonObject, operations: readonly Operation[]): void {
   if (!operations.some(isCopy)) return
   let document = structuredClone(live)

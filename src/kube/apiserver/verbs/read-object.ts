@@ -10,27 +10,26 @@ import type { Encoding } from '../http/negotiate.ts'
 import { parseJsonStrictly, parseYaml, parseYamlStrictly } from '../http/parse-body.ts'
 import { isObject, textOf } from '../../api/json.ts'
 
-/** What becomes of fields that are unknown or stand twice. */
+/** How unknown and duplicate fields are handled. */
 export type FieldValidation = 'Ignore' | 'Warn' | 'Strict'
 
-/** What the server expects in a body. */
+/** The type that a request body must have. */
 export interface Expected {
   readonly apiVersion: string
   readonly kind: string
   readonly schema: TypeSchema
-  /** Every group takes it under its own version too. */
+  /** Accepts any `apiVersion`, for types that every group serves. */
   readonly anyVersion?: boolean
 }
 
-/** An object of a request, and what its writer should hear of. */
+/** A decoded request body and its warnings. */
 export interface ReadObject {
   readonly object: JsonObject
   readonly warnings: readonly string[]
 }
 
 /**
- * Reads a body that should hold an object, or with `isPart` what is stated of one. Throws
- * `ApiError`.
+ * Decodes a request body: an object or, with `isPart`, an apply configuration. Throws `ApiError`.
  */
 export function readObject(
   body: Buffer,
@@ -45,8 +44,8 @@ export function readObject(
 }
 
 /**
- * An object in canonical form, with what its writer should hear of the fields that it lost. Throws
- * `ApiError` where a value is none of its field, or by `Strict` for a field that nobody knows.
+ * Canonicalizes an object, with a warning for each unknown or duplicate field. Throws `ApiError`
+ * for a value of the wrong type and, under `Strict`, instead of warning.
  */
 export function checkFields(
   value: JsonObject,

@@ -12,7 +12,7 @@ import {
   type Written,
 } from './write-object.ts'
 
-/** Built-in kinds whose objects are made by an update where they are not there. */
+/** Built-in kinds that allow create on update. */
 const MADE = new Set([
   'ClusterRole',
   'ClusterRoleBinding',
@@ -27,7 +27,7 @@ const MADE = new Set([
   'Service',
 ])
 
-/** Those that are replaced only by who says what he has seen, as a definition's objects are. */
+/** Built-in kinds that, like custom resources, require a `resourceVersion` in an update. */
 const GUARDED = new Set([
   'ClusterTrustBundle',
   'CompositePodGroup',
@@ -56,7 +56,7 @@ const GUARDED = new Set([
   'Workload',
 ])
 
-/** Puts an object in the place of what is there, or for some kinds of none. Throws `ApiError`. */
+/** Replaces an object, or creates it if its kind allows create on update. Throws `ApiError`. */
 export async function replaceObject(
   store: ObjectAccess,
   target: WriteTarget,
@@ -68,12 +68,12 @@ export async function replaceObject(
   const stored = await store.read(path)
   if (stored === undefined) {
     if (isCustom || subresource !== '' || !MADE.has(kind.kind)) throw notFound(kind, name)
-    // Who names a uid means an object that is gone.
+    // A UID in the request refers to an object that was deleted.
     checkIdentity(kind, name, {}, given)
     try {
       return await createObject(store, target, given, admit)
     } catch (error) {
-      // Where somebody else was faster, it is an update after all.
+      // If another client created it first, continue as an update.
       if (!(error instanceof ApiError) || error.code !== 'AlreadyExists') throw error
     }
   }

@@ -7,28 +7,28 @@ import { validationOf, type Call } from '../http/request.ts'
 import { readContentType } from '../http/negotiate.ts'
 import { readObject, type Expected, type ReadObject } from './read-object.ts'
 
-/** The object in the body of a call. Throws `ApiError`. */
+/** Decodes the object in a request's body. Throws `ApiError`. */
 export async function givenObject(call: Call): Promise<ReadObject> {
   const body = await call.body()
   const encoding = readContentType(call.request.headers['content-type'])
   return readObject(body, encoding, expected(call), validationOf(call))
 }
 
-/** What kind it must be: a subresource may have one of its own. */
+/** The type of a request's body; a subresource may have its own. */
 export function expected({ kind, target }: Call): Expected {
   const served = kind.subresources.find(({ name }) => name === target.subresource) ?? kind
   const schema = kindSchema(served.apiVersion, served.kind) ?? kind.schema()
   return { apiVersion: served.apiVersion, kind: served.kind, schema }
 }
 
-/** The object of a path has the name in it. Throws `ApiError`. */
+/** Throws `ApiError` unless the object's name matches the URL. */
 export function checkName({ target: { name } }: Call, given: string): void {
   if (given === name) return
   const message = `the name of the object (${given}) does not match the name on the URL (${name})`
   throw new ApiError('BadRequest', message)
 }
 
-/** An object is in the namespace of its path; where that has one, it must not say another. */
+/** Sets the object's namespace from the URL. Throws `ApiError` if the two conflict. */
 export function inNamespace({ target }: Call, object: JsonObject): JsonObject {
   const given = textIn(metadataOf(object), 'namespace')
   if (given !== '' && target.namespace !== '' && given !== target.namespace) {

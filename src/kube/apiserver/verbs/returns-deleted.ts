@@ -1,6 +1,6 @@
 import type { Kind } from '../../api/kinds.ts'
 
-/** By their groups; the first is the core. */
+/** As `group/resource`. */
 const GIVEN_BACK = new Set([
   '/pods',
   '/podtemplates',
@@ -22,8 +22,8 @@ const GIVEN_BACK = new Set([
 ])
 
 /**
- * Whether who deletes such an object gets it back once more. Of others he gets a `Status`, and a
- * client with types reads the one or the other.
+ * Whether a delete returns the object rather than a `Status`. Typed clients decode only the one
+ * that Kubernetes returns.
  */
 export function isGivenBack({ group, plural }: Kind): boolean {
   return GIVEN_BACK.has(`${group}/${plural}`)

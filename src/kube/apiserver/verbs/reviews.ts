@@ -4,14 +4,14 @@ import { ISSUER, type ServiceAccountTokens } from '../authn/tokens.ts'
 import type { User } from '../authn/user.ts'
 import { isObject, partOf, textIn, textsOf } from '../../api/json.ts'
 
-/** Who asks, and what his question is answered by. */
+/** The requesting user, and the services that a review consults. */
 export interface Asker {
   readonly user: User
   readonly allows: Authorizer
   readonly tokens: ServiceAccountTokens
 }
 
-/** Answers a question that is asked as an object and never stored. */
+/** Fills in the status of a review object, which is never stored. */
 type Review = (asked: JsonObject, asker: Asker) => JsonObject | Promise<JsonObject>
 
 const ALL = { apiGroups: ['*'], resources: ['*'], verbs: ['*'] }

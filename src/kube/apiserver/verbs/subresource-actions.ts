@@ -33,10 +33,10 @@ const DONE: JsonObject = {
   code: 201,
 }
 
-/** By the subresource that takes it. */
+/** By subresource. */
 const ACTS: Readonly<Record<string, Act>> = { binding: bind, eviction: evict, token }
 
-/** What is asked of an object by a `POST` to a part of it. */
+/** Handles an action subresource, such as `binding`, `eviction`, `token` or `exec`. */
 export async function act(world: World, call: Call): Promise<Outcome> {
   const known = ACTS[call.target.subresource]
   if (known !== undefined) return known(world, call)
@@ -65,7 +65,7 @@ async function evict(world: World, call: Call): Promise<Outcome> {
   const target = { ...writeTarget(world, call), isDryRun: options.isDryRun }
   let counted = ''
   const admit = async (pod: JsonObject): Promise<void> => {
-    // One who counted for nothing may do so by now, or another may have his name.
+    // On a retry the pod may have become subject to a budget, or been replaced under the same name.
     if (counted !== uidOf(pod) && (await spendBudget(world, pod, target))) counted = uidOf(pod)
   }
   await deleteObject(world.store, target, options, admit)
@@ -92,7 +92,7 @@ async function existing({ store }: World, call: Call): Promise<JsonObject> {
   return stored.read()
 }
 
-/** A question, which is answered and forgotten. */
+/** Handles the creation of a review, such as a TokenReview. Nothing is stored. */
 export async function review(world: World, call: Call): Promise<Outcome> {
   const { object } = await givenObject(call)
   const asker = { user: call.user, allows: onlyMasters, tokens: world.tokens }

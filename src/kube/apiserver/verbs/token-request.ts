@@ -11,7 +11,7 @@ const SECONDS_MIN = 600
 const SECONDS_MAX = 2 ** 32
 const KINDS = ['Pod', 'Secret', 'Node'] as const
 
-/** A new token for a service account, as its holder wishes it. Throws `ApiError`. */
+/** Issues a service account token for a TokenRequest. Throws `ApiError`. */
 export async function requestToken(
   world: World,
   account: JsonObject,
@@ -61,7 +61,7 @@ function refused({ field, message, reason }: Problem): ApiError {
   })
 }
 
-/** What the token is to end with; it must be there, and the one that is meant. */
+/** Resolves `boundObjectRef`. The object must exist, and match the UID if one is given. */
 async function boundObject(
   { store }: World,
   namespace: string,

@@ -34,7 +34,7 @@ import {
   type Written,
 } from './write-object.ts'
 
-/** One object. */
+/** The `get` verb. */
 export async function get(world: World, call: Call): Promise<Outcome> {
   const { kind, target, query } = call
   const version = query.get('resourceVersion') ?? ''
@@ -47,7 +47,7 @@ export async function get(world: World, call: Call): Promise<Outcome> {
   return answered(writtenAnswer(world, call, convertObject(stored.read(), kind), false))
 }
 
-/** Many objects. */
+/** The `list` verb. */
 export async function list(world: World, call: Call): Promise<Outcome> {
   const { kind, query, form } = call
   const listed = await listConverted(world, kind, {
@@ -62,7 +62,7 @@ export async function list(world: World, call: Call): Promise<Outcome> {
   )
 }
 
-/** A new object, named by its writer or, where he says how a name begins, by the server. */
+/** The `create` verb, with support for `generateName`. */
 export async function create(world: World, call: Call): Promise<Outcome> {
   const { kind } = call
   const { object, warnings } = await givenObject(call)
@@ -81,7 +81,7 @@ export async function create(world: World, call: Call): Promise<Outcome> {
   return told(call, answer, written, warnings)
 }
 
-/** An answer, with what its writer is told of the object beside that which was found in reading. */
+/** Adds the warnings about the written object to those from decoding the request. */
 function told(
   { kind, target }: Call,
   answer: Answer,
@@ -93,8 +93,8 @@ function told(
 }
 
 /**
- * Gives a new object what it needs, where its namespace and its definition take one. Asked again it
- * does not trust what it knows of them. Rejects with `ApiError`.
+ * Builds the admission step of a create. Its first call checks the namespace and CRD in the cache,
+ * and retries read them from the store. Rejects with `ApiError`.
  */
 function admission(world: World, call: Call): (object: JsonObject) => Promise<Admitted> {
   let isOutdated = false
@@ -102,13 +102,13 @@ function admission(world: World, call: Call): (object: JsonObject) => Promise<Ad
     const admitting = await admitNew(world.main, call, isOutdated)
     const account = await admitServiceAccount(world.main, call, object)
     isOutdated = true
-    // No condition spans two stores.
+    // A transaction cannot compare keys in another store.
     const within = world.client === world.main.client ? admitting : []
     return { ...birth(world), within, account, user: call.user }
   }
 }
 
-/** The whole object anew. */
+/** The `update` verb. */
 export async function update(world: World, call: Call): Promise<Outcome> {
   const { object, warnings } = await givenObject(call)
   checkName(call, nameOf(object))
@@ -123,7 +123,7 @@ export async function update(world: World, call: Call): Promise<Outcome> {
   return told(call, answer, written, warnings)
 }
 
-/** A part of the object, in any of the four ways. */
+/** The `patch` verb: JSON patch, merge patch, strategic merge patch or server-side apply. */
 export async function patch(world: World, call: Call): Promise<Outcome> {
   const { kind, query, request } = call
   const type = readPatchType(kind, request.headers['content-type'])
@@ -146,7 +146,7 @@ export async function patch(world: World, call: Call): Promise<Outcome> {
   return told(call, answer, written, warnings)
 }
 
-/** What is applied to a view of an object, as it is said of the object itself. */
+/** Translates a configuration applied to `scale` into one for the object itself. */
 function ofWhole({ kind, target }: Call, config: JsonObject): JsonObject {
   const view = viewOf(kind, target.subresource)
   if (view === undefined) return config
@@ -154,7 +154,7 @@ function ofWhole({ kind, target }: Call, config: JsonObject): JsonObject {
   return partOf(config, 'spec')['replicas'] === undefined ? bare : view.write(bare, config)
 }
 
-/** Makes a change to an object, or to the view of it that a subresource is. */
+/** Patches an object, or the view of it that the subresource presents. */
 async function change(
   world: World,
   call: Call,

@@ -31,7 +31,7 @@ import type { Allocator } from '../allocation/allocator.ts'
 import { ApiError, alreadyExists, conflict, invalid, notFound, OUTDATED } from '../api-error.ts'
 import { textIn } from '../../api/json.ts'
 
-/** One object that is written. */
+/** The object that a write addresses, and how it is written. */
 export interface WriteTarget {
   readonly kind: Kind
   readonly storedAs: Kind
@@ -41,36 +41,36 @@ export interface WriteTarget {
   readonly writer: Writer
   readonly isDryRun: boolean
   readonly allocator?: Allocator | undefined
-  /** What a new object comes into, as that was when it admitted it. */
+  /** The namespace and CRD as admission saw them. A create requires them to be unchanged. */
   readonly within?: readonly StoredObject[] | undefined
-  /** Waits a random time below that; without it a write that has lost is tried again at once. */
+  /** Sleeps a random time below `msMax`. Without it, conflicts are retried at once. */
   readonly pause?: (msMax: number) => Promise<void>
 }
 
-/** What a new object gets, with what admits it: its namespace, its definition. */
+/** The result of admitting a create, with the namespace and CRD that were checked. */
 export interface Admitted extends Birth {
   readonly within: readonly StoredObject[]
 }
 
-/** What a write led to. */
+/** The result of a write. */
 export interface Written {
   readonly object: JsonObject
-  /** The version in whose place it is; undefined where there was none. */
+  /** The replaced version; undefined for a create. */
   readonly before: JsonObject | undefined
 }
 
-/** Parts of a pod through which it may change where else it may not. */
+/** Pod subresources that may change otherwise immutable fields. */
 const OF_PODS = new Set(['binding', 'ephemeralcontainers', 'resize'])
 
-/** Attempts at an object that others write all the time: about Kubernetes' minute. */
+/** The attempts on a contended object, which add up to about Kubernetes' one-minute timeout. */
 const ATTEMPTS_MAX = 60
-/** Between two of them: the first pause, which doubles up to the longest. */
+/** The backoff between attempts starts here and doubles up to the maximum. */
 const PAUSE_MS = 10
 const PAUSE_MS_MAX = 2000
 
 /**
- * Makes a new object. `admit` is asked again when what admitted the object has changed before that
- * was there. Throws `ApiError`.
+ * Creates an object. `admit` is called again if the namespace or CRD changes before the write
+ * commits. Throws `ApiError`.
  */
 export async function createObject(
   store: ObjectAccess,
@@ -91,12 +91,12 @@ export async function createObject(
   throw conflict(kind, name, OUTDATED)
 }
 
-/** What the next version is, made of the one that is there: it is asked again when that changed. */
+/** Computes the next version from the live object. It is called again after a conflict. */
 export type NextVersion = (live: JsonObject) => JsonObject
 
 /**
- * Changes an object that is there, as often as it takes. A version that says no more than the last
- * is not written: its revision and its watchers hear of nothing. Throws `ApiError`.
+ * Updates an object, retrying on conflicts. An update that changes nothing is not written, so it
+ * keeps its resourceVersion and causes no watch event. Throws `ApiError`.
  */
 export async function changeObject(
   store: ObjectAccess,
@@ -120,10 +120,7 @@ export async function changeObject(
   throw conflict(kind, name, OUTDATED)
 }
 
-/**
- * Server-side apply, which makes the object where there is none, as `createObject` does.
- * Throws `ApiError`.
- */
+/** Server-side apply. Creates a missing object as `createObject` does. Throws `ApiError`. */
 export async function applyObject(
   store: ObjectAccess,
   target: WriteTarget,
@@ -162,7 +159,9 @@ export async function applyObject(
   throw conflict(kind, name, OUTDATED)
 }
 
-/** The version to try next. Of many who try again at once only one wins, so they spread out. */
+/**
+ * The version for the next attempt. Later attempts back off, since only one concurrent retry wins.
+ */
 async function nextSeen(
   store: ObjectAccess,
   { path, pause }: WriteTarget,
@@ -190,7 +189,7 @@ type Replaced =
   | { readonly type: 'done'; readonly object: JsonObject }
   | { readonly type: 'changed'; readonly stored: StoredObject | undefined }
 
-/** Checks a version, has it given what it lacks, and puts it in the place of the last. */
+/** Validates a version, allocates its IPs and ports, and writes it. */
 async function put(
   store: ObjectAccess,
   target: WriteTarget,
@@ -200,12 +199,12 @@ async function put(
 ): Promise<Replaced> {
   const { kind, name, subresource, allocator, isDryRun } = target
   const planned = allocator?.plan(next, live) ?? next
-  // What a part of a pod may change, the whole may not.
+  // These pod subresources bypass update validation.
   check(kind, name, planned, OF_PODS.has(subresource) ? undefined : live)
   if (allocator === undefined) return replace(store, target, seen, live, planned)
   const given = await allocator.allocate(planned, live, isDryRun)
   const object = canonicalObject(kind.schema(), given)
-  // Where it is not known what came of it, all is kept: better a claim too many than one too few.
+  // If the write throws, all claims are kept: a leaked claim is safer than a missing one.
   const result = await replace(store, target, seen, live, object)
   if (isDryRun) return result
   if (result.type === 'changed') await allocator.release(object, live)
@@ -235,12 +234,12 @@ async function replace(
   return { type: 'done', object: written }
 }
 
-/** Whether the last finalizer of what is to go is gone: so is the object. */
+/** Whether an object is marked for deletion and nothing delays its removal any longer. */
 function isOver(object: JsonObject): boolean {
   return metadataOf(object)['deletionTimestamp'] !== undefined && isFree(object)
 }
 
-/** Nothing holds it back: no finalizer, no time that a node has to end it, nothing in it. */
+/** Whether an object has no finalizer, in metadata or a namespace's spec, and no grace period. */
 function isFree(object: JsonObject): boolean {
   const grace = Number(metadataOf(object)['deletionGracePeriodSeconds'] ?? 0)
   const held = [...finalizersOf(object), ...contentFinalizersOf(object)]
@@ -251,7 +250,9 @@ function textOf({ storedAs }: WriteTarget, object: JsonObject): Buffer {
   return textToStore(convertObject(object, storedAs))
 }
 
-/** What a client says of the version that it saw must be true; what is new has none yet. */
+/**
+ * Enforces the `resourceVersion` and `uid` preconditions. A new object has no version to compare.
+ */
 export function checkIdentity(kind: Kind, name: string, live: JsonObject, given: JsonObject): void {
   const version = textIn(metadataOf(given), 'resourceVersion')
   const now = textIn(metadataOf(live), 'resourceVersion')
@@ -271,7 +272,7 @@ function check(kind: Kind, name: string, object: JsonObject, live: JsonObject | 
   if (causes.length > 0) throw invalid(kind, name, causes)
 }
 
-/** What an object is before anybody says anything of it. */
+/** The canonical form of an object with no fields set. */
 export function emptyObject({ schema, kind, apiVersion }: Kind): JsonObject {
   return canonicalObject(schema(), { kind, apiVersion })
 }

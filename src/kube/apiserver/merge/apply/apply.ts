@@ -10,7 +10,7 @@ import { mergeValues, removeFields } from './merge-values.ts'
 import { rootPlace } from './place.ts'
 import { isObject } from '../../../api/json.ts'
 
-/** Who writes, and how. */
+/** The field manager of a write. */
 export interface Writer {
   readonly name: string
   readonly apiVersion: string
@@ -23,13 +23,13 @@ export type ApplyResult =
   | { readonly type: 'applied'; readonly object: JsonObject }
   | { readonly type: 'conflicts'; readonly conflicts: readonly Conflict[] }
 
-/** The entry of whoever wrote an object before anybody applied to it. */
+/** The manager of the fields that existed before an object's first apply. */
 const BEFORE = 'before-first-apply'
 
 /**
- * Server-side apply: the object with the fields that a configuration states, and without those that
- * the same manager stated before and nobody else has. What others own is changed by `force` only.
- * Both objects are in canonical form, `live` that of an empty object where there is none.
+ * Server-side apply: merges a configuration into `live`, and removes fields that only this manager
+ * owned and no longer specifies. Changing another manager's field requires `force`. Both objects
+ * must be canonical; for a create, `live` is the canonical empty object.
  */
 export function applyConfig(
   type: TypeSchema,
@@ -63,7 +63,7 @@ export function applyConfig(
   return { type: 'applied', object: withManagers(object, [...left, mine]) }
 }
 
-/** The object after an update, with `managedFields` that tell who wrote what. */
+/** Updates `managedFields` for a write other than an apply. */
 export function noteUpdate(
   type: TypeSchema,
   live: JsonObject,
@@ -72,10 +72,10 @@ export function noteUpdate(
 ): JsonObject {
   const changes = compareValues(rootPlace(type), withoutManagers(live), withoutManagers(object))
   const written = ownable(changes.written)
-  // Who writes a part has no say in whose the rest is.
+  // A subresource write cannot set `managedFields`.
   const stated = writer.subresource === '' ? statedManagers(object) : undefined
   const managers = stated ?? readManagers(live)
-  // Who says the same again, perhaps in another version, has written nothing.
+  // A write that changes no field, even in another API version, takes no ownership.
   if (isEmptyTree(written) && isEmptyTree(changes.removed)) return withManagers(object, managers)
   const own = managers.find((manager) => isSame(manager, writer, 'Update'))
   const others = managers
@@ -88,7 +88,7 @@ export function noteUpdate(
   return withManagers(object, [...others, entry(writer, 'Update', fields, own)])
 }
 
-/** The time of an entry is that of its last change. */
+/** Builds an entry, keeping its timestamp if its fields and API version are unchanged. */
 function entry(
   writer: Writer,
   operation: Manager['operation'],
@@ -109,11 +109,11 @@ function isSame(manager: Manager, writer: Writer, operation: Manager['operation'
   )
 }
 
-/** Of an object that names nobody, all that is there was written before the first apply. */
+/** If an object has no managers, `before-first-apply` owns all its fields. */
 function knownManagers(type: TypeSchema, live: JsonObject, writer: Writer): readonly Manager[] {
   const managers = readManagers(live)
   if (managers.length > 0) return managers
-  // What every object of the type has was written by nobody.
+  // Fields that even an empty object has get no owner.
   const nothing = canonicalObject(type, {})
   const fields = ownable(compareValues(rootPlace(type), nothing, withoutManagers(live)).written)
   return [{ ...writer, name: BEFORE, subresource: '', operation: 'Update', fields }]
@@ -134,7 +134,7 @@ function withManagers(object: JsonObject, managers: readonly Manager[]): JsonObj
   return { ...rest, metadata: { ...metadata, managedFields: entries } }
 }
 
-/** Whether two versions say the same, whenever and by whom they were written. */
+/** Whether two objects are equal, ignoring the timestamps in `managedFields`. */
 export function saysTheSame(a: JsonObject, b: JsonObject): boolean {
   return isDeepStrictEqual(timeless(a), timeless(b))
 }

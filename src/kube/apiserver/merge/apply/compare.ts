@@ -4,9 +4,9 @@ import { isObject } from '../../../api/json.ts'
 import { NO_FIELDS, treeOf, union, WHOLE, type FieldTree } from './field-tree.ts'
 import { partsOf, type Place } from './place.ts'
 
-/** What became of an object's fields. */
+/** The fields in which two versions of an object differ. */
 export interface Changes {
-  /** Added, or given another value. */
+  /** Added or modified. */
   readonly written: FieldTree
   readonly removed: FieldTree
 }
@@ -22,7 +22,7 @@ export function compareValues(
   if (before === after) return NO_CHANGE
   const old = partsOf(place, before)
   const now = partsOf(place, after)
-  // What is empty on both sides has no parts that could differ, but may be null, or not be there.
+  // Two empty values have no parts to compare, but one may be null or absent.
   if (old === undefined || now === undefined || (old.size === 0 && now.size === 0)) {
     if (before !== undefined && after !== undefined && isDeepStrictEqual(before, after)) {
       return NO_CHANGE
@@ -47,16 +47,16 @@ export function compareValues(
   }
 }
 
-/** Null and an empty object are values too; an empty list is none of its items. */
+/** Null and an empty object are owned as values; an empty list gives no ownership. */
 function saysNothing(value: JsonValue): boolean {
   return value === null || (isObject(value) && Object.keys(value).length === 0)
 }
 
-/** All fields that a configuration states: what whoever applies it will own. */
+/** The fields that a configuration specifies, which its manager will own. */
 export function statedFields(place: Place, value: JsonValue): FieldTree {
   const parts = partsOf(place, value)
   if (parts === undefined) return WHOLE
-  // Items and keys that anybody may add are stated by being there, fields of a type by their value.
+  // List items and map keys are owned by their presence, struct fields only through their values.
   const isOpen = place.type !== 'fields'
   const inner = [...parts].map(([step, part]): [string, FieldTree] => {
     const stated = statedFields(part.place, part.value)

@@ -7,7 +7,7 @@ export interface Conflict {
   readonly fields: FieldTree
 }
 
-/** One cause a field, as clients show them. */
+/** The `Status` cause for one conflicting field. */
 export interface ConflictCause {
   readonly reason: 'FieldManagerConflict'
   readonly message: string
@@ -24,7 +24,7 @@ export function conflictCauses(conflicts: readonly Conflict[]): readonly Conflic
   )
 }
 
-/** The whole as one text, in the words that clients know. */
+/** Kubernetes' message for a failed apply. */
 export function conflictText(conflicts: readonly Conflict[]): string {
   const causes = conflictCauses(conflicts)
   const [only] = causes

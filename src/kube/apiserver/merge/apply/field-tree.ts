@@ -1,23 +1,22 @@
 import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
 
 /**
- * A set of fields of one object, as `managedFields` tells it: each step of a path is a text that
- * says what it is, `f:` a field or key, `k:` the item with these keys, `v:` the item of this value.
- * Trees are never changed once others have them.
+ * An immutable set of field paths, as in `managedFields`. Each path element has a prefix: `f:` for
+ * a field or map key, `k:` for a list item by its keys, `v:` for a list item by its value.
  */
 export interface FieldTree {
-  /** The value here is in the set, not only parts of it. */
+  /** Whether this path itself is in the set, as opposed to only paths below it. */
   readonly isMember: boolean
   readonly inner: ReadonlyMap<string, FieldTree>
 }
 
-/** No field. */
+/** The empty set. */
 export const NO_FIELDS: FieldTree = { isMember: false, inner: new Map() }
 
-/** A value as a whole. */
+/** The set that holds only the current path. */
 export const WHOLE: FieldTree = { isMember: true, inner: new Map() }
 
-/** The tree without empty branches, so that a set without fields is {@link NO_FIELDS}. */
+/** Builds a tree without empty branches, so that an empty set is always {@link NO_FIELDS}. */
 export function treeOf(
   isMember: boolean,
   inner: Iterable<readonly [string, FieldTree]>,
@@ -31,7 +30,6 @@ export function isEmptyTree({ isMember, inner }: FieldTree): boolean {
   return !isMember && inner.size === 0
 }
 
-/** What is in either. */
 export function union(a: FieldTree, b: FieldTree): FieldTree {
   if (isEmptyTree(a)) return b
   if (isEmptyTree(b)) return a
@@ -40,7 +38,7 @@ export function union(a: FieldTree, b: FieldTree): FieldTree {
   return { isMember: a.isMember || b.isMember, inner }
 }
 
-/** What is in `a` and not in `b`. */
+/** The paths in `a` and not in `b`. */
 export function difference(a: FieldTree, b: FieldTree): FieldTree {
   if (isEmptyTree(b)) return a
   const inner = [...a.inner].map(([step, tree]): [string, FieldTree] => {
@@ -50,7 +48,6 @@ export function difference(a: FieldTree, b: FieldTree): FieldTree {
   return treeOf(a.isMember && !b.isMember, inner)
 }
 
-/** What is in both. */
 export function intersection(a: FieldTree, b: FieldTree): FieldTree {
   const inner: [string, FieldTree][] = []
   for (const [step, tree] of a.inner) {
@@ -60,7 +57,7 @@ export function intersection(a: FieldTree, b: FieldTree): FieldTree {
   return treeOf(a.isMember && b.isMember, inner)
 }
 
-/** What is in `a`, without all that lies at or below a member of `b`. */
+/** The paths of `a` that are not at or below a member of `b`. */
 export function outside(a: FieldTree, b: FieldTree): FieldTree {
   if (b.isMember) return NO_FIELDS
   const inner = [...a.inner].map(([step, tree]): [string, FieldTree] => {
@@ -79,7 +76,7 @@ export function sameTree(a: FieldTree, b: FieldTree): boolean {
   return true
 }
 
-/** The path of every member below, those of a level before those within them. */
+/** Yields the path of every member: direct children first, then their descendants. */
 export function* membersOf(
   { inner }: FieldTree,
   path: readonly string[] = [],
@@ -89,7 +86,7 @@ export function* membersOf(
   for (const [step, tree] of steps) yield* membersOf(tree, [...path, step])
 }
 
-/** As `fieldsV1` has it. */
+/** Serializes to `fieldsV1`. */
 export function treeToJson({ isMember, inner }: FieldTree): JsonObject {
   const json: { [step: string]: JsonValue } = isMember && inner.size > 0 ? { '.': {} } : {}
   for (const step of [...inner.keys()].toSorted()) {
@@ -98,7 +95,7 @@ export function treeToJson({ isMember, inner }: FieldTree): JsonObject {
   return json
 }
 
-/** What `fieldsV1` says; what is no such text is no field. */
+/** Parses `fieldsV1`, ignoring malformed parts. */
 export function treeFromJson(json: JsonValue | undefined): FieldTree {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) return NO_FIELDS
   return inside(json as JsonObject, false)

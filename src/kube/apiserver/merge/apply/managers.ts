@@ -10,7 +10,7 @@ import {
 } from './field-tree.ts'
 import { isObject, objectsOf } from '../../../api/json.ts'
 
-/** Who wrote some fields of an object last: an entry of `metadata.managedFields`. */
+/** An entry of `metadata.managedFields`. */
 export interface Manager {
   readonly name: string
   readonly operation: 'Apply' | 'Update'
@@ -20,11 +20,11 @@ export interface Manager {
   readonly fields: FieldTree
 }
 
-/** So many that update are told apart; the oldest beyond them are one. */
+/** The limit on Update entries; beyond it the oldest are merged into one. */
 const UPDATERS_MAX = 10
 const ANCIENT = 'ancient-changes'
 
-/** What the server writes itself, or what says which object it is, belongs to nobody. */
+/** Server-set and identifying fields, which no manager owns. */
 const NOBODYS = treeFromJson({
   'f:apiVersion': {},
   'f:kind': {},
@@ -42,12 +42,12 @@ const NOBODYS = treeFromJson({
   ),
 })
 
-/** The fields without those that nobody can own. */
+/** Removes the fields that no manager can own. */
 export function ownable(fields: FieldTree): FieldTree {
   return withoutBareMetadata(outside(fields, NOBODYS))
 }
 
-/** That there is metadata is no news: every object has it. */
+/** `metadata` itself is never owned, since every object has it. */
 function withoutBareMetadata(fields: FieldTree): FieldTree {
   const metadata = fields.inner.get('f:metadata')
   if (metadata === undefined || !metadata.isMember) return fields
@@ -57,7 +57,7 @@ function withoutBareMetadata(fields: FieldTree): FieldTree {
   return { ...fields, inner }
 }
 
-/** The managers that an object names. */
+/** Parses an object's `managedFields`. */
 export function readManagers(object: JsonObject): readonly Manager[] {
   const metadata = object['metadata']
   const entries = isObject(metadata) ? metadata['managedFields'] : undefined
@@ -73,15 +73,15 @@ export function readManagers(object: JsonObject): readonly Manager[] {
 }
 
 /**
- * The managers that the writer of an object says there are, as one does who goes over from one way
- * of applying to the other. Undefined where he says nothing, or nothing that reads.
+ * The `managedFields` that a client sent, as kubectl does when it migrates from client-side apply.
+ * Undefined if they are absent or malformed.
  */
 export function statedManagers(object: JsonObject): readonly Manager[] | undefined {
   const metadata = object['metadata']
   const entries = objectsOf(isObject(metadata) ? metadata['managedFields'] : undefined)
   const [first] = entries
   if (first === undefined) return undefined
-  // One that is empty says that nobody owns anything any more.
+  // A single empty entry resets all ownership.
   if (entries.length === 1 && Object.keys(first).length === 0) return []
   return entries.every(isReadable) ? readManagers(object) : undefined
 }
@@ -109,7 +109,7 @@ function isStep(step: string): boolean {
   }
 }
 
-/** The entries as an object holds them; those without a field are left out. */
+/** Serializes `managedFields`, omitting managers that own no field. */
 export function managersToJson(managers: readonly Manager[]): readonly JsonObject[] {
   return merged(managers.filter(({ fields }) => !isEmptyTree(fields)))
     .toSorted(compareManagers)

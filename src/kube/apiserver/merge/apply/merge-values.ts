@@ -4,7 +4,7 @@ import { mergedOrder } from './merged-order.ts'
 import { allPartsOf, partsOf, type Place } from './place.ts'
 import { isObject } from '../../../api/json.ts'
 
-/** The live value with all that a configuration states in its place. */
+/** Merges an applied configuration into the live value. */
 export function mergeValues(
   place: Place,
   live: JsonValue | undefined,
@@ -22,8 +22,8 @@ export function mergeValues(
 }
 
 /**
- * The configuration's items in its order, and the others where they stood. One that is there
- * several times, as an update may leave it, stays so until it is stated.
+ * Merges a set or keyed list: applied items take the configuration's order, and the others keep
+ * their positions. Duplicates, which an update can create, remain until their key is applied.
  */
 function mergeItems(place: Place, live: JsonValue | undefined, config: JsonValue): JsonValue {
   const stated = partsOf(place, config) ?? new Map<string, never>()
@@ -40,7 +40,7 @@ function mergeItems(place: Place, live: JsonValue | undefined, config: JsonValue
   })
 }
 
-/** The value without the members of `removed`; a part in `kept`, or with such in it, stays. */
+/** Removes the paths in `removed` from a value, except those that `kept` still needs. */
 export function removeFields(
   place: Place,
   value: JsonValue,
@@ -51,7 +51,7 @@ export function removeFields(
   const isField = place.type === 'fields' || place.type === 'untyped'
   const isGone = (step: string): boolean => {
     const other = kept.inner.get(step)
-    // An item stays for whoever has it as a whole, a field also for who has something in it.
+    // An item stays if a manager owns the item itself; a field also if one owns a path below it.
     const isKept = isField ? other !== undefined : other?.isMember === true
     return removed.inner.get(step)?.isMember === true && !isKept
   }
@@ -68,7 +68,7 @@ export function removeFields(
   }
   const entries = left.flatMap(([step, part]): readonly (readonly [string, JsonValue])[] => {
     const item = inside(step, part.place, part.value)
-    // What has lost all that was in it goes with that.
+    // A field that the removal has emptied is removed too.
     return item === part.value || !isEmpty(item) ? [[step.slice(2), item]] : []
   })
   return Object.fromEntries(entries)

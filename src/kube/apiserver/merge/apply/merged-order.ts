@@ -1,11 +1,11 @@
 /**
- * The items of two lists in one: what `stated` names comes in its order, and what only `live` has
- * stays behind what it stood behind. New items come as late as both orders allow.
+ * Orders the keys of a merged list. Keys in `stated` keep that order, and keys only in `live` stay
+ * behind their predecessors. New keys come as late as both orders allow.
  */
 export function mergedOrder(live: readonly string[], stated: readonly string[]): readonly string[] {
   const named = new Set(stated)
   const there = new Set(live)
-  /** What both have, in the order in which it comes. */
+  /** The keys in both lists, in applied order. */
   const shared = stated.filter((item) => there.has(item))
   const order = new Set<string>()
   let atLive = 0
@@ -14,7 +14,7 @@ export function mergedOrder(live: readonly string[], stated: readonly string[]):
     for (; atLive < live.length; atLive++) {
       const old = live[atLive] ?? ''
       if (old === item) break
-      // A shared item whose turn is later is not waited for; one whose turn is next is.
+      // Stop at the shared key that is due next; skip shared keys that are due later.
       if (!named.has(old)) order.add(old)
       else if (old === shared[atShared] && !order.has(old)) break
     }

@@ -2,26 +2,26 @@ import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
 import type { FieldSchema, TypeSchema } from '../../../api/schema.ts'
 import { isObject } from '../../../api/json.ts'
 
-/** How the value at some place of an object is shared by several writers. */
+/** The merge topology of a value: how its ownership can be split between managers. */
 export type Place =
-  /** Of one owner, whatever is in it. */
+  /** Atomic: owned as a whole. */
   | { readonly type: 'leaf' }
   | { readonly type: 'fields'; readonly fields: TypeSchema }
   | { readonly type: 'map'; readonly inner: Place }
   | { readonly type: 'set' }
   | { readonly type: 'keyed'; readonly keys: readonly string[]; readonly items: TypeSchema }
-  /** No schema says more: objects are shared field by field, all else is of one owner. */
+  /** Without a schema: objects are owned field by field, and all other values are atomic. */
   | { readonly type: 'untyped' }
 
 const LEAF: Place = { type: 'leaf' }
 const UNTYPED: Place = { type: 'untyped' }
 
-/** What is at the root of an object of this type. */
+/** The topology of an object of this type. */
 export function rootPlace(fields: TypeSchema): Place {
   return { type: 'fields', fields }
 }
 
-/** What the field holds. */
+/** The topology of a field's value. */
 export function placeOf(field: FieldSchema): Place {
   const { shape, relation, keys } = field
   if (relation === 'set') return { type: 'set' }
@@ -42,13 +42,13 @@ function valuePlace(type: TypeSchema): Place {
   return type.isAtomic ? LEAF : rootPlace(type)
 }
 
-/** A part of a shared value. */
+/** A field, map entry or list item that can be owned separately. */
 export interface Part {
   readonly place: Place
   readonly value: JsonValue
 }
 
-/** The parts of a shared value by their steps, in order; undefined when it is of one owner. */
+/** The parts of a value by path element, in order; undefined for an atomic value. */
 export function partsOf(
   place: Place,
   value: JsonValue | undefined,
@@ -57,7 +57,7 @@ export function partsOf(
   return parts === undefined ? undefined : new Map(parts)
 }
 
-/** The same with all items of a list, in which several may have one step. */
+/** Like `partsOf`, but keeps list items that have the same path element. */
 export function allPartsOf(
   place: Place,
   value: JsonValue | undefined,
@@ -93,7 +93,7 @@ function innerPlace(place: Place, name: string): Place {
   return place.fields.keepsUnknown ? UNTYPED : LEAF
 }
 
-/** `k:` with the item's keys; one that is absent has its default. */
+/** The `k:` path element of a list item. An absent key takes its default. */
 export function keyStep(
   { keys, items }: Extract<Place, { type: 'keyed' }>,
   item: JsonObject,

@@ -2,7 +2,7 @@ import type { JsonValue } from '../../../../proto/index.ts'
 import { fieldText } from './conflicts.ts'
 import { allPartsOf, type Place } from './place.ts'
 
-/** What a configuration states twice, so that nobody knows which it means, each with its path. */
+/** Returns an error text for each duplicate list entry in an applied configuration. */
 export function repeatedItems(
   place: Place,
   value: JsonValue,

@@ -1,7 +1,7 @@
 import { KeelsonError } from '../../../../base/index.ts'
 
 /**
- * `malformed`: it is no such patch. `unfit`: it cannot be applied to what is there. `tooLarge`: it
- * does more than one patch may.
+ * `malformed`: the patch is invalid. `unfit`: it does not apply to the current object. `tooLarge`:
+ * it exceeds a limit.
  */
 export class PatchError extends KeelsonError<'malformed' | 'unfit' | 'tooLarge'> {}

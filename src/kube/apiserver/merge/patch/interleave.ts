@@ -1,6 +1,6 @@
 /**
- * Ordered items and others in one list: the others stay before those that they stood before, where
- * `placeOf` tells the place that an item had, and -1 of a new one.
+ * Merges `others` into `ordered`, keeping each before the items that it originally preceded.
+ * `placeOf` returns an item's original position, or -1 for a new item.
  */
 export function interleave<Item>(
   ordered: readonly Item[],

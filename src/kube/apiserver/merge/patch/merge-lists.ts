@@ -6,7 +6,7 @@ import { isObject } from '../../../api/json.ts'
 
 type Merge = (type: TypeSchema | undefined, target: JsonObject, patch: JsonObject) => JsonObject
 
-/** The list with the patch's items merged into those of the same key, or added behind them. */
+/** Merges the patch's items into the items with the same merge key, and appends the rest. */
 export function mergeItems(
   field: FieldSchema,
   target: readonly JsonValue[],
@@ -16,7 +16,7 @@ export function mergeItems(
   const { mergeKey, name } = field
   if (mergeKey === undefined) return [...new Set([...target, ...patch])]
   const type = field.object?.()
-  // `{ $patch: replace }` as an item: the others are the whole list.
+  // With an item `{ $patch: replace }`, the patch's other items replace the list.
   const isReplaced = patch.some((item) => isObject(item) && isReplace(item, mergeKey))
   const merged = isReplaced ? [] : [...target]
   for (const item of patch) {
@@ -44,7 +44,7 @@ function isReplace(item: JsonObject, mergeKey: string): boolean {
   return item['$patch'] === 'replace' && item[mergeKey] === undefined
 }
 
-/** The list without these plain values. */
+/** Implements `$deleteFromPrimitiveList`. */
 export function withoutItems(
   items: readonly JsonValue[],
   removed: readonly JsonValue[],
@@ -53,8 +53,8 @@ export function withoutItems(
 }
 
 /**
- * The items in the order that the patch asks for. What it does not name, as another client's, keeps
- * its place before those that it stood before.
+ * Sorts items into the patch's order. Items that the patch does not name, such as another client's,
+ * stay before the items that they preceded.
  */
 export function inOrder(
   field: FieldSchema,

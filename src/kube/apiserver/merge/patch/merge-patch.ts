@@ -1,9 +1,7 @@
 import type { JsonValue } from '../../../../proto/index.ts'
 import { isObject } from '../../../api/json.ts'
 
-/**
- * The target after a JSON merge patch (RFC 7386): null removes, objects merge, all else replaces.
- */
+/** Applies a JSON merge patch (RFC 7386): null removes, objects merge, other values replace. */
 export function mergePatch(target: JsonValue | undefined, patch: JsonValue): JsonValue {
   if (!isObject(patch)) return patch
   const merged: { [name: string]: JsonValue } = isObject(target) ? { ...target } : {}

@@ -10,8 +10,8 @@ const ORDER = '$setElementOrder/'
 const REMOVED = '$deleteFromPrimitiveList/'
 
 /**
- * The object after a strategic merge patch: a merge patch that knows the type, so that items of
- * lists are merged by their key. Directives in the patch begin with `$`. Throws `PatchError`.
+ * Applies a strategic merge patch: a merge patch that uses the type to merge list items by key.
+ * Directives begin with `$`. Throws `PatchError`.
  */
 export function strategicMerge(
   type: TypeSchema | undefined,
@@ -32,7 +32,7 @@ export function strategicMerge(
     else merged[name] = mergeField(field, merged[name], value, patch)
   }
   for (const name of Object.keys(patch)) {
-    // What a list loses, and its order, may be said without an item of it.
+    // These directives may appear without the list itself.
     if (name.startsWith(REMOVED)) removeItems(merged, name.slice(REMOVED.length), patch)
     else if (name.startsWith(ORDER)) orderOnly(type, merged, name.slice(ORDER.length), patch)
   }
@@ -75,14 +75,14 @@ function orderOnly(
   merged[name] = inOrder(field, items, items, listOf(patch[ORDER + name]))
 }
 
-/** Of a union only the members named by the patch stay. */
+/** Implements `$retainKeys`: only the listed fields of a union remain. */
 function retained(target: JsonObject, patch: JsonObject): JsonObject {
   const keys = listOf(patch[RETAIN])
   if (keys === undefined) return target
   return Object.fromEntries(Object.entries(target).filter(([name]) => keys.includes(name)))
 }
 
-/** The patch as a value: where nothing was, there is nothing that a directive could change. */
+/** Turns a patch into a plain value, for a target that is new or replaced. */
 function withoutDirectives(patch: JsonObject): JsonObject {
   const kept = Object.entries(patch).filter(
     ([name, value]) => !name.startsWith('$') && value !== null,

@@ -5,7 +5,7 @@ import { text } from '../value-rules.ts'
 
 type Range = readonly [network: string, prefix: number, type: 'ipv4' | 'ipv6']
 
-/** Where nobody serves anything for others, and why an address there will not do. */
+/** The special ranges that an endpoint may not use, with their error texts. */
 const RANGES: readonly (readonly [why: string, ranges: readonly Range[]])[] = [
   [
     'may not be unspecified',
@@ -44,8 +44,8 @@ const LISTS = RANGES.map(([why, ranges]) => {
 })
 
 /**
- * An address behind a service. Whoever writes those could otherwise have the API server call what
- * only it can reach.
+ * Validates an endpoint's IP. Without this, a user who can write endpoints could make the API
+ * server connect to its own loopback or link-local services.
  */
 export const endpointAddress = text((address) => {
   const type = isIP(address) === 6 ? 'ipv6' : 'ipv4'
@@ -63,7 +63,7 @@ export function networkProblem(network: string): string | undefined {
   return 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)'
 }
 
-/** What is wrong with addresses or networks of which each family has one at the most. */
+/** Validates a list of IPs or CIDRs that may have at most one entry per IP family. */
 export function familyProblems(
   all: readonly string[],
   what: 'IP' | 'CIDR',

@@ -13,7 +13,6 @@ const VERSION_RULE =
   "alphabetic character, and end with an alphanumeric character (e.g. 'my-name',  or 'abc-123', " +
   `regex used for validation is '${VERSION.source.slice(1, -1)}')`
 
-/** What is wrong with who serves a version of a group. */
 function apiServiceProblems(apiService: JsonObject): readonly Problem[] {
   const spec = partOf(apiService, 'spec')
   const group = textIn(spec, 'group')

@@ -3,7 +3,7 @@ import { isObject, partOf, textIn } from '../../../api/json.ts'
 import { invalidValue, required, type Problem } from '../problem.ts'
 import type { TypeRule } from '../type-rules.ts'
 
-/** A measure says where it comes from, and what it is to be. */
+/** A metric needs the source that its type names, and a resource metric needs a target. */
 function metricProblems(metric: JsonObject, at: string): readonly Problem[] {
   const type = textIn(metric, 'type')
   const name = type.charAt(0).toLowerCase() + type.slice(1)
@@ -25,7 +25,7 @@ function scalerProblems({ minReplicas, maxReplicas }: JsonObject, at: string): r
   return [invalidValue(`${at}.maxReplicas`, maxReplicas, why)]
 }
 
-/** Where nothing is said of it, a server has filled in how fast it goes: an empty list is meant. */
+/** Omitted policies have been defaulted by now, so an empty list was explicit. */
 function paceProblems({ policies }: JsonObject, at: string): readonly Problem[] {
   const isSome = Array.isArray(policies) && policies.length > 0
   return isSome ? [] : [required(`${at}.policies`, 'must specify at least one Policy')]

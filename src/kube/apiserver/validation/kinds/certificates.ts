@@ -67,7 +67,7 @@ function signerProblem(name: string): string | undefined {
   return [domain, ...path.split('.')].flatMap((part) => subdomainProblem(part) ?? [])[0]
 }
 
-/** A request is decided once, and answered once. */
+/** Validates a CSR status update: neither the decision nor the certificate can change once set. */
 export function verdictProblems(status: JsonObject, before: JsonObject): readonly Problem[] {
   const at = 'status.conditions'
   const typesOf = ({ conditions }: JsonObject): readonly string[] =>

@@ -15,7 +15,7 @@ function containerProblems(container: JsonObject, at: string): readonly Problem[
   ]
 }
 
-/** One success has a container live on; how it ends is no matter of whether it is ready. */
+/** Liveness and startup probes need `successThreshold` 1; readiness probes take no grace period. */
 function probeProblems(container: JsonObject, at: string): readonly Problem[] {
   const once = ['livenessProbe', 'startupProbe'].flatMap((name) => {
     const { successThreshold = 1 } = partOf(container, name)
@@ -28,7 +28,7 @@ function probeProblems(container: JsonObject, at: string): readonly Problem[] {
   return grace === undefined ? once : [...once, invalidValue(place, grace, why)]
 }
 
-/** A probe or hook does one thing. */
+/** A probe or lifecycle hook has exactly one handler. */
 function handlerProblems(handler: JsonObject, at: string): readonly Problem[] {
   const given = HANDLERS.filter((name) => isObject(handler[name]))
   if (given.length === 0) return [required(at, 'must specify a handler type')]
@@ -56,7 +56,7 @@ function manyVariablesProblems(source: JsonObject, at: string): readonly Problem
   return [invalidValue(at, '', 'must specify one of: `configMapRef` or `secretRef`')]
 }
 
-/** Nobody asks for more than he may use, nor for a part of what comes in pieces. */
+/** Requests may not exceed limits, and extended resources must be integers. */
 function amountProblems(resources: JsonObject, at: string): readonly Problem[] {
   const limits = partOf(resources, 'limits')
   const requests = partOf(resources, 'requests')

@@ -6,7 +6,7 @@ import type { TypeRule } from '../type-rules.ts'
 
 const IDENTITY = ['metadata.name', 'metadata.namespace', 'metadata.uid']
 const MAPS = ['metadata.annotations', 'metadata.labels']
-/** What a variable can hold of the pod that it is in; a file has room for its labels. */
+/** The pod fields that environment variables can expose. Whole label maps need a volume. */
 const IN_VARIABLES = [
   ...IDENTITY,
   'spec.nodeName',
@@ -17,7 +17,7 @@ const IN_VARIABLES = [
   'status.podIPs',
 ]
 const IN_FILES = [...MAPS, ...IDENTITY]
-/** What of a pod has a name at all. */
+/** All pod field paths that Kubernetes recognizes. */
 const NAMED = new Set([
   ...MAPS,
   ...IN_VARIABLES,
@@ -48,7 +48,7 @@ function variableProblems(source: JsonObject, at: string): readonly Problem[] {
   ]
 }
 
-/** A file belongs to no container, so it must say whose amounts it tells. */
+/** A volume belongs to no container, so its `resourceFieldRef` must name one. */
 function fileProblems(file: JsonObject, at: string): readonly Problem[] {
   const { fieldRef, resourceFieldRef } = file
   if (isObject(fieldRef)) {
@@ -69,7 +69,7 @@ function fileProblems(file: JsonObject, at: string): readonly Problem[] {
   ]
 }
 
-/** One value, or `metadata.labels['a']`. */
+/** Validates a `fieldPath`: a plain field, or a subscript such as `metadata.labels['a']`. */
 function fieldProblems(
   selector: JsonObject,
   at: string,
@@ -93,12 +93,12 @@ function fieldProblems(
     const wrong = labelKeyProblem(map === 'metadata.labels' ? key : key.toLowerCase())
     return wrong === undefined ? [] : [invalidValue(at, key, wrong)]
   }
-  // Clients of the first days call it so.
+  // `spec.host` is a legacy alias.
   const name = path === 'spec.host' ? 'spec.nodeName' : path
   return known.includes(name) ? [] : [unsupported(place, name, known)]
 }
 
-/** What a container may use, in units that make whole numbers of it. */
+/** Validates the resource and divisor of a `resourceFieldRef`. */
 function amountProblems(selector: JsonObject, at: string): readonly Problem[] {
   const name = textIn(selector, 'resource')
   const divisor = textIn(selector, 'divisor')

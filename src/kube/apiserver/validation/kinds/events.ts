@@ -4,7 +4,7 @@ import { metadataOf } from '../../../api/metadata.ts'
 import { invalidValue, type Problem } from '../problem.ts'
 import type { TypeRule } from '../type-rules.ts'
 
-/** An event of the older sort, which has no `eventTime`, lies beside what it tells of. */
+/** An old-style event (without `eventTime`) must be in the namespace of its involved object. */
 function eventProblems(event: JsonObject): readonly Problem[] {
   const about = textIn(partOf(event, 'involvedObject'), 'namespace')
   const isBeside = (about || 'default') === metadataOf(event)['namespace']

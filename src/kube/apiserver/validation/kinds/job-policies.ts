@@ -8,7 +8,7 @@ const CONDITIONS_MAX = 20
 const CODES_MAX = 255
 const INDEXES_BYTES_MAX = 64 << 10
 
-/** What is wrong with how a job takes the end of a pod that failed. */
+/** Validates a Job's `podFailurePolicy`. */
 export function failureProblems(job: JsonObject, at: string): readonly Problem[] {
   const rules = objectsOf(partOf(job, 'podFailurePolicy')['rules'])
   const place = `${at}.podFailurePolicy.rules`
@@ -28,7 +28,7 @@ export function failureProblems(job: JsonObject, at: string): readonly Problem[]
   ]
 }
 
-/** A rule is about how containers ended, or about what was said of the pod. */
+/** A rule has either `onExitCodes` or `onPodConditions`. */
 function causeProblems(
   { onExitCodes, onPodConditions }: JsonObject,
   at: string,
@@ -71,7 +71,7 @@ function codeProblems(
   return isOrdered ? found : [...found, invalidValue(place, codes, 'must be ordered')]
 }
 
-/** What is wrong with when a job with indexes has done enough. */
+/** Validates an indexed Job's `successPolicy`. */
 export function successProblems(job: JsonObject, at: string): readonly Problem[] {
   const policy = job['successPolicy']
   if (!isObject(policy)) return []
@@ -109,7 +109,9 @@ function enoughProblems(rule: JsonObject, completions: number, at: string): read
   ]
 }
 
-/** How many indexes a text as `1,3-5` names, all below a number; or why it does not. */
+/**
+ * Counts the indexes in a list such as `1,3-5`, all below `end`. Returns an error text if invalid.
+ */
 function countIndexes(text: string, end: number): number | string {
   let last = -1
   let total = 0

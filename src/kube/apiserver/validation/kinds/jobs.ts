@@ -4,12 +4,12 @@ import { failureProblems, successProblems } from './job-policies.ts'
 import { invalidValue, required, type Problem } from '../problem.ts'
 import type { TypeRule } from '../type-rules.ts'
 
-/** What is told of each index must fit into one object. */
+/** The status lists indexes, and must fit into one object. */
 const INDEXES_MAX = 100_000
-/** The same where it may be long, since each index fails by itself. */
+/** The lower limit with `backoffLimitPerIndex`, where the status also lists failed indexes. */
 const FAILING_MAX = 10_000
 
-/** Its jobs are called after it, with the time. */
+/** A CronJob's name must leave space for the timestamp suffix of its Jobs. */
 function cronJobProblems(cronJob: JsonObject): readonly Problem[] {
   const name = textIn(partOf(cronJob, 'metadata'), 'name')
   const why = 'must be no more than 52 characters'
@@ -30,7 +30,7 @@ function jobProblems(spec: JsonObject, at: string): readonly Problem[] {
   ]
 }
 
-/** A pod that is always begun anew never ends, as a job must. */
+/** A Job's pods must terminate, so `restartPolicy: Always` is invalid. */
 function restartProblems(spec: JsonObject, at: string): readonly Problem[] {
   const policy = textIn(partOf(partOf(spec, 'template'), 'spec'), 'restartPolicy')
   if (policy === '' || policy === 'Always') {

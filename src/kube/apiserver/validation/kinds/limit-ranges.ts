@@ -14,7 +14,7 @@ const NAMES: Readonly<Record<string, string>> = {
   default: 'default',
   defaultRequest: 'default request',
 }
-/** What may not be more than what, and at which field that is said. */
+/** Pairs in which `less` may not exceed `more`, and the field that gets the error. */
 const ORDERS = [
   { less: 'min', more: 'max', at: 'min' },
   { less: 'min', more: 'defaultRequest', at: 'defaultRequest' },
@@ -24,7 +24,7 @@ const ORDERS = [
   { less: 'default', more: 'max', at: 'default' },
 ] as const
 
-/** Each type of objects has its limits in one place. */
+/** Each limit type may appear only once. */
 function rangeProblems({ limits }: JsonObject, at: string): readonly Problem[] {
   const types = new Set<string>()
   return objectsOf(limits).flatMap((item, index) => {
@@ -37,7 +37,7 @@ function rangeProblems({ limits }: JsonObject, at: string): readonly Problem[] {
 
 function itemProblems(item: JsonObject, at: string): readonly Problem[] {
   const type = textIn(item, 'type')
-  // A pod uses what its containers do: nothing is filled in for it.
+  // Defaults apply to containers, never to a whole pod.
   const barred = type === 'Pod' ? DEFAULTS : []
   const fields = AMOUNTS.filter((field) => !barred.includes(field))
   const names = new Set(fields.flatMap((field) => Object.keys(partOf(item, field))))
@@ -80,12 +80,12 @@ function orderProblems(
   if (lower === undefined || upper === undefined || nanoOf(lower) <= nanoOf(upper)) return []
   const limit = less === 'defaultRequest' && more === 'default' ? 'default limit' : NAMES[more]
   const why = `${NAMES[less]} value ${textOf(lower)} is greater than ${limit} value ${textOf(upper)}`
-  // Of a default Kubernetes shows what it was compared with.
+  // For `default`, Kubernetes reports the bound as the invalid value.
   const shown = (field === less) === (field === 'default') ? upper : lower
   return [invalidValue(`${at}.${field}[${name}]`, shown, why)]
 }
 
-/** How many times what he asks for somebody may use. */
+/** Validates `maxLimitRequestRatio`. */
 function ratioProblems(item: JsonObject, name: string, at: string): readonly Problem[] {
   const ratio = partOf(item, 'maxLimitRequestRatio')[name]
   if (ratio === undefined) return []

@@ -19,7 +19,7 @@ function hostProblems({ host }: JsonObject, at: string): readonly Problem[] {
   return why === undefined ? [] : [invalidValue(place, name, why)]
 }
 
-/** Who compares paths step by step must not be led elsewhere. */
+/** Exact and Prefix paths are matched by segment, so they may not contain ambiguous segments. */
 function pathProblems({ path, pathType }: JsonObject, at: string): readonly Problem[] {
   const text = textOf(path)
   const isFree = pathType === 'ImplementationSpecific'
@@ -103,7 +103,7 @@ function endpointProblems({ addresses }: JsonObject, at: string): readonly Probl
 }
 
 function sliceProblems({ addressType, endpoints }: JsonObject): readonly Problem[] {
-  // Names may lead anywhere, and are followed by nobody.
+  // FQDN endpoints are not checked: the API server never connects to them.
   if (addressType === 'FQDN') return []
   return objectsOf(endpoints).flatMap(({ addresses }, index) => {
     const all = Array.isArray(addresses) ? (addresses as readonly JsonValue[]) : []
@@ -118,7 +118,7 @@ function sliceProblems({ addressType, endpoints }: JsonObject): readonly Problem
   })
 }
 
-/** To have no name is to have one, too. */
+/** The empty name must be unique too. */
 function slicePortProblems({ ports }: JsonObject): readonly Problem[] {
   const names = objectsOf(ports).map(({ name }) => textOf(name))
   return repeats(names).map(([at, name]) => duplicate(`ports[${at}].name`, name))

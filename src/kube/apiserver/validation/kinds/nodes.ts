@@ -6,7 +6,7 @@ import { labelValueProblem } from '../names.ts'
 import { duplicate, forbidden, invalidValue, type Problem } from '../problem.ts'
 import type { TypeRule } from '../type-rules.ts'
 
-/** Kubernetes tells of taints as if they stood in the metadata. */
+/** Kubernetes reports taint errors under `metadata.taints`. */
 function taintProblems(node: JsonObject): readonly Problem[] {
   const known = new Set<string>()
   return objectsOf(partOf(node, 'spec')['taints']).flatMap((taint, index) => {
@@ -23,7 +23,7 @@ function taintProblems(node: JsonObject): readonly Problem[] {
   })
 }
 
-/** Its networks and its machine may be told late, but only once. */
+/** `podCIDRs` and `providerID` may be set after creation, but only once. */
 export function nodeIsKept(node: JsonObject, live: JsonObject): readonly Problem[] {
   const now = partOf(node, 'spec')
   const before = partOf(live, 'spec')

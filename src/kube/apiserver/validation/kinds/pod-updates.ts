@@ -3,7 +3,7 @@ import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
 import { objectsOf, partOf, textIn, withFields } from '../../../api/json.ts'
 import { forbidden, invalidValue, type Problem } from '../problem.ts'
 
-/** Of a pod that is there only few fields can change: what runs, runs as it was asked for. */
+/** Validates a pod update. Most of the spec is immutable. */
 export function podIsKept(pod: JsonObject, live: JsonObject): readonly Problem[] {
   const now = partOf(pod, 'spec')
   const before = partOf(live, 'spec')
@@ -11,7 +11,7 @@ export function podIsKept(pod: JsonObject, live: JsonObject): readonly Problem[]
     if (objectsOf(now[list]).length === objectsOf(before[list]).length) continue
     return [forbidden(`spec.${list}`, 'pod updates may not add or remove containers')]
   }
-  // Who holds it back may say where it goes once it is let go.
+  // The placement of a pod may be narrowed while it has scheduling gates.
   const isGated = objectsOf(before['schedulingGates']).length > 0
   return [
     ...deadlineProblems(now['activeDeadlineSeconds'], before['activeDeadlineSeconds']),
@@ -22,7 +22,7 @@ export function podIsKept(pod: JsonObject, live: JsonObject): readonly Problem[]
   ]
 }
 
-/** It may come sooner. */
+/** `activeDeadlineSeconds` may only be set or lowered. */
 function deadlineProblems(
   now: JsonValue | undefined,
   before: JsonValue | undefined,
@@ -54,7 +54,7 @@ function gateProblems(now: JsonObject, before: JsonObject): readonly Problem[] {
   })
 }
 
-/** Where a pod may go is narrowed down, never widened. */
+/** The node selector and node affinity may only become stricter. */
 function placeProblems(now: JsonObject, before: JsonObject): readonly Problem[] {
   const selector = partOf(now, 'nodeSelector')
   const isKept = Object.entries(partOf(before, 'nodeSelector')).every(([key, value]) => {
@@ -90,7 +90,9 @@ function termProblems(
   })
 }
 
-/** Any term of an empty one would be more: that one fits no node. */
+/**
+ * Whether a term only gained requirements. An empty term matches no node, so it must stay empty.
+ */
 function onlyAdds(now: JsonObject, before: JsonObject): boolean {
   const lists = ['matchExpressions', 'matchFields'].map((name) => {
     return [objectsOf(now[name]), objectsOf(before[name])] as const
@@ -111,7 +113,7 @@ function restProblems(now: JsonObject, before: JsonObject, isGated: boolean): re
   return [forbidden('spec', why)]
 }
 
-/** What stays as it is. */
+/** The spec without its mutable fields. */
 function fixedSpec(spec: JsonObject, before: JsonObject, isGated: boolean): JsonObject {
   const imageless = (list: JsonValue | undefined): JsonValue =>
     objectsOf(list).map((container) => ({ ...container, image: '' }))

@@ -20,7 +20,7 @@ function placed(object: JsonObject, list: string, at: string): readonly Placed[]
   return objectsOf(object[list]).map((item, index) => [item, `${at}.${list}[${index}]`])
 }
 
-/** In a template a blank may stand for an image that somebody fills in. */
+/** Applies to pods only: a template may hold a blank image as a placeholder. */
 function imageProblems(pod: JsonObject): readonly Problem[] {
   const why = 'must not have leading or trailing whitespace'
   return ['containers', 'initContainers']
@@ -29,7 +29,7 @@ function imageProblems(pod: JsonObject): readonly Problem[] {
     .map(([{ image }, at]) => invalidValue(`${at}.image`, image, why))
 }
 
-/** What a pod gets only once it is stored. */
+/** Refuses fields that cannot be set when a pod is created. */
 function earlyProblems(pod: JsonObject): readonly Problem[] {
   if ('resourceVersion' in metadataOf(pod)) return []
   const spec = partOf(pod, 'spec')
@@ -57,7 +57,7 @@ function podProblems(spec: JsonObject, at: string): readonly Problem[] {
       ...mountProblems(container, volumes, `${place}.volumeMounts`),
       ...claimProblems(partOf(container, 'resources'), claims, `${place}.resources`),
     ]),
-    // Those that run first do so one after the other.
+    // Init containers run one at a time, so they may reuse a host port.
     ...first.flatMap((one) => takenPortProblems([one])),
     ...takenPortProblems(main),
     ...repeatedNames(objectsOf(spec['schedulingGates']), `${at}.schedulingGates`),
@@ -97,7 +97,7 @@ function claimProblems(
     .map(([{ name }, place]) => unknownName(place, textOf(name), why))
 }
 
-/** Of containers that run side by side only one can have a port of the node. */
+/** Containers that run concurrently cannot share a host port. */
 function takenPortProblems(containers: readonly Placed[]): readonly Problem[] {
   const ports = containers
     .flatMap(([container, at]) => placed(container, 'ports', at))
@@ -115,7 +115,7 @@ function resolverProblems({ nameservers }: JsonObject, at: string): readonly Pro
     : []
 }
 
-/** What runs first ends by itself, unless it stays beside the others. */
+/** Among init containers, only sidecars may have probes and lifecycle hooks. */
 function beginningProblems(spec: JsonObject, at: string): readonly Problem[] {
   const why = 'may not be set for init containers without restartPolicy=Always'
   return objectsOf(spec['initContainers']).flatMap((container, index) => {
@@ -126,7 +126,7 @@ function beginningProblems(spec: JsonObject, at: string): readonly Problem[] {
   })
 }
 
-/** What a pod shares with its node, and what it must say itself then. */
+/** Validates the host namespaces and the DNS policy. */
 function hostProblems(spec: JsonObject, at: string): readonly Problem[] {
   const found: Problem[] = []
   if (spec['hostPID'] === true && spec['shareProcessNamespace'] === true) {
@@ -150,7 +150,7 @@ function hostPortProblems(spec: JsonObject, at: string): readonly Problem[] {
   const why = 'must match `hostPort` when `hostNetwork` is true'
   return objectsOf(spec['containers']).flatMap(({ ports }, index) =>
     objectsOf(ports).flatMap(({ containerPort, hostPort }, which) => {
-      // In a template it need not be said.
+      // A template may omit `hostPort`.
       if (hostPort === undefined || hostPort === containerPort) return []
       const place = `${at}.containers[${index}].ports[${which}].containerPort`
       return [invalidValue(place, containerPort, why)]

@@ -6,7 +6,7 @@ import { isInQuotas, isWhole, resourceNameProblems } from '../resource-names.ts'
 import type { TypeRule } from '../type-rules.ts'
 
 const OF_PODS = /^(pods|((limits|requests)\.)?(cpu|memory))$/
-/** What can be limited for a part of the objects alone, by what tells that part. */
+/** The standard resources that a quota may limit in each scope. */
 const IN_SCOPE: Readonly<Record<string, RegExp>> = {
   BestEffort: /^pods$/,
   NotBestEffort: OF_PODS,
@@ -42,7 +42,7 @@ function hardProblems(name: string, value: JsonValue, at: string): readonly Prob
   ]
 }
 
-/** Why objects that are in all of these scopes cannot be held to those limits. */
+/** Checks that scopes do not conflict, and that they support the limited resources. */
 function scopeProblems(names: readonly string[], hard: JsonObject): readonly string[] {
   const scopes = new Set(names)
   const limited = Object.keys(hard).filter(isInQuotas)
@@ -89,7 +89,6 @@ function conditionProblems(condition: JsonObject, at: string): readonly Problem[
   return found
 }
 
-/** What a quota may limit, and for which objects. */
 export const quotaRules: Readonly<Record<string, TypeRule>> = {
   'core.ResourceQuotaSpec': quotaProblems,
 }

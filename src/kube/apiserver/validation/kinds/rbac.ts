@@ -4,7 +4,7 @@ import { forbidden, invalidValue, required, unsupported, type Problem } from '..
 import type { TypeRule } from '../type-rules.ts'
 
 const GROUP = 'rbac.authorization.k8s.io'
-/** The highest priority that is not the system's own. */
+/** The highest user-defined priority. */
 const PRIORITY_MAX = 1_000_000_000
 
 function permissionProblems(rule: JsonObject, at: string): readonly Problem[] {
@@ -42,7 +42,7 @@ function subjectProblems(subject: JsonObject, at: string): readonly Problem[] {
   return kind === '' || kinds.includes(kind) ? [] : [unsupported(`${at}.kind`, kind, kinds)]
 }
 
-/** Within a namespace an account that names none is one of that. */
+/** Only a RoleBinding can default the namespace of a ServiceAccount subject. */
 function everywhereProblems({ subjects }: JsonObject): readonly Problem[] {
   return objectsOf(subjects).flatMap((subject, at) => {
     const isHomeless = subject['kind'] === 'ServiceAccount' && textIn(subject, 'namespace') === ''
@@ -52,7 +52,7 @@ function everywhereProblems({ subjects }: JsonObject): readonly Problem[] {
 
 function priorityProblems(priority: JsonObject): readonly Problem[] {
   const name = textIn(partOf(priority, 'metadata'), 'name')
-  // These are there in every cluster.
+  // The two built-in priority classes.
   if (/^system-(cluster|node)-critical$/.test(name)) return []
   const reserved = "priority class names with 'system-' prefix are reserved for system use only"
   const why = `maximum allowed value of a user defined priority is ${PRIORITY_MAX}`
@@ -62,7 +62,7 @@ function priorityProblems(priority: JsonObject): readonly Problem[] {
   ]
 }
 
-/** What is in no namespace is not for who works in one. */
+/** A namespaced Role cannot grant non-resource URLs. */
 function roleProblems({ rules }: JsonObject): readonly Problem[] {
   const why = 'namespaced rules cannot apply to non-resource URLs'
   return objectsOf(rules).flatMap(({ nonResourceURLs: urls }, at) => {

@@ -18,7 +18,7 @@ import { isHealthChecked, isReachable } from '../../registry/service-values.ts'
 const AFFINITY_SECONDS_MAX = 86_400
 const DISTRIBUTIONS = ['PreferClose', 'PreferSameZone', 'PreferSameNode']
 
-/** All that is wrong between the fields of a service. */
+/** The cross-field validation of a Service spec. */
 export function serviceProblems(spec: JsonObject, at: string): readonly Problem[] {
   return [
     ...typeProblems(spec, at),
@@ -31,7 +31,7 @@ export function serviceProblems(spec: JsonObject, at: string): readonly Problem[
   ]
 }
 
-/** What a type needs, and what it has no use for. */
+/** Checks the fields that the Service type requires or forbids. */
 function typeProblems(spec: JsonObject, at: string): readonly Problem[] {
   const { type } = spec
   const isHeadless = spec['clusterIP'] === 'None'
@@ -93,7 +93,7 @@ function affinityProblems(spec: JsonObject, at: string): readonly Problem[] {
   return [invalidValue(`${place}.clientIP.timeoutSeconds`, seconds, why)]
 }
 
-/** What is wrong with the addresses that a service asks for, and with their families. */
+/** Validates `clusterIP`, `clusterIPs` and `ipFamilies`. */
 export function addressProblems(spec: JsonObject, at: string): readonly Problem[] {
   const { clusterIP, clusterIPs, ipFamilies } = spec
   const place = `${at}.clusterIPs`
@@ -143,7 +143,7 @@ function ipProblems(text: string, at: string): readonly Problem[] {
 function balancerProblems(spec: JsonObject, at: string): readonly Problem[] {
   const { loadBalancerSourceRanges: sources, loadBalancerClass } = spec
   const ranges = Array.isArray(sources) ? (sources as readonly string[]) : []
-  // In Kubernetes too this one name begins with a capital.
+  // Kubernetes capitalizes this field path too.
   const place = `${at}.LoadBalancerSourceRanges`
   const malformed = ranges.flatMap((range, index) => {
     if (parseNetwork(range.trim()) !== undefined) return []
@@ -186,7 +186,7 @@ function trafficProblems(spec: JsonObject, at: string): readonly Problem[] {
   return found
 }
 
-/** What of a service stays as it was once it has it, unless it leads elsewhere for a while. */
+/** Validates a Service update. IPs and families are immutable, except through type ExternalName. */
 export function serviceChangeProblems(service: JsonObject, live: JsonObject): readonly Problem[] {
   const spec = partOf(service, 'spec')
   const before = partOf(live, 'spec')
@@ -211,7 +211,7 @@ export function serviceChangeProblems(service: JsonObject, live: JsonObject): re
   return [...names.flatMap((name) => listChangeProblems(name, spec, before)), ...found]
 }
 
-/** A second value may come and go, and the first stays. */
+/** The secondary value may be added or removed; the primary is immutable. */
 function listChangeProblems(
   name: string,
   spec: JsonObject,
@@ -221,7 +221,7 @@ function listChangeProblems(
     return Array.isArray(value) ? value : []
   }) as [readonly JsonValue[], readonly JsonValue[]]
   const shared = Math.min(now.length, had.length)
-  // Where a list grows or shrinks only its first value is looked at.
+  // If the length changes, only the first value is compared.
   const checked = now.length === had.length ? shared : Math.min(shared, 1)
   return Array.from({ length: checked }, (_, at) => at)
     .filter((at) => !isDeepStrictEqual(now[at], had[at]))

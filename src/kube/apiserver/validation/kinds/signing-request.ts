@@ -2,7 +2,7 @@ import { createPublicKey, verify } from 'node:crypto'
 
 const PEM = /-----BEGIN CERTIFICATE REQUEST-----([^-]*)-----END CERTIFICATE REQUEST-----/
 
-/** By the OID of a way to sign: RSA, ECDSA, Ed25519. Other signatures are left to the signer. */
+/** The digest by signature OID (RSA, ECDSA, Ed25519). Other algorithms are left to the signer. */
 const DIGESTS: Readonly<Record<string, string | null>> = {
   '2a864886f70d01010b': 'sha256',
   '2a864886f70d01010c': 'sha384',
@@ -13,7 +13,7 @@ const DIGESTS: Readonly<Record<string, string | null>> = {
   '2b6570': null,
 }
 
-/** Why bytes are no request (RFC 2986) of somebody who has the key that it is for. */
+/** Checks that the value is a PEM certificate request (RFC 2986) signed with its own key. */
 export function signingRequestProblem(base64: string): string | undefined {
   const [, body] = PEM.exec(Buffer.from(base64, 'base64').toString()) ?? []
   if (body === undefined) return 'PEM block type must be CERTIFICATE REQUEST'
@@ -24,7 +24,7 @@ export function signingRequestProblem(base64: string): string | undefined {
   }
 }
 
-/** Read by hand: the library for certificates verifies only asynchronously, and is slow to load. */
+/** Parses the DER directly: the X.509 library verifies only asynchronously, and is slow to load. */
 function isSigned(request: Buffer): boolean {
   const info = element(element(request).content)
   const algorithm = element(info.rest)
@@ -37,7 +37,7 @@ function isSigned(request: Buffer): boolean {
   return verify(digest, info.whole, key, signature)
 }
 
-/** The first element of some DER. Throws where there is none. */
+/** Splits off the first DER element. Throws if there is none. */
 function element(der: Buffer): Readonly<Record<'whole' | 'content' | 'rest', Buffer>> {
   const size = der.readUInt8(1)
   const start = 2 + Math.max(0, size - 0x80)

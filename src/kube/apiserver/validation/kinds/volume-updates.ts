@@ -4,7 +4,7 @@ import { entryOf, isObject, partOf, textOf, withFields } from '../../../api/json
 import { forbidden, invalidValue, type Problem } from '../problem.ts'
 import { sourcesOf } from './volumes.ts'
 
-/** Labels of nodes that are called otherwise by now. */
+/** Beta node labels and their GA replacements. */
 const RENAMED: Readonly<Record<string, string>> = {
   'beta.kubernetes.io/arch': 'kubernetes.io/arch',
   'beta.kubernetes.io/instance-type': 'node.kubernetes.io/instance-type',
@@ -13,7 +13,7 @@ const RENAMED: Readonly<Record<string, string>> = {
   'failure-domain.beta.kubernetes.io/zone': 'topology.kubernetes.io/zone',
 }
 
-/** What is written stays where it is: its volume cannot come from elsewhere, nor go. */
+/** Validates a PersistentVolume update: source, mode and node affinity are immutable. */
 export function volumeIsKept(volume: JsonObject, live: JsonObject): readonly Problem[] {
   const now = partOf(volume, 'spec')
   const before = partOf(live, 'spec')
@@ -34,7 +34,7 @@ export function volumeIsKept(volume: JsonObject, live: JsonObject): readonly Pro
   ]
 }
 
-/** Who makes it larger may need a secret that nobody knew of when it was made. */
+/** `controllerExpandSecretRef` may be added after creation, to allow expansion. */
 function withoutNewSecret(now: JsonObject, before: JsonObject): JsonObject {
   const { csi } = now
   const name = 'controllerExpandSecretRef'
@@ -48,7 +48,7 @@ function renamed(affinity: JsonValue): JsonValue {
   }) as JsonValue
 }
 
-/** A claim may grow once it is bound, and is told then which volume it has. */
+/** Validates a claim update: `volumeName` may be set once, and a bound claim may be resized. */
 export function claimIsKept(claim: JsonObject, live: JsonObject): readonly Problem[] {
   const isBound = partOf(live, 'status')['phase'] === 'Bound'
   const fixed = (object: JsonObject): JsonObject => {

@@ -13,10 +13,10 @@ import {
 import type { TypeRule } from '../type-rules.ts'
 import { dataKeyProblem } from '../value-rules.ts'
 
-/** Of the data of one object; the store takes little more. */
+/** The data limit of a ConfigMap or Secret, a little below the store's request limit. */
 const DATA_BYTES_MAX = 1 << 20
 
-/** What a secret of a type must hold. */
+/** The keys that each Secret type requires. */
 const SECRET_KEYS: Readonly<Record<string, readonly string[]>> = {
   'kubernetes.io/dockercfg': ['.dockercfg'],
   'kubernetes.io/dockerconfigjson': ['.dockerconfigjson'],
@@ -24,10 +24,10 @@ const SECRET_KEYS: Readonly<Record<string, readonly string[]>> = {
   'kubernetes.io/tls': ['tls.crt', 'tls.key'],
 }
 
-/** Whose token a secret is for. */
+/** The annotation that names a token Secret's service account. */
 const ACCOUNT = 'kubernetes.io/service-account.name'
 
-/** A volume comes from one place. */
+/** A volume has exactly one source. */
 function sourceProblems(volume: JsonObject, at: string): readonly Problem[] {
   const given = Object.entries(volume).filter(([, value]) => isObject(value))
   if (given.length === 0) return [required(at, 'must specify a volume type')]
@@ -49,10 +49,10 @@ function claimProblems(spec: JsonObject, at: string): readonly Problem[] {
   ]
 }
 
-/** What stands in the specification of a volume beside where it comes from. */
+/** The object-valued fields of a PersistentVolume spec that are not volume sources. */
 const NO_SOURCES = new Set(['capacity', 'claimRef', 'nodeAffinity'])
 
-/** Where the data of a volume is, by the name of that kind of place. */
+/** The volume sources in a PersistentVolume spec, with their field names. */
 export function sourcesOf(spec: JsonObject): readonly (readonly [string, JsonValue])[] {
   return Object.entries(spec).filter(([name, value]) => isObject(value) && !NO_SOURCES.has(name))
 }
@@ -107,7 +107,7 @@ function secretProblems(secret: JsonObject): readonly Problem[] {
   ]
 }
 
-/** Whether Go reads it into a map. */
+/** Whether Go would unmarshal the decoded value into a map. */
 function isJson(base64: string): boolean {
   try {
     const value = JSON.parse(Buffer.from(base64, 'base64').toString()) as JsonValue

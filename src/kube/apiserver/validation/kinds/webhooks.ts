@@ -6,7 +6,7 @@ import { invalidIf, invalidValue, required, unsupported, type Problem } from '..
 import { repeatedNames, repeats } from '../repeated-names.ts'
 import type { TypeRule } from '../type-rules.ts'
 
-/** The lists of a rule: what stands for all in each, and what it is a list of. */
+/** The lists of a rule: field name, wildcard, and the noun for error texts. */
 const LISTS = [
   ['operations', '*', 'operations'],
   ['apiGroups', '*', 'API groups'],
@@ -49,7 +49,7 @@ function versionProblems(versions: readonly string[], at: string): readonly Prob
   ]
 }
 
-/** It is reached as one that converts is, but whom it trusts may be filled in later. */
+/** Validated like a conversion webhook, except for `caBundle`, which may be injected later. */
 function reachProblems(config: JsonObject, at: string): readonly Problem[] {
   const { caBundle: _, ...clientConfig } = config
   return clientProblems(clientConfig, at)

@@ -5,7 +5,7 @@ import { nameOf } from '../../../api/metadata.ts'
 import { forbidden, invalidValue, required, unsupported, type Problem } from '../problem.ts'
 import type { TypeRule } from '../type-rules.ts'
 
-/** A controller finds its pods by labels, so those that it makes must have them. */
+/** A workload's selector must match its own pod template. */
 function ownPods(kind: string): TypeRule {
   return (spec, at) => {
     const { selector } = spec
@@ -24,7 +24,7 @@ function ownPods(kind: string): TypeRule {
   }
 }
 
-/** What a controller keeps up must not end by itself. */
+/** The pods of a long-running workload must not terminate by themselves. */
 function alwaysProblems(pod: JsonObject, at: string): readonly Problem[] {
   const policy = textIn(pod, 'restartPolicy')
   const isForEver = policy === '' || policy === 'Always'
@@ -43,7 +43,7 @@ function isEmptySelector(selector: JsonValue | undefined): boolean {
   })
 }
 
-/** The spec of a stateful set with its pods as they are made: named by it, with its claims. */
+/** A StatefulSet spec as its pods get it: without hostname and subdomain, with claim volumes. */
 export function withMadePods(spec: JsonObject): JsonObject {
   const template = partOf(spec, 'template')
   const { hostname: _, subdomain: __, ...pod } = partOf(template, 'spec')
@@ -55,7 +55,7 @@ export function withMadePods(spec: JsonObject): JsonObject {
   return { ...spec, template: { ...template, spec: { ...pod, volumes } } }
 }
 
-/** The oldest controller selects by labels alone. */
+/** A ReplicationController's selector is a plain label map. */
 function replicationProblems(spec: JsonObject, at: string): readonly Problem[] {
   const selector = partOf(spec, 'selector')
   if (Object.keys(selector).length === 0) return [required(`${at}.selector`)]
@@ -78,7 +78,7 @@ function strategyProblems({ type, rollingUpdate }: JsonObject, at: string): read
   return [forbidden(`${at}.rollingUpdate`, why)]
 }
 
-/** Who is given up before he can be ready never gets there. */
+/** A rollout could never succeed if its deadline passed before `minReadySeconds`. */
 function patienceProblems(spec: JsonObject, at: string): readonly Problem[] {
   const { progressDeadlineSeconds: patience, minReadySeconds: least = 0 } = spec
   if (patience === undefined || Number(patience) > Number(least)) return []
@@ -86,7 +86,7 @@ function patienceProblems(spec: JsonObject, at: string): readonly Problem[] {
   return [invalidValue(`${at}.progressDeadlineSeconds`, patience, why)]
 }
 
-/** How far it goes is for those alone that go by themselves. */
+/** `rollingUpdate` is not allowed with the strategy `OnDelete`. */
 function updateProblems({ type, rollingUpdate }: JsonObject, at: string): readonly Problem[] {
   if (type !== 'OnDelete' || !isObject(rollingUpdate)) return []
   const why = "only allowed for updateStrategy 'RollingUpdate'"

@@ -11,12 +11,11 @@ import type { World } from '../../context.ts'
 
 const WATCH_MS = 1800_000
 
-/** Whether a call wants to be told of changes, and not of what is there. */
 export function isWatch(method: string, query: URLSearchParams): boolean {
   return method === 'GET' && query.get('watch') === 'true'
 }
 
-/** Answers a watch until it ends. Throws `ApiError` for what cannot be watched at all. */
+/** Streams a watch until it ends. Throws `ApiError` for invalid options. */
 export async function serveWatch(
   { clock, registry, convert }: World,
   call: Call,

@@ -1,15 +1,15 @@
 import { deferred } from '../../../../base/index.ts'
 
-/** Does all that there is to do. Where it has to wait it answers for what, and is called again. */
+/** Does all pending work. If it must wait, it returns a promise and is called again after that. */
 type Work = () => Promise<void> | undefined
 
 /**
- * Has work done at once whenever something happens. A loop that awaits would leave promises behind
- * for each of thousands of watchers at each change, which the collector has to move.
+ * Runs work synchronously on each wake-up. An `await` loop would allocate promises per change for
+ * each of thousands of watchers, which burdens the garbage collector.
  */
 export class Waker {
   readonly #over = deferred<void>()
-  /** Undefined before it runs, while it is under way, and once it has failed. */
+  /** The work while it is idle; undefined before `run`, while it runs, and after a failure. */
   #idle: Work | undefined
   #isEnded = false
 
@@ -19,7 +19,7 @@ export class Waker {
     return this.#over.promise
   }
 
-  /** Never throws: one who fails must not keep the others from being woken. */
+  /** Never throws, so that one failing watcher cannot keep the others from being woken. */
   wake(): void {
     if (this.#idle !== undefined) this.#do(this.#idle)
   }

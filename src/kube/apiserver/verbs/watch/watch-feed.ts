@@ -6,33 +6,34 @@ import type { StoredObject } from '../../storage/stored-object.ts'
 import { ApiError } from '../../api-error.ts'
 import type { WatchOptions } from './watch-options.ts'
 
-/** One thing to tell a watcher. */
+/** An event for a watcher. */
 export type Told =
   | {
       readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
       readonly stored: StoredObject
-      /** Shared by all who are told of the same change in the same form. */
+      /** The cache of encodings that all watchers of this change share. */
       readonly encoded: Map<string, Uint8Array> | undefined
     }
   | { readonly type: 'BOOKMARK'; readonly revision: number; readonly endsInitial: boolean }
 
 /**
- * What one watcher is told, piece by piece as he takes it. It keeps its place in the common log and
- * no queue: one who reads slowly costs nothing, and is sent away once the log has left him behind.
+ * The events of one watch, pulled as the client reads them. It keeps a position in the shared log
+ * instead of a queue, so a slow client costs no memory. The watch expires once the log drops that
+ * position.
  */
 export class WatchFeed {
   readonly #cache: ObjectCache
   readonly #selection: Selection
   readonly #logs: EventLogs
   readonly #log: EventLog
-  /** Left to be told of what was there, the next at the end: what is told is not kept for him. */
+  /** The initial objects still to send, in reverse order so that sent ones are released. */
   readonly #state: StoredObject[]
   #place: number
-  /** All up to here was told. */
+  /** The revision up to which events were delivered. */
   #told: number
   #owesMark: boolean
 
-  /** The cache must have come to where the watch begins. Throws `ApiError`. */
+  /** The cache must have reached the start revision. Throws `ApiError` if that has expired. */
   constructor(cache: ObjectCache, { selection, from, sendsState, marksState }: WatchOptions) {
     this.#cache = cache
     this.#selection = selection
@@ -44,7 +45,7 @@ export class WatchFeed {
     this.#owesMark = marksState
   }
 
-  /** The next thing; undefined when there is none yet. Throws `ApiError`. */
+  /** The next event, or undefined if there is none yet. Throws `ApiError` if the watch expired. */
   next(): Told | undefined {
     const stored = this.#state.pop()
     if (stored !== undefined) return { type: 'ADDED', stored, encoded: undefined }
@@ -60,13 +61,13 @@ export class WatchFeed {
       if (!event.path.startsWith(this.#selection.prefix)) continue
       const change = seenChange(this.#selection, event)
       if (change === undefined) continue
-      // Not spread: for a field that is added to a copy Node 20 makes a hidden class each time.
+      // Not a spread: Node 20 creates a hidden class each time a field is added to a copy.
       return { type: change.type, stored: change.stored, encoded: this.#log.encodedAt(place) }
     }
     return undefined
   }
 
-  /** How far all is told; right after `next` had nothing. */
+  /** A bookmark at the cache's revision. Valid only right after `next` returned undefined. */
   bookmark(): Told {
     return { type: 'BOOKMARK', revision: this.#cache.revision, endsInitial: false }
   }
@@ -77,7 +78,7 @@ export class WatchFeed {
   }
 }
 
-/** Oldest last: who is cut off in the midst of it can go on behind the last that he was told. */
+/** The selected objects, oldest last. Sent from the end, they let a client resume after a cut. */
 export function stateOf({ index, counts }: ObjectCache, selection: Selection): StoredObject[] {
   const found: StoredObject[] = []
   counts.visited += index.select(selection, selection.prefix, ({ stored }) => {

@@ -9,20 +9,20 @@ import type { WatchOptions } from './watch-options.ts'
 /** Where a watcher's events go. */
 export interface WatchSink {
   readonly tell: (told: Told) => void
-  /** He has not taken the last ones yet. */
+  /** Whether the client is applying backpressure. */
   readonly isFull: () => boolean
   readonly onDrain: (listener: () => void) => void
   readonly onClose: (listener: () => void) => void
 }
 
-/** Objects as the watcher wants to see them. Rejects with `ApiError`. */
+/** Converts objects to the watched version. Rejects with `ApiError`. */
 export type InVersion = (objects: readonly StoredObject[]) => Promise<readonly StoredObject[]>
 
 const BOOKMARK_MS = 60_000
-/** The last bookmark comes so long before the end: the next watch begins there. */
+/** A last bookmark is sent this long before the timeout, for the next watch to resume from. */
 const LAST_BOOKMARK_MS = 2000
 
-/** Tells of objects until the time is over or the watcher leaves. Throws `ApiError`. */
+/** Sends events until the timeout or until the client disconnects. Throws `ApiError`. */
 export async function watchObjects(
   registry: Registry,
   clock: Clock,
@@ -47,7 +47,7 @@ export async function watchObjects(
   try {
     if (from === undefined) await registry.latest()
     else await waitFor(registry, from)
-    // All at once: they are remembered when they are told one by one.
+    // Convert in batches first; the per-event conversions then hit the cache.
     if (inVersion !== undefined && options.sendsState) {
       await inVersion(stateOf(registry, selection))
     }

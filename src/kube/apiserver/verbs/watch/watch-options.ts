@@ -2,20 +2,20 @@ import type { Selection } from '../../storage/selection.ts'
 import { ApiError } from '../../api-error.ts'
 import { readVersion } from '../list-objects.ts'
 
-/** What a watch asks for. */
+/** The parsed options of a watch. */
 export interface WatchOptions {
   readonly selection: Selection
-  /** Undefined: from what is the latest now. */
+  /** The start revision; undefined for the latest. */
   readonly from: number | undefined
-  /** First all that is there, and then what changes. */
+  /** Whether existing objects are sent first, as ADDED events. */
   readonly sendsState: boolean
-  /** A mark says where that ends. */
+  /** Whether a bookmark marks the end of the initial events. */
   readonly marksState: boolean
   readonly wantsBookmarks: boolean
   readonly timeoutMs: number
 }
 
-/** Throws `ApiError` for what contradicts itself. */
+/** Throws `ApiError` for an invalid combination of options. */
 export function readWatchOptions(
   query: URLSearchParams,
   selection: Selection,
@@ -36,7 +36,7 @@ export function readWatchOptions(
     throw forbidden('sendInitialEvents', why)
   }
   const from = text === '' ? undefined : readVersion(text)
-  // Who names no version wants what is there too, unless he says that he does not.
+  // With no resourceVersion, or "0", initial events are sent unless the client opts out.
   const sendsState = initial === 'true' || (initial === '' && (from ?? 0) === 0)
   const marksState = initial === 'true' && wantsBookmarks
   return { selection, from, sendsState, marksState, wantsBookmarks, timeoutMs }

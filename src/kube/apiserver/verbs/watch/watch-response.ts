@@ -11,12 +11,12 @@ import { chunkOf, type WatchStream } from './watch-stream.ts'
 
 type Change = Exclude<Told, { readonly type: 'BOOKMARK' }>
 
-/** Writes what a watcher is told into his stream, an event at a time. */
+/** Encodes a watcher's events and writes them to its stream. */
 export function watchSink(stream: WatchStream, kind: Kind, form: Form, clock: Clock): WatchSink {
-  // The columns are said once.
+  // Only the first event of a table watch has column definitions.
   let isFirst = true
   const key = ` ${kind.apiVersion} ${form.encoding} ${form.as} ${form.version} ${form.includes ?? ''}`
-  // Written out once: it is looked for at each event by each watcher.
+  // Cache keys, built once because every watcher looks one up per event.
   const names = { ADDED: `ADDED${key}`, MODIFIED: `MODIFIED${key}`, DELETED: `DELETED${key}` }
   return {
     tell: (told) => {
@@ -29,7 +29,7 @@ export function watchSink(stream: WatchStream, kind: Kind, form: Form, clock: Cl
   }
 }
 
-/** The type of a stream of events. */
+/** The Content-Type of a watch response. */
 export function watchMediaType({ encoding }: Form): string {
   return encoding === 'protobuf' ? `${MEDIA_TYPES.protobuf};stream=watch` : MEDIA_TYPES.json
 }
@@ -43,14 +43,14 @@ function eventChunk(
   isFirst: boolean,
 ): Uint8Array {
   if (told.type === 'BOOKMARK') {
-    // It has the form of the others: clients read no other kind there.
+    // A bookmark has the same format as other events: clients decode only one kind per stream.
     return frame(
       'BOOKMARK',
       formed(kind, bookmark(told, kind), form, clock.wallTime(), isFirst),
       form,
     )
   }
-  // Whether a change adds an object hangs on who looks.
+  // The key includes the event type, since one change can be ADDED or MODIFIED, by selector.
   const shared = isFirst && form.as === 'table' ? undefined : told.encoded
   const name = names[told.type]
   const known = shared?.get(name)
@@ -73,7 +73,7 @@ function bookmark(
   return { kind, apiVersion, metadata }
 }
 
-/** An event of the stream as a chunk: a line of JSON, or a message behind its length. */
+/** Frames an event as an HTTP chunk: a line of JSON, or a length-prefixed protobuf message. */
 export function frame(type: string, object: JsonObject, form: Form): Uint8Array {
   const bytes = encoded(object, { ...form, as: 'object' })
   if (form.encoding === 'protobuf') return chunkOf([encodeWatchEvent(type, bytes)])

@@ -4,34 +4,36 @@ import type { Writable } from 'node:stream'
 const LINE_END = Buffer.from('\r\n')
 const LINE_FEED = 0x0a
 
-/** Bytes as one chunk of an HTTP/1.1 answer. */
+/** Frames bytes as one HTTP/1.1 chunk. */
 export function chunkOf(pieces: readonly Uint8Array[]): Uint8Array {
   const size = pieces.reduce((sum, { length }) => sum + length, 0)
   return Buffer.concat([Buffer.from(size.toString(16)), LINE_END, ...pieces, LINE_END])
 }
 
 /**
- * The answer that a watcher reads for as long as he watches. He is told everything in chunks, which
- * all share who are told the same: Node would frame them for each, and write each in four pieces.
+ * The response stream of a watch. It takes ready-framed chunks, which watchers share. Node would
+ * frame each chunk per watcher, and write it in four pieces.
  */
 export class WatchStream {
   readonly #response: ServerResponse
-  /** The connection itself: Node holds back what an answer writes until all others have theirs. */
+  /**
+   * The socket itself: Node would defer a response's writes until all watchers have been served.
+   */
   readonly #out: Writable
-  /** Whoever speaks HTTP/1.0 takes the bytes as they are, until the connection ends. */
+  /** False for HTTP/1.0 clients, which read unframed bytes until the connection closes. */
   readonly #hasChunks: boolean
 
   constructor(response: ServerResponse, mediaType: string) {
     response.writeHead(200, { 'content-type': mediaType })
     response.flushHeaders()
     this.#response = response
-    // There is none yet for who has asked before he read the answer to another call.
+    // A pipelined request has no socket until the previous response is complete.
     this.#out = response.socket ?? response
     this.#hasChunks = response.chunkedEncoding
     response.chunkedEncoding = false
   }
 
-  /** He has not taken the last ones yet. */
+  /** Whether the client is applying backpressure. */
   get isFull(): boolean {
     return this.#out.writableNeedDrain
   }
@@ -42,7 +44,7 @@ export class WatchStream {
   }
 
   onClose(listener: () => void): void {
-    // Who has left before there was anything to tell does so only once.
+    // If the client has already disconnected, `close` is not emitted again.
     if (this.#response.destroyed) listener()
     else this.#response.once('close', listener)
   }
@@ -53,7 +55,7 @@ export class WatchStream {
   }
 
   end(): void {
-    // Node writes the last chunk, which is empty.
+    // Lets Node write the terminating empty chunk.
     this.#response.chunkedEncoding = this.#hasChunks
     this.#response.end()
   }
