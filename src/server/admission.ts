@@ -7,9 +7,9 @@ import { asksForLeader } from './require-leader.ts'
 import { toRpcError } from './status.ts'
 
 /**
- * What holds for a call of any service. A learner, which may be far behind, serves a status, a
- * snapshot and serializable ranges alone; who asks for a leader is refused while there is none;
- * refusals are told in etcd's words. An error that nobody foresaw goes to the log.
+ * Applies the checks common to all services. A learner, which may lag far behind, serves only
+ * Status, Snapshot and serializable ranges. A call that requires a leader fails while there is
+ * none. Errors are mapped to etcd's statuses, and unexpected ones are logged.
  */
 export function admitted(
   services: ServiceTable,
@@ -21,7 +21,7 @@ export function admitted(
       if (member.learner() && !servedByLearner(method, request)) {
         throw new MemberError('learner', `a learner does not serve ${method.name}`)
       }
-      // Where requests are a stream, it watches over the leader itself for as long as it runs.
+      // Handlers of request streams check for a leader themselves, for the stream's lifetime.
       if (!method.requestStream && member.leader() === 0n && asksForLeader(context)) {
         throw new MemberError('noLeader', 'no leader is known')
       }

@@ -20,10 +20,10 @@ import { tellSlowCalls } from './slow-calls.ts'
 import { watchRefusal } from './services/watch/permission.ts'
 import { createWatchService } from './services/watch/watch.ts'
 
-/** Between two progress notifications, where no other time is asked for (etcd). */
+/** etcd's default interval between progress notifications. */
 const PROGRESS_NOTIFY_MS = 600_000
 
-/** All that one member serves to clients. What is absent answers Unimplemented. */
+/** Builds a member's client services. Any other method returns Unimplemented. */
 export function createServices(member: Member, options: ServiceOptions): ServiceTable {
   const { clock, random, log, electionMs, maxRequestBytes, progressNotifyMs } = options
   const callers = new Callers(member, options.callers)
@@ -51,7 +51,7 @@ export function createServices(member: Member, options: ServiceOptions): Service
     'grpc.health.v1.Health': createHealthService(),
   }
   const guarded = authorized(services, member, callers)
-  // These are clients of the others, in the name of whoever calls them.
+  // Lock and Election call the other services with their caller's credentials.
   const calls = new LocalCalls(admitted(guarded, member, log))
   const queues = new CreationQueues(member, clock)
   const recipes: ServiceTable = {

@@ -2,25 +2,22 @@ import { assert } from '../base/index.ts'
 import type { Member } from '../member/index.ts'
 import type { Init, ResponseHeader } from '../proto/index.ts'
 
-/** What a header tells of the member that answers. */
+/** What a response header needs from the member. */
 export type HeaderMember = Pick<Member, 'identity' | 'term'>
 
-/** The header of a reply at `revision`: the one its request made or read, else the newest. */
+/** The header of a reply at `revision`: the one that the request wrote or read, else the latest. */
 export function headerOf(member: HeaderMember, revision: number): Init<ResponseHeader> {
   const { clusterId, id: memberId } = member.identity
-  // Spelled out: what a spread makes, its first reader pays for with a migration of its shape.
+  // Not a spread: V8 would migrate the object's shape on its first read.
   return { clusterId, memberId, revision, raftTerm: member.term() }
 }
 
-/** The header of a reply that is not about keys; etcd leaves its revision out. */
+/** The header of a reply that is not about keys, in which etcd omits the revision. */
 export function headerWithoutRevision(member: HeaderMember): Init<ResponseHeader> {
   return headerOf(member, 0)
 }
 
-/**
- * Gives a reply of the state, whose header has the revision alone, all of etcd's header. The reply
- * is the caller's own: it is written to instead of copied.
- */
+/** Completes the header of a state machine reply, which has only the revision. Modifies `reply`. */
 export function withHeader<Reply extends { header?: Init<ResponseHeader> | undefined }>(
   member: HeaderMember,
   reply: Reply | undefined,

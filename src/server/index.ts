@@ -1,11 +1,14 @@
 /**
  * server: etcd's services, as functions over plain data.
  *
- * A file a service; each checks the form of a request in etcd's order, asks the member to propose
- * it or for a read point, and answers with etcd's header. What holds for all services alike stands
- * around them (`admission.ts`). Invariants owned: codes and texts are etcd's,
- * at one place (`status.ts`); no reply is given before what it says is so on this member. It must
- * never know the gRPC library, write the state, or hold state of its own beyond an open stream.
+ * - `services/` has a file per service, and `services/watch/` the watch streams. A handler
+ *   validates in etcd's order, proposes or waits for a read index, and replies with etcd's header.
+ * - `auth/` identifies and authorizes callers.
+ * - `gateway/` serves the same handlers as JSON; `http/` serves health, metrics and debug pages.
+ *
+ * Checks common to all services are interceptors (`admission.ts`). Invariants: codes and texts are
+ * etcd's, mapped in `status.ts`; a reply is sent only once it is true of this member's state. It
+ * must never depend on the gRPC library, write the state, or keep state beyond an open stream.
  */
 export { bcryptHasher } from './auth/bcrypt-hasher.ts'
 export type { SignedTokens } from './auth/callers.ts'

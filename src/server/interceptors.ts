@@ -11,19 +11,19 @@ import {
 const DAMAGED = 'etcdserver: the disk of this member is damaged'
 
 /**
- * What stands around the calls of one method. Hooks are plain functions, and all that stand around
- * one method are one, so that a call costs one object more than without, however many there are.
+ * The interceptor hooks of one method. The hooks of all layers are merged into one set, so a call
+ * allocates one extra object however many layers there are.
  */
 export interface CallHooks {
-  /** Before the handler; what it throws is what the caller gets. No request: they are a stream. */
+  /** Runs before the handler, and may throw to refuse. A request stream passes no `request`. */
   readonly begin?: (context: CallContext, request: unknown) => void
-  /** After every `begin`: what the handler gets for the context, unless that is undefined. */
+  /** Runs after every `begin`. May return a replacement context for the handler. */
   readonly enter?: Entrance | undefined
-  /** What the caller gets for what was thrown, by the handler or by a `begin`. */
+  /** Maps an error from the handler or a `begin` to the error for the client. */
   readonly refuse?: (error: unknown) => unknown
   /**
-   * After everything; undefined: all went well. `waitedMs`: how long the one answer was waited for
-   * that was not there at once, if there is a `clock`.
+   * Runs last; `error` is undefined on success. `waitedMs` is how long an asynchronous unary reply
+   * took, if there is a `clock`.
    */
   readonly end?: (context: CallContext, error: unknown, waitedMs?: number) => void
   readonly clock?: Clock | undefined
@@ -37,16 +37,16 @@ type UnaryForm = (request: unknown, context: CallContext) => Answer<object>
 type StreamForm = (requests: unknown, replies: unknown, context: CallContext) => Promise<void>
 type Handler = UnaryForm | StreamForm
 
-/** A handler as it was served, and what stands around it. */
+/** An original handler and its merged hooks. */
 interface Wrapping {
   readonly serve: Handler
   readonly hooks: CallHooks
 }
 
-/** Of each handler that was made here, so that further hooks join the first ones. */
+/** The parts of each wrapped handler, so that wrapping it again merges hooks instead of nesting. */
 const wrappings = new WeakMap<Handler, Wrapping>()
 
-/** The same services, with what `hooksOf` makes for a method around each of its calls. */
+/** Wraps every method of the services with the hooks that `hooksOf` returns for it. */
 export function aroundCalls(
   services: ServiceTable,
   hooksOf: (method: Method) => CallHooks,
@@ -65,9 +65,9 @@ export function aroundCalls(
 }
 
 /**
- * The same services; a broken invariant or a damaged record that ends a call is told to `onFatal`
- * too, since what the program or its disk holds can no longer be trusted. Others have what is
- * damaged here: the caller gets a status that makes clients ask them.
+ * Wraps services to report a broken invariant or a damaged record to `onFatal`, since the member's
+ * memory or disk can no longer be trusted. For damage the client gets Unavailable, which makes it
+ * try another member.
  */
 export function watchInvariants(
   services: ServiceTable,
@@ -106,7 +106,7 @@ function refused({ refuse }: CallHooks, error: unknown): unknown {
   return refuse === undefined ? error : refuse(error)
 }
 
-/** Answers what the caller gets. */
+/** Runs the hooks for a failed call, and returns the error for the client. */
 function failed(
   hooks: CallHooks,
   context: CallContext,

@@ -3,7 +3,7 @@ import type { CallerOptions } from './auth/callers.ts'
 import type { PasswordHasher } from './auth/password-checks.ts'
 import type { WorkTimes } from './work-times.ts'
 
-/** What the services are told; names are those of etcd's flags. Times are milliseconds. */
+/** The settings of the services. Names follow etcd's flags, and times are in milliseconds. */
 export interface ServiceOptions {
   readonly clock: Clock
   readonly random: Random
@@ -12,14 +12,14 @@ export interface ServiceOptions {
   readonly electionMs: number
   readonly maxTxnOps: number
   readonly maxRequestBytes: number
-  /** An answer that is waited for longer is told in the log. */
+  /** Unary calls that take longer are logged. */
   readonly slowCallMs: number
-  /** 0 is etcd's default of ten minutes. */
+  /** 0 selects etcd's default of ten minutes. */
   readonly progressNotifyMs: number
   readonly passwordHasher: PasswordHasher
   readonly callers: CallerOptions
-  /** A call broke an invariant: the member must end. */
+  /** Called when a call breaks an invariant or finds damage; the member must stop. */
   readonly onFatal: (error: Error) => void
-  /** Where ranges and what watches send are timed, if they are. */
+  /** Records the duration of ranges and watch sends, if set. */
   readonly workTimes?: WorkTimes | undefined
 }

@@ -3,25 +3,25 @@ import { MemberError, type Member } from '../member/index.ts'
 import type { CallContext } from '../rpc/index.ts'
 import { toRpcError } from './status.ts'
 
-/** A leader may be missing for so many election timeouts before running streams are given up. */
+/** Open streams are cancelled after this many election timeouts without a leader. */
 const ELECTION_TIMEOUTS = 3
 
-/** Whether the caller wants no answer from a member without a leader; the first value counts. */
+/** Whether the call has the metadata `hasleader: true`. The first value counts. */
 export function asksForLeader(call: CallContext): boolean {
   return call.metadata.get('hasleader')?.split(',')[0] === 'true'
 }
 
-/** A stream's hold on there being a leader. */
+/** Watches for the loss of the leader on behalf of one stream. */
 export interface LeaderGuard {
-  /** Rejects with Unavailable "no leader" once none was known for three election timeouts. */
+  /** Rejects with Unavailable "no leader" after three election timeouts without a leader. */
   readonly lost: Promise<never>
   stop(): void
 }
 
 /**
- * Serves the metadata `hasleader: true` on a stream: throws Unavailable "no leader" when there is
- * none, and watches over the stream from then on (etcd cancels it later than it refuses a new one:
- * coming back is dear). Undefined when the caller did not ask.
+ * Implements `hasleader: true` for a stream: throws Unavailable "no leader" if there is none, and
+ * otherwise returns a guard. As in etcd, an open stream gets a grace period, since reconnecting is
+ * expensive. Returns undefined if the call does not require a leader.
  */
 export function requireLeader(
   member: Pick<Member, 'leader' | 'onLeaderChange'>,

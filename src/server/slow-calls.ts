@@ -2,16 +2,15 @@ import { durationText, ThrottledLog, type Clock, type Log, type LogFields } from
 import type { ServiceTable } from '../rpc/index.ts'
 import { aroundCalls } from './interceptors.ts'
 
-/** Whoever calls these wants to wait. */
+/** These methods block by design. */
 const MADE_TO_WAIT: ReadonlySet<string> = new Set([
   '/v3lockpb.Lock/Lock',
   '/v3electionpb.Election/Campaign',
 ])
 
 /**
- * The same services; a call whose one answer was waited for longer than `limitMs` is told in the
- * log, in etcd's words but without its keys. Under load all calls are slow: of each method one is
- * told in a while, and how many more there were.
+ * Wraps services to log unary calls slower than `limitMs`, with etcd's message but without keys.
+ * Under load all calls are slow, so the log is throttled per method, and counts what it omits.
  */
 export function tellSlowCalls(
   services: ServiceTable,

@@ -9,7 +9,7 @@ import { RpcError, type StatusName } from '../rpc/index.ts'
 
 type Answer = readonly [StatusName, string]
 
-/** Clients match etcd's texts, so they are part of the wire. */
+/** Clients match etcd's texts, so they are part of the protocol. */
 const MVCC: Readonly<Record<MvccErrorCode, Answer>> = {
   emptyKey: ['InvalidArgument', 'etcdserver: key is not provided'],
   keyNotFound: ['InvalidArgument', 'etcdserver: key not found'],
@@ -97,7 +97,7 @@ const DOWNGRADE: Readonly<Record<DowngradeRefusal, Answer>> = {
   unknownAction: ['Unknown', 'etcdserver: unknown method'],
 }
 
-/** The answer to a downgrade that cannot be. */
+/** etcd's error for a refused downgrade. */
 export function downgradeRefusal(why: DowngradeRefusal): RpcError {
   return new RpcError(...DOWNGRADE[why])
 }
@@ -127,15 +127,15 @@ const MEMBERSHIP: Readonly<Record<MembershipErrorCode, Answer>> = {
   damaged: ['DataLoss', 'etcdserver: corrupt cluster'],
 }
 
-/** By the code that a peer's refusal comes with. */
+/** By the error code in a peer's response. */
 const REMOTE: Readonly<Record<string, Answer>> = { ...MEMBERSHIP, ...MEMBER }
 
-/** One for all: where a member has too much to do, or no leader, most answers are one of these. */
+/** Shared instances: an overloaded or leaderless member fails most calls with one of these. */
 const MEMBER_ERRORS: ReadonlyMap<string, RpcError> = new Map(
   Object.entries(MEMBER).map(([code, answer]) => [code, new RpcError(...answer, { shared: true })]),
 )
 
-/** What a client is told of an error of the state or the member; others go on as they are. */
+/** Maps a state machine or member error to etcd's status. Other errors are returned unchanged. */
 export function toRpcError(error: unknown): unknown {
   if (error instanceof MemberError) return MEMBER_ERRORS.get(error.code)
   const answer = answerTo(error)
@@ -156,7 +156,7 @@ function answerTo(error: unknown): Answer | undefined {
   return undefined
 }
 
-/** The leader was asked on the caller's behalf: its refusal is told as if it were ours. */
+/** The error of a request forwarded to the leader, reported as if it had occurred locally. */
 function networkAnswer({ code, peerCode = '' }: NetworkError): Answer {
   if (code === 'cancelled') return MEMBER.cancelled
   return REMOTE[peerCode] ?? MEMBER.timeoutConnectionLost

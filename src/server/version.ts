@@ -1,8 +1,10 @@
-/** The etcd that is served, with all that its releases have mended so far: scanners judge by it. */
+/**
+ * The etcd version that is reported. It is the latest patch release, since scanners judge by it.
+ */
 export const API_VERSION = '3.7.3'
 
-/** What this member proposes to the others: the API version without its patch. */
+/** The cluster version that this member proposes: the API version with patch 0. */
 export const CLUSTER_VERSION = '3.7.0'
 
-/** The form of the stored state as clients are told of it; etcd's goes with its API. */
+/** The storage version that is reported to clients. In etcd it follows the API version. */
 export const STORAGE_VERSION = '3.7.0'

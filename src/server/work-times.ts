@@ -12,13 +12,13 @@ const newSendTimes = (): Durations => new Durations(doubling(0.001, 14))
 const newRangeTimes = (): Durations => new Durations(doubling(0.0001, 20))
 
 /**
- * What etcd measures within calls, whoever asks for it. Here it takes so little that two looks at
- * the clock are a part of it, so it is measured only where all calls are timed.
+ * Histograms of work within calls. etcd always records them. Here the work is so short that two
+ * clock reads are a noticeable cost, so they are recorded only with `--metrics extensive`.
  */
 export class WorkTimes {
-  /** By whether they succeeded. */
+  /** By success. */
   readonly ranges = { true: newRangeTimes(), false: newRangeTimes() }
-  /** What watch streams send, by what it is. */
+  /** Watch sends, by type of reply. */
   readonly watch = {
     events: newSendTimes(),
     perEvent: newSendTimes(),
@@ -31,7 +31,7 @@ export class WorkTimes {
     this.#clock = clock
   }
 
-  /** Answers what `read` does, which is a range. */
+  /** Runs and times a range read. */
   range<Reply>(read: () => Reply): Reply {
     const since = this.#clock.now()
     try {
@@ -44,12 +44,12 @@ export class WorkTimes {
     }
   }
 
-  /** A range that began at `since` is over. */
+  /** Records a range that started at `since`. */
   noteRange(since: number, success: boolean): void {
     this.ranges[success ? 'true' : 'false'].note(this.#clock.now() - since)
   }
 
-  /** The same replies, each timed while it is encoded and handed over. */
+  /** Wraps a reply sink to time the encoding and sending of each reply. */
   watchReplies(replies: WatchReplies): WatchReplies {
     return {
       drained: () => replies.drained(),
@@ -59,7 +59,7 @@ export class WorkTimes {
         this.#noteSent(reply, this.#clock.now() - since)
         return flows
       },
-      // Very many events at once.
+      // Used only for large batches of events.
       sendEncoded: (reply) => {
         const since = this.#clock.now()
         const flows = replies.sendEncoded(reply)

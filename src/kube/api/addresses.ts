@@ -1,15 +1,15 @@
 import { isIPv4, isIPv6 } from 'node:net'
 
-/** As Kubernetes names the two kinds of addresses. */
+/** An IP family, by Kubernetes' names. */
 export type Family = 'IPv4' | 'IPv6'
 
-/** An address as a number. */
+/** An IP address as a number. */
 export interface Address {
   readonly family: Family
   readonly value: bigint
 }
 
-/** An address and how many of its first bits are those of a network. */
+/** A CIDR: an address and a prefix length. */
 export interface Network {
   readonly address: Address
   readonly length: number
@@ -17,7 +17,7 @@ export interface Network {
 
 export const ADDRESS_BITS = { IPv4: 32, IPv6: 128 } as const
 
-/** Undefined for what is no address as Go reads them, without needless zeros and zones. */
+/** Parses an IP address as Go does, refusing leading zeros and zones. Undefined if invalid. */
 export function parseAddress(text: string): Address | undefined {
   if (isIPv4(text)) return { family: 'IPv4', value: BigInt(`0x${hexOf(text)}`) }
   if (!isIPv6(text) || text.includes('%')) return undefined
@@ -37,7 +37,7 @@ function hexOf(quad: string): string {
     .join('')
 }
 
-/** The one form of an address (RFC 5952), as names of objects have it. */
+/** The canonical text of an address (RFC 5952), which IPAddress objects use as their name. */
 export function addressText({ family, value }: Address): string {
   if (family === 'IPv4') return [24n, 16n, 8n, 0n].map((bit) => (value >> bit) & 255n).join('.')
   if (isMapped({ family, value })) {
@@ -53,12 +53,12 @@ export function addressText({ family, value }: Address): string {
   return `${before || ':'}${after || ':'}`
 }
 
-/** Whether it is an IPv4 address in the form of the other family. */
+/** Whether it is an IPv4-mapped IPv6 address. */
 export function isMapped({ family, value }: Address): boolean {
   return family === 'IPv6' && value >> 32n === 0xffffn
 }
 
-/** Reads `10.0.0.0/24`; undefined for what is no network. */
+/** Parses a CIDR such as `10.0.0.0/24`. Undefined if invalid. */
 export function parseNetwork(text: string): Network | undefined {
   const [, start = '', bits = ''] = /^([^/]+)\/(0|[1-9]\d{0,2})$/.exec(text) ?? []
   const address = parseAddress(start)

@@ -12,18 +12,17 @@ const SCHEMA_OR: ReadonlySet<Scalar> = new Set<Scalar>([
   'schemaOrStringArray',
 ])
 
-/** What else somebody wants of a canonical form. */
 export interface CanonicalOptions {
-  /** Is told the path of each field that was dropped. */
+  /** Called with the path of each unknown field that is dropped. */
   readonly unknown?: ((path: string) => void) | undefined
-  /** Nothing is added or left out: for what states a part of an object alone. */
+  /** For apply configurations: neither adds zero values nor omits empty ones. */
   readonly isPart?: boolean
 }
 
 /**
- * An object as the server keeps it: fields in the order of their type, each value in its one form,
- * empty ones left out where Kubernetes leaves them out, and none that the type does not know. Two
- * objects that mean the same are the same text, which is how a write that changes nothing is seen.
+ * Converts an object to its stored form: fields in type order, values normalized, empty values
+ * omitted where Kubernetes omits them, and unknown fields dropped. Equivalent objects then have the
+ * same JSON, which is how a write that changes nothing is detected.
  *
  * Throws `MalformedObjectError`.
  */
@@ -38,7 +37,7 @@ export function canonicalObject(
 class Reader {
   readonly #unknown: ((path: string) => void) | undefined
   readonly #isPart: boolean
-  /** Where it is, a step a level. */
+  /** The path of the current value. */
   readonly #path: (string | number)[] = []
 
   constructor({ unknown, isPart = false }: CanonicalOptions) {
@@ -122,7 +121,7 @@ class Reader {
 
   #map(field: FieldSchema, value: JsonValue): JsonValue {
     const given = this.#fields(value, `map[string]${goType(field)}`)
-    // By key, as Go writes them. A key may be any text, `__proto__` too.
+    // Sorted by key, as Go writes maps. `fromEntries` is safe for a key such as `__proto__`.
     const entries = Object.keys(given)
       .filter((key) => given[key] !== null || field.nullItems !== 'dropped')
       .toSorted()
@@ -151,7 +150,7 @@ class Reader {
     throw new MalformedObjectError(form.unreadable)
   }
 
-  /** What a definition's schema has either as a schema, as several, or in a shorter form. */
+  /** A CRD schema field that holds a schema, a list, or a boolean. */
   #schemaOr(value: JsonValue): JsonValue {
     if (Array.isArray(value)) return value.map((one: JsonValue) => this.#schemaOr(one))
     return isObject(value) ? this.object(typeSchema(SCHEMA), value) : value
@@ -184,7 +183,7 @@ function isEmpty(value: JsonValue): boolean {
   return Array.isArray(value) ? value.length === 0 : Object.keys(value).length === 0
 }
 
-/** `spec.containers[0].name`, as Kubernetes writes paths. */
+/** Formats a field path as Kubernetes does: `spec.containers[0].name`. */
 export function pathText(path: readonly (string | number)[]): string {
   let text = ''
   for (const step of path) {

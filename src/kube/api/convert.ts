@@ -6,10 +6,10 @@ import type { Kind } from './kinds.ts'
 import { parseJson } from './nesting.ts'
 import { isObject, partOf, textOf } from './json.ts'
 
-/** An object in another version of its kind, where more than the version's name differs. */
+/** Converts an object between two versions whose fields differ. */
 type Convert = (object: JsonObject) => JsonObject
 
-/** Where each version of an event has what the other calls differently. */
+/** The Event fields that have different names in the core group and in `events.k8s.io`. */
 const EVENT_FIELDS = [
   ['involvedObject', 'regarding'],
   ['message', 'note'],
@@ -22,7 +22,7 @@ const EVENT_FIELDS = [
 
 const METRICS = 'autoscaling.alpha.kubernetes.io/metrics'
 
-/** By `from to`. */
+/** By source and target `apiVersion/Kind`, separated by a space. */
 const CONVERSIONS: Readonly<Record<string, Convert>> = {
   'v1/Event events.k8s.io/v1/Event': (event) => renamed(event, EVENT_FIELDS),
   'events.k8s.io/v1/Event v1/Event': (event) =>
@@ -47,14 +47,14 @@ const CONVERSIONS: Readonly<Record<string, Convert>> = {
     const percent =
       first === undefined ? {} : { targetCPUUtilizationPercentage: cpuPercent(first) ?? 0 }
     const metadata = partOf(scaler, 'metadata')
-    // What the older version cannot say goes with it as text, so that nothing is lost on the way.
+    // Metrics that v1 cannot express go into an annotation, so that a round trip loses nothing.
     const kept = others.length === 0 ? {} : { [METRICS]: JSON.stringify(others) }
     const annotations = { ...partOf(metadata, 'annotations'), ...kept }
     return { ...scaler, metadata: { ...metadata, annotations }, spec: { ...spec, ...percent } }
   },
 }
 
-/** The object as `kind` has it, which may be another version of its own kind. */
+/** Converts an object to the version of `kind`, after applying a CRD's current defaults. */
 export function convertObject(given: JsonObject, kind: Kind): JsonObject {
   const object = kind.filled?.(given) ?? given
   const { apiVersion } = object
@@ -64,7 +64,7 @@ export function convertObject(given: JsonObject, kind: Kind): JsonObject {
   return canonicalObject(kind.schema(), { ...converted, apiVersion: kind.apiVersion })
 }
 
-/** Anybody may write the annotation. Throws `MalformedObjectError`. */
+/** Parses the metrics annotation, which clients can write. Throws `MalformedObjectError`. */
 function readMetrics(text: string): readonly JsonValue[] {
   try {
     const metrics = parseJson(text)

@@ -6,8 +6,8 @@ import { isObject } from './json.ts'
 type Draft = { [name: string]: JsonValue }
 
 /**
- * The object with all that a server fills in where nothing was said. Each type's defaults are the
- * same wherever it stands; those that hang on other fields are `dependentDefaults`.
+ * Fills in the defaults of unset fields. A type has the same defaults wherever it is embedded.
+ * Defaults that depend on other fields are in `dependentDefaults`.
  */
 export function withDefaults(type: TypeSchema, object: JsonObject): JsonObject {
   return fill(type, object, false)
@@ -37,7 +37,8 @@ function fillField(
   const type = field.object?.()
   if (type === undefined || !hasDefaults(type)) return value
   if (shape === 'single') {
-    // What a job says for its jobs is filled in when they are made, but for their pods.
+    // In a CronJob's job template only the pod template is defaulted; the rest when a Job is
+    // created.
     const isTemplate = owner === 'batch.v1.JobTemplateSpec'
     if (isObject(value)) return fill(type, value, isTemplate)
     return value === undefined && !isPointer ? fill(type, {}, isTemplate) : value
@@ -56,11 +57,11 @@ function withEach(
 
 const known = new WeakMap<TypeSchema, boolean>()
 
-/** Whether anything is filled in, in it or below. */
+/** Whether the type, or any type that it contains, has a default. */
 export function hasDefaults(type: TypeSchema): boolean {
   const answer = known.get(type)
   if (answer !== undefined) return answer
-  // Of a type that holds itself, its other fields decide.
+  // Ends the recursion of a type that contains itself; its other fields decide.
   known.set(type, false)
   const found =
     dependentDefaults[type.name] !== undefined || [...type.byName.values()].some(isFilled)

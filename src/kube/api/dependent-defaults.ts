@@ -1,10 +1,10 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { isObject, objectsOf, partOf, textOf } from './json.ts'
 
-/** What an object of this type says about one of its fields by saying something about others. */
+/** Returns the defaults that follow from an object's other fields. */
 type Derive = (object: JsonObject) => JsonObject
 
-/** A rolling update has figures of its own, which `withDefaults` fills in where there is room. */
+/** Creates an empty `rollingUpdate`, whose fields `withDefaults` then fills in. */
 const rolling: Derive = ({ type = 'RollingUpdate', rollingUpdate }) =>
   type === 'RollingUpdate' && rollingUpdate === undefined ? { rollingUpdate: {} } : {}
 
@@ -14,7 +14,7 @@ const RBAC = 'rbac.authorization.k8s.io'
 
 const INT_MAX = 2_147_483_647
 
-/** By type. Only what is absent is answered. */
+/** By type name. Each function returns the fields to merge into the object. */
 export const dependentDefaults: Readonly<Record<string, Derive>> = {
   'apps.v1.DeploymentStrategy': rolling,
   'apps.v1.DaemonSetUpdateStrategy': rolling,
@@ -31,7 +31,7 @@ export const dependentDefaults: Readonly<Record<string, Derive>> = {
   'batch.v1.JobSpec': (job) => ({
     ...absent('parallelism', () => 1)(job),
     ...(job['parallelism'] === undefined ? absent('completions', () => 1)(job) : {}),
-    // Where each index fails by itself, the job goes on.
+    // With a per-index backoff limit, the Job-wide one defaults to unlimited.
     ...(job['backoffLimitPerIndex'] === undefined
       ? {}
       : absent('backoffLimit', () => INT_MAX)(job)),
@@ -42,17 +42,17 @@ export const dependentDefaults: Readonly<Record<string, Derive>> = {
   'core.v1.Container': pullPolicy,
   'core.v1.EphemeralContainer': pullPolicy,
   'core.v1.LimitRangeItem': limits,
-  // A pod's own, not those of the templates that pods are made of.
+  // These defaults apply to pods, but not to pod templates.
   'core.v1.Pod': ({ spec }) => ({ spec: ownPod(isObject(spec) ? spec : {}) }),
   'core.v1.PodSpec': podSpec,
-  // Of a volume that says nothing of its source, an empty folder is made.
+  // A volume without a source is an `emptyDir`.
   'core.v1.Volume': (volume) => (Object.values(volume).some(isObject) ? {} : { emptyDir: {} }),
   'core.v1.ReplicationController': replicationController,
   'core.v1.ServiceSpec': service,
-  // In Go's types there is no telling a port of zero from none.
+  // Go's types cannot tell port 0 from an unset port.
   'core.v1.ServicePort': ({ port = 0, targetPort = 0 }) =>
     targetPort === 0 || targetPort === '' ? { targetPort: port } : {},
-  // An empty text stands for none there.
+  // An empty `apiGroup` counts as unset.
   'rbac.v1.RoleRef': ({ apiGroup = '' }) => (apiGroup === '' ? { apiGroup: RBAC } : {}),
   'rbac.v1.Subject': ({ apiGroup, kind }) =>
     apiGroup === undefined && kind !== 'ServiceAccount' ? { apiGroup: RBAC } : {},
@@ -73,7 +73,7 @@ function pullPolicy(container: JsonObject): JsonObject {
   return absent('imagePullPolicy', () => policy)(container)
 }
 
-/** Without a tag or digest, or with the tag `latest`, an image may be another tomorrow. */
+/** Whether an image has the tag `latest`, or neither a tag nor a digest. */
 function isLatest(image: JsonValue | undefined): boolean {
   const name = typeof image === 'string' ? image : ''
   if (name.includes('@')) return false
@@ -83,7 +83,7 @@ function isLatest(image: JsonValue | undefined): boolean {
 
 function podSpec({ serviceAccountName, serviceAccount }: JsonObject): JsonObject {
   const account = serviceAccountName ?? serviceAccount
-  // The older name is kept for older clients.
+  // `serviceAccount` is a deprecated alias, kept for old clients.
   return account === undefined ? {} : { serviceAccountName: account, serviceAccount: account }
 }
 
@@ -100,7 +100,7 @@ function ownPod(spec: JsonObject): JsonObject {
   return {
     enableServiceLinks: true,
     ...spec,
-    // What once stood for no time at all.
+    // A negative grace period, once used to mean "immediately", becomes 1.
     ...(Number(spec['terminationGracePeriodSeconds']) < 0
       ? { terminationGracePeriodSeconds: 1 }
       : {}),
@@ -108,14 +108,14 @@ function ownPod(spec: JsonObject): JsonObject {
   }
 }
 
-/** Who limits a resource asks for as much, unless he says otherwise. */
+/** Requests default to the limits. */
 function withRequests({ resources }: JsonObject): JsonObject {
   if (!isObject(resources) || !isObject(resources['limits'])) return {}
   const requests = { ...resources['limits'], ...partOf(resources, 'requests') }
   return { resources: { ...resources, requests } }
 }
 
-/** On the node's network a port of a container is one of the node. */
+/** With `hostNetwork`, `hostPort` defaults to `containerPort`. */
 function hostPorts({ ports }: JsonObject): JsonObject {
   if (!Array.isArray(ports)) return {}
   return {
@@ -123,7 +123,7 @@ function hostPorts({ ports }: JsonObject): JsonObject {
   }
 }
 
-/** Up it may double or add four pods, down go at once, each within a quarter of a minute. */
+/** The default HPA behavior per 15 s: up by 100% or four pods, down by 100%. */
 function scalingPace(behavior: JsonObject): JsonObject {
   const periodSeconds = 15
   const percent = { type: 'Percent', value: 100, periodSeconds }
@@ -134,7 +134,9 @@ function scalingPace(behavior: JsonObject): JsonObject {
   }
 }
 
-/** A container that says nothing may use the most, and asks for that too. */
+/**
+ * For containers, the default limit falls back to `max`; the default request to that, then `min`.
+ */
 function limits(item: JsonObject): JsonObject {
   if (item['type'] !== 'Container') return {}
   const min = partOf(item, 'min')
@@ -143,7 +145,7 @@ function limits(item: JsonObject): JsonObject {
   return { default: most, defaultRequest: { ...min, ...most, ...partOf(item, 'defaultRequest') } }
 }
 
-/** It selects what it makes, and is called so itself. */
+/** A ReplicationController's selector and labels default to its template's labels. */
 function replicationController(controller: JsonObject): JsonObject {
   const spec = partOf(controller, 'spec')
   const metadata = partOf(controller, 'metadata')

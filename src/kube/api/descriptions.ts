@@ -2,10 +2,13 @@ import type { TypeSchema } from './schema.ts'
 import { wordsOfOthers } from './other-descriptions.ts'
 import { wordsOfPods } from './pod-descriptions.ts'
 
-/** All that `kubectl explain` says in our own words: `package.Type words`, then its fields. */
+/**
+ * The texts for `kubectl explain`, in this project's own words. Each type has a line `package.Type
+ * text`, followed by an indented line per field.
+ */
 export const allWords = wordsOfPods + wordsOfOthers
 
-/** Fields that mean the same wherever they stand. */
+/** Fallbacks for fields that mean the same in every type. */
 const COMMON: Readonly<Record<string, string>> = {
   apiVersion: 'The group and version that its kind is of, as apps/v1.',
   items: 'The objects.',
@@ -29,18 +32,18 @@ function words(): ReadonlyMap<string, string> {
   return (known = found)
 }
 
-/** What a type is. Until it has words of its own, its name is the best there is. */
+/** A type's description, or its name split into words if it has none. */
 export function describeType(type: TypeSchema): string {
   const name = type.name.split('.').at(-1) ?? type.name
   return words().get(placeOf(type)) ?? name.replaceAll(/([a-z])([A-Z])/g, '$1 $2')
 }
 
-/** What a field of it is, where anything is said of that. */
+/** A field's description, if there is one. */
 export function describeField(type: TypeSchema, field: string): string | undefined {
   return words().get(`${placeOf(type)}.${field}`) ?? COMMON[field]
 }
 
-/** All versions of a type are told alike: `core.Pod` for `core.v1.Pod`. */
+/** All versions of a type share their descriptions: `core.Pod` for `core.v1.Pod`. */
 function placeOf({ name }: TypeSchema): string {
   return name.replace(/\.v[^.]+\./, '.')
 }

@@ -2,7 +2,7 @@ import { enumsTable } from './generated/enums-table.ts'
 
 let table: ReadonlyMap<string, readonly string[]> | undefined
 
-/** What a text of that enumeration can be; undefined where others may add to it. */
+/** The allowed values of an enum; undefined if it is open to extension. */
 export function enumValues(name: string): readonly string[] | undefined {
   table ??= new Map(
     enumsTable

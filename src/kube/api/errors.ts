@@ -1,6 +1,6 @@
 import { KeelsonError } from '../../base/index.ts'
 
-/** An object could not be read: its text is for the client. */
+/** An object could not be decoded. The message is sent to the client. */
 export class MalformedObjectError extends KeelsonError<'malformed'> {
   constructor(problem: string) {
     super('malformed', problem)

@@ -1,27 +1,27 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 
-/** Whether it is an object, no list and no null. */
+/** Whether a value is an object, as opposed to an array, null or a scalar. */
 export function isObject(value: JsonValue | undefined): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** The object that stands in another; an empty one where there is none. */
+/** The object in a field; empty if the field holds none. */
 export function partOf(object: JsonObject, name: string): JsonObject {
   const value = object[name]
   return isObject(value) ? value : {}
 }
 
-/** The objects of a list; none where it is no list. */
+/** The objects in an array; empty for any other value. */
 export function objectsOf(value: JsonValue | undefined): readonly JsonObject[] {
   return Array.isArray(value) ? (value as readonly JsonValue[]).filter(isObject) : []
 }
 
-/** The texts of a list; none where it is no list. */
+/** The items of an array as strings; empty for any other value. */
 export function textsOf(value: JsonValue | undefined): readonly string[] {
   return Array.isArray(value) ? (value as readonly JsonValue[]).map(textOf) : []
 }
 
-/** The object with some fields replaced; undefined takes one away. */
+/** A copy with some fields replaced; undefined removes a field. */
 export function withFields(
   object: JsonObject,
   changes: Readonly<Record<string, JsonValue | undefined>>,
@@ -30,7 +30,7 @@ export function withFields(
   return Object.fromEntries(kept) as JsonObject
 }
 
-/** What a table has under a name that a client chose: none of what all objects have. */
+/** Looks up an own property. Use it for client-supplied keys, which may be `constructor`. */
 export function entryOf<Value>(
   table: Readonly<Record<string, Value>>,
   name: string,
@@ -38,18 +38,18 @@ export function entryOf<Value>(
   return Object.hasOwn(table, name) ? table[name] : undefined
 }
 
-/** A scalar as text; empty for what is none. */
+/** A scalar as a string; empty for any other value. */
 export function textOf(value: JsonValue | undefined): string {
   return value === undefined || typeof value === 'object' ? '' : String(value)
 }
 
-/** A text that stands in an object; empty where it is none. */
+/** The string in a field; empty if the field holds none. */
 export function textIn(object: JsonObject, name: string): string {
   const value = object[name]
   return typeof value === 'string' ? value : ''
 }
 
-/** The value at `spec.nodeName` or the like; undefined when there is none. */
+/** The value at a dotted path such as `spec.nodeName`, if there is one. */
 export function valueAt(object: JsonObject, path: string): JsonValue | undefined {
   let value: JsonValue | undefined = object
   for (const step of path.split('.')) value = isObject(value) ? value[step] : undefined

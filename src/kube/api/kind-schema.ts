@@ -2,10 +2,10 @@ import { kindsTable } from './generated/kinds-table.ts'
 import type { TypeSchema } from './schema.ts'
 import { isType, typeSchema } from './types.ts'
 
-/** The packages whose types a version's kinds are. */
+/** The packages that hold the kinds of each API version. */
 let packages: ReadonlyMap<string, readonly string[]> | undefined
 
-/** The type of any built-in kind, its lists and the API's own kinds too; undefined if none is. */
+/** The type of a built-in kind, including lists and meta kinds; undefined if unknown. */
 export function kindSchema(apiVersion: string, kind: string): TypeSchema | undefined {
   packages ??= readPackages()
   const home = packages.get(apiVersion)?.find((one) => isType(`${one}.${kind}`))
@@ -20,7 +20,7 @@ function readPackages(): ReadonlyMap<string, readonly string[]> {
   ])
   for (const line of kindsTable.split('\n')) {
     const [, apiVersion = '', home = ''] = /^= (\S+) (\S+)$/.exec(line) ?? []
-    // `Status` and its like have the core group's version.
+    // `Status` and other meta kinds use the API version `v1`.
     if (home !== '') found.set(apiVersion, apiVersion === 'v1' ? [home, 'meta.v1'] : [home])
   }
   return found

@@ -3,16 +3,16 @@ import type { TypeSchema } from './schema.ts'
 import { kindsTable } from './generated/kinds-table.ts'
 import { typeSchema } from './types.ts'
 
-/** A part of an object that has calls of its own. */
+/** A subresource, such as `status` or `scale`. */
 export interface Subresource {
   readonly name: string
-  /** Of what its calls take and answer. */
+  /** The type of its requests and responses, together with `kind`. */
   readonly apiVersion: string
   readonly kind: string
   readonly verbs: readonly string[]
 }
 
-/** A resource in one version: what a server must know to serve a kind of object. */
+/** One version of a resource, with everything needed to serve it. */
 export interface Kind {
   readonly group: string
   readonly version: string
@@ -28,17 +28,17 @@ export interface Kind {
   readonly storageVersionHash: string | undefined
   readonly subresources: readonly Subresource[]
   readonly schema: () => TypeSchema
-  /** What its definition says of its objects, where it came by one. */
+  /** For a custom resource: the CRD's OpenAPI schema. */
   readonly openApi?: JsonObject
-  /** A stored object with the defaults that its definition has by now, where that has any. */
+  /** For a custom resource with defaults: applies the CRD's current defaults to a stored object. */
   readonly filled?: ((stored: JsonObject) => JsonObject) | undefined
-  /** What its definition lets its objects be selected by. */
+  /** For a custom resource: the CRD's `selectableFields`. */
   readonly selectableFields?: readonly string[]
 }
 
 const STORED = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch']
 
-/** The kinds that a server knows by itself, the preferred version of a group first. */
+/** The built-in kinds, with each group's preferred version first. */
 export function builtInKinds(): readonly Kind[] {
   const kinds: Kind[] = []
   let apiVersion = ''
@@ -80,14 +80,14 @@ function readKind(
   }
 }
 
-/** `name verbs kind`, or with another version before the kind. */
+/** Parses `name verbs kind` or `name verbs apiVersion kind`. */
 function readSubresource(words: readonly string[], parent: string): Subresource {
   const [name = '', verbs = '', ...kind] = words
   const apiVersion = kind.length > 1 ? (kind[0] ?? '') : parent
   return { name, verbs: verbs.split(','), apiVersion, kind: kind.at(-1) ?? '' }
 }
 
-/** `apps/v1` in its parts; the core group's name is empty. */
+/** Splits an API version such as `apps/v1`. The core group's name is empty. */
 export function groupVersion(apiVersion: string): {
   readonly group: string
   readonly version: string
@@ -96,7 +96,7 @@ export function groupVersion(apiVersion: string): {
   return { group: apiVersion.slice(0, Math.max(0, slash)), version: apiVersion.slice(slash + 1) }
 }
 
-/** Where the API serves a version. */
+/** The URL path of an API version. */
 export function versionPath(apiVersion: string): string {
   return apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`
 }

@@ -9,9 +9,7 @@ const OPERATORS: Readonly<Record<string, Requirement['operator']>> = {
   DoesNotExist: 'missing',
 }
 
-/**
- * Whether a `LabelSelector` selects these labels. An empty one selects all, none selects nothing.
- */
+/** Whether a `LabelSelector` matches these labels. An empty one matches all, an absent one none. */
 export function labelsMatch(
   selector: JsonValue | undefined,
   labels: JsonValue | undefined,

@@ -1,13 +1,13 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { isObject, partOf, textIn, withFields } from './json.ts'
 
-/** An object's metadata; empty where there is none. */
+/** An object's metadata; empty if it has none. */
 export function metadataOf(object: JsonObject): JsonObject {
   const metadata = object['metadata']
   return isObject(metadata) ? metadata : {}
 }
 
-/** The object with some of its metadata replaced; undefined takes it away. */
+/** A copy with some metadata fields replaced; undefined removes a field. */
 export function withMetadata(
   object: JsonObject,
   changes: Readonly<Record<string, JsonValue | undefined>>,
@@ -27,12 +27,12 @@ export function finalizersOf(object: JsonObject): readonly string[] {
   return listIn(metadataOf(object), 'finalizers')
 }
 
-/** Definitions add kinds of that name, too. */
+/** Checks the API version too, since a CRD may define a kind of the same name. */
 export function isNamespace({ kind, apiVersion }: JsonObject): boolean {
   return kind === 'Namespace' && apiVersion === 'v1'
 }
 
-/** The finalizers that a namespace has beside its own, for what is in it. */
+/** A namespace's `spec.finalizers`; empty for any other kind. */
 export function contentFinalizersOf(object: JsonObject): readonly string[] {
   return isNamespace(object) ? listIn(partOf(object, 'spec'), 'finalizers') : []
 }

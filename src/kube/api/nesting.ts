@@ -3,18 +3,18 @@ import type { JsonValue } from '../../proto/index.ts'
 import { MalformedObjectError } from './errors.ts'
 
 /**
- * Deeper than any object is. All that works on an object calls itself as deep as it goes, and where
- * the stack is nearly full V8 may end the process instead of throwing.
+ * Deeper than any real object. Objects are processed recursively, and V8 may abort the process
+ * instead of throwing when the stack is nearly full.
  */
 const NESTING_MAX = 200
 
-/** More than the longest body holds when it is written out. */
+/** More values than the largest request body can hold without aliases. */
 const VALUES_MAX = 2 << 20
 
-/** What the lexer of YAML says before a scalar. */
+/** The token that the YAML lexer emits before a scalar. */
 const SCALAR = '\u001f'
 
-/** Reads JSON that anybody may have written. Throws `MalformedObjectError` or `SyntaxError`. */
+/** Parses untrusted JSON. Throws `MalformedObjectError` or `SyntaxError`. */
 export function parseJson(text: string): JsonValue {
   checkJsonNesting(text)
   return JSON.parse(text) as JsonValue
@@ -23,7 +23,7 @@ export function parseJson(text: string): JsonValue {
 /** Throws `MalformedObjectError` when the text is nested too deeply. */
 export function checkJsonNesting(text: string): void {
   let depth = 0
-  // So short a text cannot be too deep.
+  // A text this short cannot exceed the limit, so it is not scanned.
   for (let at = text.length <= NESTING_MAX ? text.length : 0; at < text.length; at++) {
     const code = text.charCodeAt(at)
     if (code === 0x22) at = endOfString(text, at)
@@ -44,7 +44,7 @@ function isEscaped(text: string, at: number): boolean {
   return (at - start) % 2 === 1
 }
 
-/** The same for YAML, where a level begins with a bracket, a dash or a column. */
+/** Checks the nesting of YAML, where a bracket, a dash or indentation opens a level. */
 export function checkYamlNesting(text: string): void {
   let inBrackets = 0
   let inLine = 0
@@ -63,7 +63,7 @@ export function checkYamlNesting(text: string): void {
   }
 }
 
-/** Aliases make more of a text than it shows, up to a value that holds itself. */
+/** Checks a parsed value, since aliases can expand a small text hugely or form a cycle. */
 export function checkYamlValue(whole: unknown): void {
   let count = 0
   const check = (value: unknown, depth: number): void => {

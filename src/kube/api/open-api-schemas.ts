@@ -3,12 +3,12 @@ import { describeField, describeType } from './descriptions.ts'
 import type { FieldSchema, Scalar, TypeSchema } from './schema.ts'
 import { openApiName } from './type-names.ts'
 
-/** OpenAPI tells types apart by where one refers to another. */
+/** The two versions differ in how one schema refers to another. */
 export type OpenApiVersion = 'v2' | 'v3'
 
 const META = ['apiVersion', 'kind'] as const
 
-/** What OpenAPI says of each scalar. */
+/** The OpenAPI schema of each scalar. */
 const SCALARS: { readonly [S in Scalar]: JsonObject } = {
   string: { type: 'string' },
   int32: { type: 'integer', format: 'int32' },
@@ -28,7 +28,7 @@ const SCALARS: { readonly [S in Scalar]: JsonObject } = {
   schemaOrStringArray: {},
 }
 
-/** Scalars that OpenAPI 3 has as types of their own, so that they are explained by their names. */
+/** Scalars that are named types in OpenAPI 3, so that `kubectl explain` shows their names. */
 const NAMED: { readonly [S in Scalar]?: readonly [name: string, schema: JsonObject] } = {
   quantity: [
     'io.k8s.apimachinery.pkg.api.resource.Quantity',
@@ -47,7 +47,7 @@ const NAMED: { readonly [S in Scalar]?: readonly [name: string, schema: JsonObje
   ],
 }
 
-/** The schemas of some types and of all that they hold, by OpenAPI's names. */
+/** Yields the schemas of these types and of all types that they contain, by OpenAPI name. */
 export function* openApiSchemas(
   types: readonly TypeSchema[],
   kinds: ReadonlyMap<string, readonly JsonObject[]>,
@@ -89,7 +89,7 @@ function typeToOpenApi(
   }
 }
 
-/** Beside a reference OpenAPI 3 hears nothing else. */
+/** Adds a description. OpenAPI 3 ignores the siblings of `$ref`, so that is wrapped in `allOf`. */
 function described(
   schema: JsonObject,
   description: string | undefined,
@@ -135,7 +135,7 @@ function valueToOpenApi(
   return referenceTo(object().name, version)
 }
 
-/** Where a document has the type of that name. */
+/** A `$ref` to the named type. */
 export function referenceTo(type: string, version: OpenApiVersion): JsonObject {
   const home = version === 'v2' ? '#/definitions/' : '#/components/schemas/'
   return { $ref: home + openApiName(type) }

@@ -1,4 +1,4 @@
-/** What objects and their parts are, but for pods, in the form that `descriptions.ts` reads. */
+/** Descriptions of all types other than pods, in the format that `descriptions.ts` reads. */
 export const wordsOfOthers = `
 meta.ObjectMeta What all objects have: who they are, and what is noted on them.
   annotations Notes for programs and people, which select nothing.

@@ -1,4 +1,4 @@
-/** What pods and their parts are, in the form that `descriptions.ts` reads. */
+/** Descriptions of pods and their parts, in the format that `descriptions.ts` reads. */
 export const wordsOfPods = `
 core.Pod Containers that run together on one node, and share its network address and volumes.
 core.PodSpec What a pod is made of, and where and how it runs.

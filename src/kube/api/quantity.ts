@@ -2,11 +2,11 @@ import type { JsonValue } from '../../proto/index.ts'
 import { textOf } from './json.ts'
 
 /**
- * Amounts of resources as Kubernetes writes them: `1500m`, `2Gi`, `1e3`. A quantity has one
- * canonical text, so that `0.5` and `500m` are no change.
+ * A Kubernetes resource quantity: `1500m`, `2Gi`, `1e3`. It has one canonical text, so replacing
+ * `0.5` by `500m` is not a change.
  */
 export interface Quantity {
-  /** In billionths, the finest that there is; what is finer was rounded away from zero. */
+  /** The value in billionths. Finer values are rounded away from zero. */
   readonly nano: bigint
   readonly form: 'decimal' | 'binary' | 'exponent'
 }
@@ -15,10 +15,10 @@ const DECIMAL = ['n', 'u', 'm', '', 'k', 'M', 'G', 'T', 'P', 'E']
 const BINARY = ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei']
 /** One, in billionths. */
 export const NANO = 1_000_000_000n
-/** A number may lack where a unit stands, as in Go: that is none of it. */
+/** As in Go, a suffix without digits means zero. */
 const TEXT = /^(?=.)([+-]?)(\d*\.?\d*)(?:([eE][+-]?\d{1,4})|([numkMGTPE]|[KMGTPE]i)?)$/
 
-/** Reads a quantity; undefined when the text is none. */
+/** Parses a quantity. Undefined if invalid. */
 export function parseQuantity(text: string): Quantity | undefined {
   const [, sign, digits = '', exponent, suffix = ''] = TEXT.exec(text) ?? []
   if (sign === undefined) return undefined
@@ -34,7 +34,7 @@ export function parseQuantity(text: string): Quantity | undefined {
   return { nano: scaled(mantissa, 9 + power - fraction.length), form }
 }
 
-/** How much an object says in one of its fields; nothing where it is no quantity. */
+/** A field's quantity in billionths; 0 if it is not a quantity. */
 export function nanoOf(value: JsonValue): bigint {
   return parseQuantity(textOf(value))?.nano ?? 0n
 }
@@ -42,7 +42,7 @@ export function nanoOf(value: JsonValue): bigint {
 /** The canonical text: no fraction, and the largest unit that needs none. */
 export function formatQuantity({ nano, form }: Quantity): string {
   if (nano === 0n) return '0'
-  // Below one unit of 1024, or with a fraction, two's powers would not say it exactly.
+  // Binary suffixes apply only to integers of at least 1024.
   const isWhole = nano % NANO === 0n
   const whole = nano / NANO
   if (form === 'binary' && isWhole && (whole <= -1024n || whole >= 1024n)) return binaryText(whole)

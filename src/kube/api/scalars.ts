@@ -3,14 +3,14 @@ import { formatQuantity, parseQuantity } from './quantity.ts'
 import type { Scalar } from './schema.ts'
 import { formatTime, parseTime } from './times.ts'
 
-/** How a scalar stands in JSON. */
+/** The JSON encoding of a scalar. */
 interface JsonForm {
-  /** The canonical form of what a client sent; undefined when it is no such value. */
+  /** Canonicalizes a client's value. Undefined if it is invalid. */
   readonly read: (value: JsonValue) => JsonValue | undefined
   readonly zero: JsonValue
-  /** As Go calls it, in the words that clients know. */
+  /** The Go type name, for Kubernetes' error texts. */
   readonly goType: string
-  /** What is said of a text that is no such value, where Kubernetes has more to say. */
+  /** Kubernetes' error text for an invalid string, if it has a specific one. */
   readonly unreadable?: string
 }
 
@@ -18,7 +18,7 @@ const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$
 
 function whole(bits: 32 | 64): JsonForm {
   const limit = 2 ** (bits - 1)
-  // The least of 64 bits would be written rounded, as a number that no client can read.
+  // The minimum int64 is refused: it would be printed rounded, out of range for Go clients.
   const fits = (value: number): boolean => Math.abs(value) < limit || value === -(2 ** 31)
   return {
     read: (value) => (Number.isInteger(value) && fits(Number(value)) ? value : undefined),
@@ -38,7 +38,7 @@ function moment(digits: 0 | 6, goType: string): JsonForm {
   }
 }
 
-/** A value that is kept as it is given. */
+/** A scalar that is stored unchanged. */
 function asGiven(zero: JsonValue, goType: string): JsonForm {
   return { read: (value) => value, zero, goType }
 }
@@ -52,7 +52,7 @@ function readQuantity(value: JsonValue): JsonValue | undefined {
   return quantity === undefined ? undefined : formatQuantity(quantity)
 }
 
-/** Every scalar's way in JSON. */
+/** The JSON encoding of every scalar. */
 export const jsonForms: { readonly [S in Scalar]: JsonForm } = {
   string: {
     read: (value) => (typeof value === 'string' ? value : undefined),

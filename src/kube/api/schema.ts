@@ -1,4 +1,4 @@
-/** A value that is no object of named fields: what JSON and protobuf make of it is its own. */
+/** A type without named fields, which has its own JSON and protobuf encoding. */
 export type Scalar =
   | 'string'
   | 'int32'
@@ -10,7 +10,7 @@ export type Scalar =
   | 'microTime'
   | 'quantity'
   | 'intOrString'
-  /** Any JSON at all; in protobuf its text. */
+  /** Any JSON value; protobuf carries its text. */
   | 'raw'
   | 'json'
   | 'fieldsV1'
@@ -19,44 +19,44 @@ export type Scalar =
   | 'schemaOrStringArray'
 
 /**
- * One field. `relation` is how several writers share it: `atomic` has one owner, in a `granular`
- * value each part has its own, a `set` is known by its items and a `keyed` list by their `keys`.
- * Undefined: as the field's type has it.
+ * A field of a type. `relation` is its merge topology: an `atomic` value has one owner, each part
+ * of a `granular` one has its own, a `set` identifies items by value, and a `keyed` list by their
+ * `keys`. Undefined: the field's type decides.
  */
 export interface FieldSchema {
   readonly name: string
-  /** In protobuf; 0 where there is none. */
+  /** The protobuf field number; 0 if there is none. */
   readonly number: number
   readonly shape: 'single' | 'list' | 'map' | 'mapOfLists'
   readonly scalar: Scalar | undefined
-  /** Its type, where it is no scalar. Types hold each other, so it is looked up when needed. */
+  /** The type of a non-scalar field. Resolved lazily, since types are recursive. */
   readonly object: (() => TypeSchema) | undefined
-  /** What its items or values are, where a definition makes them lists or maps in their turn. */
+  /** The schema of items or values that are themselves lists or maps. CRDs only. */
   readonly nested?: FieldSchema | undefined
-  /** Absent differs from zero. */
+  /** Whether unset differs from the zero value. */
   readonly isPointer: boolean
-  /** Null is a value of it, and no other word for its absence. */
+  /** Whether null is a value, rather than a way to leave the field unset. */
   readonly keepsNull: boolean
-  /** What becomes of a null in a definition's list or map; in others it is a zero. */
+  /** How a CRD's list or map treats null items. In built-in types they become zero values. */
   readonly nullItems?: 'kept' | 'dropped'
-  /** Written in JSON also when it is empty. */
+  /** Whether it is written to JSON even when empty. */
   readonly isKept: boolean
   readonly isRequired: boolean
-  /** In protobuf the list is a message of its own. */
+  /** Whether protobuf wraps the list in a message. */
   readonly isWrapped: boolean
   readonly relation: 'atomic' | 'granular' | 'set' | 'keyed' | undefined
   readonly keys: readonly string[]
-  /** Strategic merge patch: lists are merged, items being the same where this key is. */
+  /** Strategic merge patch: the key by which list items are matched. */
   readonly mergeKey: string | undefined
   readonly isMerged: boolean
-  /** Strategic merge patch: a patch may say which keys alone are left. */
+  /** Strategic merge patch: whether `$retainKeys` applies. */
   readonly retainsKeys: boolean
   readonly enumName: string | undefined
-  /** What a server fills in where it is absent. */
+  /** The default value. */
   readonly filled: unknown
 }
 
-/** Fields of another type that stand among those of this one; in protobuf they are a message. */
+/** An embedded Go struct: its fields are inlined in JSON, and a nested message in protobuf. */
 export interface InlinePart {
   readonly number: number
   readonly type: TypeSchema
@@ -64,16 +64,16 @@ export interface InlinePart {
 
 /** A type with named fields. */
 export interface TypeSchema {
-  /** As `core.v1.Pod`. */
+  /** Such as `core.v1.Pod`. */
   readonly name: string
-  /** It has `apiVersion` and `kind`. */
+  /** Whether it has `apiVersion` and `kind`. */
   readonly isKind: boolean
   readonly isAtomic: boolean
-  /** Fields that it does not name are kept as they are. */
+  /** Whether unknown fields are preserved. */
   readonly keepsUnknown: boolean
   readonly parts: readonly InlinePart[]
-  /** Its own, without those of its parts. */
+  /** Its own fields, without those of `parts`. */
   readonly fields: readonly FieldSchema[]
-  /** All that may stand in its JSON, but for `apiVersion` and `kind`. */
+  /** All JSON fields except `apiVersion` and `kind`. */
   readonly byName: ReadonlyMap<string, FieldSchema>
 }

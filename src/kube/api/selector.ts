@@ -1,6 +1,6 @@
 import { KeelsonError } from '../../base/index.ts'
 
-/** A selector is not written as one. */
+/** A selector could not be parsed. */
 export class SelectorError extends KeelsonError<'malformed'> {}
 
 /** One condition of a selector; all of them must hold. */
@@ -14,7 +14,7 @@ const KEY = /^([A-Za-z0-9][-A-Za-z0-9_./]*)\s*/
 const SET = /^(in|notin)\s*\(([^)]*)\)\s*/
 const VALUE = /^(==|=|!=|>|<)\s*([-A-Za-z0-9_.]*)\s*/
 
-/** `app=web,tier in (a,b),!old`: labels. Throws `SelectorError`. */
+/** Parses a label selector: `app=web,tier in (a,b),!old`. Throws `SelectorError`. */
 export function parseLabelSelector(text: string): readonly Requirement[] {
   const found: Requirement[] = []
   let rest = text.trim()
@@ -63,7 +63,7 @@ const OPERATORS: Readonly<Record<string, Requirement['operator']>> = {
   '<': 'below',
 }
 
-/** `spec.nodeName=n1,status.phase!=Running`: fields. Throws `SelectorError`. */
+/** Parses a field selector: `spec.nodeName=n1,status.phase!=Running`. Throws `SelectorError`. */
 export function parseFieldSelector(text: string): readonly Requirement[] {
   return text
     .split(/(?<!\\),/)
@@ -81,7 +81,7 @@ export function parseFieldSelector(text: string): readonly Requirement[] {
     })
 }
 
-/** Whether all hold; `valueOf` is undefined for what is not there. */
+/** Whether all requirements hold. `valueOf` returns undefined for an absent key. */
 export function selects(
   requirements: readonly Requirement[],
   valueOf: (key: string) => string | undefined,

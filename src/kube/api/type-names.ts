@@ -1,4 +1,4 @@
-/** What OpenAPI puts before the packages of each source of types. */
+/** Short name prefixes, and the OpenAPI prefixes that they stand for. */
 const SOURCES = [
   ['meta.', 'io.k8s.apimachinery.pkg.apis.meta.'],
   ['apiextensions.', 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.'],
@@ -6,13 +6,13 @@ const SOURCES = [
   ['', 'io.k8s.api.'],
 ] as const
 
-/** `core.v1.Pod` for `io.k8s.api.core.v1.Pod`; a name of no package stays as it is. */
+/** Shortens `io.k8s.api.core.v1.Pod` to `core.v1.Pod`. Other names are returned unchanged. */
 export function shortName(name: string): string {
   const source = SOURCES.find(([, prefix]) => name.startsWith(prefix))
   return source === undefined ? name : source[0] + name.slice(source[1].length)
 }
 
-/** What stands before the whole short name, by the first word of that. */
+/** The text to prepend to a short name, by the name's first segment. */
 const HOMES: ReadonlyMap<string, string> = new Map(
   SOURCES.map(([start, whole]) => [
     start.slice(0, -1),
@@ -22,8 +22,8 @@ const HOMES: ReadonlyMap<string, string> = new Map(
 const USUAL_HOME = HOMES.get('') ?? ''
 
 /**
- * The name by which OpenAPI and managed schemas know a type. Documents ask for it at each field: to
- * go through the sources each time was a quarter of their cost.
+ * A type's OpenAPI name. It uses a map because documents call it for every field: scanning
+ * `SOURCES` took a quarter of their build time.
  */
 export function openApiName(short: string): string {
   return (HOMES.get(short.slice(0, short.indexOf('.'))) ?? USUAL_HOME) + short

@@ -3,7 +3,7 @@ import type { FieldSchema, InlinePart, Scalar, TypeSchema } from './schema.ts'
 import { packageOf } from './type-names.ts'
 import { typesTable } from './generated/types-table.ts'
 
-/** The type of that name, as `core.v1.Pod`: an error where there is none, since code names it. */
+/** The built-in type with a name such as `core.v1.Pod`. An unknown name is a bug, and throws. */
 export function typeSchema(name: string): TypeSchema {
   const known = read.get(name)
   if (known !== undefined) return known
@@ -19,7 +19,7 @@ export function isType(name: string): boolean {
   return linesOf(name) !== undefined
 }
 
-/** Every type of the table. */
+/** The names of all built-in types. */
 export function typeNames(): readonly string[] {
   return [...allLines().keys()]
 }
@@ -39,7 +39,7 @@ function linesOf(name: string): readonly string[] | undefined {
   return allLines().get(name)
 }
 
-/** The lines of each type. Types are read when they are asked for: few are, in one life. */
+/** The table's lines by type. Types are parsed on demand, since a process uses few of them. */
 function allLines(): ReadonlyMap<string, readonly string[]> {
   if (table !== undefined) return table
   const found = new Map<string, string[]>()
@@ -85,7 +85,7 @@ function readField(words: readonly string[], home: string): FieldSchema {
   const shape = shapeOf(shaped)
   const type = shaped.replaceAll(/[[\]{}]/g, '')
   const isObject = /[A-Z.]/.test(type.charAt(0)) || type.includes('.')
-  // Go leaves out empty texts, numbers and lists, never a struct.
+  // Go's `omitempty` omits empty strings, numbers and lists, but never a struct.
   const isStruct =
     shape === 'single' && !flags.includes('ptr') && (isObject || structScalars.has(type))
   const keys = valueOf(flags, 'keys')?.split(',') ?? []
@@ -130,7 +130,7 @@ function relationOf(
   return shape === 'map' || flags.includes('granular') ? 'granular' : undefined
 }
 
-/** The rest of the word that begins with `name=`. */
+/** The value of the flag `name=value`. */
 function valueOf(flags: readonly string[], name: string): string | undefined {
   return flags.find((flag) => flag.startsWith(`${name}=`))?.slice(name.length + 1)
 }

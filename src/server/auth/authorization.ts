@@ -6,15 +6,15 @@ import { aroundCalls } from '../interceptors.ts'
 import type { Callers } from './callers.ts'
 
 /**
- * What a method asks of its caller while auth is enabled.
- * - `open`: nothing, or it finds out by itself for each request of a stream.
- * - `keys`: no false token; what he may do with the keys is asked where they are read or written.
- * - `login`: to be somebody.
- * - `root`: to have the role root.
+ * What a method requires of its caller while auth is enabled.
+ * - `open`: nothing, or the handler checks each request of its stream.
+ * - `keys`: no invalid token. Key permissions are checked where the keys are read or written.
+ * - `login`: an authenticated user.
+ * - `root`: a user with the root role.
  */
 type Rule = 'open' | 'keys' | 'login' | 'root'
 
-/** Etcd's. */
+/** The same rules as in etcd. */
 const RULES: Readonly<Record<string, Rule | ((request: unknown) => Rule)>> = {
   '/etcdserverpb.KV/Range': 'keys',
   '/etcdserverpb.KV/RangeStream': 'keys',
@@ -33,7 +33,7 @@ const RULES: Readonly<Record<string, Rule | ((request: unknown) => Rule)>> = {
   '/etcdserverpb.Maintenance/Status': 'login',
   '/etcdserverpb.Auth/Authenticate': 'open',
   '/etcdserverpb.Auth/AuthStatus': 'keys',
-  // A user may read of itself and of its roles.
+  // A user may read its own record and its own roles.
   '/etcdserverpb.Auth/UserGet': 'keys',
   '/etcdserverpb.Auth/RoleGet': 'keys',
   '/grpc.health.v1.Health/Check': 'open',
@@ -41,12 +41,12 @@ const RULES: Readonly<Record<string, Rule | ((request: unknown) => Rule)>> = {
   '/grpc.health.v1.Health/Watch': 'open',
 }
 
-/** Changes of users and roles are judged where they are applied. All else is for root alone. */
+/** Auth changes are authorized when they are applied. Other unlisted methods require root. */
 function ruleOf({ path, service }: Method): Rule | ((request: unknown) => Rule) {
   return RULES[path] ?? (service === 'etcdserverpb.Auth' ? 'login' : 'root')
 }
 
-/** The same services, whose handlers are told who calls; who may not is refused before them. */
+/** Wraps services to identify the caller, and to refuse it if the method's rule is not met. */
 export function authorized(
   services: ServiceTable,
   member: Pick<Member, 'auth'>,
@@ -71,7 +71,7 @@ export function authorized(
   })
 }
 
-/** A call with its author, who is written beside what it proposes. */
+/** A call context with its authenticated user, which is recorded in the call's proposals. */
 class AuthoredCall implements CallContext, Caller {
   readonly author: Author | undefined
   readonly #call: CallContext

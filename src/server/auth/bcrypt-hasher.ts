@@ -2,14 +2,14 @@ import { timingSafeEqual } from 'node:crypto'
 import { RpcError } from '../../rpc/index.ts'
 import type { PasswordHasher } from './password-checks.ts'
 
-/** Longer ones bcrypt would cut off. */
+/** bcrypt would truncate a longer password. */
 const PASSWORD_BYTES_MAX = 72
-/** Of a hash: version, cost and salt. */
+/** The prefix of a hash that holds version, cost and salt. */
 const SALT_LENGTH = 29
 
-/** Bcrypt as etcd has it, on threads of the library's own; loaded with the first password. */
+/** etcd-compatible bcrypt, run off the main thread. The library is loaded on first use. */
 export function bcryptHasher(cost: number): PasswordHasher {
-  // Nobody's: looked at where there is none, which shall take as long.
+  // Compared when there is no valid hash, so that the check takes equally long.
   const decoy = `$2a$${String(cost).padStart(2, '0')}$${'.'.repeat(53)}`
   return {
     hash: async (password) => {

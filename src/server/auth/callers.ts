@@ -2,26 +2,28 @@ import { AuthError, NOBODY, ROOT, type Author } from '../../state/auth/index.ts'
 import type { Caller, Member } from '../../member/index.ts'
 import type { CallContext } from '../../rpc/index.ts'
 
-/** Tokens that say themselves whose they are: JWT. */
+/** Self-contained auth tokens (JWT). */
 export interface SignedTokens {
-  /** Rejects where this member has no key to sign with. */
+  /** Rejects if this member has no signing key. */
   sign(author: Author): Promise<string>
-  /** Undefined for a token that is none, or over; a promise where that is still to be found out. */
+  /** Undefined for an invalid or expired token. Returns a promise unless the token is cached. */
   verify(token: string): Author | undefined | Promise<Author | undefined>
 }
 
-/** How members tell callers apart. */
+/** How a member authenticates callers. */
 export interface CallerOptions {
-  /** Undefined: tokens are simple ones, which members learn from the log. */
+  /** Undefined for simple tokens, which are replicated through the Raft log. */
   readonly signedTokens: SignedTokens | undefined
-  /** Who brings no token is the user that his certificate names (`--client-cert-auth`). */
+  /**
+   * Whether a client certificate names the user of a call without a token (`--client-cert-auth`).
+   */
   readonly certificateNames: boolean
 }
 
 type Known = Author | undefined
 type Found = Known | Promise<Known>
 
-/** Finds out who calls; asked while auth is enabled. */
+/** Identifies the user of a call. Used only while auth is enabled. */
 export class Callers {
   readonly #member: Pick<Member, 'auth' | 'linearizable' | 'status'>
   readonly #options: CallerOptions
@@ -31,10 +33,10 @@ export class Callers {
     this.#options = options
   }
 
-  /** Undefined: the caller does not say. Throws, or rejects with, `invalidToken`. */
+  /** Returns undefined for an anonymous call. Throws, or rejects with, `invalidToken`. */
   identify(call: CallContext): Found {
     const token = tokenOf(call.metadata)
-    // Who may use what a member builds upon its own store is decided there.
+    // In-process clients, such as the Kubernetes API, authorize their own users.
     if (token === undefined && call.isTrusted === true) return this.#author(ROOT)
     if (token === undefined) return this.#byCertificate(call)
     const { signedTokens } = this.#options
@@ -44,7 +46,7 @@ export class Callers {
   }
 
   #byCertificate({ commonName, metadata }: CallContext): Known {
-    // A gateway calls with a certificate of its own, in the name of others (etcd).
+    // As in etcd, a gateway's certificate does not identify the clients that it calls for.
     if (!this.#options.certificateNames || metadata.has('grpcgateway-accept')) return undefined
     return commonName === undefined ? undefined : this.#author(commonName)
   }
@@ -52,7 +54,7 @@ export class Callers {
   #bySimpleToken(token: string): Found {
     const username = this.#member.auth.logins.userOf(token)
     if (username !== undefined) return this.#author(username)
-    // It may be of a login that this member has not applied yet: the index is in the token.
+    // This member may not have applied the login yet. The token holds its log index.
     const index = Number(/^[A-Za-z]+\.(\d{1,16})$/.exec(token)?.[1] ?? 0)
     if (index <= this.#member.status().raft.applied) throw new AuthError('invalidToken')
     return this.#waitFor(token)
@@ -69,7 +71,7 @@ export class Callers {
   }
 }
 
-/** Who an admitted call is from. */
+/** The user of an authorized call. */
 export function authorOf(call: Caller): Author {
   return call.author ?? NOBODY
 }
@@ -79,7 +81,7 @@ function valid(author: Known): Author {
   return author
 }
 
-/** The first value counts, as in etcd; the second name is the gateway's. */
+/** As in etcd, the first value counts. The gateway uses `authorization`. */
 function tokenOf(metadata: ReadonlyMap<string, string>): string | undefined {
   const value = metadata.get('token') ?? metadata.get('authorization')
   return value?.split(',')[0]?.replace(/^Bearer /, '')

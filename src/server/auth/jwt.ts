@@ -3,16 +3,16 @@ import type { Author } from '../../state/auth/index.ts'
 import { RpcError } from '../../rpc/index.ts'
 import type { SignedTokens } from './callers.ts'
 
-/** What tokens are signed and verified with; the keys are PEM, for HS* any bytes. */
+/** The JWT settings. Keys are PEM, or raw bytes for the HS* methods. */
 export interface JwtOptions {
   readonly method: string
-  /** Without it tokens are verified only. */
+  /** Without it, tokens can be verified but not issued. */
   readonly privateKey: Uint8Array | undefined
   readonly publicKey: Uint8Array | undefined
   readonly ttlMs: number
 }
 
-/** What each kind of signature needs of its key. */
+/** The key type that each signing method requires. */
 const KEY_OF: Readonly<Record<string, { readonly type: string; readonly curve?: string }>> = {
   HS256: { type: 'secret' },
   HS384: { type: 'secret' },
@@ -29,22 +29,22 @@ const KEY_OF: Readonly<Record<string, { readonly type: string; readonly curve?: 
   EdDSA: { type: 'ed25519' },
 }
 
-/** RFC 7518, 3.3, which the library holds everybody to. */
+/** Required by RFC 7518, section 3.3, and enforced by the library. */
 const RSA_BITS_MIN = 2048
 
-/** So many tokens are known to be valid without another look. */
+/** The size of the cache of verified tokens. */
 const VERIFIED_MAX = 4096
 
 interface Verified {
   readonly author: Author
-  /** By the wall clock, in milliseconds. */
+  /** The expiry, in Unix milliseconds. */
   readonly endMs: number
 }
 
-/** etcd's JWT tokens: `username`, `revision` and `exp`. Rejects for keys that do not fit. */
+/** etcd's JWT tokens, with the claims `username`, `revision` and `exp`. Rejects unsuitable keys. */
 export async function jwtTokens(options: JwtOptions): Promise<SignedTokens> {
   const { method, ttlMs } = options
-  // Loaded by who wants such tokens only.
+  // Loaded only when JWT tokens are configured.
   const { jwtVerify, SignJWT } = await import('jose')
   const { signKey, verifyKey } = readKeys(options)
   const verified = new Map<string, Verified>()
@@ -77,7 +77,7 @@ export async function jwtTokens(options: JwtOptions): Promise<SignedTokens> {
   }
 }
 
-/** An empty file is no key, as in etcd: anybody could sign with an empty secret. */
+/** As in etcd, an empty file is not a key: an empty secret would let anyone sign tokens. */
 function keyIn(file: Uint8Array | undefined): Uint8Array | undefined {
   return file?.length === 0 ? undefined : file
 }

@@ -5,43 +5,43 @@ import { MemberError } from '../../member/index.ts'
 import type { AuthenticateRequest } from '../../proto/index.ts'
 import type { CallContext } from '../../rpc/index.ts'
 
-/** Hashes passwords, and compares with hashes: slow on purpose, so never on the event loop. */
+/** Hashes and verifies passwords. This is slow by design, so it must run off the event loop. */
 export interface PasswordHasher {
-  /** Rejects with what etcd answers for a password that cannot be hashed. */
+  /** Rejects with etcd's error for a password that cannot be hashed. */
   hash(password: string): Promise<string>
-  /** False, too, for what is no hash. */
+  /** Also false if `hash` is malformed. */
   matches(password: string, hash: string): Promise<boolean>
 }
 
-/** So many passwords are remembered as right. */
+/** The size of the cache of verified passwords. */
 const KNOWN_MAX = 1024
-/** So many calls wait for their turn; more are refused. */
+/** The queue limit; further calls are refused. */
 const WAITING_MAX = 1024
-/** So many of them come from one address, so that a stranger who guesses leaves room for others. */
+/** The queue limit per client address, so that password guessing cannot lock out other clients. */
 const WAITING_OF_ADDRESS_MAX = 32
 
-/** Who waits, and for how long. */
+/** The parts of a call that the queue needs. */
 export type PasswordCaller = Pick<CallContext, 'aborted' | 'peer'>
 
 interface Waiting {
   readonly caller: PasswordCaller
-  /** Its turn has come; false: nobody waits for it any more. */
+  /** Wakes the caller: true to proceed, false if the call was aborted. */
   readonly go: (isWanted: boolean) => void
 }
 
 /**
- * Passwords, one at a time: each takes a processor for a good while, and a thread of the pool that
- * the disk needs too. A password that was right is known until users or roles change, so that those
- * who come back after a restart do not wait for each other.
+ * Runs password hashes one at a time, since each occupies a CPU and a thread of the pool that disk
+ * I/O uses. A verified password is cached until users or roles change, so that clients which
+ * reconnect after a restart do not queue behind each other.
  */
 export class PasswordChecks {
   readonly #hasher: PasswordHasher
-  /** By a digest under a key of this process, as all here: passwords are not kept. */
+  /** Checks in progress. All keys are HMACs under a per-process key, so no password is retained. */
   readonly #underWay = new Map<string, Promise<boolean | undefined>>()
-  /** Apart from those under way, so that guesses push none of them out; the oldest first. */
+  /** Verified passwords, oldest first. Kept separately so that wrong guesses cannot evict them. */
   readonly #right = new Set<string>()
   readonly #key = randomBytes(32)
-  /** The one that the checks are of. */
+  /** The auth revision for which the cached results hold. */
   #revision = 0
   readonly #waiting = new Fifo<Waiting>()
   #busy = false
@@ -50,7 +50,7 @@ export class PasswordChecks {
     this.#hasher = hasher
   }
 
-  /** In base64, as proposals have it. */
+  /** Returns the hash in base64, as proposals carry it. */
   async hash(password: string, caller: PasswordCaller): Promise<string> {
     const hash = await this.#inTurn(caller, () => this.#hasher.hash(password))
     if (hash === undefined) throw new MemberError('cancelled', 'the caller went away')
@@ -58,9 +58,9 @@ export class PasswordChecks {
   }
 
   /**
-   * Whether this is the user's password; who does not exist takes as long as who does. Undefined:
-   * whoever asked first went away before it was looked at. Rejects with `notEnabled`, and with
-   * `noPasswordUser` for who comes in by a certificate alone.
+   * Verifies a password, taking equally long for an unknown user. Returns undefined if the call
+   * that queued the check was aborted before it ran. Rejects with `notEnabled`, or with
+   * `noPasswordUser` for a certificate-only user.
    */
   async isRight(
     auth: Auth,
@@ -84,7 +84,7 @@ export class PasswordChecks {
     return this.#underWay.get(key) ?? this.#begin(key, caller, look)
   }
 
-  /** Those who ask meanwhile share the answer; only a right password is kept. */
+  /** Starts a check that concurrent identical logins share. Only success is cached. */
   #begin(
     key: string,
     caller: PasswordCaller,
@@ -112,7 +112,7 @@ export class PasswordChecks {
     this.#right.add(key)
   }
 
-  /** Undefined: the caller went away before. */
+  /** Runs `work` after the queued checks. Undefined if the call was aborted while it waited. */
   async #inTurn<Value>(
     caller: PasswordCaller,
     work: () => Promise<Value>,
@@ -142,7 +142,7 @@ export class PasswordChecks {
   }
 }
 
-/** Without the port, which is another for each connection. */
+/** The caller's address without the port, which differs per connection. */
 function addressOf({ peer }: PasswordCaller): string {
   return peer.replace(/:\d+$/, '')
 }

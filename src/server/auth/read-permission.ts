@@ -3,7 +3,7 @@ import type { Caller, Member } from '../../member/index.ts'
 import type { TxnRequest } from '../../proto/index.ts'
 import { authorOf } from './callers.ts'
 
-/** Throws unless the caller may read these keys, as things are at this moment. */
+/** Throws unless the caller currently has read permission for the range. */
 export function checkReader(
   { auth }: Pick<Member, 'auth'>,
   call: Caller,
@@ -14,7 +14,7 @@ export function checkReader(
   checkRevision(auth.revision, call)
 }
 
-/** The same for all that a transaction reads, or would read. */
+/** Throws unless the caller may read every key in a transaction, in either branch. */
 export function checkTxnReader(
   member: Pick<Member, 'auth' | 'lessor'>,
   call: Caller,
@@ -26,8 +26,8 @@ export function checkTxnReader(
 }
 
 /**
- * A member that lags may still know of permissions that its caller, who brings a newer token, has
- * lost since (etcd).
+ * As in etcd, the auth revisions must match: a lagging member may still hold permissions that were
+ * revoked before the caller's token was issued.
  */
 function checkRevision(revision: number, call: Caller): void {
   const { authRevision } = authorOf(call)

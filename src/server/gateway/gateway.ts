@@ -14,19 +14,18 @@ import { REST_PATHS } from './rest-paths.ts'
 import { runCall, type Carrier } from './run-call.ts'
 import { SocketGateway } from './socket-gateway.ts'
 
-/** What requests that are not whole and replies that are not read may hold together. */
+/** The memory limit for all incomplete requests and unread responses. */
 const HELD_BYTES_MAX = 256 * 1024 * 1024
 
-/** What the gateway is told. */
 export interface GatewayOptions {
-  /** A larger message is refused, as by gRPC. */
+  /** Larger messages are refused, as over gRPC. */
   readonly messageBytesMax: number
   readonly heldBytesMax?: number
 }
 
 /**
- * etcd's gateway: each method of its services as a POST of JSON, and as a websocket. Calls go to
- * the handlers that gRPC's go to, with all that stands around them.
+ * etcd's JSON gateway: every method as an HTTP POST and as a websocket. It calls the same handlers
+ * and interceptors as gRPC.
  */
 export class Gateway {
   readonly #routes: ReadonlyMap<string, Route>
@@ -44,7 +43,7 @@ export class Gateway {
     this.#sockets = new SocketGateway(2 * messageBytesMax)
   }
 
-  /** Answers a request at `path`, which begins with `/v3/`. */
+  /** Serves a request for `path`, which begins with `/v3/`. */
   async answer(path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const carrier = new ResponseCarrier(response)
     try {
@@ -53,7 +52,7 @@ export class Gateway {
       carrier.streams = route.method.responseStream
       const call = new HttpCall(request)
       response.once('close', () => call.abort())
-      // Of one that has been answered and does not read, there is nothing else to end.
+      // If the response is complete but unread, an abort must drop it to free its memory.
       call.signal.addEventListener('abort', () => response.writableEnded && response.destroy())
       const body = request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>
       await this.#run(route, body, call, carrier)
@@ -63,7 +62,7 @@ export class Gateway {
     }
   }
 
-  /** Makes a websocket of a connection whose request is for `path`, and serves one call on it. */
+  /** Upgrades a connection to a websocket, and serves one call on it. */
   upgrade(path: string, request: IncomingMessage, socket: Duplex, head: Buffer): void {
     this.#sockets.accept(request, socket, head, async (body, call, carrier) => {
       await this.#run(this.#routeOf(path), body, call, carrier)

@@ -9,17 +9,17 @@ import {
   type CallContext,
 } from '../../rpc/index.ts'
 
-/** Headers that begin so are metadata of the call, without it. */
+/** Headers with this prefix become call metadata, without the prefix. */
 const METADATA_PREFIX = 'grpc-metadata-'
 
-/** A call that came over HTTP, as its handler sees it. */
+/** The context of a call that arrived over HTTP. */
 export class HttpCall implements CallContext {
   readonly metadata: ReadonlyMap<string, string>
   readonly peer: string
   readonly #aborter = new AbortController()
   readonly #deadline: NodeJS.Timeout | undefined
 
-  /** `authorization`: where that is not a header. Throws RpcError for a timeout that is none. */
+  /** `authorization` overrides the header. Throws RpcError for a malformed `grpc-timeout`. */
   constructor({ headers, socket }: IncomingMessage, authorization = headers.authorization) {
     const { remoteAddress, remotePort } = factsOf(socket)
     this.peer = remoteAddress === undefined ? 'HTTP/1' : `${remoteAddress}:${remotePort}`
@@ -42,7 +42,7 @@ export class HttpCall implements CallContext {
     return this.#aborter.signal
   }
 
-  /** Nobody waits for it any more; without a reason: its caller went away. */
+  /** Aborts the call. The default reason is that the client disconnected. */
   abort(reason: RpcError = canceled(undefined)): void {
     clearTimeout(this.#deadline)
     this.#aborter.abort(reason)

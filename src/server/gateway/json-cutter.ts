@@ -2,23 +2,23 @@ const QUOTE = 0x22
 const BACKSLASH = 0x5c
 
 /**
- * Cuts bytes into the JSON values that follow one another in them. It looks at brackets, quotes and
- * space alone: whether a value is one, its reader finds out.
+ * Splits a byte stream into consecutive JSON values. It tracks only brackets, quotes and
+ * whitespace; the parser validates each value.
  */
 export class JsonCutter {
-  /** Of the value that has begun, with the space before it. */
+  /** The chunks of the current value, with any whitespace before it. */
   #parts: Buffer[] = []
   #begun = false
   #depth = 0
   #quoted = false
   #escaped = false
 
-  /** Whether an end now would be one within a value. */
+  /** Whether the input so far ends inside an object, array or string. */
   get within(): boolean {
     return this.#depth > 0 || this.#quoted
   }
 
-  /** Takes more; answers the values that are whole now. */
+  /** Consumes a chunk, and returns the values that it completes. */
   push(chunk: Buffer): readonly Buffer[] {
     const values: Buffer[] = []
     let start = 0
@@ -31,7 +31,7 @@ export class JsonCutter {
     return values
   }
 
-  /** No more will come: what only the end has ended. */
+  /** Ends the input. Returns a last value that had no delimiter, such as a number. */
   end(): Buffer | undefined {
     return this.#begun ? this.#take(Buffer.alloc(0)) : undefined
   }

@@ -3,20 +3,19 @@ import { RpcError, type Holding } from '../../rpc/index.ts'
 import { JsonCutter } from './json-cutter.ts'
 import { readRequest } from './read-request.ts'
 
-/** A JSON text may be longer than its message: base64 by a third, names by more. */
+/** JSON is larger than protobuf: base64 adds a third, and field names add more. */
 const TEXT_FACTOR = 2
 
-/** How a body is read. */
 export interface BodyOptions {
-  /** Of a message, as for gRPC. */
+  /** The limit on one message, as for gRPC. */
   readonly messageBytesMax: number
-  /** Where the bytes of a value that is not whole are counted. */
+  /** Accounts for the bytes of an incomplete value. */
   readonly holding: Holding
 }
 
 /**
- * The messages of a body, which has one JSON value after another. Throws RpcError
- * `InvalidArgument` where one is none, and `ResourceExhausted` where one is too large.
+ * Yields the messages of a body of consecutive JSON values. Throws RpcError: `InvalidArgument` for
+ * a malformed value, `ResourceExhausted` for one that is too large.
  */
 export async function* readBody<Req>(
   codec: Codec<Req>,

@@ -3,24 +3,24 @@ import { fromJson, JsonError, parseJson, placeInJson, type Codec } from '../../p
 import { requestPartsMax, RpcError } from '../../rpc/index.ts'
 import { syntaxError } from './syntax-error.ts'
 
-/** Of a wrong value more than this is not repeated to its sender. */
+/** The longest part of an invalid value that an error quotes. */
 const QUOTED_MAX = 256
 
 /**
- * What is wrong is looked for in the text once for each step of its path: past so many characters
- * in all its sender hears no place in the text, so that nobody else waits for that.
+ * Locating an error scans the text once per path element. Beyond this many characters in total the
+ * error has no position, so that a bad request cannot stall other clients.
  */
 const SEARCHED_MAX = 200_000
 
 /**
- * Before errors of its JSON; Go's builds have this space or a plain one, so that nobody compares
- * the texts.
+ * The prefix of JSON errors. Go's builds vary between a no-break and a plain space here, to keep
+ * clients from comparing the texts.
  */
 const PREFIX = 'proto:\u00a0'
 
 /**
- * A message from its JSON text. Throws RpcError: `InvalidArgument` in the words of etcd's gateway,
- * `ResourceExhausted` when the message is larger than a gRPC client may send.
+ * Parses a request from JSON. Throws RpcError: `InvalidArgument` with the text of etcd's gateway,
+ * or `ResourceExhausted` if the message exceeds the gRPC limit.
  */
 export function readRequest<Req>(codec: Codec<Req>, bytes: Buffer, bytesMax: number): Req {
   if (!isUtf8(bytes)) throw new RpcError('InvalidArgument', `${PREFIX}invalid UTF-8`)
@@ -70,7 +70,7 @@ function explain(message: string, text: string, error: JsonError): string {
   return `${PREFIX}(${place}): invalid value for ${field.type} field ${field.name}: ${token}`
 }
 
-/** As people count. */
+/** The 1-based line and column of an offset. */
 function position(text: string, at: number): string {
   const lines = text.slice(0, at).split('\n')
   return `line ${lines.length}:${Array.from(lines.at(-1) ?? '').length + 1}`

@@ -1,7 +1,7 @@
 import { errorText } from '../../base/index.ts'
 import { RpcError, Status, type StatusName } from '../../rpc/index.ts'
 
-/** What HTTP says for a status of gRPC (google/rpc/code.proto). */
+/** The HTTP status for each gRPC status (google/rpc/code.proto). */
 const HTTP_STATUS: Readonly<Record<StatusName, number>> = {
   OK: 200,
   Canceled: 499,
@@ -22,13 +22,13 @@ const HTTP_STATUS: Readonly<Record<StatusName, number>> = {
   Unauthenticated: 401,
 }
 
-/** How a call that failed is told over HTTP. */
+/** The HTTP response for a failed call. */
 export interface Refusal {
   readonly status: number
   readonly body: { readonly code: number; readonly message: string }
 }
 
-/** What has no status is `Unknown` with its text, as for gRPC. */
+/** Maps an error to a response. One without a status becomes `Unknown`, as over gRPC. */
 export function refusalOf(error: unknown): Refusal {
   const name = error instanceof RpcError ? error.code : 'Unknown'
   return { status: HTTP_STATUS[name], body: { code: Status[name], message: errorText(error) } }

@@ -9,15 +9,15 @@ export function messageText<Res>(codec: Codec<Res>, bytes: Uint8Array): string {
 }
 
 /**
- * The JSON of a reply that is large, a piece at a time, with time for others between them. What a
- * piece adds to a list of the one before goes on with it.
+ * Yields the JSON of a large reply piece by piece, letting other work run in between. A repeated
+ * field that spans pieces becomes one array.
  */
 export async function* pieceTexts<Res>(
   codec: Codec<Res>,
   { pieces }: EncodedPieces<Res>,
 ): AsyncGenerator<string, void, void> {
   const written = new Set<string>()
-  /** The list that can still grow. */
+  /** The field whose array is not closed yet. */
   let open: string | undefined
   for await (const piece of pieces) {
     let text = ''

@@ -7,9 +7,9 @@ import type { Carrier } from './run-call.ts'
 
 const JSON_TYPE = 'application/json'
 
-/** The response to one request. */
+/** Writes a call's replies to an HTTP response. */
 export class ResponseCarrier implements Carrier {
-  /** Whether its body is lines, the last of which may be an error. */
+  /** Whether the body is a stream of lines, of which the last may be an error. */
   streams = false
   readonly #response: ServerResponse
 
@@ -39,7 +39,7 @@ export class ResponseCarrier implements Carrier {
     return drained(this.#response)
   }
 
-  /** Ends a stream, however few lines it had, and a reply that came in pieces. */
+  /** Ends a stream, even an empty one, or a reply that was sent in pieces. */
   end(): void {
     if (this.#response.writableEnded) return
     if (!this.#response.headersSent) this.#head(200)
@@ -49,10 +49,10 @@ export class ResponseCarrier implements Carrier {
   refuse(error: unknown): void {
     const response = this.#response
     if (response.destroyed) return
-    // Nobody reads what is left of the request.
+    // The rest of the request will not be read, so the connection cannot be reused.
     if (!response.req.complete) response.shouldKeepAlive = false
     const { status, body } = refusalOf(error)
-    // Of a reply that has begun nothing but its break says that it is not whole.
+    // Once a unary reply has started, only a broken connection can signal the failure.
     if (response.headersSent && !this.streams) return void response.destroy()
     if (this.streams) {
       if (!response.headersSent) this.#head(status)

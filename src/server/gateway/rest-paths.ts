@@ -1,10 +1,10 @@
 import { method, type Method, type MethodName, type ServiceName } from '../../proto/index.ts'
 
-/** What etcd has no path for: a range that is streamed, and what is gRPC's own or our members'. */
+/** The gateway has no path for RangeStream, nor for the health and peer services. */
 type GrpcOnly = 'RangeStream'
 type RestService = Exclude<ServiceName, 'grpc.health.v1.Health' | 'keelson.peer.Peer'>
 
-/** Of each method, below `/v3/`. */
+/** The path of each method, below `/v3/`. */
 const PATHS: {
   readonly [S in RestService]: { readonly [M in Exclude<MethodName<S>, GrpcOnly>]: string }
 } = {
@@ -69,14 +69,14 @@ const PATHS: {
   },
 }
 
-/** Where etcd 3.3 had leases; clients of that time still ask there. */
+/** The lease paths of etcd 3.3, which older clients still use. */
 const FORMER_PATHS: Readonly<Record<string, string>> = {
   'lease/revoke': 'kv/lease/revoke',
   'lease/timetolive': 'kv/lease/timetolive',
   'lease/leases': 'kv/lease/leases',
 }
 
-/** Every path of the gateway, and the method that it means. */
+/** The method for each gateway path. */
 export const REST_PATHS: ReadonlyMap<string, Method> = new Map(
   Object.entries(PATHS).flatMap(([service, paths]) =>
     Object.entries(paths).flatMap(([name, path]) => {

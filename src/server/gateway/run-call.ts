@@ -11,19 +11,19 @@ import {
 import { readBody, type BodyOptions } from './read-body.ts'
 import { messageText } from './reply-text.ts'
 
-/** The way back to a caller, whatever carries it. */
+/** Sends replies to a gateway client, over HTTP or a websocket. */
 export interface Carrier {
-  /** The one reply of a unary call. */
+  /** Sends the reply of a unary call. */
   answer<Res>(codec: Codec<Res>, reply: Uint8Array | EncodedPieces<Res>): Promise<void>
-  /** One of many. False when more than its share waits for the caller: go on after `drained`. */
+  /** Sends one reply of a stream. Returns false under backpressure: continue after `drained`. */
   line(text: string): boolean
   drained(): Promise<void>
   readonly queuedBytes: number
 }
 
 /**
- * Calls the handler of `route` with what `body` says. Rejects with what the caller is to be told,
- * soon after the call was aborted.
+ * Calls a route's handler with the requests in `body`. Rejects with the error for the client, and
+ * promptly if the call is aborted.
  */
 export async function runCall(
   route: Route,
@@ -38,13 +38,13 @@ export async function runCall(
     if (route.type === 'bidi') {
       return route.handler(requests, new JsonReplies(response, carrier), call)
     }
-    // What follows the first value, or that there is none, etcd does not mind.
+    // As in etcd, an empty body is an empty request, and values after the first are ignored.
     const { value = request.decode(new Uint8Array(0)) } = await requests.next()
     const { holding } = options
     holding.change(-holding.bytes)
     if (route.type === 'unary') {
       const reply = encoded(response, await route.handler(value, call))
-      // Until its caller has read it.
+      // The reply counts against the limit until the client has read it.
       holding.change(reply.length)
       return carrier.answer(response, reply)
     }
@@ -57,7 +57,7 @@ function encoded<Res>(codec: Codec<Res>, reply: Reply<Res>): Uint8Array | Encode
   return reply instanceof EncodedPieces ? reply : encodeReply(codec, reply)
 }
 
-/** The replies of a stream, each as one line. */
+/** Writes each reply of a stream as one line of JSON. */
 class JsonReplies<Res> implements ReplySink<Res> {
   readonly #codec: Codec<Res>
   readonly #carrier: Carrier

@@ -8,7 +8,7 @@ import { refusalOf } from './refusal.ts'
 import { messageText, pieceTexts } from './reply-text.ts'
 import type { Carrier } from './run-call.ts'
 
-/** Serves one call; rejects with what its caller is to be told. */
+/** Serves one call. Rejects with the error for the client. */
 export type ServeCall = (
   body: AsyncIterable<Buffer>,
   call: HttpCall,
@@ -16,13 +16,13 @@ export type ServeCall = (
 ) => Promise<void>
 
 /**
- * Calls over websockets: each message of the client is a request, each reply a message. A browser
- * can set no headers, so that a token comes as the protocol after `Bearer`, or in a cookie.
+ * Serves calls over websockets, with one message per request and reply. Browsers cannot set
+ * headers, so a token may come as the subprotocol after `Bearer`, or in a cookie.
  */
 export class SocketGateway {
   readonly #server: WebSocketServer
 
-  /** `textBytesMax`: of one message from a client. */
+  /** `textBytesMax` limits one message from a client. */
   constructor(textBytesMax: number) {
     this.#server = new WebSocketServer({
       noServer: true,
@@ -45,13 +45,13 @@ async function serveSocket(
   serve: ServeCall,
 ): Promise<void> {
   const stream = createWebSocketStream(client, { decodeStrings: false })
-  // Such as a message that is too large: the client is told by the code of its end.
+  // The close code already reports errors such as an oversized message to the client.
   stream.on('error', () => {})
   const carrier = new SocketCarrier(stream)
   try {
     const call = new HttpCall(request, tokenOf(request))
     client.once('close', () => call.abort())
-    // Of one that has been answered and does not read, there is nothing else to end.
+    // If the replies are complete but unread, an abort must drop them to free their memory.
     call.signal.addEventListener('abort', () => stream.writableEnded && client.terminate())
     const body = stream.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>
     await serve(body, call, carrier)
@@ -59,7 +59,7 @@ async function serveSocket(
     carrier.line(JSON.stringify({ error: refusalOf(error).body }))
   }
   stream.end()
-  // What else it says nobody reads, but its close.
+  // Discard further input, so that the client's close frame is read.
   stream.resume()
 }
 

@@ -1,4 +1,4 @@
-/** What may come next in a JSON text, as Go's reader tells of it. */
+/** Go's description of each parser state, for error texts. */
 const EXPECTED = {
   value: 'looking for beginning of value',
   key: 'looking for beginning of object key string',
@@ -7,7 +7,7 @@ const EXPECTED = {
   arrayNext: 'after array element',
 } as const
 
-/** Strings, numbers and words as JSON has them. */
+/** JSON strings, numbers and literals. */
 const SCALARS = [
   // eslint-disable-next-line no-control-regex
   /"(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"/y,
@@ -15,11 +15,11 @@ const SCALARS = [
   /true|false|null/y,
 ]
 
-/** Where a text that is no JSON goes wrong, in the words of Go's reader as far as it has them. */
+/** Describes the first syntax error in invalid JSON, with Go's text where possible. */
 export function syntaxError(text: string): string {
   const open: string[] = []
   let expected: keyof typeof EXPECTED = 'value'
-  /** Whether the brackets that are open may be closed in place of a first item. */
+  /** Whether the last token opened a bracket, which may then close at once. */
   let isFirst = false
   for (let at = 0; at < text.length; at++) {
     const char = text.charAt(at)

@@ -2,19 +2,19 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { factsOf } from '../../rpc/index.ts'
 import { text, type Answer } from './answer.ts'
 
-/** Who may ask at the clients' address over HTTP; names are those of etcd's flags. */
+/** Access control for HTTP on the client URLs. The names follow etcd's flags. */
 export interface Access {
-  /** Origins whose pages may; `*` is any, and so is none. */
+  /** The allowed origins. `*` or an empty list allows any. */
   readonly cors: readonly string[]
-  /** Names that a plain client may have called this member by; `*` is any, and so is none. */
+  /** The allowed Host headers for requests without TLS. `*` or an empty list allows any. */
   readonly hostWhitelist: readonly string[]
-  /** Whether users are known by their certificates now: not by way of the gateway (etcd). */
+  /** Whether client certificates currently identify users. As in etcd, the gateway ignores them. */
   readonly certificateNames?: () => boolean
 }
 
 /**
- * Says to browsers which pages may ask, and answers their question for it. A name that is not known
- * is refused: a page that had its own name lead here is stopped so. Undefined: the request goes on.
+ * Sets the CORS headers and answers preflight requests. Refuses an unknown Host, which stops DNS
+ * rebinding. Returns undefined if the request should proceed.
  */
 export function admit(
   access: Access,
@@ -33,17 +33,21 @@ export function admit(
   return request.method === 'OPTIONS' ? text(200, '') : undefined
 }
 
-/** Whether a client may call this member so: over TLS, whose certificate names it, anything. */
+/**
+ * Whether the Host header is allowed. Over TLS any is, since the client verified the certificate.
+ */
 export function isKnownHost({ hostWhitelist }: Access, request: IncomingMessage): boolean {
   return factsOf(request.socket).encrypted === true || takes(hostWhitelist, hostOf(request))
 }
 
-/** Whether the page that asks may; browsers let any open a websocket. Who is no page may always. */
+/** Checks a websocket's Origin, which browsers do not restrict. A request without one passes. */
 export function isKnownOrigin({ cors }: Access, { headers }: IncomingMessage): boolean {
   return headers.origin === undefined || takes(cors, headers.origin)
 }
 
-/** Refuses a client of the gateway who may think that his certificate says who he is (etcd). */
+/**
+ * As in etcd, refuses a gateway client whose certificate has a common name that would be ignored.
+ */
 export function refuseName({ certificateNames }: Access, request: IncomingMessage) {
   const { commonName } = factsOf(request.socket)
   if (commonName === undefined || certificateNames?.() !== true) return undefined

@@ -1,4 +1,4 @@
-/** What one request is answered. */
+/** An HTTP response. */
 export interface Answer {
   readonly status: number
   readonly type: string
@@ -6,27 +6,27 @@ export interface Answer {
   readonly allow?: string
 }
 
-/** An answer for people. */
+/** A plain text response. */
 export function text(status: number, body: string): Answer {
   return { status, type: 'text/plain; charset=utf-8', body }
 }
 
-/** A page for people. */
+/** An HTML response. */
 export function html(body: string): Answer {
   return { status: 200, type: 'text/html; charset=utf-8', body }
 }
 
-/** An answer for programs. */
+/** A JSON response. */
 export function json(value: unknown): Answer {
   return { status: 200, type: 'application/json', body: JSON.stringify(value) }
 }
 
-/** To any other verb. */
+/** The 405 for any method other than GET. */
 export function onlyGet(): Answer {
   return { ...text(405, 'Method Not Allowed\n'), allow: 'GET' }
 }
 
-/** Where nothing is. */
+/** The 404 for an unknown path. */
 export function notFound(): Answer {
   return text(404, '404 page not found\n')
 }

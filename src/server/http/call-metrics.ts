@@ -7,7 +7,7 @@ import { addDurations } from './read-histogram.ts'
 /** Buckets of the middleware that etcd uses for gRPC, in seconds. */
 const HANDLING_BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
 
-/** Work that clients ask for seldom, and that etcd measures where it is done. */
+/** Infrequent maintenance calls that have their own histograms in etcd. */
 const WORK: readonly {
   readonly path: string
   readonly name: string
@@ -44,8 +44,8 @@ const WORK: readonly {
 const LABELS = ['grpc_method', 'grpc_service', 'grpc_type']
 
 /**
- * Adds what is counted of calls, and answers where to count it. `extensive`: all calls are timed,
- * which costs each a little.
+ * Registers the gRPC metrics, and returns the counters behind them. With `extensive` every call is
+ * timed, at a small cost per call.
  */
 export function addCalls(extensive: boolean, registry: Registry): CallCounts {
   const calls = newCallCounts(({ path }) => {
@@ -90,7 +90,7 @@ function addCounts(calls: readonly MethodCounts[], registry: Registry): void {
   all('grpc_server_started_total', 'Calls that have begun.', (counts) =>
     isShown(counts) ? counts.started : undefined,
   )
-  // Messages of streams are not counted one by one.
+  // The messages of streams are not counted.
   all('grpc_server_msg_received_total', 'Requests of calls with one.', (counts) =>
     counts.method.requestStream || !isUsual(counts) ? undefined : counts.started,
   )
@@ -105,7 +105,7 @@ function addCounts(calls: readonly MethodCounts[], registry: Registry): void {
     collect: () => {
       handled.reset()
       for (const { method, handled: ended } of calls.filter(isShown)) {
-        // Who subtracts it from those that have begun needs it from the start on.
+        // Exported from the start, for queries that subtract handled calls from started ones.
         const codes = new Map([['OK', 0], ...ended])
         for (const [grpc_code, count] of codes) {
           handled.inc({ grpc_code, ...labelsOf(method) }, count)
@@ -128,12 +128,12 @@ function addCounts(calls: readonly MethodCounts[], registry: Registry): void {
   })
 }
 
-/** What etcd shows from the start on: a rate over a first call needs the zero before it. */
+/** etcd exports these series from the start, since `rate()` needs a zero before the first call. */
 function isShown({ method, started }: MethodCounts): boolean {
   return started > 0 || /^(?:etcdserverpb|grpc\.health\.v1)\./.test(method.service)
 }
 
-/** The same of fewer methods, where a series each would be many and tell little. */
+/** Like `isShown`, for fewer services, to limit the number of series. */
 function isUsual({ method, started }: MethodCounts): boolean {
   return started > 0 || /^etcdserverpb\.(?:KV|Lease|Watch)$/.test(method.service)
 }
@@ -158,7 +158,7 @@ function addWork(calls: readonly MethodCounts[], registry: Registry): void {
   addPromotions(of('/etcdserverpb.Cluster/MemberPromote'), registry)
 }
 
-/** By how the calls ended. */
+/** Derives the promotion counters from the statuses of MemberPromote calls. */
 function addPromotions(calls: MethodCounts | undefined, registry: Registry): void {
   const promotions: Counter = new Counter({
     name: 'etcd_server_learner_promote_successes',

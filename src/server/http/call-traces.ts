@@ -3,7 +3,7 @@ import { RpcError, type CallContext, type ServiceTable } from '../../rpc/index.t
 import { aroundCalls } from '../interceptors.ts'
 import { html, type Answer } from './answer.ts'
 
-/** Of each method, of the newest and of the slowest calls. */
+/** How many of the newest and of the slowest calls are kept per method. */
 const KEPT = 10
 
 /** A call that has ended. */
@@ -20,11 +20,11 @@ interface MethodTraces {
   slowest: readonly Trace[]
 }
 
-/** Remembers which calls run, and the newest and slowest of each method: never what they say. */
+/** Tracks running calls, and each method's newest and slowest. It never records their content. */
 export class CallTraces {
   readonly #methods = new Map<Method, MethodTraces>()
 
-  /** The same services, watched. It costs each call a little, so it is for those who look. */
+  /** Wraps services to trace their calls. This has a small cost per call, so it is opt-in. */
   watch(services: ServiceTable): ServiceTable {
     return aroundCalls(services, (method) => {
       const traces: MethodTraces = { running: new Map(), newest: [], slowest: [] }
@@ -36,7 +36,7 @@ export class CallTraces {
     })
   }
 
-  /** A page of all of them. */
+  /** Renders the `/debug/requests` page. */
   page(): Answer {
     const rows = [...this.#methods]
       .filter(([, { newest, running }]) => newest.length + running.size > 0)

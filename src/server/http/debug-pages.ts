@@ -5,7 +5,7 @@ import type { CallTraces } from './call-traces.ts'
 import { commandLine, debugVars } from './debug-vars.ts'
 import { profileAllocations, profileCpu } from './profiles.ts'
 
-/** A page for those who look into the process; undefined: it has answered by itself. */
+/** Serves a debug page. Returns undefined if it has written the response itself. */
 export type DebugPage = (
   url: URL,
   response: ServerResponse,
@@ -15,15 +15,15 @@ export type DebugPage = (
 /** By path. */
 export type DebugPages = ReadonlyMap<string, DebugPage>
 
-/** What there is to see beside what there always is. */
+/** Enables the optional debug pages. */
 export interface DebugOptions {
   /** Whether profiles may be taken (etcd's --enable-pprof). */
   readonly profiling: boolean
-  /** Calls, where they are watched. */
+  /** The source of `/debug/requests`, if calls are traced. */
   readonly traces?: CallTraces
 }
 
-/** etcd's `/debug/` on the clients' address. */
+/** etcd's `/debug/` pages on the client URLs. */
 export function debugPages(
   member: Pick<Member, 'status'>,
   { profiling, traces }: DebugOptions,

@@ -1,10 +1,10 @@
 import type { Member } from '../../member/index.ts'
 import { fileDescriptors } from './file-descriptors.ts'
 
-/** Flags whose value is a password, may hold one, or is the token of a cluster. */
+/** Flags whose value may hold a password or a cluster token. */
 const SECRET = /^--?(?:[\w-]*password|discovery-user|(?:initial-cluster|discovery)-token)(?==|$)/
 
-/** How this process was started, without secrets. */
+/** The process's command line, with secrets masked. */
 export function commandLine(argv: readonly string[] = process.argv): readonly string[] {
   return argv.map((argument, at) => {
     const before = argv[at - 1] ?? ''
@@ -14,7 +14,7 @@ export function commandLine(argv: readonly string[] = process.argv): readonly st
   })
 }
 
-/** What etcd's `/debug/vars` tells, as far as there is such a thing here; sizes are bytes. */
+/** The parts of etcd's `/debug/vars` that have an equivalent here. Sizes are in bytes. */
 export function debugVars(member: Pick<Member, 'status'>): object {
   const { external, heapTotal, heapUsed, rss } = process.memoryUsage()
   const { raft } = member.status()

@@ -1,15 +1,15 @@
 import type { MemberFigures } from '../../member/index.ts'
 
-/** One number of a member without labels, read at each scrape. */
+/** A member metric without labels, read at each scrape. */
 export interface Figure {
   readonly name: string
-  /** As etcd declares it, though some that only rise are gauges there. */
+  /** The type that etcd declares, which is `gauge` for some values that only rise. */
   readonly type: 'counter' | 'gauge'
   readonly help: string
   readonly read: (figures: MemberFigures) => number
 }
 
-/** Etcd's names where etcd has the figure, ours begin with `keelson_`. */
+/** Metrics that etcd has keep etcd's names; the others begin with `keelson_`. */
 export const FIGURES: readonly Figure[] = [
   {
     name: 'etcd_server_has_leader',

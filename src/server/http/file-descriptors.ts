@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 
-/** Of this process: how many files it has open, and may have; undefined where nobody tells. */
+/** The process's open file descriptors and their limit; undefined without `/proc`. */
 export function fileDescriptors(): {
   readonly used: number | undefined
   readonly limit: number | undefined

@@ -4,7 +4,7 @@ import { AlarmType } from '../../proto/index.ts'
 import { alarmName } from '../services/alarm-name.ts'
 import { toRpcError } from '../status.ts'
 
-/** What the checks look at. */
+/** What the health checks need from the member. */
 export type HealthMember = Pick<
   Member,
   'clusterVersion' | 'figures' | 'leader' | 'learner' | 'linearizable' | 'status' | 'store'
@@ -36,13 +36,13 @@ const linearizableRead: HealthCheck = {
   run: (member, signal) => Promise.race([readAndWrite(member), aborted(signal)]),
 }
 
-/** A disk that hangs holds up no read here, but it does in etcd: whoever asks for health waits. */
+/** Also waits for the log write: a hung disk blocks reads in etcd, and must fail this check too. */
 async function readAndWrite(member: HealthMember): Promise<void> {
   await member.linearizable()
   await member.figures().logWrite
 }
 
-/** Rejects when `signal` aborts; its listener goes with the signal, which is the request's own. */
+/** Rejects when `signal` aborts. The signal belongs to one request, so the listener cannot leak. */
 function aborted(signal: AbortSignal): Promise<never> {
   return new Promise((_, reject) => {
     const end = (): void => reject(new MemberError('cancelled', 'the check took too long'))
@@ -58,10 +58,10 @@ const nonLearner: HealthCheck = {
   },
 }
 
-/** Whether the process should be left alone (Kubernetes' liveness). */
+/** The checks of `/livez`: whether the process should keep running. */
 export const LIVE_CHECKS: readonly HealthCheck[] = [serializableRead]
 
-/** Whether it should get traffic (Kubernetes' readiness). */
+/** The checks of `/readyz`: whether the member should receive traffic. */
 export const READY_CHECKS: readonly HealthCheck[] = [
   dataCorruption,
   serializableRead,
@@ -69,14 +69,13 @@ export const READY_CHECKS: readonly HealthCheck[] = [
   nonLearner,
 ]
 
-/** How one check ended. */
 export interface CheckResult {
   readonly name: string
   /** Undefined when it passed. */
   readonly failure: string | undefined
 }
 
-/** Runs checks side by side; failures are told in etcd's words. */
+/** Runs checks concurrently. Failures have etcd's texts. */
 export function runChecks(
   checks: readonly HealthCheck[],
   member: HealthMember,
@@ -94,15 +93,15 @@ export function runChecks(
   )
 }
 
-/** Etcd's older /health: one answer, and the reason when it is false. */
+/** The result of etcd's older `/health` endpoint. */
 export interface Health {
   readonly healthy: boolean
   readonly reason: string
 }
 
 /**
- * In etcd's order: alarms but those in `excluded`, then the leader, then a read. `serializable`
- * asks about this member alone.
+ * Checks in etcd's order: alarms not in `excluded`, then the leader, then a read. With
+ * `serializable` only this member is checked.
  */
 export async function health(
   member: HealthMember,

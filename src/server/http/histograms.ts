@@ -2,14 +2,14 @@ import type { Registry } from 'prom-client'
 import type { MemberFigures } from '../../member/index.ts'
 import { addDurations, type LabelledDurations } from './read-histogram.ts'
 
-/** A histogram that the member keeps, read at each scrape; of seconds. */
+/** A histogram of durations that the member keeps, read at each scrape. */
 interface MemberHistogram {
   readonly name: string
   readonly help: string
-  /** Of interest to few: only with `--metrics extensive`. */
+  /** Exported only with `--metrics extensive`. */
   readonly isDetail?: boolean
   readonly labelNames: readonly string[]
-  /** Told in milliseconds, as a few of etcd's are. */
+  /** Exported in milliseconds, as a few of etcd's are. */
   readonly inMilliseconds?: boolean
   readonly read: (figures: MemberFigures) => readonly LabelledDurations[]
 }
@@ -131,12 +131,12 @@ const HISTOGRAMS: readonly MemberHistogram[] = [
   },
 ]
 
-/** Of the others there are many kinds, and each would have forty series. */
+/** The operations exported by default. There are many others, each with about 40 series. */
 const USUAL_OPERATIONS = new Set(['Put', 'Txn'])
 
 /**
- * Adds them; a set of labels is there once something was noted with it (as Go's are). `extensive`:
- * of all kinds of operations, and what is of interest to few.
+ * Registers the histograms. As in Go, a label set appears after its first observation. `extensive`
+ * adds all operations and the detail histograms.
  */
 export function addHistograms(
   figures: () => MemberFigures,

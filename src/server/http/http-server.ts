@@ -3,14 +3,14 @@ import { HttpSite, type HttpTarget } from './http-site.ts'
 
 /** A running listener. */
 export interface HttpServer {
-  /** The URL it really listens on. */
+  /** The bound URL, with the actual port. */
   readonly url: string
-  /** Cuts open requests too: none of them is worth waiting for. */
+  /** Also drops requests in progress. */
   close(): Promise<void>
 }
 
 /**
- * Serves health, versions and metrics at `url`, as etcd does; port 0 takes a free one. Rejects as
+ * Serves health, version and metrics at `url`, as etcd does. Port 0 picks a free port. Rejects as
  * `RpcServer.listen` does.
  */
 export async function startHttpServer(

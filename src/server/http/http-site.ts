@@ -9,30 +9,30 @@ import type { DebugPages } from './debug-pages.ts'
 import { IdleCut } from './idle-cut.ts'
 import { answer, type RouteTarget } from './routes.ts'
 
-/** A connection on which nothing is asked or answered for so long is cut. */
+/** An idle connection is closed after this time. */
 const IDLE_MS = 60_000
-/** Whether the other side is still there is asked after so long a silence. */
+/** TCP keepalive probes start after this much silence. */
 const KEEPALIVE_MS = 30_000
 
 const GATEWAY = '/v3/'
-/** etcd's clients of before 3.4 ask there. */
+/** The prefix that clients of etcd before 3.4 use. */
 const FORMER_GATEWAY = '/v3beta/'
 
 const ORIGIN_REFUSED =
   'HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-type: text/plain\r\n\r\n' +
   'Pages of this origin may not ask here: --cors names those that may.\n'
 
-/** What is served. */
+/** What an `HttpSite` serves. */
 export interface HttpTarget extends RouteTarget {
   readonly log: Log
-  /** Absent: there is none. */
+  /** Absent if the gateway is disabled. */
   readonly gateway?: Gateway
-  /** Absent: anybody may ask. */
+  /** Absent if access is unrestricted. */
   readonly access?: Access
   readonly debug?: DebugPages
 }
 
-/** Serves HTTP/1 on connections, whoever has accepted them. */
+/** Serves HTTP/1 on connections that a listener has accepted. */
 export class HttpSite {
   readonly #target: HttpTarget
   readonly #server = createServer({ keepAliveTimeout: 0 })
@@ -55,7 +55,7 @@ export class HttpSite {
     socket.resume()
   }
 
-  /** Cuts all connections, whatever is under way on them. */
+  /** Closes all connections, including those with requests in progress. */
   close(): void {
     this.#closed = true
     for (const socket of this.#open.keys()) socket.destroy()
@@ -97,8 +97,8 @@ export class HttpSite {
   }
 
   /**
-   * Only a websocket is one more protocol here: whoever offers another, as curl does with HTTP/2,
-   * is answered as if he had not. Node has let go of the connection, which comes in anew for it.
+   * Only websocket upgrades are accepted. Any other offer, such as curl's h2c, is ignored. Node has
+   * already detached the socket, so the request is replayed without its upgrade headers.
    */
   #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     const { access, gateway } = this.#target
@@ -126,8 +126,8 @@ export class HttpSite {
 }
 
 /**
- * Undefined: it is none. Who joins an address that ends in a slash with a path asks for one that
- * begins with two: etcd sends him on to the right one, here it is served at once.
+ * Parses the request URL; undefined if malformed. An endpoint with a trailing slash produces a
+ * double slash, which etcd redirects and this server serves directly.
  */
 function urlOf({ url = '' }: IncomingMessage): URL | undefined {
   const squeeze = (path: string): string => path.replaceAll(/\/+/g, '/')
@@ -135,7 +135,7 @@ function urlOf({ url = '' }: IncomingMessage): URL | undefined {
   return URL.canParse(target, 'http://localhost') ? new URL(target, 'http://localhost') : undefined
 }
 
-/** The path as the gateway knows it; undefined: it is none of the gateway's. */
+/** The path with the prefix `/v3/`; undefined if it is not a gateway path. */
 function gatewayPath({ pathname }: URL): string | undefined {
   if (pathname.startsWith(GATEWAY)) return pathname
   if (!pathname.startsWith(FORMER_GATEWAY)) return undefined

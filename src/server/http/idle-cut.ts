@@ -1,9 +1,9 @@
 import type { Duplex } from 'node:stream'
 
-/** Cuts a connection on which nothing is asked or answered for some time. */
+/** Closes a connection that has been without requests for some time. */
 export class IdleCut {
   readonly #timer: NodeJS.Timeout
-  /** Requests under way: they may last, as a watch does. */
+  /** Requests in progress. They may run indefinitely, as watches do. */
   #busy = 0
 
   constructor(socket: Duplex, idleMs: number) {
@@ -14,12 +14,12 @@ export class IdleCut {
     socket.once('close', () => clearTimeout(this.#timer))
   }
 
-  /** A request has come. */
+  /** Marks the start of a request. */
   begin(): void {
     this.#busy += 1
   }
 
-  /** It is over. */
+  /** Marks the end of a request. */
   end(): void {
     this.#busy -= 1
     this.#timer.refresh()

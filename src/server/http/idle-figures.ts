@@ -1,8 +1,8 @@
 import type { Figure } from './figures.ts'
 
 /**
- * What etcd tells of parts that a Keelson does not have, and that nobody uses in an etcd of today
- * either. They are there for boards that divide by them or show them side by side.
+ * Metrics of etcd's v2 store and gRPC proxy, which Keelson does not have. They are always 0, and
+ * exist for dashboards that query them.
  */
 export const IDLE_FIGURES: readonly Figure[] = [
   idle('etcd_debugging_store_expires_total', 'counter', 'Keys of the v2 store that expired.'),

@@ -1,10 +1,10 @@
 /**
- * server/http: what probes, scrapers and people ask a member over plain HTTP.
+ * server/http: a member's plain HTTP endpoints.
  *
- * Health in etcd's two styles, versions, Prometheus metrics under etcd's names, and the way to the
- * gateway. Invariants
- * owned: an answer of `ok` was checked for that request; the number of series does not grow with
- * the data or with what clients send. It must never show a key or a value, or change the member.
+ * Serves etcd's two styles of health check, `/version`, Prometheus metrics under etcd's names and
+ * the debug pages, and routes `/v3/` to the gateway. Invariants: a health result is computed for
+ * each request; the number of series does not grow with the data or with client input. Its own
+ * endpoints must never expose a key or value, or change the member.
  */
 export type { Access } from './access.ts'
 export { CallTraces } from './call-traces.ts'

@@ -26,35 +26,34 @@ export type CheckType = 'livez' | 'readyz'
 /** A member's metrics, under etcd's names where etcd has them. */
 export interface Metrics {
   readonly contentType: string
-  /** Where `countCalls` counts. */
+  /** The counters for `countCalls`. */
   readonly calls: CallCounts
-  /** All of them, in Prometheus' text form. */
+  /** Renders all metrics in Prometheus' text format. */
   text(): Promise<string>
-  /** One answer of /health. */
+  /** Records a result of `/health`. */
   noteHealth(healthy: boolean): void
-  /** One check of a group was run. */
+  /** Records the result of one `/livez` or `/readyz` check. */
   noteCheck(type: CheckType, name: string, passed: boolean): void
 }
 
-/** Something that can be turned on or off, and how far it has come. */
+/** A feature gate. */
 export interface Feature {
   readonly name: string
   readonly stage: 'alpha' | 'beta'
   readonly enabled: boolean
 }
 
-/** How much is measured. */
 export interface MetricsOptions {
-  /** Given where every call is timed as well (etcd's --metrics extensive). */
+  /** Set with `--metrics extensive`, which also times every call. */
   readonly workTimes?: WorkTimes | undefined
-  /** Bytes that gRPC clients have sent and received, where somebody counts them. */
+  /** Reads the bytes exchanged with gRPC clients, if they are counted. */
   readonly traffic?: () => Promise<Traffic>
   readonly features?: readonly Feature[]
 }
 
 /**
- * Metrics that are read from `member` at each scrape. Labels come from closed sets (methods,
- * statuses, checks, members), never from keys or from what clients send.
+ * Creates the metrics, which read `member` at each scrape. Label values come from closed sets
+ * (methods, statuses, checks, members), never from keys or client input.
  */
 export function createMetrics(
   member: MeasuredMember,
@@ -62,7 +61,7 @@ export function createMetrics(
 ): Metrics {
   const extensive = workTimes !== undefined
   const registry = new Registry()
-  // Read once a scrape, so that all of its numbers are of one moment.
+  // Read once per scrape, so that all values are consistent.
   let figures = member.figures()
   const read = (): MemberFigures => figures
   addProcess(extensive, registry)
@@ -93,9 +92,8 @@ export function createMetrics(
 }
 
 /**
- * What every Node process tells of itself, without the spread of its event loop's lag: a timer each
- * 10 ms measures that, which was more than half of all that an idle member did. The lag at the
- * moment of a scrape is told still.
+ * Registers Node's default metrics without the event loop lag distribution. Its 10 ms timer was
+ * more than half of an idle member's work. The lag at scrape time is still reported.
  */
 function addProcess(extensive: boolean, register: Registry): void {
   collectDefaultMetrics({ register, eventLoopMonitoringPrecision: 2 ** 31 - 1 })
@@ -136,7 +134,7 @@ function addFigures(
   }
 }
 
-/** Of all connections, with what HTTP/2 adds. */
+/** Totals over all connections, including HTTP/2 framing. */
 function addTraffic(read: () => Traffic, registry: Registry): void {
   const add = (name: string, help: string, bytes: () => number): void => {
     const counter: Counter = new Counter({
@@ -154,7 +152,9 @@ function addTraffic(read: () => Traffic, registry: Registry): void {
   add(`${prefix}_received_bytes_total`, 'Bytes received from them.', () => read().received)
 }
 
-/** etcd has it by peer; who sends what is refused here cannot be trusted to say who it is. */
+/**
+ * etcd labels this by peer, but the sender of a refused message cannot be trusted to name itself.
+ */
 function addRefused(read: () => MemberFigures, registry: Registry): void {
   const counter: Counter = new Counter({
     name: 'keelson_peer_refused_total',
@@ -167,7 +167,7 @@ function addRefused(read: () => MemberFigures, registry: Registry): void {
   })
 }
 
-/** The prefixes are those of `--prefix-quota`: no key of a client's choice is among them. */
+/** The prefixes come from `--prefix-quota`, never from clients. */
 function addPrefixes(read: () => MemberFigures, registry: Registry): void {
   const gauge: Gauge = new Gauge({
     name: 'keelson_prefix_bytes',
@@ -195,7 +195,7 @@ function addAlarms(read: () => MemberFigures, registry: Registry): void {
   })
 }
 
-/** What a label says, beside the number 1. */
+/** Info metrics: the label holds the information, and the value is 1. */
 function addFacts(member: MeasuredMember, registry: Registry): void {
   const add = (name: string, help: string, label: string, read: () => readonly string[]): void => {
     const gauge: Gauge = new Gauge({
@@ -213,7 +213,7 @@ function addFacts(member: MeasuredMember, registry: Registry): void {
   add('etcd_server_version', 'The API version served.', 'server_version', () => [API_VERSION])
   add('etcd_cluster_version', 'What all members speak.', 'cluster_version', () => {
     const version = member.clusterVersion()
-    // etcd tells major and minor here.
+    // etcd reports only major and minor here.
     return version === undefined ? [] : [version.split('.').slice(0, 2).join('.')]
   })
   add('etcd_server_id', 'This member.', 'server_id', () => [id.toString(16)])
@@ -231,7 +231,7 @@ function addFacts(member: MeasuredMember, registry: Registry): void {
   })
 }
 
-/** etcd's own names for what every process has. */
+/** File descriptor metrics, under etcd's names. */
 function addFiles(registry: Registry): void {
   const add = (name: string, help: string, read: () => number | undefined): void => {
     const gauge: Gauge = new Gauge({
@@ -279,7 +279,7 @@ function addLeaderChanges(member: MeasuredMember, registry: Registry): void {
   member.onLeaderChange(note)
 }
 
-/** Brings a counter, which the library only lets rise, up to a count kept elsewhere. */
+/** Sets a counter to a count kept elsewhere; the library offers only increments. */
 function set(counter: Counter, labels: Record<string, string>, count: number): void {
   counter.remove(labels)
   counter.inc(labels, count)

@@ -3,23 +3,21 @@ import { methods, type Method } from '../../proto/index.ts'
 import { RpcError, type CallContext, type ServiceTable } from '../../rpc/index.ts'
 import { aroundCalls } from '../interceptors.ts'
 
-/** What came of the calls of one method since the start. */
+/** The call statistics of one method, since the process started. */
 export interface MethodCounts {
   readonly method: Method
-  /** Calls that have begun. */
+  /** Calls started. */
   started: number
-  /** Calls that have ended, by the name of their status. */
+  /** Calls completed, by status name. */
   readonly handled: Map<string, number>
-  /** How long they took, where that is measured; all that is noted here is the same. */
+  /** The method's latency histograms, if any. Each gets every observation. */
   readonly times: readonly Durations[]
 }
 
-/** By method: as many as there are, whatever clients send. */
+/** By method. Its size is fixed, whatever clients send. */
 export type CallCounts = ReadonlyMap<Method, MethodCounts>
 
-/**
- * Counts of all methods, at zero; `boundsOf` says where times are measured, and in what buckets.
- */
+/** Creates zeroed counts for all methods. `boundsOf` gives the buckets of a method's histograms. */
 export function newCallCounts(
   boundsOf: (method: Method) => readonly (readonly number[])[] = () => [],
 ): CallCounts {
@@ -30,7 +28,7 @@ export function newCallCounts(
   return new Map(counts)
 }
 
-/** The same services, each call counted in `counts` when it begins and, by its status, ends. */
+/** Wraps services to count each call when it starts, and by status when it ends. */
 export function countCalls(services: ServiceTable, counts: CallCounts): ServiceTable {
   return aroundCalls(services, (method) => {
     const own = counts.get(method)
@@ -45,7 +43,7 @@ export function countCalls(services: ServiceTable, counts: CallCounts): ServiceT
         if (isTimed) began.set(context, performance.now())
       },
       end: (context, error) => {
-        // To a caller whose deadline has passed, the call ended by that.
+        // An aborted call counts with the status that its client saw, such as DeadlineExceeded.
         const ending: unknown = context.aborted ? context.signal.reason : error
         ended(ending === undefined ? 'OK' : codeOf(ending))
         if (!isTimed) return

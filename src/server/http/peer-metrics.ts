@@ -1,13 +1,13 @@
 import { Counter, Gauge, type Registry } from 'prom-client'
 import type { MemberFigures, PeerFigures } from '../../member/index.ts'
 
-/** One number of each peer. */
+/** A metric with one series per peer. */
 interface PeerFigure {
   readonly name: string
-  /** As etcd declares it, though some of what ends on `_total` is no counter there. */
+  /** The type that etcd declares, which is `gauge` for some names that end in `_total`. */
   readonly type: 'counter' | 'gauge'
   readonly help: string
-  /** What etcd calls the peer here; with `Remote` it names itself too, as `Local`. */
+  /** etcd's label for the peer. `Remote` comes with a `Local` label for this member. */
   readonly label: 'From' | 'Remote' | 'To'
   readonly read: (peer: PeerFigures) => number
 }
@@ -92,7 +92,7 @@ const PEER_FIGURES: readonly PeerFigure[] = [
   },
 ]
 
-/** What this member knows of its peers, a series a peer. `local` is its own id. */
+/** Registers the per-peer metrics. `local` is this member's ID. */
 export function addPeers(local: bigint, read: () => MemberFigures, registry: Registry): void {
   for (const figure of PEER_FIGURES) addFigure(figure, local, read, registry)
 }

@@ -1,13 +1,13 @@
 import { Session } from 'node:inspector'
 import { setTimeout } from 'node:timers/promises'
 
-/** Between two looks at where the program is, in microseconds. */
+/** The CPU sampling interval. */
 const CPU_INTERVAL_US = 1000
 
-/** V8 has one profiler. */
+/** V8 can take only one profile at a time. */
 let busy = false
 
-/** Where the main thread spends `milliseconds`; undefined when somebody else asks just now. */
+/** Takes a CPU profile of the main thread. Undefined if another profile is in progress. */
 export function profileCpu(milliseconds: number, signal: AbortSignal): Promise<unknown> {
   return record('Profiler', milliseconds, signal, async (post) => {
     await post('Profiler.setSamplingInterval', { interval: CPU_INTERVAL_US })
@@ -16,7 +16,9 @@ export function profileCpu(milliseconds: number, signal: AbortSignal): Promise<u
   })
 }
 
-/** Who allocates within `milliseconds` what is still alive then; undefined as for the other. */
+/**
+ * Samples the allocations that are still live at the end. Undefined if a profile is in progress.
+ */
 export function profileAllocations(milliseconds: number, signal: AbortSignal): Promise<unknown> {
   return record('HeapProfiler', milliseconds, signal, async (post) => {
     await post('HeapProfiler.startSampling')
@@ -46,7 +48,7 @@ async function record(
   try {
     await post(`${domain}.enable`)
     const stop = await start(post)
-    // Whoever goes away wants no profile.
+    // Stop early if the client disconnects.
     await setTimeout(milliseconds, undefined, { signal }).catch(() => {})
     const { profile } = await stop()
     await post(`${domain}.disable`)

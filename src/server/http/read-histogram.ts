@@ -1,13 +1,13 @@
 import { Gauge, Histogram, type Registry } from 'prom-client'
 import type { DurationFigures } from '../../member/index.ts'
 
-/** The durations that one set of labels stands for. */
+/** The observations for one label set. */
 export interface LabelledDurations {
   readonly labels: Readonly<Record<string, string>>
   readonly durations: DurationFigures
 }
 
-/** How a histogram is declared, and where it is read at each scrape. */
+/** A histogram's declaration, and the function that reads it at each scrape. */
 export interface DurationOptions {
   readonly name: string
   readonly help: string
@@ -18,7 +18,7 @@ export interface DurationOptions {
 
 /** Adds a histogram of seconds that is read at each scrape. */
 export function addDurations(registry: Registry, options: DurationOptions): void {
-  // It registers itself.
+  // The constructor registers it.
   void new ReadHistogram(registry, options)
 }
 
@@ -26,15 +26,15 @@ type Shape = Awaited<ReturnType<Gauge['get']>>
 type Series = Shape['values'][number] & { readonly metricName: string }
 
 /**
- * A histogram of seconds whose counts are kept by the member, below the metrics library. That one's
- * own histogram takes single observations only, so this is a gauge that shows itself as one.
+ * Exports a histogram whose buckets the member counts itself. The library's histogram accepts only
+ * single observations, so this is a gauge that reports itself as a histogram.
  */
 class ReadHistogram extends Gauge {
   readonly #name: string
   readonly #read: () => readonly LabelledDurations[]
-  /** So many to a second. */
+  /** Units per second. */
   readonly #unit: number
-  /** Registered nowhere: it lends its type. */
+  /** Not registered; it only supplies the metric type. */
   readonly #kind: Histogram
 
   constructor(
@@ -70,7 +70,7 @@ class ReadHistogram extends Gauge {
   }
 }
 
-/** As Go prints it: Prometheus compares these texts. */
+/** Formats a bucket bound as Go does, since Prometheus compares `le` labels as strings. */
 function boundText(seconds = Infinity, unit: number): string {
   const bound = unit === 1 ? seconds : Math.round(seconds * unit * 1e3) / 1e3
   if (bound === Infinity) return '+Inf'

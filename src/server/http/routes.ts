@@ -10,7 +10,7 @@ import {
 } from './health-checks.ts'
 import type { CheckType, Metrics } from './metrics.ts'
 
-/** What the routes show. */
+/** What the routes read from. */
 export interface RouteTarget {
   readonly member: HealthMember
   readonly metrics: Metrics
@@ -32,7 +32,7 @@ const ROUTES: ReadonlyMap<string, Route> = new Map([
   ...checkRoutes('readyz', READY_CHECKS),
 ])
 
-/** Answers a request as etcd does: codes, bodies and content types are its own. */
+/** Serves a request with etcd's status codes, bodies and content types. */
 export async function answer(
   target: RouteTarget,
   verb: string,
@@ -41,7 +41,7 @@ export async function answer(
 ): Promise<Answer> {
   const route = ROUTES.get(pathname)
   if (route === undefined) return notFound()
-  // etcd's metrics heed no verb, and there are monitors that ask with HEAD.
+  // etcd serves metrics for any method, and some monitors use HEAD.
   if (verb !== 'GET' && route !== answerMetrics) return onlyGet()
   return route({ target, query, signal })
 }
@@ -68,7 +68,7 @@ async function answerMetrics({ target: { metrics } }: Ask): Promise<Answer> {
   return { status: 200, type: metrics.contentType, body: await metrics.text() }
 }
 
-/** The path of all checks, which may leave some out, and one for each of them. */
+/** Routes for a group of checks, which honors `exclude`, and for each single check. */
 function checkRoutes(type: CheckType, checks: readonly HealthCheck[]): readonly [string, Route][] {
   const all: Route = (ask) => {
     const excluded = new Set(ask.query.getAll('exclude'))

@@ -32,7 +32,7 @@ const SENT: readonly {
   },
 ]
 
-/** What is measured within calls. */
+/** Registers the histograms of work within calls: ranges and watch sends. */
 export function addWork(times: WorkTimes, registry: Registry): void {
   addDurations(registry, {
     name: 'etcd_server_range_duration_seconds',

@@ -13,7 +13,6 @@ import { authorOf, type SignedTokens } from '../auth/callers.ts'
 import { headerOf, withHeader } from '../header.ts'
 import type { PasswordChecks } from '../auth/password-checks.ts'
 
-/** What the auth service stands on beside its member. */
 export interface AuthServiceOptions {
   readonly passwords: PasswordChecks
   readonly signedTokens: SignedTokens | undefined
@@ -22,20 +21,20 @@ export interface AuthServiceOptions {
 }
 
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ'
-/** Letters of a simple token (etcd): more than nine tenths of a hundred bits. */
+/** The length of a simple token's random part, as in etcd: about 91 bits. */
 const TOKEN_LETTERS = 16
 
-/** No name and password are longer together: anybody may send them, and have them wait. */
+/** Limits name plus password, which unauthenticated clients can make the server queue. */
 const LOGIN_LENGTH_MAX = 4096
 /**
- * Of a user or a role, in UTF-16 units. Longer names fill each list of them and, as keys, the files
- * of LevelDB's bookkeeping; nobody could log in with one, and etcd ends for good at one of 32 KiB.
+ * Limits user and role names, in UTF-16 units. Longer names bloat listings and, as keys, LevelDB's
+ * manifest, and could not be used to log in. etcd fails permanently on a name of 32 KiB.
  */
 const NAME_LENGTH_MAX = 2048
-/** So much of a name is told to the log. */
+/** Names are truncated to this length in the log. */
 const NAME_LOGGED_MAX = 128
 
-/** What everybody with the role root has, whatever is stored of it (etcd). */
+/** As in etcd, the root role reports this permission, whatever is stored for it. */
 const EVERYTHING = {
   permType: PermissionType.READWRITE,
   key: EMPTY_BYTES,
@@ -43,15 +42,15 @@ const EVERYTHING = {
 }
 
 /**
- * etcd's Auth service on one member. Changes go through the log, where they are judged; passwords
- * only as hashes.
+ * etcd's Auth service. Changes go through the Raft log, and are authorized when applied. Passwords
+ * enter the log only as hashes.
  */
 export function createAuthService(
   member: Member,
   options: AuthServiceOptions,
 ): Implementation<'etcdserverpb.Auth'> {
   const { passwords } = options
-  /** A hash is dear: it is made for those alone who may use it, as it seems here. */
+  /** Hashing is expensive, so the caller's permission is checked first. */
   const hashFor = async (call: CallContext, password: string): Promise<string> => {
     await member.linearizable()
     permitManager(member.auth, call)
@@ -71,7 +70,7 @@ export function createAuthService(
       return change({ authUserAdd: { name, options, hashedPassword } }, call)
     },
     UserChangePassword: async ({ name, password, hashedPassword: given }, call) => {
-      // A hash alone is taken as it is (etcd): so users move from one cluster to another.
+      // As in etcd, a hash without a password is stored as given, so users can be migrated.
       const hashedPassword = password === '' ? given : await hashFor(call, password)
       return change({ authUserChangePassword: { name, hashedPassword } }, call)
     },
@@ -98,7 +97,7 @@ function checkLength(name: string): void {
 
 type Readers = 'AuthStatus' | 'UserGet' | 'UserList' | 'RoleGet' | 'RoleList'
 
-/** What only reads needs no place in the log, as it has in etcd's: a read point will do. */
+/** The read-only methods. etcd sends them through the log, but a read index is enough. */
 function readers(member: Member): Pick<Implementation<'etcdserverpb.Auth'>, Readers> {
   const read = <Reply>(answer: (auth: Auth) => Reply) =>
     member.linearizable().map(() => {
@@ -141,7 +140,7 @@ function permitManager(auth: Auth, call: CallContext): void {
   if (auth.enabled) permitRoot(auth, authorOf(call))
 }
 
-/** Trades a password for a token. Neither leaves this function but as hash and answer. */
+/** Exchanges a password for a token. Neither is ever logged. */
 async function authenticate(
   member: Member,
   options: AuthServiceOptions,
@@ -156,13 +155,13 @@ async function authenticate(
     const { auth } = member
     const { revision } = auth
     const isRight = await passwords.isRight(auth, request, call)
-    // Whoever sent the same before has gone: this call asks anew.
+    // The identical login whose check this one shared was aborted, so check again.
     if (isRight === undefined) continue
     if (!isRight) {
       log.warn('a login was refused', { user: name.slice(0, NAME_LOGGED_MAX) })
       throw new AuthError('authenticationFailed')
     }
-    // The password may have changed while it was looked at: then all is done again.
+    // If users or roles changed during the check, the password is checked again.
     if (signedTokens !== undefined) {
       if (member.auth.revision !== revision) continue
       const token = await signedTokens.sign({ username: name, authRevision: revision })

@@ -15,31 +15,31 @@ const RANGE = method('etcdserverpb.KV', 'Range')
 const TXN = method('etcdserverpb.KV', 'Txn')
 const GRANT = method('etcdserverpb.Lease', 'LeaseGrant')
 
-/** Of the lease that who brings none is given (etcd's sessions). */
+/** The TTL of the lease for a caller that gives none, as for etcd's sessions. */
 const SESSION_TTL_SECONDS = 60
 
 const SLASH = Uint8Array.of(0x2f)
 
-/** A key that stands in line under a name: for a lock, or in an election. */
+/** A key in the queue of a lock or an election. */
 export interface Candidacy {
   readonly prefix: Uint8Array
   readonly key: Uint8Array
   readonly lease: bigint
   readonly createRevision: number
-  /** Whether this call has made it; else its lease stood there before, with this value. */
+  /** Whether this call created the key. If not, `value` is the existing key's value. */
   readonly isNew: boolean
   readonly value: Uint8Array
-  /** Nobody else stands there. */
+  /** Whether it is the only key in the queue. */
   readonly isAlone: boolean
   readonly header: ResponseHeader | undefined
 }
 
-/** All keys that stand under a name begin so. */
+/** The key prefix of a lock or election. */
 export function prefixOf(name: Uint8Array): Uint8Array {
   return concatBytes([name, SLASH])
 }
 
-/** Puts the key of `lease` in line under `name`, where it does not stand there. */
+/** Creates the lease's key under `name`, unless it exists. */
 export async function standInLine(
   calls: LocalCalls,
   asked: { readonly name: Uint8Array; readonly lease: bigint; readonly value: Uint8Array },
@@ -49,7 +49,7 @@ export async function standInLine(
   const lease = asked.lease === 0n ? await newSession(calls, call) : asked.lease
   const prefix = prefixOf(name)
   const key = concatBytes([prefix, latin1ToBytes(lease.toString(16))])
-  // Whoever may not read what stands there may not stand there (etcd reads the holder).
+  // Reading the prefix requires read permission, as in etcd, which reads the current holder.
   const others = { requestRange: { key: prefix, rangeEnd: prefixEnd(prefix), countOnly: true } }
   const request = {
     compare: [{ key, target: CompareTarget.CREATE, createRevision: 0 }],
@@ -73,8 +73,8 @@ export async function standInLine(
 }
 
 /**
- * Waits until all who stood there before are gone. False when its own key is: the lease has ended.
- * Whoever gives up waiting leaves the line, if this call has put him there.
+ * Waits until all older keys are deleted. Returns false if the caller's own key is deleted, as when
+ * its lease ends. On an abort it removes the key, if this call created it.
  */
 export async function awaitTurn(
   calls: LocalCalls,
@@ -94,7 +94,7 @@ export async function awaitTurn(
   }
 }
 
-/** The operation, if the key is still the one that was created at `createRevision`. */
+/** Runs the operation if the key still has the given `createRevision`. */
 export function ifStillThere(
   calls: LocalCalls,
   key: Uint8Array,
@@ -106,19 +106,19 @@ export function ifStillThere(
   return calls.unary(TXN, { compare, success: [operation] }, call)
 }
 
-/** The newest state of one key, as all members agree on it. */
+/** A linearizable read of one key. */
 export async function readKey(calls: LocalCalls, key: Uint8Array, call: CallContext) {
   const { header, kvs } = await calls.unary(RANGE, { key }, call)
   return { header, kv: kvs[0] }
 }
 
-/** A lease for somebody who has brought none. */
+/** Grants a lease for a caller that gave none. */
 export async function newSession(calls: LocalCalls, call: CallContext): Promise<bigint> {
   const { ID } = await calls.unary(GRANT, { TTL: SESSION_TTL_SECONDS }, call)
   return ID
 }
 
-/** The caller is gone, and his lease may live long: others shall not wait for it. */
+/** Deletes an aborted caller's key, so that other waiters need not wait for its lease to expire. */
 async function leaveLine(
   calls: LocalCalls,
   { key, createRevision }: Candidacy,
@@ -129,7 +129,7 @@ async function leaveLine(
   try {
     await ifStillThere(calls, key, createRevision, { requestDeleteRange: { key } }, call)
   } catch (error) {
-    // Then it stays until the lease ends, as where the member dies.
+    // The key then stays until its lease ends, as it would after a member crash.
     if (!(error instanceof RpcError)) throw error
   }
 }

@@ -4,7 +4,7 @@ import type { Encodable, MemberListResponse } from '../../proto/index.ts'
 import type { CallContext, Implementation } from '../../rpc/index.ts'
 import { headerWithoutRevision } from '../header.ts'
 
-/** etcd's Cluster service on one member; the leader makes the changes. */
+/** etcd's Cluster service. Membership changes are made by the leader. */
 export function createClusterService(member: Member): Implementation<'etcdserverpb.Cluster'> {
   const change = async (
     wish: MembershipWish,
@@ -30,7 +30,7 @@ export function createClusterService(member: Member): Implementation<'etcdserver
 
     MemberRemove: ({ ID }, call) => change({ type: 'remove', id: ID }, call),
 
-    // Without URLs nobody would reach it; etcd takes that. Who is no member is told so first.
+    // Unlike etcd, refuses an empty URL list. An unknown member ID is reported first.
     MemberUpdate: ({ ID, peerURLs }, call) =>
       change({ type: 'update', id: ID, peerURLs: readUrls(peerURLs) }, call),
 
@@ -38,7 +38,7 @@ export function createClusterService(member: Member): Implementation<'etcdserver
   }
 }
 
-/** In the form that records have; none where one of them is no URL of a peer. */
+/** Normalizes and sorts peer URLs. Returns an empty list if any of them is invalid. */
 function readUrls(texts: readonly string[]): readonly string[] {
   try {
     return [...new Set(texts.map(parsePeerUrl))].toSorted()

@@ -20,49 +20,51 @@ import {
   type RangeRequest,
 } from '../../proto/index.ts'
 
-/** Keys that are looked at in one piece, and how long one slice of that takes. */
+/** The keys scanned between clock checks, and the length of a time slice. */
 const PIECE_KEYS = 250
 const SLICE_MS = 1
-/** So many who are gone may still have their place behind somebody who stays. */
+/** The number of deleted entries tolerated in the queue before it is filtered. */
 const GONE_MAX = 1024
 
 /** What a queue needs of its member. */
 export type QueueMember = Pick<Member, 'store' | 'watchHub'>
 
-/** Told of the oldest key as it was written, and by which revision; and of its successor. */
+/**
+ * Called with the oldest key and a revision, when that key is written or another becomes oldest.
+ */
 export type FirstListener = (kv: EncodableMessage<KeyValue>, revision: number) => void
 
-/** A key since it was created. */
+/** One generation of a key. */
 interface Place {
   readonly key: string
   readonly createRevision: number
 }
 
-/** Who waits for a key to be the oldest. */
+/** A caller that waits for its key to become the oldest. */
 interface Waiter extends Place {
   readonly tell: (first: boolean) => void
 }
 
 /**
- * The keys under one prefix in the order they were created, as this member has applied them. One
- * watch and one look at the store serve all who wait here: a change costs the first of them alone,
- * where each would else read all keys for its predecessor.
+ * The keys under one prefix in creation order, as applied on this member. One scan and one watch
+ * serve all local waiters, and a change wakes only the first. Otherwise each waiter would read all
+ * keys to find its predecessor.
  */
 export class CreationQueue implements WatchSink {
   readonly ready = true
   readonly #member: QueueMember
   readonly #clock: Clock
   readonly #prefix: Uint8Array
-  /** By age; those that are gone leave when they come to the front, or before they are many. */
+  /** Oldest first. Deleted keys are dropped when they reach the front, or when they become many. */
   #places = new Fifo<Place>()
-  /** What exists. */
+  /** The create revision of each existing key. */
   #created = new Map<string, number>()
   readonly #waiters = new Map<string, Set<Waiter>>()
   readonly #listeners = new Set<FirstListener>()
   #watcher: Watcher | undefined
   #closed = false
 
-  /** To be used once `start` has resolved. */
+  /** The queue is usable once `start` has resolved. */
   constructor(member: QueueMember, clock: Clock, prefix: Uint8Array) {
     this.#member = member
     this.#clock = clock
@@ -70,14 +72,13 @@ export class CreationQueue implements WatchSink {
   }
 
   /**
-   * Looks at the keys there are, in slices since they may be very many, and from then on hears of
-   * all that becomes of them. Answers the revision up to which it has looked.
+   * Scans the existing keys in time slices, then watches the prefix. Returns the scan's revision.
    */
   async start(): Promise<number> {
     for (;;) {
       const revision = await this.#look()
       if (this.#closed) return 0
-      // Where a snapshot has taken the store's place meanwhile, all is looked at anew.
+      // A snapshot replaced the store during the scan, so scan again.
       if (revision === undefined) continue
       const span = keySpan(this.#prefix, prefixEnd(this.#prefix))
       const without = { puts: false, deletes: false }
@@ -88,13 +89,13 @@ export class CreationQueue implements WatchSink {
   }
 
   /**
-   * Resolves once `key`, created at `createRevision`, is the oldest: with true, or false when it is
-   * gone. Rejects with the reason when `signal` aborts first.
+   * Resolves to true once `key`, created at `createRevision`, is the oldest, or to false if it is
+   * deleted. Rejects with the signal's reason if that aborts first.
    */
   async turn(key: Uint8Array, createRevision: number, signal: AbortSignal): Promise<boolean> {
     signal.throwIfAborted()
     const name = bytesToLatin1(key)
-    // The watch may be behind the store, so that it has yet to hear of the key: not of its end.
+    // Check the store: the watch may lag, so a key that it has not seen need not be deleted.
     const [kv] = this.#read({ key }).kvs as readonly KeyValue[]
     if (kv?.createRevision !== createRevision) return false
     if (this.#first?.key === name && this.#first.createRevision === createRevision) return true
@@ -116,7 +117,9 @@ export class CreationQueue implements WatchSink {
     })
   }
 
-  /** Tells who is the oldest, at once where there is one, until the answer is called. */
+  /**
+   * Reports the oldest key now, if any, and on each change. Returns a function that unsubscribes.
+   */
   follow(listener: FirstListener): () => void {
     this.#listeners.add(listener)
     this.#tellFirst([listener])
@@ -144,7 +147,7 @@ export class CreationQueue implements WatchSink {
     }
   }
 
-  /** So much was written at once that the watch has lost its way: all is looked at anew. */
+  /** The watch fell behind a compaction, so the prefix is scanned again. */
   compacted(): void {
     void this.start().then((revision) => this.#tellAll(revision))
   }
@@ -152,7 +155,7 @@ export class CreationQueue implements WatchSink {
   #tellAll(revision: number): void {
     for (const waiters of [...this.#waiters.values()]) {
       for (const { key, createRevision, tell } of waiters) {
-        // Of those who came later the watch will tell.
+        // Keys created after the scan are left to the watch.
         if (createRevision <= revision && this.#created.get(key) !== createRevision) tell(false)
       }
     }
@@ -160,7 +163,7 @@ export class CreationQueue implements WatchSink {
     this.#tellFirst(this.#listeners)
   }
 
-  /** Answers at which revision it has seen all; undefined when the store was replaced meanwhile. */
+  /** Scans the prefix. Returns the revision read, or undefined if the store was replaced. */
   async #look(): Promise<number | undefined> {
     const { store } = this.#member
     const order = { sortTarget: SortTarget.CREATE, sortOrder: SortOrder.ASCEND }
@@ -189,7 +192,7 @@ export class CreationQueue implements WatchSink {
     return selected.revision
   }
 
-  /** Without values, so from the index alone. */
+  /** Reads keys only by default, which the index serves alone. */
   #read(request: Init<RangeRequest>) {
     return range(this.#member.store, keysOnly(request))
   }
@@ -217,7 +220,7 @@ export class CreationQueue implements WatchSink {
       this.#places.filter((place) => this.#exists(place))
     }
     for (const { createRevision, tell } of this.#waiters.get(key) ?? []) {
-      // One that was created anew since is not meant.
+      // Skip the waiters of a key that was created again after this deletion.
       if (createRevision < modRevision) tell(false)
     }
   }
@@ -235,7 +238,7 @@ export class CreationQueue implements WatchSink {
     if (first === undefined) return
     const { store } = this.#member
     const [kv] = this.#read({ key: latin1ToBytes(first.key), keysOnly: false }).kvs
-    // Where the store is ahead and the key gone, the watch will tell of the next one.
+    // If the store has already deleted the key, the watch will report its successor.
     if (kv !== undefined) for (const listener of listeners) listener(kv, store.revision)
   }
 
@@ -250,7 +253,7 @@ function keysOnly(request: Init<RangeRequest>): RangeRequest {
   return { ...zeros['etcdserverpb.RangeRequest'](), keysOnly: true, ...request } as RangeRequest
 }
 
-/** Where the keys under a prefix end: it ends on a slash. */
+/** The range end for a prefix that ends in a slash. */
 export function prefixEnd(prefix: Uint8Array): Uint8Array {
   const end = prefix.slice()
   end[end.length - 1] = (end.at(-1) ?? 0) + 1
@@ -263,7 +266,7 @@ interface OpenQueue {
   users: number
 }
 
-/** The queues of one member, each there while somebody uses it. */
+/** A member's queues by prefix. Each exists only while it is in use. */
 export class CreationQueues {
   readonly #member: QueueMember
   readonly #clock: Clock
@@ -274,7 +277,7 @@ export class CreationQueues {
     this.#clock = clock
   }
 
-  /** Lends `use` the queue of a prefix, which ends on a slash. */
+  /** Runs `use` with the queue of a prefix, which must end in a slash. */
   async with<Result>(
     prefix: Uint8Array,
     use: (queue: CreationQueue) => Promise<Result>,

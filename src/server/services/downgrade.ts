@@ -2,13 +2,13 @@ import type { Caller, Member } from '../../member/index.ts'
 import { DowngradeAction, type DowngradeRequest } from '../../proto/index.ts'
 import { downgradeRefusal } from '../status.ts'
 
-/** Major and minor; a patch and what follows it is read and left out. */
+/** Captures major and minor; a patch number and suffix are accepted and ignored. */
 const VERSION_FORM = /^(\d+)\.(\d+)(?:\.\d+(?:[-+].+)?)?$/
 
 /**
- * Checks, begins or ends going back to the minor version before the cluster's; answers the
- * cluster's version as it was then, such as `3.7`. Beginning lets the cluster agree on the older
- * one, so that members that serve no more than that can take the place of others.
+ * Validates, enables or cancels a downgrade to the previous minor version. Returns the cluster
+ * version before the change, such as `3.7`. Enabling lowers the cluster version, so that members of
+ * the older version can replace the current ones.
  */
 export async function runDowngrade(
   member: Member,
@@ -22,7 +22,7 @@ export async function runDowngrade(
   const { downgrade } = member.status()
   switch (action) {
     case DowngradeAction.CANCEL:
-      // There may be nothing to end (etcd).
+      // As in etcd, cancelling succeeds even if no downgrade is in progress.
       if (downgrade !== undefined) await setDowngrade(member, undefined, call)
       break
     case DowngradeAction.VALIDATE:
@@ -42,7 +42,7 @@ async function setDowngrade(member: Member, ver: string | undefined, call: Calle
   await member.propose({ downgradeInfoSet: enabled ? { enabled, ver } : { enabled } }, call)
 }
 
-/** As the cluster's versions are written: `3.6.0`. */
+/** Normalizes a version to the form of cluster versions: `3.6.0`. */
 function targetOf(version: string): string {
   const [, major, minor] = VERSION_FORM.exec(version) ?? []
   if (major === undefined || minor === undefined) throw downgradeRefusal('wrongFormat')

@@ -16,8 +16,8 @@ import type { LocalCalls } from './local-calls.ts'
 const RANGE = method('etcdserverpb.KV', 'Range')
 
 /**
- * etcd's Election service: the leader of a name is the oldest key under it, and what he proclaims
- * its value. `calls` are made for the caller, whose permissions hold.
+ * etcd's Election service. The leader is the oldest key under a name, and its value is the
+ * proclamation. `calls` run with the caller's permissions.
  */
 export function createElectionService(
   calls: LocalCalls,
@@ -30,7 +30,7 @@ export function createElectionService(
       const { key, createRevision: rev, header } = candidacy
       const leader = { name, key, rev, lease: candidacy.lease }
       if (!equalBytes(candidacy.value, value)) await proclaim(calls, leader, value, call)
-      // etcd would name a leader here whose key is gone.
+      // etcd would return a leader here even though its key is deleted.
       if (!(await awaitTurn(calls, queues, candidacy, call))) throw notLeader()
       return { header, leader }
     },
@@ -50,7 +50,7 @@ export function createElectionService(
 
     Observe: async ({ name }, replies, call) => {
       const key = prefixOf(name)
-      // What the caller may see, and what was said before he asked.
+      // Checks the caller's permission, and makes all earlier proclamations visible.
       await calls.unary(RANGE, { key, rangeEnd: prefixEnd(key), countOnly: true }, call)
       await queues.with(key, async (queue) => {
         const observer = new Observer(member, replies)
@@ -89,7 +89,7 @@ function notLeader(): RpcError {
   return new RpcError('Unknown', 'election: not leader')
 }
 
-/** Sends what the leader proclaims; to a caller who lags the newest of it alone. */
+/** Streams proclamations. Under backpressure it keeps only the latest. */
 class Observer {
   readonly #member: HeaderMember
   readonly #replies: ReplySink<LeaderResponse>

@@ -1,7 +1,7 @@
 import { ServingStatus } from '../../proto/index.ts'
 import { RpcError, type Implementation } from '../../rpc/index.ts'
 
-/** grpc.health.v1: the server as a whole (the empty name) serves for as long as it answers. */
+/** grpc.health.v1. The server as a whole (the empty service name) always reports SERVING. */
 export function createHealthService(): Implementation<'grpc.health.v1.Health'> {
   const serving = { status: ServingStatus.SERVING }
   return {

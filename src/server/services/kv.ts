@@ -35,9 +35,9 @@ import { checkSame, isLongRange, longRange } from './long-range.ts'
 import type { ServiceOptions } from '../options.ts'
 import { checkReader, checkTxnReader } from '../auth/read-permission.ts'
 
-/** Keys of the first part of a streamed range (etcd). */
+/** The keys in the first page of a streamed range, as in etcd. */
 const FIRST_PAGE_KEYS = 10
-/** What later ones aim at: each is made in one go, and etcd's, of a request's size, take long. */
+/** The target size of later pages. A page is built in one go, so it is smaller than etcd's. */
 const PAGE_BYTES = 128 * 1024
 
 const streamReply = codec('etcdserverpb.RangeStreamResponse')
@@ -47,7 +47,7 @@ export function createKvService(
   member: Member,
   options: Pick<ServiceOptions, 'clock' | 'maxTxnOps' | 'workTimes'>,
 ): Implementation<'etcdserverpb.KV'> {
-  /** What `answer` reads once local reads see what the caller may rely on. */
+  /** Calls `answer` at once for a serializable read, and otherwise after a read index. */
   const read = <Request, Reply>(
     serializable: boolean,
     answer: (point: void, request: Request, call: CallContext) => Reply,
@@ -57,12 +57,12 @@ export function createKvService(
     serializable
       ? answer(undefined, request, call)
       : member.linearizable().map(answer, request, call)
-  /** What nobody asks for is refused before it goes through the log, and to every disk. */
+  /** Refuses anonymous writes before they reach the Raft log and every member's disk. */
   const propose = (request: ProposedRequest, call: Caller): Later<ApplyReply> =>
     member.auth.enabled && call.author === undefined
       ? Later.failed(new AuthError('userNameEmpty'))
       : member.propose(request, call)
-  // One function each for all calls.
+  // Defined once, to avoid a closure per call.
   const putReply = ({ put }: ApplyReply) => withHeader(member, put)
   const deleteReply = ({ deleteRange }: ApplyReply) => withHeader(member, deleteRange)
   const txnReply = ({ txn }: ApplyReply) => withHeader(member, txn)
@@ -121,7 +121,7 @@ export function createKvService(
   }
 }
 
-/** A stream is in the order of keys and not filtered (etcd's own texts). */
+/** RangeStream supports only key order and no filters. The texts are etcd's. */
 function refuseUnstreamable(request: RangeRequest): void {
   const { sortOrder, sortTarget } = request
   const ascends = sortOrder === SortOrder.ASCEND && sortTarget === SortTarget.KEY
@@ -135,9 +135,9 @@ function refuseUnstreamable(request: RangeRequest): void {
 }
 
 /**
- * Sends what had to be read as a whole: a count, or keys in an order of their own, since a target
- * sorts without an order too, as it does for a range that is not streamed. (Etcd sorts each part by
- * itself, and loses keys between them.)
+ * Streams a result that had to be read as a whole: a count, or keys with a sort target, which sorts
+ * even without a sort order, as in Range. (etcd sorts each page separately, and loses keys between
+ * pages.)
  */
 async function streamWhole(
   replies: ReplySink<RangeStreamResponse>,
@@ -156,11 +156,11 @@ async function streamWhole(
       last = piece
     }
   }
-  // Two encoded messages, one behind the other, are one with the fields of both.
+  // Concatenated protobuf messages merge into one.
   await send(Buffer.concat([last, header ?? last]))
 }
 
-/** Sends a long range in parts; the last one alone has header, count and `more` (etcd). */
+/** Streams a range in pages. As in etcd, only the last has the header, count and `more`. */
 async function streamRange(
   member: Member,
   request: RangeRequest,

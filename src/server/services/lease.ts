@@ -20,9 +20,9 @@ import type { SharedTime } from './long-range.ts'
 import type { ServiceOptions } from '../options.ts'
 import { requireLeader } from '../require-leader.ts'
 
-/** Leases that are looked at before the clock is. */
+/** The leases processed between clock checks. */
 const LISTED_AT_ONCE = 200
-/** And keys of one that are told in one slice. */
+/** The attached keys encoded per time slice. */
 const KEYS_AT_ONCE = 1000
 
 const timeReply = codec('etcdserverpb.LeaseTimeToLiveResponse')
@@ -38,7 +38,7 @@ export function createLeaseService(
   const turns = new Turns(clock)
   const minTtl = minTtlSeconds(Math.floor(electionMs / heartbeatMs), heartbeatMs)
 
-  /** A positive id that no lease has. */
+  /** A random positive ID that no lease has. */
   const newId = (): bigint => {
     for (;;) {
       const id = random.next64() >> 1n
@@ -70,8 +70,8 @@ export function createLeaseService(
 
     LeaseTimeToLive: async ({ ID, keys }, call) => {
       const { keys: told = [], ...reply } = await member.leaseTimeToLive(ID, keys, call.signal)
-      // Judged by what the leader tells, and by the permissions of that time: this member may not
-      // have heard of either yet, nor of auth being enabled.
+      // The keys come from the leader. Catch up before authorizing, since this member may not have
+      // applied permission changes, or even the enabling of auth.
       if (told.length > 0) await member.linearizable()
       const { auth } = member
       const pieces: Uint8Array[] = []
@@ -91,7 +91,7 @@ export function createLeaseService(
   }
 }
 
-/** There may be a great many, with a great many keys: others have their turn in between. */
+/** Lists leases in time slices, since there may be very many, each with many keys. */
 async function listLeases(
   member: Member,
   call: CallContext,
@@ -110,7 +110,7 @@ async function listLeases(
   return EncodedPieces.of(pieces)
 }
 
-/** Renews one lease a request; a lease that is unknown is answered with a TTL of 0 (etcd). */
+/** Renews one lease per request. As in etcd, an unknown lease gets a TTL of 0. */
 async function keepAlive(
   member: Member,
   callers: Callers,
@@ -120,14 +120,14 @@ async function keepAlive(
 ): Promise<void> {
   for await (const { ID } of requests) {
     if (member.auth.enabled) await permitRenewal(member, callers, call, ID)
-    // Taken before the renewal (etcd): a client may compare it with a later change.
+    // Taken before the renewal, as in etcd: a client may compare it with a later change.
     const header = headerOf(member, member.store.revision)
     const TTL = await renew(member, ID, call.signal)
     if (!replies.send({ ID, TTL, header })) await replies.drained()
   }
 }
 
-/** Asked for each renewal: the stream may live longer than the permission. */
+/** Checked for each renewal, since a stream may outlive the permission. */
 async function permitRenewal(
   member: Member,
   callers: Callers,

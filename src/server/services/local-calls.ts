@@ -11,9 +11,9 @@ import {
 } from '../../rpc/index.ts'
 
 /**
- * This member's own services as a client of theirs sees them, without a socket: for what is built
- * on top of them. All that stands around a service holds here too, for the caller of `context`.
- * What it refuses comes with its text alone: the code is `Unknown`, as it is in etcd.
+ * An in-process client of the member's own services, for Lock and Election. Calls pass all
+ * interceptors with the credentials in `context`. As in etcd, errors keep their text but get the
+ * code `Unknown`.
  */
 export class LocalCalls {
   readonly #routes: ReadonlyMap<string, Route>
@@ -22,7 +22,7 @@ export class LocalCalls {
     this.#routes = routesOf(services)
   }
 
-  /** One call; the reply has every field. Rejects with what the service refuses it with. */
+  /** Makes a unary call. The reply has every field set. Rejects with the service's error. */
   async unary<Req, Res>(
     { path, request: requests, response }: Method<Req, Res>,
     request: Encodable<Req>,

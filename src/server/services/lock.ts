@@ -8,8 +8,8 @@ import type { LocalCalls } from './local-calls.ts'
 const DELETE = method('etcdserverpb.KV', 'DeleteRange')
 
 /**
- * etcd's Lock service: who holds a name is the oldest key under it, and each key goes with its
- * holder's lease. `calls` are made for the caller, whose permissions hold.
+ * etcd's Lock service. The holder is the oldest key under a name, and each key is attached to its
+ * caller's lease. `calls` run with the caller's permissions.
  */
 export function createLockService(
   calls: LocalCalls,
@@ -21,7 +21,7 @@ export function createLockService(
       const { key, createRevision, header, isAlone } = candidacy
       const held = await awaitTurn(calls, queues, candidacy, call)
       if (isAlone) return { header, key }
-      // Others may have ended the lease already, of which this member has not heard.
+      // Confirm with a linearizable read: this member may not have applied the lease's end yet.
       const now = held ? await readKey(calls, key, call) : undefined
       if (now?.kv?.createRevision !== createRevision) {
         throw new RpcError('Unknown', 'mutex: session is expired')

@@ -19,48 +19,48 @@ import { headerOf } from '../header.ts'
 import { checkReader } from '../auth/read-permission.ts'
 import type { WorkTimes } from '../work-times.ts'
 
-/** An answer with more keys than this is made in slices, and one with more bytes. */
+/** A reply with more keys or bytes than this is built in time slices. */
 const LONG_KEYS = 2000
 const LONG_BYTES = 512 * 1024
-/** Keys that are looked at before the clock is: of an answer each may be a page to read. */
+/** The keys processed between clock checks. Reading a value may load a page from disk. */
 const MEASURED_KEYS = 100
 const ANSWERED_KEYS = 10
-/** A piece of an answer has few more, however much time there is. */
+/** The approximate size limit of one piece of a reply. */
 const PIECE_KEYS = 250
 const PIECE_BYTES = 64 * 1024
-/** Compactions wait so long for a reader; one who takes longer may find his revision compacted. */
+/** How long a reader delays compaction. A slower one may find its revision compacted. */
 const PINNED_MS = 30_000
 
-/** What all long work of one member shares. */
+/** The clock and time slices that all long-running work of a member shares. */
 export interface SharedTime {
   readonly clock: Clock
   readonly turns: Turns
-  /** Where ranges are timed, if they are: one that is long until it is known what to answer. */
+  /** Records range durations, if set. A long range is timed until its size is known. */
   readonly workTimes?: WorkTimes | undefined
 }
 
 const reply = codec('etcdserverpb.RangeResponse')
 
-/** Whether an answer may be so long that others would wait for it. */
+/** Whether a range may take long enough to delay other requests. */
 export function isLongRange({ store }: Member, request: RangeRequest): boolean {
   const { countOnly, key, limit, rangeEnd, revision } = request
   if (rangeEnd.length === 0) return false
   if (isLongAgo(store, revision)) return true
   if (countOnly) return false
   const span = keySpan(key, rangeEnd)
-  // In another order, or with filters, all keys are looked at whatever the limit.
+  // With a sort order or filters, all keys are scanned regardless of the limit.
   if (isPlainRange(request) && limit > 0 && limit <= LONG_KEYS) {
     return weighsMore(store, span, revision, limit, LONG_BYTES)
   }
-  // How many keys an older revision had is as much work to know as to answer.
+  // Counting the keys at an older revision costs as much as reading them.
   if (revision > 0 || countKeys(store, span, store.revision) > LONG_KEYS) return true
   return weighsMore(store, span, revision, LONG_KEYS, LONG_BYTES)
 }
 
 /**
- * Answers a range in slices, all of one revision: first it is found out how long the answer is,
- * then it is made piece by piece, as its reader takes it. So it costs neither others their time nor
- * the member its memory, however long it is and however slow its reader.
+ * Serves a range at one revision, in time slices. It first measures the reply, then builds it piece
+ * by piece as the client reads. Neither a large range nor a slow client blocks other requests or
+ * accumulates memory.
  */
 export async function longRange(
   member: Member,
@@ -103,14 +103,14 @@ export async function longRange(
   }
 }
 
-/** Releases the pin when its caller is gone, or takes too long, or by what this answers. */
+/** Releases the pin on an abort, on a timeout, or when the returned function is called. */
 function releaseInTime(pin: RevisionPin, call: CallContext, clock: Clock): () => void {
   const timer = clock.after(PINNED_MS, () => pin.release())
   const release = (): void => {
     timer.cancel()
     pin.release()
   }
-  // Nobody comes for the pieces then.
+  // After an abort the pieces are never consumed, so their generator would not release it.
   call.signal.addEventListener('abort', release, { once: true })
   return release
 }
@@ -130,7 +130,7 @@ async function* piecesOf(
   }
 }
 
-/** The key-values of an answer, as many in a piece as a turn has time for. */
+/** Yields the encoded key-values of a reply, at most one time slice's worth per piece. */
 async function* keyPieces(
   range: MeasuredRange,
   clock: Clock,
@@ -150,13 +150,13 @@ async function* keyPieces(
   assert(length === range.bytes, 'an answer is as long as it was said')
 }
 
-/** More than may wait for all clients together: where it has to be held, it would cost them all. */
+/** Refuses a reply above the buffer limit for all clients, which it could exhaust by itself. */
 function tooLong(): RpcError {
   const text = 'the reply is longer than 512 MiB: ask with a limit, or by RangeStream'
   return new RpcError('ResourceExhausted', text)
 }
 
-/** What is read in parts must not be replaced meanwhile: its store is closed then. */
+/** Throws if a snapshot has replaced, and so closed, the store during a read. */
 export function checkSame(member: Member, store: Member['store']): void {
   if (member.store === store) return
   throw new MemberError('leaderChanged', 'the state was replaced by a snapshot while it was read')

@@ -15,7 +15,7 @@ import { shownAlarms } from './shown-alarms.ts'
 import { snapshotHandler } from './snapshot.ts'
 import { API_VERSION } from '../version.ts'
 
-/** A transfer's time beside two election timeouts, as any request's (etcd). */
+/** As in etcd, a leadership transfer times out after this plus two election timeouts. */
 const REQUEST_MS = 5_000
 
 /** etcd's Maintenance service on one member. */
@@ -44,7 +44,7 @@ export function createMaintenanceService(
 
     Defragment: async () => {
       await member.upkeep.defragment()
-      // etcd gives no header here, nor when the leader has moved.
+      // etcd sends no header here, nor for MoveLeader.
       return {}
     },
 
@@ -93,14 +93,14 @@ function statusReply(member: Member): Init<StatusResponse> {
     errors: [...noLeader, ...shownAlarms(status).map(alarmText)],
     dbSizeInUse,
     isLearner: learner,
-    // What is stored follows the version that all members have agreed on.
+    // The storage version follows the cluster version.
     storageVersion: member.clusterVersion() ?? '',
     dbSizeQuota: quotaBytes,
     downgradeInfo: downgrade === undefined ? {} : { enabled: true, targetVersion: downgrade },
   }
 }
 
-/** As Go prints the message, which is what etcd answers. */
+/** Formats an alarm as Go prints the message, which is what etcd returns. */
 function alarmText({ alarm, memberID }: AlarmMember): string {
   const member = memberID === 0n ? '' : `memberID:${memberID} `
   return `${member}alarm:${alarmName(alarm) ?? alarm}`

@@ -5,7 +5,7 @@ import { checkSame } from './long-range.ts'
 import type { ServiceOptions } from '../options.ts'
 import { STORAGE_VERSION } from '../version.ts'
 
-/** Streams this member's state as the file that etcd's tools restore from. */
+/** Streams this member's state as a snapshot file in etcd's format. */
 export function snapshotHandler(
   member: Member,
   { clock, log }: Pick<ServiceOptions, 'clock' | 'log'>,

@@ -1,6 +1,6 @@
 import type { Facts, FieldFacts } from './facts.ts'
 
-/** Values that are the moment, or hang on another field: `defaults.ts` knows them. */
+/** Defaults that depend on other fields, and are computed in `dependent-defaults.ts` instead. */
 const COMPUTED = new Set([
   'io.k8s.api.apps.v1.DeploymentStrategy.rollingUpdate',
   'io.k8s.api.autoscaling.v2.HPAScalingRules.stabilizationWindowSeconds',
@@ -13,8 +13,8 @@ const COMPUTED = new Set([
 ])
 
 /**
- * What a server fills in, by `type.field`. The facts have it by path in each kind; it is the same
- * wherever a type stands, which is held here, so a field needs it once.
+ * The default of each `type.field`. The facts list defaults per kind and path; this checks that a
+ * type has the same defaults wherever it is embedded.
  */
 export function fieldDefaults(facts: Facts): ReadonlyMap<string, unknown> {
   const found = new Map<string, unknown>()
@@ -34,7 +34,7 @@ export function fieldDefaults(facts: Facts): ReadonlyMap<string, unknown> {
   return found
 }
 
-/** `type.field` that a path leads to, where the field is declared. */
+/** The `type.field` at a path, named by the type that declares the field. */
 function ownerOf(facts: Facts, type: string, path: readonly string[]): string {
   const [step = '', ...rest] = path
   const name = step.replaceAll('[]', '')

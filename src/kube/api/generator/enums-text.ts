@@ -1,7 +1,7 @@
 import type { Facts } from './facts.ts'
 import { shortName } from '../type-names.ts'
 
-/** Texts that are named in the API but that others may add to. */
+/** Enums that are open to extension, and so are not validated. */
 const OPEN = new Set([
   'ResourceName',
   'SecretType',
@@ -16,7 +16,7 @@ const OPEN = new Set([
 ])
 const OPEN_ENDS = /(ConditionType|AddressType|EventType|Reason)$/
 
-/** The values of each enumeration that the table of types names, as `enumValues` reads them. */
+/** Generates the table that `enumValues` reads, for the enums used in the types table. */
 export function enumsText({ enums }: Facts, typesTable: string): string {
   const used = usedEnums(typesTable)
   return Object.entries(enums)
@@ -31,7 +31,7 @@ function isOpen(name: string): boolean {
   return OPEN.has(name) || OPEN_ENDS.test(name)
 }
 
-/** Within its own package an enumeration is named without it. */
+/** The types table omits the package of an enum that is used in its own package. */
 function usedEnums(typesTable: string): ReadonlySet<string> {
   const used = new Set<string>()
   let home = ''

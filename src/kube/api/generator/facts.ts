@@ -1,6 +1,6 @@
-/** What the generator reads of the file of Kubernetes API facts: types, resources and defaults. */
+/** The generator's input file of Kubernetes API facts: types, resources and defaults. */
 export interface Facts {
-  /** By the name that OpenAPI gives a type. */
+  /** By OpenAPI type name. */
   readonly types: Readonly<Record<string, TypeFacts>>
   readonly enums: Readonly<Record<string, EnumFacts>>
   readonly resources: readonly ResourceFacts[]
@@ -8,7 +8,7 @@ export interface Facts {
   readonly groups: Readonly<Record<string, { readonly prioritizedVersions: readonly string[] }>>
   /** `apiVersion kind` -> type. */
   readonly kinds: Readonly<Record<string, string>>
-  /** `group/version/Kind` -> what a server fills in, by path. */
+  /** `group/version/Kind` -> the server's defaults, by path. */
   readonly serverDefaults: Readonly<Record<string, DefaultFacts>>
 }
 
@@ -68,8 +68,8 @@ export interface SubresourceFacts {
 }
 
 export interface DefaultFacts {
-  /** On an object that has nothing. */
+  /** Defaults that even an empty object gets. */
   readonly always?: Readonly<Record<string, unknown>>
-  /** Once what is around the field is there. */
+  /** Defaults that apply once the parent field is set. */
   readonly whenParentSet?: Readonly<Record<string, unknown>>
 }

@@ -1,13 +1,13 @@
 import type { Facts, ResourceFacts, SubresourceFacts } from './facts.ts'
 import { packageOf, shortName } from '../type-names.ts'
 
-/** The verbs of a resource that is stored. */
+/** The default verbs, which the table omits. */
 const STORED = 'create,delete,deletecollection,get,list,patch,update,watch'
 
-/** Every served resource as the text that `readKinds` reads, its subresources under it. */
+/** Generates the table that `builtInKinds` reads: a line per resource, then its subresources. */
 export function kindsText({ resources, groups }: Facts): string {
   const sections = new Map<string, string[]>()
-  // The core group comes first: what is named alike in two groups is found there.
+  // The core group comes first, so that it wins when two groups use the same name.
   const rank = ({ group, version }: ResourceFacts): string => {
     const place = groups[group]?.prioritizedVersions.indexOf(version) ?? 0
     return `${group} ${place}`

@@ -2,13 +2,10 @@ import { fieldDefaults } from './default-facts.ts'
 import type { Facts, FieldFacts, TypeFacts } from './facts.ts'
 import { packageOf, shortName } from '../type-names.ts'
 
-/** Kinds that belong to no served resource, but travel: bodies, answers and reviews. */
+/** Kinds that belong to no resource but appear in requests and responses. */
 const ALSO = /^io\.k8s\.(apimachinery\.pkg\.apis\.meta\.v1|api\.admission\.v1)\./
 
-/**
- * The types that a server of the facts' resources must know, as the text that `readTypes` reads: a
- * line a type, and under it a line a field.
- */
+/** Generates the table that `typeSchema` reads: a line per type, then a line per field. */
 export function typesText(facts: Facts): string {
   const defaults = fieldDefaults(facts)
   const packages = new Map<string, string[]>()
@@ -55,7 +52,7 @@ function fieldWords(facts: Facts, field: FieldFacts, home: string): string[] {
   return words
 }
 
-/** `[]X` and `map:X` as the table writes them: `[]` or `{}` in front of X. */
+/** Splits `[]X` or `map:X` into the table's prefix (`[]` or `{}`) and the type X. */
 function outerShape(type: string): { readonly list: string; readonly type: string } {
   if (type.startsWith('[]')) return { list: '[]', type: type.slice(2) }
   if (!type.startsWith('map:')) return { list: '', type }
@@ -72,7 +69,7 @@ function aliased({ types }: Facts, name: string): string {
   return type?.kind === 'alias' && type.type !== undefined ? type.type : name
 }
 
-/** Every type that a served kind, its list or a travelling kind can hold. */
+/** Every type reachable from a served kind, its list, or a kind in `ALSO`. */
 function reached(facts: Facts): ReadonlySet<string> {
   const served = new Set(facts.resources.map(({ group, version }) => versionOf(group, version)))
   const found = new Set<string>()

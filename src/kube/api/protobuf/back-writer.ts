@@ -1,33 +1,33 @@
 const SMALLEST = 4096
 
 /**
- * Writes protobuf from its end to its beginning: a nested message's length is known once the
- * message is there, so nothing is counted beforehand. One writer serves all objects in turn.
+ * Writes protobuf back to front. A nested message is complete before its length prefix is written,
+ * so no sizing pass is needed. One writer is reused for all objects.
  */
 export class BackWriter {
   #bytes = Buffer.allocUnsafeSlow(SMALLEST)
   #at = SMALLEST
 
-  /** Where it stands, counted from the end: what was written meanwhile is the difference. */
+  /** The number of bytes written so far. */
   get size(): number {
     return this.#bytes.length - this.#at
   }
 
-  /** All that was written, as a copy; the next object begins. */
+  /** Returns a copy of the output, and resets the writer. */
   take(): Uint8Array {
     const written = Uint8Array.prototype.slice.call(this.#bytes, this.#at)
-    // A large object's room is not kept for the small ones after it.
+    // Do not retain a large buffer for the small objects that follow.
     if (this.#bytes.length > 1 << 20) this.#bytes = Buffer.allocUnsafeSlow(SMALLEST)
     this.#at = this.#bytes.length
     return written
   }
 
-  /** A field's number and wire type, `number << 3 | type`: after its value, since it is before. */
+  /** Writes a tag, `number << 3 | type`. Call it after writing the field's value. */
   tag(tag: number): void {
     this.varint(tag)
   }
 
-  /** The length of all since `size` was `from`. */
+  /** Writes the length of the output since `size` was `from`. */
   length(from: number): void {
     this.varint(this.size - from)
   }
@@ -50,7 +50,7 @@ export class BackWriter {
     this.#bytes.writeDoubleLE(value, at)
   }
 
-  /** A text with its length in front. */
+  /** Writes a length-prefixed string. */
   text(value: string): void {
     const size = Buffer.byteLength(value)
     const at = this.#room(size)
@@ -58,7 +58,7 @@ export class BackWriter {
     this.varint(size)
   }
 
-  /** Bytes with their length in front. */
+  /** Writes length-prefixed bytes. */
   bytes(value: Uint8Array): void {
     const at = this.#room(value.length)
     this.#bytes.set(value, at)
@@ -79,7 +79,7 @@ export class BackWriter {
     this.#bytes.set(bytes, at)
   }
 
-  /** Makes room before what is written, and says where it begins. The block may be another then. */
+  /** Reserves space before the output and returns its offset. May replace the buffer. */
   #room(size: number): number {
     if (size > this.#at) this.#grow(size)
     this.#at -= size

@@ -7,18 +7,17 @@ import type { Draft as DraftObject } from './wire-forms.ts'
 import { readFields } from './wire-readers.ts'
 import { writeFields } from './wire-writers.ts'
 
-/** What every object in Kubernetes' protobuf begins with. */
+/** The prefix of every object in Kubernetes' protobuf encoding. */
 const MAGIC = Buffer.from('k8s\0')
 
 const reader = new WireReader()
 const writer = new BackWriter()
 
 /**
- * An object as Kubernetes' protobuf has it: magic bytes, and an envelope that names its kind. The
- * object must be in canonical form.
+ * Encodes a canonical object as Kubernetes protobuf: magic bytes, then an envelope with its kind.
  */
 export function encodeObject(type: TypeSchema, object: JsonObject): Uint8Array {
-  // Content type and encoding are written though they are empty.
+  // Go writes the content type and content encoding even though they are empty.
   for (const tag of [0x22, 0x1a]) {
     writer.text('')
     writer.tag(tag)
@@ -38,7 +37,7 @@ export function encodeObject(type: TypeSchema, object: JsonObject): Uint8Array {
   return Buffer.concat([MAGIC, body])
 }
 
-/** An event of a watch, behind its length. `object` is what `encodeObject` answers. */
+/** Encodes a length-prefixed watch event. `object` is the output of `encodeObject`. */
 export function encodeWatchEvent(type: string, object: Uint8Array): Uint8Array {
   const from = writer.size
   writer.bytes(object)
@@ -53,7 +52,9 @@ export function encodeWatchEvent(type: string, object: Uint8Array): Uint8Array {
   return Buffer.concat([length, event])
 }
 
-/** A list in pieces: `empty` is one without items, `items` are what `encodeObject` answers. */
+/**
+ * Yields an encoded list. `empty` (the list without items) and `items` come from `encodeObject`.
+ */
 export function* encodeList(
   empty: Uint8Array,
   items: readonly Uint8Array[],
@@ -69,11 +70,11 @@ export function* encodeList(
   const type = writer.take()
   yield Buffer.concat([MAGIC, headOf(0x0a, type.length), type, headOf(0x12, size), raw])
   for (const [at, body] of bodies.entries()) yield Buffer.concat([heads[at] ?? body, body])
-  // Content type and encoding, which are written though they are empty.
+  // The empty content encoding and content type.
   yield Uint8Array.of(0x1a, 0, 0x22, 0)
 }
 
-/** What stands before a field that is so long. */
+/** The tag and length prefix of a field. */
 function headOf(tag: number, length: number): Uint8Array {
   const bytes = new Uint8Array(1 + varintBytes(length))
   bytes[0] = tag
@@ -83,14 +84,14 @@ function headOf(tag: number, length: number): Uint8Array {
 
 type Draft<T> = { -readonly [K in keyof T]: T[K] }
 
-/** An envelope that was opened: its object is read by the type that its kind names. */
+/** A decoded envelope. `raw` is decoded with the type that `kind` names. */
 export interface Envelope {
   readonly apiVersion: string
   readonly kind: string
   readonly raw: Uint8Array
 }
 
-/** Opens what `encodeObject` writes. Throws `MalformedObjectError`. */
+/** Decodes the envelope that `encodeObject` writes. Throws `MalformedObjectError`. */
 export function openEnvelope(bytes: Uint8Array): Envelope {
   if (!MAGIC.equals(bytes.subarray(0, MAGIC.length))) {
     throw new MalformedObjectError('provided data does not appear to be a protobuf message')
@@ -119,7 +120,7 @@ function readKind(envelope: Draft<Envelope>): void {
   reader.leave(outer)
 }
 
-/** The fields of an object, as JSON has them but not in canonical form. */
+/** Decodes an envelope's object to JSON. The result is not in canonical form. */
 export function decodeObject(type: TypeSchema, { apiVersion, kind, raw }: Envelope): JsonObject {
   const object: DraftObject = type.isKind ? { kind, apiVersion } : {}
   read(raw, (end) => readFields(type, reader, object, end))

@@ -5,15 +5,15 @@ import { formatTime, parseTime } from '../times.ts'
 import { textOf } from '../json.ts'
 import { parseJson } from '../nesting.ts'
 
-/** How a scalar stands in protobuf. */
+/** The protobuf encoding of a scalar. */
 export interface WireForm {
-  /** 0 varint, 1 eight bytes, 2 a length and so many bytes. */
+  /** The wire type: 0 varint, 1 fixed 64-bit, 2 length-delimited. */
   readonly wire: 0 | 1 | 2
   readonly write: (writer: BackWriter, value: JsonValue) => void
   readonly read: (reader: WireReader) => JsonValue
 }
 
-/** Reads the fields of a message that is here; `take` gets each, and says if it knew it. */
+/** Reads a nested message. `take` reads each field, or returns false to have it skipped. */
 export function readMessage(reader: WireReader, take: (tag: number) => boolean): void {
   const end = reader.lengthEnd()
   const outer = reader.enter(end)
@@ -64,7 +64,7 @@ function moment(digits: 0 | 6): WireForm {
   }
 }
 
-/** A message whose one field is a text that says it all; without it there is `none`. */
+/** A message with a single string field. If that is absent, the value is `none`. */
 function textMessage(
   none: JsonValue,
   write: (value: JsonValue) => string,
@@ -122,7 +122,7 @@ const intOrString: WireForm = {
   },
 }
 
-/** Every scalar's way in protobuf, but for those that hold a schema of CRDs. */
+/** The encoding of every scalar except those that hold a CRD schema. */
 export const wireForms: { readonly [S in Scalar]?: WireForm } = {
   string: text,
   int32: { ...number, read: (reader) => reader.int32() },
@@ -151,10 +151,10 @@ export const wireForms: { readonly [S in Scalar]?: WireForm } = {
   fieldsV1: jsonText,
 }
 
-/** A JSON object that is being made. */
+/** A JSON object under construction. */
 export type Draft = { [name: string]: JsonValue }
 
-/** The object as it may be read. */
+/** The value as an object; empty for a scalar or null. */
 export function asObject(value: JsonValue | undefined): JsonObject {
   return typeof value === 'object' && value !== null ? (value as JsonObject) : {}
 }

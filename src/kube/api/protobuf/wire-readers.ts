@@ -4,13 +4,13 @@ import type { FieldSchema, Scalar, TypeSchema } from '../schema.ts'
 import { typeSchema } from '../types.ts'
 import { readMessage, wireForms, type Draft } from './wire-forms.ts'
 
-/** Reads the value that is next into the object that holds the field. */
+/** Reads a field's next value into its object. */
 type Read = (reader: WireReader, into: Draft) => void
 
 const LENGTH = 2
 const known = new Map<TypeSchema, ReadonlyMap<number, Read>>()
 
-/** Reads fields into `object` until `end`, or where a message begins here until it ends. */
+/** Reads fields into `object` up to `end` or, without `end`, from a length-prefixed message. */
 export function readFields(
   type: TypeSchema,
   reader: WireReader,
@@ -117,7 +117,7 @@ function readObject(reader: WireReader, type: TypeSchema): JsonValue {
   return object
 }
 
-/** What a CRD's schema has either as a schema or in a shorter form. */
+/** Reads a CRD schema field that holds a schema, a list, or a boolean. */
 function readSchemaOr(scalar: Scalar | undefined, reader: WireReader): JsonValue {
   let allows = true
   let schema: JsonValue | undefined

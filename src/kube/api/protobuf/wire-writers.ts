@@ -7,18 +7,18 @@ import { typeSchema } from '../types.ts'
 import { asObject, wireForms } from './wire-forms.ts'
 import { textOf } from '../json.ts'
 
-/** Writes one thing: for a value its tag is not yet there. */
+/** Writes a value without its tag, or a whole field of an object. */
 type Write = (writer: BackWriter, value: JsonValue) => void
 
 const LENGTH = 2
 const written = new Map<TypeSchema, readonly Write[]>()
 
-/** Writes the fields of an object in canonical form, last one first. */
+/** Writes the fields of a canonical object, last field first. */
 export function writeFields(type: TypeSchema, writer: BackWriter, object: JsonObject): void {
   for (const write of fieldWriters(type)) write(writer, object)
 }
 
-/** One a field, from the highest number down. */
+/** One writer per field, in descending order of field number. */
 function fieldWriters(type: TypeSchema): readonly Write[] {
   const known = written.get(type)
   if (known !== undefined) return known
@@ -69,7 +69,7 @@ function fieldWriter(field: FieldSchema): Write {
   }
 }
 
-/** Go writes what is no pointer also when it is zero. */
+/** Go writes a non-pointer field even when it is zero. */
 function singleWriter(field: FieldSchema, one: Write): Write {
   const { name, isPointer, scalar } = field
   const zero = scalar === undefined ? {} : jsonForms[scalar].zero
@@ -100,7 +100,7 @@ function writeMap(
   }
 }
 
-/** A list that protobuf has as a message with the field `items`. */
+/** A list wrapped in a message with the single field `items`. */
 function listMessage(write: Write): Write {
   return (writer, value) => {
     const items = Array.isArray(value) ? (value as readonly JsonValue[]) : []
@@ -139,7 +139,7 @@ function scalarForm(scalar: Scalar): { readonly wire: number; readonly write: Wr
   return { wire: LENGTH, write: (writer, value) => writeSchemaOr(scalar, writer, value) }
 }
 
-/** What a CRD's schema has either as a schema or in a shorter form. */
+/** Writes a CRD schema field that holds a schema, a list, or a boolean. */
 function writeSchemaOr(scalar: Scalar, writer: BackWriter, value: JsonValue): void {
   const from = writer.size
   const schema = typeSchema('apiextensions.v1.JSONSchemaProps')

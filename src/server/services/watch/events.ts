@@ -3,11 +3,13 @@ import type { StoredEvent, WatchBatch } from '../../../state/mvcc/index.ts'
 import { codec, EncodedMessage, type Encodable, type Event } from '../../../proto/index.ts'
 import type { EventsReply } from './fragments.ts'
 
-/** Events that are encoded in one piece: less than a millisecond's work. */
+/** The events encoded in one step: less than a millisecond of work. */
 const PIECE_EVENTS = 1000
-/** Many events lie behind one another: an array for each would cost more than to encode it. */
+/**
+ * Large batches share buffers of this size: one allocation per event costs more than encoding it.
+ */
 const ROOM_BYTES = 64 * 1024
-/** What stands before an event in `WatchResponse.events`, and its length after that. */
+/** The protobuf tag of `WatchResponse.events`. */
 const EVENTS_TAG = (11 << 3) | 2
 
 const eventCodec = codec('mvccpb.Event')
@@ -17,7 +19,7 @@ type Encode = (event: Encodable<Event>) => EncodedMessage<Event>
 
 const encodeAlone: Encode = (event) => new EncodedMessage(eventCodec.encode(event))
 
-/** Encodes each event behind the one before, with its tag and length between them. */
+/** Encodes events back to back in shared buffers, each preceded by its tag and length. */
 function encodeTogether(): Encode {
   let room = new Uint8Array(ROOM_BYTES)
   let used = 0
@@ -39,14 +41,14 @@ function headBytes(size: number): number {
   return 1 + varintBytes(size)
 }
 
-/** Whether so many events are encoded in more than one piece. */
+/** Whether a batch is too large to encode in one step. */
 export function areMany(events: readonly unknown[]): boolean {
   return events.length > PIECE_EVENTS
 }
 
 /**
- * A reply with many events of {@link wireEvents} on the wire. It is much cheaper than to encode
- * them one by one: what lies side by side is copied in one piece.
+ * Encodes a reply with a large batch from {@link wireEvents}. Adjacent events are copied in one
+ * piece, which is much cheaper than encoding them one by one.
  */
 export function joinReply(reply: EventsReply): Uint8Array {
   const parts = [replyCodec.encode({ ...reply, events: [] })]
@@ -66,7 +68,7 @@ export function joinReply(reply: EventsReply): Uint8Array {
   return concatBytes(parts)
 }
 
-/** A batch's events as far as they are encoded. */
+/** The events of a batch that are encoded so far. */
 interface EncodedEvents {
   readonly events: EncodedMessage<Event>[]
   readonly encode: Encode
@@ -77,13 +79,12 @@ interface BatchEvents {
   readonly withPrevKv: EncodedEvents
 }
 
-/** By a batch's events, for as long as the hub hands the same to further watchers. */
+/** Cached while the hub delivers the same batch to further watchers. */
 const made = new WeakMap<WatchBatch['events'], BatchEvents>()
 
 /**
- * A batch's events as the wire has them, encoded once for all watchers that get it: with `prevKv`,
- * each previous value is a read of the store. Undefined where there are so many that they are not
- * all encoded yet: each call does a piece of it.
+ * Encodes a batch's events once for all its watchers; with `prevKv`, each previous value costs a
+ * store read. Each call encodes one step of a large batch, and returns undefined until all is done.
  */
 export function wireEvents(
   { events: stored }: WatchBatch,

@@ -6,24 +6,24 @@ import {
   type WatchResponse,
 } from '../../../proto/index.ts'
 
-/** More than a reply without its events takes on the wire. */
+/** An upper bound on the encoded size of a reply without its events. */
 const REPLY_OVERHEAD_BYTES = 128
-/** Of the `fragment` flag when it is set. */
+/** The encoded size of the `fragment` flag. */
 const FLAG_BYTES = 2
 
-/** A reply of events, without cancel reason. */
+/** A watch reply that carries events. */
 export type EventsReply = Omit<Encodable<WatchResponse>, 'events'> & {
   readonly events: readonly EncodedMessage<Event>[]
 }
 
 /**
- * Cuts a reply in parts that stay below `bytesMax`, of one event at least; `fragment` is set on
- * all parts but the last (etcd's rule, which compares with at-least).
+ * Splits a reply into fragments below `bytesMax`, each with at least one event. All but the last
+ * have `fragment` set. As in etcd, a reply of exactly `bytesMax` is split.
  */
 export function fragments(reply: EventsReply, bytesMax: number): readonly EventsReply[] {
   const { events } = reply
   const bytesOfAll = events.reduce((sum, event) => sum + fieldBytes(event), 0)
-  // What is below the limit by so much need not be measured.
+  // A reply well below the limit need not be measured exactly.
   if (events.length < 2 || REPLY_OVERHEAD_BYTES + bytesOfAll < bytesMax) return [reply]
   const shell = codec('etcdserverpb.WatchResponse').size({ ...reply, events: [] })
   if (shell + bytesOfAll < bytesMax) return [reply]
@@ -44,7 +44,7 @@ export function fragments(reply: EventsReply, bytesMax: number): readonly Events
   return parts.map((cut, at) => ({ ...reply, events: cut, fragment: at < parts.length - 1 }))
 }
 
-/** Of a sub-message in a field with a one-byte tag. */
+/** The encoded size of an event with its one-byte tag and its length. */
 function fieldBytes({ end, start }: EncodedMessage<Event>): number {
   let bytes = 2 + end - start
   for (let rest = end - start; rest >= 128; rest = Math.floor(rest / 128)) bytes += 1

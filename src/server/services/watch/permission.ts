@@ -8,8 +8,8 @@ import { toRpcError } from '../../status.ts'
 const FIRST_KEY = Uint8Array.of(0)
 
 /**
- * Why the caller may not watch these keys, in the words that Go's clients look for in the reply;
- * undefined: he may. Asked anew for each watch of a stream, since a token may be over by then.
+ * Returns why the caller may not watch a range, in the text that Go clients match, or undefined if
+ * it may. Checked for each watch of a stream, since the token may have expired.
  */
 export async function watchRefusal(
   member: Pick<Member, 'auth'>,
@@ -19,7 +19,7 @@ export async function watchRefusal(
 ): Promise<string | undefined> {
   try {
     const author = (await callers.identify(call)) ?? NOBODY
-    // Only now: a received state may have taken the place of the one before.
+    // Read `member.auth` only after the await: a snapshot may have replaced the state.
     permitRange(member.auth, author, { key: key.length > 0 ? key : FIRST_KEY, rangeEnd })
     return undefined
   } catch (error) {

@@ -29,29 +29,28 @@ export type WatchMember = Pick<
   'identity' | 'watchHub' | 'term' | 'leader' | 'onLeaderChange'
 >
 
-/** What the watch service is told. */
 export interface WatchServiceOptions {
   readonly clock: Clock
   readonly random: Random
-  /** Between two progress notifications of a watch that wants them (etcd: 10 minutes). */
+  /** The interval between progress notifications (10 minutes by default in etcd). */
   readonly progressNotifyMs: number
   /** etcd's max-request-bytes. */
   readonly requestBytesMax: number
   readonly electionMs: number
-  /** Why a caller may not watch what he asks for; undefined: he may, or everybody may. */
+  /** Resolves to why a caller may not create a watch; undefined if it may, or if auth is off. */
   readonly refusalOf?: (
     call: CallContext,
     request: WatchCreateRequest,
   ) => Promise<string | undefined> | undefined
-  /** Where replies are timed, if they are. */
+  /** Records send durations, if set. */
   readonly workTimes?: WorkTimes | undefined
 }
 
-/** The id of no watch, and in a progress report of all of the stream's. */
+/** The watch ID of a refused create, and of a progress report for the whole stream. */
 const NO_WATCH = -1
-/** A client asks for shorter intervals in vain (etcd). */
+/** etcd's minimum progress interval. */
 const PROGRESS_NOTIFY_MIN_MS = 100
-/** What a message may have beyond max-request-bytes (etcd). */
+/** What etcd allows a message beyond max-request-bytes. */
 const MESSAGE_OVERHEAD_BYTES = 512 * 1024
 
 const FIRST_KEY = Uint8Array.of(0)
@@ -61,9 +60,8 @@ const EMPTY_RANGE = 'mvcc: watcher range is empty'
 const COMPACTED = 'etcdserver: mvcc: required revision has been compacted'
 
 /**
- * One client's stream: its watches by id, and what they are answered. While the client does not
- * read, the stream takes no request and its watches wait in the hub, so it holds no more than the
- * sink's share and one batch.
+ * One client's watch stream. While the client is not reading, the stream accepts no requests and
+ * its watchers pause in the hub. It therefore buffers at most the sink's limit plus one batch.
  */
 export class WatchStream {
   readonly #member: WatchMember
@@ -82,24 +80,24 @@ export class WatchStream {
     this.#replies = replies
   }
 
-  /** Whether the client takes more. */
+  /** Whether the stream can send more. */
   get ready(): boolean {
     return this.#drained === undefined && !this.#closed
   }
 
-  /** Rejects when the stream cannot go on; its client watches anew from where it was. */
+  /** Rejects when the stream cannot continue. The client then resumes from its last revision. */
   get failed(): Promise<never> {
     return this.#failed.promise
   }
 
-  /** Resolves when the client takes more, or the stream is closed. */
+  /** Resolves when the stream can send more, or is closed. */
   async writable(): Promise<void> {
     while (this.#drained !== undefined) await this.#drained
   }
 
   /**
-   * Does what the client asks, but for a new watch that is refused for the reason given. A request
-   * that asks for nothing is ignored (etcd).
+   * Handles a request. If `refusal` is set, a create is refused with that reason. As in etcd, an
+   * empty request is ignored.
    */
   handle(request: WatchRequest, refusal?: string): void {
     if (this.#closed) return
@@ -109,7 +107,7 @@ export class WatchStream {
     else if (progressRequest !== undefined) this.#reportProgress()
   }
 
-  /** Ends all watches; nothing is sent from here on. */
+  /** Cancels all watches. Nothing is sent afterwards. */
   close(): void {
     this.#closed = true
     this.#progressTimer?.cancel()
@@ -118,8 +116,8 @@ export class WatchStream {
   }
 
   /**
-   * Sends events of one watch, in fragments if it wants that. Where they are very many they are
-   * encoded between other work, and the stream takes nothing else until they are sent.
+   * Sends a watch's events, in fragments if it asked for them. A large batch is encoded in steps
+   * between other work, and the stream accepts nothing else until it is sent.
    */
   sendEvents(watch: StreamWatch, batch: WatchBatch): void {
     const events = wireEvents(batch, watch.prevKv)
@@ -157,7 +155,9 @@ export class WatchStream {
     }
   }
 
-  /** Tells that a watch is over. Its id stays taken until the client cancels it (etcd). */
+  /**
+   * Reports that a watch was compacted. As in etcd, its ID stays taken until the client cancels.
+   */
   sendCompacted(watch: StreamWatch, compactRevision: number): void {
     // etcd leaves the revision out here, and gives no reason.
     this.#send({ header: this.#header(0), watchId: watch.id, canceled: true, compactRevision })
@@ -206,7 +206,7 @@ export class WatchStream {
     this.#send({ header: this.#header(this.#revision), watchId: id, canceled: true })
   }
 
-  /** Answered only when it holds for every watch of the stream, otherwise not at all (etcd). */
+  /** As in etcd, a progress request is answered only if every watch of the stream is synced. */
   #reportProgress(): void {
     const { watchHub } = this.#member
     const watchers = [...this.#watches.values()]
@@ -219,7 +219,7 @@ export class WatchStream {
 
   #interval(): number {
     const interval = Math.max(this.#options.progressNotifyMs, PROGRESS_NOTIFY_MIN_MS)
-    // Streams that were opened together shall not all report together (etcd: up to a tenth).
+    // Up to 10% jitter, as in etcd, so that streams opened together do not report together.
     return interval + this.#options.random.below(interval / 10)
   }
 
@@ -233,7 +233,7 @@ export class WatchStream {
   #notifyProgress(watch: StreamWatch): void {
     const due = watch.progressNotify && !watch.heard
     watch.heard = false
-    // To a client that does not read, one more report is no help.
+    // Skipped under backpressure, since the client is not reading anyway.
     if (!due || !this.ready || !this.#member.watchHub.isCurrent(watch.watcher)) return
     this.#send({ header: this.#header(this.#revision), watchId: watch.id })
   }
@@ -255,9 +255,9 @@ export class WatchStream {
     if (!flows && this.#drained === undefined) this.#waitFor(this.#replies.drained())
   }
 
-  /** Until then the stream takes no more for its client. */
+  /** Pauses the stream until `done` settles. */
   #waitFor(done: Promise<void>): void {
-    // Former values are read as long as it lasts, and a snapshot may take the store's place.
+    // `done` can reject: it reads previous values, and a snapshot may replace the store.
     this.#drained = done.catch(this.#failed.reject).then(() => {
       this.#drained = undefined
       for (const { watcher } of this.#watches.values()) this.#member.watchHub.resume(watcher)
@@ -272,7 +272,7 @@ class StreamWatch implements WatchSink {
   readonly fragment: boolean
   readonly progressNotify: boolean
   readonly watcher: Watcher
-  /** Whether events came since the last time for a progress notification. */
+  /** Whether events were sent since the last progress tick. */
   heard = false
   readonly #stream: WatchStream
 

@@ -6,7 +6,7 @@ import { WatchStream, type WatchMember, type WatchServiceOptions } from './strea
 
 export type { WatchMember, WatchServiceOptions } from './stream.ts'
 
-/** etcd's Watch service on one member. Every stream stands for itself; the hub is shared. */
+/** etcd's Watch service. Streams are independent, and share the member's watch hub. */
 export function createWatchService(
   member: WatchMember,
   options: WatchServiceOptions,
@@ -30,14 +30,14 @@ export function createWatchService(
   return { Watch: watch }
 }
 
-/** Serves requests for as long as they come. Never resolves: watches go on after the last one. */
+/** Handles the stream's requests. Never resolves, since watches outlive the last request. */
 async function serve(
   stream: WatchStream,
   requests: AsyncIterable<WatchRequest>,
   refusalOf: (request: WatchRequest) => Promise<string | undefined> | undefined,
 ): Promise<never> {
   for await (const request of requests) {
-    // A client that asks without reading the answers waits here, not in our memory.
+    // Backpressure: a client that sends without reading is stalled here, instead of buffered.
     await stream.writable()
     const refusal = refusalOf(request)
     stream.handle(request, refusal && (await refusal))
@@ -45,10 +45,10 @@ async function serve(
   return new Promise<never>(() => {})
 }
 
-/** One for all, since thousands of streams may go with one connection. */
+/** One shared instance, since a closing connection may end thousands of streams. */
 const watchCanceled = new RpcError('Canceled', 'etcdserver: watch canceled', { shared: true })
 
-/** A caller that went away is told in etcd's words, of any other end in its own. */
+/** The status of an aborted watch: etcd's text for a cancellation, otherwise the abort's reason. */
 function endOf(signal: AbortSignal): RpcError {
   const reason: unknown = signal.reason
   if (reason instanceof RpcError && reason.code !== 'Canceled') return reason
