@@ -1,11 +1,11 @@
 import { deferred, NetworkError, type Network } from '../../base/index.ts'
 
-/** The one call that needs no envelope: its caller knows neither the cluster nor its own id yet. */
+/** The only call without an envelope: its caller does not know the cluster id or its own yet. */
 export const joinMethod = 'transport/join'
 
 /**
- * Asks whoever answers first at one of `urls` for its cluster, from outside of it: resolves with
- * what that member's `onAsked` says. Rejects with a NetworkError.
+ * Asks the first member that answers at one of `urls` to describe its cluster; the caller need not
+ * be a member. Resolves with the result of that member's `onAsked`. Rejects with a NetworkError.
  */
 export async function askCluster(
   network: Network,
@@ -26,7 +26,7 @@ export async function askCluster(
     await up.promise
     return await link.call(joinMethod, body, signal)
   } finally {
-    // Who asks again and again does so with one signal.
+    // A caller that retries uses the same signal each time.
     signal.removeEventListener('abort', giveUp)
     link.close()
   }

@@ -1,13 +1,16 @@
 import { KeelsonError } from '../../base/index.ts'
 
 /**
- * - `malformed`: bytes that are no frame, call or message of ours. - `clusterMismatch`: the sender
- * is of another cluster. - `removedMember`: it was removed from this one. - `stranger`: it is no
- * member as far as is known here. - `wrongMember`: meant for another member, so an address has
- * changed hands. - `damaged`: a snapshot is not as sent.
+ * Why a frame, call or snapshot was rejected.
+ * - `malformed`: the bytes do not decode.
+ * - `clusterMismatch`: the sender belongs to another cluster.
+ * - `removedMember`: the sender was removed from this cluster.
+ * - `stranger`: this member does not know the sender as a member.
+ * - `wrongMember`: it is addressed to another member, so an address has been reused.
+ * - `damaged`: a snapshot differs from what was sent.
  */
 export type TransportErrorCode =
   'malformed' | 'clusterMismatch' | 'removedMember' | 'stranger' | 'wrongMember' | 'damaged'
 
-/** Why a member did not take what a peer sent. Over the wire it is a `NetworkError` `refused`. */
+/** A member rejected what a peer sent. The peer sees a `NetworkError` with the code `refused`. */
 export class TransportError extends KeelsonError<TransportErrorCode> {}

@@ -17,23 +17,23 @@ const keepalive = {
 const serverOptions: ServerOptions = {
   receiveBytesMax: peerMessageBytesMax,
   concurrentStreamsMax: peerStreamsMax,
-  // Peers are ours, and ping often to notice early that a member is gone.
+  // Peers are trusted, and ping often to detect a failed member early.
   keepaliveMinTimeMs: 0,
   ...keepalive,
 }
 
-/** How members know each other, and who hears of those that do not get through. */
+/** How members authenticate each other, and where failed connections are logged. */
 export interface PeerSecurity {
-  /** Of the address that peers call. */
+  /** Options of the peer listener. */
   readonly door?: DoorOptions
-  /** What to show peers, and whom to trust; asked before each connection. */
+  /** The certificate to present and the CAs to trust; called before each connection. */
   readonly tls?: (() => ClientTls) | undefined
-  /** The address to call from. */
+  /** The local address of outgoing connections. */
   readonly localAddress?: string | undefined
   readonly log?: Log
 }
 
-/** Members reaching each other over gRPC (proto/keelson/peer.proto). */
+/** The Network between members, over gRPC (proto/keelson/peer.proto). */
 export function grpcNetwork(
   engine: RpcEngine,
   clock: Clock,

@@ -18,11 +18,11 @@ const uploadMethod = method('keelson.peer.Peer', 'Upload')
 /** Opens the connections of links. */
 export interface ChannelOpener {
   open(url: string): Channel
-  /** No peer has greeted there. */
+  /** Reports that no peer sent its greeting at `url`. */
   failed(url: string, reason: string): void
 }
 
-/** One try at one address: a connection of its own, so that a dead one is never used again. */
+/** One attempt at one address. Each has its own connection, so a dead one is never reused. */
 interface Attempt {
   readonly url: string
   readonly channel: Channel
@@ -31,9 +31,9 @@ interface Attempt {
 }
 
 /**
- * A link over gRPC: one long stream for frames, single calls beside it on the same connection,
- * uploads on connections of their own so that they do not hold up heartbeats. It is up from the
- * peer's greeting until the stream ends; then the next address is tried.
+ * A link over gRPC. Frames use one long-lived stream, and calls share its connection. Each upload
+ * has its own connection, so that it does not delay heartbeats. The link is up from the peer's
+ * greeting until the stream ends; then it tries the next address.
  */
 export class GrpcPeerLink implements PeerLink {
   readonly #opener: ChannelOpener
@@ -44,7 +44,7 @@ export class GrpcPeerLink implements PeerLink {
   readonly #calls = new CallsUnderWay()
   #attempt: Attempt | undefined
   #up = false
-  /** Addresses to find deserted before the peer counts as gone; 0 once that was said. */
+  /** Addresses that must still fail to connect before the peer is reported gone; then 0. */
   #unvisited: number
   #tries = 0
   #waitMs = reconnectFirstMs
@@ -70,7 +70,7 @@ export class GrpcPeerLink implements PeerLink {
     const stream = this.#attempt?.stream
     if (stream === undefined || !this.#up) return false
     const queued = stream.queuedBytes
-    // A frame larger than the whole queue still goes, alone: otherwise it never would.
+    // A frame larger than the whole queue is sent when the queue is empty, or it never would be.
     if (queued > 0 && queued + frame.length > linkQueueBytesMax) return false
     stream.send({ body: frame })
     return true
@@ -100,7 +100,7 @@ export class GrpcPeerLink implements PeerLink {
         const options = { signal: abort.signal }
         return await upload(channel.stream(uploadMethod, options), name, chunks)
       } catch (error) {
-        // What the source of the chunks throws stays what it is.
+        // Errors from the source of the chunks pass through unchanged.
         throw error instanceof RpcError ? networkError(error, url) : error
       } finally {
         channel.close()
@@ -129,7 +129,7 @@ export class GrpcPeerLink implements PeerLink {
       this.#attempt = attempt
       void this.#follow(attempt)
     } catch (error) {
-      // An address that is none, in another member's configuration: the next one may be better.
+      // The peer's configuration has an invalid URL; the next one may work.
       if (!(error instanceof RpcError)) throw error
       this.#retry()
     }
@@ -139,13 +139,13 @@ export class GrpcPeerLink implements PeerLink {
     try {
       for await (const { body } of attempt.stream) {
         this.#reach(attempt)
-        // The greeting has none.
+        // The greeting has an empty body.
         if (body.length > 0) this.#onFrame(body)
       }
     } catch (error) {
       if (!(error instanceof RpcError)) throw error
-      // Its own end is no news, and neither is a link that was up: raft tells of that. Members that
-      // start together, or anew, miss each other for a while.
+      // Closing the link is not logged, nor is losing one that was up: raft reports that. Members
+      // that start or restart together miss each other at first, so only lasting failures count.
       const isLong = this.#waitMs === reconnectLongestMs
       if (isLong && !this.#up && attempt === this.#attempt) {
         const late = error.code === 'Canceled'
@@ -203,7 +203,7 @@ async function upload(
 ): Promise<Uint8Array> {
   let answered = false
   const answer = firstReply(stream).finally(() => (answered = true))
-  // Awaited below; until then a refusal is only noted.
+  // Awaited below; this prevents an unhandled rejection until then.
   answer.catch(() => {})
   try {
     let method = name
@@ -221,5 +221,5 @@ async function upload(
 
 async function firstReply(stream: UploadStream): Promise<Uint8Array> {
   for await (const reply of stream) return reply.body
-  throw new RpcError('Internal', 'the peer answered with nothing')
+  throw new RpcError('Internal', 'the peer ended the upload without a reply')
 }

@@ -1,14 +1,18 @@
 /**
- * transport: members talking to each other.
+ * Messages between the members of a cluster.
  *
- * `createPeerTransport` carries raft's messages, calls and snapshots over any Network of base;
- * `grpcNetwork` is that Network on a gRPC engine; `askCluster` is for who is no member yet. Peers
- * tell each other where they listen, for those whose state does not know it yet. Invariants owned:
- * nothing from another cluster, a removed member or to another member reaches the host; frames of a
- * peer arrive in the order sent and never twice; a snapshot's end is reached only when every byte
- * was checked; what waits for a slow peer is bounded and dropped, never waited for. It must never
- * decide anything for raft, keep state that a restart would miss, or throw because of what a peer
- * sent.
+ * `createPeerTransport` carries raft messages, calls and snapshots over any Network. `grpcNetwork`
+ * implements Network on a gRPC engine. `askCluster` serves a process that is not a member yet.
+ * Peers tell each other their URLs, since a member's state may not have them yet.
+ *
+ * Invariants:
+ * - Nothing from another cluster, from a removed member or for another member reaches the host.
+ * - A peer's frames arrive in the order sent, and at most once.
+ * - A snapshot stream ends only after every byte has been checked.
+ * - The queue for a slow peer is bounded; frames beyond it are dropped, and the sender never waits.
+ *
+ * The transport makes no decision for raft, keeps no state that must survive a restart, and never
+ * throws because of what a peer sent.
  */
 export { askCluster } from './ask-cluster.ts'
 export { createPeerTransport } from './peer-transport.ts'

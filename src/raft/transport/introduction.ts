@@ -1,12 +1,12 @@
-/** What a member tells its peers of itself, whose state may be older than its own, or newer. */
+/** What a member tells its peers about itself. Their state may be older or newer than its own. */
 export interface Introduction {
-  /** Where it listens for peers. */
+  /** Its peer URLs. */
   readonly urls: readonly string[]
-  /** How far the state has come that says so. */
+  /** The applied index of the state that these URLs come from. */
   readonly applied: number
 }
 
-/** Where a peer listens, as one text: the same for the same URLs in any order. */
+/** Joins URLs into one string that does not depend on their order. */
 export function urlsText(urls: readonly string[]): string {
   return urls.toSorted().join('\n')
 }
@@ -15,7 +15,7 @@ export function encodeIntroduction({ urls, applied }: Introduction): Uint8Array 
   return new TextEncoder().encode(`${applied}\n${urlsText(urls)}`)
 }
 
-/** The inverse; of what is none, no URLs. */
+/** The inverse of {@link encodeIntroduction}. An empty body has no URLs. */
 export function decodeIntroduction(bytes: Uint8Array): Introduction {
   const [applied, ...urls] = new TextDecoder().decode(bytes).split('\n')
   return { applied: Number(applied), urls: urls.filter((url) => url !== '') }

@@ -1,38 +1,38 @@
-/** Bytes that may wait for one peer; a frame beyond that is dropped, and raft sends it again. */
+/** Bytes that may be queued for one peer. Further frames are dropped, and raft resends them. */
 export const linkQueueBytesMax = 32 * 1024 * 1024
 
 /** Messages to one peer are gathered into frames of about this size; one message is never split. */
 export const frameBytesMax = 4 * 1024 * 1024
 
-/** The largest unit that a member takes from a peer: a frame, a call, a piece of a snapshot. */
+/** The largest frame, call or snapshot chunk that a member accepts from a peer. */
 export const peerMessageBytesMax = 256 * 1024 * 1024
 
 /** Streams and calls that one peer may have open at once. */
 export const peerStreamsMax = 1000
 
-/** A try to reach a peer ends when it has not greeted by then. */
+/** A connection attempt fails when the peer has not sent its greeting within this time. */
 export const connectMs = 3000
 
-/** First wait between two tries: short, since a returning peer is waited for. Then it doubles. */
+/** The first pause between attempts; it then doubles. Short, to find a restarted peer soon. */
 export const reconnectFirstMs = 50
 
-/** The longest such wait. */
+/** The longest pause between attempts. */
 export const reconnectLongestMs = 1000
 
 /** A link is pinged this often. */
 export const linkKeepaliveMs = 2000
 
-/** How long the answer to such a ping may take before the link is cut. */
+/** A link is closed when a ping gets no answer within this time. */
 export const linkKeepaliveTimeoutMs = 3000
 
-/** Between two probes of a peer: they measure the round trip and learn of a refusal. */
+/** The interval of probes, which measure the round trip and reveal that a peer rejects us. */
 export const probeIntervalMs = 5000
 
-/** So soon a peer that does not know this member yet is probed again. */
+/** The interval of probes to a peer that does not know this member yet. */
 export const strangerProbeMs = 500
 
-/** Peers that have introduced themselves and that the state here does not name. */
+/** The most peers that are known only by their introduction, and not from this member's state. */
 export const introducedMax = 64
 
-/** A peer that was removed is told so within this time, or not by a call of its own. */
+/** The timeout of the call that tells a peer that it was removed. */
 export const farewellMs = 1000

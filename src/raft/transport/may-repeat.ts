@@ -2,8 +2,9 @@ import { decodeEnvelope, unpackMessages } from './peer-envelope.ts'
 import { decodeMessage } from './raft-wire.ts'
 
 /**
- * Whether raft would stand it if a frame came once more, and late, which no link of ours does: all
- * but requests on their way to the leader, which would be done twice.
+ * Whether raft tolerates a late duplicate of this frame. It does unless the frame forwards
+ * proposals, which would be applied twice. Only the simulator duplicates frames; real links never
+ * do.
  */
 export function mayRepeat(frame: Uint8Array): boolean {
   const messages = unpackMessages(decodeEnvelope(frame).payload)

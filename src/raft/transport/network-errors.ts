@@ -1,17 +1,17 @@
 import { assert, errorText, KeelsonError, NetworkError } from '../../base/index.ts'
 import { RpcError } from '../../rpc/index.ts'
 
-/** Trailer that carries the code of the error a peer refused with. */
+/** The trailer that carries the code of a peer's error. */
 const codeTrailer = 'keelson-code'
 
-/** What a member's refusal looks like on the wire: its text, and its code where it has one. */
+/** Encodes a member's error as a gRPC status: its text, and its code if it has one. */
 export function refusal(error: unknown): RpcError {
   const trailers = new Map<string, string>()
   if (error instanceof KeelsonError) trailers.set(codeTrailer, error.code)
   return new RpcError('FailedPrecondition', errorText(error), { cause: error, trailers })
 }
 
-/** How a call to a peer failed. `url` is for people. */
+/** Converts the failure of a call to a peer. `url` appears only in the message. */
 export function networkError(error: unknown, url: string): NetworkError {
   assert(error instanceof RpcError, 'a call through an engine fails with an RpcError')
   const text = `${url}: ${error.message}`
@@ -19,7 +19,7 @@ export function networkError(error: unknown, url: string): NetworkError {
   if (error.code === 'Canceled' || error.code === 'DeadlineExceeded') {
     return new NetworkError('cancelled', text, { cause: error })
   }
-  // The peer's own words: a refusal is read by callers who know nothing of addresses.
+  // Without the URL: this text is passed on to clients, which do not know peer addresses.
   const peerCode = error.trailers.get(codeTrailer)
   const options = peerCode === undefined ? { cause: error } : { cause: error, peerCode }
   return new NetworkError('refused', error.message, options)

@@ -2,7 +2,7 @@ import { concatBytes } from '../../base/index.ts'
 import type { MemberId } from '../core/index.ts'
 import { TransportError } from './errors.ts'
 
-/** Who says something to whom. Stands before every frame, call and snapshot between members. */
+/** Cluster, sender and recipient. Precedes every frame, call and snapshot between members. */
 export interface PeerHeader {
   readonly cluster: bigint
   readonly from: MemberId
@@ -31,7 +31,7 @@ export function decodeEnvelope(bytes: Uint8Array): {
 } {
   const view = viewOf(bytes)
   if (bytes.length < headerBytes || view.getUint8(0) !== version) {
-    throw new TransportError('malformed', 'what a peer sent does not begin as ours does')
+    throw new TransportError('malformed', 'a peer sent data without a valid envelope')
   }
   const header = {
     cluster: view.getBigUint64(1),

@@ -5,12 +5,12 @@ import { TransportError } from './errors.ts'
 import { linkQueueBytesMax } from './limits.ts'
 import { refusal } from './network-errors.ts'
 
-/** The services of a member's peer address: what arrives goes to `handler`. */
+/** The gRPC services of a member's peer listener. They pass everything to `handler`. */
 export function peerServices(handler: PeerHandler): ServiceTable {
   return {
     'keelson.peer.Peer': {
       Stream: async (frames, replies, call) => {
-        // The greeting by which the caller knows that its frames are being read.
+        // The greeting: it tells the caller that its frames are being read.
         replies.send({})
         const answer: PostFrame = (body) => {
           const queued = replies.queuedBytes
@@ -32,7 +32,8 @@ export function peerServices(handler: PeerHandler): ServiceTable {
         try {
           const iterator = pieces[Symbol.asyncIterator]()
           const first = await iterator.next()
-          if (first.done === true) throw new TransportError('malformed', 'an upload of nothing')
+          if (first.done === true)
+            throw new TransportError('malformed', 'a peer sent an empty upload')
           const chunks = bodies(first.value, iterator)
           replies.send({ body: await handler.onUpload(first.value.method, chunks, signal) })
         } catch (error) {
@@ -43,8 +44,8 @@ export function peerServices(handler: PeerHandler): ServiceTable {
   }
 }
 
-// A frame is answered to nobody, so what its handler throws is a mistake of ours. The engine would
-// make it a status and go on.
+// A frame has no reply, so an error of its handler is a bug and must end the process. The engine
+// would turn it into a status and continue.
 function deliver(handler: PeerHandler, frame: Uint8Array, answer: PostFrame): void {
   try {
     handler.onFrame(frame, answer)

@@ -37,7 +37,7 @@ import type {
 
 const snapshotMethod = 'transport/snapshot'
 
-/** A member's transport: it serves nothing and knows nobody until it is told. */
+/** Creates a member's transport. It is idle until `serve` and `setPeers` are called. */
 export function createPeerTransport(options: PeerTransportOptions): PeerTransport {
   return new MemberTransport(options)
 }
@@ -46,9 +46,9 @@ class MemberTransport implements PeerTransport, PeerHandler {
   readonly #options: PeerTransportOptions
   readonly #log: ThrottledLog
   readonly #peers = new Map<MemberId, Peer>()
-  /** Where the state here has them (`urlsText`). */
+  /** Each peer's URLs according to this member's state, as `urlsText`. */
   readonly #recorded = new Map<MemberId, string>()
-  /** Those that were removed and are being told. */
+  /** Removed peers that are being notified of their removal. */
   readonly #leaving = new Set<Peer>()
   readonly #refused = {
     malformed: 0,
@@ -140,7 +140,7 @@ class MemberTransport implements PeerTransport, PeerHandler {
         this.#meet(header.from, decodeIntroduction(payload))
         return EMPTY_BYTES
       case farewellMethod:
-        // Perhaps a copy of an old data directory says so: those at their known places decide.
+        // The caller may run on a copy of an old data directory, so ask the known peers instead.
         for (const peer of this.#peers.values()) peer.ask()
         return EMPTY_BYTES
       default:
@@ -157,7 +157,7 @@ class MemberTransport implements PeerTransport, PeerHandler {
     const message = this.#checked(() => {
       const decoded = decodeMessage(this.#open(head).payload)
       if (method === snapshotMethod && decoded.type === 'snapshot') return decoded
-      throw new TransportError('malformed', 'a peer uploads something that is no snapshot')
+      throw new TransportError('malformed', 'a peer sent an upload that is not a snapshot')
     })
     await this.#options.handlers.onSnapshot(message, this.#counted(message.from, chunks), signal)
     return EMPTY_BYTES
@@ -179,13 +179,13 @@ class MemberTransport implements PeerTransport, PeerHandler {
         return unpackMessages(this.#open(frame, answer).payload).map(decodeMessage)
       })
     } catch (error) {
-      // A frame has nobody to answer to: it is counted, logged and forgotten.
+      // A frame has no reply: a rejected one is only counted and logged.
       if (error instanceof TransportError) return []
       throw error
     }
   }
 
-  /** Checks who sent it and to whom. Throws TransportError. */
+  /** Checks cluster, sender and recipient. Throws TransportError. */
   #open(
     bytes: Uint8Array,
     answer?: PostFrame,
@@ -198,7 +198,7 @@ class MemberTransport implements PeerTransport, PeerHandler {
       const ours = this.#options.clusterId.toString(16)
       throw new TransportError(
         'clusterMismatch',
-        `member ${sender} is of cluster ${theirs}, this one of ${ours}: ` +
+        `member ${sender} belongs to cluster ${theirs}, this member to ${ours}: ` +
           'one of them runs on the data directory of another cluster',
       )
     }
@@ -206,7 +206,7 @@ class MemberTransport implements PeerTransport, PeerHandler {
       throw new TransportError('removedMember', `member ${sender} was removed from the cluster`)
     }
     if (!this.#options.handlers.hears(from)) {
-      throw new TransportError('stranger', `${sender} is no member of the cluster, as known here`)
+      throw new TransportError('stranger', `${sender} is not a known member of the cluster`)
     }
     if (to !== this.#options.self) {
       const wanted = to.toString(16)
@@ -216,7 +216,7 @@ class MemberTransport implements PeerTransport, PeerHandler {
     return opened
   }
 
-  /** Counts and logs what `decode` refuses; it throws TransportError then. */
+  /** Runs `decode`; counts and logs what it rejects, and then throws TransportError. */
   #checked<T>(decode: () => T): T {
     try {
       return decode()
@@ -234,9 +234,10 @@ class MemberTransport implements PeerTransport, PeerHandler {
   }
 
   /**
-   * A peer says where it is. The state here may be older than the peer, or than its move, and
-   * without an answer from here it would stay so. An older state than ours knows no better, and who
-   * answers where he is known to be has not moved, whoever says so.
+   * Handles a peer's introduction. This member's state may predate the peer or its change of URLs,
+   * and cannot catch up until the peer is answered. A known peer's URLs are replaced only by those
+   * that this member's state has, or by those of a newer state while the peer does not answer at
+   * the old ones.
    */
   #meet(id: MemberId, { applied, urls }: Introduction): void {
     if (this.#closed || urls.length === 0) return

@@ -11,10 +11,10 @@ import { urlsText } from './introduction.ts'
 import { farewellMs, probeIntervalMs, strangerProbeMs } from './limits.ts'
 import type { PeerAddress, PeerStatus } from './types.ts'
 
-/** The call by which peers are probed; it says where the caller listens. */
+/** The call that probes a peer; its body has the caller's URLs. */
 export const probeMethod = 'transport/probe'
 
-/** The call by which a peer hears that it was removed; it asks its own peers whether that is so. */
+/** The call that tells a peer that it was removed. The peer confirms this with its own peers. */
 export const farewellMethod = 'transport/farewell'
 
 /** What one peer needs of the transport. */
@@ -23,9 +23,9 @@ export interface PeerHost {
   readonly clock: Clock
   onUnreachable(): void
   onGone(): void
-  /** The peer answered a probe with a refusal; `code` is the refusal's own. */
+  /** The peer rejected a probe with this error code. */
   onRefused(code: string): void
-  /** The peer has sent this back on the link to it. */
+  /** The peer sent a frame back over this member's link to it. */
   onFrame(frame: Uint8Array): void
   /** The body of a probe. */
   probe(): Uint8Array
@@ -41,7 +41,7 @@ export class Peer {
   #upSince: number | undefined
   #lastActivity: number | undefined
   #roundTripMs: number | undefined
-  /** It has taken the last probe. */
+  /** Whether the last probe succeeded. */
   #answers = false
   #answer: PostFrame | undefined
   #framesDropped = 0
@@ -60,8 +60,8 @@ export class Peer {
 
   /** False when the frame was dropped before it left. */
   post(frame: Uint8Array): boolean {
-    // A member that cannot be called is answered, as long as it calls: its address may be wrong, or
-    // behind a wall, or our certificate not good enough for it.
+    // While the link to a peer is down, frames go back over the peer's own connection. Its address
+    // may be wrong or behind a firewall, or it may reject our certificate.
     const isAnswered = this.#upSince === undefined && this.#answer?.(frame) === true
     if (isAnswered || this.#link.post(frame)) {
       this.#bytesSent += frame.length
@@ -87,17 +87,17 @@ export class Peer {
     return this.#link.upload(method, this.#counted(chunks), signal)
   }
 
-  /** Whether it listens where it did: URLs in any order. */
+  /** Whether the peer has these URLs, in any order. */
   isAt(urls: readonly string[]): boolean {
     return urlsText(this.#address.urls) === urlsText(urls)
   }
 
-  /** Whether it is there, and who it is said to be. */
+  /** Whether the expected member answered the last probe. */
   get answers(): boolean {
     return this.#answers
   }
 
-  /** The peer has said something, in so many bytes, and perhaps on a way that leads back. */
+  /** Records bytes from the peer. `answer` sends frames back over the connection they came on. */
   noteActivity(bytes = 0, answer?: PostFrame): void {
     this.#answer = answer ?? this.#answer
     this.#lastActivity = this.#host.clock.now()
@@ -118,14 +118,14 @@ export class Peer {
     }
   }
 
-  /** Probes now, where it is up: its answer tells whether this member was removed. */
+  /** Probes at once if the link is up. The answer shows whether this member was removed. */
   ask(): void {
     if (this.#upSince === undefined) return
     this.#stopProbing()
     this.#probe()
   }
 
-  /** Tells the peer that it was removed, if it can be told soon, and closes. */
+  /** Tries briefly to tell the peer that it was removed, then closes the link. */
   async dismiss(farewell: Uint8Array): Promise<void> {
     this.#stopProbing()
     const limit = new AbortController()
@@ -133,7 +133,7 @@ export class Peer {
     try {
       await this.#link.call(farewellMethod, farewell, limit.signal)
     } catch (error) {
-      // It learns it from the first answer that it gets.
+      // The peer then learns of its removal from the first reply that it gets.
       if (!(error instanceof NetworkError)) throw error
     } finally {
       timer.cancel()

@@ -13,16 +13,16 @@ import { TransportError } from './errors.ts'
 
 const wire = codec('raftpb.Message')
 
-/** What etcd writes into a vote that the leader asked for. */
+/** The context that etcd gives a vote request during a leadership transfer. */
 const transferContext = new TextEncoder().encode('CampaignTransfer')
 const unsureContext = new TextEncoder().encode('Unsure')
 
 /**
- * One raft message as raftpb.Message, with etcd's use of the fields. Ours beyond etcd: the round of
- * a heartbeat, the id of a read and the target of a transfer are 8 bytes, big-endian, in `context`;
- * votes and their replies tell what is committed in `commit` and its term in `rejectHint`; an
- * append that wants no answer has `reject`; an unsure vote is a refusal with a `context`, so that a
- * version which knows nothing of that does not count it.
+ * Encodes a raft message as raftpb.Message, using the fields as etcd does. Additions:
+ * - A heartbeat's round, a read's id and a transfer's target are 8 big-endian bytes in `context`.
+ * - Votes and their replies carry the commit index in `commit` and its term in `rejectHint`.
+ * - An append that needs no reply sets `reject`.
+ * - An unsure vote is a rejection with a `context`, so that an older version does not count it.
  */
 export function encodeMessage(message: Message, shared = new SharedEntries()): Uint8Array {
   const { from, to, term } = message
@@ -33,8 +33,8 @@ export function encodeMessage(message: Message, shared = new SharedEntries()): U
 }
 
 /**
- * Entries as a field of raftpb.Message, encoded once for all followers that are sent the same: the
- * longest part of a message is then copied, no more. For messages of one moment; it grows.
+ * Encodes entries as a field of raftpb.Message once for all followers that get the same ones. Use
+ * an instance for one batch of messages only: it never evicts.
  */
 export class SharedEntries {
   readonly #runs = new Map<Entry, { readonly last: Entry; readonly bytes: Uint8Array }>()
@@ -43,7 +43,7 @@ export class SharedEntries {
     const first = entries[0]
     const last = entries.at(-1)
     if (first === undefined || last === undefined) return EMPTY_BYTES
-    // Entries of a log have no gaps: those between the same two are the same.
+    // A log has no gaps, so runs with the same first and last entry are equal.
     const known = this.#runs.get(first)
     if (known?.last === last) return known.bytes
     const bytes = wire.encode({ entries: entries.map(encodeEntry) })
@@ -52,7 +52,7 @@ export class SharedEntries {
   }
 }
 
-/** All of a message; of an append what stands before its entries. */
+/** All fields of a message, except an append's entries and commit index. */
 function encodeHead(message: Message): Init<WireMessage> {
   switch (message.type) {
     case 'preVote':
@@ -99,13 +99,13 @@ function encodeHead(message: Message): Init<WireMessage> {
 }
 
 /**
- * The inverse; entries share memory with `bytes`, which are hardly more than they. Whatever the
- * bytes, throws only DecodeError or TransportError `malformed`.
+ * The inverse of {@link encodeMessage}. Entries share memory with `bytes`, which hold little else.
+ * Throws only DecodeError or TransportError `malformed`, whatever the input.
  */
 export function decodeMessage(bytes: Uint8Array): Message {
   const found = wire.decodeShared(bytes)
   const { from, to } = found
-  if (from === 0n || to === 0n) throw malformed('a message between nobody')
+  if (from === 0n || to === 0n) throw malformed('a message without a sender or recipient')
   const envelope = { from, to, term: position(found.term) }
   switch (found.type) {
     case MessageType.MsgPreVote:
@@ -202,7 +202,7 @@ function decodeAppendReply({ index, reject, rejectHint, logTerm }: WireMessage) 
 function decodeSnapshot({ snapshot }: WireMessage) {
   const metadata = snapshot?.metadata
   const conf = metadata?.confState
-  if (metadata === undefined || conf === undefined) throw malformed('a snapshot of no state')
+  if (metadata === undefined || conf === undefined) throw malformed('a snapshot without metadata')
   return { index: position(metadata.index), term: position(metadata.term), conf }
 }
 
@@ -214,7 +214,7 @@ function encodeProposal(proposal: Proposal): WireEntry {
   return wireEntry(proposal, 0, 0)
 }
 
-// One shape for all of them, made in one piece: there is one for each put and each follower.
+// Runs once per put and follower, so each object is built in one step and with one shape.
 function wireEntry(proposal: Proposal, Term: number, Index: number): WireEntry {
   const { type, data } = proposal
   return type === 'normal'
@@ -230,7 +230,7 @@ function wireEntry(proposal: Proposal, Term: number, Index: number): WireEntry {
 function decodeEntry(found: WireEntry, indexDue: number): Entry {
   const index = position(found.Index)
   const term = position(found.Term)
-  if (index !== indexDue) throw malformed('entries that do not follow one another')
+  if (index !== indexDue) throw malformed('entries whose indexes are not consecutive')
   const proposal = decodeProposal(found)
   const { type, data } = proposal
   return type === 'normal'
@@ -249,8 +249,8 @@ function decodeProposal({ Type, Data }: WireEntry): Proposal {
   }
 }
 
-// The codec answers the largest number for what does not fit one: no log is that long, and a term
-// from there on could not be followed by another.
+// The codec decodes an integer that is too large as MAX_SAFE_INTEGER. No log is that long, and such
+// a term could not be incremented.
 function position(value: number): number {
   if (value >= 0 && value < Number.MAX_SAFE_INTEGER) return value
   throw malformed('a term or index that is out of range')

@@ -4,16 +4,17 @@ import { TransportError } from './errors.ts'
 const kinds = { head: 1, chunk: 2, end: 3 } as const
 const recordHeadBytes = 9
 
-/** What is left of a received stream once its head is read. */
+/** A received snapshot stream whose head has been read. */
 export interface ReceivedSnapshot {
   readonly head: Uint8Array
-  /** As they were sent. Ends only after all have been checked; throws `damaged` before that. */
+  /** The chunks as sent. Ends only when all have been checked; otherwise throws `damaged`. */
   readonly chunks: AsyncGenerator<Uint8Array, void, void>
 }
 
 /**
- * A snapshot as records for an upload: `head` (what it is of), each chunk, and an end that names
- * the total length. Every record has its place and a CRC-32C of all the stream up to its end.
+ * Encodes a snapshot as the records of an upload: `head`, which describes it, each chunk, and an
+ * end record with the total length. Each record has its position and a CRC-32C of the stream so
+ * far.
  */
 export async function* encodeSnapshot(
   head: Uint8Array,
@@ -32,8 +33,8 @@ export async function* encodeSnapshot(
 }
 
 /**
- * The inverse; record by record as they were sent. Throws TransportError `damaged` for a record
- * that is not what was sent, or is missing, repeated or out of place.
+ * The inverse of {@link encodeSnapshot}. Throws TransportError `damaged` for a record that is
+ * changed, missing, repeated or out of order.
  */
 export async function decodeSnapshot(
   records: AsyncIterable<Uint8Array>,
@@ -72,8 +73,8 @@ function checkTotal(payload: Uint8Array, total: number): void {
 }
 
 /**
- * Makes and checks the records of one stream: kind (1 byte), place (4), CRC-32C (4), payload. The
- * sum runs on from record to record, so that parts of two streams do not make one.
+ * Writes and checks the records of one stream: kind (1 byte), position (4), CRC-32C (4), payload.
+ * The checksum continues from record to record, so records of two streams cannot be mixed.
  */
 class RunningChecksum {
   #place = 0

@@ -2,57 +2,57 @@ import type { Clock, Log, Network } from '../../base/index.ts'
 import type { MemberId, Message } from '../core/index.ts'
 import type { Introduction } from './introduction.ts'
 
-/** Where a peer listens: any of its URLs will do. */
+/** A peer and its URLs, any of which may be used. */
 export interface PeerAddress {
   readonly id: MemberId
   readonly urls: readonly string[]
 }
 
-/** How one peer looks from here. Times are of the transport's clock. */
+/** This member's view of one peer. Times are by the transport's clock. */
 export interface PeerStatus extends PeerAddress {
-  /** Since when the link to it holds; undefined while it does not. */
+  /** When the link came up; undefined while it is down. */
   readonly upSince: number | undefined
-  /** When it last said anything, or answered a probe; undefined before the first time. */
+  /** When the peer last sent anything or answered a probe; undefined if it never has. */
   readonly lastActivity: number | undefined
-  /** Of the last probe that was answered. */
+  /** The round-trip time of the last successful probe. */
   readonly roundTripMs: number | undefined
-  /** Frames that were not sent since the link was down or full. */
+  /** Frames dropped because the link was down or its queue full. */
   readonly framesDropped: number
-  /** Of frames, calls and snapshots, either way. */
+  /** Both byte counts include frames, calls and snapshots. */
   readonly bytesSent: number
   readonly bytesReceived: number
 }
 
-/** A raft message that names a state too large for a frame. */
+/** The raft message that announces a snapshot, whose data is streamed separately. */
 export type SnapshotMessage = Extract<Message, { readonly type: 'snapshot' }>
 
 /**
- * What a member does with what its peers say, and what it says of itself. All that comes but
- * `onAsked` has passed the checks of cluster, sender and form. What the last three reject with is
- * answered with its code.
+ * The member's callbacks for its transport. Except for `onAsked`, all input has passed the checks
+ * of cluster, sender and format. When one of the last three rejects, the peer gets the error's
+ * code.
  */
 export interface PeerHandlers {
   introduction(): Introduction
-  /** Whether the id was a member's that was removed for good. */
+  /** Whether the id belongs to a removed member. */
   isRemoved(id: MemberId): boolean
-  /** Whether to take what this one sends now; who is not heard is told so, and tries again. */
+  /** Whether to accept input from this peer now. If not, the peer gets an error and retries. */
   hears(id: MemberId): boolean
   /** Messages of one frame, in order. Must not throw. */
   onMessages(messages: readonly Message[]): void
-  /** Frames for this peer are being lost; said once until the next one that is not. */
+  /** Frames for this peer are being dropped. Called again only after a frame has been sent. */
   onUnreachable(id: MemberId): void
-  /** Nobody listens any more where this peer did: its process has most likely ended. */
+  /** Nothing listens at this peer's URLs any more: its process has probably ended. */
   onGone(id: MemberId): void
   /** These were dropped before they left this member: no peer has seen or will see them. */
   onUndelivered(messages: readonly Message[]): void
-  /** A peer says that this member was removed from the cluster; perhaps again and again. */
+  /** A peer reports that this member was removed from the cluster. May be called repeatedly. */
   onRemoved(by: MemberId): void
-  /** Somebody who is no member yet asks for the cluster (`askCluster`). */
+  /** A process that is not a member yet asks for the cluster (`askCluster`). */
   onAsked(body: Uint8Array): Promise<Uint8Array>
   onCall(from: MemberId, method: string, body: Uint8Array, signal: AbortSignal): Promise<Uint8Array>
   /**
-   * A state that the sender streams. `chunks` are as they were sent, each checked; the whole is
-   * verified once they have ended. Resolving tells the sender that the state is taken.
+   * Receives a snapshot. Each of `chunks` is checked on arrival, and the whole is verified when
+   * they end. Resolving tells the sender that the snapshot was accepted.
    */
   onSnapshot(
     message: SnapshotMessage,
@@ -61,7 +61,7 @@ export interface PeerHandlers {
   ): Promise<void>
 }
 
-/** The world a transport runs on, whose it is, and what it tells. */
+/** The dependencies, identity and callbacks of a transport. */
 export interface PeerTransportOptions {
   readonly network: Network
   readonly self: MemberId
@@ -71,7 +71,7 @@ export interface PeerTransportOptions {
   readonly handlers: PeerHandlers
 }
 
-/** What was not taken from peers, by reason; for metrics. */
+/** Rejected input from peers, by reason; for metrics. */
 export interface RefusedCounts {
   readonly malformed: number
   readonly clusterMismatch: number
@@ -80,24 +80,24 @@ export interface RefusedCounts {
   readonly wrongMember: number
 }
 
-/** One member's way to its peers. */
+/** One member's connections to its peers. */
 export interface PeerTransport {
   /** Serves peers at `urls`; rejects as {@link Network.serve} does. */
   serve(urls: readonly string[]): Promise<void>
   /**
-   * All peers that this member's state names, without itself. A known one keeps its link unless
-   * its URLs have changed; one that was removed is told so, and refused from then on. Others may
-   * have introduced themselves, since their records are newer than the state here: they stay.
+   * Sets the peers that this member's state lists, without itself. A known peer keeps its link
+   * unless its URLs changed. A removed peer is notified, and rejected from then on. Peers known
+   * only by their introduction stay, since their records may be newer than this member's state.
    */
   setPeers(peers: readonly PeerAddress[]): void
   /**
-   * Best effort, in order; never waits, never throws. All that is sent to a peer within one
-   * synchronous piece of work goes as one frame. Messages to unknown members are dropped.
+   * Best effort, in order; never waits or throws. Messages sent to one peer before the next
+   * microtask share a frame. Messages to unknown members are dropped.
    */
   send(messages: readonly Message[]): void
-  /** Asks one peer. Rejects with a `NetworkError`; `peerCode` is what the peer's error said. */
+  /** Calls one peer. Rejects with a `NetworkError`, whose `peerCode` is the peer's error code. */
   call(to: MemberId, method: string, body: Uint8Array, signal: AbortSignal): Promise<Uint8Array>
-  /** Streams the state that `message` names; resolves once the peer has taken it. */
+  /** Streams the snapshot that `message` announces; resolves once the peer has accepted it. */
   sendSnapshot(
     message: SnapshotMessage,
     chunks: AsyncIterable<Uint8Array>,

@@ -144,7 +144,7 @@ void t.test('another cluster is refused, and told so; the log is not flooded', a
   t.same(stranger.warnings, ['a peer refuses this member'])
   const refused = await failure(stranger.transport.call(2n, 'ask', new Uint8Array(1), never))
   t.type(refused, NetworkError)
-  t.match(refused, { code: 'refused', peerCode: 'clusterMismatch', message: /of cluster 4e/ })
+  t.match(refused, { code: 'refused', peerCode: 'clusterMismatch', message: /to cluster 4e/ })
   t.same(stranger.removed, [])
 })
 
