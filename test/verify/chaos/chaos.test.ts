@@ -31,7 +31,7 @@ t.test('under faults nothing is lost, stale or out of order, and all comes back'
   // What follows tells a run that was idle from one that went well.
   t.ok(result.operations.ok > seconds, `${result.operations.ok} operations were answered`)
   t.ok(result.revisions > seconds / 2, `${result.revisions} revisions were made`)
-  t.ok(result.watchedEvents > result.revisions, `${result.watchedEvents} events were watched`)
+  t.ok(result.watchedEvents > result.operations.ok, `${result.watchedEvents} events were watched`)
   t.ok(result.judged.leases > 0, `${result.judged.leases} leases were judged`)
   const faults = Object.values(result.faults).reduce((sum, count) => sum + count, 0)
   t.ok(faults >= seconds / 10, `${faults} faults hit someone`)
