@@ -1,7 +1,9 @@
 import {
   CallsUnderWay,
+  deferred,
   NetworkError,
   type Clock,
+  type Deferred,
   type LinkState,
   type PeerLink,
   type Timer,
@@ -28,6 +30,8 @@ interface Attempt {
   readonly channel: Channel
   readonly stream: ClientStream<Frame, Frame>
   readonly timeout: Timer
+  /** True once the peer has sent its greeting, false if the attempt ends without one. */
+  readonly greeted: Deferred<boolean>
 }
 
 /**
@@ -93,9 +97,13 @@ export class GrpcPeerLink implements PeerLink {
     chunks: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
   ): Promise<Uint8Array> {
-    const { url } = this.#reached()
-    const channel = this.#opener.open(url)
+    const attempt = this.#reached()
+    const { url } = attempt
     return this.#calls.run(signal, async (abort) => {
+      // A connection that is opened during a partition can hang until its handshake times out, long
+      // after the partition has ended, and raft sends the peer nothing else until then.
+      await awaitGreeting(attempt, abort.signal)
+      const channel = this.#opener.open(url)
       try {
         const options = { signal: abort.signal }
         return await upload(channel.stream(uploadMethod, options), name, chunks)
@@ -125,7 +133,7 @@ export class GrpcPeerLink implements PeerLink {
       const channel = this.#opener.open(url)
       const stream = channel.stream(streamMethod)
       const timeout = this.#clock.after(connectMs, () => stream.cancel())
-      const attempt = { url, channel, stream, timeout }
+      const attempt = { url, channel, stream, timeout, greeted: deferred<boolean>() }
       this.#attempt = attempt
       void this.#follow(attempt)
     } catch (error) {
@@ -161,6 +169,7 @@ export class GrpcPeerLink implements PeerLink {
   #reach(attempt: Attempt): void {
     if (this.#up || attempt !== this.#attempt) return
     attempt.timeout.cancel()
+    attempt.greeted.resolve(true)
     this.#up = true
     this.#unvisited = 0
     this.#waitMs = reconnectFirstMs
@@ -171,6 +180,7 @@ export class GrpcPeerLink implements PeerLink {
     if (attempt === undefined || attempt !== this.#attempt) return
     this.#attempt = undefined
     attempt.timeout.cancel()
+    attempt.greeted.resolve(false)
     attempt.stream.cancel()
     attempt.channel.close()
     if (this.#up) {
@@ -192,6 +202,16 @@ export class GrpcPeerLink implements PeerLink {
     this.#wait = this.#clock.after(this.#waitMs, () => this.#connect())
     this.#waitMs = Math.min(this.#waitMs * 2, reconnectLongestMs)
   }
+}
+
+/** Rejects with a NetworkError if the attempt fails or `signal` aborts before the greeting. */
+async function awaitGreeting({ greeted, url }: Attempt, signal: AbortSignal): Promise<void> {
+  const aborted = deferred<false>()
+  if (signal.aborted) aborted.resolve(false)
+  signal.addEventListener('abort', () => aborted.resolve(false), { once: true })
+  const isUp = await Promise.race([greeted.promise, aborted.promise])
+  if (signal.aborted) throw new NetworkError('cancelled', `${url}: the upload was cancelled`)
+  if (!isUp) throw new NetworkError('unreachable', `no peer answers at ${url}`)
 }
 
 type UploadStream = ClientStream<UploadChunk, CallResponse>

@@ -477,6 +477,14 @@ void t.test('a peer that stops reading: bounded queue, noticed, found again', as
   let states = 0
   const link = network.connect([proxy.url], () => (states += 1))
   t.teardown(() => link.close())
+  let uploadError: unknown
+  void failure(link.upload('transport/snapshot', chunksOf(1), never)).then(
+    (error) => (uploadError = error),
+  )
+  const abort = new AbortController()
+  const cancelled = failure(link.upload('transport/snapshot', chunksOf(1), abort.signal))
+  abort.abort()
+  t.match(await cancelled, { code: 'cancelled' }, 'an upload that waits for the link is cancelled')
   const data = new Uint8Array(1_000_000)
   const entry = { type: 'normal', index: 1, term: 1, data } as const
   const head = { ...appendHead, from: 1n, to: 2n }
@@ -488,6 +496,8 @@ void t.test('a peer that stops reading: bounded queue, noticed, found again', as
   t.ok(sent >= 32 && sent <= 45, `${sent} MB went into the queue and the sockets`)
   t.ok(await until(() => !isUp(one), 8000), 'the silence is noticed')
   t.equal(states, 0, 'a link is not up before the peer has greeted')
+  await until(() => uploadError !== undefined, 2000)
+  t.match(uploadError, { code: 'unreachable' }, "an upload fails with the link's attempt")
   const before = two.frames.length
   t.ok(before < sent)
   proxy.heal()
