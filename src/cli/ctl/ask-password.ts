@@ -2,7 +2,7 @@ import { createInterface } from 'node:readline/promises'
 import { Writable, type Readable } from 'node:stream'
 import type { Io } from './io.ts'
 
-/** Asks on the terminal and shows nothing of the answer; without one, stdin's next line is it. */
+/** Prompts for a password without echo. If stdin is not a terminal, reads its next line. */
 export async function askPassword(io: Io, prompt: string): Promise<string> {
   await io.write(prompt)
   try {
@@ -22,7 +22,7 @@ async function readHidden(input: Readable): Promise<string> {
   }
 }
 
-/** No byte more than the line is taken: another question may follow. */
+/** Consumes exactly one line, because another prompt may follow. */
 async function takeLine(input: Readable): Promise<string> {
   const taken: Buffer[] = []
   for await (const chunk of input.iterator({ destroyOnReturn: false })) {

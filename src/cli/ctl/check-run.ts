@@ -7,10 +7,10 @@ import type { Session } from './session.ts'
 
 const defragmentMethod = method('etcdserverpb.Maintenance', 'Defragment')
 
-/** Deleting, compacting and defragmenting what was written may take so long. */
+/** Timeout for each cleanup call: delete, compact and defragment. */
 const CLEANUP_MS = 30_000
 
-/** What a check does with the cluster beside its puts. */
+/** Options shared by `check perf` and `check datascale`. */
 export interface CheckWays {
   readonly prefix: string
   readonly clients: number
@@ -18,7 +18,7 @@ export interface CheckWays {
   readonly autoDefrag: boolean
 }
 
-/** Runs `load` with as many clients on keys that are not there yet, and removes them again. */
+/** Runs `load` under a prefix that must be empty, then deletes the keys that it wrote. */
 export async function runCheck(
   ctl: Session,
   ways: CheckWays,

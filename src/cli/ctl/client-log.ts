@@ -1,7 +1,7 @@
 import type { Clock, Log, LogFields } from '../../base/index.ts'
 import type { Io } from './io.ts'
 
-/** What a client tells beside what a command says: JSON lines on stderr, as etcd's writes them. */
+/** The client's log: JSON lines on stderr, in the format of etcd's Go client. */
 export function clientLog(io: Io, clock: Clock, bound: LogFields = {}): Log {
   const writer = (level: string) => {
     return (msg: string, fields?: LogFields): void => {

@@ -4,10 +4,10 @@ import type { Session } from './session.ts'
 
 const listMethod = method('etcdserverpb.Cluster', 'MemberList')
 
-/** The flag of commands that ask each member by itself. */
+/** The `--cluster` flag of commands that query members one by one. */
 export const CLUSTER = { cluster: bool('use all endpoints from the cluster member list') } as const
 
-/** The endpoints that were given, or those of all members. */
+/** Returns the configured endpoints or, with `all`, the client URLs of every member. */
 export async function clusterEndpoints(ctl: Session, all: boolean): Promise<readonly string[]> {
   if (!all) return ctl.endpoints()
   const { members } = await ctl.call(

@@ -5,7 +5,7 @@ import type { Session } from './session.ts'
 /** One call of a command. */
 export interface Invocation<F extends Flags = Flags> {
   readonly args: readonly string[]
-  /** What stood behind `--`; these are the last of `args` too. */
+  /** The arguments after `--`. They are also the tail of `args`. */
   readonly afterDashes: readonly string[] | undefined
   readonly flags: FlagValues<F>
   /** The names of the flags that were given. */
@@ -14,28 +14,28 @@ export interface Invocation<F extends Flags = Flags> {
   readonly program: Program
 }
 
-/** All commands, for those that are about the others. */
+/** The whole command tree, for commands such as `shell` and `completion`. */
 export interface Program {
   readonly root: CtlCommand
-  /** Runs a line of arguments to its end and resolves with its exit code. */
+  /** Runs one command line and resolves with its exit code. */
   run(args: readonly string[], io: Io): Promise<number>
 }
 
-/** A command as plain data: what it is called, what it takes and what it does. */
+/** A command as plain data: its name, help texts, flags and action. */
 export interface CtlCommand {
   readonly name: string
-  /** What follows the name, for people. */
+  /** The argument synopsis that help prints after the name. */
   readonly usage: string
   readonly about: string
-  /** More than one line, for its own help. */
+  /** Further text for the command's own help page. */
   readonly details?: string
-  /** The heading that it stands under. */
+  /** The heading under which help lists the command. */
   readonly group?: string
-  /** For programs: no help tells of it. */
+  /** Omits the command from help and completion. */
   readonly hidden?: boolean
   readonly flags: Flags
   readonly children: readonly CtlCommand[]
-  /** Absent: it only groups its children. Rejects with CtlError. */
+  /** The action, absent for a group of subcommands. Rejects with CtlError. */
   readonly run?: Run
 }
 
@@ -48,7 +48,7 @@ interface Described {
   readonly hidden?: boolean
 }
 
-/** A command that does something. */
+/** Defines a command with an action. */
 export function command<const F extends Flags>(
   name: string,
   spec: Described & { readonly flags?: F; readonly run: (call: Invocation<F>) => Promise<void> },
@@ -57,7 +57,7 @@ export function command<const F extends Flags>(
   return { name, usage: '', ...described, flags, children: [], run: run as Run }
 }
 
-/** A command that has others beneath it; its flags are theirs too. */
+/** Defines a group of subcommands, which inherit its flags. */
 export function commandGroup(
   name: string,
   about: string,

@@ -16,10 +16,10 @@ import { http2Engine } from '../../rpc/http2/index.ts'
 import { CtlError } from './ctl-error.ts'
 import { faultText } from './failure.ts'
 
-/** Members cut off who pings more often than they allow; Go's clients have the same floor. */
+/** Servers disconnect clients that ping too often. Go's gRPC client has the same minimum. */
 const KEEPALIVE_LEAST_MS = 10_000
 
-/** Where a cluster is, and how to speak to it. Files are PEM; empty texts stand for nothing. */
+/** A cluster's endpoints and connection settings. Paths name PEM files; empty means unset. */
 export interface Target {
   readonly endpoints: readonly string[]
   readonly cert: string
@@ -29,25 +29,25 @@ export interface Target {
   readonly insecureSkipTlsVerify: boolean
   readonly keepaliveTime: number
   readonly keepaliveTimeout: number
-  /** For a call with its repeats. */
+  /** Timeout in milliseconds for a call, retries included. */
   readonly commandTimeout: number
 }
 
-/** Time and randomness, and who wants to hear how a client fares. */
+/** The client's clock, random source and log. */
 export interface World {
   readonly clock: Clock
   readonly random: Random
   readonly log?: Log
 }
 
-/** A client of that cluster, and the URL of an endpoint as it was written. */
+/** A connected client, with a function that turns an endpoint as typed into a URL. */
 export interface Connection {
   readonly client: Client
   readonly urlOf: (endpoint: string) => string
   readonly tls: ClientTls | undefined
 }
 
-/** Connects when it is first used. Throws CtlError for files that cannot be read. */
+/** Creates a client that connects on first use. Throws CtlError for unreadable TLS files. */
 export async function openConnection(
   target: Target,
   login: Login | undefined,
@@ -75,7 +75,7 @@ export async function openConnection(
   return { client, urlOf, tls }
 }
 
-/** Undefined: nothing asks for TLS but perhaps an endpoint's own URL. */
+/** Returns undefined if no flag asks for TLS. An `https://` endpoint can still use it. */
 async function readTls(target: Target): Promise<ClientTls | undefined> {
   const { cert, key, cacert, insecureTransport, insecureSkipTlsVerify } = target
   if ((cert === '') !== (key === '')) {
@@ -88,7 +88,7 @@ async function readTls(target: Target): Promise<ClientTls | undefined> {
   try {
     const texts = named.map(async ([name, path]) => [name, await readFile(path, 'utf8')])
     const read = Object.fromEntries(await Promise.all(texts)) as Partial<typeof files>
-    // What does not fit would else only show as a cluster that never answers.
+    // Validate now: a bad key pair would otherwise look like an unresponsive cluster.
     createSecureContext(read)
     // oxlint-disable-next-line no-new -- it throws for what is none, which the line above does not
     if (read.ca !== undefined) new X509Certificate(read.ca)
@@ -98,13 +98,13 @@ async function readTls(target: Target): Promise<ClientTls | undefined> {
   }
 }
 
-/** What names no way of speaking is asked over TLS where there are certificates (etcdctl). */
+/** As in etcdctl, an endpoint without a scheme uses TLS if TLS is configured. */
 function toUrl(endpoint: string, secure: boolean): string {
   if (/^[a-z]+:\/\/|^unixs?:/i.test(endpoint)) return endpoint
   return `${secure ? 'https' : 'http'}://${endpoint}`
 }
 
-/** The client URLs that the SRV records of a domain tell of, those over TLS first. */
+/** Looks up client URLs in a domain's SRV records. TLS endpoints come first. */
 export async function discover(
   domain: string,
   service: string,

@@ -1,6 +1,6 @@
 import { KeelsonError } from '../../base/index.ts'
 
-/** Why a command failed, and the exit code that etcdctl has for it. */
+/** etcdctl's exit code for each kind of failure. */
 export const EXIT_CODES = {
   failed: 1,
   badConnection: 2,
@@ -13,7 +13,7 @@ export const EXIT_CODES = {
 /** One of {@link EXIT_CODES}. */
 export type Failure = keyof typeof EXIT_CODES
 
-/** Ends a command: its text goes to stderr, unless it is empty because all has been said. */
+/** Ends a command. The message goes to stderr; it is empty if the failure is already reported. */
 export class CtlError extends KeelsonError<Failure> {
   readonly exitCode: number
 
@@ -27,12 +27,12 @@ export class CtlError extends KeelsonError<Failure> {
   }
 }
 
-/** The arguments do not make sense. */
+/** An error for invalid arguments. */
 export function badArguments(message: string): CtlError {
   return new CtlError('badArguments', message)
 }
 
-/** The signal whose number `signal` aborted with has ended it, as a shell tells it. */
+/** An error with the shell's exit code for a signal. The abort reason is the signal's number. */
 export function interrupted({ reason }: AbortSignal): CtlError {
   return new CtlError('failed', '', { exitCode: 128 + Number(reason) })
 }

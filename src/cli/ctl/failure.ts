@@ -5,33 +5,33 @@ import { CtlError, type Failure } from './ctl-error.ts'
 
 const LOGIN_REFUSED = 'etcdserver: authentication failed, invalid user ID or password'
 
-/** How a command ends whose call failed. `says` makes its own text of the cluster's. */
+/** Converts a failed call into a CtlError. `says` wraps the server's message. */
 export function callFailure(
   error: unknown,
   failure: Failure = 'failed',
   says = (text: string): string => text,
 ): CtlError {
   const text = failureText(error)
-  // To etcdctl there is no connection yet while it logs in.
+  // etcdctl authenticates while it connects, so it reports a connection error.
   if (text === LOGIN_REFUSED) return new CtlError('badConnection', text, { cause: error })
   return new CtlError(failure, says(text), { cause: error })
 }
 
-/** What etcdctl says of a call that failed: the cluster's own words, or that time ran out. */
+/** etcdctl's message for a failed call: the server's error, or a deadline error. */
 export function failureText(error: unknown): string {
   if (error instanceof ClientError && error.code === 'badEndpoint') return error.message
   if (error instanceof ClientError && error.code !== 'refused') return unansweredText(error)
   return isEtcds(error) ? errorText(error) : statusText(error)
 }
 
-/** Etcdctl asks on until its time is up, but sends a write once and tells what became of it. */
+/** etcdctl retries until its deadline, except for a write, whose first error it reports. */
 function unansweredText({ code, cause }: ClientError): string {
   return code === 'unknownOutcome' && isEtcds(cause)
     ? errorText(cause)
     : 'context deadline exceeded'
 }
 
-/** What failed on this machine: files as Go tells of them, the rest without OpenSSL's numbers. */
+/** The message for a local error: file errors in Go's format, TLS errors without OpenSSL codes. */
 export function faultText(error: unknown): string {
   return errorText(error)
     .replace("' -> '", ' ')
@@ -39,13 +39,13 @@ export function faultText(error: unknown): string {
     .replace(/^error:[0-9A-F]+:.*::/, 'tls: ')
 }
 
-/** A failed call as Go's gRPC writes it down. */
+/** Formats a failed call as Go's gRPC client does. */
 export function statusText(error: unknown): string {
   const code = error instanceof RpcError ? error.code : (error as ClientError).status
   return `rpc error: code = ${code ?? 'DeadlineExceeded'} desc = ${errorText(error)}`
 }
 
-/** Its texts stand alone: programs look for them. */
+/** etcd's own errors are printed without a prefix, because scripts match on them. */
 function isEtcds(error: unknown): boolean {
   return errorText(error).startsWith('etcdserver: ')
 }

@@ -2,8 +2,8 @@ import type { RequestOptions } from '../../client/index.ts'
 import type { Session } from './session.ts'
 
 /**
- * Makes the first call of a command that goes on until it is ended: a member will answer, however
- * late (etcdctl). The user hears that it is waited for.
+ * Makes the first call of a long-running command without a deadline, as etcdctl does. Prints a
+ * warning if the call takes longer than `--command-timeout`.
  */
 export async function patiently<T>(
   { globals, io, world }: Session,

@@ -1,11 +1,16 @@
 /**
- * ctl: etcdctl's command line, for Keelson and any other etcd v3 alike.
+ * An etcdctl-compatible command line for Keelson or any other etcd v3 server.
  *
- * A command is a record (`command.ts`): what it is called, what it takes, and a function that makes
- * calls and shows a `View`, which holds the answer in each of etcdctl's forms. Invariants owned:
- * what stands on stdout, the exit code and `Error:` on stderr are those of etcdctl 3.7, byte for
- * byte where no time and no id is in them; our own commands stand beside, never in place of one. It
- * must never know of a member's inside: all goes over the wire, by the client.
+ * A command is a record (`command.ts`) whose action makes calls through a `Session` and prints a
+ * `View`, which renders a response in each of etcdctl's output formats.
+ *
+ * - `args/`: flag and argument parsing, help and completion.
+ * - `commands/`: the commands, including Keelson's own (`status`, `top`, `shell`, `migrate`).
+ * - `output/`: views, tables, and Go's text and JSON formats.
+ *
+ * Stdout, exit codes and `Error:` lines match etcdctl 3.7 byte for byte, apart from times and IDs.
+ * One exception: control characters in names, URLs and error messages are printed as escapes. Keys
+ * and values are printed unchanged. Commands reach a running member only through the client.
  */
 export { discover, openConnection } from './connection.ts'
 export { textOf } from './output/go-text.ts'

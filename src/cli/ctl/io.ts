@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import type { Readable } from 'node:stream'
 import type { ReadStream } from 'node:tty'
 
-/** What a command has of the outside world but the cluster: the process's own, or a shell's. */
+/** A command's environment and standard streams: those of the process, or of `shell`. */
 export interface Io {
   readonly env: NodeJS.ProcessEnv
   readonly stdin: Readable & Partial<Pick<ReadStream, 'isTTY' | 'setRawMode'>>
@@ -10,20 +10,20 @@ export interface Io {
   readonly colors: boolean
   readonly stdoutIsTerminal: boolean
   readonly stderrIsTerminal: boolean
-  /** Writes to stdout; resolves when it takes more. */
+  /** Writes to stdout and resolves when the stream can take more. */
   write(chunk: string | Uint8Array): Promise<void>
   /** Writes to stderr. */
   warn(text: string): void
   /**
-   * Aborts when the command shall end (Ctrl-C, SIGTERM), with the signal's number as its reason.
-   * Who never asks is ended by the signal itself.
+   * Returns a signal that aborts on SIGINT or SIGTERM, with the signal's number as its reason. A
+   * command that never calls this keeps the default signal handling.
    */
   interruption(): AbortSignal
 }
 
 const SIGNALS = { SIGINT: 2, SIGTERM: 15 } as const
 
-/** The process itself. */
+/** The Io of this process. */
 export function processIo(): Io {
   return {
     env: process.env,

@@ -1,13 +1,13 @@
 import { createInterface } from 'node:readline'
 import type { Io } from './io.ts'
 
-/** The lines of stdin, one when it is asked for; undefined at the end. */
+/** A line reader. `next` resolves with undefined at the end of input. */
 export interface Lines {
   next(): Promise<string | undefined>
   close(): void
 }
 
-/** Reads stdin by lines. What ends without a line's end is no line (etcdctl). */
+/** Reads stdin line by line. */
 export function openLines({ stdin }: Io): Lines {
   const reader = createInterface({ input: stdin, terminal: false, crlfDelay: Infinity })
   const lines = reader[Symbol.asyncIterator]()

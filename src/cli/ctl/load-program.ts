@@ -2,7 +2,7 @@ import type { CtlCommand } from './command.ts'
 import { GLOBAL_FLAGS } from './args/globals.ts'
 import { findFlag } from './args/parse.ts'
 
-/** What scripts call again and again. To load all commands takes as long again as such a call. */
+/** Commands that scripts call often load alone: loading all would double their run time. */
 const FREQUENT: Readonly<Record<string, () => Promise<CtlCommand>>> = {
   del: async () => (await import('./commands/del.ts')).delCommand,
   endpoint: async () => (await import('./commands/endpoint.ts')).endpointCommand,
@@ -15,7 +15,6 @@ const FREQUENT: Readonly<Record<string, () => Promise<CtlCommand>>> = {
   watch: async () => (await import('./commands/watch.ts')).watchCommand,
 }
 
-/** The program without its commands. */
 export const ROOT: CtlCommand = {
   name: 'keelson ctl',
   usage: '[command]',
@@ -24,7 +23,7 @@ export const ROOT: CtlCommand = {
   children: [],
 }
 
-/** The program with the command that `args` name, at least. */
+/** Loads a command tree that contains at least the command named in `args`. */
 export async function loadProgram(args: readonly string[]): Promise<CtlCommand> {
   const load = new Map(Object.entries(FREQUENT)).get(firstWord(args))
   const isHelp = args.includes('--help') || args.includes('-h')
@@ -32,7 +31,7 @@ export async function loadProgram(args: readonly string[]): Promise<CtlCommand> 
   return { ...ROOT, children: [await load()] }
 }
 
-/** The first that is no flag, nor the value of one; empty where only flags are there. */
+/** The first argument that is neither a flag nor a flag's value, or an empty string. */
 function firstWord(args: readonly string[]): string {
   const [word = '', ...rest] = args
   if (!word.startsWith('-')) return word

@@ -2,7 +2,7 @@ import { get } from 'node:http'
 import { get as getSecure } from 'node:https'
 import type { ClientTls } from '../../rpc/index.ts'
 
-/** The metrics of the member at a client URL, in Prometheus' text form. */
+/** Fetches a member's metrics from its client URL, in the Prometheus text format. */
 export function readMetrics(
   url: string,
   tls: ClientTls | undefined,
@@ -25,7 +25,7 @@ export function readMetrics(
   })
 }
 
-/** The sum of a metric over all of its labels; undefined where there is none. */
+/** The sum of a metric over all label sets, or undefined if the metric is absent. */
 export function metricValue(metrics: string, name: string): number | undefined {
   const values = metrics
     .split('\n')
@@ -34,10 +34,10 @@ export function metricValue(metrics: string, name: string): number | undefined {
   return values.length === 0 ? undefined : values.reduce((sum, value) => sum + value, 0)
 }
 
-/** The upper bounds of a histogram's buckets with how often each was not exceeded. */
+/** A histogram as pairs of upper bound and cumulative count. */
 export type Buckets = readonly (readonly [number, number])[]
 
-/** A histogram without labels of its own. */
+/** Reads the buckets of a histogram that has a single label set. */
 export function metricBuckets(metrics: string, name: string): Buckets {
   const found = metrics.matchAll(new RegExp(`^${name}_bucket{.*?le="([^"]+)".*?} (\\S+)$`, 'gm'))
   return Array.from(found, ([, bound = '', count]) => {
@@ -45,7 +45,7 @@ export function metricBuckets(metrics: string, name: string): Buckets {
   })
 }
 
-/** The bound that a share of what came between two readings stayed below; undefined: none came. */
+/** The bucket bound of a quantile of the samples between two readings, if there are any. */
 export function quantile(before: Buckets, after: Buckets, share: number): number | undefined {
   const counts = after.map(([bound, count], at) => [bound, count - (before[at]?.[1] ?? 0)] as const)
   const all = counts.at(-1)?.[1] ?? 0

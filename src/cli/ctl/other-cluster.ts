@@ -3,7 +3,7 @@ import { openConnection } from './connection.ts'
 import { bool, text, type FlagValues } from './args/flags.ts'
 import { readLogin, type Session } from './session.ts'
 
-/** How to speak to a second cluster. */
+/** Connection flags for the second cluster of `make-mirror` and `migrate`. */
 export const OTHER_FLAGS = {
   destCacert: text('Verify certificates of the other cluster using this CA bundle'),
   destCert: text('Identify secure client using this TLS certificate file for the other cluster'),
@@ -13,7 +13,7 @@ export const OTHER_FLAGS = {
   destUser: text('username[:password] for the other cluster'),
 } as const
 
-/** A client of the cluster there; all but {@link OTHER_FLAGS} is as for the first. */
+/** Connects to the second cluster. Settings outside {@link OTHER_FLAGS} are the global ones. */
 export async function openOther(
   ctl: Session,
   endpoint: string,

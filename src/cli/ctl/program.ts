@@ -34,7 +34,7 @@ function grouped(group: string, ...commands: readonly CtlCommand[]): CtlCommand[
   return commands.map((command) => ({ ...command, group }))
 }
 
-/** etcdctl's commands, and our own beside them. */
+/** The full command tree: etcdctl's commands and Keelson's additions. */
 export const PROGRAM: CtlCommand = {
   ...ROOT,
   children: [

@@ -2,31 +2,31 @@ import { randomBytes } from 'node:crypto'
 import { errorText, sleep, type Clock } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 
-/** Puts to be made by clients side by side. */
+/** A load of puts from concurrent clients. */
 export interface Load {
   readonly clients: readonly Client[]
   readonly prefix: string
   readonly keyBytes: number
   readonly valueBytes: number
   readonly puts: number
-  /** At most so many a second; absent: as fast as it goes. */
+  /** Maximum puts per second. Unlimited if absent. */
   readonly rate?: number
   readonly clock: Clock
   readonly signal?: AbortSignal
-  /** Is told how many puts are done. */
+  /** Called after each put with the number of completed puts. */
   readonly onDone: (puts: number) => void
 }
 
-/** How the puts went; times are in seconds. */
+/** The result of a load. Times are in seconds. */
 export interface LoadReport {
   readonly rate: number
   readonly slowest: number
   readonly deviation: number
-  /** How often each error came. */
+  /** Occurrences of each error message. */
   readonly errors: ReadonlyMap<string, number>
 }
 
-/** Makes the puts. A client has one under way at a time. */
+/** Runs the load. Each client has one put in flight at a time. */
 export async function runLoad(load: Load): Promise<LoadReport> {
   const { clients, clock } = load
   const begin = clock.now()

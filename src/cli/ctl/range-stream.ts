@@ -4,7 +4,7 @@ import type { Session } from './session.ts'
 
 const rangeStreamMethod = method('etcdserverpb.KV', 'RangeStream')
 
-/** Reads a range in pieces, so that no message is large, and puts them together. */
+/** Reads a range with the RangeStream RPC and joins the chunks into one response. */
 export async function joinRange(ctl: Session, request: Init<RangeRequest>): Promise<RangeResponse> {
   const client = await ctl.client()
   const pieces: RangeResponse[] = []

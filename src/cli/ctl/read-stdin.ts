@@ -1,6 +1,6 @@
 import type { Io } from './io.ts'
 
-/** All of stdin. */
+/** Reads stdin to its end. */
 export async function readStdin({ stdin }: Io): Promise<Uint8Array> {
   const chunks: Buffer[] = []
   for await (const chunk of stdin) chunks.push(Buffer.from(chunk as Uint8Array | string))

@@ -31,7 +31,7 @@ async function run(root: CtlCommand, parsed: Parsed, io: Io, world: World): Prom
     throw new CtlError('failed', `unknown command "${args[0]}" for "${root.name}"${hint}`)
   }
   if (help || command?.run === undefined) {
-    // What lays it out is loaded for those who ask.
+    // The help formatter is loaded on first use.
     const { helpText } = await import('./args/help.ts')
     return io.write(helpText(path))
   }

@@ -3,7 +3,7 @@ import { constants } from 'node:os'
 import { errorText } from '../../base/index.ts'
 import type { Io } from './io.ts'
 
-/** Signals as Go on Linux calls them, by number. */
+/** Go's names for Linux signals, indexed by number. */
 const SIGNALS = [
   '',
   'hangup',
@@ -23,16 +23,16 @@ const SIGNALS = [
   'terminated',
 ]
 
-/** Go has no exit code for who was ended by a signal, and says -1. */
+/** Go reports exit code -1 for a process that a signal killed. */
 const SIGNALLED = 255
 
-/** How a program ended, as Go's os/exec says it; exit code 0 and no text for success. */
+/** A child's exit code and Go's os/exec message for it. The text is empty on success. */
 export interface Ending {
   readonly exitCode: number
   readonly text: string
 }
 
-/** Runs a program on our own streams, with `extra` in its environment. Never rejects. */
+/** Runs a program on this process's stdout and stderr, with `extra` variables. Never rejects. */
 export function runProgram(
   { env }: Io,
   [program = '', ...args]: readonly string[],

@@ -11,17 +11,17 @@ import { globalsText, type Globals } from './args/globals.ts'
 import type { Io } from './io.ts'
 import { FORMS, joinLines, render, type Form, type Line, type View } from './output/view.ts'
 
-/** What a request may have, unless told (etcd's clients). */
+/** The default request size limit of etcd's Go client. */
 const REQUEST_BYTES_MAX = 2 * 1024 * 1024
 
-/** How a call is made, and how the command ends when it fails. */
+/** Call options, and how a failure of the call is reported. */
 export interface CallWays extends WireCallOptions {
   readonly failure?: Failure
-  /** Makes the command's own text of the cluster's. */
+  /** Wraps the server's error message. */
   readonly says?: (text: string) => string
 }
 
-/** What commands run with: the cluster that the flags name, and where to show what it says. */
+/** A command's context: the global flags, the connection to the cluster, and the output. */
 export class Session {
   readonly io: Io
   readonly world: World
@@ -38,19 +38,19 @@ export class Session {
     this.world = world
   }
 
-  /** Read when they are first wanted: who never asks the cluster hears nothing of bad variables. */
+  /** The global flags. Read lazily, so that offline commands do not warn of bad variables. */
   get globals(): Globals {
     return (this.#globals ??= this.#readGlobals())
   }
 
-  /** Asks for a password first, where the flags name a user without one. */
+  /** The shared connection. Prompts for a password if the flags name a user without one. */
   connection(): Promise<Connection> {
     return (this.#connection ??= this.connect())
   }
 
-  /** One more connection, which is the caller's to close. */
+  /** Opens an additional connection, which the caller must close. */
   async connect(): Promise<Connection> {
-    // Nothing is changed for an answer that could not be shown.
+    // Reject an unknown output format before any request changes the cluster.
     readForm(this.globals)
     this.#login ??= readLogin(this.io, this.globals)
     const target = { ...this.globals, endpoints: await this.endpoints() }
@@ -66,15 +66,15 @@ export class Session {
     return (await this.connection()).client
   }
 
-  /** The endpoints as they were given or found, which is how they are shown. */
+  /** The endpoints as typed or discovered, which is also how output shows them. */
   async endpoints(): Promise<readonly string[]> {
     const { discoverySrv, discoverySrvName, insecureDiscovery, endpoints } = this.globals
     if (discoverySrv !== '') return discover(discoverySrv, discoverySrvName, insecureDiscovery)
-    // Scripts that join their lists leave a comma behind.
+    // Scripts that build the list often leave a trailing comma.
     return endpoints.map((endpoint) => endpoint.trim()).filter((endpoint) => endpoint !== '')
   }
 
-  /** Makes one call. Throws CtlError with what etcdctl says of its failure. */
+  /** Makes one call. On failure, throws CtlError with etcdctl's message. */
   async call<Req, Res>(
     method: Method<Req, Res>,
     request: Encodable<Req>,
@@ -100,12 +100,12 @@ export class Session {
     }
   }
 
-  /** Shows an answer in the form that was asked for. */
+  /** Prints a view in the format selected by `--write-out`. */
   async show(view: View): Promise<void> {
     await this.io.write(await render(view, readForm(this.globals)))
   }
 
-  /** Shows lines that are the same in every form. */
+  /** Prints lines that are the same in every output format. */
   async say(...lines: readonly Line[]): Promise<void> {
     await this.io.write(joinLines(lines))
   }
@@ -127,7 +127,7 @@ function checkSize(what: string, size: number, most: number): void {
   throw new RpcError('ResourceExhausted', `${what} message larger than max (${size} vs. ${most})`)
 }
 
-/** Who the flags say that we are. Asks for a password that is missing. */
+/** Builds credentials from the flags, and prompts for a missing password. */
 export async function readLogin(
   io: Io,
   { user, password, authJwtToken }: Pick<Globals, 'user' | 'password' | 'authJwtToken'>,

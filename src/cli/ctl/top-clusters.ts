@@ -6,32 +6,32 @@ import { topScreen, writeRate, type MemberSample, type Sample } from './output/t
 
 const listMethod = method('etcdserverpb.Cluster', 'MemberList')
 
-/** Who does not answer for so long counts as silent: the others are still worth seeing. */
+/** A member that takes longer is shown as unresponsive, so that it cannot stall the screen. */
 const ANSWER_MS = 1000
-/** So many rates stand side by side in the chart. */
+/** The number of write rates in the chart. */
 const CHARTED = 60
 
-/** One cluster from moment to moment. */
+/** What `top` remembers of one cluster between refreshes. */
 interface Course {
-  /** As it was last told: members that are all silent since are still there to be seen. */
+  /** The last known member list, kept so that unresponsive members stay on screen. */
   members: readonly Member[]
   before?: Sample
   readonly writes: number[]
 }
 
-/** The clusters that the endpoints belong to. */
+/** Samples the clusters that the endpoints belong to. */
 export class TopClusters {
   readonly #ctl: Session
-  /** By id. */
+  /** Keyed by cluster ID. */
   readonly #courses = new Map<bigint, Course>()
-  /** Once for all looks: they may come from DNS. */
+  /** Resolved once, because resolving may need DNS. */
   #endpoints: readonly string[] | undefined
 
   constructor(ctl: Session) {
     this.#ctl = ctl
   }
 
-  /** What to show of the time since the last look; nothing at the first. */
+  /** Samples all members and returns the screen. A cluster's first sample yields no lines. */
   async look(): Promise<readonly string[]> {
     this.#endpoints ??= await this.#ctl.endpoints()
     const lists = this.#endpoints.map((endpoint) => this.#listAt(endpoint))
@@ -48,7 +48,7 @@ export class TopClusters {
   async #listAt(endpoint: string): Promise<MemberListResponse> {
     const { client, urlOf } = await this.#ctl.connection()
     const ways = { endpoint: urlOf(endpoint), kind: 'read', timeoutMs: ANSWER_MS } as const
-    // A cluster without a leader is worth looking at, too.
+    // A serializable read also works while the cluster has no leader.
     return client.call(listMethod, { linearizable: false }, ways)
   }
 

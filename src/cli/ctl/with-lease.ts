@@ -4,20 +4,17 @@ import { CtlError } from './ctl-error.ts'
 import { patiently } from './first-call.ts'
 import type { Session } from './session.ts'
 
-/** A lease that is kept alive, and what is done with it. */
+/** A lease that is being kept alive, as `lock` and `elect` use it. */
 export interface Tenure {
   readonly client: Client
   readonly lease: bigint
-  /** Aborts when the user has had enough, or the lease is lost. */
+  /** Aborts when the user interrupts the command or the lease is lost. */
   readonly signal: AbortSignal
-  /** Resolves then; rejects with `session expired` where the lease is lost. */
+  /** Resolves on interruption. Rejects with `session expired` if the lease is lost. */
   readonly ended: Promise<void>
 }
 
-/**
- * Runs `use` with a new lease of `ttl` seconds, which ends with it. That the user interrupts it is
- * a good end.
- */
+/** Runs `use` with a new lease of `ttl` seconds, and revokes the lease afterwards. */
 export async function withLease(
   ctl: Session,
   ttl: number,
@@ -32,7 +29,7 @@ export async function withLease(
   const over = new AbortController()
   const keeper = client.lease.keepAlive(lease)
   const lost = keeper.ended.then(() => over.abort())
-  // The user may have had enough before there was a lease.
+  // `interruption` may have aborted before the lease was granted.
   const signal = AbortSignal.any([interruption, over.signal])
   const ended = aborted(signal).catch(() => {
     if (!interruption.aborted) throw new CtlError('failed', 'session expired')
@@ -49,7 +46,7 @@ export async function withLease(
   }
 }
 
-/** What ends the command, in etcdctl's words where the user did. */
+/** Maps an error caused by an interruption to etcdctl's `context canceled`. */
 function canceled(error: unknown, { aborted }: AbortSignal): unknown {
   if (error instanceof CtlError || !aborted) return error
   return new CtlError('failed', 'context canceled', { cause: error })

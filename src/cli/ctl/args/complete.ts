@@ -2,15 +2,13 @@ import type { CtlCommand } from '../command.ts'
 import { flagName } from './flags.ts'
 import { findFlag, parse } from './parse.ts'
 
-/** One word that may stand next, and what it means. */
+/** A completion candidate and its description. */
 export interface Candidate {
   readonly word: string
   readonly about: string
 }
 
-/**
- * What may stand for the last of `words`, which has only begun. Nothing: the shell knows better.
- */
+/** Completes the last of `words`. An empty result leaves completion to the shell. */
 export function complete(program: CtlCommand, words: readonly string[]): readonly Candidate[] {
   const last = words.at(-1) ?? ''
   const [, flag] = /^(--[^=]+)=/.exec(last) ?? []
@@ -53,7 +51,7 @@ function candidates(
     .map(({ name: word, about }) => ({ word, about }))
 }
 
-/** The commands that the words name; none but the program where they do not read. */
+/** The command path that the words name, or only the root if they do not parse. */
 function pathOf(program: CtlCommand, words: readonly string[]): readonly CtlCommand[] {
   try {
     return parse(program, words).path

@@ -2,7 +2,7 @@ import { parseDuration } from '../../../base/index.ts'
 import { CtlError } from '../ctl-error.ts'
 import { parseCount } from './go-number.ts'
 
-/** How a flag's text becomes a value; a duration is in milliseconds. */
+/** The type of a flag's value. Durations are in milliseconds. */
 export type FlagKind = 'bool' | 'text' | 'int' | 'uint' | 'duration' | 'list'
 
 /** One flag as plain data. `Value` is what a command gets for it. */
@@ -10,7 +10,7 @@ export interface Flag<Value = unknown> {
   readonly kind: FlagKind
   readonly about: string
   readonly fallback: Value
-  /** The letter that stands for it. */
+  /** The one-letter shorthand. */
   readonly short?: string
   /** What completion offers for its value. */
   readonly choices?: readonly string[]
@@ -19,14 +19,14 @@ export interface Flag<Value = unknown> {
 /** Flags by name, in camel case: `prevKv` is `--prev-kv`. */
 export type Flags = Readonly<Record<string, Flag>>
 
-/** What a command gets for its flags. */
+/** The parsed values of a set of flags. */
 export type FlagValues<F extends Flags> = {
   readonly [Name in keyof F]: F[Name] extends Flag<infer Value> ? Value : never
 }
 
 type Traits = Pick<Flag, 'short' | 'choices'>
 
-/** A flag that is there or not; `--name=false` is understood too. */
+/** A boolean flag. `--name=false` is accepted too. */
 export function bool(about: string, fallback = false, traits: Traits = {}): Flag<boolean> {
   return { kind: 'bool', about, fallback, ...traits }
 }
@@ -39,7 +39,7 @@ export function int(about: string, fallback = 0): Flag<number> {
   return { kind: 'int', about, fallback }
 }
 
-/** A whole number from 0 on. */
+/** A non-negative integer flag. */
 export function uint(about: string, fallback = 0): Flag<number> {
   return { kind: 'uint', about, fallback }
 }
@@ -49,17 +49,17 @@ export function duration(about: string, fallback: number): Flag<number> {
   return { kind: 'duration', about, fallback }
 }
 
-/** Values separated by commas; to give it again adds more. */
+/** A comma-separated list. Repeating the flag appends to it. */
 export function list(about: string, fallback: readonly string[]): Flag<readonly string[]> {
   return { kind: 'list', about, fallback }
 }
 
-/** `prevKv` as it is written: `prev-kv`. */
+/** Converts `prevKv` to `prev-kv`. */
 export function flagName(name: string): string {
   return name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
 }
 
-/** A flag's value, or the error that etcdctl has for its text. */
+/** Parses a flag's value. Throws CtlError with etcdctl's message if it is invalid. */
 export function readFlag(name: string, flag: Flag, given: string, before: unknown): unknown {
   switch (flag.kind) {
     case 'bool':

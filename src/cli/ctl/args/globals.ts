@@ -12,7 +12,7 @@ import {
 } from './flags.ts'
 import { FORMS } from '../output/view.ts'
 
-/** What every command takes. */
+/** The flags that every command accepts. */
 export const GLOBAL_FLAGS = {
   authJwtToken: text('JWT token used for authentication (without --user and --password)'),
   cacert: text('verify certificates of TLS-enabled secure servers using this CA bundle'),
@@ -45,12 +45,12 @@ export const GLOBAL_FLAGS = {
 /** The values of {@link GLOBAL_FLAGS}. */
 export type Globals = FlagValues<typeof GLOBAL_FLAGS>
 
-/** These tell a command something else, or nothing any more, but are no flags. */
+/** `ETCDCTL_` variables that are known but do not correspond to a global flag. */
 const OTHER_VARIABLES = new Set(['API', 'WATCH_KEY', 'WATCH_RANGE_END'])
 
 /**
- * `flags`, with variables such as ETCDCTL_ENDPOINTS, or KEELSON_, for those that were not given. As
- * in etcdctl, one that does not read ends nothing: `log` hears of it, and of unknown names.
+ * Fills in flags that were not given from `KEELSON_*` or `ETCDCTL_*` variables. As in etcdctl, an
+ * invalid value or an unknown variable only logs a warning.
  */
 export function withEnvironment(
   flags: Readonly<Record<string, unknown>>,
@@ -79,7 +79,7 @@ export function withEnvironment(
   return { ...flags, ...Object.fromEntries(told) } as Globals
 }
 
-/** What `--debug` begins with, as etcdctl does: all flags, as variables. Secrets stay hidden. */
+/** The global flags as variables, as etcdctl prints them with `--debug`. Secrets are masked. */
 export function globalsText(globals: Globals): string {
   const secrets = { password: globals.password, authJwtToken: globals.authJwtToken }
   const hidden = Object.entries(secrets).map(([name, text]) => [name, text === '' ? '' : '***'])

@@ -1,8 +1,8 @@
-// Whole numbers of 64 bits as Go's strconv reads them, and why it does not, in its words.
+// Parses 64-bit integers as Go's strconv does, with the same error messages.
 
 import { quote } from '../output/go-text.ts'
 
-/** With base 0 the text itself tells: `0x1f`, `0b11`, `0o17` and `017`, and it may have `1_000`. */
+/** With base 0 the prefix decides (`0x1f`, `0b11`, `0o17`, `017`), and `1_000` is allowed. */
 type Base = 0 | 10 | 16
 
 /** `ParseInt` takes a sign, `ParseUint` none. */
@@ -14,7 +14,7 @@ const DIGITS: Readonly<Record<Base, RegExp>> = {
   16: /^[\da-f]+$/i,
 }
 
-/** The number, or as a text why it is none. */
+/** Returns the integer, or Go's error message as a string. */
 export function parseWhole(
   given: string,
   base: Base,
@@ -31,8 +31,8 @@ export function parseWhole(
 }
 
 /**
- * The same for revisions, limits and times, which never come near 2^53: what is beyond it becomes
- * the last number that a `number` holds.
+ * Like {@link parseWhole}, for revisions, limits and times. Values beyond 2^53 are clamped to the
+ * safe integer range.
  */
 export function parseCount(given: string, base: 0 | 10, parser?: Parser): number | string {
   const value = parseWhole(given, base, parser)

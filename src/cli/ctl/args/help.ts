@@ -3,7 +3,7 @@ import { durationText } from '../../../base/index.ts'
 import type { CtlCommand } from '../command.ts'
 import { flagName, type Flag, type Flags } from './flags.ts'
 
-/** What `--help` says of the last command of `path`. */
+/** The help page of the last command in `path`. */
 export function helpText(path: readonly CtlCommand[]): string {
   const command = path.at(-1)
   if (command === undefined) return ''
@@ -15,12 +15,12 @@ export function helpText(path: readonly CtlCommand[]): string {
     shown.addHelpText('after', `\nFlags for every command: ${path[0]?.name} options`)
   }
   let text = ''
-  // With what was added by `addHelpText`, which `helpInformation` leaves out.
+  // `helpInformation` would omit the text added by `addHelpText`.
   shown.configureOutput({ writeOut: (part) => (text += part) }).outputHelp()
   return text
 }
 
-/** All flags that every command takes. */
+/** Formats a list of flags for help. */
 export function flagsText(flags: Flags): string {
   const shown = new Command('').helpOption(false)
   for (const option of optionsOf(flags)) shown.addOption(option)
@@ -33,7 +33,7 @@ function describe(command: CtlCommand, name: string): Command {
   shown.description(`${command.about}\n${command.details ?? ''}`.trim())
   if (command.group !== undefined) shown.helpGroup(command.group)
   shown.helpCommand(false)
-  // Those of the program are many, and have a page of their own.
+  // The root's flags are left out: `options` lists them.
   if (command.group !== undefined || command.run !== undefined) {
     for (const option of optionsOf(command.flags)) shown.addOption(option)
   }
@@ -45,14 +45,14 @@ function optionsOf(flags: Flags): Option[] {
     const letter = flag.short === undefined ? '' : `-${flag.short}, `
     const value = flag.kind === 'bool' ? '' : ` <${flag.kind}>`
     const option = new Option(`${letter}--${flagName(name)}${value}`, flag.about)
-    // To commander `--no-password` would be the opposite of `--password`.
+    // Otherwise commander treats `--no-password` as the negation of `--password`.
     option.negate = false
     const known = fallbackText(flag)
     return known === '' ? option : option.default(flag.fallback, known)
   })
 }
 
-/** What a flag is when it is not given; empty where that goes without saying. */
+/** The default as help shows it. Empty for false, 0 and the empty string. */
 function fallbackText({ kind, fallback }: Flag): string {
   if (kind === 'duration') return durationText(Number(fallback))
   return fallback === false || fallback === 0 ? '' : String(fallback)

@@ -1,12 +1,12 @@
 import { badArguments } from '../ctl-error.ts'
 import { parseWhole } from './go-number.ts'
 
-/** A lease's id as it is written, in hexadecimal. `what` begins the error for any other text. */
+/** Parses a hexadecimal lease ID. `what` prefixes the error message. */
 export function readLease(given: string, what: string): bigint {
   return readHex(given, what, 'ParseInt')
 }
 
-/** A member's id as it is written, in hexadecimal. */
+/** Parses a hexadecimal member ID. */
 export function readMember(given: string, what = 'bad member ID arg'): bigint {
   return readHex(given, what, 'ParseUint')
 }

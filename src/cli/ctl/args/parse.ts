@@ -2,23 +2,23 @@ import type { CtlCommand } from '../command.ts'
 import { CtlError } from '../ctl-error.ts'
 import { flagName, readFlag, type Flag, type Flags } from './flags.ts'
 
-/** What a line of arguments asks for. */
+/** A parsed command line. */
 export interface Parsed {
-  /** The command with those above it, the program first. */
+  /** The commands from the root down to the selected one. */
   readonly path: readonly CtlCommand[]
   readonly args: readonly string[]
   readonly afterDashes: readonly string[] | undefined
-  /** Of all flags of the path; with their fallbacks. */
+  /** The values of all flags along the path, defaults included. */
   readonly flags: Readonly<Record<string, unknown>>
   readonly given: ReadonlySet<string>
-  /** Somebody wants to read about it instead. */
+  /** Help was requested. */
   readonly help: boolean
 }
 
 /**
- * Reads arguments as etcdctl's parser (Go's pflag and cobra) does, which takes flags anywhere, also
- * before the command that has them, `--flag=false`, `-w=json`, values that begin with a dash, and a
- * command by the unmistakable beginning of its name. Throws CtlError with its texts.
+ * Parses arguments as etcdctl does with pflag and cobra. Flags may appear anywhere, even before
+ * their command. `--flag=false`, `-w=json`, values that begin with a dash and unambiguous prefixes
+ * of command names are accepted. Throws CtlError with etcdctl's messages.
  */
 export function parse(program: CtlCommand, given: readonly string[]): Parsed {
   const { asked, path, rest } = findCommand(program, given)
@@ -44,7 +44,7 @@ export function parse(program: CtlCommand, given: readonly string[]): Parsed {
   }
 }
 
-/** The command that is meant, whether the word `help` was before it, and all other words. */
+/** Finds the selected command, whether `help` preceded it, and the remaining words. */
 function findCommand(
   program: CtlCommand,
   given: readonly string[],
@@ -64,8 +64,8 @@ function findCommand(
 }
 
 /**
- * Where the first word is that is no flag, nor the value of one. What the commands so far do not
- * know is taken for a flag with a value, as cobra does.
+ * The index of the first word that is neither a flag nor a flag's value, or -1. As in cobra, an
+ * unknown flag is assumed to take a value.
  */
 function placeOfCommand(path: readonly CtlCommand[], words: readonly string[]): number {
   for (let at = 0; at < words.length; at++) {
@@ -128,7 +128,7 @@ function readWord(
   values.set(name, readFlag(flagName(name), flag, value, values.get(name) ?? flag.fallback))
 }
 
-/** The flag of that name, or letter, which a command or one above it has. */
+/** Finds a flag by name or shorthand in the last command of `path` or its ancestors. */
 export function findFlag(
   path: readonly CtlCommand[],
   long: string | undefined,

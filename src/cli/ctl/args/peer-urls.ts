@@ -1,6 +1,6 @@
 import { CtlError } from '../ctl-error.ts'
 
-/** URLs separated by commas. Throws CtlError, as etcd's client does, for one that no peer has. */
+/** Parses comma-separated peer URLs. Throws CtlError with etcd's message for an invalid one. */
 export function readPeerUrls(given: string): string[] {
   const urls = given.split(',')
   for (const url of urls) {

@@ -2,7 +2,7 @@ import { between, fromKey, prefix, type KeySpan } from '../../../client/index.ts
 import { badArguments } from '../ctl-error.ts'
 import { bytesOf } from '../output/go-text.ts'
 
-/** The keys that `get` and `del` name. Throws for ways that exclude each other. */
+/** The key range that `get` or `del` selects. Throws CtlError for conflicting flags. */
 export function readSpan(
   [key = '', end]: readonly string[],
   flags: { readonly prefix: boolean; readonly fromKey: boolean },

@@ -18,7 +18,7 @@ import { splitWords } from './words.ts'
 
 type Wanted = (text: string) => Partial<Init<Compare>> | undefined
 
-/** A number in the field of that name. */
+/** A parser for a comparison with the numeric field of that name. */
 function count(field: 'version' | 'createRevision' | 'modRevision'): Wanted {
   return (text) => {
     const number = parseCount(text, 10)
@@ -26,7 +26,7 @@ function count(field: 'version' | 'createRevision' | 'modRevision'): Wanted {
   }
 }
 
-/** etcdctl dies at any lease; here it is hexadecimal, as everywhere. */
+/** etcdctl crashes on any lease comparison. Here the ID is hexadecimal, as in other commands. */
 const leaseId: Wanted = (text) =>
   /^[\da-f]{1,16}$/i.test(text) ? { lease: BigInt.asIntN(64, BigInt(`0x${text}`)) } : undefined
 
@@ -45,7 +45,7 @@ const RESULTS: Readonly<Record<string, number>> = {
   '<': CompareResult.LESS,
 }
 
-/** What stands behind the first parenthesis, as far as it reads. */
+/** Matches the longest valid prefix of the text after the first parenthesis. */
 const COMPARISON = /^("(?:[^"\\]|\\.)*")?(?:\)\s*(\S+)(?:\s+("(?:[^"\\]|\\.)*"))?)?/
 
 /** A condition such as `mod("key") > "0"`. Throws CtlError with etcdctl's texts. */
@@ -78,7 +78,7 @@ export async function readRequest(line: string): Promise<Init<RequestOp>> {
   const words = splitWords(line)
   if (words.length < 2) throw new CtlError('badInput', `invalid txn compare request: ${line}`)
   const { path, args, flags } = parseRequest(line, words)
-  // The flags are those of the command that was found.
+  // `flags` belongs to the matched command, which makes the casts safe.
   switch (path.at(-1)) {
     case putCommand: {
       const read = flags as FlagValues<typeof PUT_FLAGS>

@@ -1,7 +1,7 @@
 import { CtlError } from '../ctl-error.ts'
 import { textOf, unquote } from '../output/go-text.ts'
 
-/** The words of a line; quotes, single or double with Go's escapes, keep spaces (etcdctl). */
+/** Splits a line into words as etcdctl does. Double quotes allow Go's escapes, single do not. */
 export function splitWords(line: string): string[] {
   const words = line.match(/"(?:[^"\\]|\\.)*"|'[^']*'|[^'"\s]\S*[^'"\s]?/g) ?? []
   return words.map((word) => {

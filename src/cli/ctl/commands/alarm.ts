@@ -53,7 +53,7 @@ function alarmView(reply: AlarmResponse, hex: boolean): View {
   }
 }
 
-/** `alarm`: shows and clears what keeps the cluster from writing. */
+/** `alarm`: lists and clears alarms. */
 export const alarmCommand: CtlCommand = commandGroup('alarm', 'Alarm related commands', [
   disarmCommand,
   listCommand,

@@ -27,7 +27,7 @@ const enableCommand = command('enable', {
   },
 })
 
-/** The user `root` gets the role without which nobody could ever change anything again. */
+/** Creates the root role and grants it to the user `root`, as `auth enable` requires. */
 async function makeRoot(ctl: Session): Promise<void> {
   await ctl.call(addRoleMethod, { name: 'root' })
   await ctl.call(grantRoleMethod, { user: 'root', role: 'root' })
@@ -57,7 +57,7 @@ const statusCommand = command('status', {
   },
 })
 
-/** `auth`: whether the cluster asks who calls. */
+/** `auth`: enables, disables and shows authentication. */
 export const authCommand: CtlCommand = commandGroup('auth', 'Enable or disable authentication', [
   enableCommand,
   disableCommand,

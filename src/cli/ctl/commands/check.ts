@@ -8,7 +8,7 @@ import { runLoad, type LoadReport } from '../put-load.ts'
 import type { Session } from '../session.ts'
 
 const PERF_SECONDS = 60
-/** What `check perf` wants of the puts: the rate but for a tenth, and how long they may take. */
+/** Pass criteria of `check perf`: share of the target rate, worst latency, and deviation. */
 const RATE_SHARE = 0.9
 const SLOWEST_SECONDS = 0.5
 const DEVIATION_SECONDS = 0.1
@@ -141,7 +141,7 @@ const datascaleCommand = command('datascale', {
   },
 })
 
-/** What the first endpoint's member holds, in bytes. */
+/** The resident memory of the first endpoint's member, in bytes. */
 async function memory(ctl: Session, when: string): Promise<number> {
   const { urlOf, tls } = await ctl.connection()
   const [endpoint = ''] = await ctl.endpoints()
@@ -151,7 +151,7 @@ async function memory(ctl: Session, when: string): Promise<number> {
   throw new CtlError('failed', `FAIL: Could not read ${name} ${when} the put operations.`)
 }
 
-/** `check`: whether a cluster is fast and large enough. */
+/** `check`: measures a cluster's write performance and memory use. */
 export const checkCommand: CtlCommand = commandGroup(
   'check',
   'commands for checking properties of the etcd cluster',

@@ -6,7 +6,7 @@ import { parseCount } from '../args/go-number.ts'
 
 const compactMethod = method('etcdserverpb.KV', 'Compact')
 
-/** `compaction`: forgets history. */
+/** `compaction`: discards history before a revision. */
 export const compactionCommand = command('compaction', {
   usage: '[options] <revision>',
   about: 'Compacts the event history in etcd',

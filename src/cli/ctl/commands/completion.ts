@@ -2,7 +2,7 @@ import { command, type CtlCommand } from '../command.ts'
 import { complete } from '../args/complete.ts'
 import { CtlError } from '../ctl-error.ts'
 
-/** A shell asks the program itself, and offers files where that knows nothing. */
+/** Each script calls `__complete` and falls back to file names if it returns nothing. */
 const SCRIPTS: Readonly<Record<string, string>> = {
   bash: `_keelson() {
   local IFS=$' \\t\\n' words word begun=\${COMP_WORDS[COMP_CWORD]}
@@ -81,17 +81,17 @@ const completionCommand = command('completion', {
   },
 })
 
-/** What the scripts ask: the words so far, the last of which has only begun. */
+/** Called by the completion scripts with the words typed so far. The last is incomplete. */
 const completeCommand = command('__complete', {
   about: 'Answers what may come next on a command line',
   hidden: true,
   run: async ({ args, ctl, program }) => {
-    // The commands are also there without the word.
+    // These commands work both as `keelson ctl get` and as `keelson get`.
     const words = args[0] === 'ctl' && args.length > 1 ? args.slice(1) : args
     const found = complete(program.root, words)
     await ctl.say(...found.map(({ word, about }) => (about === '' ? word : `${word}\t${about}`)))
   },
 })
 
-/** `completion`, and what its scripts call. */
+/** `completion` and the hidden command that its scripts call. */
 export const completionCommands: readonly CtlCommand[] = [completionCommand, completeCommand]

@@ -7,7 +7,7 @@ import { text } from '../args/flags.ts'
 
 const defragmentMethod = method('etcdserverpb.Maintenance', 'Defragment')
 
-/** `defrag`: gives free space back to the disk, one member after another. */
+/** `defrag`: releases free disk space, one member at a time. */
 export const defragCommand = command('defrag', {
   about: 'Defragments the storage of the etcd members with given endpoints',
   flags: { ...CLUSTER, dataDir: text('of a member that does not run, instead of endpoints') },

@@ -15,10 +15,10 @@ import { headerFields, wireView, type View } from '../output/view.ts'
 
 const deleteMethod = method('etcdserverpb.KV', 'DeleteRange')
 
-/** Time to think better of a range that was not confirmed by `--range`. */
+/** The delay in which the user can cancel a range delete that lacks `--range`. */
 const DOUBT_MS = 2000
 
-/** What `del` takes, also as a request of a transaction. */
+/** The flags of `del`, also used inside `txn`. */
 export const DEL_FLAGS = {
   fromKey: bool('delete keys that are greater than or equal to the given key using byte compare'),
   prefix: bool('delete keys with matching prefix'),
@@ -46,7 +46,7 @@ export const delCommand = command('del', {
   },
 })
 
-/** The request that the arguments stand for. */
+/** Builds the request from the arguments and flags. */
 export function readDel(
   args: readonly string[],
   flags: FlagValues<typeof DEL_FLAGS>,
@@ -59,7 +59,7 @@ export function readDel(
   return { ...readSpan(args, flags), prevKv: flags.prevKv }
 }
 
-/** The answer to a delete. */
+/** The view of a delete response. */
 export function deleteView(reply: DeleteRangeResponse, hex: boolean): View {
   const { header, deleted, prevKvs } = reply
   return {

@@ -39,7 +39,7 @@ const cancelCommand = command('cancel', {
   run: ({ ctl }) => downgrade(ctl, DowngradeAction.CANCEL, 'cancel'),
 })
 
-/** `downgrade`: takes the cluster to the version before. */
+/** `downgrade`: validates, starts or cancels a downgrade of the cluster version. */
 export const downgradeCommand: CtlCommand = commandGroup(
   'downgrade',
   'Downgrade related commands',

@@ -7,10 +7,10 @@ import { claimName, hold } from './lock.ts'
 import type { Session } from '../session.ts'
 import { withLease } from '../with-lease.ts'
 
-/** Of the lease that a candidate lives by (etcd's clients). */
+/** The TTL of a candidate's lease, as in etcd's Go client. */
 const SESSION_SECONDS = 60
 
-/** `elect`: stands for election under a name, or watches who is elected. */
+/** `elect`: campaigns in an election, or observes it. */
 export const electCommand = command('elect', {
   usage: '<election-name> [proposal]',
   about: 'Observes and participates in leader election',
@@ -38,7 +38,7 @@ export const electCommand = command('elect', {
   },
 })
 
-/** Shows who leads, now and whenever that changes, until it is interrupted. */
+/** Prints the current leader and each new one, until interrupted. */
 async function listen(ctl: Session, name: string): Promise<void> {
   const client = await ctl.client()
   for await (const kv of observe(client, name, ctl.io.interruption())) {

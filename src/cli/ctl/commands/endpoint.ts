@@ -40,7 +40,7 @@ const healthCommand = command('health', {
   },
 })
 
-/** It is well when it answers a linearizable read, whatever of, and there is no alarm. */
+/** An endpoint is healthy if it answers a linearizable read and no alarm is active. */
 async function checkHealth(ctl: Session, endpoint: string): Promise<Health> {
   const { clock } = ctl.world
   const begin = clock.now()
@@ -49,7 +49,7 @@ async function checkHealth(ctl: Session, endpoint: string): Promise<Health> {
     await ctl.call(rangeMethod, { key: Buffer.from('health') }, { endpoint, kind: 'read' })
   } catch (error) {
     if (!(error instanceof CtlError)) throw error
-    // Who may not read it has had an answer all the same.
+    // A permission error still proves that the member serves requests.
     const denied = error.message === 'etcdserver: permission denied'
     if (!denied) return { endpoint, took: took(), error: error.message }
   }
@@ -96,7 +96,7 @@ const hashCommand = command('hashkv', {
   },
 })
 
-/** Asks one endpoint after another; who fails is told on stderr. */
+/** Queries the endpoints in turn and reports each failure on stderr. */
 async function askEach<T extends HashKVResponse | StatusResponse>(
   ctl: Session,
   endpoints: readonly string[],
@@ -117,7 +117,7 @@ async function askEach<T extends HashKVResponse | StatusResponse>(
   return { answers, failed }
 }
 
-/** `endpoint`: how each member stands, asked by itself. */
+/** `endpoint`: queries each member's health, status or hash. */
 export const endpointCommand: CtlCommand = commandGroup(
   'endpoint',
   'Endpoint related commands',

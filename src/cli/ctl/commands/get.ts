@@ -31,10 +31,10 @@ const TARGETS: Readonly<Record<string, number>> = {
   VERSION: SortTarget.VERSION,
 }
 
-/** The flag of every command that reads. */
+/** The `--consistency` flag of commands that read. */
 export const CONSISTENCY = text('Linearizable(l) or Serializable(s)', 'l', { choices: ['l', 's'] })
 
-/** What `get` takes, also as a request of a transaction. */
+/** The flags of `get`, also used inside `txn`. */
 export const GET_FLAGS = {
   consistency: CONSISTENCY,
   countOnly: bool('Get only the count'),
@@ -80,7 +80,7 @@ export const getCommand = command('get', {
   },
 })
 
-/** The request that the arguments stand for. */
+/** Builds the request from the arguments and flags. */
 export function readGet(args: readonly string[], flags: GetFlags): Init<RangeRequest> {
   if (args.length === 0) {
     throw badArguments(
@@ -120,14 +120,14 @@ function readRevisions(word: string, field: string, least: number, most: number)
   return { [`min${field}`]: Math.max(least, 0), [`max${field}`]: Math.max(most, 0) }
 }
 
-/** What the flag of {@link CONSISTENCY} means. */
+/** Parses the value of {@link CONSISTENCY}. */
 export function isSerializable(consistency: string): boolean {
   if (consistency === 's') return true
   if (consistency === 'l') return false
   throw new CtlError('badFeature', `unknown consistency flag "${consistency}"`)
 }
 
-/** The answer to a range. */
+/** The view of a range response. */
 export function rangeView(reply: RangeResponse, hex: boolean, valueOnly = false): View {
   const { header, kvs, more, count } = reply
   return {

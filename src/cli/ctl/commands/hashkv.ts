@@ -2,7 +2,7 @@ import { command } from '../command.ts'
 import { badArguments } from '../ctl-error.ts'
 import { int } from '../args/flags.ts'
 
-/** `hashkv`: etcdutl's, beside `endpoint hashkv`, which asks members for the same number. */
+/** `hashkv`, as in etcdutl: computes from a file the hash that `endpoint hashkv` reports. */
 export const hashKvCommand = command('hashkv', {
   usage: '<filename>',
   about: 'Prints the KV history hash of a given file',

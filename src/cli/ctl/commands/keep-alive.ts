@@ -8,7 +8,7 @@ import { leaseView } from '../output/lease-view.ts'
 import type { Session } from '../session.ts'
 import { leaseText } from '../output/view.ts'
 
-/** `lease keep-alive`: renews a lease in good time, until it is gone. */
+/** `lease keep-alive`: renews a lease until it expires or is revoked. */
 export const keepAliveCommand = command('keep-alive', {
   usage: '[options] <leaseID>',
   about: 'Keeps leases alive (renew)',

@@ -116,7 +116,7 @@ const listCommand = command('list', {
   },
 })
 
-/** `lease`: grants, ends, shows and renews leases. */
+/** `lease`: grants, revokes, shows and renews leases. */
 export const leaseCommand: CtlCommand = commandGroup('lease', 'Lease related commands', [
   grantCommand,
   revokeCommand,

@@ -11,7 +11,7 @@ import type { Session } from '../session.ts'
 
 const rangeMethod = method('etcdserverpb.KV', 'Range')
 
-/** `lock`: holds a name while a program runs, or until it is interrupted. */
+/** `lock`: holds a lock while a program runs, or until interrupted. */
 export const lockCommand = command('lock', {
   usage: '<lockname> [exec-command arg1 arg2 ...]',
   about: 'Acquires a named lock',
@@ -36,13 +36,15 @@ export const lockCommand = command('lock', {
   },
 })
 
-/** A name is text here: under another one, nobody with another tool would be kept out. */
+/**
+ * Rejects a name that is not UTF-8. Re-encoding it would lock a different key than etcdctl does.
+ */
 export function claimName(given: string): string {
   if (bytesOf(given).equals(Buffer.from(given))) return given
   throw badArguments('the name of a lock or an election must be UTF-8')
 }
 
-/** The program ends by itself, also when the lock is lost: what it does then is its to decide. */
+/** Runs the program to its end. Losing the lock does not stop it. */
 async function runLocked(
   ctl: Session,
   program: readonly string[],
@@ -55,7 +57,7 @@ async function runLocked(
   if (text !== '') throw new CtlError('failed', text, { exitCode })
 }
 
-/** Shows the key that holds a name, and waits for the end. */
+/** Prints the key of the held lock or leadership, then waits until it is released or lost. */
 export async function hold(ctl: Session, tenure: Tenure, key: string): Promise<void> {
   const reply = await ctl.call(rangeMethod, { key: Buffer.from(key) }, { kind: 'read' })
   if (reply.kvs.length === 0) throw new CtlError('failed', 'lock lost on init')

@@ -8,7 +8,7 @@ import { openOther, OTHER_FLAGS } from '../other-cluster.ts'
 import { patiently } from '../first-call.ts'
 import type { Session } from '../session.ts'
 
-/** How often it tells the number of keys that it has written. */
+/** The interval at which the number of written keys is printed. */
 const REPORT_MS = 30_000
 
 const MIRROR_FLAGS = {
@@ -91,7 +91,7 @@ async function mirror(
   throw new CtlError('failed', 'the watch has ended')
 }
 
-/** Where a key of the source stands at the destination. */
+/** Returns the mapping from source keys to destination keys. */
 function mover({
   prefix: from,
   destPrefix,

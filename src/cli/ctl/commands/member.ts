@@ -28,9 +28,9 @@ const listMethod = method('etcdserverpb.Cluster', 'MemberList')
 const promoteMethod = method('etcdserverpb.Cluster', 'MemberPromote')
 const statusMethod = method('etcdserverpb.Maintenance', 'Status')
 
-/** A member that runs answers within this. */
+/** A member that does not respond within this time is considered stopped. */
 const ANSWER_MS = 2_000
-/** Twice what a leader wants a member to have been connected for, before it counts on it. */
+/** Twice the time that a member must be connected before the leader counts it as healthy. */
 const STEADYING_MS = 10_000
 const AGAIN_MS = 500
 
@@ -62,8 +62,8 @@ const addCommand = command('add', {
 })
 
 /**
- * Not of etcdctl: what removing a member whose disk is lost and adding it anew comes to. Its new id
- * has promised nothing, so that it may begin with nothing.
+ * Not in etcdctl. Removes a member that lost its disk and adds it again. The new ID has cast no
+ * votes and acknowledged no entries, so it can safely start empty.
  */
 const rejoinCommand = command('rejoin', {
   usage: '<memberName|memberID>',
@@ -92,7 +92,7 @@ const rejoinCommand = command('rejoin', {
   },
 })
 
-/** A member has no name until it has started: it may be one that has rejoined already. */
+/** A member has no name until it starts, so the missing one may have rejoined already. */
 function noMemberText(given: string, members: readonly Member[]): string {
   const unstarted = members
     .filter(({ name }) => name === '')
@@ -105,9 +105,9 @@ function noMemberText(given: string, members: readonly Member[]): string {
 }
 
 /**
- * Makes a change that the leader refuses for some seconds after any member's start. That refusal
- * has changed nothing, so it is safe to ask again. --command-timeout holds for each call, and adds
- * to the wait: alone it would by default be over just too soon.
+ * Makes a membership change, retrying while the leader reports an unhealthy cluster, as it does for
+ * some seconds after any member starts. That refusal changes nothing, so a retry is safe.
+ * `--command-timeout` applies to each call and extends the wait; its default alone is too short.
  */
 async function changeWhenHealthy<Req, Res>(
   ctl: Session,
@@ -134,12 +134,12 @@ async function changeWhenHealthy<Req, Res>(
   }
 }
 
-/** Who still runs has lost nothing, and would end for good. */
+/** Refuses a running member: it still has its data, and removal would stop it permanently. */
 async function refuseRunning(ctl: Session, { ID, clientURLs, name }: Member): Promise<void> {
   const { client, urlOf } = await ctl.connection()
   const isRunning = async (url: string): Promise<boolean> => {
     const ways = { endpoint: urlOf(url), kind: 'read', timeoutMs: ANSWER_MS } as const
-    // Silence is what is hoped for, and no failure to be told.
+    // No response is the expected case, so the error is not reported.
     const reply = await client.call(statusMethod, {}, ways).catch(() => undefined)
     return reply?.header?.memberId === ID
   }
@@ -147,7 +147,7 @@ async function refuseRunning(ctl: Session, { ID, clientURLs, name }: Member): Pr
   if (answers.includes(true)) throw badArguments(`member ${name} is running: stop it first`)
 }
 
-/** What was done, and the variables that the new member is to be started with. */
+/** The confirmation, and the variables with which to start the new member. */
 function addedLines(reply: MemberAddResponse, name: string, peerUrls: string): string[] {
   const { member, members, header } = reply
   const cluster = members.flatMap((each) => {
@@ -175,7 +175,7 @@ type MembersAnswer =
   | 'etcdserverpb.MemberUpdateResponse'
   | 'etcdserverpb.MemberPromoteResponse'
 
-/** Shows the answer to a change, with `lines` for people. */
+/** Prints the response to a membership change. `lines` is the simple format. */
 function showMembers<N extends MembersAnswer>(
   ctl: Session,
   name: N,
@@ -251,7 +251,7 @@ const listCommand = command('list', {
   },
 })
 
-/** `member`: shows and changes who belongs to the cluster. */
+/** `member`: lists and changes the cluster's members. */
 export const memberCommand: CtlCommand = commandGroup('member', 'Membership related commands', [
   addCommand,
   removeCommand,

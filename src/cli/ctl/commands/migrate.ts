@@ -16,13 +16,13 @@ import { quote } from '../output/go-text.ts'
 import { showProgress } from '../output/progress.ts'
 import type { Session } from '../session.ts'
 
-/** How often it looks whether all has come. */
+/** The interval for checking whether the target has caught up. */
 const LOOK_MS = 250
-/** A cluster that is away is asked again after so long. */
+/** The delay before retrying an unavailable cluster. */
 const TROUBLE_MS = 1000
-/** Whether the source is there is asked so often, and so long waited for. */
+/** The interval and timeout for probing the source. */
 const SILENCE_MS = 2000
-/** The source must have stood still for so long before the cut-over. */
+/** The source must receive no write for this long before the cut-over. */
 const STILL_MS = 1000
 
 const DETAILS = `
@@ -32,7 +32,7 @@ writers and add --cut-over: leases, roles and users follow, both sides are
 compared, and the target is free to be used. Revisions begin anew there.
 `
 
-/** `migrate`, of our own: moves into this cluster from another etcd, or out to one. */
+/** `migrate` (not in etcdctl): moves data from another etcd into this cluster, or the reverse. */
 export const migrateCommand = command('migrate', {
   usage: '--from <endpoint> | --to <endpoint>',
   about: 'Moves all keys, leases, roles and users from or to another running etcd',
@@ -56,7 +56,7 @@ export const migrateCommand = command('migrate', {
       if (flags.cutOver && (await isDone(error, source, target))) {
         return await ctl.say('nothing is left to do: both hold the same keys')
       }
-      // That time ran out, as etcdctl says it, would not tell which of the two is away.
+      // etcdctl's "context deadline exceeded" would not say which cluster is unavailable.
       if (!(error instanceof ClientError) || error.code !== 'unavailable') throw error
       throw new CtlError('failed', error.message, { cause: error })
     } finally {
@@ -65,7 +65,7 @@ export const migrateCommand = command('migrate', {
   },
 })
 
-/** Whether a target is only refused since it was cut over before. */
+/** Whether the target was refused only because an earlier run completed the cut-over. */
 async function isDone(error: unknown, source: Client, target: Client): Promise<boolean> {
   if (!(error instanceof MigrateError) || error.code !== 'notEmpty') return false
   return (await compareKeys(source, target)).differs === undefined
@@ -97,7 +97,7 @@ async function migrate(
   void tellSilence(ctl.world.clock, source, warn, ending.signal)
   const running = migration.run(ending.signal, () => sleep(clock, TROUBLE_MS))
   try {
-    // The copying ends by itself only when it fails, or was interrupted.
+    // `running` settles only on failure or interruption.
     await (cutOver ? Promise.race([running, stillness(ctl, migration, source)]) : running)
   } finally {
     ending.abort()
@@ -108,7 +108,7 @@ async function migrate(
   await finish(ctl, migration, source)
 }
 
-/** To follow is to wait: whether there is nothing new, or nobody there, is told by asking. */
+/** Probes the source and reports outages, which a watch cannot distinguish from idleness. */
 async function tellSilence(
   clock: Clock,
   source: Client,
@@ -126,13 +126,13 @@ async function tellSilence(
   }
 }
 
-/** Resolves once the source has stood still for a while and the target is where it is. */
+/** Resolves once the source has been idle for a while and the target has caught up. */
 async function stillness(ctl: Session, migration: Migration, source: Client): Promise<void> {
   const { clock } = ctl.world
   let last = { revision: 0, since: 0 }
   for (;;) {
     await sleep(clock, LOOK_MS)
-    // A source that is away is the copying's trouble.
+    // The copy loop reports an unavailable source.
     const { revision } = await lookAt(source).catch(() => ({ revision: Infinity }))
     if (revision !== last.revision) last = { revision, since: clock.now() }
     else if (migration.reached >= revision && clock.now() - last.since >= STILL_MS) return

@@ -10,7 +10,7 @@ import { headerFields, wireView, type View } from '../output/view.ts'
 
 const putMethod = method('etcdserverpb.KV', 'Put')
 
-/** What `put` takes, also as a request of a transaction. */
+/** The flags of `put`, also used inside `txn`. */
 export const PUT_FLAGS = {
   ignoreLease: bool('updates the key using its current lease'),
   ignoreValue: bool('updates the key using its current value'),
@@ -31,7 +31,7 @@ export const putCommand = command('put', {
   },
 })
 
-/** The request that the arguments stand for; `stdin` is read for a value that is missing. */
+/** Builds the request from the arguments and flags. Calls `stdin` if the value is missing. */
 export async function readPut(
   args: readonly string[],
   flags: FlagValues<typeof PUT_FLAGS>,
@@ -50,7 +50,7 @@ export async function readPut(
   return { key: bytesOf(key), value, lease, prevKv, ignoreValue, ignoreLease }
 }
 
-/** The answer to a put. */
+/** The view of a put response. */
 export function putView(reply: PutResponse, hex: boolean): View {
   const { header, prevKv } = reply
   return {

@@ -81,7 +81,7 @@ interface Span {
 const ZERO = Buffer.of(0)
 const NO_END = Buffer.of()
 
-/** The keys of a permission, which are not empty as those of a request may be. */
+/** The key range of a permission. An empty key becomes `\0`, because the server rejects it. */
 function readSpan(
   [key = '', end]: readonly string[],
   { prefix: isPrefix, fromKey }: FlagValues<typeof SPAN_FLAGS>,
@@ -148,7 +148,7 @@ function spanText(key: string, rangeEnd: Uint8Array): (string | Uint8Array)[] {
   return [`range [${key}, `, rangeEnd, ')']
 }
 
-/** `role`: names for sets of permissions. */
+/** `role`: manages roles and their permissions. */
 export const roleCommand: CtlCommand = commandGroup('role', 'Role related commands', [
   addCommand,
   deleteCommand,

@@ -18,7 +18,7 @@ const HISTORY_LINES = 1000
 /** A line that ends the shell, typed or from a file. */
 const END = /^\s*(exit|quit)\s*$/
 
-/** `shell`, of our own: the same commands, line by line. */
+/** `shell` (not in etcdctl): reads and runs commands line by line. */
 export const shellCommand = command('shell', {
   about: 'Reads commands line by line, with completion and history',
   details: 'Flags given here count for every line. exit or Ctrl-D ends it.',
@@ -42,7 +42,7 @@ export const shellCommand = command('shell', {
   },
 })
 
-/** The global flags that were given, for each line anew; a password is asked for once. */
+/** The global flags to repeat on every line. A missing password is prompted for once. */
 async function sharedFlags(ctl: Session, given: ReadonlySet<string>): Promise<string[]> {
   const { globals, io } = ctl
   const login = await readLogin(io, globals)
@@ -68,7 +68,7 @@ async function converse(ctl: Session, program: Program, run: Run): Promise<void>
       if (line.trim() === '') continue
       if (history[0] !== line) history.unshift(line)
       if (!hasSecret(line)) remember(line)
-      // What was pasted behind a command that was stopped is not wanted either.
+      // Ctrl-C also discards the remaining pasted lines.
       if (await isStopped(line, ctl.io, run)) break
     }
   }
@@ -77,11 +77,11 @@ async function converse(ctl: Session, program: Program, run: Run): Promise<void>
 /** One line, or all that were pasted at once. */
 interface Typed {
   readonly lines: readonly string[]
-  /** What stands behind the last Enter. */
+  /** The unfinished text after the last newline. */
   readonly begun: string
 }
 
-/** Asks on the terminal, which is free again afterwards; undefined at its end. */
+/** Prompts for input and then releases the terminal. Resolves with undefined on Ctrl-D. */
 function ask(
   prompt: string,
   begun: string,
@@ -113,10 +113,10 @@ function ask(
       end(undefined)
     }
     reader.on('close', leave).on('line', (line) => {
-      // Those that were pasted come in the same turn.
+      // Pasted lines all arrive in the same event loop turn.
       if (lines.push(line) === 1) setImmediate(() => end({ lines, begun: reader.line }))
     })
-    // What was begun is thrown away, as in any shell.
+    // Ctrl-C discards the current line, as in other shells.
     reader.on('SIGINT', () => {
       process.stdout.write('^C\n')
       end({ lines: [], begun: '' })
@@ -126,7 +126,7 @@ function ask(
   })
 }
 
-/** Runs a line. Ctrl-C ends the command, and never the shell; answers whether it did. */
+/** Runs a line and returns whether Ctrl-C interrupted it. Ctrl-C never ends the shell. */
 async function isStopped(line: string, io: Io, run: Run): Promise<boolean> {
   const stopping = new AbortController()
   const stop = (): void => stopping.abort(2)
@@ -142,7 +142,7 @@ async function isStopped(line: string, io: Io, run: Run): Promise<boolean> {
   process.on('SIGINT', stop)
   try {
     const running = run(line, { ...io, stdin, interruption })
-    // Who does not listen is left alone: it ends by its time limit.
+    // A command that ignores interruption is abandoned and ends at its timeout.
     await Promise.race([running, stopped.then(() => (asked ? running : undefined))])
   } finally {
     process.off('SIGINT', stop)
@@ -151,7 +151,7 @@ async function isStopped(line: string, io: Io, run: Run): Promise<boolean> {
   return stopping.signal.aborted
 }
 
-/** The terminal by a file of its own, so that its end (Ctrl-D) is not the end of all input. */
+/** Opens the terminal separately, so that Ctrl-D in one command does not close stdin for all. */
 function openTerminal(): ReadStream {
   return new ReadStream(openSync('/dev/tty', 'r'))
 }
@@ -172,11 +172,11 @@ function remember(line: string): void {
   try {
     appendFileSync(historyFile(), `${line}\n`, { mode: 0o600 })
   } catch {
-    // Without a home there is no history.
+    // History is optional: the home directory may be missing or read-only.
   }
 }
 
-/** Passwords stand in lines about users, and in flags. */
+/** Whether a line may contain a password or token, and must stay out of the history file. */
 function hasSecret(line: string): boolean {
   return /^\s*user\b|--(dest-)?(user|password)|password|token/.test(line)
 }

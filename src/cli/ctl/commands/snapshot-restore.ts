@@ -5,13 +5,13 @@ import { bytesText } from '../output/go-text.ts'
 import { showProgress } from '../output/progress.ts'
 
 /**
- * What a restored store goes on above the backup: more revisions than are written between a backup
- * and its loss (the figure of etcd's own guide).
+ * The default revision bump, as in etcd's recovery guide. It exceeds the number of revisions
+ * written between a backup and the loss of the cluster.
  */
 const BUMP_REVISIONS = 1_000_000_000
 const PEER_URL = 'http://localhost:2380'
 
-/** `snapshot restore`: a data directory for a new cluster's member. */
+/** `snapshot restore`: creates the data directory for a member of a new cluster. */
 export const restoreCommand = command('restore', {
   usage: '<filename> --data-dir <dir> [options]',
   about: 'Makes a data directory of a snapshot file, or of a copy of member/snap/db',
@@ -63,7 +63,7 @@ export const restoreCommand = command('restore', {
   },
 })
 
-/** A bump and its mark go together: either alone would let clients see a revision twice. */
+/** The bump and the compaction mark go together: either alone lets clients see a revision twice. */
 function readBump(
   { bumpRevision, markCompacted }: { bumpRevision: number; markCompacted: boolean },
   given: ReadonlySet<string>,

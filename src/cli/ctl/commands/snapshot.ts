@@ -19,7 +19,7 @@ const saveCommand = command('save', {
       const text = `not multiple [${endpoints.join(' ')}]`
       throw new CtlError('interrupted', `snapshot must be requested to one selected node, ${text}`)
     }
-    // It takes as long as it takes, unless somebody says.
+    // The download has no deadline unless `--command-timeout` is given.
     const isTimed = given.has('commandTimeout')
     const signal = isTimed ? AbortSignal.timeout(ctl.globals.commandTimeout) : undefined
     const client = await ctl.client()
@@ -77,7 +77,7 @@ const statusCommand = command('status', {
   },
 })
 
-/** `snapshot`: backups in etcd's own form; those of either are backups of both. */
+/** `snapshot`: saves, inspects and restores snapshot files, which etcd can use too. */
 export const snapshotCommand: CtlCommand = commandGroup(
   'snapshot',
   'Manages backups, in the form of etcd',

@@ -8,7 +8,7 @@ import type { GoObject } from '../output/go-json.ts'
 import { bytesText } from '../output/go-text.ts'
 import type { Session } from '../session.ts'
 
-/** One endpoint, and how the member there stands or why that is not known. */
+/** An endpoint's status, or the error that prevented reading it. */
 export interface EndpointReport {
   readonly endpoint: string
   readonly status?: MemberStatus
@@ -28,7 +28,7 @@ const HEAD = [
   'errors',
 ]
 
-/** `status`, of our own: how each member stands, also those that are silent. */
+/** `status` (not in etcdctl): shows every member's status, including unresponsive ones. */
 export const statusCommand = command('status', {
   about: 'Shows how each member stands, also those that do not answer',
   flags: CLUSTER,
@@ -48,7 +48,7 @@ export const statusCommand = command('status', {
   },
 })
 
-/** Asks one member. Never rejects. */
+/** Fetches one member's status. Never rejects. */
 export async function askStatus(
   ctl: Session,
   endpoint: string,
@@ -85,7 +85,7 @@ function reportRow({ endpoint, status }: EndpointReport, colors: boolean): strin
   ]
 }
 
-/** What a member is to the cluster, in one word. */
+/** A member's Raft role as shown in tables. */
 export function roleText({ isLeader, isLearner, leader }: MemberStatus, colors: boolean): string {
   const paint = createColors(colors)
   if (isLeader) return paint.green('leader')

@@ -9,7 +9,7 @@ import { repaint } from '../output/top-screen.ts'
 const ENTER = '\u001b[?1049h\u001b[?25l\u001b[?7l'
 const LEAVE = '\u001b[?7h\u001b[?25h\u001b[?1049l'
 
-/** `top`, of our own: the members live, with leader, rates and latencies. */
+/** `top` (not in etcdctl): a live view of members, leader, rates and latencies. */
 export const topCommand = command('top', {
   about: 'Shows members, leader, rates and latencies live, until q or Ctrl-C',
   flags: {
@@ -37,14 +37,14 @@ export const topCommand = command('top', {
   },
 })
 
-/** Aborts when it is interrupted, or somebody at the terminal presses q. */
+/** Returns a signal that aborts on interruption or when the user presses q. */
 function readEnd(io: Io): { readonly signal: AbortSignal; readonly end: () => void } {
   const interruption = io.interruption()
   const { stdin } = io
   if (stdin.isTTY !== true) return { signal: interruption, end: () => {} }
   const leaving = new AbortController()
   const onKeys = (keys: Buffer): void => {
-    // Such a terminal gives Ctrl-C as a key, too.
+    // In raw mode Ctrl-C arrives as input, not as a signal.
     if (['q', 'Q', '\u0003'].some((key) => keys.includes(key))) leaving.abort()
   }
   stdin.setRawMode?.(true)

@@ -23,7 +23,7 @@ line, what to do when not, an empty line. For example:
   put key2 "some extra key"
 `
 
-/** `txn`: all at one revision, or nothing. */
+/** `txn`: reads a transaction from stdin and commits it. */
 export const txnCommand = command('txn', {
   usage: '[options]',
   about: 'Txn processes all the requests in one transaction',
@@ -31,7 +31,7 @@ export const txnCommand = command('txn', {
   flags: { interactive: bool('Input transaction in interactive mode', false, { short: 'i' }) },
   run: async ({ args, flags, ctl }) => {
     if (args.length > 0) throw new CtlError('badArguments', 'txn command does not accept argument')
-    // Flags that make no sense are told before anybody has typed anything.
+    // Report invalid flags before the user types the transaction.
     await ctl.connection()
     const lines = openLines(ctl.io)
     const part = async <T>(
@@ -55,7 +55,7 @@ export const txnCommand = command('txn', {
   },
 })
 
-/** What `read` makes of all lines up to an empty one. */
+/** Parses lines with `read` up to the next empty line. */
 async function readPart<T>(lines: Lines, read: (line: string) => T | Promise<T>): Promise<T[]> {
   const found: T[] = []
   for (;;) {
@@ -66,7 +66,7 @@ async function readPart<T>(lines: Lines, read: (line: string) => T | Promise<T>)
   }
 }
 
-/** The answer to a transaction. */
+/** The view of a transaction response. */
 export function txnView(reply: TxnResponse, hex: boolean): View {
   const { header, succeeded, responses } = reply
   const views = responses.map((response) => responseView(response, hex))

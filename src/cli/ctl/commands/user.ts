@@ -50,7 +50,7 @@ async function readUser(
   return { name: given, password: await readPassword(io, given, flags.interactive) }
 }
 
-/** The first word of the first line of stdin: it may be a terminal, which does not end. */
+/** The first word of stdin's first line. Does not wait for EOF, as stdin may be a terminal. */
 async function readWord(io: Io): Promise<string> {
   const lines = openLines(io)
   const line = await lines.next()
@@ -58,7 +58,7 @@ async function readWord(io: Io): Promise<string> {
   return /^\s*(\S*)/.exec(line ?? '')?.[1] ?? ''
 }
 
-/** The first word of stdin, or what is typed twice, on the terminal or not. */
+/** Prompts twice for a password or, if not interactive, reads the first word of stdin. */
 async function readPassword(io: Io, name: string, interactive: boolean): Promise<string> {
   if (!interactive) return readWord(io)
   const first = await askPassword(io, `Password of ${name}: `)
@@ -164,7 +164,7 @@ const revokeCommand = command('revoke-role', {
   },
 })
 
-/** `user`: who may call, and with which roles. */
+/** `user`: manages users and their roles. */
 export const userCommand: CtlCommand = commandGroup('user', 'User related commands', [
   addCommand,
   deleteCommand,

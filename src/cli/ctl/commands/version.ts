@@ -1,10 +1,10 @@
 import { command } from '../command.ts'
 
-/** The etcdctl whose output this is. */
+/** The etcdctl release whose output these commands reproduce. */
 const ETCDCTL_VERSION = '3.7.3'
 const API_VERSION = '3.7'
 
-/** `version`: what this behaves as. */
+/** `version`: prints the emulated etcdctl and API versions. */
 export const versionCommand = command('version', {
   about: 'Prints the version of etcdctl',
   run: async ({ ctl }) => {

@@ -37,7 +37,7 @@ interface Watched {
   readonly program: readonly string[] | undefined
 }
 
-/** `watch`: shows changes as they come, over any fault, until it is interrupted. */
+/** `watch`: prints changes until interrupted, reconnecting after faults. */
 export const watchCommand: CtlCommand = command('watch', {
   usage: '[options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]',
   about: 'Watches events stream on keys or prefixes',
@@ -57,7 +57,7 @@ export const watchCommand: CtlCommand = command('watch', {
   },
 })
 
-/** Reads `watch ...` and `progress` from stdin; the watches go on side by side. */
+/** Reads `watch ...` and `progress` commands from stdin. The watches run concurrently. */
 async function watchLines(ctl: Session): Promise<void> {
   const client = await ctl.client()
   const watches: Watch<WatchResponse>[] = []
@@ -83,7 +83,7 @@ async function watchLines(ctl: Session): Promise<void> {
   throw new CtlError('badInput', 'error reading watch request line: EOF')
 }
 
-/** What the arguments, and the variables that may stand for them, ask for. */
+/** Builds the watch from the arguments or the `ETCDCTL_WATCH_*` variables. */
 function readWatch(
   given: readonly string[],
   program: readonly string[] | undefined,
@@ -116,7 +116,7 @@ function readWatch(
   }
 }
 
-/** Shows all that a watch tells, until it ends; why it was canceled goes to stderr. */
+/** Prints a watch's responses until it ends. The reason for a cancellation goes to stderr. */
 async function follow(
   ctl: Session,
   watch: Watch<WatchResponse>,
@@ -143,7 +143,7 @@ async function follow(
   }
 }
 
-/** A watch never gives up, so somebody should know why nothing comes. */
+/** Warns if the watch has not started in time, because it otherwise retries silently forever. */
 function tellSilence({ io, world, globals }: Session, watch: Watch<WatchResponse>): void {
   const timer = world.clock.after(globals.commandTimeout, () => {
     io.warn('no endpoint answers yet, trying on\n')

@@ -14,14 +14,14 @@ export interface AtEndpoint<T> {
   readonly answer: T
 }
 
-/** How an endpoint fares; without an error it is well. */
+/** The result of a health check. The endpoint is healthy if there is no error. */
 export interface Health {
   readonly endpoint: string
   readonly took: string
   readonly error?: string
 }
 
-/** Those that are not well are left out of the simple form: stderr has them. */
+/** The view of `endpoint health`. The simple format omits unhealthy endpoints (see stderr). */
 export function healthView(reports: readonly Health[]): View {
   return {
     simple: () =>

@@ -15,8 +15,8 @@ export interface GoObject {
 }
 
 /**
- * A message as Go's encoding/json shows the struct that protoc makes of it: proto names, numbers as
- * numbers whatever their size, enums too, zero values left out.
+ * Converts a message as Go's encoding/json does: proto field names, numbers for enums and 64-bit
+ * integers, and no zero values.
  */
 export function goObject<N extends MessageName>(name: N, message: MessageTypes[N]): GoObject {
   const source = message as unknown as Readonly<Record<string, unknown>>
@@ -24,7 +24,7 @@ export function goObject<N extends MessageName>(name: N, message: MessageTypes[N
   for (const field of messageSchema(name).fields) {
     const value = goField(field, source[field.name])
     if (value === undefined) continue
-    // The members of a oneof stand in a field of its name.
+    // Go nests a oneof's member in a field named after the oneof.
     const { oneof, protoName } = field
     if (oneof === undefined) entries.push([protoName, value])
     else entries.push([oneof.charAt(0).toUpperCase() + oneof.slice(1), { [protoName]: value }])
@@ -60,7 +60,7 @@ function isList(value: readonly GoValue[] | GoObject): value is readonly GoValue
   return Array.isArray(value)
 }
 
-/** Go also escapes what would disturb HTML. */
+/** Go also escapes characters that are special in HTML. */
 function goString(text: string): string {
   return JSON.stringify(text).replaceAll(/[<>&\u2028\u2029]/g, (unit) => {
     return `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`

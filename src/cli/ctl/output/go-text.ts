@@ -1,4 +1,4 @@
-// Texts as Go's libraries write and read them, which is how etcdctl shows what it found.
+// Go's text formats, which etcdctl uses in its input and output.
 
 const ESCAPES: ReadonlyMap<string, string> = new Map([
   ['\x07', '\\a'],
@@ -18,11 +18,11 @@ const UNESCAPES: ReadonlyMap<string, string> = new Map(
 
 const PRINTABLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u
 
-/** In double quotes, with escapes for all that is not printable (`%q`). */
+/** Quotes text as Go's `%q` does. */
 export function quote(given: string | Uint8Array): string {
   const bytes = Buffer.from(given)
   const text = bytes.toString()
-  // What is no UTF-8 keeps its bytes: each run of it is looked for where it stands.
+  // Bytes that are not valid UTF-8 are escaped one by one.
   const parts = text.includes('\ufffd') ? validParts(bytes) : [text]
   return `"${parts.map((part) => (typeof part === 'number' ? hexEscape(part) : quoteText(part))).join('')}"`
 }
@@ -46,8 +46,8 @@ function hexEscape(byte: number): string {
 }
 
 /**
- * Text that loses no byte, as Go's strings lose none: one that is no UTF-8 is a lone surrogate.
- * {@link bytesOf} gives the bytes back.
+ * Decodes bytes losslessly, like a Go string: each byte that is not valid UTF-8 becomes a lone
+ * surrogate. {@link bytesOf} is the inverse.
  */
 export function textOf(given: Uint8Array): string {
   const bytes = Buffer.from(given)
@@ -61,7 +61,7 @@ function loneSurrogate(byte: number): string {
   return String.fromCharCode(0xdc00 + byte)
 }
 
-/** The bytes that {@link textOf} has made text of. */
+/** The inverse of {@link textOf}. */
 export function bytesOf(text: string): Buffer {
   const parts = text.split(/([\udc80-\udcff])/u)
   return Buffer.concat(
@@ -71,7 +71,7 @@ export function bytesOf(text: string): Buffer {
   )
 }
 
-/** Characters, and the bytes between them that are part of none. */
+/** Splits bytes into valid characters (strings) and invalid bytes (numbers). */
 function validParts(bytes: Buffer): (string | number)[] {
   const parts: (string | number)[] = []
   for (let at = 0; at < bytes.length;) {
@@ -85,7 +85,7 @@ function validParts(bytes: Buffer): (string | number)[] {
   return parts
 }
 
-/** The bytes of a Go string in double quotes or backquotes; undefined when it is none. */
+/** Decodes a Go string literal in double quotes or backquotes. Undefined if it is invalid. */
 export function unquote(text: string): Uint8Array | undefined {
   if (/^`[^`]*`$/.test(text)) return Buffer.from(text.slice(1, -1))
   if (!/^"(?:[^"\\\n]|\\.)*"$/s.test(text)) return undefined
@@ -112,7 +112,7 @@ function unescape(part: string): Uint8Array | undefined {
 
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB', 'EB']
 
-/** A number of bytes for people: `20 kB`, `2.1 GB`. */
+/** Formats a byte count: `20 kB`, `2.1 GB`. */
 export function bytesText(bytes: number): string {
   if (bytes < 10) return `${bytes} B`
   const power = Math.min(Math.floor(Math.log(bytes) / Math.log(1000)), UNITS.length - 1)

@@ -2,13 +2,13 @@ import type { KeyValue } from '../../../proto/index.ts'
 import { quote } from './go-text.ts'
 import { leaseText, type Line } from './view.ts'
 
-/** A key and its value, each a line of its own; the value alone by wish. */
+/** A key and its value on separate lines, or only the value. The bytes are not escaped. */
 export function keyValueLines(kv: KeyValue, hex: boolean, valueOnly = false): Line[] {
   const shown = valueOnly ? [kv.value] : [kv.key, kv.value]
   return hex ? shown.map(hexText) : shown
 }
 
-/** All of a key-value in the `fields` form. */
+/** A key-value pair in the `fields` format. */
 export function keyValueFields(kv: KeyValue, hex: boolean, prefix = ''): string[] {
   return [
     `"${prefix}Key" : ${quote(kv.key)}`,

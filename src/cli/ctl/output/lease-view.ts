@@ -8,7 +8,7 @@ interface LeaseAnswer {
   readonly TTL: number
 }
 
-/** A lease and its time, with `simple` for people; etcd's client has no message for it. */
+/** The view of a lease and its TTL. `simple` is the line for the simple format. */
 export function leaseView(answer: LeaseAnswer, simple: Line, hex: boolean): View {
   const { header, ID, TTL } = answer
   return {
@@ -19,7 +19,7 @@ export function leaseView(answer: LeaseAnswer, simple: Line, hex: boolean): View
   }
 }
 
-/** All that etcdctl's `protobuf` form has of answers about leases. */
+/** The encoded header, which is all that etcdctl's `protobuf` format prints for leases. */
 export function headerBytes(header: ResponseHeader | undefined): Uint8Array {
   return header === undefined ? Buffer.of() : codec('etcdserverpb.ResponseHeader').encode(header)
 }
@@ -29,7 +29,7 @@ export function leaseFields(id: bigint, hex: boolean): string[] {
   return [`"ID" : ${hex ? leaseText(id) : id}`]
 }
 
-/** A header whose fields stand among others. */
+/** A header as JSON fields, to be spread into the enclosing object. */
 export function headerObject(header: ResponseHeader | undefined): GoObject {
   return header === undefined ? {} : goObject('etcdserverpb.ResponseHeader', header)
 }

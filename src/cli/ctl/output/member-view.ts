@@ -5,11 +5,11 @@ import { headerFields, idText, type View } from './view.ts'
 interface MembersAnswer {
   readonly header: ResponseHeader | undefined
   readonly members: readonly Member[]
-  /** The one that was added. */
+  /** The member that was added. */
   readonly member?: Member | undefined
 }
 
-/** The JSON of an answer with members; with `hex` their ids are text. */
+/** The JSON of a membership response. With `hex`, IDs are hexadecimal strings. */
 export function membersJson(answer: MembersAnswer, hex: boolean): GoValue {
   const { header, member, members } = answer
   const one = hex ? hexMember : (each: Member) => goObject('etcdserverpb.Member', each)
@@ -37,7 +37,7 @@ function hexMember(member: Member): GoObject {
   return { ID: member.ID.toString(16), ...rest }
 }
 
-/** All members: id, whether it has ever started, name, URLs, whether it is a learner. */
+/** The view of `member list`. */
 export function memberListView(answer: MembersAnswer, hex: boolean): Omit<View, 'protobuf'> {
   const rows = answer.members.map(({ ID, name, peerURLs, clientURLs, isLearner }) => [
     ID.toString(16),

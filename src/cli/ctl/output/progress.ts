@@ -2,18 +2,17 @@ import type { Io } from '../io.ts'
 
 /** Shows on a terminal how far a piece of work is. */
 export interface Progress {
-  /** So much is done; another total is that of another piece. */
+  /** Updates the bar. A different total starts a new bar. */
   readonly set: (done: number, total: number) => void
   /**
-   * Removes it from the terminal: before anything else is said there, or that would go with it.
-   * The next `set` brings it back.
+   * Erases the bar until the next `set`. Call it before other output, which would be erased too.
    */
   readonly end: () => void
 }
 
 const SILENT: Progress = { set: () => {}, end: () => {} }
 
-/** A bar on stderr, so that stdout stays the answer's; nothing where that is no terminal. */
+/** Creates a progress bar on stderr, or a no-op if stderr is not a terminal. */
 export async function showProgress(io: Io, shown: (amount: number) => string): Promise<Progress> {
   if (!io.stderrIsTerminal) return SILENT
   const { Presets, SingleBar } = await import('cli-progress')

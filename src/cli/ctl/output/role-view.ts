@@ -5,11 +5,11 @@ import { enumName, headerFields, lineOf, wireView, type Line, type View } from '
 
 const OPEN_END = Buffer.of(0)
 
-/** What a role may read and write. */
+/** The view of `role get`: the role's read and write permissions. */
 export function roleView(role: string, reply: AuthRoleGetResponse, hex: boolean): View {
   const { header, perm } = reply
   const keysOf = (type: number): Line[] => {
-    // Whatever the role root is given, it may do everything.
+    // The root role has full access even without explicit permissions.
     if (role === 'root' && perm.length === 0) return ['\t[, <open ended>']
     const types = [type, PermissionType.READWRITE]
     return perm.filter(({ permType }) => types.includes(permType)).map(permissionLine)

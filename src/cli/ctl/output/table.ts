@@ -6,7 +6,7 @@ export interface Table {
   readonly rows: readonly (readonly string[])[]
 }
 
-/** A table with one rule beneath its head, cells to the right: as etcdctl draws it. */
+/** Draws a table as etcdctl does: right-aligned cells and one rule below the header. */
 export function tableText({ head, rows }: Table): string {
   const table = new Table3({
     style: { head: [], border: [] },
@@ -15,7 +15,7 @@ export function tableText({ head, rows }: Table): string {
   const names = head.map((name) => name.toUpperCase().replaceAll('_', ' '))
   table.push(names.map((content) => ({ content, hAlign: 'center' as const })))
   table.push(...rows.map((row) => [...row]))
-  // The library rules off every row.
+  // The library draws a rule after every row.
   const lines = table.toString().split('\n')
   return `${lines.filter((line, at) => at < 3 || !line.startsWith('├')).join('\n')}\n`
 }

@@ -4,18 +4,18 @@ import { bytesText } from './go-text.ts'
 import { metricBuckets, metricValue, quantile } from '../metrics.ts'
 import { roleText } from '../commands/status.ts'
 
-/** What one member said at one moment. */
+/** One member's status and metrics at one moment. */
 export interface MemberSample {
   readonly name: string
-  /** Undefined: it is silent. */
+  /** Undefined if the member did not respond. */
   readonly status: MemberStatus | undefined
-  /** How long it took to answer. */
+  /** The latency of the Status call. */
   readonly answerMs: number
-  /** Empty where they cannot be had. */
+  /** Empty if the metrics could not be fetched. */
   readonly metrics: string
 }
 
-/** All members at one moment, of a monotonic clock. */
+/** A sample of all members. `atMs` is monotonic time. */
 export interface Sample {
   readonly atMs: number
   readonly members: readonly MemberSample[]
@@ -26,7 +26,7 @@ const HEAD = ['member', 'role', 'answers', 'reads/s', 'writes/s', 'fsync p99', '
 const WIDTHS = [14, 9, 9, 9, 9, 10, 8, 8]
 const STEPS = ' ▁▂▃▄▅▆▇█'
 
-/** The screen between two moments: the cluster, what it wrote lately, a line a member. */
+/** The screen for the interval between two samples: summary, write chart and a row per member. */
 export function topScreen(
   before: Sample,
   now: Sample,
@@ -57,14 +57,14 @@ export function topScreen(
 }
 
 /**
- * Lines in place of what a terminal shows. Each has its row by number, since a newline at the
- * bottom of a small one would push out the head.
+ * The escape sequence that replaces the screen with `lines`. Rows are addressed by number, because
+ * a newline at the bottom of a small terminal would scroll the header away.
  */
 export function repaint(lines: readonly string[]): string {
   return `\u001b[H\u001b[J${lines.map((line, at) => `\u001b[${at + 1}H\u001b[K${line}`).join('')}`
 }
 
-/** Revisions a second between two moments; each write makes one. */
+/** Writes per second between two samples, measured as the growth of the revision. */
 export function writeRate(before: Sample, now: Sample): number {
   const revisionOf = ({ members }: Sample): number =>
     Math.max(0, ...members.map(({ status }) => status?.revision ?? 0))
@@ -113,14 +113,14 @@ function rate(value = 0): string {
   return value >= 10 || value === 0 ? value.toFixed(0) : value.toFixed(1)
 }
 
-/** The rates as bars, the highest full. */
+/** A bar chart, scaled to the highest value. */
 function chart(values: readonly number[]): string {
   const most = Math.max(...values, 1)
   const steps = STEPS.length - 1
   return values.map((value) => STEPS[Math.ceil((value / most) * steps)] ?? ' ').join('')
 }
 
-/** The first two columns to the left, numbers to the right. */
+/** Aligns the first two columns left and the numbers right. */
 function row(cells: readonly string[]): string {
   const shown = cells.map((cell, at) => {
     const width = WIDTHS[at] ?? 0

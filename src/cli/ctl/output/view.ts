@@ -9,16 +9,16 @@ import { CtlError } from '../ctl-error.ts'
 import { goJson, goObject, type GoValue } from './go-json.ts'
 import type { Table } from './table.ts'
 
-/** How answers can be shown, as etcdctl names it. */
+/** etcdctl's output formats. */
 export const FORMS = ['fields', 'json', 'protobuf', 'simple', 'table'] as const
 
 /** One of {@link FORMS}. */
 export type Form = (typeof FORMS)[number]
 
-/** One line without its end: text, or bytes just as they are. */
+/** One output line without its newline: text, or raw bytes. */
 export type Line = string | Uint8Array
 
-/** An answer in every form that it has, made when it is asked for. */
+/** A response in each output format that it supports, rendered on demand. */
 export interface View {
   readonly simple: () => readonly Line[]
   readonly fields?: () => readonly Line[]
@@ -27,14 +27,14 @@ export interface View {
   readonly protobuf?: () => Uint8Array
 }
 
-/** The forms that an answer of the wire has by itself. */
+/** The JSON and protobuf formats, which follow from the message's schema. */
 export function wireView<N extends MessageName>(
   name: N,
   message: MessageTypes[N],
 ): Required<Pick<View, 'json' | 'protobuf'>> {
   return {
     json: () => goObject(name, message),
-    // What was decoded can be encoded, which the types of all messages at once do not show.
+    // A decoded message is always encodable, but the generic type cannot express that.
     protobuf: () => codec(name).encode(message as Encodable<MessageTypes[N]>),
   }
 }
@@ -45,7 +45,7 @@ type WithHeader = {
     : never
 }[MessageName]
 
-/** An answer that only says that it is done, as `line` does for people. */
+/** The view of a response that only confirms success. `line` is the simple format. */
 export function doneView<N extends WithHeader>(
   name: N,
   reply: MessageTypes[N] & { readonly header: ResponseHeader | undefined },
@@ -59,7 +59,7 @@ export function doneView<N extends WithHeader>(
   }
 }
 
-/** What goes to stdout for `view`. Rejects with CtlError where it lacks the form (etcdctl). */
+/** Renders `view` for stdout. Rejects with CtlError if it does not support the format. */
 export async function render(view: View, form: Form): Promise<Uint8Array> {
   const shown = await renderForm(view, form)
   if (shown === undefined)
@@ -83,12 +83,12 @@ async function renderForm(view: View, form: Form): Promise<Uint8Array | undefine
   }
 }
 
-/** Lines with their ends. */
+/** Joins lines, ending each with a newline. */
 export function joinLines(lines: readonly Line[]): Uint8Array {
   return Buffer.concat(lines.flatMap((line) => [Buffer.from(line), Buffer.of(0x0a)]))
 }
 
-/** Pieces of text and bytes as one line. */
+/** Concatenates text and raw bytes into one line. */
 export function lineOf(...pieces: readonly Line[]): Uint8Array {
   return Buffer.concat(pieces.map((piece) => Buffer.from(piece)))
 }
@@ -99,23 +99,23 @@ export function headerFields(header: ResponseHeader | undefined, hex: boolean): 
   return [
     `"ClusterID" : ${idText(clusterId, hex)}`,
     `"MemberID" : ${idText(memberId, hex)}`,
-    // Only answers about keys have one.
+    // Only key-value responses carry a revision.
     ...(revision > 0 ? [`"Revision" : ${revision}`] : []),
     `"RaftTerm" : ${raftTerm}`,
   ]
 }
 
-/** The id of a member or cluster: a number, or hexadecimal by wish. */
+/** Formats a member or cluster ID, in decimal or hexadecimal. */
 export function idText(id: bigint, hex: boolean): string {
   return hex ? id.toString(16) : String(id)
 }
 
-/** The id of a lease: 16 hexadecimal digits; what has a sign keeps it, as in Go. */
+/** Formats a lease ID as Go's `%016x` does, sign included. */
 export function leaseText(id: bigint): string {
   return id < 0n ? `-${(-id).toString(16).padStart(15, '0')}` : id.toString(16).padStart(16, '0')
 }
 
-/** The name of an enum's value; the number where it has none. */
+/** The name of an enum value, or its number if it is unknown. */
 export function enumName(names: Readonly<Record<string, number>>, value: number): string {
   return Object.entries(names).find(([, known]) => known === value)?.[0] ?? String(value)
 }

@@ -4,7 +4,7 @@ import { goObject } from './go-json.ts'
 import { keyValueFields, keyValueLines } from './key-value.ts'
 import { enumName, headerFields, type Line, type View } from './view.ts'
 
-/** A response of a watch. `colors` tells puts and deletes apart on a terminal. */
+/** The view of a watch response. `colors` highlights PUT and DELETE. */
 export function watchView(response: WatchResponse, hex: boolean, colors: boolean): View {
   const { header, events, compactRevision, canceled, created, cancelReason } = response
   const paint = createColors(colors)
