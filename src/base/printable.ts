@@ -10,8 +10,8 @@ const NAMED_ESCAPES = new Map([
  * Makes untrusted text safe to print on one line of a terminal. Control characters, line separators
  * and bidirectional controls become escapes such as `\n`, `\x1b` and `\u202e`.
  *
- * Backslashes stay as they are, so a second call changes nothing. The result is for people to read
- * and cannot be decoded.
+ * Backslashes stay as they are, so a second call changes nothing, and the output of
+ * `JSON.stringify` keeps its meaning. Other text cannot be decoded from the result.
  */
 export function printable(text: string): string {
   return text.replaceAll(UNSAFE, (character) => NAMED_ESCAPES.get(character) ?? inHex(character))
@@ -20,5 +20,5 @@ export function printable(text: string): string {
 function inHex(character: string): string {
   const code = character.charCodeAt(0)
   const digits = code.toString(16)
-  return code < 0x80 ? `\\x${digits.padStart(2, '0')}` : `\\u${digits.padStart(4, '0')}`
+  return code < 0x20 ? `\\x${digits.padStart(2, '0')}` : `\\u${digits.padStart(4, '0')}`
 }

@@ -31,7 +31,7 @@ t.test('a lost disk takes one command, a lost file none', async (t) => {
   const refused = start('m2')
   await refused.exited
   t.match(refused.stderr, /has run before, but its data is not here.*keelson member rejoin/)
-  t.match((await rejoin()).stdout, new RegExp(`Member +${before} left, and is now`))
+  t.match((await rejoin()).stdout, new RegExp(`Member +${before} was removed and re-added as`))
   await start('m2').says(READY)
   const members = await cluster.client.members()
   t.same(members.map(({ name }) => name).toSorted(), ['m1', 'm2', 'm3'])

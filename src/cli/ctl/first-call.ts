@@ -9,7 +9,9 @@ export async function patiently<T>(
   { globals, io, world }: Session,
   call: (options: RequestOptions) => Promise<T>,
 ): Promise<T> {
-  const late = world.clock.after(globals.commandTimeout, () => io.warn('no member answers yet\n'))
+  const late = world.clock.after(globals.commandTimeout, () =>
+    io.warn('no member has responded yet; still waiting\n'),
+  )
   try {
     return await call({ timeoutMs: Infinity })
   } finally {

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import type { Readable } from 'node:stream'
 import type { ReadStream } from 'node:tty'
+import { printable } from '../../base/index.ts'
 
 /** A command's environment and standard streams: those of the process, or of `shell`. */
 export interface Io {
@@ -22,6 +23,11 @@ export interface Io {
 }
 
 const SIGNALS = { SIGINT: 2, SIGTERM: 15 } as const
+
+/** Escapes control characters other than newlines on stderr, which quotes servers' errors. */
+export function withEscapedWarnings(io: Io): Io {
+  return { ...io, warn: (text) => io.warn(text.split('\n').map(printable).join('\n')) }
+}
 
 /** The Io of this process. */
 export function processIo(): Io {

@@ -1,6 +1,6 @@
 import type { CtlCommand } from './command.ts'
-import { GLOBAL_FLAGS } from './args/globals.ts'
 import { findFlag } from './args/parse.ts'
+import { ROOT } from './root-command.ts'
 
 /** Commands that scripts call often load alone: loading all would double their run time. */
 const FREQUENT: Readonly<Record<string, () => Promise<CtlCommand>>> = {
@@ -13,14 +13,6 @@ const FREQUENT: Readonly<Record<string, () => Promise<CtlCommand>>> = {
   put: async () => (await import('./commands/put.ts')).putCommand,
   txn: async () => (await import('./commands/txn.ts')).txnCommand,
   watch: async () => (await import('./commands/watch.ts')).watchCommand,
-}
-
-export const ROOT: CtlCommand = {
-  name: 'keelson ctl',
-  usage: '[command]',
-  about: 'Everything that etcdctl does, for Keelson and any other etcd v3.',
-  flags: GLOBAL_FLAGS,
-  children: [],
 }
 
 /** Loads a command tree that contains at least the command named in `args`. */

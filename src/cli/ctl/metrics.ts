@@ -18,10 +18,12 @@ export function readMetrics(
       response.on('data', (part: string) => (text += part)).on('error', reject)
       response.on('end', () => {
         if (response.statusCode === 200) resolve(text)
-        else reject(new Error(`${url}/metrics answers ${response.statusCode}`))
+        else reject(new Error(`${url}/metrics returned HTTP status ${response.statusCode}`))
       })
     })
-    request.on('error', reject).on('timeout', () => request.destroy(new Error('no answer in time')))
+    request
+      .on('error', reject)
+      .on('timeout', () => request.destroy(new Error('the metrics request timed out')))
   })
 }
 

@@ -9,7 +9,7 @@ export const OTHER_FLAGS = {
   destCert: text('Identify secure client using this TLS certificate file for the other cluster'),
   destInsecureTransport: bool('Disable transport security for client connections', true),
   destKey: text('Identify secure client using this TLS key file'),
-  destPassword: text('Password for the other cluster (--dest-user then has none)'),
+  destPassword: text('Password for the other cluster (--dest-user is then only a name)'),
   destUser: text('username[:password] for the other cluster'),
 } as const
 

@@ -12,7 +12,6 @@ import { endpointCommand } from './commands/endpoint.ts'
 import { getCommand } from './commands/get.ts'
 import { hashKvCommand } from './commands/hashkv.ts'
 import { leaseCommand } from './commands/lease.ts'
-import { ROOT } from './load-program.ts'
 import { lockCommand } from './commands/lock.ts'
 import { makeMirrorCommand } from './commands/make-mirror.ts'
 import { memberCommand } from './commands/member.ts'
@@ -29,6 +28,7 @@ import { txnCommand } from './commands/txn.ts'
 import { userCommand } from './commands/user.ts'
 import { versionCommand } from './commands/version.ts'
 import { watchCommand } from './commands/watch.ts'
+import { ROOT } from './root-command.ts'
 
 function grouped(group: string, ...commands: readonly CtlCommand[]): CtlCommand[] {
   return commands.map((command) => ({ ...command, group }))
@@ -61,7 +61,13 @@ export const PROGRAM: CtlCommand = {
     ),
     ...grouped('Concurrency commands:', lockCommand, electCommand),
     ...grouped('Authentication commands:', authCommand, userCommand, roleCommand),
-    ...grouped('Beyond etcdctl:', statusCommand, topCommand, shellCommand, migrateCommand),
+    ...grouped(
+      'Keelson commands (not in etcdctl):',
+      statusCommand,
+      topCommand,
+      shellCommand,
+      migrateCommand,
+    ),
     ...grouped(
       'Utility commands:',
       makeMirrorCommand,

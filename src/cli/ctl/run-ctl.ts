@@ -5,13 +5,14 @@ import type { World } from './connection.ts'
 import { CtlError } from './ctl-error.ts'
 import { failureText, faultText } from './failure.ts'
 import { withEnvironment, type Globals } from './args/globals.ts'
-import type { Io } from './io.ts'
+import { withEscapedWarnings, type Io } from './io.ts'
 import { loadProgram } from './load-program.ts'
 import { parse, type Parsed } from './args/parse.ts'
 import { Session } from './session.ts'
 
 /** Runs one command to its end and resolves with etcdctl's exit code for it. Never rejects. */
-export async function runCtl(args: readonly string[], io: Io, world: World): Promise<number> {
+export async function runCtl(args: readonly string[], streams: Io, world: World): Promise<number> {
+  const io = withEscapedWarnings(streams)
   try {
     const root = await loadProgram(args)
     await run(root, parse(root, args), io, world)

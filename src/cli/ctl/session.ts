@@ -9,7 +9,8 @@ import { CtlError, type Failure } from './ctl-error.ts'
 import { callFailure, statusText } from './failure.ts'
 import { globalsText, type Globals } from './args/globals.ts'
 import type { Io } from './io.ts'
-import { FORMS, joinLines, render, type Form, type Line, type View } from './output/view.ts'
+import { joinLines, type Line } from './output/line.ts'
+import { FORMS, render, type Form, type View } from './output/view.ts'
 
 /** The default request size limit of etcd's Go client. */
 const REQUEST_BYTES_MAX = 2 * 1024 * 1024

@@ -6,8 +6,8 @@ import { topScreen, writeRate, type MemberSample, type Sample } from './output/t
 
 const listMethod = method('etcdserverpb.Cluster', 'MemberList')
 
-/** A member that takes longer is shown as unresponsive, so that it cannot stall the screen. */
-const ANSWER_MS = 1000
+/** The shortest timeout for a call. It keeps one unresponsive member from stalling the screen. */
+const TIMEOUT_MS_MIN = 1000
 /** The number of write rates in the chart. */
 const CHARTED = 60
 
@@ -26,6 +26,8 @@ export class TopClusters {
   readonly #courses = new Map<bigint, Course>()
   /** Resolved once, because resolving may need DNS. */
   #endpoints: readonly string[] | undefined
+  /** Grows up to `--command-timeout` while every endpoint is slow, as on an overloaded machine. */
+  #timeoutMs = TIMEOUT_MS_MIN
 
   constructor(ctl: Session) {
     this.#ctl = ctl
@@ -33,21 +35,36 @@ export class TopClusters {
 
   /** Samples all members and returns the screen. A cluster's first sample yields no lines. */
   async look(): Promise<readonly string[]> {
-    this.#endpoints ??= await this.#ctl.endpoints()
-    const lists = this.#endpoints.map((endpoint) => this.#listAt(endpoint))
-    const told = await Promise.allSettled(lists)
-    for (const each of told) if (each.status === 'fulfilled') this.#learn(each.value)
-    const silent = told.find((each) => each.status === 'rejected')
-    if (silent !== undefined && this.#courses.size === 0) throw silent.reason as Error
+    await this.#listMembers()
     const courses = [...this.#courses]
     const screens = await Promise.all(courses.map(([, course]) => this.#lookAt(course)))
     if (courses.length === 1) return screens.flat()
     return courses.flatMap(([id], at) => [`cluster ${id.toString(16)}`, ...(screens[at] ?? []), ''])
   }
 
+  /** Refreshes the member lists. Throws if no endpoint has ever responded. */
+  async #listMembers(): Promise<void> {
+    this.#endpoints ??= await this.#ctl.endpoints()
+    const { clock } = this.#ctl.world
+    const begin = clock.now()
+    let fastestMs = this.#timeoutMs
+    const results = await Promise.allSettled(
+      this.#endpoints.map(async (endpoint) => {
+        const list = await this.#listAt(endpoint)
+        fastestMs = Math.min(fastestMs, clock.now() - begin)
+        return list
+      }),
+    )
+    const { commandTimeout } = this.#ctl.globals
+    this.#timeoutMs = Math.max(TIMEOUT_MS_MIN, Math.min(2 * fastestMs, commandTimeout))
+    for (const result of results) if (result.status === 'fulfilled') this.#learn(result.value)
+    const failed = results.find((result) => result.status === 'rejected')
+    if (failed !== undefined && this.#courses.size === 0) throw failed.reason as Error
+  }
+
   async #listAt(endpoint: string): Promise<MemberListResponse> {
     const { client, urlOf } = await this.#ctl.connection()
-    const ways = { endpoint: urlOf(endpoint), kind: 'read', timeoutMs: ANSWER_MS } as const
+    const ways = { endpoint: urlOf(endpoint), kind: 'read', timeoutMs: this.#timeoutMs } as const
     // A serializable read also works while the cluster has no leader.
     return client.call(listMethod, { linearizable: false }, ways)
   }
@@ -74,11 +91,11 @@ export class TopClusters {
     const { clock } = this.#ctl.world
     const [url = ''] = clientURLs
     const begin = clock.now()
-    const { status } = await askStatus(this.#ctl, url, { timeoutMs: ANSWER_MS })
+    const { status } = await askStatus(this.#ctl, url, { timeoutMs: this.#timeoutMs })
     const answerMs = clock.now() - begin
     const { tls } = await this.#ctl.connection()
     const metrics =
-      status === undefined ? '' : await readMetrics(url, tls, ANSWER_MS).catch(() => '')
+      status === undefined ? '' : await readMetrics(url, tls, this.#timeoutMs).catch(() => '')
     return { name: name || '(not started)', status, answerMs, metrics }
   }
 }

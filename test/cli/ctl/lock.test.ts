@@ -14,7 +14,7 @@ t.test('a job under a lock is run once a member answers', async (t) => {
   const run = ctl({ args, stdin: '' })
   await wait(1000)
   await serve(t, 'keelson', temporaryDir(t), place)
-  t.same(await run, { code: 0, out: '', err: 'no member answers yet\n' })
+  t.same(await run, { code: 0, out: '', err: 'no member has responded yet; still waiting\n' })
 })
 
 t.test('and whoever waits may have had enough', async (t) => {

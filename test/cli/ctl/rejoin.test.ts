@@ -59,8 +59,8 @@ t.test(
     const rejoin = await cluster(t, { remove: [UNHEALTHY], add: [UNHEALTHY, UNHEALTHY] }, 32)
     const { code, err, out } = await rejoin()
     t.equal(code, 0)
-    t.match(out, /Member +a2 left, and is now +b2/)
-    t.match(err, /^(etcdserver: unhealthy cluster, .*: trying again for up to 70 s\n){2}$/)
+    t.match(out, /Member +a2 was removed and re-added as +b2/)
+    t.match(err, /^(etcdserver: unhealthy cluster, .*: retrying for up to 70 s\n){2}$/)
   },
 )
 

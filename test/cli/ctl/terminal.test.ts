@@ -1,10 +1,13 @@
+import assert from 'node:assert'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { printable } from '../../../src/base/index.ts'
 import { freePlace, freePlaces, serve } from '../../cluster/lone-member.ts'
 import { MAIN, startProgram, temporaryDir, until } from '../../cluster/processes.ts'
+import { ctlTool, type Ran } from './tools.ts'
 
-// What a command says on a terminal, where a bar stood before.
+// What commands show on a terminal.
 
 /** The bar's end puts the cursor back to where the bar began: what was said since would be lost. */
 const BAR_ENDS = '\u001b8'
@@ -65,6 +68,50 @@ t.test('top shows each cluster that an endpoint belongs to, also once it is sile
   const screen = /cluster [0-9a-f]+\nleader one .*\n[^]*?\n\ncluster [0-9a-f]+\nleader other .*\n/
   await until('both', () => screen.test(top.stdout))
   await other?.program.end('SIGKILL')
-  await until('silence', () => /^other +silent/m.test(top.stdout))
+  await until('silence', () => /^other +no reply/m.test(top.stdout))
   await top.end('SIGTERM')
+})
+
+t.test('top waits for a member that is too slow to respond', async (t) => {
+  const { program, url } = await serve(t, 'keelson', temporaryDir(t), await freePlace())
+  program.signal('SIGSTOP')
+  const flags = [`--endpoints=${url}`, '--count=2', '--interval=50ms']
+  const top = startProgram(t, process.execPath, [MAIN, 'top', ...flags])
+  const single = await ctlTool(url)({ args: ['top', '--command-timeout=1s'], stdin: '' })
+  t.match(single, { code: 1, err: /context deadline exceeded/ }, 'a single screen has a deadline')
+  await top.says('waiting for the cluster')
+  program.signal('SIGCONT')
+  t.equal((await top.exited).code, 0, top.stderr)
+  t.match(top.stdout, /^leader /m)
+})
+
+t.test('control characters in names are escaped, and values stay exact', async (t) => {
+  const name = 'a\u001b[2J\u009b\u202eb'
+  const escaped = String.raw`a\x1b[2J\u009b\u202eb`
+  const [place] = await freePlaces([name])
+  assert(place !== undefined)
+  const { url } = await serve(t, 'keelson', temporaryDir(t), place)
+  const ctl = (...args: string[]): Promise<Ran> => ctlTool(url)({ args, stdin: '' })
+  await ctl('role', 'add', name)
+  const commands = [
+    ['top', '--interval=1ms'],
+    ['member', 'list'],
+    ['member', 'list', '-w=table'],
+    ['member', 'list', '-w=fields'],
+    ['member', 'rejoin', name],
+    ['role', 'list'],
+    ['status', `--endpoints=${name}`, '--command-timeout=100ms', '-w=table'],
+  ]
+  for (const args of commands) {
+    const { err, out } = await ctl(...args)
+    t.ok(`${out}${err}`.includes(escaped), `${args[0]}: ${printable(out + err)}`)
+    t.notMatch(`${out}${err}`.replaceAll('\n', ''), /[\p{Cc}\u202e]/u)
+  }
+  const { out: json } = await ctl('member', 'list', '-w=json')
+  t.notMatch(json.trim(), /[\p{Cc}\u202e]/u)
+  t.hasStrict(JSON.parse(json), { members: [{ name }] }, 'JSON decodes to the exact name')
+  await ctl('put', name, `${name}\t`)
+  t.equal((await ctl('get', name)).out, `${name}\n${name}\t\n`)
+  t.equal(printable('\t\r\n\0\x7f\u2028\u2066'), String.raw`\t\r\n\x00\u007f\u2028\u2066`)
+  t.equal(printable('größe 名前 👩‍💻 \\n'), 'größe 名前 👩‍💻 \\n')
 })

@@ -266,7 +266,7 @@ t.test('metrics, and the screen of top', (t) => {
   t.match(lines[2], 'alarms: alarm:NOSPACE')
   t.match(lines[4], /^m1 +leader +1234.6 ms +1000 +1000 +≤1 ms +0 +12 MB$/)
   t.match(lines[5], /^a-long-name +follower .* 10 +12 MB$/)
-  t.match(lines[6], /^m3 +silent/)
+  t.match(lines[6], /^m3 +no reply/)
   t.notMatch(repaint(lines), '\n', 'a terminal with few rows does not scroll')
   t.equal(repaint(['head', 'm1']), '\u001b[H\u001b[J\u001b[1H\u001b[Khead\u001b[2H\u001b[Km1')
   t.end()

@@ -34,7 +34,7 @@ export const GLOBAL_FLAGS = {
   key: text('identify secure client using this TLS key file'),
   maxRecvBytes: int('client-side response receive limit in bytes (0: 2 GiB)'),
   maxRequestBytes: int('client-side request send limit in bytes (0: 2 MiB)'),
-  password: text('password for authentication (--user then has none)'),
+  password: text('password for authentication (--user is then only a name)'),
   user: text('username[:password] for authentication (prompt if password is not supplied)'),
   writeOut: text(`set the output format (${FORMS.join(', ')})`, 'simple', {
     short: 'w',
@@ -67,7 +67,10 @@ export function withEnvironment(
       return [[name, readFlag(flagName(name), flag, value, flag.fallback)]]
     } catch (error) {
       const field = `${ours === undefined ? 'ETCDCTL' : 'KEELSON'}_${variable}`
-      log.warn('environment variable left out', { variable: field, error: errorText(error) })
+      log.warn('ignoring invalid environment variable', {
+        variable: field,
+        error: errorText(error),
+      })
       return []
     }
   })

@@ -32,7 +32,7 @@ const WORKLOADS: readonly Workload[] = [
 const FLAGS = {
   autoCompact: bool('Compact storage with last revision after test is finished.'),
   autoDefrag: bool('Defragment storage after test is finished.'),
-  load: text('s(small), m(medium), l(large) or xl(xLarge): how many clients and puts', 's', {
+  load: text('Size of the load: s(small), m(medium), l(large) or xl(xLarge)', 's', {
     choices: ['s', 'm', 'l', 'xl'],
   }),
 } as const

@@ -1,12 +1,13 @@
 import { command, type CtlCommand } from '../command.ts'
 import { complete } from '../args/complete.ts'
 import { CtlError } from '../ctl-error.ts'
+import { lineOf, raw } from '../output/line.ts'
 
 /** Each script calls `__complete` and falls back to file names if it returns nothing. */
 const SCRIPTS: Readonly<Record<string, string>> = {
   bash: `_keelson() {
   local IFS=$' \\t\\n' words word begun=\${COMP_WORDS[COMP_CWORD]}
-  # Bash breaks words at = and : too, and wants to hear only of what stands behind.
+  # Bash breaks words at = and : too, and completes only the part after them.
   read -ra words <<<"\${COMP_LINE:0:COMP_POINT}"
   [[ "\${COMP_LINE:0:COMP_POINT}" == *[[:space:]] ]] && words+=('')
   word=\${words[\${#words[@]}-1]}
@@ -42,7 +43,7 @@ complete -c keelson -f -a '(__keelson_complete)'
   param($begun, $line, $position)
   $words = @($line.CommandElements | Select-Object -Skip 1 |
     Where-Object { $_.Extent.StartOffset -lt $position } | ForEach-Object { "$_" })
-  # Older versions lose an empty argument, but not one of quotes.
+  # Versions before 7.3 drop an empty argument unless it is quoted.
   $empty = if ($PSVersionTable.PSVersion -lt [version]'7.3') { '""' } else { '' }
   if ($begun -eq '') { $words += $empty }
   keelson ctl __complete '--' @words 2>$null | ForEach-Object {
@@ -83,13 +84,15 @@ const completionCommand = command('completion', {
 
 /** Called by the completion scripts with the words typed so far. The last is incomplete. */
 const completeCommand = command('__complete', {
-  about: 'Answers what may come next on a command line',
+  about: 'Prints completion candidates for a command line',
   hidden: true,
   run: async ({ args, ctl, program }) => {
     // These commands work both as `keelson ctl get` and as `keelson get`.
     const words = args[0] === 'ctl' && args.length > 1 ? args.slice(1) : args
     const found = complete(program.root, words)
-    await ctl.say(...found.map(({ word, about }) => (about === '' ? word : `${word}\t${about}`)))
+    await ctl.say(
+      ...found.map(({ word, about }) => (about === '' ? word : lineOf(word, raw('\t'), about))),
+    )
   },
 })
 

@@ -10,7 +10,10 @@ const defragmentMethod = method('etcdserverpb.Maintenance', 'Defragment')
 /** `defrag`: releases free disk space, one member at a time. */
 export const defragCommand = command('defrag', {
   about: 'Defragments the storage of the etcd members with given endpoints',
-  flags: { ...CLUSTER, dataDir: text('of a member that does not run, instead of endpoints') },
+  flags: {
+    ...CLUSTER,
+    dataDir: text('defragment the data directory of a stopped member instead of endpoints'),
+  },
   run: async ({ flags, ctl }) => {
     const { clock } = ctl.world
     if (flags.dataDir !== '') {

@@ -16,7 +16,7 @@ import { headerFields, wireView, type View } from '../output/view.ts'
 const deleteMethod = method('etcdserverpb.KV', 'DeleteRange')
 
 /** The delay in which the user can cancel a range delete that lacks `--range`. */
-const DOUBT_MS = 2000
+const CANCEL_DELAY_MS = 2000
 
 /** The flags of `del`, also used inside `txn`. */
 export const DEL_FLAGS = {
@@ -40,7 +40,7 @@ export const delCommand = command('del', {
           'Please interrupt the command within next 2 seconds to cancel. ' +
           'You can provide `--range` flag to avoid the delay.\n',
       )
-      await sleep(ctl.world.clock, DOUBT_MS)
+      await sleep(ctl.world.clock, CANCEL_DELAY_MS)
     }
     await ctl.show(deleteView(await ctl.call(deleteMethod, request), ctl.globals.hex))
   },

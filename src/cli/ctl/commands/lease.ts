@@ -4,10 +4,11 @@ import { badArguments } from '../ctl-error.ts'
 import { bool } from '../args/flags.ts'
 import { parseCount } from '../args/go-number.ts'
 import { quote } from '../output/go-text.ts'
+import { lineOf, type Line } from '../output/line.ts'
 import { keepAliveCommand } from './keep-alive.ts'
 import { readLease } from '../args/lease-id.ts'
 import { headerBytes, headerObject, leaseFields, leaseView } from '../output/lease-view.ts'
-import { headerFields, leaseText, lineOf, wireView, type Line, type View } from '../output/view.ts'
+import { headerFields, leaseText, wireView, type View } from '../output/view.ts'
 
 const grantMethod = method('etcdserverpb.Lease', 'LeaseGrant')
 const revokeMethod = method('etcdserverpb.Lease', 'LeaseRevoke')

@@ -15,7 +15,7 @@ const rangeMethod = method('etcdserverpb.KV', 'Range')
 export const lockCommand = command('lock', {
   usage: '<lockname> [exec-command arg1 arg2 ...]',
   about: 'Acquires a named lock',
-  details: 'The program has ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment.',
+  details: 'The command runs with ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment.',
   flags: { ttl: int('timeout for session', 10) },
   run: async ({ args, flags, ctl }) => {
     const [given, ...program] = args

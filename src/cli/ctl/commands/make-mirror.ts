@@ -88,7 +88,7 @@ async function mirror(
   } finally {
     reporting.abort()
   }
-  throw new CtlError('failed', 'the watch has ended')
+  throw new CtlError('failed', 'the watch on the source cluster ended')
 }
 
 /** Returns the mapping from source keys to destination keys. */

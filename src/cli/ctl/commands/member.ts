@@ -67,7 +67,7 @@ const addCommand = command('add', {
  */
 const rejoinCommand = command('rejoin', {
   usage: '<memberName|memberID>',
-  about: 'Has a member whose data is lost join anew, with its old name and URLs',
+  about: 'Re-adds a member that lost its data, with the same name and peer URLs',
   run: async ({ args, ctl }) => {
     const [given, ...more] = args
     if (given === undefined || more.length > 0) throw badArguments('member name not provided')
@@ -86,8 +86,8 @@ const rejoinCommand = command('rejoin', {
         `${text}: the member was removed; add it with member add ${name} --peer-urls=${urls}`,
     )
     await showMembers(ctl, 'etcdserverpb.MemberAddResponse', reply, [
-      `Member ${padded(ID)} left, and is now ${padded(reply.member?.ID ?? 0n)}`,
-      'Start it with its old flags, and --data-dir and --wal-dir empty: it fetches all else.',
+      `Member ${padded(ID)} was removed and re-added as ${padded(reply.member?.ID ?? 0n)}`,
+      'Start it with its old flags and empty data and WAL directories; it copies the data from the leader.',
     ])
   },
 })
@@ -99,8 +99,8 @@ function noMemberText(given: string, members: readonly Member[]): string {
     .map(({ ID, peerURLs }) => `${ID.toString(16)} at ${peerURLs.join(',')}`)
   if (unstarted.length === 0) return `there is no member ${given}`
   return (
-    `there is no member ${given}; added but not started, and so without a name: ` +
-    `${unstarted.join(' and ')}. If ${given} is among them, all that is left is to start it`
+    `there is no member ${given}; these members have not started yet and have no name: ` +
+    `${unstarted.join(' and ')}. If ${given} is one of them, start it`
   )
 }
 
@@ -127,8 +127,8 @@ async function changeWhenHealthy<Req, Res>(
         throw callFailure(error, 'failed', says)
     }
     if (isFirst) {
-      const why = 'as for some seconds after a member has started'
-      ctl.io.warn(`${UNHEALTHY}, ${why}: trying again for up to ${waitMs / 1000} s\n`)
+      const why = 'which is normal just after a member starts'
+      ctl.io.warn(`${UNHEALTHY}, ${why}: retrying for up to ${waitMs / 1000} s\n`)
     }
     await sleep(clock, AGAIN_MS)
   }

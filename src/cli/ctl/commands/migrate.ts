@@ -26,10 +26,10 @@ const SILENCE_MS = 2000
 const STILL_MS = 1000
 
 const DETAILS = `
-Copies keys, and goes on with every change until Ctrl-C; the same command goes
-on from there, whatever was restarted meanwhile. When all has come, stop the
-writers and add --cut-over: leases, roles and users follow, both sides are
-compared, and the target is free to be used. Revisions begin anew there.
+Copies all keys, then follows changes until Ctrl-C. Run the same command again to
+resume, even after a restart of either cluster. When the copy has caught up, stop
+the writers and add --cut-over: it copies leases, roles and users, compares both
+clusters, and releases the target for use. Revisions are not preserved.
 `
 
 /** `migrate` (not in etcdctl): moves data from another etcd into this cluster, or the reverse. */
@@ -38,7 +38,7 @@ export const migrateCommand = command('migrate', {
   about: 'Moves all keys, leases, roles and users from or to another running etcd',
   details: DETAILS,
   flags: {
-    cutOver: bool('end the migration once all has come and nobody writes any more'),
+    cutOver: bool('finish the migration once the target has caught up and writes have stopped'),
     from: text('an endpoint of the cluster to move from'),
     to: text('an endpoint of the cluster to move to'),
     ...OTHER_FLAGS,
@@ -54,7 +54,7 @@ export const migrateCommand = command('migrate', {
       await migrate(ctl, source, target, flags.cutOver)
     } catch (error) {
       if (flags.cutOver && (await isDone(error, source, target))) {
-        return await ctl.say('nothing is left to do: both hold the same keys')
+        return await ctl.say('nothing to do: both clusters hold the same keys')
       }
       // etcdctl's "context deadline exceeded" would not say which cluster is unavailable.
       if (!(error instanceof ClientError) || error.code !== 'unavailable') throw error
@@ -90,15 +90,15 @@ async function migrate(
     onCopied: (keys, all) => progress.set(keys, all),
     onFollow: (revision) => {
       progress.end()
-      void ctl.say(`all keys of revision ${revision} are there; following`)
+      void ctl.say(`copied all keys up to revision ${revision}; following changes`)
     },
-    onTrouble: (error) => warn(`${error.message}: trying on\n`),
+    onTrouble: (error) => warn(`${error.message}; retrying\n`),
   })
-  void tellSilence(ctl.world.clock, source, warn, ending.signal)
+  void reportOutages(ctl.world.clock, source, warn, ending.signal)
   const running = migration.run(ending.signal, () => sleep(clock, TROUBLE_MS))
   try {
     // `running` settles only on failure or interruption.
-    await (cutOver ? Promise.race([running, stillness(ctl, migration, source)]) : running)
+    await (cutOver ? Promise.race([running, untilCaughtUp(ctl, migration, source)]) : running)
   } finally {
     ending.abort()
     progress.end()
@@ -109,7 +109,7 @@ async function migrate(
 }
 
 /** Probes the source and reports outages, which a watch cannot distinguish from idleness. */
-async function tellSilence(
+async function reportOutages(
   clock: Clock,
   source: Client,
   warn: (text: string) => void,
@@ -120,14 +120,15 @@ async function tellSilence(
     const seen = lookAt(source, { signal, timeoutMs: SILENCE_MS }).then(() => true)
     const answers = await seen.catch(() => false)
     if (signal.aborted) return
-    if (answers !== isThere) warn(`the source ${answers ? 'answers again' : 'is silent'}\n`)
+    if (answers !== isThere)
+      warn(`the source ${answers ? 'is responding again' : 'is not responding'}\n`)
     isThere = answers
     await sleep(clock, SILENCE_MS, signal).catch(() => undefined)
   }
 }
 
 /** Resolves once the source has been idle for a while and the target has caught up. */
-async function stillness(ctl: Session, migration: Migration, source: Client): Promise<void> {
+async function untilCaughtUp(ctl: Session, migration: Migration, source: Client): Promise<void> {
   const { clock } = ctl.world
   let last = { revision: 0, since: 0 }
   for (;;) {
@@ -145,13 +146,15 @@ async function finish(ctl: Session, migration: Migration, source: Client): Promi
   const { roles, users, enabled } = await copyUsers(source, target.client)
   const { alike, differs } = await compareKeys(source, target.client)
   if (differs !== undefined) {
-    const where = `${alike} keys are alike, then ${quote(differs)} differs`
+    const where = `${alike} keys match, then ${quote(differs)} differs`
     throw new CtlError('failed', `${where}: was the source written to? Run the same command again`)
   }
   await target.finish()
   await ctl.say(
     `moved ${alike} keys, ${leases} leases, ${roles.length} roles, ${users.length} users`,
   )
-  if (users.length > 0) await ctl.say(`give each a password (user passwd): ${users.join(' ')}`)
-  if (enabled) await ctl.say('the source asks who calls: auth enable, once root has a password')
+  if (users.length > 0)
+    await ctl.say(`passwords are not copied; set them with "user passwd": ${users.join(' ')}`)
+  if (enabled)
+    await ctl.say('the source uses authentication: set a password for root, then run "auth enable"')
 }

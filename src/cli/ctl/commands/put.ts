@@ -22,7 +22,7 @@ export const PUT_FLAGS = {
 export const putCommand = command('put', {
   usage: '[options] <key> <value> (<value> can also be given from stdin)',
   about: 'Puts the given key into the store',
-  details: "A value that begins with '-' stands behind '--': put <key> -- <value>",
+  details: "If the value begins with '-', put '--' before it: put <key> -- <value>",
   flags: PUT_FLAGS,
   run: async ({ args, flags, ctl }) => {
     const request = await readPut(args, flags, () => readStdin(ctl.io))

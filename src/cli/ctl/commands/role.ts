@@ -4,8 +4,9 @@ import { command, commandGroup, type CtlCommand } from '../command.ts'
 import { badArguments } from '../ctl-error.ts'
 import { bool, type FlagValues } from '../args/flags.ts'
 import { bytesOf, quote } from '../output/go-text.ts'
+import { lineOf } from '../output/line.ts'
 import { roleView } from '../output/role-view.ts'
-import { doneView, headerFields, lineOf, wireView } from '../output/view.ts'
+import { doneView, headerFields, wireView } from '../output/view.ts'
 
 const addMethod = method('etcdserverpb.Auth', 'RoleAdd')
 const deleteMethod = method('etcdserverpb.Auth', 'RoleDelete')

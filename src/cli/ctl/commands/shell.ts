@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import { ReadStream } from 'node:tty'
-import { errorText } from '../../../base/index.ts'
+import { errorText, printable } from '../../../base/index.ts'
 import { command, type Program } from '../command.ts'
 import { complete } from '../args/complete.ts'
 import { flagName } from '../args/flags.ts'
@@ -20,8 +20,8 @@ const END = /^\s*(exit|quit)\s*$/
 
 /** `shell` (not in etcdctl): reads and runs commands line by line. */
 export const shellCommand = command('shell', {
-  about: 'Reads commands line by line, with completion and history',
-  details: 'Flags given here count for every line. exit or Ctrl-D ends it.',
+  about: 'Starts an interactive shell with completion and history',
+  details: 'Flags given here apply to every command. Type exit or press Ctrl-D to leave.',
   run: async ({ ctl, given, program }) => {
     const flags = await sharedFlags(ctl, given)
     const run = async (line: string, io: Io): Promise<number> => {
@@ -60,7 +60,7 @@ type Run = (line: string, io: Io) => Promise<number>
 
 async function converse(ctl: Session, program: Program, run: Run): Promise<void> {
   const history = readHistory()
-  const prompt = `${(await ctl.endpoints())[0] ?? ''}> `
+  const prompt = `${printable((await ctl.endpoints())[0] ?? '')}> `
   const next = (begun: string): Promise<Typed | undefined> => ask(prompt, begun, program, history)
   for (let typed = await next(''); typed !== undefined; typed = await next(typed.begun)) {
     for (const line of typed.lines) {

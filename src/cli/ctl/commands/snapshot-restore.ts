@@ -14,18 +14,21 @@ const PEER_URL = 'http://localhost:2380'
 /** `snapshot restore`: creates the data directory for a member of a new cluster. */
 export const restoreCommand = command('restore', {
   usage: '<filename> --data-dir <dir> [options]',
-  about: 'Makes a data directory of a snapshot file, or of a copy of member/snap/db',
+  about: 'Restores a snapshot file, or a copy of member/snap/db, to a new data directory',
   flags: {
     bumpRevision: uint('how much to increase the latest revision after restore', BUMP_REVISIONS),
-    dataDir: text('path to the output data directory; missing or empty (NAME.etcd)'),
+    dataDir: text('output data directory, which must be absent or empty (default: NAME.etcd)'),
     initialAdvertisePeerUrls: text("this member's peer URLs", PEER_URL),
-    initialCluster: text(`all members of the new cluster (NAME=${PEER_URL})`),
-    initialClusterToken: text('keeps like clusters apart', 'etcd-cluster'),
-    initialMemoryMapSize: uint("etcd's own: has no effect, and harms nobody"),
-    markCompacted: bool('refuse reads below the new revision', true),
+    initialCluster: text(`all members of the new cluster (default: NAME=${PEER_URL})`),
+    initialClusterToken: text(
+      'token that distinguishes the new cluster from others',
+      'etcd-cluster',
+    ),
+    initialMemoryMapSize: uint('ignored; accepted for compatibility with etcdutl'),
+    markCompacted: bool('mark the bumped revision as compacted, so that clients relist', true),
     name: text("this member's name", 'default'),
-    skipHashCheck: bool('take a file without its checksum'),
-    walDir: text('where its log shall live (in the data directory)'),
+    skipHashCheck: bool('skip the checksum check (needed for a copy of member/snap/db)'),
+    walDir: text('directory for the Raft log (default: inside the data directory)'),
   },
   run: async ({ args, flags, given, ctl }) => {
     const [file] = args

@@ -80,6 +80,6 @@ const statusCommand = command('status', {
 /** `snapshot`: saves, inspects and restores snapshot files, which etcd can use too. */
 export const snapshotCommand: CtlCommand = commandGroup(
   'snapshot',
-  'Manages backups, in the form of etcd',
+  'Saves, inspects and restores etcd-compatible snapshot files',
   [saveCommand, statusCommand, restoreCommand],
 )

@@ -6,6 +6,7 @@ import { command } from '../command.ts'
 import { CtlError } from '../ctl-error.ts'
 import type { GoObject } from '../output/go-json.ts'
 import { bytesText } from '../output/go-text.ts'
+import { lineOf, raw, type Line } from '../output/line.ts'
 import type { Session } from '../session.ts'
 
 /** An endpoint's status, or the error that prevented reading it. */
@@ -30,14 +31,14 @@ const HEAD = [
 
 /** `status` (not in etcdctl): shows every member's status, including unresponsive ones. */
 export const statusCommand = command('status', {
-  about: 'Shows how each member stands, also those that do not answer',
+  about: 'Shows the status of each endpoint, including unresponsive ones',
   flags: CLUSTER,
   run: async ({ flags, ctl }) => {
     const endpoints = await clusterEndpoints(ctl, flags.cluster)
     const reports = await Promise.all(endpoints.map((endpoint) => askStatus(ctl, endpoint)))
     const rows = reports.map((report) => reportRow(report, ctl.io.colors))
     await ctl.show({
-      simple: () => rows.map((row) => row.filter((cell) => cell !== '').join(', ')),
+      simple: () => rows.map(simpleLine),
       table: () => ({ head: HEAD, rows }),
       json: () => ({ endpoints: reports.map(reportJson) }),
     })
@@ -62,6 +63,11 @@ export async function askStatus(
   }
 }
 
+function simpleLine(row: readonly Line[]): Line {
+  const cells = row.filter((cell) => cell !== '')
+  return lineOf(...cells.flatMap((cell, at) => (at === 0 ? [cell] : [', ', cell])))
+}
+
 function reportJson({ endpoint, status, error }: EndpointReport): GoObject {
   if (status === undefined) return { endpoint, error }
   const { memberId, clusterId, leader } = status
@@ -70,16 +76,16 @@ function reportJson({ endpoint, status, error }: EndpointReport): GoObject {
   return { endpoint, ...status, ...(Object.fromEntries(texts) as GoObject) }
 }
 
-function reportRow({ endpoint, status }: EndpointReport, colors: boolean): string[] {
+function reportRow({ endpoint, status }: EndpointReport, colors: boolean): Line[] {
   if (status === undefined) {
-    return [endpoint, '', '', '', createColors(colors).red('silent'), '', '', '', '', '']
+    return [endpoint, '', '', '', raw(createColors(colors).red('no reply')), '', '', '', '', '']
   }
   return [
     endpoint,
     status.memberId.toString(16),
     status.version,
     bytesText(status.dbBytes),
-    roleText(status, colors),
+    raw(roleText(status, colors)),
     ...[status.raftTerm, status.raftIndex, status.raftAppliedIndex, status.revision].map(String),
     status.errors.join(' '),
   ]

@@ -1,19 +1,20 @@
 import { method, type ResponseOp, type TxnResponse } from '../../../proto/index.ts'
 import { command } from '../command.ts'
 import { CtlError } from '../ctl-error.ts'
+import type { Line } from '../output/line.ts'
 import { deleteView } from './del.ts'
 import { bool } from '../args/flags.ts'
 import { rangeView } from './get.ts'
 import { openLines, type Lines } from '../lines.ts'
 import { putView } from './put.ts'
 import { readCompare, readRequest } from '../args/txn-script.ts'
-import { headerFields, wireView, type Line, type View } from '../output/view.ts'
+import { headerFields, wireView, type View } from '../output/view.ts'
 
 const txnMethod = method('etcdserverpb.KV', 'Txn')
 
 const DETAILS = `
-Reads from stdin: conditions, an empty line, what to do when all hold, an empty
-line, what to do when not, an empty line. For example:
+Reads three sections from stdin, each ended by an empty line: the comparisons,
+the requests to run if all hold, and the requests to run otherwise. For example:
 
   mod("key1") > "0"
 

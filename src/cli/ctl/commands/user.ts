@@ -18,7 +18,7 @@ const revokeMethod = method('etcdserverpb.Auth', 'UserRevokeRole')
 const roleMethod = method('etcdserverpb.Auth', 'RoleGet')
 
 const ADD_FLAGS = {
-  interactive: bool('Read password from the terminal; =false: from stdin', true),
+  interactive: bool('Prompt for the password; with =false, read it from stdin', true),
   newUserPassword: text('Supply password from the command line flag'),
   noPassword: bool('Create a user without password (CN based auth only)'),
 } as const
@@ -123,7 +123,7 @@ const listCommand = command('list', {
 const passwordCommand = command('passwd', {
   usage: '<user name> [options]',
   about: 'Changes password of user',
-  flags: { interactive: bool('Read password from the terminal; =false: from stdin', true) },
+  flags: { interactive: bool('Prompt for the password; with =false, read it from stdin', true) },
   run: async ({ args, flags, ctl }) => {
     const name = readName(args, 'user passwd command requires user name as its argument')
     const password = await readPassword(ctl.io, name, flags.interactive)

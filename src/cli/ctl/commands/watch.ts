@@ -42,7 +42,7 @@ export const watchCommand: CtlCommand = command('watch', {
   usage: '[options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]',
   about: 'Watches events stream on keys or prefixes',
   details:
-    'The program behind -- is run for each event, with ETCD_WATCH_REVISION,\n' +
+    'The command after -- runs for each event, with ETCD_WATCH_REVISION,\n' +
     '_EVENT_TYPE, _KEY and _VALUE in its environment. With -i, watches are read\n' +
     'from stdin: watch [options] key.',
   flags: WATCH_FLAGS,
@@ -126,7 +126,7 @@ async function follow(
   const colors = ctl.io.colors && writeOut === 'simple'
   const tellEnd = (why: string): void => ctl.io.warn(`watch was canceled (${why})\n`)
   let canceled = false
-  tellSilence(ctl, watch)
+  warnIfNotStarted(ctl, watch)
   try {
     for await (const response of watch) {
       canceled = response.canceled
@@ -144,9 +144,9 @@ async function follow(
 }
 
 /** Warns if the watch has not started in time, because it otherwise retries silently forever. */
-function tellSilence({ io, world, globals }: Session, watch: Watch<WatchResponse>): void {
+function warnIfNotStarted({ io, world, globals }: Session, watch: Watch<WatchResponse>): void {
   const timer = world.clock.after(globals.commandTimeout, () => {
-    io.warn('no endpoint answers yet, trying on\n')
+    io.warn('no endpoint has responded yet; still waiting\n')
   })
   const known = (): void => timer.cancel()
   watch.started.then(known, known)

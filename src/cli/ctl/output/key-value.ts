@@ -1,6 +1,7 @@
 import type { KeyValue } from '../../../proto/index.ts'
 import { quote } from './go-text.ts'
-import { leaseText, type Line } from './view.ts'
+import type { Line } from './line.ts'
+import { leaseText } from './view.ts'
 
 /** A key and its value on separate lines, or only the value. The bytes are not escaped. */
 export function keyValueLines(kv: KeyValue, hex: boolean, valueOnly = false): Line[] {

@@ -1,6 +1,7 @@
 import { codec, type ResponseHeader } from '../../../proto/index.ts'
 import { goObject, type GoObject } from './go-json.ts'
-import { headerFields, leaseText, type Line, type View } from './view.ts'
+import type { Line } from './line.ts'
+import { headerFields, leaseText, type View } from './view.ts'
 
 interface LeaseAnswer {
   readonly header: ResponseHeader | undefined

@@ -1,16 +1,18 @@
 import { prefix } from '../../../client/index.ts'
 import { PermissionType, type AuthRoleGetResponse, type Permission } from '../../../proto/index.ts'
 import { quote } from './go-text.ts'
-import { enumName, headerFields, lineOf, wireView, type Line, type View } from './view.ts'
+import { lineOf, raw, type Line } from './line.ts'
+import { enumName, headerFields, wireView, type View } from './view.ts'
 
 const OPEN_END = Buffer.of(0)
+const TAB = raw('\t')
 
 /** The view of `role get`: the role's read and write permissions. */
 export function roleView(role: string, reply: AuthRoleGetResponse, hex: boolean): View {
   const { header, perm } = reply
   const keysOf = (type: number): Line[] => {
     // The root role has full access even without explicit permissions.
-    if (role === 'root' && perm.length === 0) return ['\t[, <open ended>']
+    if (role === 'root' && perm.length === 0) return [lineOf(TAB, '[, <open ended>')]
     const types = [type, PermissionType.READWRITE]
     return perm.filter(({ permType }) => types.includes(permType)).map(permissionLine)
   }
@@ -35,9 +37,9 @@ export function roleView(role: string, reply: AuthRoleGetResponse, hex: boolean)
 }
 
 function permissionLine({ key, rangeEnd }: Permission): Line {
-  if (rangeEnd.length === 0) return lineOf('\t', key)
+  if (rangeEnd.length === 0) return lineOf(TAB, key)
   const isOpen = OPEN_END.equals(rangeEnd)
-  const span = isOpen ? ['\t[', key, ', <open ended>'] : ['\t[', key, ', ', rangeEnd, ')']
+  const span = isOpen ? [TAB, '[', key, ', <open ended>'] : [TAB, '[', key, ', ', rangeEnd, ')']
   const isPrefix = key.length > 0 && Buffer.from(prefix(key).rangeEnd).equals(rangeEnd)
   return lineOf(...span, ...(isPrefix ? [' (prefix ', key, ')'] : []))
 }

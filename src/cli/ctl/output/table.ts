@@ -1,9 +1,10 @@
 import Table3 from 'cli-table3'
+import { lineBytes, type Line } from './line.ts'
 
 /** Columns with names, and rows of cells. */
 export interface Table {
   readonly head: readonly string[]
-  readonly rows: readonly (readonly string[])[]
+  readonly rows: readonly (readonly Line[])[]
 }
 
 /** Draws a table as etcdctl does: right-aligned cells and one rule below the header. */
@@ -14,7 +15,7 @@ export function tableText({ head, rows }: Table): string {
   })
   const names = head.map((name) => name.toUpperCase().replaceAll('_', ' '))
   table.push(names.map((content) => ({ content, hAlign: 'center' as const })))
-  table.push(...rows.map((row) => [...row]))
+  table.push(...rows.map((row) => row.map((cell) => lineBytes(cell).toString())))
   // The library draws a rule after every row.
   const lines = table.toString().split('\n')
   return `${lines.filter((line, at) => at < 3 || !line.startsWith('├')).join('\n')}\n`

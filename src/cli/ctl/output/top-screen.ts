@@ -1,4 +1,5 @@
 import { createColors } from 'picocolors'
+import { printable } from '../../../base/index.ts'
 import type { MemberStatus } from '../../../client/index.ts'
 import { bytesText } from './go-text.ts'
 import { metricBuckets, metricValue, quantile } from '../metrics.ts'
@@ -22,7 +23,7 @@ export interface Sample {
 }
 
 const WIDTH = 80
-const HEAD = ['member', 'role', 'answers', 'reads/s', 'writes/s', 'fsync p99', 'behind', 'db size']
+const HEAD = ['member', 'role', 'latency', 'reads/s', 'writes/s', 'fsync p99', 'behind', 'db size']
 const WIDTHS = [14, 9, 9, 9, 9, 10, 8, 8]
 const STEPS = ' ▁▂▃▄▅▆▇█'
 
@@ -46,11 +47,11 @@ export function topScreen(
   const errors = new Set(now.members.flatMap(({ status }) => status?.errors ?? []))
   return [
     fit(
-      `leader ${leader?.name ?? 'none'}  term ${newest?.raftTerm ?? '-'}  ` +
+      `leader ${printable(leader?.name ?? 'none')}  term ${newest?.raftTerm ?? '-'}  ` +
         `revision ${newest?.revision ?? '-'}  keys ${keysOf(now)}`,
     ),
     fit(`writes ${chart(writes)} ${rate(writes.at(-1))}/s`),
-    fit(errors.size === 0 ? '' : `alarms: ${[...errors].join(', ')}`),
+    fit(errors.size === 0 ? '' : `alarms: ${printable([...errors].join(', '))}`),
     paint.bold(row(HEAD.map((name) => name.toUpperCase()))),
     ...lines,
   ]
@@ -80,7 +81,7 @@ function memberCells(
   revision: number,
   colors: boolean,
 ): string[] {
-  if (status === undefined) return [name, createColors(colors).red('silent')]
+  if (status === undefined) return [printable(name), createColors(colors).red('no reply')]
   const rateOf = (metric: string): string => {
     const [from, to] = [before?.metrics ?? '', metrics].map((text) => metricValue(text, metric))
     return from === undefined || to === undefined ? '-' : rate(Math.max(to - from, 0) / seconds)
@@ -90,7 +91,7 @@ function memberCells(
   )
   const fsync = quantile(old ?? [], fresh ?? [], 0.99)
   return [
-    name,
+    printable(name),
     roleText(status, colors),
     `${answerMs.toFixed(1)} ms`,
     rateOf('etcd_mvcc_range_total'),
@@ -124,7 +125,7 @@ function chart(values: readonly number[]): string {
 function row(cells: readonly string[]): string {
   const shown = cells.map((cell, at) => {
     const width = WIDTHS[at] ?? 0
-    // oxlint-disable-next-line no-control-regex -- colours take no room
+    // oxlint-disable-next-line no-control-regex -- colour codes have no width
     const room = ' '.repeat(Math.max(width - cell.replaceAll(/\u001b\[\d+m/g, '').length, 0))
     return at < 2 ? `${cell}${room}` : `${room}${cell}`
   })

@@ -7,6 +7,7 @@ import {
 } from '../../../proto/index.ts'
 import { CtlError } from '../ctl-error.ts'
 import { goJson, goObject, type GoValue } from './go-json.ts'
+import { joinLines, type Line } from './line.ts'
 import type { Table } from './table.ts'
 
 /** etcdctl's output formats. */
@@ -14,9 +15,6 @@ export const FORMS = ['fields', 'json', 'protobuf', 'simple', 'table'] as const
 
 /** One of {@link FORMS}. */
 export type Form = (typeof FORMS)[number]
-
-/** One output line without its newline: text, or raw bytes. */
-export type Line = string | Uint8Array
 
 /** A response in each output format that it supports, rendered on demand. */
 export interface View {
@@ -77,20 +75,10 @@ async function renderForm(view: View, form: Form): Promise<Uint8Array | undefine
       if (view.table === undefined) return undefined
       return Buffer.from((await import('./table.ts')).tableText(view.table()))
     case 'json':
-      return view.json && Buffer.from(`${goJson(view.json())}\n`)
+      return view.json && joinLines([goJson(view.json())])
     case 'protobuf':
       return view.protobuf?.()
   }
-}
-
-/** Joins lines, ending each with a newline. */
-export function joinLines(lines: readonly Line[]): Uint8Array {
-  return Buffer.concat(lines.flatMap((line) => [Buffer.from(line), Buffer.of(0x0a)]))
-}
-
-/** Concatenates text and raw bytes into one line. */
-export function lineOf(...pieces: readonly Line[]): Uint8Array {
-  return Buffer.concat(pieces.map((piece) => Buffer.from(piece)))
 }
 
 /** The header of an answer in the `fields` form. */

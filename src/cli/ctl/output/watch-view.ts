@@ -2,14 +2,15 @@ import { createColors } from 'picocolors'
 import { codec, EventType, type Event, type WatchResponse } from '../../../proto/index.ts'
 import { goObject } from './go-json.ts'
 import { keyValueFields, keyValueLines } from './key-value.ts'
-import { enumName, headerFields, type Line, type View } from './view.ts'
+import { raw, type Line } from './line.ts'
+import { enumName, headerFields, type View } from './view.ts'
 
 /** The view of a watch response. `colors` highlights PUT and DELETE. */
 export function watchView(response: WatchResponse, hex: boolean, colors: boolean): View {
   const { header, events, compactRevision, canceled, created, cancelReason } = response
   const paint = createColors(colors)
-  const typeLine = ({ type }: Event): string =>
-    type === EventType.DELETE ? paint.red('DELETE') : paint.green('PUT')
+  const typeLine = ({ type }: Event): Line =>
+    raw(type === EventType.DELETE ? paint.red('DELETE') : paint.green('PUT'))
   return {
     simple: () => events.flatMap((event) => [typeLine(event), ...eventLines(event, hex)]),
     fields: () => [
