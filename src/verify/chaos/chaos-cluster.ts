@@ -12,20 +12,20 @@ import { PeerNetwork } from './faults/peer-network.ts'
 import { PASSWORD, ROOT } from '../workloads/permission-load.ts'
 
 /**
- * Small ones, so that a member that was away for a second or two needs a snapshot. Not as flags: an
- * old etcd ends over a flag that it does not know, but only warns of such a variable.
+ * Low thresholds, so that a member that was down for a second or two needs a snapshot. They are
+ * variables because an old etcd exits on an unknown flag but only warns of an unknown variable.
  */
 const SNAPSHOTS = { ETCD_SNAPSHOT_COUNT: '200', ETCD_SNAPSHOT_CATCHUP_ENTRIES: '50' }
-/** The cheapest: every client logs in anew at each member that has started again. */
+/** The lowest cost, because every client logs in again at each restarted member. */
 const PASSWORDS = { ETCD_BCRYPT_COST: '4' }
 
-/** Member processes whose peer connections all go through proxies, and the ways to talk to them. */
+/** A cluster of member processes whose peer connections all go through proxies. */
 export class ChaosCluster {
   readonly processes: LocalCluster
   readonly network: PeerNetwork
-  /** What each member stands on, in their order. */
+  /** Each member's disk and clock controls, in member order. */
   readonly machines: readonly MemberMachine[]
-  /** Auth comes and goes, so all clients log in. */
+  /** Whether the run toggles auth, in which case all clients log in. */
   readonly auth: boolean
   readonly #channels: readonly Channel[]
   readonly #clients: Client[] = []
@@ -46,8 +46,8 @@ export class ChaosCluster {
   }
 
   /**
-   * Starts a new cluster with all it keeps in `dir`; resolves when every member serves. With
-   * `program` it is one of that etcd, whose members talk past the proxies.
+   * Starts a new cluster in `dir` and resolves when every member serves. With `program`, the
+   * members are that etcd binary, and they bypass the proxies.
    */
   static async start(
     dir: string,
@@ -79,17 +79,17 @@ export class ChaosCluster {
     }
   }
 
-  /** Where each member serves clients. */
+  /** Each member's client URL. */
   get urls(): readonly string[] {
     return this.processes.members.map(({ spec }) => spec.client)
   }
 
-  /** One of {@link urls}. */
+  /** A random one of {@link urls}. */
   anyUrl(random: Random): string {
     return this.urls[random.below(this.urls.length)] ?? ''
   }
 
-  /** A client with connections of its own. */
+  /** Creates a client with its own connections. */
   client(seed: number, endpoints = this.urls, user: string = ROOT.user): Client {
     const client = connect({
       login: this.auth ? { user, password: PASSWORD } : undefined,
@@ -103,7 +103,7 @@ export class ChaosCluster {
     return client
   }
 
-  /** The one connection to a member that is kept for looking at it alone, as root. */
+  /** The shared connection to one member, authenticated as root. */
   async channel(at: number, loginMs = OPERATION_TIMEOUT_MS): Promise<Channel> {
     const channel = this.#channels[at]
     assert(channel !== undefined, 'every member has a channel')
@@ -111,7 +111,7 @@ export class ChaosCluster {
     return lent(channel, (await root?.metadata(channel, { deadlineMs: loginMs })) ?? new Map())
   }
 
-  /** Ends everything; what is on the disk stays. */
+  /** Closes all clients and kills the members. Their data stays on disk. */
   async close(): Promise<void> {
     for (const client of this.#clients) client.close()
     for (const channel of this.#channels) channel.close()
@@ -121,7 +121,7 @@ export class ChaosCluster {
   }
 }
 
-/** The same channel with `metadata` on each call; who closes it leaves the connection open. */
+/** Wraps a channel to send `metadata` with each call. Closing it leaves the connection open. */
 function lent(channel: Channel, metadata: ReadonlyMap<string, string>): Channel {
   return {
     unary: (method, request, options) => channel.unary(method, request, { ...options, metadata }),

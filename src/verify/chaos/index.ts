@@ -1,11 +1,17 @@
 /**
- * chaos: faults on real processes, real disks and real sockets, and the measuring of them.
+ * Fault injection on real processes, disks and sockets: `keelson chaos`.
  *
- * A run starts a cluster whose members talk through proxies, loads it with clients and watches,
- * kills, pauses and cuts off members by a seeded schedule, heals it, and hands all that was seen to
- * the judges. Invariants owned: whatever a run does to a member it undoes; the schedule is the
- * seed's alone; evidence of a failure is kept; a run that did nothing does not pass as a good one.
- * It must never touch a process that it did not start, nor judge by itself.
+ * A run starts a cluster whose members talk through proxies, applies the workloads, injects faults
+ * from a seeded schedule, heals the cluster, and passes the recorded history to the judges.
+ *
+ * - `faults/`: the schedule, and the faults of processes, network, disks and clocks.
+ * - `failpoints/`: etcd's gofail points, as wrappers around a member's disk, network and watches.
+ * - `report/`: the evidence files and the HTML timeline.
+ * - `measure/`: the measurements of `npm run measure`.
+ *
+ * The schedule depends only on the seed, and every fault is undone. A failed run keeps its
+ * evidence, and a run with too little evidence is inconclusive. A run never touches a process that
+ * it did not start.
  */
 export { CRASH_POINTS, CrashPoints } from './failpoints/crash-points.ts'
 export { PeerNetwork } from './faults/peer-network.ts'

@@ -2,7 +2,7 @@ import type { Client, MemberStatus } from '../../client/index.ts'
 import type { LocalCluster, MemberProcess } from '../../member/supervisor/index.ts'
 import { LOOK_TIMEOUT_MS } from '../workloads/limits.ts'
 
-/** How each member stands, in their order; undefined for one that does not say. */
+/** Each member's status, in member order. Undefined for a member that does not respond. */
 export async function lookAtMembers(
   cluster: LocalCluster,
   client: Client,
@@ -11,7 +11,7 @@ export async function lookAtMembers(
   return Promise.all(cluster.members.map((member) => lookAtMember(member, client, timeoutMs)))
 }
 
-/** How one member stands; undefined when it does not say. */
+/** One member's status, or undefined if it does not respond. */
 export async function lookAtMember(
   { spec, pid, paused }: MemberProcess,
   client: Client,
@@ -21,7 +21,7 @@ export async function lookAtMember(
   return client.status(spec.client, { timeoutMs }).catch(() => undefined)
 }
 
-/** The position of the leader: of those that say they lead, the one of the highest term. */
+/** The index of the member that claims leadership in the highest term. */
 export function leaderOf(statuses: readonly (MemberStatus | undefined)[]): number | undefined {
   let leader: number | undefined
   for (const [at, status] of statuses.entries()) {

@@ -19,25 +19,25 @@ import { Sightings } from '../judge/sightings.ts'
 const hashKv = method('etcdserverpb.Maintenance', 'HashKV')
 const authStatus = method('etcdserverpb.Auth', 'AuthStatus')
 
-/** How a member is found. `silent`: its process runs, and does not say how it stands. */
+/** A member's observed condition. `silent`: its process runs but does not respond. */
 export type Condition = 'leader' | 'follower' | 'silent' | 'paused' | 'down'
 
-/** From `atMs` on (as in the history) a member is so, until the next of the same member. */
+/** A member's condition from `atMs` (history time) until its next record. */
 export interface Stand {
   readonly atMs: number
   readonly member: string
   readonly condition: Condition
-  /** The term that it told; undefined when it tells nothing. */
+  /** The member's term, if it responded. */
   readonly term: number | undefined
 }
 
-/** A member, and a client that knows no other: none waits for a login at one that is silent. */
+/** A member with a client of its own, so that no poll waits for a login at another member. */
 interface Post {
   readonly member: MemberProcess
   readonly client: Client
 }
 
-/** Looks at every member all the time, keeps what changes, and has them hash their history. */
+/** Polls every member throughout a run, and records its condition, revisions and hashes. */
 export class Lookout {
   readonly stands: Stand[] = []
   readonly hashes: HashRecord[] = []
@@ -45,16 +45,16 @@ export class Lookout {
   readonly #posts: readonly Post[]
   readonly #zero: number
   readonly #patienceMs: number
-  /** Of the members that answered when they were last asked. */
+  /** The revisions of the members that responded to their last poll. */
   readonly #revisions = new Map<Post, number>()
   readonly #running: Promise<unknown>
   readonly #stop = new AbortController()
 
-  /** `zero` is the time of `performance.now()` that the history counts from. */
+  /** `zero` is the `performance.now()` at which history time begins. */
   constructor(cluster: ChaosCluster, seed: number, zero: number) {
     setMaxListeners(0, this.#stop.signal)
     this.#zero = zero
-    // A login goes through the log.
+    // A login needs a Raft round trip.
     this.#patienceMs = cluster.auth ? OPERATION_TIMEOUT_MS : LOOK_TIMEOUT_MS
     this.#posts = cluster.processes.members.map((member) => {
       return { member, client: cluster.client(seed, [member.spec.client]) }
@@ -65,13 +65,15 @@ export class Lookout {
       ...guarded.map((post) => this.#every(SAMPLE_INTERVAL_MS, () => this.#lookAtAuth(post))),
       this.#every(SAMPLE_INTERVAL_MS, () => this.#hashCommon()),
     ])
-    // Whoever waits for the end hears of a failure.
+    // `end` reports the failure.
     this.#running.catch(() => undefined)
   }
 
-  /** Has all members hash their history once more, now that it rests at `revision`, or throws. */
+  /**
+   * Hashes every member's final history, with the cluster idle at `revision`. Throws on failure.
+   */
   async hashLast(revision: number): Promise<void> {
-    // As the newest: by its number an old etcd refuses one that a compaction stands at.
+    // Ask for revision 0 (the newest): an old etcd refuses the revision of a compaction.
     await Promise.all(this.#posts.map((post) => this.#hash(post, revision, HEAL_TIMEOUT_MS, 0)))
   }
 
@@ -111,7 +113,7 @@ export class Lookout {
     see((await ignoreFaults(client.call(authStatus, {}, options)))?.authRevision)
   }
 
-  /** An answer counts only where one process was there from the question on. */
+  /** Starts an observation, which counts only if the member does not restart meanwhile. */
   #beginSighting(what: 'the store' | 'auth', member: MemberProcess) {
     const { pid, spec } = member
     return (revision: number | undefined): void => {
@@ -124,7 +126,7 @@ export class Lookout {
   async #hashCommon(): Promise<void> {
     const revision = Math.min(...this.#revisions.values())
     const posts = revision < 2 ? [] : [...this.#revisions.keys()]
-    // Nothing comes of it where a member has ended or compacted meanwhile.
+    // This fails harmlessly if a member has stopped or compacted meanwhile.
     await Promise.all(
       posts.map((post) => ignoreFaults(this.#hash(post, revision, OPERATION_TIMEOUT_MS))),
     )

@@ -15,12 +15,11 @@ import { readEvidence, TIMELINE_FILE } from './report/timeline-evidence.ts'
 import { timelinePage } from './report/timeline-page.ts'
 import { etcdProgram, keelsonBuild, refuseFolder } from './usage.ts'
 
-/** Status 1 is a run that found something. */
 const EXIT_USAGE = 2
 const EXIT_INTERRUPTED = 130
 const SAME_SIGNAL_MS = 500
 
-/** Without another build members are replaced by this one, by other ways than its usual ones. */
+/** Without `--other-build`, an upgrade restarts this build with non-default flags. */
 const OTHER_RELEASE: Release = { flags: OTHER_FLAGS }
 
 interface Flags {
@@ -39,7 +38,7 @@ interface Flags {
   readonly output: 'text' | 'json'
 }
 
-/** `keelson chaos`. Resolves with the exit status: 0 all sound, 1 not so, 2 not understood. */
+/** Runs `keelson chaos` and resolves with its exit status. */
 export async function runChaosProgram(args: readonly string[]): Promise<number> {
   let status = 0
   const set = (result: number): void => {
@@ -194,8 +193,8 @@ async function run(flags: Flags): Promise<number> {
 }
 
 /**
- * A signal ends the run early, and it is judged; another ends it at once. Npm passes on a Ctrl-C
- * that has come already, so what comes in the same moment is the same.
+ * The first signal ends the run early and has it judged. A second one exits at once. npm forwards a
+ * Ctrl-C that the process has already received, so signals close together count as one.
  */
 function stopOnSignal(): AbortSignal {
   const stop = new AbortController()
@@ -210,7 +209,7 @@ function stopOnSignal(): AbortSignal {
   return stop.signal
 }
 
-/** Does something with the directory of a run; one that is none is told. */
+/** Runs `act` on a run's directory, and reports one whose evidence cannot be read. */
 async function onEvidence(dir: string, act: (dir: string) => Promise<number>): Promise<number> {
   try {
     return await act(dir)

@@ -8,20 +8,20 @@ import {
 } from '../judge/index.ts'
 import { judgeRun, type RunEvidence, type RunVerdict } from '../judge/judge-run.ts'
 
-/** Judges again what a run left in its directory, such as after a change of a judge. */
+/** Judges the saved evidence of a run again, for example after a judge has changed. */
 export async function rejudge(dir: string): Promise<RunVerdict> {
   const records = decodeRecords(await readFile(join(dir, 'history.jsonl'), 'utf8'))
   const events = await readLines<HistoryEvent>(join(dir, 'events.jsonl'))
   const watches = await readLines<WatchRecord>(join(dir, 'watches.jsonl'))
   const text = await readFile(join(dir, 'promises.json'), 'utf8')
   const promises = JSON.parse(text, withInfinity) as Partial<RunEvidence>
-  // The first is saved without its events, which are the final history.
+  // The first member is saved without its events, which are in events.jsonl.
   const states = await readLines<Omit<MemberState, 'events'>>(join(dir, 'states.jsonl'))
   const members = states.map((state) => ({ events, ...state }))
   return judgeRun({ ...promises, records, watches, members })
 }
 
-/** JSON writes null for it: the revision of a change of permissions that nobody answered. */
+/** JSON stores Infinity as null. It is the revision of an unacknowledged permission change. */
 function withInfinity(_: string, value: unknown): unknown {
   return value ?? Infinity
 }

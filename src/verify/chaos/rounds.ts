@@ -8,8 +8,8 @@ import { STYLE } from './report/timeline-style.ts'
 const ROUND_SECONDS = 60
 
 /**
- * A run of any length, in rounds of about a minute: neither memory nor judging grow with it. Each
- * round has a cluster and a seed of its own, by which it can be replayed alone.
+ * Splits a run into rounds of about a minute, which bounds memory and judging time. Each round has
+ * its own cluster and seed, so it can be replayed alone.
  */
 export async function runRounds(
   options: ChaosOptions,
@@ -67,7 +67,7 @@ function sumOf(
   }
 }
 
-/** A row a round, each with the way to its timeline. */
+/** An HTML page with one row per round, linked to its timeline. */
 function roundsPage(results: readonly ChaosResult[], dir: string): string {
   const heads = ['Round', 'Operations', 'Faults', 'Longest time without a write', 'Verdict']
   const rows = results.map((result) => {

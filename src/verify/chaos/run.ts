@@ -23,7 +23,7 @@ import { Watches } from './watches.ts'
 import { realClock } from '../../member/index.ts'
 import { runClient, type WorkloadContext } from '../workloads/workload.ts'
 
-/** One run. `seconds` is the time under load; `dir` is where `chaos-<seed>` goes. */
+/** The options of one run. `seconds` is the time under load; `chaos-<seed>` is created in `dir`. */
 export interface ChaosOptions {
   readonly seed: number
   readonly seconds: number
@@ -31,22 +31,22 @@ export interface ChaosOptions {
   readonly clients: number
   readonly kinds: readonly FaultKind[]
   readonly dir: string
-  /** An etcd to try the judges on. No fault of the network reaches it: ask for none. */
+  /** An etcd binary to run instead of Keelson. Only process faults can reach it. */
   readonly program?: string | undefined
   /**
-   * Whether auth comes and goes, with users whose permissions change. Unless told it does with even
-   * seeds, so in every other round; not on an etcd, whose old releases have known holes there.
+   * Whether the run toggles auth and changes permissions. The default is true for even seeds, which
+   * is every other round, but false for etcd, whose old releases have known auth bugs.
    */
   readonly auth?: boolean | undefined
-  /** What members are replaced by in an upgrade, and back in the next. */
+  /** The release that an upgrade switches to. The next upgrade switches back. */
   readonly other: Release
-  /** Keep the history and the data of a run that went well, too, and not its timeline alone. */
+  /** Keeps the history and data of a passed run, not only its timeline. */
   readonly keep: boolean
-  /** Ends the run early: load and faults stop, what has happened is judged. */
+  /** Ends the run early. The history so far is still judged. */
   readonly signal?: AbortSignal
 }
 
-/** What one run came to. It went well when there are no problems. */
+/** The result of one run. */
 export interface ChaosResult {
   readonly seed: number
   readonly seconds: number
@@ -56,19 +56,19 @@ export interface ChaosResult {
   readonly revisions: number
   /** The longest time in which no write was acknowledged. */
   readonly longestGapMs: number
-  /** From the last fault until it was seen to serve and agree; undefined when it never was. */
+  /** Time from the last fault until the cluster served and converged. Undefined if it never did. */
   readonly recoveryMs: number | undefined
   readonly watchedEvents: number
   readonly judged: Judged
   readonly faults: Readonly<Record<string, number>>
   readonly keysUndecided: readonly string[]
-  /** The file of a page that shows what happened when. */
+  /** The path of the HTML timeline. */
   readonly timeline: string
-  /** Where all of it is kept; undefined when it went well and nobody asked. */
+  /** The evidence directory. Undefined if the evidence was deleted. */
   readonly artifacts: string | undefined
 }
 
-/** Loads a cluster of real processes, breaks it by the seed's schedule, heals it and judges. */
+/** Runs load and the seed's faults on a real cluster, heals it, and judges the history. */
 export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
   const artifacts = new Artifacts(join(options.dir, `chaos-${options.seed}`))
   const run = new ChaosRun(options, artifacts)
@@ -85,7 +85,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
   return result
 }
 
-/** What the loads and the lookout found beside operations and watches. */
+/** The evidence other than operations and watches. */
 type Findings = SideEvidence & Pick<RunEvidence, 'hashes' | 'objects' | 'recovery' | 'revisions'>
 
 class ChaosRun {
@@ -97,7 +97,7 @@ class ChaosRun {
   #lookout: Lookout | undefined
   #watches: Watches | undefined
   #watchRecords: readonly WatchRecord[] = []
-  /** Under load: fewer than were asked for where the run was ended early. */
+  /** Seconds under load: fewer than requested if the run ended early. */
   #seconds = 0
   #revisions = 0
   #watchedEvents = 0
@@ -112,7 +112,7 @@ class ChaosRun {
 
   async go(): Promise<void> {
     const { members, program, seed, signal } = this.#options
-    // Who ends a run early by Ctrl-C wants it judged, and not the members to be gone.
+    // A separate process group keeps Ctrl-C from killing the members before they are judged.
     const ownGroup = signal !== undefined
     const dir = join(this.#artifacts.dir, 'cluster')
     const { auth = program === undefined && seed % 2 === 0 } = this.#options
@@ -131,8 +131,8 @@ class ChaosRun {
       },
     }
     const slowly = { ...context, thinkMs: SIDE_THINK_MS }
-    // One stays with its member, as a member's own server does, and falls behind with it. None on
-    // an etcd: over an old one a server writes marks of progress, which nobody has recorded.
+    // One API server uses a single member, as an embedded one does, and lags with it. There are
+    // none on etcd: on an old release they write progress markers, which the history lacks.
     const known = program === undefined ? [cluster.urls, cluster.urls.slice(0, 1)] : []
     const servers = known.map((urls) => cluster.client(seed, urls))
     const objectLoad = new ObjectLoad(servers, SILENT_LOG, seededRandom(seed), slowly)
@@ -160,7 +160,7 @@ class ChaosRun {
       this.#faults?.lookForDeaths()
       this.problems.push(...(this.#faults?.deaths ?? []))
       await this.#lookout?.end().catch(() => undefined)
-      // Of a run that failed: else they would try to go on for ever, and this process with them.
+      // After a failure the watches would retry forever and keep this process alive.
       await this.#watches?.close().catch(() => undefined)
       await this.#artifacts.write('notes.jsonl', this.#faults?.notes ?? [])
       await this.#artifacts.write('faults.jsonl', this.#faults?.hits ?? [])
@@ -195,7 +195,7 @@ class ChaosRun {
     }
   }
 
-  /** All of it, for its timeline. */
+  /** The data for the timeline. */
   evidence(result: ChaosResult): TimelineEvidence {
     return {
       result,
@@ -207,7 +207,7 @@ class ChaosRun {
     }
   }
 
-  /** Clients and faults side by side; resolves when all is healed and every client has ended. */
+  /** Runs clients and faults. Resolves when the cluster is healed and all clients have stopped. */
   async #load(
     cluster: ChaosCluster,
     faults: FaultRunner,
@@ -227,7 +227,7 @@ class ChaosRun {
     })
     const side = runSideLoads(cluster, seed, context, stop.signal)
     const loads = Promise.all([side, objects.run(stop.signal), ...running])
-    // Its failure is told below, when the faults are undone.
+    // The failure is thrown below, after the faults are undone.
     loads.catch(() => stop.abort())
     const breaking = faults.run(lanes, stop)
     await wait(seconds * 1000, undefined, { signal: stop.signal }).catch(() => undefined)
@@ -236,7 +236,7 @@ class ChaosRun {
     this.#seconds = Math.min(seconds, Math.round(stoppedMs / 1000))
     await breaking
     await faults.heal()
-    // Not from now on: members that were started again have been waited for.
+    // Count from the last fault, because healing already waited for restarted members.
     const healedMs = Math.max(stoppedMs, ...faults.hits.map(({ toMs }) => toMs ?? 0))
     const recovery = await recover(cluster.processes, cluster.client(seed), context, healedMs)
     this.#recoveryMs = recovery.agreedMs

@@ -1,16 +1,16 @@
 import { hasEffect, isOk, type OperationRecord } from '../judge/index.ts'
 import { CLIENTS_MAX } from '../workloads/limits.ts'
 
-/** The number of the client that makes the last change of a history. */
+/** The client number of the final put, which proves recovery. */
 export const LAST_CLIENT = 0
 
-/** A time, in milliseconds as in the history. */
+/** An interval in history time, in milliseconds. */
 export interface Stretch {
   readonly fromMs: number
   readonly toMs: number
 }
 
-/** How the clients fared in a slice of the run. Latencies are of those that were answered. */
+/** Client results in one time slice. Latencies cover answered operations only. */
 export interface ServiceSlice extends Stretch {
   readonly ok: number
   readonly errors: number
@@ -18,14 +18,14 @@ export interface ServiceSlice extends Stretch {
   readonly worstMs: number | undefined
 }
 
-/** Milliseconds. */
+/** An interval's length in milliseconds. */
 export function lengthOf({ fromMs, toMs }: Stretch): number {
   return toMs - fromMs
 }
 
 /**
- * What tells how the cluster served. Not the put that ends a history; not what clients of leases
- * and locks record, who mostly wait; not what was rightly refused for being compacted.
+ * The operations that measure availability. Leaves out the final put, the clients of other
+ * workloads (which mostly wait), and requests correctly refused as compacted.
  */
 export function steadyLoad(records: readonly OperationRecord[]): readonly OperationRecord[] {
   return records
@@ -33,7 +33,7 @@ export function steadyLoad(records: readonly OperationRecord[]): readonly Operat
     .filter(({ outcome }) => outcome.type === 'ok' || !outcome.error.includes('compacted'))
 }
 
-/** Times longer than `longerThanMs` in which no write was acknowledged though clients asked. */
+/** Intervals longer than `longerThanMs` in which no write was acknowledged. */
 export function writeGaps(
   records: readonly OperationRecord[],
   longerThanMs: number,

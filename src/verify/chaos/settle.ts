@@ -14,12 +14,12 @@ import { lookAtMembers } from './member-status.ts'
 import { LAST_CLIENT } from './service.ts'
 import { recorded, type WorkloadContext } from '../workloads/workload.ts'
 
-/** With every fault undone, the cluster does not serve, keeps leases, or its members differ. */
+/** A healed cluster does not serve, expire its leases, or converge. */
 export class NotSettledError extends KeelsonError<'silent' | 'leased' | 'apart' | 'stuck'> {}
 
 /**
- * How long after `healedMs` (as in the history) a cluster served, and its members had one revision.
- * One more put, recorded as all others, shows that it serves. Waits longer than it may take.
+ * Measures how long after `healedMs` (history time) the cluster acknowledged a put and its members
+ * reached the same revision. Waits beyond the recovery limit, which a judge checks.
  */
 export async function recover(
   cluster: LocalCluster,
@@ -36,8 +36,8 @@ export async function recover(
 }
 
 /**
- * Waits until the leases of a cluster without load have run out, and its members have come to one
- * revision that stands still; answers that revision.
+ * Waits until all leases have expired and all members rest at the same revision, and returns that
+ * revision. The load must have stopped.
  */
 export async function settle(cluster: LocalCluster, client: Client): Promise<number> {
   const end = performance.now() + HEAL_TIMEOUT_MS
@@ -45,7 +45,7 @@ export async function settle(cluster: LocalCluster, client: Client): Promise<num
   return agree(cluster, client, QUIET_MS, end)
 }
 
-/** Waits for what has no deadline of its own, as long as a healed cluster may take. */
+/** Applies the healing timeout to work that has no deadline of its own. */
 export async function inTime<Value>(what: string, work: Promise<Value>): Promise<Value> {
   const done = new AbortController()
   const late = wait(HEAL_TIMEOUT_MS, undefined, { signal: done.signal }).then(() => {
@@ -54,7 +54,7 @@ export async function inTime<Value>(what: string, work: Promise<Value>): Promise
   return Promise.race([work, late]).finally(() => done.abort())
 }
 
-/** Answers the revision that all members have had for `quietMs`. */
+/** Returns the revision once all members have had it for `quietMs`. */
 async function agree(
   cluster: LocalCluster,
   client: Client,
@@ -85,7 +85,7 @@ async function agree(
   }
 }
 
-/** The end of a lease is a write. */
+/** Waits for all leases to expire, because each expiry is a write. */
 async function outliveLeases(client: Client, end: number): Promise<void> {
   while ((await ignoreFaults(client.lease.list()))?.length !== 0) {
     if (performance.now() > end) {

@@ -18,7 +18,7 @@ const LEASE_HOLDERS = 6
 const CONTENDERS = 3
 const DEADLINE_WRITERS = 3
 
-/** What those found who hold leases, want a lock, observe who has it, compact, and log in. */
+/** The records of the lease, lock, observer, compaction and access workloads. */
 export interface SideEvidence extends Archive {
   readonly leases: readonly LeaseRecord[]
   readonly claims: readonly ClaimRecord[]
@@ -26,7 +26,7 @@ export interface SideEvidence extends Archive {
   readonly access: AccessEvidence
 }
 
-/** What clients do beside reading and writing a few keys, until `signal` aborts. */
+/** Runs the workloads other than plain key-value operations until `signal` aborts. */
 export async function runSideLoads(
   cluster: ChaosCluster,
   seed: number,
@@ -42,7 +42,7 @@ export async function runSideLoads(
   }
   const holding = Array.from({ length: LEASE_HOLDERS }, () => seat()).map(
     ({ client, number, random }) => {
-      // Some know one member only, and ask it again however long it is silent.
+      // Some renewers use a single member, and keep retrying it while it is unresponsive.
       const renewer = number % 2 === 0 ? client : cluster.client(seed, [cluster.anyUrl(random)])
       return runLeases(number, { client, renewer }, random, context, signal)
     },
@@ -84,7 +84,7 @@ async function runDeadlineWriters(
   }
 }
 
-/** Users whose permissions change while they do things. */
+/** Runs users whose permissions change while they make requests. */
 async function runAccess(
   seat: (user?: string) => Pick<AccessSeat, 'client' | 'number' | 'random'>,
   shared: WorkloadContext,
@@ -93,7 +93,7 @@ async function runAccess(
   const context = sideContext(shared, signal)
   const leases: OpenLeases = []
   const users = USERS.map((user) => runUser({ ...seat(user), user, context }, leases, signal))
-  // Permissions outlast the users, so nobody needs to wait for a change that may still come.
+  // Permissions keep changing until the last user has stopped.
   const gone = new AbortController()
   const { client, random } = seat()
   const [records, terms] = await Promise.all([
@@ -107,7 +107,7 @@ function sideContext(shared: WorkloadContext, signal: AbortSignal): WorkloadCont
   return { ...shared, thinkMs: SIDE_THINK_MS, clock: hurried(shared.clock, signal) }
 }
 
-/** Tells the same time, but all waiting is over once `signal` aborts: these seconds are real. */
+/** A clock whose timers all fire once `signal` aborts, so that the run ends without delay. */
 function hurried(clock: Clock, signal: AbortSignal): Clock {
   return {
     ...clock,

@@ -6,12 +6,12 @@ import { etcd } from '../bench/index.ts'
 
 const EXIT_USAGE = 2
 
-/** What was not understood ends with 2: status 1 is a run that found something. */
+/** Exits with 2 on a usage error, because 1 means a failed check. */
 export function exitOnUsage({ exitCode }: CommanderError): never {
   process.exit(exitCode === 0 ? 0 : EXIT_USAGE)
 }
 
-/** The path of an etcd that runs here: what is none is found out before anything is started. */
+/** Parses a flag that names an etcd binary, and checks that it runs. */
 export function etcdProgram(path: string): string {
   if (etcd(path) !== undefined) return path
   throw new InvalidArgumentError('no etcd runs there')
@@ -24,7 +24,7 @@ export function keelsonBuild(dir: string): string {
   throw new InvalidArgumentError(`there is no ${program}: build it first`)
 }
 
-/** Makes the folder where there is none. What is wrong with it; undefined when it can be used. */
+/** Creates a folder if needed. Returns the reason if it is not writable. */
 export function refuseFolder(path: string): string | undefined {
   try {
     mkdirSync(path, { recursive: true })

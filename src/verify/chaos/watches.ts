@@ -7,14 +7,14 @@ import { realClock } from '../../member/index.ts'
 import { ALL_KEYS, KEYS } from '../workloads/random-operation.ts'
 import { WatchTape, type WatchWish } from '../workloads/watch-tape.ts'
 
-/** The watches of a run: one at each member, and several of the client's own. */
+/** A run's watches: a raw one at each member, and several through the client library. */
 export class Watches {
   readonly tapes: WatchTape[] = []
   readonly #now: () => number
   readonly #running: Promise<unknown>
   readonly #stop = new AbortController()
 
-  /** Begins them all. `zero` is the time of `performance.now()` that the history counts from. */
+  /** Starts all watches. `zero` is the `performance.now()` at which history time begins. */
   constructor(cluster: ChaosCluster, seed: number, zero: number) {
     const { signal } = this.#stop
     this.#now = () => performance.now() - zero
@@ -34,11 +34,11 @@ export class Watches {
       return this.#keep(each, (tape) => tapeClientWatch(client, realClock, tape, signal))
     })
     this.#running = Promise.all([...members, ...clients])
-    // Whoever waits for the end hears of a failure.
+    // `close` reports the failure.
     this.#running.catch(() => undefined)
   }
 
-  /** Gives each the time to tell of all up to `revision`, then ends them. */
+  /** Waits for all watches to deliver `revision`, up to a timeout, and then closes them. */
   async end(revision: number): Promise<void> {
     const end = performance.now() + WATCH_TIMEOUT_MS
     const isBehind = ({ outrun, passed }: WatchTape): boolean => !outrun && passed < revision
@@ -46,13 +46,13 @@ export class Watches {
     await this.close()
   }
 
-  /** Ends them as they are. */
+  /** Closes all watches at once. */
   async close(): Promise<void> {
     this.#stop.abort()
     await this.#running
   }
 
-  /** A watch that a compaction has ended is followed by one of just what that has left. */
+  /** Runs a watch. If a compaction cancels it, starts another at the compaction revision. */
   async #keep(wanted: WatchWish, run: (tape: WatchTape) => Promise<void>): Promise<void> {
     const tape = new WatchTape(wanted, this.#now)
     this.tapes.push(tape)

@@ -1,59 +1,57 @@
 import { inSpan, writesOf, type KeySpan, type Operation } from './history.ts'
 import { violation, type Violation } from './violation.ts'
 
-/**
- * A change of users and roles that took effect between two moments; times as in `OperationRecord`.
- */
+/** A change to users or roles that took effect between `asked` and `done` (history time). */
 export interface AccessChange {
   readonly asked: number
-  /** When it was surely done. */
+  /** The time by which the change had certainly taken effect. */
   readonly done: number
-  /** Of the store when it was done, in the answer's header. */
+  /** The store revision in the response header. */
   readonly revision: number
 }
 
-/** What a user might do with some keys for some time, by one role. */
+/** A permission that a user held through one role for a period of time. */
 export interface AccessTerm {
-  /** Undefined: everybody, as while auth is disabled. */
+  /** Undefined means all users, as when auth is disabled. */
   readonly user: string | undefined
   readonly kinds: readonly AccessKind[]
   readonly span: KeySpan
   readonly began: AccessChange
-  /** Undefined: it lasts. */
+  /** Undefined if the permission was never revoked. */
   readonly ended: AccessChange | undefined
 }
 
 export type AccessKind = 'read' | 'write'
 
-/** What somebody needs a permission for. */
+/** A permission that a request requires. */
 export interface AccessNeed {
   readonly kind: AccessKind
   readonly span: KeySpan
 }
 
-/** Something that a user asked for, and whether he got it. */
+/** A user's request, and whether it was allowed. */
 export interface AccessRecord {
   readonly user: string
-  /** For people. */
+  /** A description for reports. */
   readonly what: string
   readonly needs: readonly AccessNeed[]
   readonly invoked: number
   readonly returned: number
-  /** `refused`: for want of a permission, and for nothing else. */
+  /** `refused` means "permission denied". Other failures are not recorded. */
   readonly outcome: 'given' | 'refused'
   /**
-   * The member that answered may lag behind the cluster, as for a serializable read: its store's
-   * revision at that time, 0 where it did not say. Undefined: the answer is of now.
+   * Set if the responding member may lag, as for a serializable read: its store revision, or 0 if
+   * unknown. Undefined for a linearizable response.
    */
   readonly laggedAt?: number | undefined
 }
 
-/** Terms that ended or began so long before or after are no evidence. */
+/** Permissions further than this from a request are left out of a violation's evidence. */
 const NEAR_MS = 500
 
 /**
- * Whether nobody was given what he had no permission for at any moment between question and answer,
- * and nobody was refused what he had it for all the while.
+ * Checks that every allowed request was permitted at some moment while it ran, and that no refused
+ * request was permitted throughout.
  */
 export function judgeAccess(
   records: readonly AccessRecord[],
@@ -73,7 +71,7 @@ export function judgeAccess(
   })
 }
 
-/** What an operation needs, beside the keys that it names; `tells`: it asks what was there. */
+/** The permissions that an operation requires. `tells`: it also asks for the previous values. */
 export function needsOf(operation: Operation, tells: boolean): AccessNeed[] {
   if (operation.type === 'range') return [{ kind: 'read', span: spanOf(operation) }]
   const writes = writesOf(operation).map(
@@ -83,7 +81,7 @@ export function needsOf(operation: Operation, tells: boolean): AccessNeed[] {
     const before = writes.map(({ span }) => ({ kind: 'read', span }) as const)
     return tells ? [...writes, ...before] : writes
   }
-  // The keys of the conditions, which the other branch reads too.
+  // The failure branch also reads the keys of the conditions.
   const looks = operation.conditions.map(({ key }) => ({ kind: 'read', span: { key } }) as const)
   return [...looks, ...writes]
 }
@@ -92,12 +90,12 @@ function spanOf({ key, end }: KeySpan): KeySpan {
   return end === undefined ? { key } : { key, end }
 }
 
-/** For each moment at which somebody may have looked: the terms that may have stood then. */
+/** For each moment at which the member may have checked: the permissions possibly in force. */
 function momentsOf(record: AccessRecord, terms: readonly AccessTerm[]): AccessTerm[][] {
   const { invoked, laggedAt, returned } = record
   const begun = terms.filter(({ began }) => began.asked <= returned)
   if (laggedAt !== undefined) {
-    // Whose store is at a revision has heard of all changes that were done before it.
+    // A member at a revision has applied all auth changes that completed before it.
     return [begun.filter(({ ended }) => ended === undefined || ended.revision >= laggedAt)]
   }
   const moments = [invoked, ...begun.map(({ began }) => began.asked).filter((at) => at > invoked)]
@@ -106,7 +104,7 @@ function momentsOf(record: AccessRecord, terms: readonly AccessTerm[]): AccessTe
   )
 }
 
-/** Those that surely stood from the question to the answer. */
+/** The permissions that were certainly in force from request to response. */
 function lastingTerms({ invoked, returned }: AccessRecord, terms: readonly AccessTerm[]) {
   return terms.filter(
     ({ began, ended }) => began.done <= invoked && (ended?.asked ?? Infinity) >= returned,
@@ -120,7 +118,7 @@ function covers(terms: readonly AccessTerm[], needs: readonly AccessNeed[]): boo
   })
 }
 
-/** Whether some spans hold all of one together. */
+/** Whether the union of `by` contains `span`. */
 function isCovered(span: KeySpan, by: readonly KeySpan[]): boolean {
   const end = endOf(span)
   let reached = span.key
@@ -133,12 +131,12 @@ function isCovered(span: KeySpan, by: readonly KeySpan[]): boolean {
   return true
 }
 
-/** The first key behind a span. */
+/** The first key after a span. */
 function endOf({ end, key }: KeySpan): string {
   return end ?? `${key}\0`
 }
 
-/** Whether a term says anything of what was asked for. */
+/** Whether a permission is close enough in time to be shown as evidence. */
 function isNear({ began, ended }: AccessTerm, { invoked, returned }: AccessRecord): boolean {
   return began.asked <= returned + NEAR_MS && (ended?.done ?? Infinity) >= invoked - NEAR_MS
 }

@@ -3,28 +3,28 @@ import type { KeyState } from './history.ts'
 import { showKeys } from './show-record.ts'
 import { violation, type Violation } from './violation.ts'
 
-/** A lock or an office that was won, and what its holder did in its name. */
+/** A won lock or election, and the writes made while holding it. */
 export interface ClaimRecord {
-  /** Of the lock; claims are keys under it. */
+  /** The lock's name, which prefixes the keys of its claims. */
   readonly name: string
   readonly key: string
-  /** That created the key: the fencing token. */
+  /** The key's create revision, which is the fencing token. */
   readonly revision: number
-  /** At which the holder was told that it had won. */
+  /** The revision at which the holder learned that it had won. */
   readonly wonAt: number
-  /** Revisions of writes that were made on condition that the claim stands. */
+  /** Revisions of the writes that were conditional on still holding the claim. */
   readonly writes: readonly number[]
 }
 
-/** Who led, as one observer was told, in its order. */
+/** The leaders that one observer saw, in order. */
 export interface ObserverRecord {
   readonly name: string
   readonly seen: readonly KeyState[]
 }
 
 /**
- * Whether a lock or an office never had two holders: whoever won, or wrote in its name, was the
- * oldest claimant at that very revision. So each write was fenced off from those of later holders.
+ * Checks mutual exclusion: a client that won a claim, or wrote under it, had the oldest claim at
+ * that revision.
  */
 export function judgeClaims(claims: readonly ClaimRecord[], history: EventHistory): Violation[] {
   return claims.flatMap((claim) => {
@@ -41,10 +41,10 @@ export function judgeClaims(claims: readonly ClaimRecord[], history: EventHistor
   })
 }
 
-/** Whether an observer saw leaders in the order in which they led, and nobody else. */
+/** Checks that an observer saw only real leaders, in the order in which they led. */
 export function judgeObserver({ name, seen }: ObserverRecord, history: EventHistory): Violation[] {
   for (const [at, leader] of seen.entries()) {
-    // Who has once been the oldest stays so as long as his key does.
+    // The oldest claim stays the oldest until its key is deleted.
     const right = holder(name, lastRevisionOf(leader, history), history)
     const evidence = seen.slice(Math.max(0, at - 1), at + 1).map((state) => showKeys([state]))
     if (right?.createRevision !== leader.createRevision) {
@@ -66,7 +66,7 @@ function lastRevisionOf({ createRevision, key }: KeyState, history: EventHistory
 
 /** The oldest claimant at a revision. */
 function holder(name: string, revision: number, history: EventHistory): KeyState | undefined {
-  // All that begins with `name/`: `0` is the character behind the slash.
+  // All keys with the prefix `name/`: `0` is the character after the slash.
   const claims = history.range({ key: `${name}/`, end: `${name}0` }, revision)
   return claims.toSorted((a, b) => a.createRevision - b.createRevision)[0]
 }

@@ -2,13 +2,13 @@ import { isOk, type OperationRecord } from './history.ts'
 import { showRecord } from './show-record.ts'
 import { violation, type Violation } from './violation.ts'
 
-/** A compaction that was acknowledged, at the time of {@link OperationRecord}. */
+/** An acknowledged compaction. The time is as in {@link OperationRecord}. */
 export interface CompactionRecord {
   readonly revision: number
   readonly returned: number
 }
 
-/** Whether nobody who asked later was answered from history that was compacted away. */
+/** Checks that no read that started after a compaction was served from compacted history. */
 export function judgeCompactions(
   compactions: readonly CompactionRecord[],
   records: readonly OperationRecord[],

@@ -16,17 +16,17 @@ import {
   type Pairs,
 } from './disk-fixture.ts'
 
-/** How the suite gets at disks of one implementation. */
+/** Creates disks of one implementation for the contract checks. */
 export interface DiskFactory {
   /** A new disk with nothing on it. */
   make(): Promise<Disk>
-  /** The same disk as the next process finds it; the one before has closed all its stores. */
+  /** The same disk after a clean shutdown, with all stores closed. */
   restart(disk: Disk): Promise<Disk>
-  /** The same disk as the next process finds it after the one before was gone in the middle. */
+  /** The same disk after its process crashed. */
   crash(disk: Disk): Promise<Disk>
 }
 
-/** One promise of the Disk contract; `run` throws when it is broken. */
+/** One rule of the Disk contract. `run` throws if the disk breaks it. */
 export interface DiskCheck {
   readonly name: string
   readonly run: (factory: DiskFactory) => Promise<void>
@@ -37,7 +37,7 @@ const NO_SYNC = { sync: false }
 const SLICE_RECORDS_MAX = 1000
 const SLICE_BYTES_MAX = 320 * 1024
 
-/** Every sentence of base's disk.ts, for any implementation of it. */
+/** The contract of base/disk.ts, as checks that any implementation must pass. */
 export const diskChecks: readonly DiskCheck[] = [
   check('a store is made where there is none, and is empty', async (factory) => {
     const disk = await factory.make()
@@ -107,7 +107,7 @@ export const diskChecks: readonly DiskCheck[] = [
       const seen = keys.filter((key) => snapshot.get(bytes(key)) !== undefined).length
       must(seen === 0 || seen === keys.length, `${seen} of ${keys.length} changes are seen`)
       await snapshot.close()
-      // Anything that lets the disk have its turn.
+      // Any disk call lets the write make progress.
       await disk.exists('log')
     }
     await done
@@ -328,7 +328,7 @@ async function crashLosesSuffix(factory: DiskFactory): Promise<void> {
     const store = await disk.open('log')
     const synced = 3 * round
     const answered = 12
-    // The batches that were never answered may be there as well, in their order.
+    // Unacknowledged batches may survive too, but only in order.
     for (let at = 0; at < answered + 4; at++) {
       const each = Array.from({ length: 40 }, (_, part) => put(`${part}/${at}`, 'x'.repeat(100)))
       const batch = store.batch(each, { sync: at < synced })

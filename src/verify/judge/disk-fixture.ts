@@ -3,7 +3,7 @@ import type { Disk, DiskStore, DiskWrite } from '../../base/index.ts'
 
 type Slices = ReturnType<DiskStore['scan']>
 
-/** Records, key first. */
+/** Key-value pairs. */
 export type Pairs = readonly (readonly [Uint8Array, Uint8Array])[]
 
 /** A store with `count` records `key0000` ... of `value0` ..., none of them synced. */
@@ -17,17 +17,17 @@ export async function filledStore(disk: Disk, count: number, path = 'log'): Prom
   return store
 }
 
-/** A write of text under text. */
+/** A put with a text key and value. */
 export function put(key: string, value: string): DiskWrite {
   return { type: 'put', key: bytes(key), value: bytes(value) }
 }
 
-/** A deletion of what is under text. */
+/** A delete of a text key. */
 export function del(key: string): DiskWrite {
   return { type: 'del', key: bytes(key) }
 }
 
-/** One byte a letter. */
+/** Encodes text as Latin-1. */
 export function bytes(from: string): Uint8Array {
   return Uint8Array.from(from, (letter) => letter.charCodeAt(0))
 }
@@ -55,12 +55,12 @@ export async function collect(slices: Slices): Promise<Pairs> {
   return all
 }
 
-/** Throws unless the disk kept a promise. */
+/** Throws if `condition` is false. `promise` names the broken rule. */
 export function must(condition: boolean, promise: string): void {
   if (!condition) throw new Error(`the disk broke its contract: ${promise}`)
 }
 
-/** Throws unless `key` holds `value`; undefined: unless it is absent. */
+/** Throws unless `key` holds `value`. Undefined expects an absent key. */
 export function mustRead(
   from: { get(key: Uint8Array): Uint8Array | undefined },
   key: string,
@@ -77,7 +77,7 @@ export function mustEqual(found: Pairs, expected: Pairs, promise: string): void 
   must(same, `${promise}: ${found.length} records, ${expected.length} expected`)
 }
 
-/** Throws unless a DiskError of this code comes. */
+/** Throws unless `promise` rejects with a DiskError of this code. */
 export async function mustReject(
   code: DiskError['code'],
   promise: Promise<unknown>,

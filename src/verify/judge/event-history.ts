@@ -2,7 +2,7 @@ import { inSpan, type KeySpan, type KeyState } from './history.ts'
 import { listIn } from './list-in.ts'
 import { violation, type Violation } from './violation.ts'
 
-/** One change as a watch tells it; `revision` is the key's new mod revision. */
+/** One change, as a watch reports it. `revision` is the key's new mod revision. */
 export type HistoryEvent =
   | {
       readonly type: 'put'
@@ -14,7 +14,7 @@ export type HistoryEvent =
     }
   | { readonly type: 'delete'; readonly revision: number; readonly key: string }
 
-/** The first change of a store makes this revision (etcd: an empty store is at 1). */
+/** The revision of a store's first change. An empty store is at revision 1, as in etcd. */
 export const FIRST_REVISION = 2
 
 interface Version {
@@ -24,12 +24,12 @@ interface Version {
 }
 
 /**
- * The key-value model: every state that the store ever had, from the list of all its events. The
- * versions and create revisions in the events are checked, not believed.
+ * The key-value model: every past state of the store, rebuilt from all its events. The versions and
+ * create revisions in the events are verified.
  */
 export class EventHistory {
   readonly events: readonly HistoryEvent[]
-  /** What is wrong with the list itself. */
+  /** Inconsistencies within the event list itself. */
   readonly violations: readonly Violation[]
   readonly #byRevision = new Map<number, HistoryEvent[]>()
   readonly #versions = new Map<string, Version[]>()
@@ -50,7 +50,7 @@ export class EventHistory {
     this.#keys = [...this.#versions.keys()].toSorted()
   }
 
-  /** The newest revision; that of an empty store if nothing ever happened. */
+  /** The newest revision, or 1 if there are no events. */
   get lastRevision(): number {
     return this.#newest
   }
@@ -65,12 +65,12 @@ export class EventHistory {
     return this.#byRevision.keys()
   }
 
-  /** A key as it stood at a revision; undefined when it was absent. */
+  /** A key's state at a revision, or undefined if it was absent. */
   get(key: string, revision: number): KeyState | undefined {
     return at(this.#versions.get(key) ?? [], revision)?.state
   }
 
-  /** The keys of a span as they stood at a revision, in key order. */
+  /** The keys of a span at a revision, in key order. */
   range(span: KeySpan, revision: number): KeyState[] {
     const keys = span.end === undefined ? [span.key] : this.#keys.filter((key) => inSpan(span, key))
     return keys.flatMap((key) => this.get(key, revision) ?? [])

@@ -1,6 +1,6 @@
 import { violation, type Violation } from './violation.ts'
 
-/** What a member said that its history is, as etcd's HashKV. */
+/** A member's response to HashKV. */
 export interface HashRecord {
   readonly member: string
   readonly revision: number
@@ -8,7 +8,7 @@ export interface HashRecord {
   readonly hash: number
 }
 
-/** Whether all members that hashed the same part of history found the same. */
+/** Checks that members report the same hash for the same revision range. */
 export function judgeHashes(hashes: readonly HashRecord[]): Violation[] {
   const first = new Map<string, HashRecord>()
   const violations: Violation[] = []

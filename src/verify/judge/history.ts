@@ -7,7 +7,7 @@ export interface KeySpan {
   readonly end?: string
 }
 
-/** A key as it was found. */
+/** A key's value and revisions, as returned by a read. */
 export interface KeyState {
   readonly key: string
   readonly value: string
@@ -16,7 +16,7 @@ export interface KeyState {
   readonly version: number
 }
 
-/** A change that a client asked for. A value is put once in a history, so it names its writer. */
+/** A write that a client requested. Each value is put only once, so it identifies its writer. */
 export type Write =
   | { readonly type: 'put'; readonly key: string; readonly value: string }
   | ({ readonly type: 'delete' } & KeySpan)
@@ -29,45 +29,42 @@ export type Condition =
   | { readonly type: 'value'; readonly key: string; readonly value: string }
   | { readonly type: 'modRevision'; readonly key: string; readonly revision: number }
 
-/**
- * A read of now (`revision` 0) or of the past. `serializable` may be answered from an old state.
- */
+/** A read of the current (`revision` 0) or a past state. A serializable read may be stale. */
 export interface RangeOperation extends KeySpan {
   readonly type: 'range'
   readonly serializable: boolean
   readonly revision: number
 }
 
-/** If all conditions hold, the writes in one revision; else a read of the keys they name. */
+/** Applies the writes in one revision if all conditions hold, or else reads their keys. */
 export interface TxnOperation {
   readonly type: 'txn'
   readonly conditions: readonly Condition[]
   readonly writes: readonly Write[]
 }
 
-/** What a client asked for. */
+/** A client's request. */
 export type Operation = RangeOperation | Write | TxnOperation
 
-/** The answer to an operation. */
+/** The successful response to an operation. */
 export interface OkOutcome {
   readonly type: 'ok'
-  /** The header's. */
+  /** The revision in the response header. */
   readonly revision: number
   /** False only for a transaction whose conditions did not hold. */
   readonly succeeded: boolean
   /** Keys deleted, summed over a transaction. */
   readonly deleted: number
   /**
-   * What it found at the keys that it speaks of, in the order of {@link spansSeen}, before any
-   * write
-   * of its own; undefined when it was not asked to say.
+   * The state of the keys in {@link spansSeen} before the operation's own writes. Undefined if the
+   * operation did not ask for it.
    */
   readonly kvs: readonly KeyState[] | undefined
 }
 
 /**
- * How an operation ended. `fail`: it surely had and will have no effect. `unknown`: it may take
- * effect at any time after it was invoked, once or never.
+ * How an operation ended. `fail`: it definitely has no effect. `unknown`: it may take effect once,
+ * at any time after it was invoked, or never.
  */
 export type Outcome =
   | OkOutcome
@@ -106,7 +103,7 @@ export function writesOf(operation: Operation): readonly Write[] {
   }
 }
 
-/** The keys that an answer's `kvs` speak of. */
+/** The spans that a response's `kvs` cover. */
 export function spansSeen(operation: Operation, succeeded: boolean): readonly KeySpan[] {
   switch (operation.type) {
     case 'range':
@@ -119,7 +116,7 @@ export function spansSeen(operation: Operation, succeeded: boolean): readonly Ke
   }
 }
 
-/** Whether an answered operation made a revision of its own. */
+/** Whether an answered operation created a revision. */
 export function hasEffect({ operation, outcome }: OkRecord): boolean {
   if (!outcome.succeeded) return false
   return outcome.deleted > 0 || writesOf(operation).some(({ type }) => type === 'put')
@@ -135,7 +132,7 @@ export function encodeRecord(record: OperationRecord): string {
   return JSON.stringify(record)
 }
 
-/** Reads what lines of {@link encodeRecord} say; empty lines are skipped. */
+/** Parses lines written by {@link encodeRecord}, skipping empty ones. */
 export function decodeRecords(text: string): OperationRecord[] {
   const lines = text.split('\n').filter((line) => line !== '')
   return lines.map((line) => JSON.parse(line) as OperationRecord)

@@ -1,12 +1,14 @@
 /**
- * judge: what histories must be, as code over plain data.
+ * Correctness checkers ("judges"): pure functions from recorded histories to violations.
  *
- * Records of client operations and watch streams come in, violations with their evidence go out:
- * linearizability by revisions and, apart from them, by values and times; watch streams, members,
- * locks, leases and objects against the final history; and the contract that every disk must keep.
- * Invariants owned: a history that an atomic store can have made is never blamed, whatever the
- * outcomes that clients do not know; an undecided search is told as such, never as a pass. It must
- * never talk to a cluster, read a clock, or know how a history came about.
+ * Linearizability is checked twice: by revisions, and by a search that uses only values and times.
+ * Watches, member states, locks, leases, permissions and Kubernetes objects are checked against the
+ * final event history. `judge-run.ts` runs all of these. `disk-contract.ts` checks implementations
+ * of Disk.
+ *
+ * A history that an atomic store could have produced never yields a violation, whatever became of
+ * operations with an unknown outcome. A search that exceeds its budget is reported as undecided.
+ * Judges never contact a cluster, read a clock, or depend on how a history was produced.
  */
 export {
   judgeAccess,

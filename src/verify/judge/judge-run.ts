@@ -29,42 +29,42 @@ import {
 } from './index.ts'
 import { countJudged, type Judged } from './judged-counts.ts'
 
-/** What users asked for, and who might do what. */
+/** Users' requests, and the permissions that they held. */
 export interface AccessEvidence {
   readonly records: readonly AccessRecord[]
   readonly terms: readonly AccessTerm[]
 }
 
-/** All that a run left to judge. */
+/** Everything that a run recorded for the judges. */
 export interface RunEvidence {
   readonly records: readonly OperationRecord[]
   readonly members: readonly MemberState[]
   readonly watches: readonly WatchRecord[]
   readonly leases?: readonly LeaseRecord[]
-  /** How much faster than the clients' a member's clock may have run. */
+  /** How much faster a member's clock may have run than the clients': 0.1 is 10 %. */
   readonly drift?: number
   readonly claims?: readonly ClaimRecord[]
   readonly observers?: readonly ObserverRecord[]
   readonly hashes?: readonly HashRecord[]
   readonly compactions?: readonly CompactionRecord[]
-  /** Of all compactions, also of those that may have been done. */
+  /** The revisions of all compactions, including those with an unknown outcome. */
   readonly compactedAt?: readonly number[]
   readonly access?: AccessEvidence
   readonly objects?: ObjectEvidence | undefined
   readonly revisions?: readonly RevisionSeen[]
-  /** With the time that the cluster was given. */
+  /** The recovery times and their limit. */
   readonly recovery?: RecoveryRecord & { readonly boundMs: number }
 }
 
-/** What the judges say, a text for each violation. */
+/** The judges' result, with one message per violation. */
 export interface RunVerdict {
   readonly violations: readonly string[]
   readonly judged: Judged
-  /** Keys whose search without revisions was given up. */
+  /** Keys for which the search without revisions exceeded its budget. */
   readonly keysUndecided: readonly string[]
 }
 
-/** Asks every judge. The first member's events are the final history: all must have the same. */
+/** Runs every judge. The first member's events are the final history, which all must share. */
 export function judgeRun(evidence: RunEvidence): RunVerdict {
   const { records, members, watches } = evidence
   const { claims = [], compactions = [], drift = 0, hashes = [], leases = [] } = evidence
@@ -72,7 +72,7 @@ export function judgeRun(evidence: RunEvidence): RunVerdict {
   const { compactedAt = [], objects, recovery, revisions = [] } = evidence
   const events = members[0]?.events ?? []
   const history = new EventHistory(events)
-  // Without the writes of objects: too many of their outcomes are unknown for a search.
+  // Object writes are left out: too many of their outcomes are unknown for the search.
   const { violations, keysUndecided } = judgeRegisters(records)
   const all = [
     ...judgeMembers(members),

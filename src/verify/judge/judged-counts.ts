@@ -1,7 +1,7 @@
 import type { HashRecord } from './index.ts'
 import type { RunEvidence } from './judge-run.ts'
 
-/** What is counted, by its name in a report. */
+/** The counts, keyed by their label in reports. */
 const COUNTS = {
   leases: ({ leases = [] }) => leases.length,
   locks: ({ claims = [] }) => claims.length,
@@ -18,20 +18,20 @@ const COUNTS = {
   'object events': ({ objects }) => objects?.watches.flatMap(({ told }) => told).length ?? 0,
 } satisfies Record<string, (evidence: RunEvidence) => number>
 
-/** How much the judges were given beside operations and watches: one without evidence shows. */
+/** How much evidence each judge had, so that a report reveals a judge that had none. */
 export type Judged = Readonly<Record<keyof typeof COUNTS, number>>
 
-/** Of one run. */
+/** Counts the evidence of one run. */
 export function countJudged(evidence: RunEvidence): Judged {
   return tally((name) => COUNTS[name](evidence))
 }
 
-/** Of some runs together; all is 0 of none. */
+/** Adds up the counts of several runs. */
 export function sumJudged(runs: readonly Judged[]): Judged {
   return tally((name) => runs.reduce((sum, judged) => sum + judged[name], 0))
 }
 
-/** As a report tells it, in lines. */
+/** Formats the counts as report lines. */
 export function showJudged(judged: Judged): readonly string[] {
   const all = Object.entries(judged).map(([name, count]) => `${count} ${name}`)
   const lines = [all.slice(0, 4), all.slice(4, 8), all.slice(8, 10), all.slice(10)]
@@ -43,7 +43,7 @@ function tally(count: (name: keyof Judged) => number): Judged {
   return Object.fromEntries(names.map((name) => [name, count(name)])) as Judged
 }
 
-/** A hash says nothing until another member has one of the same part of history. */
+/** Counts only hashes that can be compared with another member's hash of the same range. */
 function comparisons(hashes: readonly HashRecord[]): number {
   const partOf = ({ compactRevision, revision }: HashRecord) => `${compactRevision}..${revision}`
   const told = new Set(hashes.map((each) => `${each.member} ${partOf(each)}`))

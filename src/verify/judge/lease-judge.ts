@@ -7,25 +7,25 @@ import { violation, type Violation } from './violation.ts'
 export interface LeaseRenewal {
   readonly asked: number
   readonly returned: number
-  /** What was promised, counted from some moment between the two. */
+  /** The granted TTL, which starts at some moment between `asked` and `returned`. */
   readonly ttlMs: number
 }
 
-/** One lease with one key, which nobody else writes. */
+/** A lease with one attached key, which no other client writes. */
 export interface LeaseRecord {
   readonly key: string
-  /** When the key was acknowledged. */
+  /** When the put of the key was acknowledged. */
   readonly attached: number
-  /** The grant first. */
+  /** The grant, followed by the renewals. */
   readonly renewals: readonly LeaseRenewal[]
   /** When a revocation was acknowledged, if one was. */
   readonly revoked: number | undefined
 }
 
 /**
- * Whether leases kept their promise: a key is there as long as the last renewal gave it, and gone
- * once its lease was revoked, or, at the end of a history that waited for it, has run out.
- * `drift` is how much faster than the clients' a member's clock may have run, 0.1 for a tenth.
+ * Checks that a leased key exists for the TTL of its last renewal, and is gone after a revocation
+ * and at the end of the history. The run must have waited for all leases to expire. `drift` is how
+ * much faster a member's clock may have run than the clients': 0.1 is 10 %.
  */
 export function judgeLeases(
   leases: readonly LeaseRecord[],
@@ -57,7 +57,7 @@ function judgeOne(
       const sentence = `key ${key} outlived its lease, revoked at ${revoked.toFixed(2)} ms`
       return violation('leaseLivesOn', sentence, [showRecord(read)])
     }
-    // Whoever revokes ends it at some moment before the answer.
+    // A revocation takes effect at an unknown moment before its response.
     if (found || revoked !== undefined) continue
     const due = aliveUntil(lease, read.invoked, drift)
     if (read.returned >= due) continue
@@ -68,7 +68,7 @@ function judgeOne(
   return violation('leaseLivesOn', `key ${key} is still there at the end`, [])
 }
 
-/** By what had been promised before `time`, the earliest end that there may be. */
+/** The earliest permitted expiry, given the renewals acknowledged before `time`. */
 function aliveUntil({ renewals }: LeaseRecord, time: number, drift: number): number {
   const before = renewals.filter(({ returned }) => returned < time)
   return Math.max(...before.map(({ asked, ttlMs }) => asked + ttlMs / (1 + drift)))

@@ -6,7 +6,7 @@ import { judgeByRevision } from './revision-order.ts'
 import { showRecord } from './show-record.ts'
 import { violation, type Violation } from './violation.ts'
 
-/** What a judge of operations came to. */
+/** The result of a linearizability check. */
 export interface LinearizabilityVerdict {
   readonly violations: readonly Violation[]
   /** Keys for which the search without revisions ended within its budget. */
@@ -21,8 +21,8 @@ export const CONFIGURATIONS_MAX = 1_000_000
 const EVIDENCE_MAX = 12
 
 /**
- * Whether a history of operations is linearizable, judged twice: by revisions against the final
- * history, and, key by key, by values and times alone, which trusts no revision.
+ * Checks linearizability twice: by revisions against the final history, and key by key using only
+ * values and times, which does not trust the server's revisions.
  */
 export function judgeLinearizability(
   records: readonly OperationRecord[],
@@ -34,7 +34,7 @@ export function judgeLinearizability(
   return { ...registers, violations }
 }
 
-/** The second half alone: every key as a register, without revisions. */
+/** Runs only the second check, which treats each key as a register. */
 export function judgeRegisters(
   records: readonly OperationRecord[],
   configurationsMax: number = CONFIGURATIONS_MAX,

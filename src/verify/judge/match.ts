@@ -1,6 +1,6 @@
 /**
- * A largest matching between two sides (augmenting paths): the answer is the right partner of each
- * left one, or undefined. `fits[left]` lists the right ones that would do.
+ * A maximum bipartite matching, by augmenting paths. `fits[left]` lists the acceptable right nodes.
+ * Returns each left node's partner, or undefined if it has none.
  */
 export function largestMatching(
   fits: readonly (readonly number[])[],

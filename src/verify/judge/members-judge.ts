@@ -3,17 +3,17 @@ import type { KeyState } from './history.ts'
 import { showKeys } from './show-record.ts'
 import { violation, type Violation } from './violation.ts'
 
-/** What one member holds: its newest revision, all keys, and all events it can tell of. */
+/** One member's final state: its revision, all keys, and all events. */
 export interface MemberState {
   readonly name: string
   readonly revision: number
   readonly kvs: readonly KeyState[]
   readonly events: readonly HistoryEvent[]
-  /** Users, roles and the like, one a line, where somebody has looked. */
+  /** Users and roles, one per line, if the run read them. */
   readonly access?: readonly string[]
 }
 
-/** Whether all members hold the same, once they have come to the same revision. */
+/** Checks that all members hold the same state once the cluster has settled. */
 export function judgeMembers(members: readonly MemberState[]): Violation[] {
   const [first, ...others] = members
   if (first === undefined) return []

@@ -9,44 +9,44 @@ export interface ObjectVersion {
   readonly text: string
 }
 
-/** What is deleted is told with its last text, and the revision at which it went. */
+/** A watch event. A deletion carries the object's last text and the revision of the delete. */
 export interface ObjectChange extends ObjectVersion {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
 }
 
-/** All objects in the order of their keys, as a cache had them for who wanted the latest. */
+/** A consistent list of all objects from a server's cache, in key order. */
 export interface ObjectList {
-  /** The newest revision that was known when it was asked for. */
+  /** The newest revision known when the list was requested. */
   readonly notBefore: number
   readonly revision: number
   readonly objects: readonly ObjectVersion[]
 }
 
-/** One watch at one cache, which owes the changes behind `from` and up to `through`. */
+/** A watch on one cache, which must deliver the changes in (`from`, `through`]. */
 export interface ObjectWatch {
   readonly from: number
   readonly through: number
   readonly told: readonly ObjectChange[]
 }
 
-/** The word that a version was gone at a revision, by whomever. */
+/** An acknowledgement that a version was deleted by `revision`, possibly by another client. */
 export interface ObjectRemoval {
   readonly removed: ObjectVersion
   readonly revision: number
 }
 
-/** What the users of an object storage did and were told. */
+/** The requests and responses recorded by the object workload. */
 export interface ObjectEvidence {
-  /** Has all objects, and nothing else. */
+  /** The key range that holds all objects and nothing else. */
   readonly span: KeySpan
-  /** As the swaps that they promise to be: `judgeByRevision` finds an update that was lost. */
+  /** The writes as compare-and-swap operations, so that `judgeByRevision` finds lost updates. */
   readonly writes: readonly OperationRecord[]
   readonly removals: readonly ObjectRemoval[]
   readonly lists: readonly ObjectList[]
   readonly watches: readonly ObjectWatch[]
 }
 
-/** Whether what was removed is gone, and lists and watches have told what the store had. */
+/** Checks that deleted objects are gone, and that lists and watches match the store. */
 export function judgeObjects(
   { lists, removals, span, watches }: ObjectEvidence,
   history: EventHistory,

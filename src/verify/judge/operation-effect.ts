@@ -1,12 +1,12 @@
 import type { EventHistory, HistoryEvent } from './event-history.ts'
 import { inSpan, writesOf, type Condition, type KeyState, type Operation } from './history.ts'
 
-/** A change without what follows from the state it meets. */
+/** A change without its revisions and version, which depend on the previous state. */
 export type Change =
   | { readonly type: 'put'; readonly key: string; readonly value: string }
   | { readonly type: 'delete'; readonly key: string }
 
-/** Whether a transaction's conditions hold on the state of a revision; always for other kinds. */
+/** Whether a transaction's conditions hold at a revision. True for other operations. */
 export function conditionsHold(
   history: EventHistory,
   operation: Operation,
@@ -18,7 +18,7 @@ export function conditionsHold(
   )
 }
 
-/** What the writes of an operation change when they meet the state of a revision, in order. */
+/** The changes that an operation makes when applied to the state at `revision`, in order. */
 export function changesOf(
   history: EventHistory,
   operation: Operation,
@@ -50,7 +50,7 @@ export function isEffect(changes: readonly Change[], events: readonly HistoryEve
   })
 }
 
-/** Whether an operation could delete a key, as far as its own text tells. */
+/** Whether an operation contains a delete that covers `key`. */
 export function mayDelete(operation: Operation, key: string): boolean {
   return writesOf(operation).some((write) => write.type === 'delete' && inSpan(write, key))
 }

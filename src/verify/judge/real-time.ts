@@ -1,8 +1,8 @@
 import { isOk, type OkRecord, type OperationRecord } from './history.ts'
 
 /**
- * For each operation, by its id, the answered one with the highest revision among those that had
- * returned before it was invoked. Whatever the operation does must come after what that one saw.
+ * Maps each operation's ID to its witness: the operation with the highest revision among those
+ * answered before it was invoked. The operation must be ordered after its witness.
  */
 export function witnesses(records: readonly OperationRecord[]): ReadonlyMap<number, OkRecord> {
   const ended = records.filter(isOk).toSorted((a, b) => a.returned - b.returned)

@@ -1,14 +1,14 @@
 import { violation, type Violation } from './violation.ts'
 
-/** How a cluster came back to work, from the end of its last fault on. Milliseconds. */
+/** Recovery times in milliseconds, counted from the end of the last fault. */
 export interface RecoveryRecord {
-  /** Until a write was acknowledged; undefined: none was, as long as somebody looked. */
+  /** Until a write was acknowledged. Undefined if none was. */
   readonly servedMs: number | undefined
-  /** Until all members had come to the same revision; undefined: they had not. */
+  /** Until all members had the same revision. Undefined if they never did. */
   readonly agreedMs: number | undefined
 }
 
-/** Whether a healed cluster took a write, and its members agreed, within `boundMs`. */
+/** Checks that a healed cluster accepted a write and converged within `boundMs`. */
 export function judgeRecovery(
   { agreedMs, servedMs }: RecoveryRecord,
   boundMs: number,

@@ -6,10 +6,9 @@ import { listIn } from './list-in.ts'
 export type RegisterValue = string | null
 
 /**
- * What one operation does to one key, revisions left out: if the register is `reads` (undefined:
- * whatever it is), then it becomes `writes` (undefined: stays). `returned` is Infinity when the
- * outcome is unknown: it may happen at any later time, or never. From `settled` on, whether it has
- * happened makes no difference any more.
+ * One operation's effect on one key, without revisions: if the register holds `reads` (undefined:
+ * any value), it becomes `writes` (undefined: unchanged). `returned` is Infinity if the outcome is
+ * unknown. After `settled`, it no longer matters whether the step took effect.
  */
 export interface RegisterStep {
   readonly invoked: number
@@ -31,9 +30,9 @@ export function keysOf(records: readonly OperationRecord[]): string[] {
 }
 
 /**
- * The part of a history that concerns one key. Serializable and past reads promise nothing here and
- * are left out, as are refused operations. An operation on many keys becomes a step on each, which
- * asks less than the whole did: a violation here is one of the whole.
+ * Projects a history onto one key. Serializable reads, past reads and failed operations are left
+ * out. A multi-key operation becomes one step per key, which is a weaker requirement, so any
+ * violation found is also one of the full history.
  */
 export function registerSteps(records: readonly OperationRecord[], key: string): RegisterStep[] {
   const steps = records.flatMap((record) => stepOf(record, key) ?? [])
@@ -63,7 +62,7 @@ function writtenValue({ operation }: OperationRecord, key: string): RegisterValu
   return written
 }
 
-/** The value that the key must have had just before; undefined when nothing tells. */
+/** The value that the key must have had just before the operation, if that is known. */
 function readValue(
   { operation, outcome }: OperationRecord,
   key: string,
@@ -84,9 +83,9 @@ function readValue(
 }
 
 /**
- * Leaves out the changes of unknown outcome whose value nobody has read. If there is an order with
- * one of them in it, there is one without it: what follows it can only overwrite it unread. For the
- * same reason one that was read is settled once its last reader is.
+ * Drops writes of unknown outcome whose value was never read. Such a write can only be overwritten
+ * unread, so any valid order stays valid without it. For the same reason, a write that was read is
+ * settled once its last reader is.
  */
 function withoutUnseen(steps: readonly RegisterStep[]): RegisterStep[] {
   const readers = new Map<RegisterValue | undefined, RegisterStep[]>()
@@ -96,7 +95,7 @@ function withoutUnseen(steps: readonly RegisterStep[]): RegisterStep[] {
     if (step.returned !== Infinity || step.writes === null) return step.returned
     const known = settled.get(step)
     if (known !== undefined) return known
-    // Swaps that could only follow each other in a ring stay open: nothing settles them.
+    // A cycle of swaps that depend on each other never settles.
     settled.set(step, Infinity)
     const times = (readers.get(step.writes) ?? []).map(settle)
     settled.set(step, Math.max(...times))

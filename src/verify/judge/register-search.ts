@@ -1,23 +1,22 @@
 import { assert } from '../../base/index.ts'
 import type { RegisterStep, RegisterValue } from './register-history.ts'
 
-/** `undecided`: the budget was spent. `impossible`: no order explains the answer of `step`. */
+/** `undecided`: the budget ran out. `impossible`: no order explains the response of `step`. */
 export type SearchResult =
   | { readonly type: 'linearizable' }
   | { readonly type: 'undecided' }
   | {
       readonly type: 'impossible'
       readonly step: RegisterStep
-      /** What the register could have been just before that, and what was going on beside it. */
+      /** The values that the register could have had just before `step`. */
       readonly possible: readonly RegisterValue[]
       readonly pending: readonly RegisterStep[]
     }
 
 /**
- * One explanation of all that has returned so far: the register's value, and which of the steps
- * still under way have taken effect. `erasures` counts the deletes of unknown outcome that have:
- * they are all alike, so the first so many of them are the ones, and a configuration that has used
- * fewer can do all that another can.
+ * One explanation of all steps that have returned: the register's value, and the pending steps that
+ * have taken effect. `erasures` counts the deletes of unknown outcome that have. Those are
+ * interchangeable, so a configuration that has used fewer dominates one that has used more.
  */
 interface Configuration {
   readonly value: RegisterValue
@@ -51,7 +50,7 @@ interface Moment {
   readonly step: RegisterStep
 }
 
-/** At equal times what begins comes first: the clock cannot tell them apart. */
+/** Invocations sort first at equal times, so that such steps count as concurrent. */
 function moments(steps: readonly RegisterStep[]): Moment[] {
   const begun = steps.map((step): Moment => ({ type: 'invoked', time: step.invoked, step }))
   const ended = steps
@@ -88,7 +87,7 @@ class RegisterSearch {
     else this.#pending.set(step, this.#steps)
   }
 
-  /** False when no configuration has the step done. */
+  /** Handles a step's return. False if no configuration can include the step. */
   end(step: RegisterStep): boolean {
     const able = [...this.#reach(step).values()].filter(({ done }) => done.has(step))
     if (able.length === 0) return false
@@ -96,7 +95,7 @@ class RegisterSearch {
     return true
   }
 
-  /** For a step of unknown outcome that can no longer matter, done or not. */
+  /** Drops a step of unknown outcome that can no longer matter. */
   forget(step: RegisterStep): void {
     this.#drop(step, this.#configurations.values())
   }
@@ -118,7 +117,7 @@ class RegisterSearch {
     return { type: 'impossible', step, possible: [...new Set(values)], pending }
   }
 
-  /** What the configurations can become by steps now under way, up to those with `target` done. */
+  /** The configurations reachable through pending steps, stopping once `target` is done. */
   #reach(target: RegisterStep): Map<string, Configuration> {
     const reached = new Map<string, Configuration>()
     const open = [...this.#configurations.values()]
@@ -127,7 +126,7 @@ class RegisterSearch {
       const configuration = open.pop()
       assert(configuration !== undefined, 'an open list that is not empty has a last item')
       this.#visited += 1
-      // Whatever could follow can follow later as well: nothing but the target is due now.
+      // Only the target must take effect now. Other steps can be tried later.
       if (configuration.done.has(target)) continue
       for (const next of this.#successors(configuration)) {
         if (this.#keep(reached, next)) open.push(next)
@@ -148,7 +147,7 @@ class RegisterSearch {
     }
   }
 
-  /** Adds a configuration unless one that can do as much is there; answers whether it did. */
+  /** Adds a configuration unless a known one dominates it. Returns whether it was added. */
   #keep(into: Map<string, Configuration>, configuration: Configuration): boolean {
     const key = this.#keyOf(configuration)
     const known = into.get(key)
@@ -163,7 +162,7 @@ class RegisterSearch {
   }
 }
 
-/** A delete of unknown outcome that nothing else distinguishes. */
+/** Whether a step is an unconditional delete of unknown outcome. */
 function isErasure({ returned, reads, writes }: RegisterStep): boolean {
   return returned === Infinity && reads === undefined && writes === null
 }

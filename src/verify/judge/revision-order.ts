@@ -14,10 +14,9 @@ import { violation, type Violation } from './violation.ts'
 import { judgeWriters } from './writers.ts'
 
 /**
- * Linearizability by revisions, in O(n log n). The order of revisions is the only candidate: a
- * change stands at its own revision, any other operation just after the revision in its header. The
- * final history (`events`, all of them from a store's first revision on) places what the clients
- * could not.
+ * Checks linearizability by revisions, in O(n log n). Revisions fix the order: a write is placed at
+ * its own revision, any other operation just after the revision in its header. `events`, the
+ * store's complete history, places the writes of unknown outcome.
  */
 export function judgeByRevision(
   records: readonly OperationRecord[],
@@ -27,7 +26,7 @@ export function judgeByRevision(
   const before = witnesses(records)
   const violations = [...history.violations, ...judgeWriters(records, history, before)]
   for (const record of records.filter(isOk)) {
-    // A lost change has been reported already.
+    // `judgeWriters` has already reported this lost write.
     if (hasEffect(record) && record.outcome.revision > history.lastRevision) continue
     const found = judgePlace(record, before.get(record.id), history) ?? judgeAnswer(record, history)
     if (found !== undefined) violations.push(found)
@@ -35,7 +34,7 @@ export function judgeByRevision(
   return violations
 }
 
-/** Whether an operation stands after all that had ended before it began. */
+/** Checks that an operation is ordered after all that completed before it began. */
 function judgePlace(
   record: OkRecord,
   witness: OkRecord | undefined,
@@ -64,7 +63,7 @@ function judgePlace(
   return violation('staleRead', sentence, evidence)
 }
 
-/** Whether an answer is what the model says at the operation's place. */
+/** Checks a response against the model's state at the operation's position. */
 function judgeAnswer(record: OkRecord, history: EventHistory): Violation | undefined {
   const { operation, outcome } = record
   const { revision, succeeded, kvs, deleted } = outcome
@@ -113,7 +112,7 @@ function stateSeen(record: OkRecord, revision: number, history: EventHistory): K
   return spans.flatMap((span) => history.range(span, revision))
 }
 
-/** From the newest down, ending with the empty store. */
+/** The revisions below `revision`, descending to that of the empty store. */
 function revisionsBelow(revision: number, history: EventHistory): number[] {
   return [1, ...history.revisions()].filter((other) => other < revision).reverse()
 }

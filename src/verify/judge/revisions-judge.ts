@@ -1,16 +1,16 @@
 import { violation, type Violation } from './violation.ts'
 
-/** A revision as somebody saw it, in the order in which he did. */
+/** One observation of a revision. Observations are listed in time order. */
 export interface RevisionSeen {
-  /** Who looked, and at what: one life of a member's store, or of its users and roles. */
+  /** What was observed: the store or the auth state of one run of a member's process. */
   readonly observer: string
   readonly revision: number
   readonly atMs: number
 }
 
 /**
- * Whether no revision ever fell under who read it: not by an entry, a compaction, a snapshot from
- * the leader, or a restored backup.
+ * Checks that no running member's revision ever decreases, whether through an entry, a compaction,
+ * a snapshot from the leader or a restored backup.
  */
 export function judgeRevisions(sightings: readonly RevisionSeen[]): Violation[] {
   const newest = new Map<string, RevisionSeen>()

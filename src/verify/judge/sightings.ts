@@ -1,11 +1,11 @@
 import type { RevisionSeen } from './index.ts'
 
-/** The revisions that members were found at, whenever one had changed. */
+/** Records each observed change of a member's revision. */
 export class Sightings {
   readonly seen: RevisionSeen[] = []
   readonly #newest = new Map<string, number>()
 
-  /** `life` names a member from one start to its end: the next may begin further back. */
+  /** `life` identifies one run of a member's process. A restart may begin at a lower revision. */
   see(what: 'the store' | 'auth', life: string, revision: number, atMs: number): void {
     const observer = `${what} of ${life}`
     if (this.#newest.get(observer) === revision) return

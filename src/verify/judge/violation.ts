@@ -1,28 +1,29 @@
 /**
- * What a judge found.
- * - `badHistory`: the list of events is not one that a store can have made.
- * - `lostWrite`: an acknowledged change is not in the final history at its revision.
- * - `doubleApply`: a change is in the final history more than once.
- * - `refusedWrite`: a change that was refused took effect.
- * - `strayWrite`: a revision that nobody asked for.
- * - `revisionReused`: two acknowledged changes have one revision.
- * - `realTime`: a change took effect before something that had ended before it began.
- * - `staleRead`, `futureRead`, `wrongRead`: an answer from a state of the past, of the future, of
- *   no time.
- * - `notLinearizable`: no order of the operations on a key explains their answers.
- * - `compactedRead`: an answer from history that was compacted away.
- * - `watchGap`, `watchRepeat`, `watchOrder`, `watchSplit`, `watchStray`, `watchEvent`,
- *   `watchPrevious`, `watchProgress`: a watch missed an event, repeated one, took them out of
- *   order, cut a revision in two, made one up, got one wrong, got its predecessor wrong, or claimed
- *   progress that it had not made.
- * - `leaseEndedEarly`, `leaseLivesOn`: a lease's key went before its time, or stayed beyond it.
- * - `lockShared`, `leaderBack`: a lock had two holders, or an observer saw leaders go back in time.
- * - `accessStolen`, `accessDenied`: somebody was given what he had no permission for, or was
- * refused
- *   what he had one for.
- * - `membersDiffer`, `hashDiffers`: two members hold different states, or say so by their hashes.
- * - `revisionFell`: a revision went back under who read it.
- * - `notRecovered`: the cluster was not back at work within the time that it is given.
+ * The kinds of violation.
+ * - `badHistory`: no store can have produced the event list.
+ * - `lostWrite`: an acknowledged write is not in the final history at its revision.
+ * - `doubleApply`: a write is in the final history more than once.
+ * - `refusedWrite`: a refused write took effect.
+ * - `strayWrite`: no request explains a revision.
+ * - `revisionReused`: two acknowledged writes share a revision.
+ * - `realTime`: a write is ordered before an operation that completed before it began.
+ * - `staleRead`, `futureRead`, `wrongRead`: a response shows a past state, a future state, or one
+ *   that never existed.
+ * - `notLinearizable`: no order of the operations on a key explains their responses.
+ * - `compactedRead`: a read was served from compacted history.
+ * - `watchGap`, `watchRepeat`, `watchOrder`: a watch missed, repeated or reordered events.
+ * - `watchSplit`: a watch split one revision across responses.
+ * - `watchStray`, `watchEvent`, `watchPrevious`: a watch delivered an invented event, a wrong
+ *   event, or a wrong previous value.
+ * - `watchProgress`: a progress notification was ahead of the events, or went backwards.
+ * - `leaseEndedEarly`, `leaseLivesOn`: a leased key was deleted too early, or outlived its lease.
+ * - `lockShared`: a lock had two holders.
+ * - `leaderBack`: an observer saw leaders out of order.
+ * - `accessStolen`, `accessDenied`: a request was allowed without permission, or refused despite
+ *   it.
+ * - `membersDiffer`, `hashDiffers`: two members have different states or hashes.
+ * - `revisionFell`: a running member's revision decreased.
+ * - `notRecovered`: the cluster did not recover within the time limit.
  */
 export type Rule =
   | 'badHistory'
@@ -56,7 +57,7 @@ export type Rule =
   | 'revisionFell'
   | 'notRecovered'
 
-/** One broken rule, told so that a person can follow it: what, then the evidence a line each. */
+/** A broken rule. `text` is a summary followed by the evidence, one item per line. */
 export interface Violation {
   readonly rule: Rule
   readonly text: string

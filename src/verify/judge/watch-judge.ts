@@ -5,10 +5,10 @@ import { violation, type Rule, type Violation } from './violation.ts'
 import type { WatchDelivery, WatchedEvent, WatchRecord } from './watch-record.ts'
 
 /**
- * A watch against the final history: every event in its span from its first revision on, once, in
- * order, no revision cut in two, what was there before told right, progress never ahead of events.
- * What was before a revision of `compacted` may be forgotten, and then is not told. After the first
- * violation the stream is not judged further: what follows would be echoes.
+ * Checks a watch against the final history. It must deliver every event in its span from its start
+ * revision, once and in order, with whole revisions and correct previous values, and its progress
+ * must never be ahead of its events. An event at a `compacted` revision may lack its previous
+ * value. Reports only the first violation, because later ones would be its consequences.
  */
 export function judgeWatch(
   record: WatchRecord,
@@ -32,7 +32,7 @@ class WatchJudge {
   #next = 0
   /** The highest revision that is known to be complete. */
   #passed = 0
-  /** The highest revision that it has told anything of. */
+  /** The highest revision of any event or progress notification so far. */
   #told = 0
 
   constructor(record: WatchRecord, history: EventHistory, compacted: readonly number[]) {
@@ -108,13 +108,13 @@ class WatchJudge {
     return this.#found('watchPrevious', sentence, [event])
   }
 
-  /** Says what an event is that is not the one due. */
+  /** Classifies an event that is not the expected one. */
   #misplaced(event: WatchedEvent, due: HistoryEvent | undefined): Violation {
     const text = showEvent(event)
     const slot = this.#due.findIndex((other) => showEvent(other) === text)
     const evidence = due === undefined ? [event] : [event, due]
     if (slot >= this.#next) {
-      // Whether the one due comes later at all tells a gap from a change of order.
+      // If the expected event arrives later, this is a reordering and not a gap.
       const late = due !== undefined && this.#comesLater(due)
       return late
         ? this.#found('watchOrder', 'an event came before one that precedes it', evidence)

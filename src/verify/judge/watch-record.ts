@@ -5,26 +5,26 @@ import type { KeySpan, KeyState } from './history.ts'
 export type WatchedEvent = HistoryEvent & { readonly previous: KeyState | undefined }
 
 /**
- * What a watch handed out at once: events in their order, or the news that none were missed. `atMs`
- * is when, as in the history; it is there for people, no judge asks for it.
+ * One watch response: events or a progress notification. `atMs` is its arrival in history time,
+ * which only the timeline uses.
  */
 export type WatchDelivery = { readonly atMs?: number } & (
   | { readonly type: 'events'; readonly events: readonly WatchedEvent[] }
   | { readonly type: 'progress'; readonly revision: number }
 )
 
-/** One watch from its start to its end, over all the connections that it took. */
+/** One watch from start to end, across all its reconnections. */
 export interface WatchRecord {
   readonly name: string
   readonly span: KeySpan
-  /** The first revision that it promised. */
+  /** The first revision that the watch must deliver. */
   readonly startRevision: number
-  /** It was still open when the history ended, so it owes every event up to here; else 0. */
+  /** The last revision that the watch must deliver, or 0 if it never started. */
   readonly endRevision: number
-  /** The compaction that has ended it, if one did. */
+  /** The compaction revision that cancelled the watch, if any. */
   readonly compactedAt?: number | undefined
   readonly previousAsked: boolean
-  /** Events that it was asked to leave out. */
+  /** The event type that the watch filters out. */
   readonly without?: HistoryEvent['type'] | undefined
   readonly deliveries: readonly WatchDelivery[]
 }

@@ -13,8 +13,9 @@ import { showRecord } from './show-record.ts'
 import { violation, type Violation } from './violation.ts'
 
 /**
- * Finds who made each revision of the final history. Acknowledged changes name their revision;
- * those of unknown outcome are placed by what they wrote, each once or never; nothing may be left.
+ * Attributes every revision of the final history to an operation. Acknowledged writes name their
+ * revision. Writes of unknown outcome are matched by content, each at most once. A revision that is
+ * left over is a violation.
  */
 export function judgeWriters(
   records: readonly OperationRecord[],
@@ -34,7 +35,7 @@ class WriterSearch {
   readonly #history: EventHistory
   readonly #witnesses: ReadonlyMap<number, OkRecord>
   readonly #writerOf = new Map<number, OperationRecord>()
-  /** By the id of an operation that has made a revision. */
+  /** Maps an operation's ID to the revision that it created. */
   readonly #revisionOf = new Map<number, number>()
 
   constructor(
@@ -68,7 +69,7 @@ class WriterSearch {
     }
   }
 
-  /** Revisions with a put in them: its value names the writer. */
+  /** Attributes revisions that contain a put, whose value identifies the writer. */
   claimByValue(): void {
     const byValue = new Map<string, OperationRecord>()
     for (const record of this.#records) {
@@ -91,7 +92,7 @@ class WriterSearch {
     }
   }
 
-  /** Revisions that only delete: any assignment to the deletes of unknown outcome will do. */
+  /** Attributes delete-only revisions. Any matching with deletes of unknown outcome is valid. */
   claimDeletions(): void {
     const revisions = this.#unclaimed().filter((revision) =>
       this.#history.eventsAt(revision).every(({ type }) => type === 'delete'),
@@ -120,8 +121,8 @@ class WriterSearch {
       return this.#report('doubleApply', sentence, [writer], first, revision)
     }
     if (isOk(writer)) {
-      // Either its own revision has been reported as lost, and this is where it went instead, or
-      // it was tried twice and answered by the second try.
+      // Either its own revision was reported as lost and the write landed here instead, or it was
+      // sent twice and the response belongs to the second attempt.
       const [rule, what] = hasEffect(writer)
         ? (['lostWrite', `acknowledged at ${writer.outcome.revision}`] as const)
         : (['doubleApply', 'answered as without effect'] as const)

@@ -12,31 +12,31 @@ const revokeMethod = method('etcdserverpb.Lease', 'LeaseRevoke')
 const OPTIONS = { timeoutMs: OPERATION_TIMEOUT_MS }
 const TTL = 10
 
-/** A lease that has a key on it, for others to try their hands at. */
+/** A lease with an attached key, which other users try to access. */
 export interface OpenLease {
   readonly id: bigint
   readonly key: string
-  /** That made the key: who has not come so far lets anybody have the lease. */
+  /** The key's revision. A member that has not reached it lets any user access the lease. */
   readonly revision: number
 }
 
-/** Those that users know of. */
+/** The leases that all users share. */
 export type OpenLeases = OpenLease[]
 
-/** Grants a lease, hangs a key on it, and lets the others know. */
+/** Grants a lease, attaches a key, and adds the lease to `leases`. */
 export async function leaveOpenLease(seat: AccessSeat, leases: OpenLeases): Promise<void> {
   const { client, context, number, random } = seat
   const { clock, nextId, recorder, zero } = context
   const area = AREAS[random.below(AREAS.length - 1)] ?? AREAS[0]
   const id = nextId()
-  // No other operation is about such a key.
+  // No other operation uses this key.
   const key = `${area}-${id}`
   const invoked = clock.now() - zero
   const lease = await ignoreFaults(client.lease.grant(TTL, OPTIONS))
   if (lease === undefined) return
   const operation = { type: 'put', key, value: `v${id}` } as const
   const put = await recorded(number, id, client, operation, { lease: lease.id }, context)
-  // Whoever ends the lease deletes the key.
+  // Record the delete that the end of the lease will cause.
   const outcome = { type: 'unknown', error: 'the lease decides' } as const
   const returned = clock.now() - zero
   const end = { type: 'delete', key } as const
@@ -44,7 +44,7 @@ export async function leaveOpenLease(seat: AccessSeat, leases: OpenLeases): Prom
   if (isOk(put)) leases.push({ id: lease.id, key, revision: put.outcome.revision })
 }
 
-/** Ends, renews or looks into a lease of anybody's. */
+/** Revokes, renews or inspects a random lease of any user. */
 export async function tryOpenLease(seat: AccessSeat, leases: OpenLeases): Promise<void> {
   const { client, random } = seat
   const open = leases[random.below(leases.length + 1)]
@@ -61,7 +61,7 @@ export async function tryOpenLease(seat: AccessSeat, leases: OpenLeases): Promis
     await attempt(seat, wish, async () => {
       const { header, TTL: ttl } = await client.lease.renewal(id, OPTIONS)
       const laggedAt = header?.revision ?? 0
-      // A lease that is gone is nobody's.
+      // Renewing an expired lease proves nothing about permissions.
       return ttl > 0 && laggedAt >= revision ? { laggedAt } : undefined
     })
   } else {
@@ -73,7 +73,7 @@ export async function tryOpenLease(seat: AccessSeat, leases: OpenLeases): Promis
   }
 }
 
-/** Something about the lease of a key, which a member that `lags` may decide. */
+/** A request on the lease of a key. With `lags`, a lagging member may authorize it. */
 interface LeaseWish {
   readonly what: string
   readonly kind: AccessKind
@@ -81,7 +81,7 @@ interface LeaseWish {
   readonly lags?: true
 }
 
-/** `ask` answers undefined where nothing was given, and how far the member lagged if it may. */
+/** Records one request. `ask` returns undefined if the response revealed nothing protected. */
 async function attempt(
   seat: AccessSeat,
   { what, kind, key, lags }: LeaseWish,

@@ -13,12 +13,12 @@ import { keysOf } from './perform.ts'
 import { AREAS } from './permission-load.ts'
 import { recorded } from './workload.ts'
 
-/** A watch is left after this, at most. */
+/** The longest time for which a user keeps a watch open. */
 const WATCH_MS = 2_000
 
 /**
- * A user who reads, writes, watches and hangs keys on leases until `signal` aborts, whether he may
- * or not. Answers what he got and what he was refused.
+ * Runs a user that reads, writes, watches and uses leases until `signal` aborts, regardless of its
+ * permissions. Returns the requests that were allowed or denied.
  */
 export async function runUser(
   seat: Omit<AccessSeat, 'records'>,
@@ -65,7 +65,7 @@ async function watchSome(seat: AccessSeat): Promise<void> {
     noteAccess(seat, { what: 'watch', needs, invoked, returned: now(), laggedAt }, error)
   }
   try {
-    // It begins behind the revision of the member that has taken it.
+    // The watch starts after the revision of the member that accepted it.
     note((await watch.started) - 1)
     for await (const _ of watch);
   } catch (error) {

@@ -3,7 +3,7 @@ import type { Client } from '../../client/index.ts'
 import type { AccessRecord } from '../judge/index.ts'
 import type { WorkloadContext } from './workload.ts'
 
-/** A user as he asks: with his own client, and what came of it so far. */
+/** One user of the access workload, with its own client and records. */
 export interface AccessSeat {
   readonly number: number
   readonly user: string
@@ -13,7 +13,7 @@ export interface AccessSeat {
   readonly records: AccessRecord[]
 }
 
-/** Takes down what was asked for; nothing where the answer says nothing of permissions. */
+/** Records a request as allowed or denied. Ignores errors other than "permission denied". */
 export function noteAccess(
   { records, user }: Pick<AccessSeat, 'records' | 'user'>,
   record: Omit<AccessRecord, 'user' | 'outcome'>,

@@ -7,17 +7,17 @@ import { stateOf } from './wire-state.ts'
 import { recorded, type WorkloadContext } from './workload.ts'
 
 const OPTIONS = { timeoutMs: OPERATION_TIMEOUT_MS }
-/** The lock that all want. */
+/** The lock that all contenders compete for. */
 const NAME = 'lock/x'
 const TTL = 3
-/** Who has not won by then gives up. */
+/** A contender gives up after waiting this long. */
 const PATIENCE_MS = 8_000
-/** Longer than the lock's lease: a holder that is away for so long has lost it. */
+/** The longest stall of a holder. It exceeds the lease's TTL, so the lock can be lost. */
 const AWAY_MS = 6_000
 
 /**
- * Wants a lock again and again until `signal` aborts. Whoever has it writes on condition that he
- * still does, and sometimes not before he has been away for longer than his lease.
+ * Acquires the lock repeatedly until `signal` aborts. The holder makes fenced writes, sometimes
+ * after stalling for longer than its lease.
  */
 export async function runContender(
   number: number,
@@ -42,7 +42,7 @@ export async function runContender(
   return claims
 }
 
-/** Who holds the lock, as one client is told until `signal` aborts. */
+/** Records the lock's holders, as one observer sees them until `signal` aborts. */
 export async function runObserver(client: Client, signal: AbortSignal): Promise<ObserverRecord> {
   const seen: KeyState[] = []
   while (!signal.aborted) {
@@ -55,7 +55,7 @@ export async function runObserver(client: Client, signal: AbortSignal): Promise<
   return { name: NAME, seen }
 }
 
-/** Queues up, and records the write of its key and the delete that will end it. */
+/** Waits for the lock, and records the put of its key and the eventual delete. */
 async function contend(
   number: number,
   client: Client,
@@ -84,7 +84,7 @@ async function contend(
   return won
 }
 
-/** Answers the revisions of the writes that found the claim standing. */
+/** Makes writes conditional on the claim. Returns the revisions of those that succeeded. */
 async function writeFenced(
   number: number,
   client: Client,

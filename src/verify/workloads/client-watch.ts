@@ -6,8 +6,8 @@ import type { WatchTape } from './watch-tape.ts'
 import { eventOf } from './wire-state.ts'
 
 /**
- * Tapes a watch of the client, which goes on over faults by itself, until `signal` aborts. `dawdle`
- * is done after each message, before the next is taken.
+ * Records a watch of the client library, which reconnects by itself, until `signal` aborts.
+ * `dawdle` runs after each message, to model a slow reader.
  */
 export async function tapeClientWatch(
   client: Client,

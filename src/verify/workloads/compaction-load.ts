@@ -7,26 +7,26 @@ import { OPERATION_TIMEOUT_MS } from './limits.ts'
 import { readEvents } from './member-state.ts'
 import type { WorkloadContext } from './workload.ts'
 
-/** What compactions took away from the members, and the judge still needs. */
+/** History that compactions removed from the members but the judges still need. */
 export interface Archive {
   /** All events up to the newest compaction. */
   readonly events: readonly HistoryEvent[]
   readonly compactions: readonly CompactionRecord[]
-  /** Of all that were asked for. */
+  /** The revisions of all requested compactions, acknowledged or not. */
   readonly compactedAt: readonly number[]
 }
 
-/** Who compacts, and who reads before that what will be gone. */
+/** The client that compacts, and a channel for archiving events first. */
 export interface CompactionParts {
   readonly client: Client
   readonly openChannel: () => Promise<Channel>
-  /** Hears of each compaction that was acknowledged. */
+  /** Called for each acknowledged compaction. */
   readonly compacted?: (revision: number) => void
 }
 
 /**
- * Compacts again and again until `signal` aborts, each time at the newest revision or some before,
- * once it has read what will be gone.
+ * Compacts repeatedly until `signal` aborts, at or shortly before the newest revision. Archives the
+ * affected events before each compaction.
  */
 export async function runCompactions(
   { client, compacted, openChannel }: CompactionParts,
@@ -56,7 +56,7 @@ export async function runCompactions(
   return { events, compactions, compactedAt }
 }
 
-/** Undefined when the member does not tell them all. */
+/** Reads the events up to `revision`. Undefined if the member fails to deliver them all. */
 async function archived(
   openChannel: () => Promise<Channel>,
   from: number,

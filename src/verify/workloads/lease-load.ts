@@ -5,23 +5,23 @@ import { OPERATION_TIMEOUT_MS } from './limits.ts'
 import { recorded, type WorkloadContext } from './workload.ts'
 
 const OPTIONS = { timeoutMs: OPERATION_TIMEOUT_MS }
-/** A renewal is asked for again and again, also of a member that stands still: see how it wakes. */
+/** Renewals are retried quickly, so that one is pending when a paused member resumes. */
 const RENEWAL = { timeoutMs: 1_000 }
 const RENEWALS_MAX = 10
-/** Of a lease's time, after which somebody looks at the latest. */
+/** The latest moment for reading a leased key, as a share of the TTL. */
 const LATE_SHARE = 0.9
-/** Seconds that a lease is asked for; members put etcd's floor under them. */
+/** Requested TTLs in seconds. Members raise them to etcd's minimum. */
 const TTLS = [1, 2, 3, 5, 8] as const
 
-/** Who grants and looks, and who renews. */
+/** `client` grants leases and reads their keys. `renewer` sends the keep-alives. */
 export interface LeaseClients {
   readonly client: Client
   readonly renewer: Client
 }
 
 /**
- * One lease after another until `signal` aborts: each with a key on it, renewed a few times, looked
- * at, and then revoked or left to run out. Answers what they were promised.
+ * Uses one lease after another until `signal` aborts. Each gets a key, is read and renewed a few
+ * times, and is then revoked or left to expire.
  */
 export async function runLeases(
   number: number,
@@ -54,7 +54,7 @@ async function liveOneLease(
   const wish = TTLS[random.below(TTLS.length)] ?? 1
   const lease = await client.lease.grant(wish, OPTIONS)
   const renewals: LeaseRenewal[] = [{ asked, returned: now(), ttlMs: lease.ttl * 1000 }]
-  // Its end is a delete that nobody asks for, at some time or never.
+  // Record the end of the lease as a delete of unknown outcome.
   const end = { client: number, id: context.nextId(), operation: { type: 'delete', key } } as const
   recorder({ ...end, invoked: asked, returned: now(), outcome: EXPIRY })
   const put = { type: 'put', key, value: `v${id}` } as const
@@ -62,7 +62,7 @@ async function liveOneLease(
   if (!isOk(attached)) return undefined
   const looks = 1 + random.below(5)
   for (let look = 0; look < looks && !signal.aborted; look++) {
-    // Every other look is a late one: a promise is broken at its end first.
+    // Half of the reads are late, because an early expiry shows first near the end of the TTL.
     const late = random.below(2) === 0 ? LATE_SHARE : LATE_SHARE * random.next()
     await sleep(clock, late * lease.ttl * 1000)
     const read = { type: 'range', key, serializable: false, revision: 0 } as const
@@ -73,12 +73,12 @@ async function liveOneLease(
   }
   const record = { key, attached: attached.returned, renewals, revoked: undefined }
   if (random.below(3) > 0) return record
-  // Whether a revocation that fails was done is not known, so nothing more is expected of it.
+  // A failed revocation has an unknown outcome, so this lease is not judged.
   if ((await ignoreFaults(revoke(client, lease.id))) === undefined) return undefined
   return { ...record, revoked: now() }
 }
 
-/** Undefined where nobody answers. */
+/** Renews a lease with retries. Undefined if no member responds. */
 async function renew(
   renewer: Client,
   lease: bigint,
@@ -100,7 +100,7 @@ async function revoke(client: Client, lease: bigint): Promise<true> {
   return true
 }
 
-/** Undefined where a call failed, as calls may under faults. */
+/** Resolves with undefined if the call fails with a ClientError, as is expected under faults. */
 export async function ignoreFaults<Value>(call: Promise<Value>): Promise<Value | undefined> {
   try {
     return await call

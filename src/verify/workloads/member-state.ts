@@ -9,12 +9,12 @@ const userList = method('etcdserverpb.Auth', 'UserList')
 const userGet = method('etcdserverpb.Auth', 'UserGet')
 const roleList = method('etcdserverpb.Auth', 'RoleList')
 const roleGet = method('etcdserverpb.Auth', 'RoleGet')
-/** As key and as end: every key there is. */
+/** As both key and range end, selects all keys. */
 const ALL = Uint8Array.of(0)
 
 /**
- * What a member holds, read from it alone. Its store must be at `revision` and stay there. `known`
- * are events that were read before, since the member may have forgotten them.
+ * Reads one member's state, which must stay at `revision`. `known` holds the archived events, which
+ * the member may have compacted.
  */
 export async function readMember(
   name: string,
@@ -31,7 +31,7 @@ export async function readMember(
   return { name, revision: header?.revision ?? 0, kvs: kvs.map(stateOf), events: all }
 }
 
-/** What a member tells of users and roles, a line each. */
+/** Reads a member's users and roles, one per line. */
 export async function readAccess(channel: Channel, deadlineMs: number): Promise<string[]> {
   const options = { deadlineMs }
   const lines: string[] = []

@@ -9,10 +9,9 @@ const watchMethod = method('etcdserverpb.Watch', 'Watch')
 const RETRY_MS = 200
 
 /**
- * Tapes watches of one stream at one member, response by response, until `signal` aborts: nothing
- * in between mends what the member does wrong. When the stream ends, a new one, over what
- * `openChannel` answers then, goes on after the last revision that was whole. `dawdle` is done
- * after each response, before the next is taken.
+ * Records watches on one raw stream until `signal` aborts, so that no client logic can hide a
+ * member's mistakes. When the stream ends, a new one from `openChannel` resumes after the last
+ * complete revision. `dawdle` runs after each response, to model a slow reader.
  */
 export async function tapeMemberWatches(
   openChannel: () => Channel | Promise<Channel>,
@@ -36,7 +35,7 @@ export async function tapeMemberWatches(
   }
 }
 
-/** Each watch has its place among the tapes, from 1 on, for its id. */
+/** Each watch's ID is its position in `tapes`, starting at 1. */
 async function* openWatches(
   channel: Channel,
   clock: Clock,
@@ -71,7 +70,7 @@ function take(response: WatchResponse, tapes: readonly WatchTape[]): void {
   const revision = response.header?.revision ?? 0
   const tape = tapes[watchId - 1]
   if (tape === undefined) {
-    // A report of progress is about all of them.
+    // A progress notification applies to all watches of the stream.
     if (created || canceled) throw new RpcError('Unknown', `refused: ${response.cancelReason}`)
     for (const each of tapes) if (!each.outrun) each.add({ type: 'progress', revision })
   } else if (canceled) {

@@ -26,19 +26,19 @@ import { stateOf } from './wire-state.ts'
 
 const OPTIONS = { timeoutMs: OPERATION_TIMEOUT_MS }
 
-/** How an operation is done. */
+/** Variations in how an operation is sent. */
 export interface PerformOptions {
-  /** Ask what was there before. */
+  /** Requests the previous key-value pairs. */
   readonly tells?: boolean
-  /** The one that a put is to hang on. */
+  /** The lease to attach to a put. */
   readonly lease?: bigint
-  /** A transaction does its writes in another one within. */
+  /** Wraps a transaction's writes in a nested transaction. */
   readonly nested?: boolean
-  /** A transaction then reads this revision too; 0 for none. It may be compacted by then. */
+  /** A possibly compacted revision that a transaction also reads, or 0 for none. */
   readonly past?: number
 }
 
-/** Does one operation and says how it ended; never rejects. */
+/** Runs one operation and returns its outcome. Never rejects. */
 export async function perform(
   client: Client,
   operation: Operation,
@@ -52,7 +52,7 @@ export async function perform(
   }
 }
 
-/** A read that was not answered has no effect, a write that may have been sent perhaps has one. */
+/** Classifies an error. A failed read has no effect; a write that was sent may have one. */
 export function outcomeOf(operation: Operation, error: unknown): 'fail' | 'unknown' {
   if (operation.type === 'range') return 'fail'
   return error instanceof ClientError && error.code !== 'unknownOutcome' ? 'fail' : 'unknown'
@@ -108,7 +108,7 @@ async function askTxn(
   return ok({ revision, succeeded, deleted, kvs: succeeded ? undefined : kvs })
 }
 
-/** The results of a transaction within, or the one result itself. */
+/** Flattens the results of a nested transaction. */
 function opened(result: OpResult): readonly OpResult[] {
   return result.type === 'txn' ? result.results : [result]
 }
@@ -127,7 +127,7 @@ function opOf(write: Write): Op {
   return write.type === 'put' ? op.put(write.key, write.value) : op.delete(keysOf(write))
 }
 
-/** The keys of a span, as the client takes them. */
+/** Converts a span to the client's key range. */
 export function keysOf({ key, end }: KeySpan): Keys {
   return end === undefined ? key : between(key, end)
 }

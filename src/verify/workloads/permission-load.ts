@@ -23,36 +23,36 @@ const deleteRole = method('etcdserverpb.Auth', 'RoleDelete')
 const grantPermission = method('etcdserverpb.Auth', 'RoleGrantPermission')
 const revokePermission = method('etcdserverpb.Auth', 'RoleRevokePermission')
 
-/** All that a request of users and roles is answered. */
+/** The common part of the responses to auth changes. */
 interface Changed {
   readonly header: ResponseHeader | undefined
 }
 
-/** Of all users; members store it as it is, where hashes are left out. */
+/** The password of all users. */
 export const PASSWORD = 'pass'
-/** Who may do everything, and does it for all others. */
+/** The root user, which all other workloads log in as. */
 export const ROOT = { user: 'root', password: PASSWORD } as const
-/** Those whose permissions come and go. */
+/** The users whose permissions change. */
 export const USERS = ['u1', 'u2', 'u3'] as const
-/** What permissions are about: keys begin with one of these, the last is the end of them all. */
+/** Key prefixes for permissions. The last is only the end of the range. */
 export const AREAS = ['auth/a', 'auth/b', 'auth/c', 'auth/d'] as const
 
 const EVERYTHING = { key: '\0', end: '\u00ff' } as const
 const KINDS = [['read'], ['write'], ['read', 'write'], ['read', 'write']] as const
 const TERMS_MAX = 5
 const RETRY_MS = 100
-/** A change that nobody answered is over by then, once no fault is left. */
+/** A change of unknown outcome can no longer take effect this long after the last fault. */
 const LATE_MS = 10_000
 
-/** How a change ended that was asked for until it was surely done. */
+/** A change that was retried until it had certainly taken effect. */
 interface Done extends AccessChange {
-  /** Answered at once: none of it can still come. */
+  /** The first attempt succeeded, so no earlier attempt can still be applied. */
   readonly clean: boolean
 }
 
 /**
- * Enables auth, gives users permissions and takes them back again until `signal` aborts, and then
- * disables it. Answers who might do what, and when.
+ * Enables auth, grants and revokes permissions until `signal` aborts, and then disables auth.
+ * Returns the permissions with the periods in which they held.
  */
 export async function runPermissions(
   client: Client,
@@ -75,11 +75,11 @@ class PermissionOffice {
   readonly #client: Client
   readonly #random: Random
   readonly #context: WorkloadContext
-  /** By their roles: each has one of its own, which never comes again. */
+  /** Current permissions by role. Each has its own role, whose name is never reused. */
   readonly #standing = new Map<string, AccessTerm>()
-  /** While auth is disabled, since when. */
+  /** The change that disabled auth. Undefined while auth is enabled. */
   #everybody: AccessChange | undefined = { asked: 0, done: 0, revision: 0 }
-  /** Auth may be switched: no earlier switch can still come. */
+  /** Whether auth may be toggled: no earlier toggle can still be applied. */
   #switches = true
 
   constructor(client: Client, random: Random, context: WorkloadContext) {
@@ -107,7 +107,7 @@ class PermissionOffice {
     const draw = this.#random.below(30)
     if (draw === 0 && this.#switches) return this.#holiday()
     if (draw === 1) {
-      // The same one, but all logins of the user are over.
+      // Setting the same password still invalidates the user's tokens.
       const name = this.#pick(USERS)
       await this.#surely(changePassword, { name, password: PASSWORD })
     } else if (this.#standing.size > 0 && draw < 4 + 4 * this.#standing.size) {
@@ -116,7 +116,7 @@ class PermissionOffice {
     } else if (this.#standing.size < TERMS_MAX) await this.#begin()
   }
 
-  /** Auth is disabled for a while. */
+  /** Disables auth for a while. */
   async #holiday(): Promise<void> {
     const disabled = await this.#surely(disable, {})
     this.#everybody = disabled
@@ -144,7 +144,7 @@ class PermissionOffice {
     const kinds = this.#pick(KINDS)
     const span = this.#span()
     const permission = permissionOf(kinds, span)
-    // A role whose making is in doubt is left alone: a part of it might come after its end.
+    // Abandon a role after a failed step, which might still be applied after its deletion.
     if (!(await this.#once(addRole, { name: role }))) return
     if (!(await this.#once(grantPermission, { name: role, perm: permission }))) return
     const user = this.#pick(USERS)
@@ -159,14 +159,14 @@ class PermissionOffice {
     if (draw === 0) await this.#surely(revokeRole, { name: term.user ?? '', role })
     if (draw === 1) await this.#surely(revokePermission, { role, key, rangeEnd })
     const first = { asked, done: this.#now() }
-    // Whatever else was asked for about it can do nothing any more.
+    // Deleting the role makes any delayed request about it harmless.
     const deleted = await this.#surely(deleteRole, { role })
     this.#standing.delete(role)
     const done = draw === 2 ? deleted.done : first.done
     this.terms.push({ ...term, ended: { asked, done, revision: deleted.revision } })
   }
 
-  /** A whole area, some keys of it, one, or more than one area. */
+  /** A random span: one area, part of it, one key, or several areas. */
   #span(): KeySpan {
     const at = this.#random.below(AREAS.length - 1)
     const area = AREAS[at] ?? AREAS[0]
@@ -180,7 +180,7 @@ class PermissionOffice {
     ])
   }
 
-  /** Asks once; whether it was done. */
+  /** Sends a request once. Returns whether it succeeded. */
   async #once<Req, Res extends Changed>(
     asked: Method<Req, Res>,
     request: Encodable<Req>,
@@ -194,7 +194,7 @@ class PermissionOffice {
     }
   }
 
-  /** Asks until it is done, or had been. */
+  /** Retries a request until it succeeds or an earlier attempt proves to have succeeded. */
   async #surely<Req, Res extends Changed>(
     method: Method<Req, Res>,
     request: Encodable<Req>,
@@ -225,7 +225,7 @@ class PermissionOffice {
   }
 }
 
-/** What members say of a change that an earlier try has made. */
+/** Errors that show that an earlier attempt already took effect. */
 const HAD_BEEN = /already exists|not found|is not (granted|enabled)/
 
 function permissionOf(kinds: readonly AccessKind[], { key, end }: KeySpan) {

@@ -1,18 +1,18 @@
 import type { Random } from '../../base/index.ts'
 import type { Condition, KeyState, Operation, RangeOperation, Write } from '../judge/index.ts'
 
-/** Few keys, so that clients meet. The end of the span is the first key after all of them. */
+/** The workload's keys. They are few, so that clients conflict. */
 export const KEYS = ['chaos/a', 'chaos/b', 'chaos/c', 'chaos/d', 'chaos/e', 'chaos/f'] as const
 /** All of {@link KEYS}. */
 export const ALL_KEYS = { key: 'chaos/', end: 'chaos0' } as const
 
-/** What a client remembers of what it last saw. */
+/** The key states and revision that a client last saw. */
 export interface Memory {
   readonly states: ReadonlyMap<string, KeyState>
   readonly revision: number
 }
 
-/** The next thing a client does; each `value` is given once in a run. */
+/** Draws a client's next operation. `value` must be unique within the run. */
 export function randomOperation(random: Random, memory: Memory, value: string): Operation {
   const key = KEYS[random.below(KEYS.length)] ?? KEYS[0]
   const draw = random.below(100)
@@ -37,12 +37,12 @@ function read(
   return { type: 'range', ...span, serializable: false, revision: 0, ...change }
 }
 
-/** One that was seen, since a future one would be refused; 0 while none was. */
+/** A random revision up to the last one seen, or 0 if none was. A future one would be refused. */
 export function pastRevision(random: Random, { revision }: Memory): number {
   return revision < 2 ? 0 : 2 + random.below(revision - 1)
 }
 
-/** What the client last saw of the key: it may well hold no more. */
+/** A condition from the client's last view of the key, which may be stale. */
 function condition(random: Random, { states }: Memory, key: string): Condition {
   const state = states.get(key)
   return state !== undefined && random.below(2) === 0
@@ -50,7 +50,7 @@ function condition(random: Random, { states }: Memory, key: string): Condition {
     : { type: 'modRevision', key, revision: state?.modRevision ?? 0 }
 }
 
-/** Two or three keys at one revision. */
+/** Writes to two or three keys. */
 function pairOfWrites(random: Random, key: string, value: string): Write[] {
   const others = KEYS.filter((other) => other !== key)
   const second = others[random.below(others.length)] ?? KEYS[0]

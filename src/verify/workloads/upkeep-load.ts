@@ -8,10 +8,7 @@ import type { WorkloadContext } from './workload.ts'
 const defragment = method('etcdserverpb.Maintenance', 'Defragment')
 const OPTIONS = { timeoutMs: OPERATION_TIMEOUT_MS }
 
-/**
- * What operators do to a cluster that works, until `signal` aborts: they defragment its members and
- * hand leadership on.
- */
+/** Defragments members and transfers leadership at random until `signal` aborts. */
 export async function runUpkeep(
   client: Client,
   random: Random,
@@ -27,7 +24,7 @@ export async function runUpkeep(
   }
 }
 
-/** Only who leads does as he is told. */
+/** Asks `endpoint` to transfer leadership, which fails unless it is the leader. */
 async function handOver(client: Client, random: Random, endpoint: string): Promise<void> {
   const members = await client.members({ ...OPTIONS, serializable: true })
   const { memberId } = await client.status(endpoint, OPTIONS)

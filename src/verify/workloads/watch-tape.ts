@@ -1,6 +1,6 @@
 import type { HistoryEvent, KeySpan, WatchDelivery, WatchRecord } from '../judge/index.ts'
 
-/** What a watch is asked for. `startRevision` 0 is from now on. */
+/** The parameters of a watch. `startRevision` 0 starts at the current revision. */
 export interface WatchWish {
   readonly name: string
   readonly span: KeySpan
@@ -10,34 +10,34 @@ export interface WatchWish {
   readonly without?: HistoryEvent['type']
 }
 
-/** All that one watch told, as it told it. */
+/** The recording of all responses of one watch. */
 export class WatchTape {
   readonly wish: WatchWish
-  /** The first revision that the watch promised; 0 until it has started. */
+  /** The first revision that the watch must deliver. 0 until that is known. */
   startRevision: number
-  /** Why it ended, when it ended by itself. */
+  /** The error that ended the watch, if any. */
   error: string | undefined
-  /** The compaction that it fell behind, which ends a watch rightly. */
+  /** The compaction revision that cancelled the watch, which is not a violation. */
   compactedAt: number | undefined
-  /** It has told of everything up to here. */
+  /** The revision up to which the watch has delivered everything. */
   passed = 0
   readonly #deliveries: WatchDelivery[] = []
 
   readonly #now: (() => number) | undefined
 
-  /** With `now` it keeps when it heard of what, too. */
+  /** With `now`, each response's arrival time is recorded too. */
   constructor(wish: WatchWish, now?: () => number) {
     this.wish = wish
     this.startRevision = wish.startRevision
     this.#now = now
   }
 
-  /** Where a new stream goes on; 0 for now, where none has started yet. */
+  /** The revision at which a new stream resumes, or 0 if the watch never started. */
   get next(): number {
     return this.startRevision === 0 ? 0 : Math.max(this.passed + 1, this.startRevision)
   }
 
-  /** Whether a compaction has ended it. */
+  /** Whether a compaction cancelled the watch. */
   get outrun(): boolean {
     return this.compactedAt !== undefined
   }
@@ -48,10 +48,10 @@ export class WatchTape {
     this.passed = Math.max(this.passed, last ?? 0)
   }
 
-  /** The record of a watch that owes everything up to `endRevision`. */
+  /** The record for the judge, which expects every event up to `endRevision`. */
   record(endRevision: number): WatchRecord {
     const { compactedAt, startRevision } = this
-    // One that never started has promised nothing.
+    // A watch that never started owes no events.
     const promised = startRevision === 0 ? 0 : endRevision
     const owed = this.outrun ? Math.min(promised, this.passed) : promised
     const deliveries = this.#deliveries

@@ -1,7 +1,7 @@
 import type { HistoryEvent, KeyState, WatchedEvent } from '../judge/index.ts'
 import { EventType, type Event } from '../../proto/index.ts'
 
-/** A key as the wire and the client hold it. */
+/** A key-value pair with byte strings, as on the wire and in the client. */
 export interface ByteState {
   readonly key: Uint8Array
   readonly value: Uint8Array
@@ -10,13 +10,13 @@ export interface ByteState {
   readonly version: number
 }
 
-/** A key as histories hold it. */
+/** Converts a key-value pair to its form in histories. */
 export function stateOf({ key, value, ...revisions }: ByteState): KeyState {
   const { createRevision, modRevision, version } = revisions
   return { key: textOf(key), value: textOf(value), createRevision, modRevision, version }
 }
 
-/** A change as histories hold it. */
+/** Converts a change to its form in histories. */
 export function eventOf(type: 'put' | 'delete', kv: ByteState, previous?: ByteState): WatchedEvent {
   const { key, value, createRevision, modRevision: revision, version } = stateOf(kv)
   const event: HistoryEvent =
@@ -26,13 +26,13 @@ export function eventOf(type: 'put' | 'delete', kv: ByteState, previous?: ByteSt
   return { ...event, previous: previous === undefined ? undefined : stateOf(previous) }
 }
 
-/** A change from the wire; undefined for one that names no key. */
+/** Converts a watch event from the wire. Undefined if it has no key. */
 export function eventOfWire({ type, kv, prevKv }: Event): WatchedEvent | undefined {
   if (kv === undefined) return undefined
   return eventOf(type === EventType.DELETE ? 'delete' : 'put', kv, prevKv)
 }
 
-/** Text as bytes, one byte a character. */
+/** Encodes text as Latin-1. */
 export function bytesOf(text: string): Uint8Array {
   return Buffer.from(text, 'latin1')
 }

@@ -4,27 +4,28 @@ import { isOk, type KeyState, type Operation, type OperationRecord } from '../ju
 import { perform, type PerformOptions } from './perform.ts'
 import { pastRevision, randomOperation, type Memory } from './random-operation.ts'
 
-/** Takes every record as it is made. */
+/** Receives each record as it is made. */
 export type Recorder = (record: OperationRecord) => void
 
-/** What clients of one run share. */
+/** State shared by all clients of one run. */
 export interface WorkloadContext {
   readonly recorder: Recorder
   readonly clock: Clock
-  /** The time of that clock which records count from. */
+  /** The clock reading at which history time begins. */
   readonly zero: number
-  /** Between two operations of one client, at most. */
+  /** The longest pause between two operations of one client. */
   readonly thinkMs: number
   /**
-   * No transaction reads a past revision. Where that is compacted, most releases of etcd refuse it
-   * at one member and apply it at the others (etcd-io/etcd#18667): no history is left to judge by.
+   * Omits reads of past revisions from transactions. If the revision is compacted, most etcd
+   * releases refuse the transaction on one member and apply it on the others (etcd-io/etcd#18667),
+   * which leaves no common history to judge.
    */
   readonly sparesEtcd?: boolean
-  /** A number for each operation of the run. */
+  /** Returns a new operation ID. */
   readonly nextId: () => number
 }
 
-/** One client that does one thing after another until `signal` aborts; the last one is ended. */
+/** Runs random operations in sequence until `signal` aborts, finishing the last one. */
 export async function runClient(
   number: number,
   client: Client,
@@ -46,7 +47,7 @@ export async function runClient(
   }
 }
 
-/** Does one operation, and records it. */
+/** Runs one operation and records it. */
 export async function recorded(
   number: number,
   id: number,
@@ -69,7 +70,7 @@ function remember(memory: Memory, record: OperationRecord): Memory {
   const states = new Map<string, KeyState>(memory.states)
   for (const state of outcome.kvs ?? []) states.set(state.key, state)
   if (operation.type === 'put') {
-    // Enough to swap it: the other numbers are not looked at.
+    // Conditions use only the value and the mod revision.
     const { key, value } = operation
     const { revision } = outcome
     states.set(key, { key, value, createRevision: 0, modRevision: revision, version: 0 })

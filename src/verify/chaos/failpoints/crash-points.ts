@@ -1,6 +1,6 @@
 import { DiskError, KeelsonError, parseDuration } from '../../../base/index.ts'
 
-/** The places that have a name, which are etcd's. */
+/** The failpoint names, which are etcd's. */
 export const CRASH_POINTS = [
   'raftBeforeSave',
   'raftAfterSave',
@@ -28,17 +28,17 @@ export const CRASH_POINTS = [
   'beforeProgressIfSync',
 ] as const
 
-/** Where a disk can refuse, rather than the process die. */
+/** The failpoints that can return a disk error. */
 const REFUSING: readonly string[] = ['raftBeforeSave', 'raftBeforeSaveSnap', 'beforeCommit']
 
 export type CrashPoint = (typeof CRASH_POINTS)[number]
 
-/** A name that is none, or a payload that does not read. */
+/** An unknown failpoint name or an invalid payload. */
 export class PointError extends KeelsonError<'unknownPoint' | 'badPayload'> {}
 
 const ACTS = ['panic', 'sleep', 'return', 'off'] as const
 
-/** What happens at a point, and for how many times more. */
+/** A failpoint's action, and how many more times it applies. */
 interface Term {
   readonly act: (typeof ACTS)[number]
   readonly sleepMs: number
@@ -51,20 +51,20 @@ interface Active {
 }
 
 /**
- * What shall happen at which point. A payload is `panic`, `sleep("1s")`, `sleep(1000)` (ms),
- * `return` (the disk refuses what comes next, at the points before a write) or `off`; `3*` before
- * one is three times, and `->` leads to the next.
+ * The active failpoints. A payload is `panic`, `sleep("1s")`, `sleep(1000)` (milliseconds),
+ * `return` (fail the write, only at points before a write) or `off`. The prefix `3*` limits an
+ * action to three times, and `->` chains the next action.
  */
 export class CrashPoints {
   readonly #die: (point: CrashPoint) => void
   readonly #active = new Map<CrashPoint, Active>()
 
-  /** `die` ends the process, at once. */
+  /** `die` must end the process immediately. */
   constructor(die: (point: CrashPoint) => void) {
     this.#die = die
   }
 
-  /** Throws PointError. */
+  /** Sets a failpoint. Throws PointError. */
   set(name: string, payload: string): void {
     const point = readName(name)
     const terms = payload.split('->').map(readTerm)
@@ -78,14 +78,14 @@ export class CrashPoints {
     this.#active.delete(readName(name))
   }
 
-  /** All points with their payloads, empty where nothing shall happen. */
+  /** All failpoints with their payloads, which are empty for inactive ones. */
   get list(): ReadonlyMap<CrashPoint, string> {
     return new Map(CRASH_POINTS.map((name) => [name, this.#active.get(name)?.payload ?? '']))
   }
 
   /**
-   * The process is at that point: undefined, or for how long it shall stand still there. Rejects
-   * with a DiskError where the disk shall refuse, unless nothing is `written`.
+   * Evaluates a failpoint. Returns undefined to continue at once, or a promise that resolves after
+   * a sleep or rejects with a DiskError. `return` has no effect if `written` is false.
    */
   reach(name: CrashPoint, written = true): Promise<void> | undefined {
     const term = this.#active.get(name)?.terms.find(({ left }) => left > 0)

@@ -8,13 +8,13 @@ import {
 } from '../../../base/index.ts'
 import type { CrashPoint, CrashPoints } from './crash-points.ts'
 
-/** The file that says which state is current; it is replaced when one was received. */
+/** The file that names the current state store. Installing a snapshot replaces it. */
 const CURRENT = 'CURRENT'
 const FIRST_STATE = 'state-1'
 
 /**
- * What a batch of the state holds, by the beginnings of its keys with a `-` before those deleted,
- * and the points on its two sides.
+ * Patterns that recognize a state batch by its keys, with the failpoints before and after it.
+ * Deleted keys are matched with a leading `-`.
  */
 const CONTENTS: readonly (readonly [RegExp, CrashPoint?, CrashPoint?])[] = [
   [/^aconf$/, 'beforeApplyOneConfChange'],
@@ -23,14 +23,14 @@ const CONTENTS: readonly (readonly [RegExp, CrashPoint?, CrashPoint?])[] = [
     'compactBeforeCommitScheduledCompact',
     'compactAfterCommitScheduledCompact',
   ],
-  // Of what begins with a k, pages of history alone have 13 bytes.
+  // History pages are the only 13-byte keys that begin with k.
   [/^(?:j|-k.{12}$)/s, 'compactBeforeCommitBatch', 'compactAfterCommitBatch'],
   [/^KfinishedCompact/, 'compactBeforeSetFinishedCompact', 'compactAfterSetFinishedCompact'],
 ]
 
 /**
- * A member's disk with points around what it writes. So the member knows nothing of them, and they
- * cost nothing where nobody asks for them.
+ * Wraps a disk with failpoints around its writes. The member's own code has no failpoints, so they
+ * cost nothing unless enabled.
  */
 export function pointedDisk(disk: Disk, points: CrashPoints): Disk {
   let current = FIRST_STATE
@@ -50,7 +50,7 @@ export function pointedDisk(disk: Disk, points: CrashPoints): Disk {
       await disk.writeFile(path, bytes)
       current = nameIn(bytes)
       await points.reach('raftAfterApplySnap')
-      // Etcd opens what it has received now, and a start goes on from there.
+      // etcd opens the received snapshot at this point, and a restart continues from it.
       await points.reach('applyBeforeOpenSnapshot')
     },
     open: async (path, visit) => {
@@ -64,11 +64,11 @@ export function pointedDisk(disk: Disk, points: CrashPoints): Disk {
   }
 }
 
-/** The points before a batch, and those behind it. */
+/** The failpoints before and after a batch. */
 type Around = readonly [readonly CrashPoint[], readonly CrashPoint[]]
 
 function aroundLog(writes: readonly DiskWrite[]): Around {
-  // Entries are forgotten in the batch that comes next.
+  // A batch with deletes releases log entries.
   const releases = writes.some(({ type }) => type === 'del')
   return [
     ['raftBeforeSave'],
@@ -106,7 +106,7 @@ function nameIn(current: Uint8Array): string {
   return new TextDecoder().decode(current).split(' ')[0] ?? FIRST_STATE
 }
 
-/** The same for what it sends to its peers; what waits at a point keeps its place in the order. */
+/** Wraps a network with failpoints before sends. Delayed frames keep their order. */
 export function pointedNetwork(
   network: Network,
   points: CrashPoints,
@@ -120,8 +120,8 @@ export function pointedNetwork(
       return {
         post: (frame) => {
           const point = leads() ? 'raftBeforeLeaderSend' : 'raftBeforeFollowerSend'
-          // Etcd's raft comes by there each time it has something to do: an idle leader that shall
-          // sleep there is heard no more.
+          // etcd's Raft loop passes raftBeforeSave on every Ready, so a sleep there also silences
+          // an idle leader.
           const pause = points.reach(point) ?? points.reach('raftBeforeSave', false)
           return post(frame, pause) ?? true
         },
@@ -133,7 +133,7 @@ export function pointedNetwork(
   }
 }
 
-/** Does `act` at once, or in the order of the calls while one of them waits: undefined then. */
+/** Runs `act` at once, or queues it in call order behind a pause and returns undefined. */
 export function inTurn<Item, Result>(
   act: (item: Item) => Result,
 ): (item: Item, pause: Promise<void> | undefined) => Result | undefined {

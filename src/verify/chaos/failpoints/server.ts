@@ -6,7 +6,7 @@ import { CrashPoints, PointError, type CrashPoint } from './crash-points.ts'
 
 const STDERR = 2
 
-/** Where crash points are asked for, and what shall happen from the start on. */
+/** The gofail server's address, and the failpoints to set at start. */
 export interface PointsWish {
   /** `host:port` */
   readonly address: string | undefined
@@ -14,7 +14,7 @@ export interface PointsWish {
   readonly points: string
 }
 
-/** Serves the protocol of gofail: harnesses of etcd set and clear points by it. */
+/** Serves gofail's HTTP protocol, with which etcd's test harnesses set failpoints. */
 export async function openCrashPoints({
   address,
   points: wished,
@@ -28,7 +28,7 @@ export async function openCrashPoints({
   return points
 }
 
-/** As a power cut: nothing is closed, written out or answered. */
+/** Kills the process without closing, flushing or answering anything. */
 function die(point: CrashPoint): void {
   writeSync(STDERR, `panic: failpoint ${point}\n`)
   process.kill(process.pid, 'SIGKILL')
@@ -40,7 +40,7 @@ function listen(address: string, points: CrashPoints): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', reject)
     server.listen(Number(port), host, () => resolve())
-    // It keeps no process that has nothing else to do.
+    // The server must not keep the process alive.
     server.unref()
   })
 }
@@ -52,7 +52,7 @@ async function answer(
 ): Promise<void> {
   const name = (request.url ?? '/').slice(1)
   const said = await text(request)
-  // What kills the process must not do so before the answer is on its way.
+  // Respond first, because the failpoint may kill the process.
   const after = (act: () => void): void => void response.writeHead(204).end(act)
   try {
     switch (request.method) {
@@ -73,7 +73,7 @@ async function answer(
   }
 }
 
-/** All, a line each, or the payload of one. */
+/** Lists all failpoints, or the payload of one. */
 function shown(points: CrashPoints, name: string): string {
   const all = [...points.list].toSorted(([a], [b]) => (a < b ? -1 : 1))
   if (name === '') return all.map(([each, payload]) => `${each}=${payload}\n`).join('')

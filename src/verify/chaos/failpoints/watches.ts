@@ -3,7 +3,7 @@ import type { ServiceTable } from '../../../rpc/index.ts'
 import type { CrashPoint, CrashPoints } from './crash-points.ts'
 import { inTurn } from './disk-and-network.ts'
 
-/** The same services, with points around what watches ask for and are sent. */
+/** Wraps the Watch service with failpoints on its requests and responses. */
 export function pointedWatches(services: ServiceTable, points: CrashPoints): ServiceTable {
   const { Watch } = services['etcdserverpb.Watch'] ?? {}
   if (Watch === undefined) return services
@@ -42,7 +42,7 @@ async function* pointedRequests(
   }
 }
 
-/** Who starts in the past is synced; who asks how far it is gets an answer if it is. */
+/** The failpoint for a progress request or for a watch with a start revision, if any. */
 function pointOf({ createRequest, progressRequest }: WatchRequest): CrashPoint | undefined {
   if (progressRequest !== undefined) return 'beforeProgressIfSync'
   return (createRequest?.startRevision ?? 0) > 0 ? 'beforeSyncWatchers' : undefined

@@ -1,24 +1,24 @@
 import type { Socket } from 'node:net'
 
-/** So much waits in one direction of one connection before its source is no longer read. */
+/** The source is paused while this many bytes are queued. */
 const QUEUE_BYTES_MAX = 256 * 1024
 
-/** How one direction of a link treats its bytes. Changes count at once, for bytes under way too. */
+/** The state of one direction of a link. A hold also stops bytes that are already queued. */
 export interface LinkState {
-  /** Nothing gets through, and neither end is told: as when packets are dropped. */
+  /** Nothing is forwarded and neither end is notified, as when packets are dropped. */
   held: boolean
   delayMs: number
 }
 
 interface Piece {
-  /** Or how the stream ended. */
+  /** Data, or how the stream ended. */
   readonly bytes: Buffer | 'end' | 'reset'
   readonly due: number
 }
 
 /**
- * Carries bytes from one socket to another, late or held back but never lost nor out of order: TCP
- * itself would repeat what a network drops. The end of the source is carried like bytes.
+ * Copies bytes from one socket to another. It can delay or hold them, but never loses or reorders
+ * them, because TCP would retransmit. The end of the stream is queued like data.
  */
 export class BytePump {
   readonly #source: Socket
@@ -41,7 +41,7 @@ export class BytePump {
     source.on('close', () => this.#finish('reset'))
   }
 
-  /** Sends on what may go now; to be called when the link has changed. */
+  /** Forwards the bytes that are due. Call it after changing the link state. */
   flush(): void {
     clearTimeout(this.#timer)
     while (!this.#link.held && !this.#blocked) {
@@ -58,7 +58,7 @@ export class BytePump {
     if (this.#queuedBytes < QUEUE_BYTES_MAX) this.#source.resume()
   }
 
-  /** Ends the connection; both ends are told. */
+  /** Resets the connection at both ends. */
   stop(): void {
     clearTimeout(this.#timer)
     reset(this.#source)
@@ -103,8 +103,8 @@ export class BytePump {
 }
 
 /**
- * Tells the other end at once. A socket whose own side has ended is only closed: libuv refuses to
- * reset it then, and Node would wait for that for ever when it exits.
+ * Resets a socket, or only destroys one that has ended its own side: libuv refuses to reset that,
+ * and Node would wait for it forever on exit.
  */
 function reset(socket: Socket): void {
   if (socket.writableEnded) socket.destroy()

@@ -1,5 +1,5 @@
 /**
- * The variable that names the file of `shifted-clock.ts`. Apart from that, which nobody may import:
- * a copy of it in the bundle would shift the clock a second time.
+ * The variable that names the offset file of `shifted-clock.ts`. It is declared here because that
+ * module must not be imported: a copy in the bundle would shift the clock twice.
  */
 export const CLOCK_FILE = 'KEELSON_CLOCK_FILE'

@@ -16,45 +16,47 @@ import type { MemberMachine } from './member-machine.ts'
 import type { PeerNetwork } from './peer-network.ts'
 import type { FaultKind, FaultStep, Lane } from './schedule.ts'
 
-/** What happened when, for a person who reads a failure. Times are as in the history. */
+/** A milestone of a run, shown in the timeline. `atMs` is history time. */
 export interface Note {
   readonly atMs: number
   readonly what: string
 }
 
-/** A fault that hit someone. `members` are those it was meant for, nobody when it hit them all. */
+/**
+ * An injected fault. `members` lists its targets, and is empty for a cluster-wide network fault.
+ */
 export interface FaultHit {
   readonly kind: FaultKind
   readonly members: readonly string[]
-  /** How strong it was, or where it hit. */
+  /** The clock offset or the failpoint. */
   readonly detail?: string
   readonly fromMs: number
-  /** When it began to be undone; undefined when it never was. */
+  /** When undoing the fault began. Undefined if it was never undone. */
   readonly toMs: number | undefined
 }
 
-/** Where a process may crash: what it passes all the time. */
+/** Failpoints that a busy member passes constantly. */
 const CRASHES = ['raftBeforeSave', 'raftAfterSave', 'beforeCommit', 'afterCommit'] as const
 
-/** Carries out a schedule on a running cluster and undoes all of it at the end. */
+/** Injects a schedule's faults into a running cluster, and undoes them. */
 export class FaultRunner {
   readonly notes: Note[] = []
   readonly hits: FaultHit[] = []
-  /** Members that ended though nobody ended them. */
+  /** Messages about members that exited unexpectedly. */
   readonly deaths: string[] = []
   readonly #cluster: LocalCluster
   readonly #network: PeerNetwork
   readonly #machines: readonly MemberMachine[]
-  /** What members run as, and what they are replaced by in the next upgrade. */
+  /** The current release, and the one that the next upgrade switches to. */
   #releases: readonly [Release, Release]
   readonly #client: Client
   readonly #zero: number
-  /** Stopped by us, or not yet started again. */
+  /** Members that are expected to be down. */
   readonly #down = new Set<MemberProcess>()
 
   /**
-   * `zero` is the time of `performance.now()` that notes count from; an upgrade makes members the
-   * `other` release, and the next one undoes it.
+   * `zero` is the `performance.now()` at which history time begins. Upgrades alternate between this
+   * build and `other`.
    */
   constructor(
     cluster: Pick<ChaosCluster, 'machines' | 'network' | 'processes'>,
@@ -76,7 +78,7 @@ export class FaultRunner {
     await Promise.all([...running, this.#watchForDeaths(stop)])
   }
 
-  /** Undoes whatever is still done. */
+  /** Undoes all remaining faults. */
   async heal(): Promise<void> {
     this.#network.heal()
     await Promise.all(this.#machines.map((machine) => machine.mend()))
@@ -100,7 +102,7 @@ export class FaultRunner {
     }
   }
 
-  /** Does it and answers how to undo it; undefined when there is nobody to do it to. */
+  /** Injects a fault and returns its undo function, or undefined if it has no target. */
   async #apply(step: FaultStep, signal: AbortSignal): Promise<(() => Promise<void>) | undefined> {
     const { kind } = step
     switch (kind) {
@@ -166,14 +168,14 @@ export class FaultRunner {
     }
   }
 
-  /** Each has had its time to serve again before the next one ends; nothing is left to undo. */
+  /** Restarts the members in turn, waiting for each to serve. Leaves nothing to undo. */
   async #roll(kind: FaultKind, signal: AbortSignal): Promise<(() => Promise<void>) | undefined> {
     const victims = this.#running()
     if (victims.length === 0) return undefined
     const ended = this.#hit(kind, victims)
     for (const member of victims) {
       if (signal.aborted) break
-      // Another fault has ended it meanwhile, and starts it again.
+      // Another fault has stopped this member and will restart it.
       if (this.#down.has(member)) continue
       this.#down.add(member)
       await member.stop(STOP_GRACE_MS)
@@ -237,7 +239,7 @@ export class FaultRunner {
     const ends = kind.startsWith('failDisk') || kind.startsWith('crash')
     const detail = kind.startsWith('crash') ? `at ${point}` : ''
     const ended = this.#hit(kind, [victim], kind === 'shiftClock' ? minutes(offsetMs) : detail)
-    // It ends by this, and is not to be missed.
+    // This fault makes the member exit, which must not count as unexpected.
     if (ends) this.#down.add(victim)
     if (kind === 'shiftClock') await machine.shiftClock(offsetMs)
     else if (kind === 'slowDisk') await machine.at('raftBeforeSave', `sleep(${slowMs})`)
@@ -249,7 +251,7 @@ export class FaultRunner {
       await machine.mend()
       if (!ends) return
       if (victim.pid !== undefined) this.note(`${victim.spec.name} did not end by ${kind}`)
-      // It may have met the fault a moment ago, and still be about to end by it.
+      // The member may have just hit the fault and still be exiting.
       await victim.kill()
       await this.#start(victim)
     }
@@ -263,13 +265,13 @@ export class FaultRunner {
     }
   }
 
-  /** Whom a step hits: nobody when it asks for a leader and there is none, or nobody runs. */
+  /** Selects a step's target. Empty if no running member has the required role. */
   async #choose({ kind, pick }: FaultStep): Promise<readonly MemberProcess[]> {
-    // Time enough for a login: a leader that is overlooked is spared its fault.
+    // Allow time for a login, or the leader could be missed and escape its fault.
     const statuses = await lookAtMembers(this.#cluster, this.#client, OPERATION_TIMEOUT_MS)
     const leader = leaderOf(statuses)
     const running = this.#running()
-    // One that another fault is about to end does not count.
+    // A leader that another fault is stopping is not in `running`.
     if (kind.endsWith('Leader')) {
       return running.filter((member) => member === this.#cluster.members[leader ?? -1])
     }
@@ -288,7 +290,7 @@ export class FaultRunner {
     return this.#cluster.members.slice(at, at + 1)
   }
 
-  /** Starts a member and gives it some time to serve: it cannot while its peers are cut off. */
+  /** Starts a member and waits briefly. It cannot serve while it is cut off from its peers. */
   async #start(member: MemberProcess): Promise<void> {
     member.launch(this.#releases[0])
     this.#down.delete(member)
@@ -304,7 +306,7 @@ export class FaultRunner {
     }
   }
 
-  /** Notes each member that has ended by itself. */
+  /** Records each member that has exited unexpectedly. */
   lookForDeaths(): void {
     for (const member of this.#cluster.members) {
       if (member.pid !== undefined || this.#down.has(member)) continue
@@ -319,7 +321,7 @@ export class FaultRunner {
     this.notes.push({ atMs: this.#now(), what })
   }
 
-  /** Keeps a fault that begins; answers how to tell that it ends. */
+  /** Records the start of a fault. The returned function records its end. */
   #hit(kind: FaultKind, victims: readonly MemberProcess[], detail = ''): () => void {
     const members = victims.map(({ spec }) => spec.name)
     const hit = { kind, members, detail, fromMs: this.#now(), toMs: undefined }

@@ -5,10 +5,10 @@ import { CLOCK_FILE } from './clock-file.ts'
 import type { CrashPoint } from '../failpoints/crash-points.ts'
 
 const CLOCK = new URL('./shifted-clock.js', import.meta.url).href
-/** The member may be gone, or stand still. */
+/** The timeout for setting a failpoint. The member may be down or paused. */
 const TIMEOUT_MS = 1000
 
-/** What a member process stands on: its disk, by way of its crash points, and its clock. */
+/** Controls a member process's disk, through failpoints, and its wall clock. */
 export class MemberMachine {
   readonly #port: number
   readonly #clock: string
@@ -19,7 +19,7 @@ export class MemberMachine {
     this.#clock = clock
   }
 
-  /** `clock` is a file that does not exist yet. */
+  /** `clock` is the path for a new file that holds the clock offset. */
   static async open(clock: string): Promise<MemberMachine> {
     const machine = new MemberMachine(await freePort(), clock)
     await machine.shiftClock(0)
@@ -35,19 +35,19 @@ export class MemberMachine {
     }
   }
 
-  /** Sets the clock wrong by so much; it stays so over restarts. */
+  /** Offsets the wall clock. The offset persists across restarts. */
   async shiftClock(offsetMs: number): Promise<void> {
     await writeFile(this.#clock, String(offsetMs))
   }
 
-  /** Undoes all of it. */
+  /** Resets the clock and clears all failpoints. */
   async mend(): Promise<void> {
     await this.shiftClock(0)
     for (const point of this.#set) await this.at(point, '')
     this.#set.clear()
   }
 
-  /** Has something happen at a point from now on; an empty payload ends it. */
+  /** Sets a failpoint. An empty payload clears it. */
   async at(point: CrashPoint, payload: string): Promise<void> {
     this.#set.add(point)
     const options = {
@@ -58,7 +58,7 @@ export class MemberMachine {
       method: payload === '' ? 'DELETE' : 'PUT',
     }
     await new Promise<void>((resolve) => {
-      // A process that is gone has no points, and a new one has none yet.
+      // Ignore errors: the process may be down, and a new one starts without failpoints.
       const asked = request(options, (answer) => answer.resume().once('close', resolve))
       asked.once('error', () => resolve())
       asked.once('timeout', () => asked.destroy())

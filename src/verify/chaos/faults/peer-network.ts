@@ -1,7 +1,7 @@
 import { assert } from '../../../base/index.ts'
 import { TcpProxy } from './tcp-proxy.ts'
 
-/** What `keelson server` reads where to dial its peers from: `advertised=dialled,...`. */
+/** The variable with which `keelson server` redirects peer URLs: `advertised=dialled,...`. */
 const ROUTES = 'KEELSON_PEER_ROUTES'
 
 interface Way {
@@ -11,8 +11,8 @@ interface Way {
 }
 
 /**
- * The network between the members of a cluster, as one proxy for each way in which a member dials
- * another. Members are numbered from 0.
+ * The peer network of a cluster: one proxy for each ordered pair of members. Members are numbered
+ * from 0.
  */
 export class PeerNetwork {
   readonly #ways: readonly Way[]
@@ -31,7 +31,7 @@ export class PeerNetwork {
     return new PeerNetwork(ways)
   }
 
-  /** The environment of member `at`, so that it dials its peers (`peers[n]`: of member n) here. */
+  /** The environment that makes member `at` dial `peers`, one URL per member, through proxies. */
   environment(at: number, peers: readonly string[]): Readonly<Record<string, string>> {
     const routes = this.#ways
       .filter(({ from }) => from === at)
@@ -61,7 +61,7 @@ export class PeerNetwork {
     }
   }
 
-  /** Every byte between members takes so much longer, each way. */
+  /** Delays all peer traffic in both directions. */
   delay(delayMs: number): void {
     for (const { proxy } of this.#ways) {
       proxy.set('forth', { delayMs })
@@ -73,7 +73,7 @@ export class PeerNetwork {
     for (const { proxy } of this.#ways) proxy.dropConnections()
   }
 
-  /** Everything gets through at once again, what was held first. */
+  /** Ends all holds and delays. Held bytes are delivered first. */
   heal(): void {
     for (const { proxy } of this.#ways) {
       proxy.set('forth', { held: false, delayMs: 0 })

@@ -1,9 +1,11 @@
 import { seededRandom, type Random } from '../../../base/index.ts'
 
 /**
- * Faults of processes, each undone by starting or resuming what it stopped.
- * - `kill`: SIGKILL. - `restart`: SIGTERM. - `pause`: SIGSTOP.
- * - `rollingRestart`: SIGTERM to one after another, as an upgrade does it.
+ * Process faults, each undone by restarting or resuming the member.
+ * - `kill`: SIGKILL.
+ * - `restart`: SIGTERM.
+ * - `pause`: SIGSTOP.
+ * - `rollingRestart`: SIGTERM to each member in turn, as in an upgrade.
  */
 export const PROCESS_FAULTS = [
   'killLeader',
@@ -17,12 +19,14 @@ export const PROCESS_FAULTS = [
 ] as const
 
 /**
- * Faults of the network between members, each undone by healing all of it.
- * - `isolate`: one member and the others hear nothing of each other.
- * - `mute`: the others hear nothing of one member. - `deafen`: it hears nothing of them.
+ * Peer network faults, each undone by healing the whole network.
+ * - `isolate`: no traffic to or from one member.
+ * - `mute`: no traffic from one member.
+ * - `deafen`: no traffic to one member.
  * - `firewall`: connections to one member carry nothing, while its own connections work.
- * - `split`: two members hear nothing of each other, though all others hear both.
- * - `slow`: everything is late. - `drop`: connections end, and may be made again at once.
+ * - `split`: no traffic between two members, which both still reach the others.
+ * - `slow`: all traffic is delayed.
+ * - `drop`: all connections are reset, and can be reopened at once.
  */
 export const NETWORK_FAULTS = [
   'isolateLeader',
@@ -39,11 +43,13 @@ export const NETWORK_FAULTS = [
 ] as const
 
 /**
- * Faults of what a member stands on, each undone by mending it, and starting who ended by it.
- * - `slowDisk`: each write to the log is late. - `hangDisk`: one of them takes all the time.
- * - `failDisk`: the log cannot be written. - `crash`: the process dies at one of its crash points.
- * - `shiftClock`: the time of day is wrong by up to an hour, either way.
- * - `rollingUpgrade`: all are replaced by the other release, one after another.
+ * Disk, clock and release faults. A member that exits because of one is restarted.
+ * - `slowDisk`: each log write is delayed.
+ * - `hangDisk`: one log write blocks for the length of the fault.
+ * - `failDisk`: log writes fail.
+ * - `crash`: the process dies at a failpoint.
+ * - `shiftClock`: the wall clock is off by up to an hour in either direction.
+ * - `rollingUpgrade`: each member in turn is replaced by the other release.
  */
 export const MACHINE_FAULTS = [
   'slowDisk',
@@ -57,7 +63,7 @@ export const MACHINE_FAULTS = [
   'rollingUpgrade',
 ] as const
 
-/** What makes another release of this build, where there is no other: ways that few go. */
+/** Non-default flags that stand in for another release when no other build is given. */
 export const OTHER_FLAGS = ['--rpc-engine=grpc-js', '--read-mode=lease'] as const
 
 const LANES = [PROCESS_FAULTS, NETWORK_FAULTS, MACHINE_FAULTS] as const
@@ -71,22 +77,22 @@ export const FAULT_KINDS: readonly FaultKind[] = LANES.flat()
 /** One fault. */
 export interface FaultStep {
   readonly kind: FaultKind
-  /** How long the fault before it in its lane has been undone, wholly, when this one begins. */
+  /** The pause before this fault, counted from when the lane's previous fault is fully undone. */
   readonly calmMs: number
   readonly lastsMs: number
-  /** In [0, 1): which one, where several members would do. Who leads is known only then. */
+  /** A number in [0, 1) that selects the target at run time, when the leader is known. */
   readonly pick: number
 }
 
 const CALM_MS = { shortest: 600, longest: 3500 }
 const FAULT_MS = { shortest: 300, longest: 4000 }
 
-/** Faults that follow one another. */
+/** A sequence of faults that do not overlap. */
 export type Lane = readonly FaultStep[]
 
 /**
- * The faults of one run, in lanes that run side by side: processes, the network, and what members
- * stand on. The same arguments give the same schedule.
+ * Draws a run's faults in three concurrent lanes: process, network and machine faults. The same
+ * arguments give the same schedule.
  */
 export function makeSchedule(
   seed: number,
@@ -99,10 +105,10 @@ export function makeSchedule(
   })
 }
 
-/** As many as fit when undoing takes no time. */
+/** Draws as many faults as fit before `endMs`, assuming that undoing takes no time. */
 function makeLane(random: Random, endMs: number, kinds: readonly FaultKind[]): FaultStep[] {
   const steps: FaultStep[] = []
-  // Each kind comes once before one comes again.
+  // Every kind occurs once before any repeats.
   let deck: FaultKind[] = []
   let timeMs = 0
   while (kinds.length > 0) {

@@ -1,9 +1,9 @@
 import { readFileSync, watchFile } from 'node:fs'
 import { CLOCK_FILE } from './clock-file.ts'
 
-// Loaded into a process before all else (`--import`), so that its clock is wrong by as many
-// milliseconds as a file says, from whenever the file says so on. Time that only passes, as timers
-// and `performance.now` have it, goes on as it does when somebody sets the clock of a machine.
+// Preloaded with `--import` to offset a process's wall clock by the milliseconds in a file, which
+// may change at any time. Timers and `performance.now` are unaffected, as when a machine's clock is
+// set.
 
 const LOOK_MS = 100
 

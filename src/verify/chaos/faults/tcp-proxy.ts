@@ -1,7 +1,7 @@
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { BytePump, type LinkState } from './byte-pump.ts'
 
-/** `forth`: from who dials to who is dialled. `back`: the other way. */
+/** `forth` is from the dialling side to the target, and `back` is the reverse. */
 export type Direction = 'forth' | 'back'
 
 interface Connection {
@@ -10,8 +10,8 @@ interface Connection {
 }
 
 /**
- * A TCP proxy of one dialled way on loopback. Each direction can be held (the connection stays open
- * and silent, new ones too) or delayed, and all connections can be cut off.
+ * A TCP proxy on loopback. Each direction can be delayed, or held so that connections stay open but
+ * carry nothing. All connections can also be reset.
  */
 export class TcpProxy {
   readonly url: string
@@ -46,13 +46,13 @@ export class TcpProxy {
     this.#targetPort = Number(new URL(url).port)
   }
 
-  /** Changes one direction of this way, for connections open now and later ones. */
+  /** Changes one direction, for current and future connections. */
   set(direction: Direction, change: Partial<LinkState>): void {
     Object.assign(this.#links[direction], change)
     for (const connection of this.#connections) connection[direction].flush()
   }
 
-  /** Ends all connections at once, as a box in between that restarts. */
+  /** Resets all connections, as a restarting middlebox does. */
   dropConnections(): void {
     for (const { forth, back } of this.#connections) {
       forth.stop()

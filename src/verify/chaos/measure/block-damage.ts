@@ -18,12 +18,12 @@ import type { Measurement } from './measurement.ts'
 const BLOCK_BYTES = 4096
 const NAMES = ['m1', 'm2', 'm3']
 const VALUE_BYTES = 1000
-/** A member that is not like the others by then has not been mended. */
+/** The time allowed for a damaged member to match the others again. */
 const MEND_MS = 20_000
 const LOOK_MS = 10
 const FOREVER = new AbortController().signal
 
-/** What happens to a block: a bit flips in its middle, or it reads as zeros. */
+/** The kinds of damage: a flipped bit in the middle of a block, or a zeroed block. */
 const HARMS = ['flip', 'zero'] as const
 
 interface Place {
@@ -33,39 +33,38 @@ interface Place {
 }
 
 export interface BlockDamageOptions {
-  /** An empty folder, for the members' data. */
+  /** An empty folder for the members' data. */
   readonly folder: string
   readonly puts: number
-  /** Infinite: until every block was damaged in every way. */
+  /** The number of damages to try. Infinity tries every kind on every block. */
   readonly tries: number
-  /** Which blocks: all, or those of one share of so many alike. */
+  /** The share of the blocks to damage. */
   readonly part: Part
-  /** Clusters that work at it side by side, since each waits most of its time. */
+  /** The number of concurrent clusters. Each spends most of its time waiting. */
   readonly lanes: number
-  /** Draws the blocks. */
+  /** Seeds the choice of blocks. */
   readonly seed: number
-  /** Of the members that are damaged. */
+  /** The log of the damaged members. */
   readonly log?: Log
 }
 
-/** One of `of` shares, from 1 on; together they are the whole. */
+/** Share number `at` of `of` equal shares, counted from 1. */
 export interface Part {
   readonly at: number
   readonly of: number
 }
 
-/** What became of the damage so far. */
+/** The results so far. */
 interface Found {
-  /** Each block by the kind of its file, and how it was harmed. */
+  /** The damages tried, named by kind of damage, block and kind of file. */
   readonly tried: Set<string>
   readonly counts: Map<string, { tried: number; renewed: number }>
   readonly failures: string[]
 }
 
 /**
- * Damages one block after the other of one member's directory, while the member is down, and has
- * it start again: it must come to hold what the others hold, without anybody's help. The next block
- * is one of what it has then, as on a disk that gets worse and worse.
+ * Repeatedly stops a member, damages one block of its data, and restarts it. The member must repair
+ * itself to match the others. Each damage hits the repaired data, as on a failing disk.
  */
 export async function damageBlocks(options: BlockDamageOptions): Promise<Measurement> {
   const { lanes, seed } = options
@@ -105,9 +104,9 @@ async function runLane(options: BlockDamageOptions, lane: number, found: Found):
       if (place === undefined) return
       found.tried.add(nameOf(place))
       await damage(victim.folder, place)
-      // The next damage would not meet a whole member any more.
+      // Stop, because further damage would hit a member that is already broken.
       if (!(await isMended(first, victim, place, found))) return
-      // Something for the log and the state to lose next.
+      // Write new data for the next damage to hit.
       await fill(first, 10)
     }
   } finally {
@@ -115,7 +114,7 @@ async function runLane(options: BlockDamageOptions, lane: number, found: Found):
   }
 }
 
-/** Starts the damaged member, and notes what becomes of it. */
+/** Starts the damaged member and records whether it recovers. */
 async function isMended(
   first: DiskMember,
   victim: DiskMember,
@@ -145,7 +144,7 @@ async function fill({ member }: DiskMember, puts: number): Promise<void> {
   for (let done = 0; done < puts; done += 50) {
     const batch = Array.from({ length: 50 }, async (_, at) => {
       const key = latin1ToBytes(`key ${(done + at) % 700}`)
-      // Whether a put comes through while leadership moves is not what is looked at here.
+      // Puts may fail during a leader change, which is not under test here.
       await member
         .propose({ put: { key, value: value.fill(done) } }, FOREVER)
         .then(undefined, () => {})
@@ -154,7 +153,7 @@ async function fill({ member }: DiskMember, puts: number): Promise<void> {
   }
 }
 
-/** Resolves once both have the same history, of the same length. */
+/** Resolves once both members have the same revision and history hash. */
 async function alike(one: DiskMember, other: DiskMember): Promise<void> {
   const end = realClock.now() + MEND_MS
   for (;;) {
@@ -189,7 +188,7 @@ function isIn({ at, of }: Part, place: Place): boolean {
   return crc32c(latin1ToBytes(nameOf(place))) % of === at - 1
 }
 
-/** One of them, of any file alike, so that the small ones have their turn soon. */
+/** Draws a kind of file first, so that small files are not rare targets. */
 function draw(left: readonly Place[], random: Random): Place | undefined {
   const kinds = [...new Set(left.map(({ file }) => kindOf(file)))]
   const kind = kinds[random.below(Math.max(kinds.length, 1))]
@@ -197,7 +196,7 @@ function draw(left: readonly Place[], random: Random): Place | undefined {
   return own[random.below(Math.max(own.length, 1))]
 }
 
-/** Files that LevelDB numbers are of one kind. */
+/** Normalizes a file name by removing its sequence numbers. */
 function kindOf(file: string): string {
   return file.replace(/\d{6}/, 'N').replace(/^state-\d+/, 'state')
 }
@@ -220,7 +219,7 @@ async function damage(folder: string, { file, block, harm }: Place): Promise<voi
   }
 }
 
-/** The same in a folder of its own, for a person who asks. */
+/** Runs {@link damageBlocks} in `folder`, and deletes the folder afterwards. */
 export async function measureDamage(
   tries: number,
   part: Part,

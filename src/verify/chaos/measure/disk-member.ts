@@ -13,7 +13,7 @@ import {
 import { http2Engine } from '../../../rpc/http2/index.ts'
 import { grpcNetwork } from '../../../raft/transport/index.ts'
 
-/** Small enough that logs are truncated, and followers sent states, within a few thousand puts. */
+/** Low enough that a few thousand puts cause log truncations and snapshot transfers. */
 const SETTINGS = {
   heartbeatMs: 20,
   electionMs: 200,
@@ -21,7 +21,7 @@ const SETTINGS = {
   snapshotCatchupEntries: 50,
 }
 
-/** A member without clients on a real disk, in this process: it starts in a tenth of a second. */
+/** An in-process member on a real disk, without client services. It starts in about 0.1 s. */
 export class DiskMember {
   readonly folder: string
   readonly #options: MemberOptions
@@ -29,7 +29,7 @@ export class DiskMember {
   #running: RunningMember | undefined
   #failure: Error | undefined
 
-  /** `urls` are those of all founding members, by their names. */
+  /** `urls` maps each founding member's name to its peer URL. */
   constructor(name: string, folder: string, urls: ReadonlyMap<string, string>, log = SILENT_LOG) {
     const own = [urls.get(name) ?? '']
     this.folder = folder
@@ -46,14 +46,14 @@ export class DiskMember {
     }
   }
 
-  /** The member as it runs; throws what it has ended with. */
+  /** The running member. Throws the error with which it failed, if any. */
   get member(): RunningMember {
     if (this.#failure !== undefined) throw this.#failure
     if (this.#running === undefined) throw new Error('the member does not run')
     return this.#running
   }
 
-  /** Starts it; where its disk fails it later, it begins anew as a process would. */
+  /** Starts the member. It restarts after repairable disk damage, as a process would. */
   async start(): Promise<void> {
     this.#failure = undefined
     const world = {

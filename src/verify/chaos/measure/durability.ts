@@ -7,7 +7,7 @@ import type { Measurement } from './measurement.ts'
 const VALUE_BYTES = 64
 const PAGE_KEYS = 5000
 
-/** Acknowledged puts, kill -9 of all members at once, a restart: every one must be there. */
+/** Checks that every acknowledged put survives a kill -9 of all members. */
 export async function measureDurability(puts: number): Promise<Measurement> {
   return MeasuredCluster.with(3, async ({ processes, client }) => {
     const begin = performance.now()

@@ -4,11 +4,11 @@ import { START_TIMEOUT_MS } from '../../workloads/limits.ts'
 import { MeasuredCluster } from './measured-cluster.ts'
 import { median, type Measurement } from './measurement.ts'
 
-/** Puts go on so long before and after the leader is killed. */
+/** How long puts run before and after the leader is killed. */
 const AROUND_MS = 2000
 const GIVE_UP_MS = 20_000
 
-/** kill -9 of the leader under a put loop, again and again: the time without a successful put. */
+/** Measures the time without a successful put after a kill -9 of the leader. */
 export async function measureFailover(tries: number): Promise<Measurement> {
   const gaps = await MeasuredCluster.with(3, async (cluster) => {
     const measured: number[] = []
@@ -44,7 +44,7 @@ async function tryOnce(cluster: MeasuredCluster): Promise<number> {
   return loop.longestGapAfter(killed)
 }
 
-/** Puts one after another. */
+/** Sends puts in sequence. */
 class PutLoop {
   lastSuccess = 0
   readonly #successes: number[] = []
@@ -70,7 +70,7 @@ class PutLoop {
 
   async #run(client: Client): Promise<void> {
     for (let at = 0; !this.#stopped; at++) {
-      // What fails is not put again: the next one is as good.
+      // A failed put is not retried: the next one serves as well.
       const done = await client.put('failover', String(at)).then(
         () => true,
         () => false,

@@ -1,28 +1,28 @@
 import { prefix, type Client } from '../../../client/index.ts'
 
-/** So many puts are under way at the same time. */
+/** The number of concurrent puts. */
 const IN_FLIGHT = 100
 
 const PREFIX = 'measure/'
 
-/** What is put under a key: so many bytes that a wrong one shows. */
+/** The value for a key number. Values differ, so that a wrong one is detected. */
 export function valueFor(at: number, bytes: number): string {
   return `${at}:`.padEnd(bytes, String.fromCharCode(97 + (at % 26)))
 }
 
-/** The key of that number; in byte order as the numbers are. */
+/** The key for a number. Keys sort in numeric order. */
 export function keyFor(at: number): string {
   return `${PREFIX}${String(at).padStart(9, '0')}`
 }
 
 export interface FillOptions {
-  /** The first one's number, 0 unless said, and from each to the next, 1. */
+  /** The first key number (default 0). `step` is the increment (default 1). */
   readonly from?: number
   readonly step?: number
   readonly lease?: bigint
 }
 
-/** Puts the keys below `count`, many at the same time; one that fails is put again. */
+/** Puts the keys numbered below `count` concurrently, retrying failures. */
 export async function fillKeys(
   client: Client,
   count: number,
@@ -40,11 +40,11 @@ export async function fillKeys(
   await Promise.all(Array.from({ length: IN_FLIGHT }, work))
 }
 
-/** Puts those of `count` keys that an earlier fill, which may have been cut off, has not. */
+/** Completes an earlier, possibly interrupted fill of `count` keys. */
 export async function fillUp(client: Client, count: number, valueBytes: number): Promise<void> {
   const { count: present } = await client.range(prefix(PREFIX), { countOnly: true })
   if (present >= count) return
-  // What was under way when it was cut off may have left gaps.
+  // Puts that were in flight at the interruption may have left gaps.
   await fillKeys(client, count, valueBytes, { from: Math.max(present - IN_FLIGHT, 0) })
 }
 

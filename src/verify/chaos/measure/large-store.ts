@@ -12,20 +12,20 @@ import { median, type Measurement } from './measurement.ts'
 
 const MAIN = fileURLToPath(new URL('../../../cli/main.js', import.meta.url))
 const VALUE_BYTES = 10_000
-/** What a fill, a start or the work before has left to do shall not count as anything else's. */
+/** A pause that keeps background work of the previous step out of the measurement. */
 const REST_MS = 5000
-/** So long nothing but the puts runs before each piece of work, to compare with. */
+/** How long puts run alone before each task, as a baseline. */
 const ALONE_MS = 10_000
-/** Between two puts: few enough that each is alone with the member. */
+/** The pause between puts, which keeps them from queueing. */
 const PAUSE_MS = 5
-/** Between two syncs of a few bytes, beside the work. */
+/** The interval of the probe syncs during a task. */
 const SYNC_MS = 10
 const GOAL_MS = 50
-/** Each so-manieth key is put anew before a defragment. */
+/** Every nth key is rewritten before a defragmentation. */
 const REPLACED_STEP = 10
 const COMPACT_TIMEOUT_MS = 60_000
 
-/** What is done beside the puts, in this order; a restore is of what was saved before. */
+/** The tasks, in the order in which they run. `restore` uses the file from `save`. */
 export const LARGE_WORKS = ['defragment', 'save', 'restore'] as const
 
 export type LargeWork = (typeof LARGE_WORKS)[number]
@@ -34,15 +34,15 @@ export interface LargeStoreOptions {
   readonly megabytes: number
   readonly members: number
   readonly works: readonly LargeWork[]
-  /** The cluster stays there, and is gone on with: what it lacks is filled up. */
+  /** A directory in which the cluster is kept and reused. Missing keys are filled in. */
   readonly dataDir?: string | undefined
-  /** Told of each step once it is done. */
+  /** Called after each step. */
   readonly report: (line: string) => void
 }
 
 /**
- * The longest that a put takes beside each long work on so many megabytes, and without it; and the
- * longest that the disk took meanwhile to sync a few bytes, which no store is to blame for.
+ * Measures the longest put with and without each long task on a large store. Also measures the
+ * disk's longest sync meanwhile, which is latency that no store could avoid.
  */
 export async function measureLargeStore(options: LargeStoreOptions): Promise<Measurement> {
   const { dataDir: keptDir, megabytes, members, report, works } = options
@@ -73,12 +73,12 @@ export async function measureLargeStore(options: LargeStoreOptions): Promise<Mea
       passed: true,
     }
   }
-  // With its history and what is put beside, below the limit.
+  // Leave quota for the history and the measuring puts.
   const flags = [`--quota-backend-bytes=${megabytes * 4_000_000}`]
   return MeasuredCluster.with(members, measure, { flags, keptDir })
 }
 
-/** The work, asked of the leader: the others have a quorum without any other member. */
+/** Prepares a task on the leader, which is the worst case: a quorum can do without a follower. */
 async function prepare(
   work: LargeWork,
   cluster: MeasuredCluster,
@@ -93,7 +93,7 @@ async function prepare(
       await scatterGarbage(cluster.client, keys)
       return () => keelson('defrag', endpoints, '--command-timeout=10m')
     case 'save':
-      // To remove gigabytes is work for the disk, too.
+      // Delete the old file now, because deleting gigabytes also loads the disk.
       await rm(file, { force: true })
       return () => keelson('snapshot', 'save', file, endpoints)
     case 'restore':
@@ -102,19 +102,19 @@ async function prepare(
   }
 }
 
-/** Leaves something to give back everywhere: a defragment has to write nearly all of it anew. */
+/** Spreads garbage through the store, so that a defragmentation rewrites nearly all of it. */
 async function scatterGarbage(client: Client, keys: number): Promise<void> {
   await fillKeys(client, keys, VALUE_BYTES, { step: REPLACED_STEP })
   const { revision } = await client.put('beside', '')
   await client.compact(revision, { physical: true, timeoutMs: COMPACT_TIMEOUT_MS })
 }
 
-/** A command as a user runs it: in a process of its own. */
+/** Runs a `keelson` command in its own process. */
 async function keelson(...args: readonly string[]): Promise<void> {
   await promisify(execFile)(process.execPath, [MAIN, ...args])
 }
 
-/** Puts one after another until the work is done. */
+/** Times sequential puts until `work` is done. */
 async function putsBeside(
   client: Client,
   work: () => Promise<unknown>,

@@ -4,16 +4,16 @@ import { MeasuredCluster } from './measured-cluster.ts'
 import type { Measurement } from './measurement.ts'
 
 const LEASES_A_SECOND = 500
-/** Above the least that members grant, so that all end at the pace at which they were granted. */
+/** Above the minimum TTL, so that leases expire at the rate at which they were granted. */
 const TTL_SECONDS = 5
-/** Between two handfuls of grants. */
+/** The interval between batches of grants. */
 const PACE_MS = 10
 const GOAL_MS = 100
 const KEYS = 'expiring/'
 
 /**
- * How late leases end, 500 a second: from the end of the time that was granted, as it runs from the
- * client's answer, to the delete of their key at a watcher.
+ * Measures how late leases expire at 500 a second: the time from the end of the TTL, counted from
+ * the grant's response, until a watcher sees the key deleted.
  */
 export async function measureLeases(leases: number): Promise<Measurement> {
   const rows: (string | number)[][] = []
@@ -40,7 +40,7 @@ async function latenesses(cluster: MeasuredCluster, leases: number): Promise<rea
   const watch = client.watch(prefix(KEYS), { withoutPuts: true })
   await watch.started
   const granted = grantAll(cluster, leases, due)
-  // It is waited for below, where it tells why.
+  // The failure is thrown below.
   granted.catch(() => watch.close())
   for await (const message of watch) {
     if (message.type !== 'events') continue
@@ -53,7 +53,7 @@ async function latenesses(cluster: MeasuredCluster, leases: number): Promise<rea
   return late
 }
 
-/** Grants leases with a key each, at their pace; notes when each is due. */
+/** Grants leases with one key each at a fixed rate, and records when each is due. */
 async function grantAll(
   { client }: MeasuredCluster,
   leases: number,
@@ -69,7 +69,7 @@ async function grantAll(
         due.set(key, performance.now() + ttl * 1000)
         return client.put(key, '', { lease: id })
       })
-      // One that fails is told of when all were asked for.
+      // `Promise.all` below throws the failure.
       grant.catch(() => {})
       grants.push(grant)
     }

@@ -10,15 +10,15 @@ import { LOOK_INTERVAL_MS, START_TIMEOUT_MS, STOP_GRACE_MS } from '../../workloa
 import { leaderOf, lookAtMembers } from '../member-status.ts'
 
 export interface MeasuredOptions {
-  /** Beyond a member's default ones. */
+  /** Additional member flags. */
   readonly flags?: readonly string[]
-  /** Where the cluster lives, stays, and is gone on with; else its directory is a new one. */
+  /** A directory in which the cluster is kept and reused. By default a temporary one. */
   readonly keptDir?: string | undefined
   /** An etcd to measure in place of Keelson. */
   readonly program?: string | undefined
 }
 
-/** A cluster with default flags, but for a few, for measuring. */
+/** A local cluster for measurements, with a client. */
 export class MeasuredCluster {
   readonly processes: LocalCluster
   readonly client: Client
@@ -33,7 +33,7 @@ export class MeasuredCluster {
     })
   }
 
-  /** Runs `measure` on a cluster, and ends it whatever comes of that. */
+  /** Runs `measure` on a cluster, and always stops the cluster afterwards. */
   static async with<T>(
     members: number,
     measure: (cluster: MeasuredCluster) => Promise<T>,
@@ -56,7 +56,7 @@ export class MeasuredCluster {
     }
   }
 
-  /** Waits until there is a leader and every member follows it; answers the leader. */
+  /** Returns the leader once every member follows it. */
   async leader(): Promise<MemberProcess> {
     const end = performance.now() + START_TIMEOUT_MS
     while (performance.now() < end) {

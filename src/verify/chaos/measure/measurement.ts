@@ -1,22 +1,22 @@
 import Table from 'cli-table3'
 
-/** Figures as rows under columns; the first column names what a row is about. */
+/** A table of results. The first column labels the rows. */
 export interface Measurement {
   readonly name: string
   readonly columns: readonly string[]
   readonly rows: readonly (readonly (string | number)[])[]
-  /** Whether what had to hold did; figures that are only to be reached are not judged. */
+  /** Whether the hard requirements held. Goals are shown but do not affect this. */
   readonly passed: boolean
 }
 
-/** A table for people. */
+/** Formats a measurement as a table. */
 export function showTable({ name, columns, rows }: Measurement): string {
   const table = new Table({ head: [...columns], style: { head: [], border: [] } })
   table.push(...rows.map((row) => [...row]))
   return `${name}\n${table.toString()}`
 }
 
-/** The same for programs: an object for each row. */
+/** Formats a measurement as JSON, with one object per row. */
 export function showJson({ name, columns, rows, passed }: Measurement): string {
   const objects = rows.map((row) =>
     Object.fromEntries(columns.map((column, at) => [column, row[at]])),
@@ -24,7 +24,7 @@ export function showJson({ name, columns, rows, passed }: Measurement): string {
   return JSON.stringify({ name, passed, rows: objects })
 }
 
-/** The middle one of some numbers, or the mean of the two in the middle; NaN of none. */
+/** The median, or NaN for an empty list. */
 export function median(numbers: readonly number[]): number {
   const sorted = numbers.toSorted((a, b) => a - b)
   const half = sorted.length >> 1

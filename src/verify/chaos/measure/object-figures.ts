@@ -21,7 +21,7 @@ const IDLE_WATCHERS = 4000
 
 type Row = readonly [what: string, value: string, goal: string]
 
-/** The figures that Kubernetes' API is held to, with the API as a process over one member. */
+/** Measures the Kubernetes API against its goals, as a separate process on one member. */
 export async function measureObjects(pods: number): Promise<Measurement> {
   const idle = await measureIdleObjects()
   const rows = await MeasuredCluster.with(1, async ({ client, processes }) => {
@@ -58,7 +58,7 @@ export async function measureObjects(pods: number): Promise<Measurement> {
 async function measureLists(api: ObjectProcess, client: Client): Promise<readonly Row[]> {
   const begun = await memoryOfWork(api, client)
   const first = await memoryOf(api, client, 0)
-  // Before any list: what that leaves free the next objects would take, and seem to cost little.
+  // Measure before any list: objects would reuse memory that a list freed, and look cheap.
   const more = await memoryOf(api, client, FEW)
   const list = `${PODS}?limit=${FEW}`
   const json = await times(20, () => api.call('GET', list))
@@ -72,7 +72,7 @@ async function measureLists(api: ObjectProcess, client: Client): Promise<readonl
   ]
 }
 
-/** What a process needs to work at all, as compiled code: one small object changes all the time. */
+/** Measures one-time warm-up memory, such as compiled code, by updating one small object. */
 async function memoryOfWork(api: ObjectProcess, client: Client): Promise<string> {
   const before = await atRest(api)
   const text = '{"kind":"Lease","apiVersion":"coordination.k8s.io/v1","metadata":{"name":"one"}}'
@@ -80,7 +80,7 @@ async function memoryOfWork(api: ObjectProcess, client: Client): Promise<string>
   return `${(((await atRest(api)) - before) / 1024).toFixed(0)} MB`
 }
 
-/** What each of the next few pods takes. */
+/** Measures the memory per pod for the next batch of pods. */
 async function memoryOf(api: ObjectProcess, client: Client, from: number): Promise<string> {
   const before = await atRest(api)
   await fill(client, from, from + FEW)
@@ -106,7 +106,7 @@ async function measureWatchers(api: ObjectProcess): Promise<readonly Row[]> {
     changes.push(...took)
   }
   await watch(900)
-  // Each is told first of what is there.
+  // Let the initial events drain.
   await wait(REST_MS)
   const delays: number[] = []
   const cpu = cpuMs([api.pid])
@@ -117,7 +117,7 @@ async function measureWatchers(api: ObjectProcess): Promise<readonly Row[]> {
     while (told.length < 1000) await wait(5)
     delays.push(...told.map((time) => time - begin))
   }
-  // Milliseconds for a thousand.
+  // Milliseconds per 1,000 watchers are microseconds per watcher.
   const cpuMicros = (cpuMs([api.pid]) - cpu) / FAN_OUTS
   return [
     ['change, 20 a second beside 100 watchers', spread(changes), '100 ms'],
@@ -126,7 +126,7 @@ async function measureWatchers(api: ObjectProcess): Promise<readonly Row[]> {
   ]
 }
 
-/** In a process of its own: what lists have left behind would be given back meanwhile. */
+/** Uses a fresh process, because memory freed after lists would distort the result. */
 async function measureIdleWatchers(store: string): Promise<Row> {
   const api = await ObjectProcess.start(store)
   const watch = (count: number): Promise<unknown> => {
@@ -134,7 +134,7 @@ async function measureIdleWatchers(store: string): Promise<Row> {
     return Promise.all(Array.from({ length: count }, begin))
   }
   try {
-    // The first take along what a process needs to work at all.
+    // The first watchers absorb the one-time warm-up cost.
     await watch(IDLE_WATCHERS / 4)
     const before = await atRest(api)
     await watch(IDLE_WATCHERS)
@@ -166,7 +166,7 @@ async function measureFew(
   ]
 }
 
-/** Puts pods into the store as the API would, ten a group and node. */
+/** Writes pods directly to the store, ten per group label and node. */
 async function fill(client: Client, from: number, to: number): Promise<void> {
   await inParallel(from, to, (at) =>
     client.put(`/registry/pods/load/pod-${String(at).padStart(7, '0')}`, podText(at)),
@@ -208,7 +208,7 @@ async function counters(api: ObjectProcess) {
   return { fetched: value('fetched'), returned: value('returned') }
 }
 
-/** Kilobytes, once nothing more is done. */
+/** Resident kilobytes after an idle pause. */
 async function atRest({ pid }: ObjectProcess): Promise<number> {
   await wait(REST_MS)
   return residentKilobytes(pid)

@@ -4,11 +4,11 @@ import { MeasuredCluster } from './measured-cluster.ts'
 import { ObjectProcess } from './object-process.ts'
 
 const SPACE = '/api/v1/namespaces/default'
-/** Changes go on so long before and after the leader is killed. */
+/** How long updates run before and after the leader is killed. */
 const AROUND_MS = 2000
 const TOLD_WITHIN_MS = 20_000
 
-/** What one watcher saw of all changes. */
+/** What one watcher observed across all leader kills. */
 export interface WatchGaps {
   /** The longest time without an event around each kill. */
   readonly gaps: readonly number[]
@@ -17,7 +17,7 @@ export interface WatchGaps {
   readonly doubled: number
 }
 
-/** kill -9 of the leader of a store of three, again and again, under one watch of its objects. */
+/** Repeatedly kills the leader of three members while a watch on objects is open. */
 export function measureWatchGaps(kills: number): Promise<WatchGaps> {
   return MeasuredCluster.with(3, async (cluster) => {
     const stores = cluster.processes.members.map(({ spec }) => spec.client)
@@ -43,7 +43,7 @@ export function measureWatchGaps(kills: number): Promise<WatchGaps> {
   })
 }
 
-/** Changes an object again and again, and notes what a watcher is told of it. */
+/** Updates an object continuously, and records the events that a watcher receives. */
 class ChangeLoop {
   readonly #api: ObjectProcess
   /** The versions that were acknowledged. */
@@ -71,7 +71,7 @@ class ChangeLoop {
     this.#running = this.#run()
   }
 
-  /** Resolves once something was told at `time` or later. */
+  /** Resolves once an event has arrived at `time` or later. */
   toldAt(time: number): Promise<void> {
     return this.#until(() => (this.#told.at(-1)?.time ?? 0) >= time)
   }
@@ -104,7 +104,7 @@ class ChangeLoop {
 
   async #run(): Promise<void> {
     for (let at = 0; !this.#isStopped; at++) {
-      // What fails may be done or not: what is acknowledged must be told.
+      // A failed update has an unknown outcome. Only acknowledged ones must reach the watcher.
       await this.#api.call('PATCH', `${SPACE}/configmaps/a`, `{"data":{"at":"${at}"}}`).then(
         (answer) => this.#made.push(versionIn(answer)),
         () => undefined,

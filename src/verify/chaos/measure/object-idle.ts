@@ -5,20 +5,20 @@ import { freePort } from '../../../member/supervisor/index.ts'
 import { MeasuredCluster } from './measured-cluster.ts'
 import { residentKilobytes } from './resident-memory.ts'
 
-/** Controllers begin, and what a start leaves behind is given back. */
+/** Time for the controllers to start and for start-up memory to be released. */
 const REST_MS = 20_000
 const LOOK_MS = 15_000
 
-/** What a member costs that has nothing to do. */
+/** The cost of an idle member. */
 interface Idle {
   readonly megabytes: number
-  /** Of one core. */
+  /** Percent of one core. */
   readonly cpuPercent: number
-  /** From the store's first answer to the API's. */
+  /** Time from the store being ready until the API is ready. */
   readonly readyMs: number
 }
 
-/** What the object API adds to a member that has nothing to do. */
+/** Measures the cost that the Kubernetes API adds to an idle member. */
 export async function measureIdleObjects(): Promise<Idle> {
   const plain = await measureIdle()
   const serving = await measureIdle(await freePort())

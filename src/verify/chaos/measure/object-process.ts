@@ -6,10 +6,10 @@ import { fileURLToPath } from 'node:url'
 import { freePort } from '../../../member/supervisor/index.ts'
 
 const MAIN = fileURLToPath(new URL('../../../cli/main.js', import.meta.url))
-/** Where all write what they get and do not look at. */
+/** A shared buffer for data that is received but never read. */
 const UNREAD = new Uint8Array(64 << 10)
 
-/** Kubernetes' API as a process of its own over a store, without controllers. */
+/** The Kubernetes API as a separate process on a store, without controllers. */
 export class ObjectProcess {
   readonly #child: ChildProcess
   readonly #url: string
@@ -20,7 +20,7 @@ export class ObjectProcess {
     this.#url = url
   }
 
-  /** Resolves when it is ready. */
+  /** Starts the process and resolves when it is ready. */
   static async start(store: string): Promise<ObjectProcess> {
     const url = `http://127.0.0.1:${await freePort()}`
     const flags = [`--etcd-servers=${store}`, `--listen-url=${url}`, '--no-controllers']
@@ -42,7 +42,7 @@ export class ObjectProcess {
     )
   }
 
-  /** The whole answer; rejects when it is a refusal. */
+  /** Returns the response body. Rejects on an error status. */
   async call(method: string, path: string, body = '', accept = '*/*'): Promise<Buffer> {
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
     const headers = { accept, 'content-type': type, 'content-length': body.length }
@@ -62,7 +62,7 @@ export class ObjectProcess {
     })
   }
 
-  /** Resolves when the watch has begun; `onData` is called with all that comes. */
+  /** Resolves when the watch has started. `onData` receives each chunk. */
   watch(path: string, onData: (bytes: Buffer) => void): Promise<void> {
     return new Promise((resolve, reject) => {
       const watching = request(new URL(path, this.#url), { agent: this.#agent }, (response) => {
@@ -74,8 +74,8 @@ export class ObjectProcess {
   }
 
   /**
-   * The same for who only wants to know when something comes. Thousands of watchers have machines
-   * of their own elsewhere; here their work would keep the server waiting, so they only read.
+   * Like {@link watch}, but only signals that data arrived. Parsing for thousands of watchers would
+   * take CPU from the server, which shares this machine.
    */
   listen(path: string, onData: () => void): Promise<void> {
     const { hostname: host, port } = new URL(this.#url)

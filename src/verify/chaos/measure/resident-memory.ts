@@ -8,7 +8,7 @@ export function residentMegabytes(members: readonly MemberProcess[]): readonly n
   })
 }
 
-/** The same of any process. */
+/** Resident memory of a process in kilobytes. */
 export function residentKilobytes(pid: number): number {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8')
   return Number(/^VmRSS:\s+(\d+) kB$/m.exec(status)?.[1] ?? 0)

@@ -8,7 +8,7 @@ import type { Measurement } from './measurement.ts'
 const REST_MS = 2000
 const GOAL_MS = 3000
 
-/** From the start of a process to serving, with keys in the store. */
+/** Measures the time from process start to serving, with keys in the store. */
 export async function measureRestart(keys: number, valueBytes: number): Promise<Measurement> {
   return MeasuredCluster.with(3, async ({ processes, client }) => {
     await fillKeys(client, keys, valueBytes)

@@ -8,13 +8,13 @@ import type { Measurement } from './measurement.ts'
 
 const MAIN = fileURLToPath(new URL('../../../cli/main.js', import.meta.url))
 
-/** Puts and gets are timed so long before, and again from the revoke on. */
+/** The length of the baseline, and of the pauses before and after the revoke. */
 const WINDOW_MS = 3000
 const TTL_SECONDS = 3600
 const VALUE_BYTES = 64
 const GOAL_MS = 50
 
-/** The longest put and get of others while a lease with many keys is revoked, and watched. */
+/** Measures the longest put and get while a lease with many watched keys is revoked. */
 export async function measureRevoke(
   keys: number,
   program: string | undefined,
@@ -23,7 +23,7 @@ export async function measureRevoke(
   for (const members of [1, 3]) {
     const look = async (cluster: MeasuredCluster): Promise<void> => {
       const { client } = cluster
-      // The first one finds code that the engine has yet to compile.
+      // The first revoke runs code that V8 has not compiled yet.
       for (const when of ['beside the first', 'beside the second']) {
         const { id } = await client.lease.grant(TTL_SECONDS)
         await fillKeys(client, keys, VALUE_BYTES, { lease: id })
@@ -43,7 +43,7 @@ export async function measureRevoke(
   }
 }
 
-/** Revokes it under the eyes of a watcher in a process of its own: its work is not the member's. */
+/** Revokes a lease while a separate process watches its keys. */
 async function revoke({ client, processes }: MeasuredCluster, lease: bigint): Promise<void> {
   const endpoint = processes.members[0]?.spec.client ?? ''
   const keys = [keyFor(0), keyFor(999_999_999)]
@@ -58,7 +58,7 @@ async function revoke({ client, processes }: MeasuredCluster, lease: bigint): Pr
   }
 }
 
-/** The longest of puts and of gets, each one after another, for as long as `work` takes. */
+/** The longest put and get of two sequential loops that run until `work` is done. */
 async function longest(client: Client, work: () => Promise<void>): Promise<[number, number]> {
   const ended = new AbortController()
   const time = async (call: () => Promise<unknown>): Promise<number> => {

@@ -5,12 +5,12 @@ import { finished } from 'node:stream/promises'
 import { encodeRecord, type OperationRecord } from '../../judge/index.ts'
 import { TIMELINE_FILE } from './timeline-evidence.ts'
 
-/** What a run leaves in a directory of its own, for a person to find out what went wrong. */
+/** The directory that holds a run's evidence. */
 export class Artifacts {
   readonly dir: string
   readonly #history: WriteStream
 
-  /** Takes over `dir`: what is there goes. */
+  /** Creates `dir`, deleting any previous contents. */
   constructor(dir: string) {
     this.dir = dir
     rmSync(dir, { recursive: true, force: true })
@@ -35,7 +35,7 @@ export class Artifacts {
     await writeFile(join(this.dir, name), text)
   }
 
-  /** Ends the history file; unless all is to be kept, only the timeline is. */
+  /** Closes the history file. Without `keep`, deletes everything but the timeline. */
   async close(keep: boolean): Promise<void> {
     this.#history.end()
     await finished(this.#history)

@@ -6,10 +6,10 @@ import type { Stand } from '../monitor.ts'
 import { readLines } from '../rejudge.ts'
 import type { ChaosResult } from '../run.ts'
 
-/** In the directory of a run. */
+/** The timeline's file name in a run's directory. */
 export const TIMELINE_FILE = 'timeline.html'
 
-/** All that the timeline of a run is drawn from. */
+/** The data from which a timeline is drawn. */
 export interface TimelineEvidence {
   readonly result: ChaosResult
   readonly records: readonly OperationRecord[]
@@ -19,13 +19,13 @@ export interface TimelineEvidence {
   readonly notes: readonly Note[]
 }
 
-/** Reads what a run has left in its directory. */
+/** Reads the saved evidence of a run. */
 export async function readEvidence(dir: string): Promise<TimelineEvidence> {
   const result = JSON.parse(await readFile(join(dir, 'result.json'), 'utf8')) as ChaosResult
   return {
     result,
     records: await readLines(join(dir, 'history.jsonl')),
-    // A run that came to no end was not judged.
+    // A run that failed before judging saved no watches.
     watches: await readLines<WatchRecord>(join(dir, 'watches.jsonl')).catch(() => []),
     faults: await readLines(join(dir, 'faults.jsonl')),
     stands: await readLines(join(dir, 'members.jsonl')),

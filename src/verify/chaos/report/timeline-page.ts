@@ -8,14 +8,14 @@ import { STYLE } from './timeline-style.ts'
 
 const SLICES_MAX = 300
 const SLICE_MS_MIN = 250
-/** The charts of clients, in their own units: they are stretched to the lane. */
+/** The height of a chart in SVG units. Charts are stretched to fit their lane. */
 const CHART_HEIGHT = 100
 const FASTEST_MS = 0.1
 
-/** What the colours of members mean, in the order of the legend. */
+/** The member conditions, in legend order. */
 const LOOKS = ['leader', 'follower', 'silent', 'paused', 'down'] as const
 
-/** The timeline of a run as one HTML file that needs nothing else. */
+/** Renders a run's timeline as a self-contained HTML page. */
 export function timelinePage(evidence: TimelineEvidence): string {
   const { problems, seed } = evidence.result
   const timeline = timelineOf(evidence)
@@ -142,17 +142,17 @@ function lane(name: string, content: string, look = ''): string {
 function axis(endMs: number): string {
   const steps = [1, 2, 5, 10, 30, 60, 120, 300, 600].map((step) => step * 1000)
   const step = steps.find((each) => endMs / each <= 12) ?? 3_600_000
-  // The last one needs room for its text.
+  // Leave space for the last tick's label.
   const ticks = Array.from({ length: Math.ceil((endMs * 0.95) / step) }, (_, at) => at * step)
   return ticks
     .map((atMs) => element('span', { style: `left:${percent(atMs, endMs)}` }, clock(atMs)))
     .join('')
 }
 
-/** A bar that leads to its row in the table, and is led to from there. */
+/** A bar that links to its row in the table, which links back. */
 function link(happening: Happening, at: number, endMs: number): string {
   const { kind } = happening
-  // The evidence of a problem is below.
+  // Show only the first line. The problem list has the evidence.
   const [text = ''] = happening.text.split('\n')
   const title = `${clock(happening.fromMs)} ${text}, ${seconds(lengthOf(happening))}`
   const attributes = { class: `bar ${kind}`, id: `b${at}`, href: `#e${at}`, title }
@@ -170,7 +170,7 @@ function phases({ phases: all }: Lane, endMs: number): string {
   return bars.join('')
 }
 
-/** Where the network kept a member from others. */
+/** Marks the intervals in which a network fault affected a member. */
 function cuts({ name }: Lane, { endMs, happenings }: Timeline): string {
   return happenings
     .filter(({ kind, members }) => kind === 'network' && members.includes(name))
@@ -201,7 +201,7 @@ function rates(slices: readonly ServiceSlice[], most: number): string {
   return drawing(slices.length, bars)
 }
 
-/** On a log scale; a line breaks where nothing was answered. */
+/** Draws latencies on a log scale, with gaps where no operation was answered. */
 function latencies(slices: readonly ServiceSlice[]): string {
   const scale = Math.log(OPERATION_TIMEOUT_MS / FASTEST_MS)
   const y = (ms: number): number =>
@@ -261,7 +261,7 @@ function happeningTable({ happenings }: Timeline): string {
   return title + element('table', {}, element('tr', {}, ...head), ...rows)
 }
 
-/** Minutes and seconds since the load began. */
+/** Formats history time as minutes and seconds. */
 function clock(ms: number): string {
   const minutes = Math.floor(ms / 60_000)
   const rest = ((ms % 60_000) / 1000).toFixed(1).padStart(4, '0')

@@ -1,4 +1,4 @@
-/** How the page of a timeline looks: on wide and small screens, light and dark, and on paper. */
+/** The timeline's stylesheet, for wide and narrow screens in light and dark mode. */
 export const STYLE = `
 :root {
   color-scheme: light dark;

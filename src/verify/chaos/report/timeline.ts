@@ -5,35 +5,35 @@ import { MACHINE_FAULTS, NETWORK_FAULTS, type FaultKind } from '../faults/schedu
 import { lengthOf, writeGaps, type Stretch } from '../service.ts'
 import type { TimelineEvidence } from './timeline-evidence.ts'
 
-/** A time without an acknowledged write is told as a gap when it is longer. */
+/** A longer interval without an acknowledged write is shown as a gap. */
 const GAP_MS = 500
-/** A watch is late when an event reaches it so long after its write was acknowledged. */
+/** A watch is late if an event arrives this long after its write was acknowledged. */
 const LATE_MS = 500
 
-/** What is shown of a stretch of time, in a lane or in the list; `kind` decides its look. */
+/** An event shown in a lane and in the table. `kind` selects its style. */
 export interface Happening extends Stretch {
   readonly kind: 'problem' | 'process' | 'network' | 'machine' | 'leader' | 'gap' | 'note'
   readonly text: string
-  /** The lanes of members that it touches. */
+  /** The affected members. */
   readonly members: readonly string[]
 }
 
-/** A stretch in the lane of a member or a watch. */
+/** An interval in the lane of a member or watch. */
 export interface Phase extends Stretch {
   readonly look: Stand['condition'] | 'late'
   readonly text: string
 }
 
-/** Something with a name, and how it was all the time. */
+/** The phases of one member or watch. */
 export interface Lane {
   readonly name: string
   readonly phases: readonly Phase[]
 }
 
-/** A run as it is drawn. */
+/** A run, prepared for drawing. */
 export interface Timeline {
   readonly endMs: number
-  /** In the order of time. */
+  /** Sorted by start time. */
   readonly happenings: readonly Happening[]
   readonly members: readonly Lane[]
   readonly watches: readonly Lane[]
@@ -70,7 +70,7 @@ const FAULTS: Readonly<Record<FaultKind, string>> = {
   rollingUpgrade: 'rolling upgrade:',
 }
 
-/** Brings the evidence of a run into the order of time. */
+/** Builds the timeline from a run's evidence. */
 export function timelineOf(evidence: TimelineEvidence): Timeline {
   const { faults, notes, records, result, stands, watches } = evidence
   const endMs = endOf(evidence)
@@ -94,7 +94,7 @@ export function timelineOf(evidence: TimelineEvidence): Timeline {
   }
 }
 
-/** Milliseconds for people. */
+/** Formats a duration in milliseconds or seconds. */
 export function seconds(ms: number): string {
   return ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`
 }
@@ -122,7 +122,7 @@ function faultOf(hit: FaultHit, endMs: number): Happening {
   }
 }
 
-/** Each leader once, though it may have been silent in between. */
+/** One event per term, even if its leader was unresponsive for a while. */
 function leadersOf(stands: readonly Stand[]): readonly Happening[] {
   const leading = stands.filter(({ condition }) => condition === 'leader')
   const first = leading.filter(
@@ -143,13 +143,13 @@ function phasesOf(name: string, stands: readonly Stand[], endMs: number): readon
   }))
 }
 
-/** When each revision was first known to a client. */
+/** Maps each revision to the time at which its write was acknowledged. */
 function acknowledged(records: readonly OperationRecord[]): ReadonlyMap<number, number> {
   const writes = records.filter(isOk).filter(hasEffect)
   return new Map(writes.map(({ outcome, returned }) => [outcome.revision, returned]))
 }
 
-/** Stretches in which a watch owed an event for too long. */
+/** The intervals in which a watch was late. */
 function latePhases(
   { deliveries }: WatchRecord,
   times: ReadonlyMap<number, number>,
@@ -161,7 +161,7 @@ function latePhases(
     const fromMs = times.get(delivery.events[0]?.revision ?? 0) ?? toMs
     const last = phases.at(-1)
     if (toMs - fromMs <= LATE_MS) continue
-    // What was owed at the same time is one stretch.
+    // Merge overlapping intervals.
     if (last !== undefined && fromMs <= last.toMs) phases.pop()
     const begin = last === undefined || fromMs > last.toMs ? fromMs : Math.min(last.fromMs, fromMs)
     phases.push({ fromMs: begin, toMs, look: 'late', text: `${seconds(toMs - begin)} late` })
@@ -169,7 +169,7 @@ function latePhases(
   return phases
 }
 
-/** When a problem happened: its evidence names times, operations or revisions. */
+/** Finds a problem's time from the times, operations or revisions that its text names. */
 function placeOf(problem: string, { notes, records }: TimelineEvidence): number | undefined {
   const note = notes.find(({ what }) => problem.startsWith(what))
   if (note !== undefined) return note.atMs

@@ -1,7 +1,8 @@
 /**
- * chaos/objects: the load on the storage of Kubernetes' objects, for real and simulated members.
+ * The workload on the Kubernetes object storage, for real and simulated members.
  *
- * A door of its own, because every member with crash points enters by that of chaos, and the object
- * room would add half a second to each start. That door must never load this one.
+ * It has its own entry point because it loads the API server's code, which takes half a second.
+ * Every member with failpoints imports chaos/index.ts, which must therefore never import this file
+ * statically.
  */
 export { ObjectLoad } from './object-load.ts'

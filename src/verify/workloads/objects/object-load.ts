@@ -26,15 +26,15 @@ import type { WorkloadContext } from '../workload.ts'
 const ROOT = '/registry/'
 const SPAN = { key: ROOT, end: '/registry0' }
 const ALL = { prefix: 'things/', labels: [], fields: [] }
-/** Few, so that writers meet. */
+/** The objects' paths. They are few, so that writers conflict. */
 const PATHS = ['a', 'b', 'c', 'd'].map((name) => ALL.prefix + name)
-/** As whom the writes are recorded. */
+/** The client number under which writes are recorded. */
 const CLIENT = 701
-/** A watcher stays with one server for up to so long. */
+/** The longest time for which a watcher stays with one server. */
 const WATCH_MS = 4_000
 const RETRY_MS = 100
 
-/** The object storage of some servers of Kubernetes' API, and who writes, lists and watches. */
+/** Writes, lists and watches objects through the storage layer of several API servers. */
 export class ObjectLoad {
   readonly #places: readonly ObjectPlace[]
   readonly #random: Random
@@ -43,11 +43,11 @@ export class ObjectLoad {
   readonly #removals: ObjectRemoval[] = []
   readonly #lists: ObjectList[] = []
   readonly #watches: ObjectWatch[] = []
-  /** The newest revision that a write or a list was answered with. */
+  /** The newest revision in any response to a write or list. */
   #known = 0
   #closed = false
 
-  /** Each client is that of one server. */
+  /** Creates one server's storage and cache for each client. */
   constructor(clients: readonly Client[], log: Log, random: Random, context: WorkloadContext) {
     const { clock } = context
     this.#places = clients.map((client) => objectPlace(client, ROOT, { clock, log }))
@@ -55,7 +55,7 @@ export class ObjectLoad {
     this.#context = context
   }
 
-  /** Until `signal` aborts; the caches go on following the store. */
+  /** Runs the load until `signal` aborts. The caches keep following the store afterwards. */
   async run(signal: AbortSignal): Promise<void> {
     const opened = this.#places.map(({ registry }) =>
       this.#insist(() => registry.open().then(() => true)),
@@ -75,7 +75,7 @@ export class ObjectLoad {
     await Promise.all(users)
   }
 
-  /** All that was seen, with a last list of each cache now that the store rests at `revision`. */
+  /** Lists each cache once more, with the store idle at `revision`, and returns all records. */
   async evidence(revision: number): Promise<ObjectEvidence> {
     this.#know(revision)
     await Promise.all(this.#places.map((place) => this.#insist(() => this.#list(place))))
@@ -88,13 +88,13 @@ export class ObjectLoad {
     }
   }
 
-  /** The caches follow the store no more, and nothing is tried again. */
+  /** Stops the caches and all retries. */
   close(): void {
     this.#closed = true
     for (const { registry } of this.#places) registry.close()
   }
 
-  /** Creates, updates or deletes what it has seen a while ago, in the cache or in the store. */
+  /** Creates, updates or deletes an object based on an earlier read of the cache or store. */
   async #write({ registry, store }: ObjectPlace): Promise<void> {
     const { clock, nextId, thinkMs, zero } = this.#context
     const random = this.#random
@@ -107,7 +107,7 @@ export class ObjectLoad {
     const removes = seen !== undefined && chance(random, 0.3)
     const asked = removes ? store.remove(path, seen) : store.write(path, seen, text)
     const result = await ignoreFaults(asked)
-    // That of a removal stays unknown where it is done: it may be another's.
+    // A successful removal stays unknown, because another client may have made the delete.
     let outcome: Outcome = { type: 'unknown', error: 'it may be done' }
     if (result?.type === 'changed') outcome = { type: 'fail', error: 'it has changed' }
     if (result?.type === 'done') {
@@ -121,7 +121,7 @@ export class ObjectLoad {
     this.#writes.push({ client: CLIENT, id, operation, invoked, returned, outcome })
   }
 
-  /** Lists the latest; answers the revision. */
+  /** Makes a consistent list and returns its revision. */
   async #list({ registry }: ObjectPlace): Promise<number> {
     const notBefore = this.#known
     await registry.latest()
@@ -136,7 +136,7 @@ export class ObjectLoad {
     return revision
   }
 
-  /** As an informer does: lists, and watches on at any server until it is told Gone. */
+  /** Acts as an informer: lists, then watches at random servers until it gets 410 Gone. */
   async #inform(place: ObjectPlace, signal: AbortSignal): Promise<void> {
     let from = await this.#list(place)
     try {
@@ -149,7 +149,7 @@ export class ObjectLoad {
     }
   }
 
-  /** Watches for a while, and answers how far it has come. Throws `ApiError`. */
+  /** Watches for a while and returns the revision reached. Throws `ApiError`. */
   async #watch({ registry }: ObjectPlace, from: number): Promise<number> {
     const { clock, thinkMs } = this.#context
     await registry.reached(from)

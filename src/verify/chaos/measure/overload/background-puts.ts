@@ -3,7 +3,7 @@ import type { Known } from './put-load.ts'
 
 const PROGRAM = new URL('./put-thread.js', import.meta.url)
 
-/** What the thread is told: so many puts a second of values of that length, for so long. */
+/** The thread's task: `rate` puts a second for `ms` milliseconds. */
 export interface PutTask {
   readonly urls: readonly string[]
   readonly keys: readonly string[]
@@ -12,7 +12,7 @@ export interface PutTask {
   readonly ms: number
 }
 
-/** What it tells: how the puts ended, and what must be there of them. */
+/** The thread's result: latencies, errors, and the acknowledged puts. */
 export interface PutReport {
   readonly answered: number
   readonly medianMs: number
@@ -23,8 +23,8 @@ export interface PutReport {
 }
 
 /**
- * Puts in a thread that has little else to do. Beside a load that keeps its own clients busy, the
- * time that these take is the members' alone.
+ * Sends puts from an otherwise idle thread, so that their latency reflects the members and not the
+ * busy load generator.
  */
 export function putBeside(task: PutTask): Promise<PutReport> {
   return new Promise((resolve, reject) => {

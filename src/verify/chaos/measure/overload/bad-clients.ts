@@ -5,17 +5,17 @@ import { method, type Encodable, type Method } from '../../../../proto/index.ts'
 const range = method('etcdserverpb.KV', 'Range')
 const watch = method('etcdserverpb.Watch', 'Watch')
 const put = method('etcdserverpb.KV', 'Put')
-/** Calls that each of them makes. */
+/** Calls of each kind per connection. */
 const CALLS = 4
 const VANISH_MS = 200
 const VALUE_BYTES = 1000
 
-/** As key and as end: every key there is. */
+/** As both key and range end, selects all keys. */
 const ALL = Uint8Array.of(0)
 const everything = { key: ALL, rangeEnd: ALL }
 const PAGE_KEYS = 100
 
-/** A connection that asks for everything and never reads: answers and events pile up behind it. */
+/** Opens a connection that ranges and watches all keys but never reads the responses. */
 export function openSlowReader(url: string): () => void {
   const { session, socket } = open(url)
   for (let at = 0; at < CALLS; at++) {
@@ -25,7 +25,7 @@ export function openSlowReader(url: string): () => void {
   return () => socket.destroy()
 }
 
-/** One that makes calls and is gone, without a word, before they are answered. */
+/** Opens a connection that starts calls and is reset before it reads the responses. */
 export function vanish(url: string, key: string): void {
   const { session, socket } = open(url)
   for (let at = 0; at < CALLS; at++) {
@@ -44,7 +44,7 @@ function open(url: string): { session: ClientHttp2Session; socket: Socket } {
   return { session, socket }
 }
 
-/** Begins a call, whose answer nobody reads. */
+/** Starts a call whose response is never read. */
 function call<Req>(
   session: ClientHttp2Session,
   { path, request }: Method<Req>,
@@ -57,6 +57,6 @@ function call<Req>(
   const head = Buffer.alloc(5)
   head.writeUInt32BE(body.length, 1)
   stream.write(Buffer.concat([head, body]))
-  // A watch lives for as long as its requests may come.
+  // A watch stays open only while its request stream does.
   if (path !== watch.path) stream.end()
 }

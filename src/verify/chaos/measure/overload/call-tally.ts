@@ -1,16 +1,16 @@
 import { RpcError } from '../../../../rpc/index.ts'
 
-/** Buckets for each doubling of the time: a quantile is right to a sixteenth. */
+/** Histogram buckets per doubling of latency, which sets the precision of quantiles. */
 const BUCKETS_A_DOUBLING = 16
-/** The first bucket ends at so many milliseconds. */
+/** The upper bound of the first bucket. */
 const SHORTEST_MS = 0.05
 const BUCKETS = 24 * BUCKETS_A_DOUBLING
 
-/** What calls came to, in memory that does not grow with their number. */
+/** Latencies and errors of calls, in constant memory. */
 export class CallTally {
   answered = 0
   longestMs = 0
-  /** By status and text. */
+  /** Counts by status and message. */
   readonly errors = new Map<string, number>()
   readonly #buckets = new Uint32Array(BUCKETS)
 
@@ -27,7 +27,7 @@ export class CallTally {
     this.errors.set(text, (this.errors.get(text) ?? 0) + 1)
   }
 
-  /** The time that this share of the answered calls took at most; NaN when there are none. */
+  /** A latency quantile of the answered calls, or NaN if there are none. */
   quantileMs(share: number): number {
     let left = Math.ceil(this.answered * share)
     for (const [at, count] of this.#buckets.entries()) {

@@ -2,9 +2,9 @@ import { spawnSync } from 'node:child_process'
 import { cpus } from 'node:os'
 
 /**
- * Gives this process one half of the processors and `others` the rest, until what is answered is
- * called. Clients are elsewhere as a rule: what they spend shall not be missing to whom they ask.
- * Where that cannot be, all share.
+ * Pins this process to half of the CPUs and `others` to the rest, so that the load generator takes
+ * no CPU from the servers. The returned function unpins this process. Has no effect with a single
+ * CPU or without `taskset`.
  */
 export function keepApart(others: readonly number[]): () => void {
   const last = cpus().length - 1

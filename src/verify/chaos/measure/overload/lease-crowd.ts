@@ -3,17 +3,17 @@ import { method, type LeaseKeepAliveResponse } from '../../../../proto/index.ts'
 import type { Channel, ClientStream } from '../../../../rpc/index.ts'
 
 const TTL_SECONDS = 60
-/** A lease is renewed this often within its time, as clients do. */
+/** Renewals per TTL, as in etcd's clients. */
 const RENEWALS = 3
 const PACE_MS = 20
 const GRANTS_IN_FLIGHT = 200
-/** When a stream that has ended, as without a leader, is opened anew (as by etcd's client). */
+/** The delay before reopening a stream that ended, as in etcd's client. */
 const REOPEN_MS = 500
 
 const grant = method('etcdserverpb.Lease', 'LeaseGrant')
 const keepAlive = method('etcdserverpb.Lease', 'LeaseKeepAlive')
 
-/** One connection, and the stream that its leases are renewed over. */
+/** A connection and its keep-alive stream. */
 interface Place {
   readonly channel: Channel
   stream: ClientStream<{ readonly ID: bigint }, LeaseKeepAliveResponse>
@@ -22,15 +22,15 @@ interface Place {
 interface Held {
   readonly id: bigint
   readonly place: Place
-  /** Until when members have promised it. */
+  /** The time until which the lease is guaranteed to live. */
   promisedTo: number
-  /** When the renewal was sent that is to be answered next. */
+  /** When the oldest unanswered renewal was sent. */
   askedAt: number | undefined
 }
 
-/** Leases that are kept alive, spread over one stream a connection. */
+/** Keeps many leases alive, over one stream per connection. */
 export class LeaseCrowd {
-  /** Leases that ended though they were promised to live on. */
+  /** Leases that expired before their TTL. */
   lost = 0
   readonly #leases = new Map<bigint, Held>()
   #timer: NodeJS.Timeout | undefined
@@ -58,7 +58,7 @@ export class LeaseCrowd {
     await Promise.all(Array.from({ length: GRANTS_IN_FLIGHT }, work))
   }
 
-  /** How many were lost; `alive` are those that the members have. */
+  /** Counts the leases that expired early. `alive` lists those that the cluster still has. */
   check(alive: readonly bigint[]): number {
     const known = new Set(alive)
     const now = performance.now()
@@ -81,7 +81,7 @@ export class LeaseCrowd {
     }
   }
 
-  /** Renews some at each step, so that all have had their turn within their time. */
+  /** Renews a share of the leases per step, so that each is renewed in time. */
   *#renew(): Generator<undefined, never, undefined> {
     for (;;) {
       const share = Math.ceil((this.#leases.size * RENEWALS * PACE_MS) / (TTL_SECONDS * 1000))

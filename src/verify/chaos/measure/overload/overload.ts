@@ -18,10 +18,10 @@ import { putBeside, type PutReport } from './background-puts.ts'
 import { residentMegabytes } from '../resident-memory.ts'
 import { WatcherCrowd } from './watcher-crowd.ts'
 
-/** How hard a cluster is pressed, and by whom. */
+/** The parameters of the overload. */
 export interface Press {
   readonly seconds: number
-  /** The load, in times of the highest that is sustained. */
+  /** The offered load, as a multiple of the highest sustained rate. */
   readonly times: number
   readonly connections: number
   readonly watchers: number
@@ -29,7 +29,7 @@ export interface Press {
   /** Puts of 1 MiB a second. */
   readonly large: number
   readonly slowReaders: number
-  /** Clients a second that go away in the midst of calls. */
+  /** Clients per second that disconnect in the middle of calls. */
   readonly vanishing: number
 }
 
@@ -38,30 +38,30 @@ const KEYS_MIN = 10_000
 const VALUE_BYTES = 128
 const LARGE_BYTES = 1024 * 1024
 const BESIDE_KEYS = 16
-/** Puts a second of somebody who has little to do: what they wait for is the members' doing. */
+/** The rate of probe puts, whose latency reflects the members alone. */
 const FEW = 20
-/** So many callers find out what is sustained; the warm-up lasts half as long. */
+/** Concurrent callers that measure the sustained rate. */
 const CALLERS = 1000
 const SUSTAINED_MS = 10_000
-/** History is kept for so long, and forgotten in such steps. */
+/** How long history is kept. Compaction runs every `STEP_MS`. */
 const KEEP_MS = 60_000
 const STEP_MS = 10_000
-/** Everything must be as before so long after the load. */
+/** The time allowed for full recovery after the load. */
 const RECOVERY_MS = 60_000
-/** Within this a member has answered whatever it took in: 7 s, and what it waited to be read. */
+/** The latency limit: the 7 s request timeout, plus the time until a member reads a request. */
 const LATENCY_MS_MAX = 15_000
-/** What a member may hold for others (512 MiB unread, 256 MiB waiting), and its own. */
+/** The memory limit: 512 MiB of unread responses, 256 MiB of queued requests, and the base. */
 const MEMORY_MB_MAX = 1536
 
-/** So many clients connect at the same time: a member takes one connection a turn of its loop. */
+/** Concurrent connection attempts. A member accepts one connection per event loop turn. */
 const CONNECTING = 50
 
 const hashKv = method('etcdserverpb.Maintenance', 'HashKV')
 const status = method('etcdserverpb.Maintenance', 'Status')
 
 /**
- * Three members under more than they can do, with a crowd around: what is refused and how, what the
- * rest waits for, what it takes of memory, and whether anything is lost or does not recover.
+ * Overloads three members that also serve many watchers, leases and misbehaving clients. Measures
+ * refusals, latency and memory, and checks that nothing is lost and the cluster recovers.
  */
 export async function measureOverload(press: Press): Promise<Measurement> {
   return MeasuredCluster.with(MEMBERS, async (cluster) => {
@@ -77,7 +77,7 @@ export async function measureOverload(press: Press): Promise<Measurement> {
   })
 }
 
-/** A figure, and what it must not exceed. */
+/** A measured figure and its upper limit. */
 type Row = readonly [what: string, figure: string | number, most?: number]
 
 class OverloadRun {
@@ -151,7 +151,7 @@ class OverloadRun {
     await Promise.all(Array.from({ length: CONNECTING }, work))
   }
 
-  /** Answered puts a second with more callers than a cluster needs to be busy; what one costs. */
+  /** Measures the saturated put rate, and the members' CPU time per put. */
   async #sustained(): Promise<{ readonly rate: number; readonly cpuUs: number }> {
     const load = async (ms: number): Promise<CallTally> => {
       const tally = new CallTally()
@@ -165,12 +165,12 @@ class OverloadRun {
     return { rate: (answered * 1000) / ms, cpuUs: ((this.#cpuMs() - before) * 1000) / answered }
   }
 
-  /** What the members have spent: on a machine that is shared it says more than the time. */
+  /** The members' CPU time, which is more reliable than wall time on a shared machine. */
   #cpuMs(): number {
     return cpuMs(this.#cluster.processes.members.flatMap(({ pid }) => pid ?? []))
   }
 
-  /** More than can be done, and the crowd: what became of it, of a few puts, and of large ones. */
+  /** Runs the overload. Returns the results of the main load, probe puts and large puts. */
   async #overload(rate: number): Promise<[CallTally, PutReport, PutReport]> {
     const { large, seconds, slowReaders, vanishing } = this.#press
     const span = { ms: seconds * 1000, stop: this.#stop.signal }
@@ -198,7 +198,7 @@ class OverloadRun {
     return putBeside({ urls, keys, valueBytes, rate, ms: this.#press.seconds * 1000 })
   }
 
-  /** What there is to say once the load is over; all of it must be as if there had been none. */
+  /** Checks after the load that the cluster has recovered and lost nothing. */
   async #recovered(beside: readonly PutReport[]): Promise<readonly Row[]> {
     const { client } = this.#cluster
     const begun = performance.now()
@@ -223,7 +223,7 @@ class OverloadRun {
     ]
   }
 
-  /** The revision at which all members are, and which a put can follow. */
+  /** Waits until a put succeeds and all members have the same revision, and returns it. */
   async #agreed(end: number): Promise<number> {
     const { client, processes } = this.#cluster
     for (;;) {
@@ -247,7 +247,7 @@ class OverloadRun {
     }
   }
 
-  /** Compacts what is old, as users of a busy cluster do. */
+  /** Compacts old history periodically, as on a busy production cluster. */
   async #forget(signal: AbortSignal): Promise<void> {
     const { client } = this.#cluster
     const revisions: number[] = []
@@ -255,7 +255,7 @@ class OverloadRun {
       const status = await client.status(this.#url(0)).catch(() => undefined)
       if (status !== undefined) revisions.push(status.revision)
       const old = revisions.length > KEEP_MS / STEP_MS ? revisions.shift() : undefined
-      // One that is refused is made up for by the next.
+      // The next compaction makes up for a refused one.
       if (old !== undefined) await client.compact(old).catch(() => undefined)
       await wait(STEP_MS, undefined, { signal }).catch(() => undefined)
     }
@@ -282,7 +282,7 @@ function timeRows(report: PutReport, what: string): readonly Row[] {
   ]
 }
 
-/** Refusals are right, and so is it to say that time was too short; anything else is not. */
+/** Overload refusals and timeouts are acceptable. Any other error fails the measurement. */
 function errorRows({ errors }: Pick<PutReport, 'errors'>, what: string): readonly Row[] {
   return [...errors].map(([error, count]) =>
     /^(ResourceExhausted: etcdserver: too many requests|Unavailable: etcdserver: )/.test(error)

@@ -3,39 +3,39 @@ import { method } from '../../../../proto/index.ts'
 import type { Channel } from '../../../../rpc/index.ts'
 import type { CallTally } from './call-tally.ts'
 
-/** Longer than members let a request wait, so that each is answered by them. */
+/** Longer than the members' request timeout, so that every put gets their response. */
 const DEADLINE_MS = 30_000
 const PAGE_KEYS = 5000
 
 const put = method('etcdserverpb.KV', 'Put')
 
-/** What is known of a key's acknowledged puts. */
+/** The acknowledged puts of one key. */
 export interface Known {
   readonly key: string
   puts: number
-  /** Of the last one, as the store counts. */
+  /** The revision of the last one. */
   revision: number
 }
 
 /**
- * Puts on the same keys again and again, of any number in little memory: each raises its key's
- * version by one, so that versions tell whether one that was acknowledged is lost.
+ * Puts a fixed set of keys repeatedly, in constant memory. Each put increments its key's version,
+ * so the final versions reveal lost puts.
  */
 export class PutLoad {
   readonly #channels: readonly Channel[]
-  /** In the order of their bytes. */
+  /** In key order. */
   readonly known: readonly Known[]
   readonly #value: Uint8Array
   #made = 0
 
-  /** `keys` in the order of their bytes. */
+  /** `keys` must be sorted. */
   constructor(channels: readonly Channel[], keys: readonly string[], valueBytes: number) {
     this.#channels = channels
     this.known = keys.map((key) => ({ key, puts: 0, revision: 0 }))
     this.#value = Buffer.alloc(valueBytes, 'v')
   }
 
-  /** Puts the next key over the next connection, and tells what came of it. */
+  /** Puts the next key over the next connection, and records the result in `tally`. */
   async put(tally: CallTally): Promise<void> {
     const made = this.#made++
     const known = this.known[made % this.known.length]
@@ -55,7 +55,7 @@ export class PutLoad {
   }
 }
 
-/** How many acknowledged puts are not there, and at which revision each key is. */
+/** Counts the acknowledged puts that are missing, and returns each key's mod revision. */
 export async function checkPuts(
   client: Client,
   known: readonly Known[],
@@ -71,7 +71,7 @@ export async function checkPuts(
   let missing = 0
   const revisions = known.map(({ key, puts, revision }) => {
     const { version = 0, modRevision = 0 } = found.get(key) ?? {}
-    // One that is older than what was acknowledged has lost something, whatever it counts.
+    // A key older than its last acknowledged put has lost a write, whatever its version.
     missing += Math.max(puts - version, modRevision < revision ? 1 : 0)
     return modRevision
   })

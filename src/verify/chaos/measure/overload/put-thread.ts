@@ -1,4 +1,4 @@
-/** Makes a few puts in a thread of its own: see `puts-beside`. */
+/** The worker thread of `background-puts.ts`. */
 import { parentPort, workerData } from 'node:worker_threads'
 import { openLoop } from '../../../bench/index.ts'
 import { http2Engine } from '../../../../rpc/http2/index.ts'

@@ -3,11 +3,11 @@ import type { Channel } from '../../../../rpc/index.ts'
 
 const watch = method('etcdserverpb.Watch', 'Watch')
 
-/** Watchers of one key each, as kubelets are, spread over one stream a connection. */
+/** Many single-key watchers, like kubelets, over one stream per connection. */
 export class WatcherCrowd {
-  /** Streams and watches that ended by themselves, by the reason. */
+  /** The reasons for which streams or watches ended unexpectedly. */
   readonly ended = new Set<string>()
-  /** The last revision that the watcher of a key heard of. */
+  /** The last revision that each key's watcher received. */
   readonly #heard: Float64Array
   readonly #numbers: ReadonlyMap<string, number>
   #created = 0
@@ -18,7 +18,7 @@ export class WatcherCrowd {
     this.#numbers = new Map(keys.map((key, at) => [key, at]))
   }
 
-  /** All that were asked for are there. */
+  /** Whether all watches have been created. */
   get started(): boolean {
     return this.#created >= this.#heard.length
   }
@@ -35,12 +35,12 @@ export class WatcherCrowd {
     }
   }
 
-  /** How many have not heard of their key's last revision. */
+  /** Counts the watchers that have not received their key's last revision. */
   behind(revisions: readonly number[]): number {
     return this.#heard.reduce((sum, heard, at) => sum + (heard < (revisions[at] ?? 0) ? 1 : 0), 0)
   }
 
-  /** What ends from now on does so rightly. */
+  /** Stops recording ended watches. */
   close(): void {
     this.#closed = true
   }
