@@ -6,10 +6,10 @@ import { realClock } from '../../member/index.ts'
 import { http2Engine } from '../../rpc/http2/index.ts'
 import type { Channel } from '../../rpc/index.ts'
 import { LocalCluster, type LocalClusterOptions } from '../../member/supervisor/index.ts'
+import { OPERATION_TIMEOUT_MS, PASSWORD, ROOT } from '../workloads/index.ts'
 import { MemberMachine } from './faults/member-machine.ts'
-import { ATTEMPT_TIMEOUT_MS, OPERATION_TIMEOUT_MS, START_TIMEOUT_MS } from '../workloads/limits.ts'
 import { PeerNetwork } from './faults/peer-network.ts'
-import { PASSWORD, ROOT } from '../workloads/permission-load.ts'
+import { ATTEMPT_TIMEOUT_MS, START_TIMEOUT_MS } from './limits.ts'
 
 /**
  * Low thresholds, so that a member that was down for a second or two needs a snapshot. They are

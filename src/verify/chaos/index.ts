@@ -19,7 +19,8 @@ export { pointedWatches } from './failpoints/watches.ts'
 export { pointedDisk, pointedNetwork } from './failpoints/disk-and-network.ts'
 export { openCrashPoints } from './failpoints/server.ts'
 export { runChaosProgram } from './program.ts'
-export { runChaos, type ChaosOptions, type ChaosResult } from './run.ts'
+export type { ChaosResult } from './result.ts'
+export { runChaos, type ChaosOptions } from './run.ts'
 export {
   FAULT_KINDS,
   makeSchedule,

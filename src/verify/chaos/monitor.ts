@@ -4,15 +4,9 @@ import type { Client } from '../../client/index.ts'
 import type { HashRecord } from '../judge/index.ts'
 import { method } from '../../proto/index.ts'
 import type { MemberProcess } from '../../member/supervisor/index.ts'
+import { ignoreFaults, OPERATION_TIMEOUT_MS } from '../workloads/index.ts'
 import type { ChaosCluster } from './chaos-cluster.ts'
-import { ignoreFaults } from '../workloads/lease-load.ts'
-import {
-  HEAL_TIMEOUT_MS,
-  LOOK_INTERVAL_MS,
-  LOOK_TIMEOUT_MS,
-  OPERATION_TIMEOUT_MS,
-  SAMPLE_INTERVAL_MS,
-} from '../workloads/limits.ts'
+import { HEAL_TIMEOUT_MS, LOOK_INTERVAL_MS, LOOK_TIMEOUT_MS, SAMPLE_INTERVAL_MS } from './limits.ts'
 import { lookAtMember } from './member-status.ts'
 import { Sightings } from '../judge/sightings.ts'
 

@@ -5,22 +5,31 @@ import { Command, CommanderError, InvalidArgumentError, Option } from 'commander
 import { errorText } from '../../base/index.ts'
 import type { Release } from '../../member/supervisor/index.ts'
 import { showJudged, type Judged } from '../judge/judged-counts.ts'
-import { CLIENTS_MAX, RECOVERY_MS } from '../workloads/limits.ts'
+import { CLIENTS_MAX, RECOVERY_MS } from './limits.ts'
 import { hasDesktop, openFile } from './report/open-file.ts'
 import { rejudge } from './rejudge.ts'
+import { verdictLines } from './report/verdict.ts'
+import { verdictOf, type ChaosResult, type Verdict } from './result.ts'
 import { runRounds } from './rounds.ts'
-import type { ChaosResult } from './run.ts'
 import { FAULT_KINDS, OTHER_FLAGS, PROCESS_FAULTS, type FaultKind } from './faults/schedule.ts'
 import { readEvidence, TIMELINE_FILE } from './report/timeline-evidence.ts'
 import { timelinePage } from './report/timeline-page.ts'
 import { etcdProgram, keelsonBuild, refuseFolder } from './usage.ts'
 
+const EXIT_STATUSES: Readonly<Record<Verdict, number>> = { passed: 0, failed: 1, inconclusive: 3 }
 const EXIT_USAGE = 2
 const EXIT_INTERRUPTED = 130
 const SAME_SIGNAL_MS = 500
 
 /** Without `--other-build`, an upgrade restarts this build with non-default flags. */
 const OTHER_RELEASE: Release = { flags: OTHER_FLAGS }
+
+const EXIT_HELP = `
+Exit status:
+  0  nothing was violated
+  1  a check failed; the evidence is kept
+  2  invalid arguments
+  3  inconclusive: too few operations were answered, or no fault was injected`
 
 interface Flags {
   readonly seed?: number
@@ -56,76 +65,85 @@ export async function runChaosProgram(args: readonly string[]): Promise<number> 
 function program(end: (status: number) => void): Command {
   const chaos = new Command('keelson chaos')
     .description(
-      'Loads a cluster of real processes, breaks it by a seed, heals it, judges, and draws it all.',
+      'Runs a local cluster under load and seeded faults, checks the history, and draws a timeline.',
     )
     .exitOverride()
-    .option('--seed <n>', 'replay the schedule of a seed (default: random)', wholeNumber)
-    .option('--seconds <n>', 'time under load', wholeNumber, 60)
+    .option('--seed <n>', 'seed of the fault schedule (default: random)', wholeNumber)
+    .option('--seconds <n>', 'duration of the load in seconds', wholeNumber, 60)
     .addOption(
-      new Option('--minutes <n>', 'the same in minutes').argParser(minutes).conflicts('seconds'),
+      new Option('--minutes <n>', 'duration of the load in minutes')
+        .argParser(minutes)
+        .conflicts('seconds'),
     )
-    .option('--members <n>', 'size of the cluster', wholeNumber, 3)
-    .option('--clients <n>', 'how many work at the same time', clients, 6)
+    .option('--members <n>', 'number of members', wholeNumber, 3)
+    .option('--clients <n>', 'number of concurrent clients', clients, 6)
     .option(
       '--faults <kinds>',
-      `with commas between: ${FAULT_KINDS.join(' ')}; or none (default: all that apply)`,
+      `comma-separated faults: ${FAULT_KINDS.join(' ')}; or none (default: all that apply)`,
       kinds,
     )
-    .option('--report <dir>', 'where the folder chaos-<seed> with the timeline goes', 'artifacts')
+    .option(
+      '--report <dir>',
+      'directory in which to create chaos-<seed>, the report folder',
+      'artifacts',
+    )
     .option(
       '--peer-bin <etcd>',
-      'try the judges on that etcd, with faults of processes only; an old one fails by its own ' +
+      'test this etcd binary instead, with process faults only; old releases fail by known ' +
         'bugs, such as watchProgress (etcd #15220)',
       etcdProgram,
     )
     .option(
       '--other-build <dir>',
-      'upgrade to that build of Keelson, and back (default: other flags)',
+      'Keelson build for rolling upgrades (default: this build with other flags)',
       keelsonBuild,
     )
-    .option('--auth', 'with users whose permissions change (default: even seeds, not on an etcd)')
-    .option('--no-auth', 'without them')
-    .option('--keep', 'keep history and data of a good run, too')
-    .option('--open', 'show the timeline in the browser (default: where there is a desktop)')
-    .option('--no-open', 'leave that to whoever reads the result')
-    .addOption(
-      new Option('--output <format>', 'of the result').choices(['text', 'json']).default('text'),
+    .option(
+      '--auth',
+      'also test auth and permission changes (default: for even seeds, except on etcd)',
     )
-    .addHelpText('after', '\nExits with 1 when anything was violated; the evidence is kept then.')
+    .option('--no-auth', 'do not test auth')
+    .option('--keep', 'keep the history and data even if the run passes')
+    .option('--open', 'show the timeline in the browser (default: on a desktop)')
+    .option('--no-open', 'do not open the timeline')
+    .addOption(
+      new Option('--output <format>', 'output format').choices(['text', 'json']).default('text'),
+    )
+    .addHelpText('after', EXIT_HELP)
     .action(async (flags: Flags) => end(await run(flags)))
   chaos
     .command('judge')
-    .description('judge once more what a run has left')
-    .argument('<dir>', 'its chaos-<seed>')
+    .description('check the saved history of a run again')
+    .argument('<dir>', "the run's chaos-<seed> folder")
     .action(async (dir: string) => end(await onEvidence(dir, judgeAgain)))
   chaos
     .command('draw')
-    .description('draw the timeline once more from what a run has left')
-    .argument('<dir>', 'its chaos-<seed>')
+    .description('redraw the timeline from the saved history of a run')
+    .argument('<dir>', "the run's chaos-<seed> folder")
     .action(async (dir: string) => end(await onEvidence(dir, drawAgain)))
   return chaos
 }
 
 function wholeNumber(text: string): number {
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text)
-  throw new InvalidArgumentError('a whole number above 0 is needed')
+  throw new InvalidArgumentError('expected a positive integer')
 }
 
 function clients(text: string): number {
   if (wholeNumber(text) <= CLIENTS_MAX) return Number(text)
-  throw new InvalidArgumentError(`${CLIENTS_MAX} are the most`)
+  throw new InvalidArgumentError(`expected at most ${CLIENTS_MAX}`)
 }
 
 function minutes(text: string): number {
   if (/^\d{1,6}(\.\d+)?$/.test(text) && Number(text) > 0) return Number(text)
-  throw new InvalidArgumentError('a number above 0 is needed')
+  throw new InvalidArgumentError('expected a positive number')
 }
 
 function kinds(text: string): readonly FaultKind[] {
   if (text === 'none') return []
   return text.split(',').map((name) => {
     const kind = FAULT_KINDS.find((known) => known === name)
-    if (kind === undefined) throw new InvalidArgumentError(`${name} is no fault`)
+    if (kind === undefined) throw new InvalidArgumentError(`unknown fault ${name}; see --help`)
     return kind
   })
 }
@@ -135,18 +153,20 @@ function summary(result: ChaosResult): string {
   const faults = Object.entries(result.faults).map(([kind, count]) => `${kind} ${count}`)
   const { recoveryMs } = result
   const recovery =
-    recoveryMs === undefined ? 'not seen' : `within ${recoveryMs} ms of the last fault`
+    recoveryMs === undefined ? 'not observed' : `within ${recoveryMs} ms of the last fault`
   return [
     `seed ${result.seed}: ${result.members} members, ${result.seconds} s under load`,
     `operations   ${ok} ok, ${fail} failed, ${unknown} of unknown outcome`,
     `revisions    ${result.revisions}, longest time without a write ${result.longestGapMs} ms`,
     `watches      ${result.watchedEvents} events`,
     alsoJudged(result.judged),
-    `recovery     ${recovery}, ${RECOVERY_MS} ms are allowed`,
+    `recovery     ${recovery} (limit ${RECOVERY_MS} ms)`,
     `faults       ${faults.join(', ') || 'none'}`,
     ...(result.keysUndecided.length === 0 ? [] : [`undecided    ${result.keysUndecided.join()}`]),
-    ...result.problems.map((problem) => `PROBLEM ${problem}`),
-    result.problems.length === 0 ? 'nothing was violated' : `evidence in ${result.artifacts}`,
+    ...verdictLines(result),
+    ...(verdictOf(result) === 'passed' || result.artifacts === undefined
+      ? []
+      : [`evidence in ${result.artifacts}`]),
     `timeline     ${resolve(result.timeline)}`,
   ].join('\n')
 }
@@ -160,7 +180,7 @@ async function run(flags: Flags): Promise<number> {
   const { faults = possible } = flags
   const impossible = faults.filter((kind) => !possible.includes(kind))
   if (impossible.length > 0) {
-    const text = `${impossible.join()} cannot be done to an etcd; these can: ${possible.join()}`
+    const text = `${impossible.join()} cannot be injected into etcd; supported: ${possible.join()}`
     console.error(`keelson chaos: --faults: ${text}`)
     return EXIT_USAGE
   }
@@ -189,7 +209,7 @@ async function run(flags: Flags): Promise<number> {
   if (flags.output === 'json') console.log(JSON.stringify(result))
   else console.log(summary(result))
   if (flags.open ?? hasDesktop()) await openFile(resolve(result.timeline))
-  return result.problems.length === 0 ? 0 : 1
+  return EXIT_STATUSES[verdictOf(result)]
 }
 
 /**
@@ -214,19 +234,19 @@ async function onEvidence(dir: string, act: (dir: string) => Promise<number>): P
   try {
     return await act(dir)
   } catch (error) {
-    console.error(`keelson chaos: ${dir} is not what a run leaves: ${errorText(error)}`)
-    console.error('a run that went well leaves its evidence only with --keep')
+    console.error(`keelson chaos: cannot read the evidence in ${dir}: ${errorText(error)}`)
+    console.error('a run that passes keeps its evidence only with --keep')
     return EXIT_USAGE
   }
 }
 
 async function judgeAgain(dir: string): Promise<number> {
-  const { judged, keysUndecided, violations } = await rejudge(dir)
+  const { inconclusive, judged, keysUndecided, violations } = await rejudge(dir)
   console.log(alsoJudged(judged))
-  for (const text of violations) console.log(`PROBLEM ${text}`)
   if (keysUndecided.length > 0) console.log(`undecided    ${keysUndecided.join()}`)
-  if (violations.length === 0) console.log('nothing was violated')
-  return violations.length === 0 ? 0 : 1
+  const findings = { inconclusive, problems: violations }
+  console.log(verdictLines(findings).join('\n'))
+  return EXIT_STATUSES[verdictOf(findings)]
 }
 
 async function drawAgain(dir: string): Promise<number> {

@@ -2,7 +2,7 @@ import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from 'node
 import { errorText } from '../../base/index.ts'
 import { method } from '../../proto/index.ts'
 import { RpcError, Status, type StatusName } from '../../rpc/index.ts'
-import type { SendPut } from '../workloads/deadline-load.ts'
+import type { SendPut } from '../workloads/index.ts'
 
 const put = method('etcdserverpb.KV', 'Put')
 

@@ -6,10 +6,12 @@ import {
   type MemberState,
   type WatchRecord,
 } from '../judge/index.ts'
-import { judgeRun, type RunEvidence, type RunVerdict } from '../judge/judge-run.ts'
+import { judgeRun, type RunVerdict } from '../judge/judge-run.ts'
+import type { RunEvidence } from '../judge/run-evidence.ts'
+import { missingEvidence, type Findings } from './result.ts'
 
 /** Judges the saved evidence of a run again, for example after a judge has changed. */
-export async function rejudge(dir: string): Promise<RunVerdict> {
+export async function rejudge(dir: string): Promise<RunVerdict & Pick<Findings, 'inconclusive'>> {
   const records = decodeRecords(await readFile(join(dir, 'history.jsonl'), 'utf8'))
   const events = await readLines<HistoryEvent>(join(dir, 'events.jsonl'))
   const watches = await readLines<WatchRecord>(join(dir, 'watches.jsonl'))
@@ -18,7 +20,8 @@ export async function rejudge(dir: string): Promise<RunVerdict> {
   // The first member is saved without its events, which are in events.jsonl.
   const states = await readLines<Omit<MemberState, 'events'>>(join(dir, 'states.jsonl'))
   const members = states.map((state) => ({ events, ...state }))
-  return judgeRun({ ...promises, records, watches, members })
+  const verdict = judgeRun({ ...promises, records, watches, members })
+  return { ...verdict, inconclusive: missingEvidence(records) }
 }
 
 /** JSON stores Infinity as null. It is the revision of an unacknowledged permission change. */

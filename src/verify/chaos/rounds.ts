@@ -2,7 +2,9 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { element, escapeMarkup } from '../../base/index.ts'
 import { showJudged, sumJudged } from '../judge/judged-counts.ts'
-import { runChaos, type ChaosOptions, type ChaosResult } from './run.ts'
+import { verdictHeading, verdictLines, verdictTitle } from './report/verdict.ts'
+import type { ChaosResult } from './result.ts'
+import { runChaos, type ChaosOptions } from './run.ts'
 import { STYLE } from './report/timeline-style.ts'
 
 const ROUND_SECONDS = 60
@@ -45,12 +47,14 @@ function sumOf(
       faults[kind] = (faults[kind] ?? 0) + times
     }
   }
-  const told = (of: (result: ChaosResult) => readonly string[]): readonly string[] =>
+  const withSeeds = (of: (result: ChaosResult) => readonly string[]): readonly string[] =>
     results.flatMap((result) => of(result).map((text) => `seed ${result.seed}: ${text}`))
   const recoveries = results.flatMap(({ recoveryMs }) => recoveryMs ?? [])
   return {
     seconds: sum(({ seconds }) => seconds),
-    problems: told(({ problems }) => problems),
+    problems: withSeeds(({ problems }) => problems),
+    inconclusive:
+      results.length === 0 ? ['no round was run'] : withSeeds(({ inconclusive }) => inconclusive),
     operations: {
       ok: sum(({ operations }) => operations.ok),
       fail: sum(({ operations }) => operations.fail),
@@ -62,7 +66,7 @@ function sumOf(
     judged: sumJudged(results.map(({ judged }) => judged)),
     recoveryMs: recoveries.length < results.length ? undefined : Math.max(0, ...recoveries),
     faults,
-    keysUndecided: told(({ keysUndecided }) => keysUndecided),
+    keysUndecided: withSeeds(({ keysUndecided }) => keysUndecided),
     artifacts: results.find(({ artifacts }) => artifacts !== undefined)?.artifacts,
   }
 }
@@ -71,23 +75,22 @@ function sumOf(
 function roundsPage(results: readonly ChaosResult[], dir: string): string {
   const heads = ['Round', 'Operations', 'Faults', 'Longest time without a write', 'Verdict']
   const rows = results.map((result) => {
-    const { faults, longestGapMs, operations, problems, seed, timeline } = result
+    const { faults, longestGapMs, operations, seed, timeline } = result
     const count = Object.values(faults).reduce((sum, times) => sum + times, 0)
-    const verdict = problems.length === 0 ? 'nothing was violated' : problems.join('\n')
+    const verdict = verdictLines(result).join('\n')
     const cells = [`${operations.ok}`, `${count}`, `${longestGapMs} ms`, verdict]
     const link = element('a', { href: relative(dir, timeline) }, `seed ${seed}`)
     const rest = cells.map((cell) => element('td', {}, escapeMarkup(cell)))
     return element('tr', {}, element('td', {}, link), ...rest)
   })
   const head = heads.map((text) => element('th', {}, text)).join('')
-  const isGood = results.every(({ problems }) => problems.length === 0)
-  const title = isGood ? 'Nothing was violated' : 'Something was violated'
+  const whole = sumOf(results)
   return [
     '<!doctype html><html lang="en"><meta charset="utf-8">',
     '<meta name="viewport" content="width=device-width">',
-    `<title>${title}</title><style>${STYLE}</style>`,
-    element('h1', { class: isGood ? 'good' : 'bad' }, title),
-    element('p', {}, `Also judged: ${showJudged(sumOf(results).judged).join(', ')}`),
+    `<title>${verdictTitle(whole)}</title><style>${STYLE}</style>`,
+    verdictHeading(whole),
+    element('p', {}, `Also judged: ${showJudged(whole.judged).join(', ')}`),
     element('table', {}, element('tr', {}, head), ...rows),
   ].join('\n')
 }

@@ -4,16 +4,18 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { errorText, seededRandom, SILENT_LOG } from '../../base/index.ts'
 import type { MemberState, OperationRecord, WatchRecord } from '../judge/index.ts'
 import type { Release } from '../../member/supervisor/index.ts'
+import type { RunEvidence } from '../judge/run-evidence.ts'
+import { readAccess, readMember, runClient, type WorkloadContext } from '../workloads/index.ts'
+import { HEAL_TIMEOUT_MS, RECOVERY_MS, SIDE_THINK_MS, THINK_MS } from './limits.ts'
 import { Artifacts } from './report/artifacts.ts'
 import { ChaosCluster } from './chaos-cluster.ts'
 import { FaultRunner } from './faults/fault-runner.ts'
-import { judgeRun, type RunEvidence } from '../judge/judge-run.ts'
-import { sumJudged, type Judged } from '../judge/judged-counts.ts'
-import { HEAL_TIMEOUT_MS, RECOVERY_MS, SIDE_THINK_MS, THINK_MS } from '../workloads/limits.ts'
+import { judgeRun } from '../judge/judge-run.ts'
+import { sumJudged } from '../judge/judged-counts.ts'
 import { Lookout } from './monitor.ts'
-import { readAccess, readMember } from '../workloads/member-state.ts'
 import type { ObjectLoad } from '../workloads/objects/index.ts'
 import { makeSchedule, type FaultKind } from './faults/schedule.ts'
+import { missingEvidence, verdictOf, type ChaosResult } from './result.ts'
 import { lengthOf, steadyLoad, writeGaps } from './service.ts'
 import { inTime, recover, settle } from './settle.ts'
 import { runSideLoads, type SideEvidence } from './side-loads.ts'
@@ -21,7 +23,6 @@ import { TIMELINE_FILE, type TimelineEvidence } from './report/timeline-evidence
 import { timelinePage } from './report/timeline-page.ts'
 import { Watches } from './watches.ts'
 import { realClock } from '../../member/index.ts'
-import { runClient, type WorkloadContext } from '../workloads/workload.ts'
 
 /** The options of one run. `seconds` is the time under load; `chaos-<seed>` is created in `dir`. */
 export interface ChaosOptions {
@@ -46,28 +47,6 @@ export interface ChaosOptions {
   readonly signal?: AbortSignal
 }
 
-/** The result of one run. */
-export interface ChaosResult {
-  readonly seed: number
-  readonly seconds: number
-  readonly members: number
-  readonly problems: readonly string[]
-  readonly operations: Readonly<Record<'ok' | 'fail' | 'unknown', number>>
-  readonly revisions: number
-  /** The longest time in which no write was acknowledged. */
-  readonly longestGapMs: number
-  /** Time from the last fault until the cluster served and converged. Undefined if it never did. */
-  readonly recoveryMs: number | undefined
-  readonly watchedEvents: number
-  readonly judged: Judged
-  readonly faults: Readonly<Record<string, number>>
-  readonly keysUndecided: readonly string[]
-  /** The path of the HTML timeline. */
-  readonly timeline: string
-  /** The evidence directory. Undefined if the evidence was deleted. */
-  readonly artifacts: string | undefined
-}
-
 /** Runs load and the seed's faults on a real cluster, heals it, and judges the history. */
 export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
   const artifacts = new Artifacts(join(options.dir, `chaos-${options.seed}`))
@@ -77,8 +56,9 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
   } catch (error) {
     run.problems.push(errorText(error))
   }
-  const keep = options.keep || run.problems.length > 0
-  const result = run.result(keep ? artifacts.dir : undefined)
+  const found = run.result()
+  const keep = options.keep || verdictOf(found) !== 'passed'
+  const result = { ...found, artifacts: keep ? artifacts.dir : undefined }
   if (keep) await artifacts.write('result.json', result)
   await artifacts.writeText(TIMELINE_FILE, timelinePage(run.evidence(result)))
   await artifacts.close(keep)
@@ -86,7 +66,8 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
 }
 
 /** The evidence other than operations and watches. */
-type Findings = SideEvidence & Pick<RunEvidence, 'hashes' | 'objects' | 'recovery' | 'revisions'>
+type OtherEvidence = SideEvidence &
+  Pick<RunEvidence, 'hashes' | 'objects' | 'recovery' | 'revisions'>
 
 class ChaosRun {
   readonly problems: string[] = []
@@ -144,17 +125,17 @@ class ChaosRun {
       this.#lookout = lookout
       this.#watches = new Watches(cluster, seed, context.zero)
       const side = await this.#load(cluster, faults, objectLoad, context)
-      faults.note('every client has ended')
+      faults.note('all clients stopped')
       const revision = await settle(cluster.processes, observer)
       faults.note(`every member is at revision ${revision}`)
       await this.#watches.end(revision)
-      faults.note('every watch has ended')
+      faults.note('all watches closed')
       const objects = await inTime('lists of objects', objectLoad.evidence(revision))
       await lookout.hashLast(revision)
       await lookout.end()
       const { hashes, sightings } = lookout
       await this.#judge(cluster, revision, { ...side, objects, hashes, revisions: sightings.seen })
-      faults.note('judged')
+      faults.note('history checked')
     } finally {
       objectLoad.close()
       this.#faults?.lookForDeaths()
@@ -169,23 +150,26 @@ class ChaosRun {
     }
   }
 
-  result(artifacts: string | undefined): ChaosResult {
-    const { seed, members } = this.#options
+  result(): Omit<ChaosResult, 'artifacts'> {
+    const { kinds, members, seed } = this.#options
     const operations = { ok: 0, fail: 0, unknown: 0 }
     for (const { outcome } of steadyLoad(this.#records)) operations[outcome.type] += 1
     const gaps = writeGaps(this.#records, 0)
     const longestGap = gaps.reduce((longest, gap) => Math.max(longest, lengthOf(gap)), 0)
     const faults: Record<string, number> = {}
     for (const { kind } of this.#faults?.hits ?? []) faults[kind] = (faults[kind] ?? 0) + 1
+    const inconclusive = missingEvidence(this.#records)
+    if (kinds.length > 0 && Object.keys(faults).length === 0)
+      inconclusive.push('no fault was injected')
     return {
       seed,
       seconds: this.#seconds,
       members,
       operations,
       faults,
-      artifacts,
       timeline: join(this.#artifacts.dir, TIMELINE_FILE),
       problems: this.problems,
+      inconclusive,
       revisions: this.#revisions,
       longestGapMs: Math.round(longestGap),
       recoveryMs: this.#recoveryMs,
@@ -213,7 +197,7 @@ class ChaosRun {
     faults: FaultRunner,
     objects: ObjectLoad,
     context: WorkloadContext,
-  ): Promise<Findings> {
+  ): Promise<OtherEvidence> {
     const { seed, seconds, clients, kinds, signal } = this.#options
     const lanes = makeSchedule(seed, seconds, kinds)
     await this.#artifacts.write('schedule.jsonl', lanes.flat())
@@ -240,17 +224,17 @@ class ChaosRun {
     const healedMs = Math.max(stoppedMs, ...faults.hits.map(({ toMs }) => toMs ?? 0))
     const recovery = await recover(cluster.processes, cluster.client(seed), context, healedMs)
     this.#recoveryMs = recovery.agreedMs
-    faults.note('it serves, and its members agree')
+    faults.note('the cluster serves and its members agree')
     const [found] = await inTime('clients', loads)
     return { ...found, recovery: { ...recovery, boundMs: RECOVERY_MS } }
   }
 
-  async #judge(cluster: ChaosCluster, revision: number, side: Findings): Promise<void> {
+  async #judge(cluster: ChaosCluster, revision: number, side: OtherEvidence): Promise<void> {
     const { events: archived, ...promises } = side
     const tapes = this.#watches?.tapes ?? []
     for (const { wish, error, startRevision } of tapes.filter(({ outrun }) => !outrun)) {
       if (error !== undefined) this.problems.push(`watch ${wish.name} ended: ${error}`)
-      else if (startRevision === 0) this.problems.push(`watch ${wish.name} never began`)
+      else if (startRevision === 0) this.problems.push(`watch ${wish.name} never started`)
     }
     const members = await Promise.all(
       cluster.processes.members.map(async ({ spec }, at): Promise<MemberState> => {

@@ -1,5 +1,5 @@
 import { hasEffect, isOk, type OperationRecord } from '../judge/index.ts'
-import { CLIENTS_MAX } from '../workloads/limits.ts'
+import { CLIENTS_MAX } from './limits.ts'
 
 /** The client number of the final put, which proves recovery. */
 export const LAST_CLIENT = 0

@@ -3,16 +3,15 @@ import { KeelsonError } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import { isOk } from '../judge/index.ts'
 import type { LocalCluster } from '../../member/supervisor/index.ts'
-import { ignoreFaults } from '../workloads/lease-load.ts'
 import {
-  HEAL_TIMEOUT_MS,
-  LOOK_INTERVAL_MS,
+  ignoreFaults,
   OPERATION_TIMEOUT_MS,
-  QUIET_MS,
-} from '../workloads/limits.ts'
+  recorded,
+  type WorkloadContext,
+} from '../workloads/index.ts'
+import { HEAL_TIMEOUT_MS, LOOK_INTERVAL_MS, QUIET_MS } from './limits.ts'
 import { lookAtMembers } from './member-status.ts'
 import { LAST_CLIENT } from './service.ts'
-import { recorded, type WorkloadContext } from '../workloads/workload.ts'
 
 /** A healed cluster does not serve, expire its leases, or converge. */
 export class NotSettledError extends KeelsonError<'silent' | 'leased' | 'apart' | 'stuck'> {}
@@ -49,7 +48,7 @@ export async function settle(cluster: LocalCluster, client: Client): Promise<num
 export async function inTime<Value>(what: string, work: Promise<Value>): Promise<Value> {
   const done = new AbortController()
   const late = wait(HEAL_TIMEOUT_MS, undefined, { signal: done.signal }).then(() => {
-    throw new NotSettledError('stuck', `${what} do not end after healing`)
+    throw new NotSettledError('stuck', `${what} did not finish after healing`)
   })
   return Promise.race([work, late]).finally(() => done.abort())
 }
@@ -76,7 +75,7 @@ async function agree(
       const told = statuses.map((status, at) => {
         const name = cluster.members[at]?.spec.name
         return status === undefined
-          ? `${name} silent`
+          ? `${name} not responding`
           : `${name} at revision ${status.revision}, term ${status.raftTerm}`
       })
       throw new NotSettledError('apart', `members do not agree after healing: ${told.join('; ')}`)
@@ -89,7 +88,7 @@ async function agree(
 async function outliveLeases(client: Client, end: number): Promise<void> {
   while ((await ignoreFaults(client.lease.list()))?.length !== 0) {
     if (performance.now() > end) {
-      throw new NotSettledError('leased', 'leases that nobody renews do not end after healing')
+      throw new NotSettledError('leased', 'unrenewed leases did not expire after healing')
     }
     await wait(LOOK_INTERVAL_MS)
   }

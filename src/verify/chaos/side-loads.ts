@@ -1,17 +1,22 @@
 import { seededRandom, type Clock } from '../../base/index.ts'
 import type { ClaimRecord, LeaseRecord, ObserverRecord } from '../judge/index.ts'
-import type { OpenLeases } from '../workloads/access-leases.ts'
-import { runUser } from '../workloads/access-load.ts'
-import type { AccessSeat } from '../workloads/access-recorder.ts'
+import type { AccessEvidence } from '../judge/run-evidence.ts'
+import {
+  runCompactions,
+  runContender,
+  runDeadlineWriter,
+  runLeases,
+  runObserver,
+  runPermissions,
+  runUser,
+  USERS,
+  type AccessSeat,
+  type Archive,
+  type OpenLeases,
+  type WorkloadContext,
+} from '../workloads/index.ts'
 import type { ChaosCluster } from './chaos-cluster.ts'
-import { runContender, runObserver } from '../workloads/claim-load.ts'
-import { runCompactions, type Archive } from '../workloads/compaction-load.ts'
-import { runDeadlineWriter } from '../workloads/deadline-load.ts'
-import type { AccessEvidence } from '../judge/judge-run.ts'
-import { runLeases } from '../workloads/lease-load.ts'
-import { CLIENTS_MAX, COMPACT_EVERY_MS, SIDE_THINK_MS } from '../workloads/limits.ts'
-import { runPermissions, USERS } from '../workloads/permission-load.ts'
-import type { WorkloadContext } from '../workloads/workload.ts'
+import { CLIENTS_MAX, COMPACT_EVERY_MS, SIDE_THINK_MS } from './limits.ts'
 import { PutSession } from './put-session.ts'
 
 const LEASE_HOLDERS = 6

@@ -14,14 +14,14 @@ export function exitOnUsage({ exitCode }: CommanderError): never {
 /** Parses a flag that names an etcd binary, and checks that it runs. */
 export function etcdProgram(path: string): string {
   if (etcd(path) !== undefined) return path
-  throw new InvalidArgumentError('no etcd runs there')
+  throw new InvalidArgumentError('not a working etcd binary')
 }
 
 /** The `main.js` of the build of Keelson in a directory. */
 export function keelsonBuild(dir: string): string {
   const program = resolve(dir, 'dist/src/cli/main.js')
   if (existsSync(program)) return program
-  throw new InvalidArgumentError(`there is no ${program}: build it first`)
+  throw new InvalidArgumentError(`${program} does not exist: build it first`)
 }
 
 /** Creates a folder if needed. Returns the reason if it is not writable. */

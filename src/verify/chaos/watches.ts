@@ -1,11 +1,15 @@
 import { setTimeout as wait } from 'node:timers/promises'
+import {
+  ALL_KEYS,
+  KEYS,
+  tapeClientWatch,
+  tapeMemberWatches,
+  WatchTape,
+  type WatchWish,
+} from '../workloads/index.ts'
 import type { ChaosCluster } from './chaos-cluster.ts'
-import { tapeClientWatch } from '../workloads/client-watch.ts'
-import { LOOK_INTERVAL_MS, WATCH_TIMEOUT_MS } from '../workloads/limits.ts'
-import { tapeMemberWatches } from '../workloads/member-watch.ts'
 import { realClock } from '../../member/index.ts'
-import { ALL_KEYS, KEYS } from '../workloads/random-operation.ts'
-import { WatchTape, type WatchWish } from '../workloads/watch-tape.ts'
+import { LOOK_INTERVAL_MS, WATCH_TIMEOUT_MS } from './limits.ts'
 
 /** A run's watches: a raw one at each member, and several through the client library. */
 export class Watches {
@@ -24,10 +28,10 @@ export class Watches {
       ),
     )
     const wishes = [
-      wish('of all from the start', { startRevision: 1 }),
-      wish('of all from now', { previousAsked: false }),
-      wish('of one key', { span: { key: KEYS[0] } }),
-      wish('of some keys', { span: { key: KEYS[1], end: KEYS[4] } }),
+      wish('all keys, from the start', { startRevision: 1 }),
+      wish('all keys, from now', { previousAsked: false }),
+      wish('one key', { span: { key: KEYS[0] } }),
+      wish('key range', { span: { key: KEYS[1], end: KEYS[4] } }),
     ]
     const clients = wishes.map((each, slot) => {
       const client = cluster.client(seed + slot)

@@ -64,10 +64,14 @@ export function judgeAccess(
     const evidence = [asked, ...own.filter((term) => isNear(term, record)).map(showTerm)]
     if (outcome === 'given') {
       if (momentsOf(record, own).some((possible) => covers(possible, needs))) return []
-      return violation('accessStolen', 'given without a permission at any moment', evidence)
+      return violation('accessStolen', 'a request was allowed without permission', evidence)
     }
     if (record.laggedAt !== undefined || !covers(lastingTerms(record, own), needs)) return []
-    return violation('accessDenied', 'refused though permitted all the while', evidence)
+    return violation(
+      'accessDenied',
+      'a request was denied although it was permitted throughout',
+      evidence,
+    )
   })
 }
 
@@ -141,9 +145,10 @@ function isNear({ began, ended }: AccessTerm, { invoked, returned }: AccessRecor
   return began.asked <= returned + NEAR_MS && (ended?.done ?? Infinity) >= invoked - NEAR_MS
 }
 
-function showTerm({ began, ended, kinds, span, user = 'everybody' }: AccessTerm): string {
+function showTerm({ began, ended, kinds, span, user = 'every user' }: AccessTerm): string {
   const keys = span.end === undefined ? span.key : `[${span.key}, ${span.end})`
   const from = `${began.asked.toFixed(2)}..${began.done.toFixed(2)}`
-  const until = ended === undefined ? 'on' : `${ended.asked.toFixed(2)}..${ended.done.toFixed(2)}`
-  return `${user} might ${kinds.join(' and ')} ${keys} from ${from} to ${until} ms`
+  const until =
+    ended === undefined ? 'the end' : `${ended.asked.toFixed(2)}..${ended.done.toFixed(2)}`
+  return `${user} could ${kinds.join(' and ')} ${keys} from ${from} to ${until} ms`
 }

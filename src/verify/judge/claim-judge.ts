@@ -48,10 +48,12 @@ export function judgeObserver({ name, seen }: ObserverRecord, history: EventHist
     const right = holder(name, lastRevisionOf(leader, history), history)
     const evidence = seen.slice(Math.max(0, at - 1), at + 1).map((state) => showKeys([state]))
     if (right?.createRevision !== leader.createRevision) {
-      return [violation('lockShared', `an observer of ${name} was told of no leader`, evidence)]
+      return [
+        violation('lockShared', `an observer of ${name} saw a leader that never led`, evidence),
+      ]
     }
     if ((seen[at - 1]?.createRevision ?? 0) > leader.createRevision) {
-      return [violation('leaderBack', `an observer of ${name} went back in time`, evidence)]
+      return [violation('leaderBack', `an observer of ${name} saw leaders out of order`, evidence)]
     }
   }
   return []

@@ -107,7 +107,7 @@ function wrongSuccessor(event: HistoryEvent, before: KeyState | undefined): stri
   const created = before?.createRevision ?? event.revision
   const version = (before?.version ?? 0) + 1
   if (event.createRevision !== created) return `key ${key} was created at revision ${created}`
-  return event.version === version ? undefined : `key ${key} has come to version ${version}`
+  return event.version === version ? undefined : `key ${key} should be at version ${version}`
 }
 
 /** An event on one line. */

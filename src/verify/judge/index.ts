@@ -3,7 +3,7 @@
  *
  * Linearizability is checked twice: by revisions, and by a search that uses only values and times.
  * Watches, member states, locks, leases, permissions and Kubernetes objects are checked against the
- * final event history. `judge-run.ts` runs all of these. `disk-contract.ts` checks implementations
+ * final event history. `judge-run.ts` runs all of these. `disk/` checks implementations
  * of Disk.
  *
  * A history that an atomic store could have produced never yields a violation, whatever became of
@@ -21,7 +21,7 @@ export {
 } from './access-judge.ts'
 export { judgeClaims, judgeObserver, type ClaimRecord, type ObserverRecord } from './claim-judge.ts'
 export { judgeCompactions, type CompactionRecord } from './compaction-judge.ts'
-export * from './disk-contract.ts'
+export * from './disk/contract.ts'
 export { EventHistory, FIRST_REVISION, showEvent, type HistoryEvent } from './event-history.ts'
 export { judgeHashes, type HashRecord } from './hash-judge.ts'
 export {

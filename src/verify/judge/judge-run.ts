@@ -1,60 +1,18 @@
-import {
-  EventHistory,
-  judgeAccess,
-  judgeByRevision,
-  judgeClaims,
-  judgeCompactions,
-  judgeHashes,
-  judgeLeases,
-  judgeMembers,
-  judgeObjects,
-  judgeObserver,
-  judgeRecovery,
-  judgeRegisters,
-  judgeRevisions,
-  judgeWatch,
-  type AccessRecord,
-  type AccessTerm,
-  type ClaimRecord,
-  type CompactionRecord,
-  type HashRecord,
-  type LeaseRecord,
-  type MemberState,
-  type ObjectEvidence,
-  type ObserverRecord,
-  type OperationRecord,
-  type RecoveryRecord,
-  type RevisionSeen,
-  type WatchRecord,
-} from './index.ts'
+import { judgeAccess } from './access-judge.ts'
+import { judgeClaims, judgeObserver } from './claim-judge.ts'
+import { judgeCompactions } from './compaction-judge.ts'
+import { EventHistory } from './event-history.ts'
+import { judgeHashes } from './hash-judge.ts'
 import { countJudged, type Judged } from './judged-counts.ts'
-
-/** Users' requests, and the permissions that they held. */
-export interface AccessEvidence {
-  readonly records: readonly AccessRecord[]
-  readonly terms: readonly AccessTerm[]
-}
-
-/** Everything that a run recorded for the judges. */
-export interface RunEvidence {
-  readonly records: readonly OperationRecord[]
-  readonly members: readonly MemberState[]
-  readonly watches: readonly WatchRecord[]
-  readonly leases?: readonly LeaseRecord[]
-  /** How much faster a member's clock may have run than the clients': 0.1 is 10 %. */
-  readonly drift?: number
-  readonly claims?: readonly ClaimRecord[]
-  readonly observers?: readonly ObserverRecord[]
-  readonly hashes?: readonly HashRecord[]
-  readonly compactions?: readonly CompactionRecord[]
-  /** The revisions of all compactions, including those with an unknown outcome. */
-  readonly compactedAt?: readonly number[]
-  readonly access?: AccessEvidence
-  readonly objects?: ObjectEvidence | undefined
-  readonly revisions?: readonly RevisionSeen[]
-  /** The recovery times and their limit. */
-  readonly recovery?: RecoveryRecord & { readonly boundMs: number }
-}
+import { judgeLeases } from './lease-judge.ts'
+import { judgeRegisters } from './linearizability.ts'
+import { judgeMembers } from './members-judge.ts'
+import { judgeObjects } from './object-judge.ts'
+import { judgeRecovery } from './recovery-judge.ts'
+import { judgeByRevision } from './revision-order.ts'
+import { judgeRevisions } from './revisions-judge.ts'
+import type { RunEvidence } from './run-evidence.ts'
+import { judgeWatch } from './watch-judge.ts'
 
 /** The judges' result, with one message per violation. */
 export interface RunVerdict {

@@ -1,5 +1,5 @@
-import type { HashRecord } from './index.ts'
-import type { RunEvidence } from './judge-run.ts'
+import type { HashRecord } from './hash-judge.ts'
+import type { RunEvidence } from './run-evidence.ts'
 
 /** The counts, keyed by their label in reports. */
 const COUNTS = {

@@ -61,7 +61,7 @@ function judgeOne(
     if (found || revoked !== undefined) continue
     const due = aliveUntil(lease, read.invoked, drift)
     if (read.returned >= due) continue
-    const sentence = `key ${key} is gone, its lease was to last until ${due.toFixed(2)} ms`
+    const sentence = `key ${key} is gone, but its lease was valid until ${due.toFixed(2)} ms`
     return violation('leaseEndedEarly', sentence, [showRecord(read)])
   }
   if (history.get(key, history.lastRevision) === undefined) return undefined

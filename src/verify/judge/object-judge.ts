@@ -68,15 +68,19 @@ function judgeRemoval({ removed, revision }: ObjectRemoval, history: EventHistor
 function judgeList(list: ObjectList, span: KeySpan, history: EventHistory): Violation[] {
   const { notBefore, objects, revision } = list
   const what = `a list of objects at revision ${revision}`
-  if (revision < notBefore) return [violation('staleRead', `${what} follows ${notBefore}`, [])]
-  if (revision > history.lastRevision) return [violation('futureRead', `${what} never was`, [])]
+  if (revision < notBefore)
+    return [violation('staleRead', `${what} was requested after revision ${notBefore}`, [])]
+  if (revision > history.lastRevision)
+    return [violation('futureRead', `${what} is ahead of the store`, [])]
   const told = objects.map(show).join(', ')
   const due = history
     .range(span, revision)
     .map(({ key, modRevision, value }) => show({ key, revision: modRevision, text: value }))
     .join(', ')
   if (told === due) return []
-  return [violation('wrongRead', `${what} is not the store's`, [`told ${told}`, `due ${due}`])]
+  return [
+    violation('wrongRead', `${what} differs from the store`, [`got ${told}`, `expected ${due}`]),
+  ]
 }
 
 function judgeTold(watch: ObjectWatch, changes: readonly ObjectChange[]): Violation[] {
@@ -88,7 +92,7 @@ function judgeTold(watch: ObjectWatch, changes: readonly ObjectChange[]): Violat
   const missed = lines.filter((line) => !told.includes(line))
   if (missed.length > 0) return [violation('watchGap', `${what} has missed changes`, missed)]
   const more = told.filter((line, at) => !lines.includes(line) || told.indexOf(line) < at)
-  if (more.length > 0) return [violation('watchRepeat', `${what} was told too much`, more)]
+  if (more.length > 0) return [violation('watchRepeat', `${what} received extra events`, more)]
   const isInOrder = told.every((line, at) => line === lines[at])
   return isInOrder ? [] : [violation('watchOrder', `${what} is out of order`, told)]
 }

@@ -21,6 +21,6 @@ export function judgeRecovery(
     if (tookMs !== undefined && tookMs <= boundMs) return []
     const when = tookMs === undefined ? 'never' : `after ${tookMs.toFixed(0)} ms`
     const sentence = `${what} within ${boundMs} ms of the last fault`
-    return violation('notRecovered', sentence, [`it came ${when}`])
+    return violation('notRecovered', sentence, [`recovered ${when}`])
   })
 }

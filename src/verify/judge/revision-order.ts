@@ -80,7 +80,7 @@ function judgeAnswer(record: OkRecord, history: EventHistory): Violation | undef
   const changes = succeeded ? changesOf(history, operation, base) : []
   const due = changes.filter(({ type }) => type === 'delete').length
   if (due !== deleted) {
-    const sentence = `${deleted} keys were said to be deleted, not ${due}`
+    const sentence = `${deleted} keys were reported deleted, expected ${due}`
     return violation('wrongRead', sentence, [showRecord(record)])
   }
   return kvs === undefined ? undefined : judgeKeys(record, kvs, base, history)
@@ -100,7 +100,7 @@ function judgeKeys(
   )
   const was = `at revision ${base} there was ${right}`
   return older === undefined
-    ? violation('wrongRead', 'an answer is no state that ever was', [showRecord(record), was])
+    ? violation('wrongRead', 'an answer matches no state of the store', [showRecord(record), was])
     : violation('staleRead', `an answer is the state of revision ${older}`, [
         showRecord(record),
         was,

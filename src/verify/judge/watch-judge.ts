@@ -55,30 +55,37 @@ class WatchJudge {
     const last = delivery.events.at(-1)
     const next = this.#due[this.#next]
     if (last === undefined || next?.revision !== last.revision) return undefined
-    return this.#found('watchSplit', `revision ${last.revision} was cut in two`, [last, next])
+    return this.#found('watchSplit', `revision ${last.revision} was split across responses`, [
+      last,
+      next,
+    ])
   }
 
   end(): Violation | undefined {
     const { compactedAt = Infinity, endRevision, startRevision } = this.#record
     if (Math.max(this.#told + 1, startRevision) >= compactedAt) {
-      const sentence = `ended for compaction ${compactedAt}, which has left all that it wanted`
+      const sentence = `cancelled by compaction ${compactedAt}, which removed nothing that it needed`
       return this.#found('watchGap', sentence, [])
     }
     const next = this.#due[this.#next]
     if (next === undefined || next.revision > endRevision) return undefined
-    return this.#found('watchGap', 'events were still due at the end', [next])
+    return this.#found('watchGap', 'events were still missing at the end', [next])
   }
 
   #takeProgress(revision: number): Violation | undefined {
     const least = Math.max(this.#told, this.#record.startRevision - 1)
     if (revision < least) {
-      const sentence = `progress to revision ${revision} when it was to be at ${least}`
+      const sentence = `progress to revision ${revision} after it had reached ${least}`
       return this.#found('watchProgress', sentence, [])
     }
     this.#told = revision
     this.#passed = Math.max(this.#passed, revision)
     if (revision > this.#history.lastRevision) {
-      return this.#found('watchProgress', `progress to revision ${revision}, which never was`, [])
+      return this.#found(
+        'watchProgress',
+        `progress to revision ${revision}, which does not exist`,
+        [],
+      )
     }
     const next = this.#due[this.#next]
     if (next === undefined || next.revision > revision) return undefined
@@ -104,7 +111,7 @@ class WatchJudge {
     const told = showKeys(event.previous === undefined ? [] : [event.previous])
     if (told === right) return undefined
     if (event.previous === undefined && this.#compacted.includes(event.revision)) return undefined
-    const sentence = `before it there was ${right}, not ${told}`
+    const sentence = `the previous value was ${right}, not ${told}`
     return this.#found('watchPrevious', sentence, [event])
   }
 
@@ -118,16 +125,16 @@ class WatchJudge {
       const late = due !== undefined && this.#comesLater(due)
       return late
         ? this.#found('watchOrder', 'an event came before one that precedes it', evidence)
-        : this.#found('watchGap', 'an event came while another was due', evidence)
+        : this.#found('watchGap', 'an event was skipped', evidence)
     }
-    if (slot >= 0) return this.#found('watchRepeat', 'an event came again', evidence)
+    if (slot >= 0) return this.#found('watchRepeat', 'an event was repeated', evidence)
     const same = this.#history
       .eventsAt(event.revision)
       .find(({ key }) => key === event.key && inSpan(this.#record.span, key))
     if (same !== undefined && event.revision >= this.#record.startRevision) {
-      return this.#found('watchEvent', 'an event is not what happened', [event, same])
+      return this.#found('watchEvent', 'an event differs from the history', [event, same])
     }
-    return this.#found('watchStray', 'an event that is none of its own', evidence)
+    return this.#found('watchStray', 'an event that does not belong to this watch', evidence)
   }
 
   #comesLater(due: HistoryEvent): boolean {

@@ -76,7 +76,7 @@ class WriterSearch {
       for (const value of valuesOf(record.operation)) {
         const other = byValue.get(value)
         if (other !== undefined && other !== record) {
-          const sentence = `value ${value} is put by two operations, so it names none`
+          const sentence = `value ${value} is put by two operations, so its writer is ambiguous`
           this.#report('badHistory', sentence, [other, record])
         }
         byValue.set(value, record)
@@ -87,7 +87,7 @@ class WriterSearch {
       if (values.length === 0) continue
       const writer = values.map((value) => byValue.get(value)).find((found) => found !== undefined)
       if (writer === undefined) {
-        this.#report('strayWrite', `nobody asked for revision ${revision}`, [], revision)
+        this.#report('strayWrite', `no request explains revision ${revision}`, [], revision)
       } else this.#claimFor(revision, writer)
     }
   }
@@ -138,7 +138,7 @@ class WriterSearch {
       return this.#report('realTime', sentence, [witness, writer], revision)
     }
     if (this.#couldHaveMade(writer, revision)) return this.#claim(revision, writer)
-    const sentence = `revision ${revision} is not what the change that made it asked for`
+    const sentence = `revision ${revision} differs from the request that made it`
     return this.#report('strayWrite', sentence, [writer], revision)
   }
 

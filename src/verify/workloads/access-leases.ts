@@ -37,7 +37,7 @@ export async function leaveOpenLease(seat: AccessSeat, leases: OpenLeases): Prom
   const operation = { type: 'put', key, value: `v${id}` } as const
   const put = await recorded(number, id, client, operation, { lease: lease.id }, context)
   // Record the delete that the end of the lease will cause.
-  const outcome = { type: 'unknown', error: 'the lease decides' } as const
+  const outcome = { type: 'unknown', error: 'deleted when the lease ends' } as const
   const returned = clock.now() - zero
   const end = { type: 'delete', key } as const
   recorder({ client: number, id: nextId(), operation: end, invoked, returned, outcome })

@@ -73,7 +73,7 @@ async function contend(
     const known = { type: 'ok', revision: revision ?? 0, succeeded: true, deleted: 0 } as const
     const outcome =
       revision === undefined
-        ? ({ type: 'unknown', error: 'nobody said' } as const)
+        ? ({ type: 'unknown', error: 'no response' } as const)
         : { ...known, kvs: undefined }
     const returned = clock.now() - zero
     recorder({ client: number, id: nextId(), operation, invoked, returned, outcome })

@@ -93,7 +93,7 @@ async function renew(
   return undefined
 }
 
-const EXPIRY = { type: 'unknown', error: 'the lease decides' } as const
+const EXPIRY = { type: 'unknown', error: 'deleted when the lease ends' } as const
 
 async function revoke(client: Client, lease: bigint): Promise<true> {
   await client.lease.revoke(lease, OPTIONS)

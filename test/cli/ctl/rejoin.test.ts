@@ -78,5 +78,8 @@ t.test('who has rejoined and not started is named when it is asked for again', a
   t.match(await rejoin(), { code: 0, err: /^$/ })
   const { code, err } = await rejoin()
   t.equal(code, 128)
-  t.match(err, /no member m2; added but not started.* b2 at http:\/\/m2.test:2380\. .* start it\n$/)
+  t.match(
+    err,
+    /no member m2; these members have not started.* b2 at http:\/\/m2.test:2380\. .* start it\n$/,
+  )
 })

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SILENT_LOG, seededRandom } from '../../../src/base/index.ts'
 import type { Clock, Disk, Log } from '../../../src/base/index.ts'
-import type { DiskFactory } from '../../../src/verify/judge/disk-contract.ts'
+import type { DiskFactory } from '../../../src/verify/judge/disk/contract.ts'
 import { createLevelDisk } from '../../../src/member/disk/level/level-disk.ts'
 import { MemoryDisk } from '../../../src/verify/sim/disk/memory-disk.ts'
 

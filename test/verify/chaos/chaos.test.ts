@@ -27,6 +27,7 @@ t.test('under faults nothing is lost, stale or out of order, and all comes back'
   })
   t.comment(JSON.stringify(result))
   t.same(result.problems, [], `seed ${seed}, evidence kept: ${result.artifacts ?? 'none'}`)
+  t.same(result.inconclusive, [])
   t.match(readFileSync(result.timeline, 'utf8'), /Nothing was violated/, 'and it was drawn')
   // What follows tells a run that was idle from one that went well.
   t.ok(result.operations.ok > seconds, `${result.operations.ok} operations were answered`)

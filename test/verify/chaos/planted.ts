@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
-import type { RunEvidence } from '../../../src/verify/judge/judge-run.ts'
 import { rejudge } from '../../../src/verify/chaos/rejudge.ts'
+import type { RunEvidence } from '../../../src/verify/judge/run-evidence.ts'
 
 type Saved = Required<RunEvidence>
 

@@ -1,8 +1,10 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { missingEvidence } from '../../../src/verify/chaos/result.ts'
 import { runRounds } from '../../../src/verify/chaos/rounds.ts'
 import type { ChaosResult } from '../../../src/verify/chaos/index.ts'
+import { decodeRecords } from '../../../src/verify/judge/index.ts'
 import { runningCommands, startKeelson, until } from '../../cluster/processes.ts'
 
 t.setTimeout(120_000)
@@ -46,7 +48,11 @@ t.test('a Ctrl-C ends a run early, and what has happened is judged', async (t) =
   const flags = ['--members=1', '--faults=none', '--seed=7', '--no-open', `--report=${dir}`]
   const program = startKeelson(t, ['chaos', ...flags], { detached: true })
   const history = join(dir, 'chaos-7', 'history.jsonl')
-  await until('clients are at work', () => existsSync(history) && readFileSync(history).length > 0)
+  const isConclusive = (): boolean => {
+    const text = existsSync(history) ? readFileSync(history, 'utf8') : ''
+    return missingEvidence(decodeRecords(text.slice(0, text.lastIndexOf('\n') + 1))).length === 0
+  }
+  await until('there is enough to judge', isConclusive)
   const ended = program.endGroup('SIGINT')
   // Npm passes it on once more.
   program.signal('SIGINT')
@@ -60,4 +66,12 @@ t.test('a Ctrl-C ends a run early, and what has happened is judged', async (t) =
     [],
     'no member is left',
   )
+})
+
+t.test('a run whose faults find no target is inconclusive', async (t) => {
+  const flags = ['--members=1', '--faults=killFollower', '--seed=7', '--seconds=1', '--no-open']
+  const program = startKeelson(t, ['chaos', ...flags, `--report=${t.testdir()}`])
+  t.equal((await program.exited).code, 3, program.stdout)
+  t.match(program.stdout, /^inconclusive: no fault was injected\nevidence in /m)
+  t.notMatch(program.stdout, /nothing was violated/)
 })

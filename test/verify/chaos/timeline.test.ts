@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
+import { missingEvidence, verdictOf } from '../../../src/verify/chaos/result.ts'
 import type { OperationRecord } from '../../../src/verify/judge/index.ts'
 
 // A run as its folder holds it: two members, a killed leader, a cut, and a write that was lost.
@@ -118,15 +119,48 @@ t.test('the timeline of a run holds every member, fault and gap, each in its pla
   t.end()
 })
 
+t.test('a history with too few answers is inconclusive, and exits with 3', (t) => {
+  const unanswered = { ...put(1, 0, 2500), outcome: { type: 'unknown', error: 'timeout' } }
+  const dir = t.testdir({
+    'result.json': JSON.stringify({ ...result, problems: [] }),
+    'history.jsonl': JSON.stringify(unanswered),
+    'promises.json': '{}',
+    'events.jsonl': '',
+    'faults.jsonl': '',
+    'members.jsonl': '',
+    'notes.jsonl': '',
+    'states.jsonl': '',
+    'watches.jsonl': '',
+  })
+  const reason = 'only 0 operations were answered; at least 20 are needed'
+  t.match(keelson('judge', dir), { status: 3, text: `\ninconclusive: ${reason}\n` })
+  keelson('draw', dir)
+  const page = readFileSync(join(dir, 'timeline.html'), 'utf8')
+  t.match(page, new RegExp(`<h1 class="unsure">Inconclusive<.*${reason}`, 's'))
+
+  const read = { type: 'range', key: 'a', revision: 0, serializable: false } as const
+  const writes = Array.from({ length: 20 }, (_, at) => put(at, at, at + 1))
+  const reads = writes.map((record) => ({ ...record, operation: read }))
+  t.same(missingEvidence([...writes, ...reads]), [])
+  t.same(missingEvidence(writes), ['no linearizable read was answered'])
+  t.same(missingEvidence(reads), ['no write was acknowledged'])
+  t.match(missingEvidence([...reads, put(21, 60_000, 60_001)]), [/only 21 .* at least 60/])
+  t.equal(verdictOf({ problems: [lost], inconclusive: [reason] }), 'failed')
+  t.end()
+})
+
 t.test('what is not understood ends with 2', (t) => {
-  t.match(keelson('--minutes', '0'), { status: 2, text: /a number above 0 is needed/ })
+  t.match(keelson('--minutes', '0'), { status: 2, text: /expected a positive number/ })
   t.match(keelson('--minutes', '1', '--seconds', '5'), { status: 2, text: /cannot be used with/ })
-  t.match(keelson('draw', '/nowhere'), { status: 2, text: /is not what a run leaves: ENOENT/ })
+  t.match(keelson('draw', '/nowhere'), {
+    status: 2,
+    text: /cannot read the evidence in \/nowhere: ENOENT/,
+  })
   // Found out before anything is started.
-  t.match(keelson('--peer-bin', '/nowhere'), { status: 2, text: /no etcd runs there/ })
+  t.match(keelson('--peer-bin', '/nowhere'), { status: 2, text: /not a working etcd binary/ })
   t.match(keelson('--other-build', '/nowhere'), {
     status: 2,
-    text: /no \/nowhere\/dist\/.*build it/,
+    text: /\/nowhere\/dist\/.*build it/,
   })
   const file = t.testdir({ file: '' })
   t.match(keelson('--report', join(file, 'file')), {
@@ -144,7 +178,7 @@ t.test('a fault that is asked for and cannot be done to an etcd is not dropped',
   const faults = '--faults=slowDisk,killLeader,isolateLeader'
   t.match(keelson('--peer-bin', etcd, faults, '--report', dir, '--no-open'), {
     status: 2,
-    text: /--faults: slowDisk,isolateLeader cannot be done to an etcd; these can: killLeader,/,
+    text: /--faults: slowDisk,isolateLeader cannot be injected into etcd; supported: killLeader,/,
   })
   t.end()
 })

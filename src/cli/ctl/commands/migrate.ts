@@ -26,10 +26,10 @@ const SILENCE_MS = 2000
 const STILL_MS = 1000
 
 const DETAILS = `
-Copies all keys, then follows changes until Ctrl-C. Run the same command again to
-resume, even after a restart of either cluster. When the copy has caught up, stop
-the writers and add --cut-over: it copies leases, roles and users, compares both
-clusters, and releases the target for use. Revisions are not preserved.
+Copies all keys, then follows changes until Ctrl-C. Run the same command again
+to resume, even after a restart of either cluster. When the copy has caught up,
+stop the writers and add --cut-over: it copies leases, roles and users, compares
+both clusters, and releases the target for use. Revisions are not preserved.
 `
 
 /** `migrate` (not in etcdctl): moves data from another etcd into this cluster, or the reverse. */

@@ -61,8 +61,8 @@ async function openWatches(
 ): Promise<void> {
   const stream = channel.stream(watch)
   const created = deferred<void>()
-  // A stream that ends ends the load.
-  read(stream, onReply, created.resolve).catch(created.reject)
+  // The generator fails on an unhandled rejection, which this may be at any time during the load.
+  void read(stream, onReply, created.resolve)
   for (let at = 0; at < WATCHES; at++) stream.send({ createRequest: { key: KEY } })
   await created.promise
 }
@@ -78,6 +78,7 @@ async function read(
     if (reply.created && created === WATCHES) allCreated()
     onReply(reply)
   }
+  throw new Error('the server ended a watch stream')
 }
 
 function valueOf(number: number): Uint8Array {

@@ -93,7 +93,7 @@ export class CrashPoints {
     term.left -= 1
     if (term.act === 'panic') this.#die(name)
     if (term.act === 'return') {
-      return Promise.reject(new DiskError('io', `the disk refuses at ${name}, as it was told to`))
+      return Promise.reject(new DiskError('io', `disk error injected by failpoint ${name}`))
     }
     if (term.act !== 'sleep') return undefined
     return new Promise((resolve) => void setTimeout(resolve, term.sleepMs))
@@ -103,7 +103,7 @@ export class CrashPoints {
 function readName(text: string): CrashPoint {
   const found = CRASH_POINTS.find((name) => name === text)
   if (found !== undefined) return found
-  throw new PointError('unknownPoint', `there is no point ${text}: GET / lists all`)
+  throw new PointError('unknownPoint', `unknown failpoint ${text}: GET / lists all`)
 }
 
 function readTerm(text: string): Term {
@@ -115,5 +115,5 @@ function readTerm(text: string): Term {
     return { act, sleepMs, left: Number(count ?? Infinity) }
   }
   const known = 'panic, sleep("1s"), return or off'
-  throw new PointError('badPayload', `${text}: want ${known}, with 3* before it`)
+  throw new PointError('badPayload', `${text}: want ${known}, optionally after a count such as 3*`)
 }

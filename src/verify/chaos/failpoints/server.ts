@@ -78,6 +78,6 @@ function shown(points: CrashPoints, name: string): string {
   const all = [...points.list].toSorted(([a], [b]) => (a < b ? -1 : 1))
   if (name === '') return all.map(([each, payload]) => `${each}=${payload}\n`).join('')
   const found = all.find(([each]) => each === name)
-  if (found === undefined) throw new PointError('unknownPoint', `there is no point ${name}`)
+  if (found === undefined) throw new PointError('unknownPoint', `unknown failpoint ${name}`)
   return `${found[1]}\n`
 }

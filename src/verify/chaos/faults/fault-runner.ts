@@ -1,16 +1,16 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Client } from '../../../client/index.ts'
 import type { LocalCluster, MemberProcess, Release } from '../../../member/supervisor/index.ts'
+import { OPERATION_TIMEOUT_MS } from '../../workloads/index.ts'
 import type { ChaosCluster } from '../chaos-cluster.ts'
 import {
   CLOCK_MS_MAX,
   LOOK_INTERVAL_MS,
-  OPERATION_TIMEOUT_MS,
   READY_PATIENCE_MS,
   SLOW_DISK_MS_MAX,
   SLOW_MS_MAX,
   STOP_GRACE_MS,
-} from '../../workloads/limits.ts'
+} from '../limits.ts'
 import { leaderOf, lookAtMembers } from '../member-status.ts'
 import type { MemberMachine } from './member-machine.ts'
 import type { PeerNetwork } from './peer-network.ts'
@@ -88,7 +88,7 @@ export class FaultRunner {
         if (member.pid === undefined) await this.#start(member)
       }),
     )
-    this.note('all healed')
+    this.note('all faults undone')
   }
 
   async #runLane(lane: Lane, signal: AbortSignal): Promise<void> {
@@ -250,7 +250,7 @@ export class FaultRunner {
       ended()
       await machine.mend()
       if (!ends) return
-      if (victim.pid !== undefined) this.note(`${victim.spec.name} did not end by ${kind}`)
+      if (victim.pid !== undefined) this.note(`${victim.spec.name} did not exit on ${kind}`)
       // The member may have just hit the fault and still be exiting.
       await victim.kill()
       await this.#start(victim)
@@ -311,8 +311,8 @@ export class FaultRunner {
     for (const member of this.#cluster.members) {
       if (member.pid !== undefined || this.#down.has(member)) continue
       this.#down.add(member)
-      this.deaths.push(`${member.spec.name} ended by itself (log: ${member.spec.logFile})`)
-      this.note(`${member.spec.name} ended by itself`)
+      this.deaths.push(`${member.spec.name} exited unexpectedly (log: ${member.spec.logFile})`)
+      this.note(`${member.spec.name} exited unexpectedly`)
     }
   }
 

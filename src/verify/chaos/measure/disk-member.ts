@@ -49,7 +49,7 @@ export class DiskMember {
   /** The running member. Throws the error with which it failed, if any. */
   get member(): RunningMember {
     if (this.#failure !== undefined) throw this.#failure
-    if (this.#running === undefined) throw new Error('the member does not run')
+    if (this.#running === undefined) throw new Error('the member is not running')
     return this.#running
   }
 

@@ -1,6 +1,6 @@
 import { fromKey, type Client } from '../../../client/index.ts'
+import { START_TIMEOUT_MS } from '../limits.ts'
 import { fillKeys, keyFor, valueFor } from './fill-keys.ts'
-import { START_TIMEOUT_MS } from '../../workloads/limits.ts'
 import { MeasuredCluster } from './measured-cluster.ts'
 import type { Measurement } from './measurement.ts'
 

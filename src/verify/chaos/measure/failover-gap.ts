@@ -1,6 +1,6 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Client } from '../../../client/index.ts'
-import { START_TIMEOUT_MS } from '../../workloads/limits.ts'
+import { START_TIMEOUT_MS } from '../limits.ts'
 import { MeasuredCluster } from './measured-cluster.ts'
 import { median, type Measurement } from './measurement.ts'
 
@@ -35,7 +35,8 @@ async function tryOnce(cluster: MeasuredCluster): Promise<number> {
   const killed = performance.now()
   await leader.kill()
   while (loop.lastSuccess <= killed + 100 || loop.lastSuccess < killed + AROUND_MS) {
-    if (performance.now() > killed + GIVE_UP_MS) throw new Error('no put succeeds any more')
+    if (performance.now() > killed + GIVE_UP_MS)
+      throw new Error('no put succeeded after the leader was killed')
     await wait(20)
   }
   await loop.stop()

@@ -33,7 +33,7 @@ interface Flags extends Press {
 
 function program(): Command {
   const measure = new Command('measure')
-    .description('Figures of clusters of real processes on this machine.')
+    .description('Measures local clusters of real processes.')
     .exitOverride(exitOnUsage)
   add(measure, 'failover', 'time without a put when the leader is killed', ['tries', 10], (flags) =>
     measureFailover(flags.tries),
@@ -47,40 +47,42 @@ function program(): Command {
   add(measure, 'memory', 'resident memory of a member', ['keys', 100_000], (flags) =>
     measureMemory(flags.keys, flags.valueBytes),
   ).option('--value-bytes <n>', 'size of a value', wholeNumber, 256)
-  add(
-    measure,
-    'damage',
-    'damaged blocks of one disk that the others mend',
-    ['tries', 1e8],
-    (flags) =>
-      measureDamage(flags.tries, flags.part, join(tmpdir(), `keelson-damage-${process.pid}`)),
-  ).option('--part <n/of>', 'one share of the blocks, as 3/8', onePart, { at: 1, of: 1 })
-  const long = 'longest put beside defragment, snapshot save and restore'
+  add(measure, 'damage', 'repair of damaged disk blocks on one member', ['tries', 1e8], (flags) =>
+    measureDamage(flags.tries, flags.part, join(tmpdir(), `keelson-damage-${process.pid}`)),
+  ).option('--part <n/of>', 'damage only this share of the blocks, such as 3/8', onePart, {
+    at: 1,
+    of: 1,
+  })
+  const long = 'longest put during defragment, snapshot save and restore'
   add(measure, 'large', long, ['megabytes', 2200], (flags) =>
     measureLargeStore({ ...flags, works: flags.work, report: (line) => console.error(line) }),
   )
-    .option('--members <n>', 'of the cluster', wholeNumber, 1)
-    .option('--data-dir <dir>', 'where it stays, for the next run to go on with')
+    .option('--members <n>', 'number of members', wholeNumber, 1)
+    .option('--data-dir <dir>', 'keep the cluster here, and reuse it in the next run')
     .addOption(
-      new Option('--work <names...>', 'what is done').choices(LARGE_WORKS).default(LARGE_WORKS),
+      new Option('--work <names...>', 'tasks to measure').choices(LARGE_WORKS).default(LARGE_WORKS),
     )
-  add(measure, 'leases', 'how late leases end, 500 a second', ['leases', 5_000], (flags) =>
+  add(measure, 'leases', 'lateness of lease expiry, at 500 a second', ['leases', 5_000], (flags) =>
     measureLeases(flags.leases),
   )
-  add(measure, 'revoke', 'longest put and get beside a long revoke', ['keys', 100_000], (flags) =>
-    measureRevoke(flags.keys, flags.peerBin),
-  ).option('--peer-bin <etcd>', 'measure that etcd', etcdProgram)
+  add(
+    measure,
+    'revoke',
+    'longest put and get while a lease with many keys is revoked',
+    ['keys', 100_000],
+    (flags) => measureRevoke(flags.keys, flags.peerBin),
+  ).option('--peer-bin <etcd>', 'measure this etcd binary instead', etcdProgram)
   const api = "Kubernetes' API with objects of 1.5 KB: lists, watches, changes, memory"
   add(measure, 'objects', api, ['pods', 100_000], (flags) => measureObjects(flags.pods))
-  const press = 'more load than three members can take, with a crowd around'
+  const press = 'three members under overload, with many watchers and leases'
   add(measure, 'overload', press, ['seconds', 600], measureOverload)
-    .option('--times <n>', 'the load that is sustained', wholeNumber, 2)
-    .option('--connections <n>', 'that the load comes over', wholeNumber, 5000)
-    .option('--watchers <n>', 'of a key each', numberOrNone, 100_000)
-    .option('--leases <n>', 'that are kept alive', numberOrNone, 50_000)
+    .option('--times <n>', 'offered load, as a multiple of the sustained rate', wholeNumber, 2)
+    .option('--connections <n>', 'connections that carry the load', wholeNumber, 5000)
+    .option('--watchers <n>', 'single-key watchers', numberOrNone, 100_000)
+    .option('--leases <n>', 'leases to keep alive', numberOrNone, 50_000)
     .option('--large <n>', 'puts of 1 MiB a second', numberOrNone, 4)
-    .option('--slow-readers <n>', 'that ask for everything and never read', numberOrNone, 20)
-    .option('--vanishing <n>', 'clients a second that leave amid calls', numberOrNone, 10)
+    .option('--slow-readers <n>', 'clients that request all keys and never read', numberOrNone, 20)
+    .option('--vanishing <n>', 'clients a second that disconnect during calls', numberOrNone, 10)
   return measure
 }
 
@@ -94,9 +96,9 @@ function add(
   return parent
     .command(name)
     .description(description)
-    .option(`--${option} <n>`, 'how many', wholeNumber, count)
+    .option(`--${option} <n>`, `number of ${option}`, wholeNumber, count)
     .addOption(
-      new Option('--output <format>', 'of the result').choices(['text', 'json']).default('text'),
+      new Option('--output <format>', 'output format').choices(['text', 'json']).default('text'),
     )
     .action(async (flags: Flags) => {
       const measurement = await run(flags)
@@ -107,7 +109,7 @@ function add(
 
 function wholeNumber(text: string): number {
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text)
-  throw new InvalidArgumentError('a whole number above 0 is needed')
+  throw new InvalidArgumentError('expected a positive integer')
 }
 
 function numberOrNone(text: string): number {
@@ -117,7 +119,7 @@ function numberOrNone(text: string): number {
 function onePart(text: string): Part {
   const [at, of] = text.split('/').map(wholeNumber)
   if (at !== undefined && of !== undefined && at <= of) return { at, of }
-  throw new InvalidArgumentError('a share is needed, such as 3/8')
+  throw new InvalidArgumentError('expected a share such as 3/8')
 }
 
 exitOnSignals()

@@ -6,7 +6,7 @@ import { connect, type Client } from '../../../client/index.ts'
 import { realClock, realRandom } from '../../../member/index.ts'
 import { http2Engine } from '../../../rpc/http2/index.ts'
 import { LocalCluster, type MemberProcess } from '../../../member/supervisor/index.ts'
-import { LOOK_INTERVAL_MS, START_TIMEOUT_MS, STOP_GRACE_MS } from '../../workloads/limits.ts'
+import { LOOK_INTERVAL_MS, START_TIMEOUT_MS, STOP_GRACE_MS } from '../limits.ts'
 import { leaderOf, lookAtMembers } from '../member-status.ts'
 
 export interface MeasuredOptions {

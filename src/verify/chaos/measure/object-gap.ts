@@ -1,5 +1,5 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import { START_TIMEOUT_MS } from '../../workloads/limits.ts'
+import { START_TIMEOUT_MS } from '../limits.ts'
 import { MeasuredCluster } from './measured-cluster.ts'
 import { ObjectProcess } from './object-process.ts'
 
@@ -97,7 +97,7 @@ class ChangeLoop {
   async #until(isSo: () => boolean): Promise<void> {
     const end = performance.now() + TOLD_WITHIN_MS
     while (!isSo()) {
-      if (performance.now() > end) throw new Error('the watcher is told nothing any more')
+      if (performance.now() > end) throw new Error('the watcher stopped receiving events')
       await wait(20)
     }
   }

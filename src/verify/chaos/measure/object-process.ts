@@ -67,7 +67,8 @@ export class ObjectProcess {
     return new Promise((resolve, reject) => {
       const watching = request(new URL(path, this.#url), { agent: this.#agent }, (response) => {
         response.on('data', onData).once('error', () => undefined)
-        resolve()
+        if (response.statusCode === 200) resolve()
+        else reject(new Error(`GET ${path}: HTTP status ${response.statusCode}`))
       })
       watching.once('error', reject).end()
     })

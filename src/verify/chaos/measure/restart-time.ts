@@ -1,7 +1,7 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { MemberProcess } from '../../../member/supervisor/index.ts'
+import { START_TIMEOUT_MS, STOP_GRACE_MS } from '../limits.ts'
 import { fillKeys } from './fill-keys.ts'
-import { START_TIMEOUT_MS, STOP_GRACE_MS } from '../../workloads/limits.ts'
 import { MeasuredCluster } from './measured-cluster.ts'
 import type { Measurement } from './measurement.ts'
 

@@ -20,6 +20,6 @@ export async function openFile(path: string): Promise<void> {
   try {
     await once(child, 'spawn')
   } catch (error) {
-    console.error(`${path} has to be opened by hand: ${errorText(error)}`)
+    console.error(`cannot open ${path} in a browser: ${errorText(error)}`)
   }
 }

@@ -4,7 +4,7 @@ import type { OperationRecord, WatchRecord } from '../../judge/index.ts'
 import type { FaultHit, Note } from '../faults/fault-runner.ts'
 import type { Stand } from '../monitor.ts'
 import { readLines } from '../rejudge.ts'
-import type { ChaosResult } from '../run.ts'
+import { missingEvidence, type ChaosResult } from '../result.ts'
 
 /** The timeline's file name in a run's directory. */
 export const TIMELINE_FILE = 'timeline.html'
@@ -19,12 +19,16 @@ export interface TimelineEvidence {
   readonly notes: readonly Note[]
 }
 
+/** Earlier releases saved no `inconclusive`. */
+type SavedResult = Omit<ChaosResult, 'inconclusive'> & Partial<ChaosResult>
+
 /** Reads the saved evidence of a run. */
 export async function readEvidence(dir: string): Promise<TimelineEvidence> {
-  const result = JSON.parse(await readFile(join(dir, 'result.json'), 'utf8')) as ChaosResult
+  const saved = JSON.parse(await readFile(join(dir, 'result.json'), 'utf8')) as SavedResult
+  const records = await readLines<OperationRecord>(join(dir, 'history.jsonl'))
   return {
-    result,
-    records: await readLines(join(dir, 'history.jsonl')),
+    result: { inconclusive: missingEvidence(records), ...saved },
+    records,
     // A run that failed before judging saved no watches.
     watches: await readLines<WatchRecord>(join(dir, 'watches.jsonl')).catch(() => []),
     faults: await readLines(join(dir, 'faults.jsonl')),

@@ -1,10 +1,11 @@
 import { element, escapeMarkup } from '../../../base/index.ts'
 import { showJudged } from '../../judge/judged-counts.ts'
-import { OPERATION_TIMEOUT_MS } from '../../workloads/limits.ts'
+import { OPERATION_TIMEOUT_MS } from '../../workloads/index.ts'
 import { lengthOf, serviceSlices, type ServiceSlice, type Stretch } from '../service.ts'
 import { seconds, timelineOf, type Happening, type Lane, type Timeline } from './timeline.ts'
 import type { TimelineEvidence } from './timeline-evidence.ts'
 import { STYLE } from './timeline-style.ts'
+import { verdictHeading, verdictTitle } from './verdict.ts'
 
 const SLICES_MAX = 300
 const SLICE_MS_MIN = 250
@@ -17,18 +18,16 @@ const LOOKS = ['leader', 'follower', 'silent', 'paused', 'down'] as const
 
 /** Renders a run's timeline as a self-contained HTML page. */
 export function timelinePage(evidence: TimelineEvidence): string {
-  const { problems, seed } = evidence.result
+  const { result } = evidence
   const timeline = timelineOf(evidence)
-  const verdict =
-    problems.length === 0 ? 'Nothing was violated' : `Problems found: ${problems.length}`
   const head = [
     '<meta charset="utf-8">',
     '<meta name="viewport" content="width=device-width, initial-scale=1">',
-    element('title', {}, `Chaos ${seed}: ${verdict}`),
+    element('title', {}, `Chaos ${result.seed}: ${verdictTitle(result)}`),
     element('style', {}, STYLE),
   ]
   const body = [
-    element('h1', { class: problems.length === 0 ? 'good' : 'bad' }, verdict),
+    verdictHeading(result),
     facts(evidence),
     zoom(),
     chart(timeline, evidence),
@@ -50,6 +49,9 @@ function facts({ result }: TimelineEvidence): string {
   const count = (number: number): string => number.toLocaleString('en')
   const faults = Object.values(result.faults).reduce((sum, each) => sum + each, 0)
   const all = {
+    ...(result.inconclusive.length > 0 && {
+      'Too little evidence': result.inconclusive.join(', '),
+    }),
     Seed: String(result.seed),
     Members: String(result.members),
     'Under load': `${result.seconds} s`,
@@ -60,7 +62,7 @@ function facts({ result }: TimelineEvidence): string {
     Faults: String(faults),
     'Longest time without a write': seconds(result.longestGapMs),
     'Recovered after the last fault':
-      result.recoveryMs === undefined ? 'not seen' : `within ${seconds(result.recoveryMs)}`,
+      result.recoveryMs === undefined ? 'not observed' : `within ${seconds(result.recoveryMs)}`,
     ...(result.keysUndecided.length === 0 ? {} : { Undecided: result.keysUndecided.join(', ') }),
   }
   const pairs = Object.entries(all).map(([name, value]) =>
@@ -122,7 +124,7 @@ function chart(timeline: Timeline, { records }: TimelineEvidence): string {
     ...lanes,
     element('div', { class: 'over' }, ...over),
   )
-  const label = 'What happened when; the table below says the same'
+  const label = 'Timeline; the table below lists the same events'
   return element(
     'div',
     { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': label },
@@ -235,12 +237,14 @@ function legend(): string {
   return element(
     'div',
     { class: 'key' },
-    ...LOOKS.map((look) => item(look, look)),
-    item('cut', 'kept from others by the network'),
+    ...LOOKS.map((look) =>
+      item(look, look === 'silent' ? 'silent: running, but not responding' : look),
+    ),
+    item('cut', 'affected by a network fault'),
     item('gap', 'no write'),
     item('late', 'a watch is late'),
-    element('span', {}, 'mute: others do not hear it'),
-    element('span', {}, 'deafen: it does not hear others'),
+    element('span', {}, 'mute: its outgoing traffic is dropped'),
+    element('span', {}, 'deafen: its incoming traffic is dropped'),
     element('span', {}, 'firewall: only connections that it opens work'),
   )
 }
@@ -256,8 +260,8 @@ function happeningTable({ happenings }: Timeline): string {
     const cells = [time, lasted, what].map((cell) => element('td', {}, cell))
     return element('tr', { id: `e${at}` }, ...cells)
   })
-  const head = ['At', 'Lasted', 'What'].map((name) => element('th', { scope: 'col' }, name))
-  const title = element('h2', {}, 'One after another')
+  const head = ['Time', 'Duration', 'Event'].map((name) => element('th', { scope: 'col' }, name))
+  const title = element('h2', {}, 'Events')
   return title + element('table', {}, element('tr', {}, ...head), ...rows)
 }
 

@@ -24,6 +24,7 @@ body {
 h1 { font-size: 1.5rem; margin: 0 }
 h2 { font-size: 1.1rem; margin: 1.5rem 0 .5rem }
 h1.good { color: var(--good) }
+h1.unsure { color: var(--process) }
 h1.bad { color: var(--problem) }
 a { color: inherit }
 :focus-visible { outline: 3px solid var(--leader); outline-offset: 1px }

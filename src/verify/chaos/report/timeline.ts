@@ -66,7 +66,7 @@ const FAULTS: Readonly<Record<FaultKind, string>> = {
   failDiskFollower: 'disk fails:',
   crashLeader: 'crash',
   crashFollower: 'crash',
-  shiftClock: 'wrong clock of',
+  shiftClock: 'shift clock of',
   rollingUpgrade: 'rolling upgrade:',
 }
 

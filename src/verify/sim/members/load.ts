@@ -1,18 +1,29 @@
 import { seededRandom, sleep, type Random } from '../../../base/index.ts'
-import { ALL_KEYS, KEYS } from '../../workloads/random-operation.ts'
-import { PASSWORD, ROOT, runPermissions, USERS } from '../../workloads/permission-load.ts'
-import { runClient, type WorkloadContext } from '../../workloads/workload.ts'
-import { runCompactions, type Archive } from '../../workloads/compaction-load.ts'
-import { runContender, runObserver } from '../../workloads/claim-load.ts'
-import { runDeadlineWriter, type SendPut } from '../../workloads/deadline-load.ts'
-import { runLeases } from '../../workloads/lease-load.ts'
-import { runUpkeep } from '../../workloads/upkeep-load.ts'
-import { runUser } from '../../workloads/access-load.ts'
-import { tapeClientWatch } from '../../workloads/client-watch.ts'
-import { tapeMemberWatches } from '../../workloads/member-watch.ts'
-import { WatchTape, type WatchWish } from '../../workloads/watch-tape.ts'
-import type { AccessEvidence } from '../../judge/judge-run.ts'
-import type { OpenLeases } from '../../workloads/access-leases.ts'
+import type { AccessEvidence } from '../../judge/run-evidence.ts'
+import {
+  ALL_KEYS,
+  KEYS,
+  PASSWORD,
+  ROOT,
+  runClient,
+  runCompactions,
+  runContender,
+  runDeadlineWriter,
+  runLeases,
+  runObserver,
+  runPermissions,
+  runUpkeep,
+  runUser,
+  tapeClientWatch,
+  tapeMemberWatches,
+  USERS,
+  WatchTape,
+  type Archive,
+  type OpenLeases,
+  type SendPut,
+  type WatchWish,
+  type WorkloadContext,
+} from '../../workloads/index.ts'
 import { ObjectLoad } from '../../workloads/objects/index.ts'
 import { connect, Credentials, type Client } from '../../../client/index.ts'
 import type {

@@ -35,7 +35,7 @@ export class RaftCluster {
   /** Called when a new term or vote of a member has just become durable. */
   onVoted: (member: RaftMember) => void = () => {}
   readonly #queue = new EventQueue<() => void>()
-  readonly #around: RaftSurroundings
+  readonly #around: RaftSurroundings<RaftMember>
   readonly #trace: Trace | undefined
   #now = 0
   #steps = 0

@@ -2,11 +2,10 @@ import type { Random } from '../../../base/index.ts'
 import type { MemberId, Message, Raft } from '../../../raft/core/index.ts'
 import type { Life } from '../life.ts'
 import type { RaftChecker } from './checker.ts'
-import type { RaftMember } from './member.ts'
 import type { RaftProfile } from './profile.ts'
 
 /** What a member's host needs of the cluster it is in. */
-export interface RaftSurroundings {
+export interface RaftSurroundings<Member> {
   readonly random: Random
   readonly profile: RaftProfile
   readonly checker: RaftChecker
@@ -16,7 +15,7 @@ export interface RaftSurroundings {
   later(life: Life, units: number, fire: () => void): void
   send(message: Message): void
   /** A new term or vote of `member` has just become durable. */
-  voted(member: RaftMember): void
+  voted(member: Member): void
   /** A line for the trace; not called when nobody reads it. */
   note(line: () => string): void
 }

@@ -62,10 +62,10 @@ export class RaftMember implements CheckedMember {
   /** Others may count on these, as they were acknowledged. */
   readonly #lost: Entry[] = []
   readonly #state = new RaftState()
-  readonly #around: RaftSurroundings
+  readonly #around: RaftSurroundings<RaftMember>
   #run: RunningRaft | undefined
 
-  constructor(id: MemberId, around: RaftSurroundings, tickTime: number) {
+  constructor(id: MemberId, around: RaftSurroundings<RaftMember>, tickTime: number) {
     this.id = id
     this.#around = around
     this.diskDelayMax = around.profile.diskDelayMax

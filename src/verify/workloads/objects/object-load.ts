@@ -108,8 +108,8 @@ export class ObjectLoad {
     const asked = removes ? store.remove(path, seen) : store.write(path, seen, text)
     const result = await ignoreFaults(asked)
     // A successful removal stays unknown, because another client may have made the delete.
-    let outcome: Outcome = { type: 'unknown', error: 'it may be done' }
-    if (result?.type === 'changed') outcome = { type: 'fail', error: 'it has changed' }
+    let outcome: Outcome = { type: 'unknown', error: 'outcome unknown' }
+    if (result?.type === 'changed') outcome = { type: 'fail', error: 'conflict' }
     if (result?.type === 'done') {
       const { revision } = result.stored
       this.#know(revision)

@@ -4,12 +4,12 @@ import { errorText } from '../../../../base/index.ts'
 import { method } from '../../../../proto/index.ts'
 import { http2Engine } from '../../../../rpc/http2/index.ts'
 import type { Channel } from '../../../../rpc/index.ts'
+import { LOOK_INTERVAL_MS } from '../../limits.ts'
 import { openSlowReader, vanish } from './bad-clients.ts'
 import { CallTally } from './call-tally.ts'
 import { keyFor } from '../fill-keys.ts'
 import { keepApart } from './cpu-affinity.ts'
 import { LeaseCrowd } from './lease-crowd.ts'
-import { LOOK_INTERVAL_MS } from '../../../workloads/limits.ts'
 import { lookAtMembers } from '../../member-status.ts'
 import { MeasuredCluster } from '../measured-cluster.ts'
 import type { Measurement } from '../measurement.ts'
@@ -121,6 +121,12 @@ class OverloadRun {
       ['of which are answered', Math.round(answered.answered / seconds)],
       ['processor time of the members for one, µs', Math.round(usual.cpuUs)],
       ['the same under that load', Math.round((cpuMs * 1000) / answered.answered)],
+      // Without answered puts, every check for lost ones would pass.
+      [
+        'loads with no answered put',
+        [answered, few].filter((load) => load.answered === 0).length,
+        0,
+      ],
       ...errorRows(answered, 'put'),
       ...timeRows(few, `one of ${FEW} a second`),
       ...timeRows(large, 'one of 1 MiB'),

@@ -1,5 +1,5 @@
-import { compareBytes, equalBytes } from '../../base/index.ts'
-import type { Disk, DiskRange, DiskWrite } from '../../base/index.ts'
+import { compareBytes, equalBytes } from '../../../base/index.ts'
+import type { Disk, DiskRange, DiskWrite } from '../../../base/index.ts'
 import {
   bytes,
   collect,
@@ -14,7 +14,7 @@ import {
   put,
   text,
   type Pairs,
-} from './disk-fixture.ts'
+} from './fixture.ts'
 
 /** Creates disks of one implementation for the contract checks. */
 export interface DiskFactory {
