@@ -1,6 +1,6 @@
 import { bytesToLatin1, EMPTY_BYTES, equalBytes } from '../base/index.ts'
 import { BoltReader, type BoltItem, type BoltSource } from './bolt/index.ts'
-import type { KeyValue, Lease, Role, User } from '../proto/generated/messages.ts'
+import type { AlarmMember, KeyValue, Lease, Role, User } from '../proto/generated/messages.ts'
 import { Bucket, MetaKey, parseRevision, readNumber } from './buckets.ts'
 import { decodeStored } from './decode-stored.ts'
 import { damagedBackup } from './errors.ts'
@@ -78,6 +78,18 @@ export class EtcdBackup {
       revision: revision?.length === 8 ? readNumber(revision) : 1,
       users: values(Bucket.authUsers).map((each) => decodeStored('authpb.User', each, 'a user')),
       roles: values(Bucket.authRoles).map((each) => decodeStored('authpb.Role', each, 'a role')),
+    }
+  }
+
+  /** The index of the last Raft entry that the database holds; 0 if it holds none. */
+  consistentIndex(): number {
+    const value = this.#meta(MetaKey.index)
+    return value?.length === 8 ? readNumber(value) : 0
+  }
+
+  *alarms(): Generator<AlarmMember, void, void> {
+    for (const { key } of this.#database.items(Bucket.alarm)) {
+      yield decodeStored('etcdserverpb.AlarmMember', key, 'an alarm')
     }
   }
 

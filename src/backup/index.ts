@@ -9,6 +9,7 @@
  * once it is whole and durable. It must never change the state that it writes down, write over
  * data, or talk to a cluster: it is handed what a member sends.
  */
+export { adoptEtcdData, AdoptionError } from './adopt/index.ts'
 export { BackupFile, type OnProgress } from './backup-file.ts'
 export { backupHash } from './backup-hash.ts'
 export { backupStatus, type BackupStatus } from './backup-status.ts'

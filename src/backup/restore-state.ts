@@ -8,13 +8,16 @@ import { damagedBackup } from './errors.ts'
 import type { EtcdBackup } from './etcd-backup.ts'
 
 /** Bytes that are written at once. */
-const FLUSH_BYTES = 1024 * 1024
+export const FLUSH_BYTES = 1024 * 1024
 
 /** An empty state, and where its history is written. */
 export interface RestoreTarget {
   readonly machine: StateMachine
   readonly history: Backend & { readonly pendingBytes: number; flushPart(): Promise<void> }
 }
+
+/** Reports which pass over the key history is running, and the revision it has reached. */
+type OnRevision = (step: string, revision: number) => void
 
 /** What was restored. */
 export interface RestoredState extends HistoryEnds {
@@ -34,6 +37,7 @@ export async function restoreState(
   backup: EtcdBackup,
   { history: backend, machine }: RestoreTarget,
   bump: number,
+  onRevision: OnRevision = () => {},
 ): Promise<RestoredState> {
   restoreAuth(machine.auth, backup.auth())
   let leases = 0
@@ -43,13 +47,14 @@ export async function restoreState(
   }
   const compacted = backup.compactRevision()
   const history = new HistoryImport(backend, bump > 0 ? Infinity : compacted)
-  const outlived = outlivedLeases(backup, machine)
+  const outlived = outlivedLeases(backup, machine, onRevision)
   const hasOutlived = (main: number, { key }: KeyValue): boolean =>
     outlived.size > 0 && outlived.get(bytesToLatin1(key)) === main
   let writes = 0
   let flushed: Promise<void> = Promise.resolve()
   let last = Math.max(compacted, 1)
   for (const { isDelete, kv, main, sub } of backup.writes()) {
+    onRevision('importing keys', main)
     last = Math.max(last, main)
     if (kv.key.length === 0) continue
     try {
@@ -77,9 +82,14 @@ export async function restoreState(
  * The keys that live on though their lease is gone, with their last revision: they are restored as
  * keys without one, since the id may be granted again.
  */
-function outlivedLeases(backup: EtcdBackup, { lessor }: StateMachine): Map<string, number> {
+function outlivedLeases(
+  backup: EtcdBackup,
+  { lessor }: StateMachine,
+  onRevision: OnRevision,
+): Map<string, number> {
   const outlived = new Map<string, number>()
   for (const { isDelete, kv, main } of backup.writes()) {
+    onRevision('checking leases', main)
     const isGone = !isDelete && kv.lease !== 0n && !lessor.has(kv.lease)
     if (isGone) outlived.set(bytesToLatin1(kv.key), main)
     else if (outlived.size > 0) outlived.delete(bytesToLatin1(kv.key))

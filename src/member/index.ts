@@ -10,7 +10,12 @@
  * time, randomness, files or sockets but through `World`.
  */
 export * from './api.ts'
-export { DataDirError, isInitialised, type DataDirErrorCode } from './disk/data-dir.ts'
+export {
+  DataDirError,
+  isInitialised,
+  removeUnfinished,
+  type DataDirErrorCode,
+} from './disk/data-dir.ts'
 export { DEBUG_SOCKET, serveDebugSocket, type DebugTarget } from './debug/debug-socket.ts'
 export { doubling, Durations } from './metrics/durations.ts'
 export { createLevelDisk, logDeviceOf } from './disk/level/level-disk.ts'
@@ -23,7 +28,13 @@ export { isMendable } from './lifecycle/open-member.ts'
 export { MEMBER_DEFAULTS, type MemberOptions, type PrefixQuota, type World } from './options.ts'
 export { realClock, realRandom, sha1 } from './real-world/index.ts'
 export { parseRoutes, routed } from './debug/routed-network.ts'
-export { restoreMember, type EmptyState, type RestoredCluster } from './lifecycle/restore-member.ts'
+export { restoreMember, type RestoredCluster } from './lifecycle/restore-member.ts'
+export {
+  seedMember,
+  type EmptyState,
+  type MemberSeed,
+  type SeededState,
+} from './lifecycle/seed-member.ts'
 export type { RunningMember } from './running-member.ts'
 export { startMember } from './lifecycle/start-member.ts'
 export { readCurrent } from './disk/state.ts'

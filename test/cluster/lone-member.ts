@@ -36,14 +36,14 @@ export async function freePlaces(names: readonly string[]): Promise<readonly Pla
   })
 }
 
-/** Starts `keelson`, or another server that takes etcd's flags, and waits until it serves. */
-export async function serve(
+/** Starts `keelson`, or another server that takes etcd's flags. */
+export function launch(
   t: Test,
   kind: string,
   dataDir: string,
   { cluster, name, peer, url }: Place,
   more: readonly string[] = [],
-): Promise<Served> {
+): Program {
   const flags = [
     `--data-dir=${dataDir}`,
     `--listen-client-urls=${url}`,
@@ -54,8 +54,19 @@ export async function serve(
     `--name=${name}`,
     ...more,
   ]
-  const program =
-    kind === 'keelson' ? startKeelson(t, ['server', ...flags]) : startProgram(t, kind, flags)
+  return kind === 'keelson' ? startKeelson(t, ['server', ...flags]) : startProgram(t, kind, flags)
+}
+
+/** Like {@link launch}, and waits until the server is ready. */
+export async function serve(
+  t: Test,
+  kind: string,
+  dataDir: string,
+  place: Place,
+  more: readonly string[] = [],
+): Promise<Served> {
+  const { url } = place
+  const program = launch(t, kind, dataDir, place, more)
   await program.says('ready to serve client requests')
   const channel = http2Engine.connect(url)
   t.teardown(() => channel.close())

@@ -332,10 +332,8 @@ t.test('data directories that cannot be used are refused, and left as they are',
     mkdirSync(join(etcd.dir, 'member', part), { recursive: true })
     writeFileSync(join(etcd.dir, 'member', part, '0'), 'of etcd')
   }
-  t.match(await reasonOf(t, startLone(t, etcd)), /is etcd's: "keelson snapshot restore/)
-  t.equal(readFileSync(join(etcd.dir, 'member', 'wal', '0'), 'utf8'), 'of etcd')
-  rmSync(join(etcd.dir, 'member', 'wal'), { recursive: true })
   t.match(await reasonOf(t, startLone(t, etcd)), /holds "snap", which is not Keelson's/)
+  t.equal(readFileSync(join(etcd.dir, 'member', 'wal', '0'), 'utf8'), 'of etcd')
 
   const file = await newPlace(t)
   writeFileSync(file.dir, 'a file')

@@ -1,6 +1,6 @@
 import { constants } from 'node:os'
 import { join } from 'node:path'
-import { refuseHalfRestored } from '../../backup/index.ts'
+import { adoptEtcdData, refuseHalfRestored } from '../../backup/index.ts'
 import {
   errorText,
   sleep,
@@ -196,7 +196,9 @@ async function serve(
   const folder = join(dataDir, 'member')
   await makeFolder(folder)
   await warnOfOpenFolders(dataDir, folder, log)
-  if (flags.text('wal-dir') !== '') await placeLog(folder, flags.text('wal-dir'))
+  const walDir = flags.text('wal-dir')
+  await adoptEtcdData({ dataDir, walDir, forceNewCluster: flags.bool('force-new-cluster') }, log)
+  if (walDir !== '') await placeLog(folder, walDir)
   log.info('starting', { name, 'data-dir': dataDir, version: KEELSON_VERSION, ...pace(flags) })
   const engine = await loadEngine(flags)
   // Early, since threads take a while to start.

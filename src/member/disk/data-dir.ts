@@ -14,6 +14,7 @@ const FORMAT = 4
 const FORMAT_READ = 2
 /** The file that says who lives there. */
 export const IDENTITY = 'member.json'
+const OWN_FOLDER = /^(forced|log|state-\d+)$/
 
 /** Who lives in a data directory, written once when all else in it is ready. */
 export interface DataDirIdentity {
@@ -82,22 +83,20 @@ export async function writeIdentity(disk: Disk, identity: DataDirIdentity): Prom
  * Throws `foreign` for what no Keelson has written, and `damaged` where a member has run.
  */
 export async function clearUnfinished(disk: Disk): Promise<void> {
-  const names = await disk.list('')
-  const foreign = names.find((name) => !/^(forced|log|state-\d+)$/.test(name))
-  if (names.includes('snap') && names.includes('wal')) {
-    const restore = 'keelson snapshot restore OLD/member/snap/db --skip-hash-check --data-dir NEW'
-    throw new DataDirError(
-      'foreign',
-      `the data directory is etcd's: "${restore}" makes one of Keelson's from it`,
-    )
-  }
+  const foreign = (await disk.list('')).find((name) => !OWN_FOLDER.test(name))
   if (foreign !== undefined) {
     throw new DataDirError(
       'foreign',
       `the data directory holds "${foreign}", which is not Keelson's: give an empty --data-dir`,
     )
   }
-  // Written only once the identity is.
+  await removeUnfinished(disk)
+}
+
+/** Like {@link clearUnfinished}, but leaves the folders of other programs where they are. */
+export async function removeUnfinished(disk: Disk): Promise<void> {
+  const names = (await disk.list('')).filter((name) => OWN_FOLDER.test(name))
+  // The vote file is written only after the identity.
   if (names.length > 0 && (await disk.exists(VOTE_FILE))) throw damaged()
   for (const name of names) await disk.remove(name)
 }

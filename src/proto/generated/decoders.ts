@@ -4205,6 +4205,85 @@ function readUnlockResponse(
   return message
 }
 
+function readWalRecord(
+  reader: WireReader,
+  message: Draft<types.WalRecord>,
+  end: number,
+): types.WalRecord {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 8:
+        message.type = reader.int32()
+        break
+      case 16:
+        message.crc = reader.uint32()
+        break
+      case 26:
+        message.data = reader.bytes()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
+function readWalSnapshot(
+  reader: WireReader,
+  message: Draft<types.WalSnapshot>,
+  end: number,
+): types.WalSnapshot {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 8:
+        message.index = reader.uint64()
+        break
+      case 16:
+        message.term = reader.uint64()
+        break
+      case 26:
+        message.confState = readConfState(
+          reader,
+          message.confState ?? newConfState(),
+          reader.lengthEnd(),
+        )
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
+function readSnapFile(
+  reader: WireReader,
+  message: Draft<types.SnapFile>,
+  end: number,
+): types.SnapFile {
+  const outerEnd = reader.enter(end)
+  while (reader.at < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 8:
+        message.crc = reader.uint32()
+        break
+      case 18:
+        message.data = reader.bytes()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  reader.leave(outerEnd)
+  return message
+}
+
 /** Reads fields into a message, up to `end`: what it has already is merged with them. */
 export type Decode<T> = (reader: WireReader, message: Draft<T>, end: number) => T
 
@@ -4359,4 +4438,7 @@ export const decoders: { readonly [N in MessageName]: Decode<MessageTypes[N]> } 
   'v3lockpb.LockResponse': readLockResponse,
   'v3lockpb.UnlockRequest': readUnlockRequest,
   'v3lockpb.UnlockResponse': readUnlockResponse,
+  'walpb.WalRecord': readWalRecord,
+  'walpb.WalSnapshot': readWalSnapshot,
+  'walpb.SnapFile': readSnapFile,
 }

@@ -5030,6 +5030,94 @@ function writeUnlockResponse(
   }
 }
 
+function sizeWalRecord(message: EncodableMessage<types.WalRecord>, _writer: WireWriter): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.type !== undefined && message.type !== 0) {
+    size += 1 + int32Size(message.type, 'walpb.WalRecord.type')
+  }
+  if (message.crc !== undefined && message.crc !== 0) {
+    size += 1 + uint32Size(message.crc, 'walpb.WalRecord.crc')
+  }
+  if (message.data !== undefined && message.data.length > 0) {
+    size += 1 + lengthSize(message.data.length)
+  }
+  return size
+}
+
+function writeWalRecord(message: EncodableMessage<types.WalRecord>, writer: WireWriter): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.type !== undefined && message.type !== 0) {
+    writer.tag(8).int32(message.type)
+  }
+  if (message.crc !== undefined && message.crc !== 0) {
+    writer.tag(16).uint32(message.crc)
+  }
+  if (message.data !== undefined && message.data.length > 0) {
+    writer.tag(26).bytes(message.data)
+  }
+}
+
+function sizeWalSnapshot(message: EncodableMessage<types.WalSnapshot>, writer: WireWriter): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.index !== undefined && message.index !== 0) {
+    size += 1 + uint64Size(message.index, 'walpb.WalSnapshot.index')
+  }
+  if (message.term !== undefined && message.term !== 0) {
+    size += 1 + uint64Size(message.term, 'walpb.WalSnapshot.term')
+  }
+  if (message.confState !== undefined) {
+    size += 1 + writer.leave(writer.enter(), sizeConfState(message.confState, writer))
+  }
+  return size
+}
+
+function writeWalSnapshot(message: EncodableMessage<types.WalSnapshot>, writer: WireWriter): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.index !== undefined && message.index !== 0) {
+    writer.tag(8).count(message.index)
+  }
+  if (message.term !== undefined && message.term !== 0) {
+    writer.tag(16).count(message.term)
+  }
+  if (message.confState !== undefined) {
+    writer.tag(26).length()
+    writeConfState(message.confState, writer)
+  }
+}
+
+function sizeSnapFile(message: EncodableMessage<types.SnapFile>, _writer: WireWriter): number {
+  if (message instanceof EncodedMessage) return message.end - message.start
+  let size = 0
+  if (message.crc !== undefined && message.crc !== 0) {
+    size += 1 + uint32Size(message.crc, 'walpb.SnapFile.crc')
+  }
+  if (message.data !== undefined && message.data.length > 0) {
+    size += 1 + lengthSize(message.data.length)
+  }
+  return size
+}
+
+function writeSnapFile(message: EncodableMessage<types.SnapFile>, writer: WireWriter): void {
+  if (message instanceof EncodedMessage) {
+    writer.encoded(message)
+    return
+  }
+  if (message.crc !== undefined && message.crc !== 0) {
+    writer.tag(8).uint32(message.crc)
+  }
+  if (message.data !== undefined && message.data.length > 0) {
+    writer.tag(18).bytes(message.data)
+  }
+}
+
 /** How a message is counted and then written, by the same writer. */
 export interface Encode<T> {
   /** How many bytes its fields take. Throws `EncodeError`. */
@@ -5401,4 +5489,7 @@ export const encoders: { readonly [N in MessageName]: Encode<MessageTypes[N]> } 
   'v3lockpb.LockResponse': { size: sizeLockResponse, write: writeLockResponse },
   'v3lockpb.UnlockRequest': { size: sizeUnlockRequest, write: writeUnlockRequest },
   'v3lockpb.UnlockResponse': { size: sizeUnlockResponse, write: writeUnlockResponse },
+  'walpb.WalRecord': { size: sizeWalRecord, write: writeWalRecord },
+  'walpb.WalSnapshot': { size: sizeWalSnapshot, write: writeWalSnapshot },
+  'walpb.SnapFile': { size: sizeSnapFile, write: writeSnapFile },
 }

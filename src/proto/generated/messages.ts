@@ -1157,6 +1157,26 @@ export interface UnlockResponse {
   readonly header: ResponseHeader | undefined
 }
 
+/** One record of a WAL segment. `crc` is the CRC-32C of the data of all records up to this one. */
+export interface WalRecord {
+  readonly type: number
+  readonly crc: number
+  readonly data: Uint8Array
+}
+
+/** Marks that etcd took or received a Raft snapshot. `conf_state` is set since etcd 3.5. */
+export interface WalSnapshot {
+  readonly index: number
+  readonly term: number
+  readonly confState: ConfState | undefined
+}
+
+/** A .snap file: an encoded raftpb.Snapshot and its CRC-32C. */
+export interface SnapFile {
+  readonly crc: number
+  readonly data: Uint8Array
+}
+
 /** Every message by its full proto name. */
 export interface MessageTypes {
   readonly 'authpb.Permission': Permission
@@ -1308,6 +1328,9 @@ export interface MessageTypes {
   readonly 'v3lockpb.LockResponse': LockResponse
   readonly 'v3lockpb.UnlockRequest': UnlockRequest
   readonly 'v3lockpb.UnlockResponse': UnlockResponse
+  readonly 'walpb.WalRecord': WalRecord
+  readonly 'walpb.WalSnapshot': WalSnapshot
+  readonly 'walpb.SnapFile': SnapFile
 }
 
 /** The full proto name of a message. */
@@ -1970,6 +1993,20 @@ export const zeros: { readonly [N in MessageName]: () => MessageTypes[N] } = {
   }),
   'v3lockpb.UnlockResponse': () => ({
     header: undefined,
+  }),
+  'walpb.WalRecord': () => ({
+    type: 0,
+    crc: 0,
+    data: noBytes,
+  }),
+  'walpb.WalSnapshot': () => ({
+    index: 0,
+    term: 0,
+    confState: undefined,
+  }),
+  'walpb.SnapFile': () => ({
+    crc: 0,
+    data: noBytes,
   }),
 }
 

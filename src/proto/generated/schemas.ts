@@ -759,6 +759,20 @@ export const messageFields: { readonly [N in MessageName]: () => readonly FieldS
   'v3lockpb.UnlockResponse': () => [
     fieldSchema(1, 'header', 'presence', 'message', { message: 'etcdserverpb.ResponseHeader' }),
   ],
+  'walpb.WalRecord': () => [
+    fieldSchema(1, 'type', 'single', 'int32'),
+    fieldSchema(2, 'crc', 'single', 'uint32'),
+    fieldSchema(3, 'data', 'single', 'bytes'),
+  ],
+  'walpb.WalSnapshot': () => [
+    fieldSchema(1, 'index', 'single', 'uint64'),
+    fieldSchema(2, 'term', 'single', 'uint64'),
+    fieldSchema(3, 'conf_state', 'presence', 'message', { message: 'raftpb.ConfState' }),
+  ],
+  'walpb.SnapFile': () => [
+    fieldSchema(1, 'crc', 'single', 'uint32'),
+    fieldSchema(2, 'data', 'single', 'bytes'),
+  ],
 }
 
 /** Every rpc of every service. */

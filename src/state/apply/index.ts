@@ -10,7 +10,7 @@
  * is proposed by the leader.
  */
 export { CORRUPT_ASIDE, type Alarms } from './alarms.ts'
-export { APPLY_PREFIX } from './position.ts'
+export { APPLY_PREFIX, type Position } from './position.ts'
 export { ApplyError, type ApplyErrorCode } from './errors.ts'
 export { growthOf } from './growth.ts'
 export type { ApplyOutcome, ApplyReply } from './reply.ts'

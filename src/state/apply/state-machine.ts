@@ -8,6 +8,7 @@ import {
   MembershipError,
   REMOVED_PREFIX,
   VERSION_PREFIX,
+  type MemberSet,
   type MemberStep,
 } from '../membership/index.ts'
 import {
@@ -206,6 +207,17 @@ export class StateMachine {
     this.#checkMembers()
     this.#reach({ index, term })
     return outcome
+  }
+
+  /** Gives an empty state its members and its log position, before data is imported into it. */
+  seed(set: MemberSet, position: Position): void {
+    assert(this.appliedIndex === 0, 'only an empty state is seeded')
+    this.cluster.seed(set)
+    const members = this.cluster.members()
+    const voters = members.filter(hasVote).map(({ ID }) => ID)
+    const learners = members.filter((member) => !hasVote(member)).map(({ ID }) => ID)
+    this.#conf = { ...EMPTY_CONF, voters, learners }
+    this.#position = position
   }
 
   #restore(key: Uint8Array, value: Uint8Array): void {

@@ -114,6 +114,12 @@ export class Cluster {
     for (const { id } of steps) this.#store(id)
   }
 
+  /** Sets the members of a cluster that has none yet. */
+  seed({ members, removed }: MemberSet): void {
+    this.#set = { members, removed }
+    for (const id of [...members.keys(), ...removed]) this.#store(id)
+  }
+
   /** Throws what {@link change} would, and changes nothing. */
   checkChange(steps: readonly MemberStep[], record: MembershipMember | undefined): void {
     changeMembers(this.#set, steps, record)

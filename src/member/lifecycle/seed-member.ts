@@ -1,0 +1,90 @@
+import type { Disk } from '../../base/index.ts'
+import { NOBODY, type SnapshotMeta } from '../../raft/core/index.ts'
+import { openRaftLog } from '../../raft/log/index.ts'
+import { createStateMachine, type Position, type StateMachine } from '../../state/apply/index.ts'
+import type { MemberSet } from '../../state/membership/index.ts'
+import { writeIdentity, type DataDirIdentity } from '../disk/data-dir.ts'
+import { StateBackend } from '../disk/state-backend.ts'
+import { FIRST_STATE, loadState, stateMeta, type State } from '../disk/state.ts'
+import { openStateStore } from '../disk/summed-store.ts'
+
+/** The identity, membership and log position of a member whose data comes from outside. */
+export interface MemberSeed extends MemberSet {
+  readonly identity: DataDirIdentity
+  readonly position: Position
+}
+
+/** A state that has only its members, and receives the imported data. */
+export interface EmptyState {
+  readonly machine: StateMachine
+  /**
+   * Takes the key history, in key order. All other records are written after it, so that LevelDB
+   * has nothing to sort.
+   */
+  readonly history: StateBackend
+}
+
+/** The imported state, loaded as at a start and ready to apply entries. */
+export type SeededState = Pick<State, 'backend' | 'machine'>
+
+/** The source of a seeded member's data. */
+export interface SeedSource<Result> {
+  fill(state: EmptyState): Promise<Result>
+  /** Runs after `fill`. It costs the time and memory of loading the key index. */
+  update?(state: SeededState): Promise<void>
+}
+
+/**
+ * Creates a member on an empty disk from imported data. Its log begins after that data, so a member
+ * that joins later receives a snapshot. The identity is written last, when all else is durable.
+ */
+export async function seedMember<Result>(
+  disk: Disk,
+  seed: MemberSeed,
+  source: SeedSource<Result>,
+): Promise<Result> {
+  // Held open throughout: its lock keeps a second process out.
+  const logStore = await disk.open('log')
+  try {
+    const { result, meta } = await fillState(disk, seed, source)
+    const snapshot = source.update === undefined ? meta : await updateState(disk, source)
+    const log = await openRaftLog(logStore, { path: 'log', snapshot: () => undefined })
+    const hardState = { term: snapshot.term, vote: NOBODY, commit: snapshot.index }
+    await log.append([{ entries: [], hardState, snapshot, replies: [] }])
+    await writeIdentity(disk, seed.identity)
+    return result
+  } finally {
+    await logStore.close()
+  }
+}
+
+async function fillState<Result>(
+  disk: Disk,
+  seed: MemberSeed,
+  source: SeedSource<Result>,
+): Promise<{ readonly result: Result; readonly meta: SnapshotMeta }> {
+  const store = await openStateStore(disk, FIRST_STATE)
+  const backend = new StateBackend(store)
+  const history = new StateBackend(store)
+  try {
+    const machine = createStateMachine({ backend })
+    machine.seed(seed, seed.position)
+    const result = await source.fill({ machine, history })
+    await history.flush(false)
+    await backend.flush(true)
+    return { result, meta: { ...seed.position, conf: machine.confState } }
+  } finally {
+    await backend.close()
+  }
+}
+
+async function updateState(disk: Disk, source: SeedSource<unknown>): Promise<SnapshotMeta> {
+  const state = await loadState(disk, FIRST_STATE, 0)
+  try {
+    await source.update?.(state)
+    await state.backend.flush(true)
+    return stateMeta(state)
+  } finally {
+    await state.backend.close()
+  }
+}
