@@ -1,4 +1,4 @@
-import { never } from '../base/index.ts'
+import { decodeBase64, never } from '../base/index.ts'
 import { JsonError } from './errors.ts'
 import { nestingMax } from './limits.ts'
 import { zeros, type MessageName, type MessageTypes } from './generated/messages.ts'
@@ -97,14 +97,11 @@ function stringFromJson(json: unknown, path: string): string {
   return json
 }
 
-/** Padding is needed only where the length says so, as in Go's reader. */
 function bytesFromJson(json: unknown, path: string): Uint8Array {
-  if (typeof json !== 'string') throw wrongType(path, 'base64')
-  const text = json.length % 4 === 0 ? json.replace(/={1,2}$/, '') : json
-  const isBase64 = /^(?:[A-Za-z0-9+/]*|[A-Za-z0-9_-]*)$/.test(text)
-  if (!isBase64 || text.length % 4 === 1) throw wrongType(path, 'base64')
+  const bytes = typeof json === 'string' ? decodeBase64(json, { lenient: true }) : undefined
+  if (bytes === undefined) throw wrongType(path, 'base64')
   // Copied out of the Buffer: messages hold plain arrays, and small Buffers share a pool.
-  return new Uint8Array(Buffer.from(text, 'base64'))
+  return new Uint8Array(bytes)
 }
 
 function enumFromJson(field: FieldSchema, json: unknown, path: string): number | undefined {

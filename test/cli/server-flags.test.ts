@@ -236,11 +236,50 @@ feature-gates: CompactHashCheck=true
   writeFileSync(path, 'name: [')
   t.match(await refusal(['--config-file', path]), /^--config-file .*etcd\.conf\.yml: /)
   writeFileSync(path, 'name: a\ndiscovery-password: *hunter2 [')
-  t.match(await refusal(['--config-file', path]), /\.yml: it does not read as YAML at line 2, /)
+  t.match(await refusal(['--config-file', path]), /\.yml: yaml: line 2, column /)
   t.notMatch(await refusal(['--config-file', path]), /hunter2/, 'what it says is not repeated')
   writeFileSync(path, 'peer-transport-security: &tls\n  cert-file: *tls')
-  const endless = /\.yml: peer-transport-security\.cert-file: a section cannot contain itself$/
+  const endless = /\.yml: yaml: line 2, column 14: an anchor's value contains itself$/
   t.match(await refusal(['--config-file', path]), endless)
   writeFileSync(path, '{"heartbeat-interval": "soon"}')
   t.match(await refusal(['--config-file', path]), /"soon" for --heartbeat-interval/)
+})
+
+void t.test('a config file is read as etcd reads it', async (t) => {
+  const path = join(folder, 'etcd.yml')
+  const args = (contents: string | Buffer): string[] => {
+    writeFileSync(path, contents)
+    return ['--config-file', path]
+  }
+  const merged = await read(
+    args(`
+peer-transport-security: &tls {cert-file: peer.crt, trusted-ca-file: ca.crt, client-cert-auth: yes}
+client-transport-security: {<<: *tls, cert-file: client.crt}
+client-cert-auth: false
+Name: one
+pre-vote: no
+quota-backend-bytes: 8_589_934_592
+initial-cluster-token: 12345678901234567890
+---
+`),
+  )
+  t.same(merged.warnings, [])
+  t.equal(merged.flags.bool('client-cert-auth'), true)
+  t.equal(merged.flags.text('trusted-ca-file'), 'ca.crt')
+  t.equal(merged.flags.text('cert-file'), 'client.crt')
+  t.equal(merged.flags.text('name'), 'one')
+  t.equal(merged.flags.bool('pre-vote'), false)
+  t.equal(merged.flags.number('quota-backend-bytes'), 2 ** 33)
+  t.equal(merged.flags.text('initial-cluster-token'), '12345678901234567890')
+  t.equal((await read(args('# name: one\n'))).flags.text('name'), 'default')
+  const utf16 = Buffer.from('\uFEFFname: one\r\n', 'utf16le')
+  t.equal((await read(args(utf16))).flags.text('name'), 'one')
+  for (const [text, why] of [
+    ['client-transport-security: {client-cert-oauth: on}', /key \S+oauth; .* client-cert-auth,/],
+    ['Peer-Transport-Security: {ca-file: a}', /unknown key Peer-Transport-Security\.ca-file/],
+    ['peer-transport-security: [auto-tls: true]', /peer-transport-security must be a section/],
+    ['initial-cluster: {one: "http://a:1"}', /initial-cluster: want a value or a list/],
+  ] as const) {
+    t.match(await refusal(args(text)), why)
+  }
 })

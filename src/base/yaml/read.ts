@@ -59,7 +59,8 @@ class Converter {
   }
 
   #scalar(node: Scalar.Parsed): ScalarValue {
-    const { tag, source, type } = node
+    const { tag, type } = node
+    const source = this.#lacksFinalLineBreak(node) ? node.source.replace(/\n$/, '') : node.source
     if (tag === undefined && type !== 'PLAIN') return source
     const value = tag === undefined ? plainScalar(source) : taggedScalar(tag, source)
     if (value === undefined) throw this.#error(node, 'the value does not fit its tag')
@@ -67,6 +68,12 @@ class Converter {
       throw this.#error(node, `unsupported value: ${value}`)
     }
     return typeof value === 'bigint' && this.#options.exactIntegers !== true ? Number(value) : value
+  }
+
+  /** The library adds a line break to a block scalar that ends the text without one. Go does not. */
+  #lacksFinalLineBreak({ type, range }: Scalar.Parsed): boolean {
+    if (type?.startsWith('BLOCK') !== true || range[1] < this.#text.length) return false
+    return /[^ ]/.test(this.#text.slice(this.#text.lastIndexOf('\n') + 1))
   }
 
   /** Go applies entries in order, so a merge overrides the keys written before it. */

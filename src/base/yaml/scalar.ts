@@ -28,7 +28,7 @@ function spellings(value: ScalarValue, words: string): [string, ScalarValue][] {
 export function plainScalar(text: string): ScalarValue {
   const word = WORDS.get(text)
   if (word !== undefined) return word
-  if (!/^[\d+.-]/.test(text)) return text
+  if (!/^([\d+-]|\.\d)/.test(text)) return text
   const digits = text.replaceAll('_', '')
   return integer(digits) ?? float(digits) ?? text
 }

@@ -1,8 +1,12 @@
-import { Composer, Lexer, Parser, type CST, type ParsedNode } from 'yaml'
+import { Composer, Parser, type CST, type ParsedNode } from 'yaml'
+import { lex } from './lexer.ts'
 import { errorAt, NESTING_MAX, YamlError } from './types.ts'
 
 /** Every scalar stays a string here; scalar.ts gives it Go's meaning. */
 const OPTIONS = { schema: 'failsafe', resolveKnownTags: false, merge: false, uniqueKeys: false }
+
+/** Go takes a comment directly after a quote or a bracket. */
+const ACCEPTED_BY_GO = /^Comments must be separated/
 
 /** Decodes UTF-8, or UTF-16 with a byte order mark. Drops the mark and turns line ends into LF. */
 export function sourceText(input: string | Uint8Array): string {
@@ -25,14 +29,14 @@ function decode(bytes: Uint8Array): string {
 /** Parses the first document and, like Go, ignores the rest. Throws `YamlError`. */
 export function parseFirstDocument(text: string): ParsedNode | null {
   const [document] = new Composer(OPTIONS).compose(firstDocumentTokens(text), true, text.length)
-  const [error] = document?.errors ?? []
+  const error = document?.errors.find(({ message }) => !ACCEPTED_BY_GO.test(message))
   if (error !== undefined) throw errorAt(text, error.pos[0], withoutInput(error.message))
   return document?.contents ?? null
 }
 
 function* firstDocumentTokens(text: string): Generator<CST.Token> {
   const parser = new Parser()
-  for (const lexeme of new Lexer().lex(text)) {
+  for (const lexeme of lex(text)) {
     for (const token of parser.next(lexeme)) {
       yield token
       if (token.type === 'document' || token.type === 'error') return

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { InvalidArgumentError } from 'commander'
-import { parse, YAMLParseError } from 'yaml'
 import { errorText } from '../../base/index.ts'
+import { readYaml, type YamlValue } from '../../base/yaml/index.ts'
 import type { FlagKind } from './flag-value.ts'
 import { OLD_FLAGS } from './old-flags.ts'
 import { SERVER_FLAGS, type FlagName } from './server-flags.ts'
@@ -59,46 +59,70 @@ function section(name: string, keys: Readonly<Record<string, FlagName>>) {
   return Object.fromEntries(Object.entries(keys).map(([key, flag]) => [`${name}.${key}`, flag]))
 }
 
-/** What a file says, as texts of flags. */
+/** A misspelt key in these sections could turn a check off, so it is an error and not a warning. */
+const SECURITY_SECTION =
+  /^((client|peer)-transport-security|discovery-config\.client\.(secure|auth))(\.|$)/
+
+/** The settings of a config file. */
 export interface ConfigFile {
+  /** The value of each flag, written as on the command line. */
   readonly texts: ReadonlyMap<string, string>
-  /** Keys that are no flags. */
+  /** Keys that match no flag. */
   readonly unknown: readonly string[]
 }
 
 /** Reads etcd's configuration file, YAML or JSON. Throws InvalidArgumentError. */
 export function readConfigFile(path: string): ConfigFile {
   try {
-    return readConfig(parseYaml(readFileSync(path, 'utf8')))
+    // A token or password may consist of digits only.
+    return readConfig(readYaml(readFileSync(path), { exactIntegers: true }) ?? {})
   } catch (error) {
     throw new InvalidArgumentError(`--config-file ${path}: ${errorText(error)}`)
   }
 }
 
-/** The library's own errors and warnings repeat what they are about, which may be a password. */
-function parseYaml(text: string): unknown {
-  try {
-    return parse(text, { logLevel: 'error' })
-  } catch (error) {
-    const place = error instanceof YAMLParseError ? error.linePos?.[0] : undefined
-    const where = place === undefined ? '' : ` at line ${place.line}, column ${place.col}`
-    throw new Error(`it does not read as YAML${where}`, { cause: error })
+function readConfig(document: YamlValue): ConfigFile {
+  if (!isSection(document)) throw new Error('want keys and values, such as "name: one"')
+  const topLevel = new Map<string, string>()
+  const nested = new Map<string, string>()
+  const unknown: string[] = []
+  for (const [path, value] of settings(document, '')) {
+    // An empty value leaves the default, as in etcd's sample file.
+    if (value === null || value === '') continue
+    const key = path.toLowerCase()
+    const name = flagOf(key)
+    const kind = kindOf(name)
+    if (kind === undefined) {
+      if (SECURITY_SECTION.test(key)) throw unknownSecurityKey(path)
+      unknown.push(path)
+    } else (name === key ? topLevel : nested).set(name, flagText(path, kind, value))
   }
+  // etcd reads these flags from their sections only, so a section wins.
+  return { texts: new Map([...topLevel, ...nested]), unknown }
 }
 
-function readConfig(document: unknown): ConfigFile {
-  const texts = new Map<string, string>()
-  const unknown: string[] = []
-  for (const [key, value] of leaves(document)) {
-    const name = NESTED[key] ?? key
-    // An empty value leaves the default, as in etcd's own example.
-    if (value === null || value === '') continue
-    const kind = kindOf(name)
-    if (kind === undefined) unknown.push(key)
-    else if (typeof value === 'number' && kind === 'duration') texts.set(name, `${value}ns`)
-    else texts.set(name, (value as string | number | boolean | readonly unknown[]).toString())
-  }
-  return { texts, unknown }
+function unknownSecurityKey(path: string): Error {
+  const prefix = `${SECURITY_SECTION.exec(path.toLowerCase())?.[1]}.`
+  const known = Object.keys(NESTED).filter((key) => key.startsWith(prefix))
+  const cause = prefix.length > path.length ? `${path} must be a section` : `unknown key ${path}`
+  return new Error(
+    `${cause}; the section takes ${known.map((key) => key.slice(prefix.length)).join(', ')}`,
+  )
+}
+
+function flagText(path: string, kind: FlagKind, value: YamlValue): string {
+  // Go reads a number as a duration in nanoseconds.
+  const unit = kind === 'duration' && ['number', 'bigint'].includes(typeof value) ? 'ns' : ''
+  const items = (Array.isArray(value) ? value : [value]).map((item) => {
+    if (typeof item !== 'object') return `${item}${unit}`
+    if (item === null) return ''
+    throw new Error(`${path}: want a value or a list of values`)
+  })
+  return items.join(',')
+}
+
+function flagOf(key: string): string {
+  return (Object.hasOwn(NESTED, key) ? NESTED[key] : undefined) ?? key
 }
 
 /** Undefined: there is no such flag, or not in a file. */
@@ -110,18 +134,22 @@ function kindOf(name: string): FlagKind | undefined {
   return isFlag ? SERVER_FLAGS[today as FlagName][0] : undefined
 }
 
-/** Each value with the path to it, `within` its sections. Lists are values. */
-function* leaves(
-  value: unknown,
-  path = '',
-  within: readonly object[] = [],
-): Generator<readonly [string, unknown]> {
-  const isSection = typeof value === 'object' && value !== null && !Array.isArray(value)
-  if (!isSection && path === '') throw new Error('want keys and values')
-  if (!isSection) return yield [path, value]
-  // An alias may name the very section that it stands in.
-  if (within.includes(value)) throw new Error(`${path}: a section cannot contain itself`)
-  for (const [key, inner] of Object.entries(value)) {
-    yield* leaves(inner, path === '' ? key : `${path}.${key}`, [...within, value])
+/**
+ * Yields each setting with its dotted path. Go matches keys in any case and applies them in sorted
+ * order, so `name` overrides `Name`.
+ */
+function* settings(parent: Section, prefix: string): Generator<readonly [string, YamlValue]> {
+  for (const key of Object.keys(parent).toSorted()) {
+    const path = prefix + key
+    const value = parent[key] ?? null
+    const isFlag = kindOf(flagOf(path.toLowerCase())) !== undefined
+    if (isSection(value) && !isFlag) yield* settings(value, `${path}.`)
+    else yield [path, value]
   }
+}
+
+type Section = Record<string, YamlValue>
+
+function isSection(value: YamlValue): value is Section {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

@@ -1,3 +1,4 @@
+import { decodeBase64 } from '../../base/index.ts'
 import type { JsonValue } from '../../proto/index.ts'
 import { formatQuantity, parseQuantity } from './quantity.ts'
 import type { Scalar } from './schema.ts'
@@ -13,8 +14,6 @@ interface JsonForm {
   /** Kubernetes' error text for an invalid string, if it has a specific one. */
   readonly unreadable?: string
 }
-
-const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/
 
 function whole(bits: 32 | 64): JsonForm {
   const limit = 2 ** (bits - 1)
@@ -72,7 +71,8 @@ export const jsonForms: { readonly [S in Scalar]: JsonForm } = {
     goType: 'float64',
   },
   bytes: {
-    read: (value) => (typeof value === 'string' && BASE64.test(value) ? value : undefined),
+    read: (value) =>
+      typeof value === 'string' ? decodeBase64(value)?.toString('base64') : undefined,
     zero: '',
     goType: '[]uint8',
   },

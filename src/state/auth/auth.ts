@@ -1,4 +1,11 @@
-import { compareBytes, encodeJson, SummedMap, textToBytes, type Backend } from '../../base/index.ts'
+import {
+  decodeBase64,
+  compareBytes,
+  encodeJson,
+  SummedMap,
+  textToBytes,
+  type Backend,
+} from '../../base/index.ts'
 import type {
   AuthRoleRevokePermissionRequest,
   AuthUserAddRequest,
@@ -24,8 +31,6 @@ import {
 
 /** The user without whom auth cannot be enabled, and the role that may do everything. */
 export const ROOT = 'root'
-
-const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/
 
 /**
  * Users, roles and whether they count. Written by apply alone, in log order; each change is refused
@@ -265,7 +270,7 @@ export class Auth {
 
 /** A password comes as its hash: one in clear text is never in the log. Empty is none at all. */
 function checkHash(hashedPassword: string): string {
-  if (!BASE64.test(hashedPassword)) throw new AuthError('noPasswordUser')
+  if (decodeBase64(hashedPassword) === undefined) throw new AuthError('noPasswordUser')
   return hashedPassword
 }
 

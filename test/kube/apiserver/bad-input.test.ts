@@ -238,11 +238,10 @@ void t.test('bodies that would fill the memory or the stack', async (t) => {
 
 void t.test('YAML says no more than JSON could', async (t) => {
   const api = await startApi(t)
-  // The library does not count aliases of what is empty.
   const levels = Array.from({ length: 40 }, (_, at) => `&a${at + 1} [*a${at}, *a${at}]`)
   for (const [data, why] of [
     [`[&a0 [], ${levels.join()}]`, /excessive aliasing/],
-    ['&a {a: *a}', /too deeply/],
+    ['&a {a: *a}', /contains itself/],
     ['.inf', /unsupported value/],
   ] as const) {
     refused(t, await send(api, `data: ${data}`, 'application/yaml'), 400, 'BadRequest', why)

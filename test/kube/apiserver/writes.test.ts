@@ -142,6 +142,15 @@ void t.test('YAML means what it means to Kubernetes', async (t) => {
   t.match(await read.text(), /sure: "yes"/)
 })
 
+void t.test('a manifest may be UTF-16, end in --- and hold wrapped base64', async (t) => {
+  const api = await startApi(t)
+  const text = '\uFEFFmetadata: {name: a}\ndata:\n  note: |\n    aGVsbG8g\n    d29ybGQ=\n---\n'
+  const headers = { 'content-type': 'application/yaml' }
+  const created = await api.send('POST', `${HOME}/secrets`, Buffer.from(text, 'utf16le'), headers)
+  t.equal(created.status, 201)
+  t.same(partOf(await api.call('GET', `${HOME}/secrets/a`), 'data'), { note: 'aGVsbG8gd29ybGQ=' })
+})
+
 void t.test('a JSON patch that is made again adds nothing twice', async (t) => {
   const api = await startApi(t, () => new Promise((go) => setTimeout(go, 20)))
   await api.call('POST', MAPS, { metadata })

@@ -1,55 +1,33 @@
-import {
-  isPair,
-  isScalar,
-  isSeq,
-  parseDocument,
-  Schema,
-  visit,
-  type Document,
-  type Tags,
-} from 'yaml'
+import { readYamlDocument, YamlError } from '../../../base/yaml/index.ts'
 import type { JsonValue } from '../../../proto/index.ts'
 import { pathText } from '../../api/canonical.ts'
 import { MalformedObjectError } from '../../api/errors.ts'
-import { textOf } from '../../api/json.ts'
-import { checkYamlNesting, checkYamlValue, parseJson } from '../../api/nesting.ts'
+import { parseJson } from '../../api/nesting.ts'
 import { duplicateKeys } from './duplicate-keys.ts'
 
-/** Aliases that a person writes; more of them, one within another, would fill the memory. */
-const ALIASES_MAX = 100
-
-/** Kubernetes reads as YAML 1.1 did that `0400` is octal, `yes` is true, and `<<` merges. */
-const OLDER_SCALARS = new Schema({ schema: 'yaml-1.1' }).tags.filter(({ tag, format }) => {
-  return tag.endsWith(':bool') || format === 'OCT'
-})
-const OPTIONS = {
-  merge: true,
-  uniqueKeys: false,
-  customTags: (tags: Tags): Tags => [...OLDER_SCALARS, ...tags],
-}
-
-/** What a text says, and the paths of fields that stand twice in it. */
+/** A body's value, and the paths of its duplicate fields. */
 export interface Parsed {
   readonly value: JsonValue
   readonly doubles: readonly string[]
 }
 
-/** Reads JSON with what stands twice, of which `JSON.parse` keeps the last in silence. */
-export function parseJsonStrictly(text: string): Parsed {
+/** Reads JSON and reports duplicate fields, of which `JSON.parse` silently keeps the last. */
+export function parseJsonStrictly(body: string | Buffer): Parsed {
+  const text = body.toString()
   return { value: parseJson(text), doubles: duplicateKeys(text) }
 }
 
-/** Reads YAML. Throws `MalformedObjectError`. */
-export function parseYaml(text: string): JsonValue {
-  return parseYamlStrictly(text).value
+/** Reads YAML as kube-apiserver does. Throws `MalformedObjectError`. */
+export function parseYaml(body: string | Buffer): JsonValue {
+  return parseYamlStrictly(body).value
 }
 
-/** The same, with what stands twice. */
-export function parseYamlStrictly(text: string): Parsed {
-  return parsedJson(text) ?? parsedYaml(text)
+/** Like `parseYaml`, and also reports duplicate fields. */
+export function parseYamlStrictly(body: string | Buffer): Parsed {
+  return parsedJson(body.toString()) ?? parsedYaml(body)
 }
 
-/** JSON is YAML too, and what most clients send: as JSON it is read many times as fast. */
+/** Most clients send JSON as their YAML, and the JSON parser is many times faster. */
 function parsedJson(text: string): Parsed | undefined {
   if (!text.startsWith('{')) return undefined
   try {
@@ -60,45 +38,11 @@ function parsedJson(text: string): Parsed | undefined {
   }
 }
 
-function parsedYaml(text: string): Parsed {
-  checkYamlNesting(text)
+function parsedYaml(body: string | Buffer): Parsed {
   try {
-    const document = parseDocument(text, OPTIONS)
-    const [problem] = document.errors
-    if (problem !== undefined) throw new MalformedObjectError(`yaml: ${problem.message}`)
-    const value = document.toJS({ maxAliasCount: ALIASES_MAX }) as JsonValue
-    checkYamlValue(value)
-    return { value, doubles: doublesIn(document) }
+    const { value, duplicates } = readYamlDocument(body)
+    return { value: value as JsonValue, doubles: duplicates.map(pathText) }
   } catch (error) {
-    // Of aliases; anything else is no fault of the text.
-    if (error instanceof ReferenceError) throw new MalformedObjectError(`yaml: ${error.message}`)
-    throw error
+    throw error instanceof YamlError ? new MalformedObjectError(error.message) : error
   }
-}
-
-function doublesIn(document: Document): readonly string[] {
-  const found: string[] = []
-  visit(document, {
-    Map: (_, map, ancestors) => {
-      const names = new Set<string>()
-      for (const { key } of map.items) {
-        const name = keyText(key)
-        if (names.has(name)) found.push(pathText([...pathOf([...ancestors, map]), name]))
-        names.add(name)
-      }
-    },
-  })
-  return found
-}
-
-/** The steps that lead through these nodes, each within the one before. */
-function pathOf(nodes: readonly unknown[]): readonly (string | number)[] {
-  return nodes.flatMap((node, at): readonly (string | number)[] => {
-    if (isPair(node)) return [keyText(node.key)]
-    return isSeq(node) ? [node.items.indexOf(nodes[at + 1])] : []
-  })
-}
-
-function keyText(key: unknown): string {
-  return isScalar(key) ? textOf(key.value as JsonValue) : ''
 }

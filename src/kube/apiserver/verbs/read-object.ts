@@ -68,7 +68,7 @@ export function checkFields(
   throw unreadable(expected, `strict decoding error: ${problems.join(', ')}`)
 }
 
-const PARSERS = { json: parseJson, yaml: parseYaml }
+const PARSERS = { json: (body: Buffer) => parseJson(body.toString()), yaml: parseYaml }
 
 function parseBody(
   body: Buffer,
@@ -80,11 +80,10 @@ function parseBody(
     if (encoding === 'protobuf') {
       return { value: decodeObject(expected.schema, openEnvelope(body)), doubles: [] }
     }
-    const text = body.toString()
     const parse = encoding === 'yaml' ? parseYamlStrictly : parseJsonStrictly
     const { value, doubles } = isStrict
-      ? parse(text)
-      : { value: PARSERS[encoding](text), doubles: [] }
+      ? parse(body)
+      : { value: PARSERS[encoding](body), doubles: [] }
     if (!isObject(value)) throw new MalformedObjectError('the body holds no object')
     return { value, doubles }
   } catch (error) {
