@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
-import { KeelsonError } from '../base/index.ts'
-import { linesOf, openSocketPath, type SocketPath } from '../rpc/index.ts'
+import { KeelsonError, splitLines } from '../base/index.ts'
+import { openSocketPath, type SocketPath } from '../rpc/index.ts'
 
 /** - `refused`: the other side's answer is no. - `broken`: it ended without an answer. */
 export class JsonSocketError extends KeelsonError<'refused' | 'broken'> {}
@@ -22,7 +22,7 @@ export async function askLines(
   const socket = await open(path)
   if (socket === undefined) return undefined
   socket.write(`${JSON.stringify(request)}\n`)
-  return linesOf(socket)
+  return splitLines(socket)
 }
 
 /** The same for an answer of one line, `{"ok":true}`. False when nobody listens there. */

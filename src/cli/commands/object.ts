@@ -1,12 +1,21 @@
+import { once } from 'node:events'
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { SILENT_LOG } from '../../base/index.ts'
+import { printable } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import { directory, duration } from '../flags/read-argument.ts'
+import { stderrLog } from '../local/stderr-log.ts'
+import { tlsSanOption } from '../local/tls-san-option.ts'
 
-/** The port that Kubernetes' API has everywhere. */
+/** kube-apiserver's default port. */
 const LISTEN = 'https://127.0.0.1:6443'
-/** For a call with its repeats: as long as an election may take, and more. */
+/** The timeout of a call to the store, with its retries. It outlasts an election. */
 const TIMEOUT_MS = 10_000
+
+interface FakeNodeFlags {
+  readonly kubeconfig?: string
+  readonly context?: string
+  readonly name: string
+}
 
 interface ServeFlags {
   readonly etcdServers: readonly string[]
@@ -17,6 +26,7 @@ interface ServeFlags {
   readonly etcdKeyfile?: string
   readonly listenUrl: string
   readonly keysDir: string
+  readonly tlsSan: readonly string[]
   readonly kubeconfig?: string
   readonly eventTtl: number
   readonly etcdCompactionInterval: number
@@ -25,117 +35,138 @@ interface ServeFlags {
   readonly serviceNodePortRange?: string
 }
 
-/** `keelson object`: Kubernetes' API as a program of its own, and what can be tried on it. */
+/** `keelson object`: the Kubernetes API as a separate process, and a fake node to try it with. */
 export function objectCommand(): Command {
   return new Command('object')
-    .description("Kubernetes' API over any etcd v3")
+    .description('run the Kubernetes API over any etcd v3, or a fake node')
     .addCommand(serveCommand())
     .addCommand(fakeNodeCommand())
 }
 
 function fakeNodeCommand(): Command {
   return new Command('fake-node')
-    .description('a node that runs nothing but says that it does, to try what is built upon pods')
-    .requiredOption('--kubeconfig <file>', 'where the API is, and who may use it')
-    .option('--name <name>', 'of the node', 'fake')
-    .action(async ({ kubeconfig, name }: { kubeconfig: string; name: string }) => {
-      const { readKubeconfig } = await import('../../kube/control-plane/kubeconfig.ts')
-      const { ApiClient } = await import('../../kube/client/api-client.ts')
-      const { runFakeNode } = await import('../../kube/node/fake-node.ts')
-      const { realClock } = await import('../../member/real-world/index.ts')
-      const closing = new AbortController()
-      for (const signal of ['SIGTERM', 'SIGINT'] as const) {
-        process.once(signal, () => closing.abort())
-      }
-      const api = new ApiClient({ ...(await readKubeconfig(kubeconfig)), name: 'fake-node' })
-      console.log(`node ${name} takes pods; Ctrl-C ends it`)
-      await runFakeNode({ api, clock: realClock, log: SILENT_LOG, signal: closing.signal }, name)
-    })
+    .description('register a node that reports pods as running without starting containers')
+    .option('--kubeconfig <file>', 'kubeconfig file (default: $KUBECONFIG, or ~/.kube/config)')
+    .option('--context <name>', 'kubeconfig context (default: the current context)')
+    .option('--name <name>', 'name of the node', 'fake')
+    .action(fakeNode)
 }
 
-/** The flags of the stores are those of Kubernetes' own server. */
+async function fakeNode({ kubeconfig, context, name }: FakeNodeFlags): Promise<void> {
+  const { loadKubeconfig } = await import('../../kube/client/kubeconfig/index.ts')
+  const { ApiClient } = await import('../../kube/client/api-client.ts')
+  const { runFakeNode } = await import('../../kube/node/fake-node.ts')
+  const { realClock } = await import('../../member/real-world/index.ts')
+  const access = await loadKubeconfig({ file: kubeconfig, context, env: process.env })
+  const api = new ApiClient({ ...access, name: 'fake-node' })
+  const log = stderrLog('keelson object fake-node')
+  const signal = abortOnSignals()
+  console.log(printable(`node ${name} takes pods from ${access.url}; Ctrl-C stops it`))
+  await runFakeNode({ api, clock: realClock, log, signal }, name)
+}
+
+function abortOnSignals(): AbortSignal {
+  const closing = new AbortController()
+  for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => closing.abort())
+  return closing.signal
+}
+
+/** The `--etcd-*` flags have kube-apiserver's names and meanings. */
 function serveCommand(): Command {
-  const list = (flags: string, about: string): Option => new Option(flags, about)
   return new Command('serve')
-    .description("serve Kubernetes' API over a store that runs elsewhere")
+    .description('serve the Kubernetes API over a separate etcd or Keelson cluster')
     .addOption(
-      list('--etcd-servers <urls>', 'members of the store, with commas')
+      new Option('--etcd-servers <urls>', 'comma-separated client URLs of the store')
         .argParser(readUrls)
         .default(['http://127.0.0.1:2379'], 'http://127.0.0.1:2379'),
     )
-    .addOption(
-      list(
-        '--etcd-servers-overrides <list>',
-        'stores of single resources: /events#URL;URL,...',
-      ).argParser(readOverrides),
+    .option(
+      '--etcd-servers-overrides <list>',
+      'separate stores for single resources: group/resource#URL;URL,...',
+      readOverrides,
     )
-    .option('--etcd-prefix <prefix>', 'of all keys', '/registry')
-    .option('--etcd-cafile <file>', "who signs the stores' certificates")
-    .option('--etcd-certfile <file>', 'what the stores know this program by')
-    .option('--etcd-keyfile <file>', 'its key')
+    .option('--etcd-prefix <prefix>', 'prefix of all keys in the store', '/registry')
+    .option('--etcd-cafile <file>', "CA certificate that verifies the store's certificates")
+    .option('--etcd-certfile <file>', 'client certificate for the store')
+    .option('--etcd-keyfile <file>', 'key of the client certificate')
     .addOption(
-      list('--etcd-compaction-interval <time>', 'how long the stores keep history; 0 for ever')
+      new Option('--etcd-compaction-interval <time>', 'time between compactions; 0 turns them off')
         .argParser(duration)
         .default(300_000, '5m'),
     )
-    .option('--listen-url <url>', 'with http: everybody who reaches it may do all', LISTEN)
+    .option('--listen-url <url>', 'URL to serve on; http gives every client full access', LISTEN)
+    .addOption(tlsSanOption())
     .option(
       '--keys-dir <dir>',
-      'who signs; one for all that serve a store',
+      'directory of the CA and token keys; all API servers of a store must share it',
       directory,
       'object-keys',
     )
-    .option('--kubeconfig <file>', 'written for an administrator, for kubectl')
+    .option('--kubeconfig <file>', "write an administrator's kubeconfig to this file")
     .addOption(
-      list('--event-ttl <time>', 'events are forgotten after it')
+      new Option('--event-ttl <time>', 'how long Events are kept')
         .argParser(duration)
         .default(3_600_000, '1h'),
     )
-    .option('--service-cluster-ip-range <networks>', 'of services; 10.0.0.0/24')
-    .option('--service-node-port-range <ports>', 'that nodes have for services; 30000-32767')
-    .option('--no-controllers', 'namespaces are not emptied, owned objects not collected, ...')
+    .option('--service-cluster-ip-range <networks>', 'CIDRs of Services (default: 10.0.0.0/24)')
+    .option('--service-node-port-range <ports>', 'node ports of Services (default: 30000-32767)')
+    .option('--no-controllers', 'run no built-in controllers and create no system namespaces')
     .action(serve)
 }
 
-/** Loaded here, since no other command needs it. */
+/** Imports the API server here, because every command loads this file. */
 async function serve(flags: ServeFlags): Promise<void> {
   const { serverDefaults } = await import('../flags/parse-server-flags.ts')
   const { createServerLog } = await import('../server/server-log.ts')
   const { notifyReady } = await import('../server/notify-ready.ts')
-  const { ObjectDoor } = await import('../../kube/control-plane/listener.ts')
-  const { openObjectSite } = await import('../../kube/control-plane/control-plane.ts')
+  const { ApiListener } = await import('../../kube/control-plane/listener.ts')
+  const { startControlPlane } = await import('../../kube/control-plane/control-plane.ts')
   const { readRanges } = await import('../../kube/apiserver/index.ts')
+  const { realClock } = await import('../../member/real-world/index.ts')
   const engine = await import('../tune-engine.ts')
   engine.tuneEngine()
   engine.collectYoungAtOnce()
   engine.keepYoungSmall()
   engine.keepOldSmall()
   const log = createServerLog(serverDefaults()).with({ caller: 'keelson/object' })
-  const { listenUrl, keysDir, etcdPrefix, kubeconfig, controllers } = flags
+  const { keysDir, kubeconfig } = flags
+  const ranges = readRanges(flags.serviceClusterIpRange, flags.serviceNodePortRange)
+  const main = await openStore(flags.etcdServers, flags)
   const overrides = new Map<string, Client>()
   for (const [resource, urls] of flags.etcdServersOverrides ?? []) {
     overrides.set(resource, await openStore(urls, flags))
   }
-  if (kubeconfig !== undefined) {
-    const { writeKubeconfig } = await import('../../kube/control-plane/kubeconfig.ts')
-    await writeKubeconfig(kubeconfig, keysDir, listenUrl)
+  const listener = await ApiListener.listen(flags.listenUrl)
+  const closing = new AbortController()
+  const world = { clock: realClock, log, signal: closing.signal }
+  try {
+    if (kubeconfig !== undefined) {
+      const admin = await import('../../kube/control-plane/admin-kubeconfig.ts')
+      const target = { file: kubeconfig, keysDir, server: listener.url }
+      await admin.maintainAdminKubeconfig(target, world)
+    }
+    const controlPlane = await startControlPlane(
+      {
+        listeners: [listener],
+        keysDir,
+        tlsSans: flags.tlsSan,
+        main,
+        overrides,
+        root: `${flags.etcdPrefix.replace(/\/$/, '')}/`,
+        runsControllers: flags.controllers,
+        eventTtlMs: flags.eventTtl,
+        compactionMs: flags.etcdCompactionInterval,
+        ranges,
+      },
+      world,
+    )
+    const stopped = once(abortOnSignals(), 'abort').then(() => controlPlane.close())
+    if (await controlPlane.ready) await notifyReady(process.env['NOTIFY_SOCKET'], log)
+    await stopped
+  } finally {
+    closing.abort()
+    listener.close()
   }
-  const site = await openObjectSite(
-    {
-      doors: [await ObjectDoor.listen(listenUrl)],
-      keysDir,
-      overrides,
-      runsControllers: controllers,
-      eventTtlMs: flags.eventTtl,
-      compactionMs: flags.etcdCompactionInterval,
-      ranges: readRanges(flags.serviceClusterIpRange, flags.serviceNodePortRange),
-      main: await openStore(flags.etcdServers, flags),
-      root: `${etcdPrefix.replace(/\/$/, '')}/`,
-    },
-    log,
-  )
-  await notifyReady(process.env['NOTIFY_SOCKET'], log)
-  for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => void site.close())
 }
 
 async function openStore(endpoints: readonly string[], flags: ServeFlags): Promise<Client> {
@@ -160,14 +191,14 @@ async function openStore(endpoints: readonly string[], flags: ServeFlags): Promi
 function readUrls(text: string): readonly string[] {
   const urls = text.split(/[,;]/).map((url) => url.trim())
   if (urls.every((url) => /^https?:\/\/[^/]+$/.test(url) && URL.canParse(url))) return urls
-  throw new InvalidArgumentError('want URLs such as http://127.0.0.1:2379')
+  throw new InvalidArgumentError('Expected URLs such as http://127.0.0.1:2379')
 }
 
 function readOverrides(text: string): ReadonlyMap<string, readonly string[]> {
   const stores = text.split(',').map((one): [string, readonly string[]] => {
     const [resource = '', urls = ''] = one.split('#')
     if (!/^[a-z0-9.-]*\/[a-z]+$/.test(resource)) {
-      throw new InvalidArgumentError('want group/resource#URL;URL, such as /events#http://a:2379')
+      throw new InvalidArgumentError('Expected group/resource#URL;URL, as in /events#http://a:2379')
     }
     return [resource, readUrls(urls)]
   })

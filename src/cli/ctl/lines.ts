@@ -1,21 +1,29 @@
-import { createInterface } from 'node:readline'
+import { on } from 'node:events'
+import { splitLines } from '../../base/index.ts'
 import type { Io } from './io.ts'
 
-/** A line reader. `next` resolves with undefined at the end of input. */
+/** The lines of stdin, read on demand. `next` resolves with undefined at the end. */
 export interface Lines {
   next(): Promise<string | undefined>
   close(): void
 }
 
-/** Reads stdin line by line. */
+/** Chunks that are read ahead before stdin is paused. */
+const CHUNKS_AHEAD = 16
+
+/** Reads stdin by lines. `close` leaves stdin open but paused, so that the process can exit. */
 export function openLines({ stdin }: Io): Lines {
-  const reader = createInterface({ input: stdin, terminal: false, crlfDelay: Infinity })
-  const lines = reader[Symbol.asyncIterator]()
+  const events = on(stdin, 'data', { close: ['end'], highWaterMark: CHUNKS_AHEAD })
+  async function* chunks(): AsyncGenerator<Uint8Array | string, void, void> {
+    for await (const [chunk] of events) yield chunk as Uint8Array | string
+  }
+  const lines = splitLines(chunks())
+  stdin.resume()
   return {
-    next: async () => {
-      const { done, value } = await lines.next()
-      return done === true ? undefined : value
+    next: async () => (await lines.next()).value ?? undefined,
+    close: () => {
+      void events.return?.()
+      stdin.pause()
     },
-    close: () => reader.close(),
   }
 }

@@ -21,10 +21,10 @@ const ONE_LIMIT = 'it is within --discovery-request-timeout'
 const NO_TRACES = 'no traces are sent'
 
 /**
- * Etcd's server flags, and twelve of our own: `auto-compaction-near-quota`, `auto-disarm-nospace`,
+ * Etcd's server flags, and thirteen of our own: `auto-compaction-near-quota`, `auto-disarm-nospace`,
  * `auto-promote-learners`, `client-cert-allowed-cn`, which etcd has in its file only,
  * `listen-object-urls`, `object-keys-dir`, `prefix-quota`, `read-mode`, `rpc-engine`,
- * `rpc-threads`, `service-cluster-ip-range` and `service-node-port-range`.
+ * `rpc-threads`, `service-cluster-ip-range`, `service-node-port-range` and `tls-san`.
  */
 export const SERVER_FLAGS = {
   'advertise-client-urls': ['urls', 'http://localhost:2379', 'used'],
@@ -153,6 +153,7 @@ export const SERVER_FLAGS = {
   'strict-reconfig-check': ['bool', 'true', 'used'],
   'tls-max-version': ['text', '', 'used'],
   'tls-min-version': ['text', 'TLS1.2', 'used'],
+  'tls-san': ['list', '', 'used', "more names or addresses for the Kubernetes API's certificate"],
   'trusted-ca-file': ['text', '', 'used', 'who has the name of the CA itself is refused'],
   'unsafe-no-fsync': ['bool', 'false', 'used'],
   'wal-dir': ['text', '', 'used'],

@@ -4,6 +4,7 @@ import { SILENT_LOG } from '../../base/index.ts'
 import { realClock } from '../../member/real-world/index.ts'
 import { freePort, freePorts } from '../../member/supervisor/index.ts'
 import { TcpGateway, type Place } from '../tcp-gateway.ts'
+import { stderrLog } from './stderr-log.ts'
 import type { MemberView } from './up-screen.ts'
 
 const HOST = '127.0.0.1'
@@ -22,6 +23,7 @@ export class UpObjects {
   readonly #port: number
   readonly #places: readonly Place[]
   readonly #gateway: TcpGateway
+  readonly #closing = new AbortController()
   #views: readonly MemberView[] = []
 
   private constructor(dir: string, port: number, places: readonly Place[]) {
@@ -57,8 +59,12 @@ export class UpObjects {
   async open(): Promise<void> {
     await this.#gateway.listen({ host: HOST, port: this.#port })
     // Loaded here, while the members start: what signs certificates takes a while.
-    const { writeKubeconfig } = await import('../../kube/control-plane/kubeconfig.ts')
-    await writeKubeconfig(this.kubeconfig, this.#keysDir, `https://${HOST}:${this.#port}`)
+    const admin = await import('../../kube/control-plane/admin-kubeconfig.ts')
+    const server = `https://${HOST}:${this.#port}`
+    await admin.maintainAdminKubeconfig(
+      { file: this.kubeconfig, keysDir: this.#keysDir, server },
+      { clock: realClock, log: stderrLog('keelson up'), signal: this.#closing.signal },
+    )
   }
 
   /** New connections go by how the members are from now on. */
@@ -67,6 +73,7 @@ export class UpObjects {
   }
 
   close(): void {
+    this.#closing.abort()
     this.#gateway.close()
   }
 

@@ -1,26 +1,27 @@
-import { deferred, errorText, sleep, type Log } from '../../base/index.ts'
+import { assert, deferred, errorText, sleep, type Log } from '../../base/index.ts'
 import { connect, type Client } from '../../client/index.ts'
-import { realClock, realRandom } from '../../member/real-world/index.ts'
 import type { ServiceRanges } from '../../kube/apiserver/index.ts'
+import { checkTlsSans } from '../../kube/apiserver/pki/tls-san.ts'
+import { ApiListener } from '../../kube/control-plane/listener.ts'
+import { realClock, realRandom } from '../../member/real-world/index.ts'
 import { localChannel, type ServiceTable } from '../../rpc/index.ts'
-import { ObjectDoor } from '../../kube/control-plane/listener.ts'
 import { serverDefaults } from '../flags/parse-server-flags.ts'
 import type { ServerFlags } from '../flags/server-flags.ts'
 
 /**
- * Whoever cares for the objects of this store holds it. Kubernetes' own server knows no such lease:
- * a store that it keeps its objects in is left to it.
+ * The Lease of Keelson's controllers. kube-apiserver never writes it, so a store that holds
+ * kube-apiserver's objects does not start them.
  */
-const CARE = '/registry/leases/kube-system/keelson-controllers'
+const CONTROLLER_LEASE = '/registry/leases/kube-system/keelson-controllers'
 const RETRY_MS = 500
-/** Whoever has asked another member first is not to wait while this one loads as well. */
-const LATER_MS = 3000
+/** Delays loading on the other members, so that it does not slow the first client's request. */
+const LOAD_DELAY_MS = 3000
 
 type Closable = { close(): Promise<void> }
 
 /**
- * Serves the object API over a member's own store. It is loaded for the first who asks, or once
- * there are objects to care for: who uses the store for other things does not pay for it.
+ * Serves the Kubernetes API over a member's own store. The API server is loaded on the first
+ * connection, or once Keelson's controllers have run on this store.
  */
 export async function serveOwnObjects(
   flags: ServerFlags,
@@ -29,75 +30,80 @@ export async function serveOwnObjects(
   log: Log,
 ): Promise<Closable> {
   const urls = flags.list('listen-object-urls')
+  const tlsSans = checkTlsSans(flags.list('tls-san'))
+  const customRanges = await readCustomRanges(flags)
+  const [first, ...others] = await Promise.all(urls.map((url) => ApiListener.listen(url)))
+  assert(first !== undefined, 'the Kubernetes API has a URL')
+  const listeners = [first, ...others] as const
+  for (const { url } of listeners) log.info('listening for objects', { address: url })
   const isSecure = urls.every((url) => url.startsWith('https:'))
-  const main = ownStore(services, isSecure, log)
-  const known = await chosenRanges(flags)
-  const doors = await Promise.all(urls.map((url) => ObjectDoor.listen(url)))
-  for (const { url } of doors) log.info('listening for objects', { address: url })
-  const open = async (): Promise<Closable> => {
-    const { openObjectSite } = await import('../../kube/control-plane/control-plane.ts')
-    const ranges = known ?? (await rangesOf(flags))
-    return openObjectSite({ doors, keysDir, runsControllers: isSecure, main, ranges }, log)
+  const main = localClient(services, isSecure, log)
+  const load = async (): Promise<Closable> => {
+    const { startControlPlane } = await import('../../kube/control-plane/control-plane.ts')
+    const ranges = customRanges ?? (await readServiceRanges(flags))
+    const options = { listeners, keysDir, tlsSans, runsControllers: true, main, ranges }
+    return startControlPlane(options, { clock: realClock, log })
   }
   const closing = new AbortController()
   const closed = deferred<void>()
-  const caredFor = untilCaredFor(main, closing.signal)
-    .then(() => sleep(realClock, LATER_MS, closing.signal))
+  const inUse = untilControllersRan(main, closing.signal)
+    .then(() => sleep(realClock, LOAD_DELAY_MS, closing.signal))
     .catch(() => undefined)
-  const needs = [...doors.map(({ knocked }) => knocked), caredFor]
-  const site = Promise.race([...needs, closed.promise]).then(() => {
-    return closing.signal.aborted ? undefined : open()
+  const triggers = [...listeners.map(({ firstConnection }) => firstConnection), inUse]
+  const controlPlane = Promise.race([...triggers, closed.promise]).then(() => {
+    return closing.signal.aborted ? undefined : load()
   })
-  site.catch((error: unknown) => {
-    log.error('objects cannot be served', { error: errorText(error) })
-    for (const door of doors) door.close()
+  controlPlane.catch((error: unknown) => {
+    log.error('cannot serve the Kubernetes API', { error: errorText(error) })
+    for (const listener of listeners) listener.close()
   })
   return {
     close: async () => {
       closing.abort()
       closed.resolve()
-      const opened = await site.catch(() => undefined)
-      if (opened !== undefined) return opened.close()
-      for (const door of doors) door.close()
+      const running = await controlPlane.catch(() => undefined)
+      if (running !== undefined) return running.close()
+      for (const listener of listeners) listener.close()
       main.close()
     },
   }
 }
 
 /**
- * A client of a member's own services: it needs no connection, nor a user where it is trusted. That
- * it may only be if whoever asks it has to prove who he is.
+ * An in-process client of the member. A trusted client bypasses etcd's authentication, which is
+ * safe only if the API server authenticates every request, that is, serves HTTPS only.
  */
-function ownStore(services: ServiceTable, isTrusted: boolean, log: Log): Client {
+function localClient(services: ServiceTable, isTrusted: boolean, log: Log): Client {
   const openChannel = (): ReturnType<typeof localChannel> => localChannel(services, isTrusted)
   const clock = realClock
   const random = realRandom()
   return connect({ endpoints: ['127.0.0.1:1'], openChannel, clock, random, log })
 }
 
-/** What is chosen is read at the start, to refuse it then; else there is nothing to load for it. */
-async function chosenRanges(flags: ServerFlags): Promise<ServiceRanges | undefined> {
-  const usual = serverDefaults()
+/** Parses non-default ranges at start, so that bad ones stop it. The defaults load nothing. */
+async function readCustomRanges(flags: ServerFlags): Promise<ServiceRanges | undefined> {
+  const defaults = serverDefaults()
   const names = ['service-cluster-ip-range', 'service-node-port-range'] as const
-  const isChosen = names.some((name) => flags.text(name) !== usual.text(name))
-  return isChosen ? rangesOf(flags) : undefined
+  const isCustom = names.some((name) => flags.text(name) !== defaults.text(name))
+  return isCustom ? readServiceRanges(flags) : undefined
 }
 
-async function rangesOf(flags: ServerFlags): Promise<ServiceRanges> {
+async function readServiceRanges(flags: ServerFlags): Promise<ServiceRanges> {
   const { readRanges } = await import('../../kube/apiserver/index.ts')
   const networks = flags.text('service-cluster-ip-range')
   return readRanges(networks, flags.text('service-node-port-range'))
 }
 
-/** Resolves once somebody cares for the objects of this store, or when nobody waits any more. */
-async function untilCaredFor(store: Client, signal: AbortSignal): Promise<void> {
+/** Resolves once the controllers' Lease exists, or when the signal aborts. */
+async function untilControllersRan(store: Client, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     try {
-      const { kvs, revision } = await store.range(CARE, { keysOnly: true })
+      const { kvs, revision } = await store.range(CONTROLLER_LEASE, { keysOnly: true })
       if (kvs.length > 0) return
-      for await (const _ of store.watch(CARE, { startRevision: revision + 1, signal })) return
+      const watch = store.watch(CONTROLLER_LEASE, { startRevision: revision + 1, signal })
+      for await (const _ of watch) return
     } catch {
-      // No leader yet, or history is gone.
+      // There is no leader yet, or the revision was compacted.
       await sleep(realClock, RETRY_MS, signal).catch(() => undefined)
     }
   }

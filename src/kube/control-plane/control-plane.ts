@@ -1,10 +1,7 @@
 import type { IncomingMessage } from 'node:http'
-import { isIPv4 } from 'node:net'
-import { networkInterfaces } from 'node:os'
-import { errorText, sleep, type Log } from '../../base/index.ts'
+import { errorText, sleep, ThrottledLog, type Clock, type Log } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
-import { realClock, realRandom } from '../../member/real-world/index.ts'
-import { addressText } from '../api/addresses.ts'
+import { realRandom } from '../../member/real-world/index.ts'
 import {
   compactHistory,
   homeOf,
@@ -14,87 +11,119 @@ import {
   ServiceAccountTokens,
   type ObjectPlace,
   type ObjectServer,
-  type ObjectTls,
   type ServiceRanges,
 } from '../apiserver/index.ts'
-import { FRONT_PROXY } from '../api/request-headers.ts'
-import type { ApiAccess } from '../client/api-client.ts'
-import type { ServedPlace } from '../controllers/bootstrap.ts'
 import { ObjectAuthority } from '../apiserver/pki/authority.ts'
-import { ObjectCaretaker } from './controller-manager.ts'
-import type { ObjectDoor } from './listener.ts'
+import { keepRenewed } from '../apiserver/pki/renewal.ts'
+import type { QueueWorld } from '../client/work-queue.ts'
+import { clusterAddresses, servingHosts } from './addresses.ts'
+import { ControllerManager } from './controller-manager.ts'
+import { issueIdentities } from './identities.ts'
+import type { ApiListener } from './listener.ts'
 
-/** Where Kubernetes keeps its objects too. */
+/** kube-apiserver's default `--etcd-prefix`. */
 const ROOT = '/registry/'
 const RETRY_MS = 500
 
-/** What an object API is made of. */
-export interface ObjectSiteOptions {
-  readonly doors: readonly ObjectDoor[]
-  /** Holds the authority that signs for all who serve the same objects. */
+/** Options of {@link startControlPlane}. */
+export interface ControlPlaneOptions {
+  /** The controllers connect to the first. */
+  readonly listeners: readonly [ApiListener, ...ApiListener[]]
+  /** Holds the CAs and the token key. All API servers of a store must have the same. */
   readonly keysDir: string
+  /** Further names and addresses for the serving certificate. */
+  readonly tlsSans: readonly string[]
   readonly main: Client
-  /** Other stores, by the resources that are there: `/events`, `apps/deployments`. */
+  /** Other stores, by the resource that each holds: `/events`, `apps/deployments`. */
   readonly overrides?: ReadonlyMap<string, Client>
-  /** Of all keys. */
+  /** The prefix of all keys. */
   readonly root?: string
   readonly runsControllers: boolean
   readonly eventTtlMs?: number | undefined
-  /** How long the stores keep history; for ever where it is 0 or not said here. */
+  /** How long the stores keep history. With 0 or undefined, the API server does not compact. */
   readonly compactionMs?: number | undefined
-  /** What services are given addresses and ports of; the same wherever the store is served. */
+  /** The cluster IPs and node ports of Services. All API servers of a store must have the same. */
   readonly ranges: ServiceRanges
 }
 
-/** Serves the Kubernetes API over any stores; it closes their clients when it is closed. */
-export async function openObjectSite(
-  options: ObjectSiteOptions,
-  log: Log,
-): Promise<{ close(): Promise<void> }> {
-  const { doors, keysDir, main, overrides = new Map(), eventTtlMs, ranges } = options
-  const clock = realClock
+/** A running API server with its controllers. */
+export interface ControlPlane {
+  /** Resolves with true once all objects are loaded, or with false if it is closed before. */
+  readonly ready: Promise<boolean>
+  /** Also closes the clients of the stores. */
+  close(): Promise<void>
+}
+
+/** Serves the Kubernetes API over any etcd v3, and runs the built-in controllers. */
+export async function startControlPlane(
+  options: ControlPlaneOptions,
+  { clock, log }: { readonly clock: Clock; readonly log: Log },
+): Promise<ControlPlane> {
+  const { listeners, keysDir, eventTtlMs, ranges, compactionMs = 0 } = options
+  const closing = new AbortController()
+  const world = { clock, log, signal: closing.signal }
+  const urls = listeners.flatMap(({ url, boundUrl }) => [url, boundUrl])
+  const hosts = [...urls.flatMap((url) => servingHosts(url, ranges)), ...options.tlsSans]
+  let identities = await issueIdentities(keysDir, hosts)
+  const tokenKey = await ObjectAuthority.tokenKey(keysDir)
+
   const placeOf = (client: Client): ObjectPlace =>
     objectPlace(client, options.root ?? ROOT, { clock, log, eventTtlMs })
-  const elsewhere = new Map([...overrides].map(([name, store]) => [homeOf(name), placeOf(store)]))
-  const here = placeOf(main)
-  const tokenKey = await ObjectAuthority.tokenKey(keysDir)
-  const tokens = new ServiceAccountTokens(tokenKey, clock, here.store)
-  const others = await ObjectAuthority.frontProxy(keysDir)
-  const frontProxy = await others.issue({ name: FRONT_PROXY })
-  const random = realRandom()
-  const world = { ...here, main: here, clock, random, tokens, ranges, frontProxy }
-  const places = [here, ...elsewhere.values()]
-  const closing = new AbortController()
-  let caretaker: ObjectCaretaker | undefined
-  const prepare = async (request: IncomingMessage): Promise<void> => caretaker?.prepare(request)
-  const api = new ObjectApi(world, elsewhere, log, prepare)
+  const main = placeOf(options.main)
+  const overrides = [...(options.overrides ?? [])]
+  const elsewhere = new Map(overrides.map(([name, store]) => [homeOf(name), placeOf(store)]))
+  const places = [main, ...elsewhere.values()]
+
+  // The manager must exist before the first connection is handed over, or that request would not
+  // wait for the bootstrap.
+  const url = listeners[0].boundUrl
+  const { authorities } = identities
+  const credentials = { get: async () => identities.controllers }
+  const access = { url, ca: authorities.clients, credentials }
+  const addresses = clusterAddresses(url, ranges)
+  const manager = options.runsControllers
+    ? new ControllerManager({ access, addresses, authorities, registry: main.registry }, world)
+    : undefined
+  const api = new ObjectApi(
+    {
+      ...main,
+      main,
+      clock,
+      random: realRandom(),
+      tokens: new ServiceAccountTokens(tokenKey, clock, main.store),
+      ranges,
+      frontProxy: () => identities.frontProxy,
+    },
+    elsewhere,
+    log,
+    async (request: IncomingMessage) => manager?.waitForBootstrap(request),
+  )
+
   const servers: ObjectServer[] = []
-  for (const door of doors) {
-    const tls = await identityAt(door.url, keysDir, ranges)
-    const server = await serveObjects(api, { at: door.listener, tls, log })
-    door.open(server)
+  for (const listener of listeners) {
+    const tls = listener.url.startsWith('https:') ? identities.serving : undefined
+    const server = await serveObjects(api, { at: listener.server, tls, log })
+    listener.handOver(server)
     log.info('serving objects', { address: server.url })
     servers.push(server)
   }
-  const [first] = servers
-  if (first !== undefined && options.runsControllers) {
-    const access = { ...(await controllerAccess(keysDir)), url: first.url }
-    const place = servedPlace(first.url, ranges)
-    const authorities = { clients: access.ca, frontProxy: others.cert }
-    const around = { clock, log, signal: closing.signal }
-    caretaker = new ObjectCaretaker(access, place, authorities, around)
+  const renew = async (): Promise<void> => {
+    identities = await issueIdentities(keysDir, hosts)
+    for (const server of servers) server.replaceTls(identities.serving)
   }
-  void Promise.all(places.map((place) => openWhenServed(place, log, closing.signal))).then(() => {
-    if (closing.signal.aborted) return
-    log.info('objects are ready')
-    caretaker?.follow(here)
-  })
-  const { compactionMs = 0 } = options
+  void keepRenewed('Kubernetes API server', renew, world)
   if (compactionMs > 0) {
-    const around = { clock, log, signal: closing.signal }
-    for (const { client } of places) void compactHistory(client, compactionMs, around)
+    for (const { client } of places) void compactHistory(client, compactionMs, world)
   }
+
+  const ready = Promise.all(places.map((place) => loadObjects(place, world))).then(() => {
+    if (closing.signal.aborted) return false
+    log.info('objects are ready')
+    manager?.startOnceObjectsExist()
+    return true
+  })
   return {
+    ready,
     close: async () => {
       closing.abort()
       await Promise.all(servers.map((server) => server.close()))
@@ -106,66 +135,17 @@ export async function openObjectSite(
   }
 }
 
-/** What pods know the API by. */
-const NAMES = ['', '.default', '.default.svc', '.default.svc.cluster.local'].map(
-  (domain) => `kubernetes${domain}`,
-)
-
-/** Where the API is for the cluster that it serves. */
-function servedPlace(url: string, { networks }: ServiceRanges): ServedPlace {
-  const { hostname, port } = new URL(url)
-  const [first] = networks
-  if (first === undefined) throw new Error('services have a range of addresses')
-  return {
-    serviceAddress: addressText({ family: first.family, value: first.first }),
-    networks: networks.map(({ text }) => text),
-    address: reachableAddress(hostname.replace(/^\[|\]$/g, '')),
-    port: Number(port || 443),
-  }
-}
-
-/** Where others reach a server; of one that listens everywhere, or only here: its machine. */
-function reachableAddress(host: string): string | undefined {
-  const isOwn = /^(0\.|127\.|::1?$|localhost$)/.test(host)
-  if (!isOwn) return isIPv4(host) || host.includes(':') ? host : undefined
-  const all = Object.values(networkInterfaces()).flatMap((found = []) => found)
-  return all.find(({ internal, address }) => !internal && isIPv4(address))?.address
-}
-
-/** Controllers ask the API as everybody does, with a certificate of their own. */
-async function controllerAccess(keysDir: string): Promise<Omit<ApiAccess, 'url' | 'name'>> {
-  const authority = await ObjectAuthority.open(keysDir)
-  const pair = await authority.issue({ name: 'keelson-controllers', groups: ['system:masters'] })
-  return { ...pair, ca: authority.cert }
-}
-
-/** A member that starts has no leader yet. */
-async function openWhenServed(
-  { registry }: ObjectPlace,
-  log: Log,
-  signal: AbortSignal,
-): Promise<void> {
+/** Retries until the store answers: a member that has just started has no leader yet. */
+async function loadObjects({ registry }: ObjectPlace, world: QueueWorld): Promise<void> {
+  const { clock, log, signal } = world
+  const warnings = new ThrottledLog(clock, log)
   while (!signal.aborted) {
     try {
       return await registry.open()
     } catch (error) {
-      log.debug('the store does not serve objects yet', { error: errorText(error) })
-      await sleep(realClock, RETRY_MS, signal).catch(() => undefined)
+      if (signal.aborted) return
+      warnings.warn('cannot load objects from the store; retrying', { error: errorText(error) })
+      await sleep(clock, RETRY_MS, signal).catch(() => undefined)
     }
   }
-}
-
-/** Undefined: everybody who comes there may do all. */
-async function identityAt(
-  url: string,
-  keysDir: string,
-  ranges: ServiceRanges,
-): Promise<ObjectTls | undefined> {
-  const { protocol, hostname } = new URL(url)
-  if (protocol !== 'https:') return undefined
-  const host = hostname.replace(/^\[|\]$/g, '')
-  const authority = await ObjectAuthority.open(keysDir)
-  const { serviceAddress, address = host } = servedPlace(url, ranges)
-  const hosts = [...new Set([host, '127.0.0.1', 'localhost', serviceAddress, address, ...NAMES])]
-  return { ...(await authority.issue({ name: 'keelson', hosts })), ca: authority.cert }
 }

@@ -2,69 +2,84 @@ import { randomUUID } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { hostname } from 'node:os'
 import { sleep } from '../../base/index.ts'
-import { announceServer } from '../controllers/apiserver-identity.ts'
-import { ApiClient, type ApiAccess } from '../client/api-client.ts'
-import { foundCluster, type ServedPlace } from '../controllers/bootstrap.ts'
-import { runControllers } from './controllers.ts'
-import type { Authorities } from '../controllers/root-ca-publisher.ts'
-import type { ObjectPlace } from '../apiserver/index.ts'
+import { ApiError, type ObjectPlace } from '../apiserver/index.ts'
+import type { ApiAccess } from '../client/access.ts'
+import { ApiClient } from '../client/api-client.ts'
 import type { QueueWorld } from '../client/work-queue.ts'
+import { announceServer } from '../controllers/apiserver-identity.ts'
+import { bootstrapCluster, type ClusterAddresses } from '../controllers/bootstrap.ts'
+import type { Authorities } from '../controllers/root-ca-publisher.ts'
+import { runControllers } from './controllers.ts'
 
-const NAME = 'keelson-controllers'
-const PATIENCE_MS = 5000
+/** The user name and user agent of the built-in controllers. */
+export const CONTROLLER_USER = 'keelson-controllers'
+/** How long a request waits for the bootstrap before it is told to retry. */
+const BOOTSTRAP_WAIT_MS = 10_000
+
+/** Options of a {@link ControllerManager}. */
+export interface ControllerManagerOptions {
+  readonly access: ApiAccess
+  readonly addresses: ClusterAddresses
+  readonly authorities: Authorities
+  /** The API server's cache of the main store. */
+  readonly registry: ObjectPlace['registry']
+}
 
 /**
- * Has the controllers run once there is something for them to do: who uses the store for other
- * things finds nothing in it that he has not put there.
+ * Bootstraps the cluster and runs the controllers, but only once the Kubernetes API is in use. A
+ * store that serves only etcd clients gets no keys that they did not write.
  */
-export class ObjectCaretaker {
-  readonly #access: ApiAccess
-  readonly #place: ServedPlace
-  readonly #authorities: Authorities
+export class ControllerManager {
+  readonly #options: ControllerManagerOptions
   readonly #world: QueueWorld
-  #founded: Promise<void> | undefined
+  #bootstrap: Promise<void> | undefined
+  #holdsRequests = true
 
-  constructor(
-    access: Omit<ApiAccess, 'name'>,
-    place: ServedPlace,
-    authorities: Authorities,
-    world: QueueWorld,
-  ) {
-    this.#access = { ...access, name: NAME }
-    this.#place = place
-    this.#authorities = authorities
+  constructor(options: ControllerManagerOptions, world: QueueWorld) {
+    this.#options = options
     this.#world = world
   }
 
-  /** Begins where there are objects, from before or by another server of the same store. */
-  follow({ registry }: ObjectPlace): void {
-    const look = (): void => {
-      if (this.#founded === undefined && registry.index.count('') > 0) void this.#begin()
+  /** Starts when the store holds objects, from an earlier run or from another API server. */
+  startOnceObjectsExist(): void {
+    const { registry } = this.#options
+    const check = (): void => {
+      if (this.#bootstrap === undefined && registry.index.count('') > 0) void this.#start()
     }
-    const forget = registry.listen('namespaces/', look)
-    this.#world.signal.addEventListener('abort', forget)
-    look()
+    this.#world.signal.addEventListener('abort', registry.listen('namespaces/', check))
+    check()
   }
 
-  /** Begins with the first who asks, and has him wait for what every cluster has. */
-  async prepare({ headers }: IncomingMessage): Promise<void> {
-    if (headers['user-agent']?.startsWith(NAME) === true) return
-    const patience = new AbortController()
-    const waited = sleep(this.#world.clock, PATIENCE_MS, patience.signal).catch(() => undefined)
-    await Promise.race([this.#begin(), waited])
-    patience.abort()
+  /**
+   * Starts on the first request for a resource, and holds requests until the system namespaces and
+   * the Service `kubernetes` exist. Rejects with a retryable `ApiError` if that takes too long.
+   */
+  async waitForBootstrap({ headers }: IncomingMessage): Promise<void> {
+    if (!this.#holdsRequests || headers['user-agent']?.startsWith(CONTROLLER_USER) === true) return
+    const waiting = new AbortController()
+    const late = sleep(this.#world.clock, BOOTSTRAP_WAIT_MS, waiting.signal).catch(() => undefined)
+    await Promise.race([this.#start(), late])
+    waiting.abort()
+    // A store that refuses writes, as under NOSPACE, must still serve an existing cluster.
+    const { index } = this.#options.registry
+    if (index.get('namespaces/default') !== undefined) this.#holdsRequests = false
+    if (!this.#holdsRequests) return
+    const message = 'the system namespaces are not created yet'
+    throw new ApiError('ServiceUnavailable', message, { retryAfterSeconds: 1 })
   }
 
-  #begin(): Promise<void> {
-    this.#founded ??= this.#run()
-    return this.#founded
+  #start(): Promise<void> {
+    this.#bootstrap ??= this.#run()
+    return this.#bootstrap
   }
 
   async #run(): Promise<void> {
-    const world = { ...this.#world, api: new ApiClient(this.#access) }
-    await foundCluster(world, this.#place)
-    const { address, port } = this.#place
+    const { access, addresses, authorities } = this.#options
+    const world = { ...this.#world, api: new ApiClient({ ...access, name: CONTROLLER_USER }) }
+    await bootstrapCluster(world, addresses)
+    this.#holdsRequests = false
+    const { address, port } = addresses
     if (address !== undefined) void announceServer(world, address, port)
-    void runControllers(world, `${hostname()}_${randomUUID()}`, this.#authorities)
+    void runControllers(world, `${hostname()}_${randomUUID()}`, authorities)
   }
 }

@@ -1,7 +1,7 @@
 import { runApiServers } from '../controllers/apiserver-identity.ts'
 import { Availability } from '../apiserver/aggregation/availability.ts'
 import { runCustomResources } from '../controllers/crd-finalizer.ts'
-import { furnishNamespaces, type Authorities } from '../controllers/root-ca-publisher.ts'
+import { runRootCaPublisher, type Authorities } from '../controllers/root-ca-publisher.ts'
 import { GarbageCollector } from '../controllers/garbage-collector.ts'
 import type { InformerWorld } from '../client/informer.ts'
 import { whileLeading } from '../client/leader-election.ts'
@@ -24,7 +24,7 @@ export async function runControllers(
     await Promise.all([
       runNamespaces(leading),
       runCustomResources(leading),
-      furnishNamespaces(leading, authorities),
+      runRootCaPublisher(leading, authorities),
       new Availability(leading).run(),
       runUnscheduled(leading),
       runApiServers(leading),

@@ -1,56 +1,61 @@
-import { createServer, type Server, type Socket } from 'node:net'
+import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { deferred, endpointUrl } from '../../base/index.ts'
 import { parseEndpoint } from '../../rpc/index.ts'
 import type { ObjectServer } from '../apiserver/index.ts'
 
-/** An address of the object API. Who comes before that is loaded waits here, and is not refused. */
-export class ObjectDoor {
+/** A port of the Kubernetes API. It holds early connections until the API server is loaded. */
+export class ApiListener {
+  /** The configured URL, with the port that was bound. */
   readonly url: string
-  readonly listener: Server
-  /** Resolves when the first comes. */
-  readonly knocked: Promise<void>
+  /** The same with the IP address that was bound, for clients in this process. */
+  readonly boundUrl: string
+  readonly server: Server
+  /** Resolves when the first client connects. */
+  readonly firstConnection: Promise<void>
   readonly #waiting: ReadonlySet<Socket>
 
   private constructor(
     url: string,
-    listener: Server,
+    boundUrl: string,
+    server: Server,
     waiting: ReadonlySet<Socket>,
-    knocked: Promise<void>,
+    firstConnection: Promise<void>,
   ) {
     this.url = url
-    this.listener = listener
+    this.boundUrl = boundUrl
+    this.server = server
     this.#waiting = waiting
-    this.knocked = knocked
+    this.firstConnection = firstConnection
   }
 
-  /** Rejects when the port cannot be had. */
-  static async listen(url: string): Promise<ObjectDoor> {
+  /** Rejects if the port cannot be bound. */
+  static async listen(url: string): Promise<ApiListener> {
     const endpoint = parseEndpoint(url)
-    if (endpoint.type !== 'tcp') throw new Error(`${url}: objects are served over TCP`)
+    if (endpoint.type !== 'tcp') throw new Error(`${url}: the Kubernetes API needs a TCP address`)
     const { host, port, secure } = endpoint
     const waiting = new Set<Socket>()
-    const knocked = deferred<void>()
-    const listener = createServer((socket) => {
+    const connected = deferred<void>()
+    const server = createServer((socket) => {
       waiting.add(socket)
       socket.on('error', () => {}).once('close', () => waiting.delete(socket))
-      knocked.resolve()
+      connected.resolve()
     })
     const listening = deferred<void>()
-    listener.once('error', listening.reject).listen(port, host, listening.resolve)
+    server.once('error', listening.reject).listen(port, host, listening.resolve)
     await listening.promise
-    const address = listener.address()
-    const bound = typeof address === 'object' && address !== null ? address.port : port
-    return new ObjectDoor(endpointUrl(host, bound, secure), listener, waiting, knocked.promise)
+    const bound = server.address() as AddressInfo
+    const urlAt = (name: string): string => endpointUrl(name, bound.port, secure)
+    return new ApiListener(urlAt(host), urlAt(bound.address), server, waiting, connected.promise)
   }
 
-  /** `server` has taken the address over, and now gets those who have waited. */
-  open(server: ObjectServer): void {
-    for (const socket of this.#waiting) server.enter(socket)
+  /** Passes the waiting connections to the API server, which has taken over the port. */
+  handOver(apiServer: ObjectServer): void {
+    for (const socket of this.#waiting) apiServer.accept(socket)
   }
 
-  /** Where nobody has taken it over. */
+  /** Closes a port that no API server has taken over. */
   close(): void {
-    this.listener.close()
+    this.server.close()
     for (const socket of this.#waiting) socket.destroy()
   }
 }

@@ -1,4 +1,4 @@
-import { errorText, sleep } from '../../base/index.ts'
+import { errorText, sleep, ThrottledLog } from '../../base/index.ts'
 import type { JsonObject } from '../../proto/index.ts'
 import { nameOf } from '../api/metadata.ts'
 import { ApiRefusal, type ApiClient } from '../client/api-client.ts'
@@ -7,36 +7,55 @@ import type { InformerWorld } from '../client/informer.ts'
 const RETRY_MS = 500
 const NAMESPACES = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
 
-/** What a cluster's own service leads to. */
-export interface ServedPlace {
-  /** What its service has in the cluster: the first of the range. */
+/** The addresses behind the Service `kubernetes`. */
+export interface ClusterAddresses {
+  /** The Service's cluster IP: the first address of the service range. */
   readonly serviceAddress: string
-  /** All that services are given addresses of. */
+  /** The CIDRs from which Services get their cluster IPs. */
   readonly networks: readonly string[]
-  /** Where this server is for others, and its port. */
+  /** The IP address at which others reach this API server, if it has one. */
   readonly address: string | undefined
   readonly port: number
 }
 
-/** Makes what every cluster has, where it is missing. */
-export async function foundCluster(world: InformerWorld, place: ServedPlace): Promise<void> {
-  // Side by side, since the first who asks waits for it.
+/**
+ * Creates the system namespaces, the default ServiceCIDR and the Service `kubernetes` where they
+ * are missing. Retries until that is done or the signal aborts.
+ */
+export async function bootstrapCluster(
+  world: InformerWorld,
+  addresses: ClusterAddresses,
+): Promise<void> {
+  const { clock, log, signal } = world
+  const warnings = new ThrottledLog(clock, log)
+  const ensure = async (path: string, object: JsonObject): Promise<void> => {
+    while (!signal.aborted) {
+      try {
+        return await createIfMissing(world, path, object)
+      } catch (error) {
+        if (signal.aborted) return
+        const fields = { kind: object['kind'], name: nameOf(object), error: errorText(error) }
+        warnings.warn('cannot create a system object; retrying', fields)
+        await sleep(clock, RETRY_MS, signal).catch(() => undefined)
+      }
+    }
+  }
+  // In parallel, because the first request waits for this.
   await Promise.all([
-    ...NAMESPACES.map((name) => {
-      const namespace = { kind: 'Namespace', apiVersion: 'v1', metadata: { name } }
-      return found(world, '/api/v1/namespaces', namespace)
-    }),
-    found(world, '/apis/networking.k8s.io/v1/servicecidrs', {
+    ...NAMESPACES.map((name) =>
+      ensure('/api/v1/namespaces', { kind: 'Namespace', apiVersion: 'v1', metadata: { name } }),
+    ),
+    ensure('/apis/networking.k8s.io/v1/servicecidrs', {
       kind: 'ServiceCIDR',
       apiVersion: 'networking.k8s.io/v1',
       metadata: { name: 'kubernetes' },
-      spec: { cidrs: place.networks },
+      spec: { cidrs: addresses.networks },
     }),
   ])
-  await found(world, '/api/v1/namespaces/default/services', ownService(place))
+  await ensure('/api/v1/namespaces/default/services', kubernetesService(addresses))
 }
 
-function ownService({ serviceAddress, port }: ServedPlace): JsonObject {
+function kubernetesService({ serviceAddress, port }: ClusterAddresses): JsonObject {
   const labels = { component: 'apiserver', provider: 'kubernetes' }
   return {
     kind: 'Service',
@@ -50,37 +69,26 @@ function ownService({ serviceAddress, port }: ServedPlace): JsonObject {
   }
 }
 
-async function found(world: InformerWorld, path: string, object: JsonObject): Promise<void> {
-  const { clock, signal } = world
-  while (!signal.aborted && !(await isFounded(world, path, object))) {
-    await sleep(clock, RETRY_MS, signal).catch(() => undefined)
-  }
-}
-
-/** False when it must be tried again. */
-async function isFounded(
+/** Rejects if another attempt may succeed. */
+async function createIfMissing(
   { api, log }: InformerWorld,
   path: string,
   object: JsonObject,
-): Promise<boolean> {
+): Promise<void> {
   try {
     await api.call('POST', path, object)
-    return true
   } catch (error) {
-    if (error instanceof ApiRefusal && ['AlreadyExists', 'Invalid'].includes(error.code)) {
-      // Another server may have made it just now, or somebody given its address away long ago.
-      const isThere = error.code === 'AlreadyExists' || (await isFound(api, path, object))
-      if (!isThere) log.warn('a cluster lacks an object', { error: error.message })
-      return true
-    }
-    const fields = { name: nameOf(object), error: errorText(error) }
-    log.debug('what every cluster has cannot be made yet', fields)
-    return false
+    if (!(error instanceof ApiRefusal)) throw error
+    if (error.code === 'AlreadyExists') return
+    if (error.code !== 'Invalid') throw error
+    // The Service's address is taken: by the Service itself, or by another that a user created.
+    if (await exists(api, `${path}/${nameOf(object)}`)) return
+    log.warn('a system object is missing and cannot be created', { error: error.message })
   }
 }
 
-function isFound(api: ApiClient, path: string, object: JsonObject): Promise<boolean> {
-  return api.call('GET', `${path}/${nameOf(object)}`).then(
+function exists(api: ApiClient, path: string): Promise<boolean> {
+  return api.call('GET', path).then(
     () => true,
     () => false,
   )

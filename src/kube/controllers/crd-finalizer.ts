@@ -1,7 +1,7 @@
 import type { JsonObject } from '../../proto/index.ts'
 import { finalizersOf, metadataOf, nameOf } from '../api/metadata.ts'
 import { ApiRefusal } from '../client/api-client.ts'
-import { endGoing } from './finalize.ts'
+import { finalizeDeleted } from './finalize.ts'
 import type { InformerWorld } from '../client/informer.ts'
 import { resourceUrl, type Resource } from '../client/discovery.ts'
 import { objectsOf, partOf, textIn } from '../api/json.ts'
@@ -13,7 +13,7 @@ const PAGE = 500
 
 /** Deletes the objects of a definition that is to go, and then lets it go. */
 export function runCustomResources(world: InformerWorld): Promise<void> {
-  return endGoing(PLACE, world, (definition) => end(world, definition))
+  return finalizeDeleted(PLACE, world, (definition) => end(world, definition))
 }
 
 /** Rejects while an object is left: it is tried again. */

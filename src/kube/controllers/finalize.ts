@@ -7,7 +7,7 @@ import { WorkQueue } from '../client/work-queue.ts'
  * Does `end` for each object of a resource that is to go, as often as it rejects: it waits for
  * what hangs on the object.
  */
-export async function endGoing(
+export async function finalizeDeleted(
   path: string,
   world: InformerWorld,
   end: (object: JsonObject) => Promise<void>,

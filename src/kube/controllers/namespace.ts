@@ -1,7 +1,7 @@
 import { errorText } from '../../base/index.ts'
 import type { JsonObject } from '../../proto/index.ts'
 import { contentFinalizersOf, nameOf, uidOf } from '../api/metadata.ts'
-import { endGoing } from './finalize.ts'
+import { finalizeDeleted } from './finalize.ts'
 import type { InformerWorld } from '../client/informer.ts'
 import { discoverResources, resourceUrl } from '../client/discovery.ts'
 
@@ -10,7 +10,7 @@ const OURS = 'kubernetes'
 
 /** Empties namespaces that are to go before they do. */
 export function runNamespaces(world: InformerWorld): Promise<void> {
-  return endGoing('/api/v1/namespaces', world, (namespace) => end(world, namespace))
+  return finalizeDeleted('/api/v1/namespaces', world, (namespace) => end(world, namespace))
 }
 
 /** Rejects while something is left in it: it is tried again. */

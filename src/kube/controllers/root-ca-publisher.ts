@@ -28,7 +28,7 @@ interface Furniture {
  * What pods find in their namespaces: who they are, and what they trust the API by. Servers that
  * serve a part of the API find the latter in one place.
  */
-export async function furnishNamespaces(
+export async function runRootCaPublisher(
   world: InformerWorld,
   { clients, frontProxy }: Authorities,
 ): Promise<void> {

@@ -1,14 +1,15 @@
-import type { Clock } from '../../base/index.ts'
+import { errorText, sleep, type Clock } from '../../base/index.ts'
 import type { JsonObject } from '../../proto/index.ts'
 import { metadataOf, nameOf, uidOf } from '../api/metadata.ts'
 import { objectsOf, partOf, textIn } from '../api/json.ts'
 import { microTimeText, timeText } from '../api/times.ts'
 import { ApiRefusal } from '../client/api-client.ts'
 import { Informer, type InformerWorld } from '../client/informer.ts'
+import { retryWhileUnavailable } from '../client/retry.ts'
 import { WorkQueue } from '../client/work-queue.ts'
 
-const ROOM = { cpu: '32', memory: '256Gi', pods: '10000' }
-const BEAT_MS = 10_000
+const CAPACITY = { cpu: '32', memory: '256Gi', pods: '10000' }
+const RENEW_MS = 10_000
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases'
 
 /**
@@ -16,14 +17,19 @@ const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases'
  * kubelet would, so that all that is built upon pods can be tried without a container.
  */
 export async function runFakeNode(world: InformerWorld, name: string): Promise<void> {
+  await retryWhileUnavailable(world, () => register(world, name))
+  await Promise.all([renewLease(world, name), new FakePods(world, name).run()])
+}
+
+/** Creates the Node and its Lease, and reports the Node as ready. */
+async function register(world: InformerWorld, name: string): Promise<void> {
   const { api, clock } = world
   await createOrKeep(world, '/api/v1/nodes', node(name))
   const conditions = [condition('Ready', clock, 'KubeletReady')]
-  const status = { capacity: ROOM, allocatable: ROOM, conditions }
+  const status = { capacity: CAPACITY, allocatable: CAPACITY, conditions }
   await api.call('PATCH', `/api/v1/nodes/${name}/status`, { status }, 'merge-patch+json')
-  const pods = new FakePods(world, name)
-  await beat(world, name)
-  await pods.run()
+  const lease = { kind: 'Lease', apiVersion: 'coordination.k8s.io/v1', metadata: { name } }
+  await createOrKeep(world, LEASES, lease)
 }
 
 /** Pods that have no node, or this one. */
@@ -32,18 +38,18 @@ class FakePods {
   readonly #node: string
   readonly #queue: WorkQueue
   readonly #own: Informer
-  readonly #homeless: Informer
+  readonly #unbound: Informer
 
   constructor(world: InformerWorld, node: string) {
     this.#world = world
     this.#node = node
-    this.#queue = new WorkQueue((uid) => this.#attend(uid), world)
+    this.#queue = new WorkQueue((uid) => this.#advance(uid), world)
     this.#own = this.#follow(node)
-    this.#homeless = this.#follow('')
+    this.#unbound = this.#follow('')
   }
 
   async run(): Promise<void> {
-    await Promise.all([this.#own.run(), this.#homeless.run()])
+    await Promise.all([this.#own.run(), this.#unbound.run()])
   }
 
   #follow(node: string): Informer {
@@ -55,9 +61,9 @@ class FakePods {
   }
 
   /** Takes a pod one step further; its next event calls for the next. */
-  async #attend(uid: string): Promise<void> {
+  async #advance(uid: string): Promise<void> {
     const { api, clock } = this.#world
-    const pod = this.#own.objects.get(uid) ?? this.#homeless.objects.get(uid)
+    const pod = this.#own.objects.get(uid) ?? this.#unbound.objects.get(uid)
     if (pod === undefined) return
     const place = `/api/v1/namespaces/${textIn(metadataOf(pod), 'namespace')}/pods/${nameOf(pod)}`
     try {
@@ -146,18 +152,15 @@ async function createOrKeep({ api }: InformerWorld, place: string, it: JsonObjec
   })
 }
 
-/** Renews the lease by which others see that the node lives. */
-async function beat(world: InformerWorld, name: string): Promise<void> {
-  const { api, clock, signal } = world
-  const lease = { kind: 'Lease', apiVersion: 'coordination.k8s.io/v1', metadata: { name } }
-  await createOrKeep(world, LEASES, lease)
-  const renew = (): void => {
-    if (signal.aborted) return
+/** Renews the node's Lease until the signal aborts. */
+async function renewLease({ api, clock, log, signal }: InformerWorld, name: string): Promise<void> {
+  while (!signal.aborted) {
     const renewTime = microTimeText(clock.wallTime())
     const spec = { holderIdentity: name, leaseDurationSeconds: 40, renewTime }
-    // One that fails is made good by the next.
-    api.call('PATCH', `${LEASES}/${name}`, { spec }, 'merge-patch+json').catch(() => undefined)
-    clock.after(BEAT_MS, renew)
+    // Not awaited: a renewal that hangs must not delay the next.
+    api.call('PATCH', `${LEASES}/${name}`, { spec }, 'merge-patch+json').catch((error: unknown) => {
+      log.warn('cannot renew the node lease; retrying', { error: errorText(error) })
+    })
+    await sleep(clock, RENEW_MS, signal).catch(() => undefined)
   }
-  renew()
 }

@@ -8,6 +8,8 @@ import { createHash, randomFillSync } from 'node:crypto'
 import { randomFrom, TIMER_MS_MAX } from '../../base/index.ts'
 import type { Clock, Random } from '../../base/index.ts'
 
+export { createFile, makeFolder, replaceFile, syncFolder } from '../disk/level/files.ts'
+
 /** Node's own time. */
 export const realClock: Clock = {
   now: () => performance.now(),

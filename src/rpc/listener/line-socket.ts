@@ -46,21 +46,7 @@ export async function serveLines(
   }
 }
 
-/** The lines that come on a socket, which is closed with the loop. Rejects when it breaks. */
-export async function* linesOf(socket: Socket): AsyncGenerator<string, void, void> {
-  let rest = ''
-  for await (const text of socket.setEncoding('utf8') as AsyncIterable<string>) {
-    const lines = (rest + text).split('\n')
-    rest = lines.pop() ?? ''
-    yield* lines
-  }
-  if (rest !== '') yield rest
-}
-
-/**
- * Not by way of `node:readline`: its interface raises the socket's errors anew, and where nobody
- * iterates over it any more, such an error ends the process.
- */
+/** Reads the first line, up to a bounded length, and leaves the socket open for the answer. */
 async function requestLine(socket: Socket): Promise<string> {
   let line = ''
   for await (const text of socket.setEncoding('utf8').iterator({ destroyOnReturn: false })) {

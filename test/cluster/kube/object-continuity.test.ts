@@ -56,7 +56,7 @@ void t.test('no event is lost or doubled when leader and API die amid changes', 
   const cluster = await startCluster(t, 3, [], (at) => [`--listen-object-urls=${urls[at]}`])
   const apis = urls.map((url) => new ObjectClient(url))
   await Promise.all(apis.map((api) => api.ready()))
-  await apis[0]?.call('POST', '/api/v1/namespaces', { metadata: { name: 'default' } })
+  await apis[0]?.call('GET', MAPS)
   const watchers = apis.map((_, at) => new Watcher(apis, at))
 
   const written: number[] = []

@@ -1,4 +1,3 @@
-import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { connect, type Client } from '../../../src/client/index.ts'
 import { realClock, realRandom } from '../../../src/member/index.ts'
@@ -9,7 +8,7 @@ import { http2Engine } from '../../../src/rpc/http2/index.ts'
 import { freePorts } from '../../../src/member/supervisor/index.ts'
 import { freePlace, serve } from '../lone-member.ts'
 import { nextEvent, ObjectClient } from './unsecured-objects.ts'
-import { startKeelson, until, type Program } from '../processes.ts'
+import { startKeelson, temporaryDir, until, type Program } from '../processes.ts'
 
 t.setTimeout(240_000)
 
@@ -29,10 +28,10 @@ async function serveOver(t: Test, kind: string): Promise<Served> {
   const isEmbedded = kind === 'embedded'
   const own = isEmbedded ? [`--listen-object-urls=${url}`] : []
   const program = isEmbedded ? 'keelson' : kind
-  const member = await serve(t, program, t.testdir(), await freePlace(), own)
+  const member = await serve(t, program, temporaryDir(t), await freePlace(), own)
   if (!isEmbedded) {
     const flags = [`--etcd-servers=${member.url}`, `--listen-url=${url}`, '--event-ttl=1s']
-    const keys = `--keys-dir=${join(t.testdirName, 'object-keys')}`
+    const keys = `--keys-dir=${temporaryDir(t)}`
     startKeelson(t, ['object', 'serve', ...flags, keys, '--no-controllers'])
   }
   const store = connect({
@@ -49,6 +48,8 @@ async function serveOver(t: Test, kind: string): Promise<Served> {
 }
 
 const MAPS = '/api/v1/namespaces/default/configmaps'
+/** No controller creates any. */
+const SECRETS = '/api/v1/namespaces/default/secrets'
 
 function names(list: JsonObject): readonly string[] {
   return (list['items'] as readonly JsonObject[]).map(({ metadata }) => {
@@ -61,16 +62,16 @@ for (const kind of STORES) {
     const { api, store, program } = await serveOver(t, kind)
 
     await t.test('a list has all that was written before it, whoever writes', async (t) => {
-      const events = await api.watch(`${MAPS}?watch=true&resourceVersion=0`)
+      const events = await api.watch(`${SECRETS}?watch=true&resourceVersion=0`)
       const made: string[] = []
       for (let round = 0; round < 20; round++) {
         const some = Array.from({ length: 3 }, (_, at) => `m${String(3 * round + at + 10)}`)
         // What is no object moves the store on as well.
         const others = Array.from({ length: 50 }, (_, at) => store.put(`other${at}`, ''))
-        const lists = [1, 2, 3].map(() => api.call('GET', MAPS))
-        await Promise.all(some.map((name) => api.call('POST', MAPS, { metadata: { name } })))
+        const lists = [1, 2, 3].map(() => api.call('GET', SECRETS))
+        await Promise.all(some.map((name) => api.call('POST', SECRETS, { metadata: { name } })))
         made.push(...some)
-        const listed = names(await api.call('GET', MAPS))
+        const listed = names(await api.call('GET', SECRETS))
         if (listed.length !== made.length) t.same(listed, made, 'the list is of now')
         await Promise.all([...others, ...lists])
       }
@@ -85,16 +86,16 @@ for (const kind of STORES) {
     })
 
     await t.test('pages are of one moment, until that is forgotten', async (t) => {
-      const first = await api.call('GET', `${MAPS}?limit=20`)
+      const first = await api.call('GET', `${SECRETS}?limit=20`)
       const { continue: token, resourceVersion } = first['metadata'] as JsonObject
       t.match(first, { metadata: { remainingItemCount: 40 } })
-      const next = `${MAPS}?limit=20&continue=${String(token)}`
+      const next = `${SECRETS}?limit=20&continue=${String(token)}`
       t.match(await api.call('GET', next), { metadata: { resourceVersion } }, 'nothing has changed')
-      await api.call('DELETE', `${MAPS}/m30`)
+      await api.call('DELETE', `${SECRETS}/m30`)
       const second = await api.call('GET', next)
       t.match(second, { metadata: { resourceVersion, remainingItemCount: 20 } })
       t.equal(names(second)[0], 'm30')
-      const exact = `${MAPS}?resourceVersion=${String(resourceVersion)}&resourceVersionMatch=Exact`
+      const exact = `${SECRETS}?resourceVersion=${String(resourceVersion)}&resourceVersionMatch=Exact`
       t.equal(names(await api.call('GET', exact)).length, 60)
 
       const { revision } = await store.put('other', 'last')
@@ -103,19 +104,8 @@ for (const kind of STORES) {
       const expired = await api.call('GET', next)
       t.match(expired, { code: 410, reason: 'Expired', metadata: { continue: String } })
       const rest = String((expired['metadata'] as JsonObject)['continue'])
-      t.equal(names(await api.call('GET', `${MAPS}?continue=${rest}`))[0], 'm31')
-      t.match(await api.call('GET', `${MAPS}?resourceVersion=${revision + 1000}`), { code: 504 })
-    })
-
-    await t.test('a list looks at little more than it answers', async (t) => {
-      const label = { metadata: { labels: { rare: 'yes', app: 'all' } } }
-      for (const name of ['m15', 'm40', 'm61']) {
-        await api.call('PATCH', `${MAPS}/${name}`, label, 'application/merge-patch+json')
-      }
-      const before = await api.visited()
-      const found = await api.call('GET', `${MAPS}?labelSelector=rare%3Dyes,app%3Dall`)
-      t.same(names(found), ['m15', 'm40', 'm61'])
-      t.equal((await api.visited()) - before, 3)
+      t.equal(names(await api.call('GET', `${SECRETS}?continue=${rest}`))[0], 'm31')
+      t.match(await api.call('GET', `${SECRETS}?resourceVersion=${revision + 1000}`), { code: 504 })
     })
 
     await t.test('what Kubernetes itself has stored is read, and written as ours', async (t) => {
@@ -133,7 +123,19 @@ for (const kind of STORES) {
       t.match(patched, { data: { a: 'b', c: 'd' }, metadata: { uid: 'u' } })
     })
 
+    // A member's controllers list objects too, and it has no flag for the TTL of events.
     if (kind === 'embedded') return
+    await t.test('a list looks at little more than it answers', async (t) => {
+      const label = { metadata: { labels: { rare: 'yes', app: 'all' } } }
+      for (const name of ['m15', 'm40', 'm61']) {
+        await api.call('PATCH', `${SECRETS}/${name}`, label, 'application/merge-patch+json')
+      }
+      const before = await api.visited()
+      const found = await api.call('GET', `${SECRETS}?labelSelector=rare%3Dyes,app%3Dall`)
+      t.same(names(found), ['m15', 'm40', 'm61'])
+      t.equal((await api.visited()) - before, 3)
+    })
+
     await t.test('events are forgotten', async (t) => {
       const place = '/api/v1/namespaces/default/events'
       const involvedObject = { kind: 'ConfigMap', namespace: 'default', name: 'm11' }

@@ -2,6 +2,7 @@ import t, { type Test } from 'tap'
 import type { JsonObject } from '../../../src/proto/index.ts'
 import { freePorts } from '../../../src/member/supervisor/index.ts'
 import { freePlace, serve } from '../lone-member.ts'
+import { temporaryDir } from '../processes.ts'
 import { nextEvent, ObjectClient } from './unsecured-objects.ts'
 
 t.setTimeout(120_000)
@@ -10,16 +11,15 @@ t.setTimeout(120_000)
 async function startApi(t: Test): Promise<ObjectClient> {
   const [port] = await freePorts(1)
   const url = `http://127.0.0.1:${port}`
-  await serve(t, 'keelson', t.testdir(), await freePlace(), [`--listen-object-urls=${url}`])
+  await serve(t, 'keelson', temporaryDir(t), await freePlace(), [`--listen-object-urls=${url}`])
   const api = new ObjectClient(url)
   await api.ready()
-  await api.call('POST', '/api/v1/namespaces', { metadata: { name: 'default' } })
   return api
 }
 
 void t.test('a list is one moment, page by page, and costs what it answers', async (t) => {
   const api = await startApi(t)
-  const place = '/api/v1/namespaces/default/configmaps'
+  const place = '/api/v1/namespaces/default/secrets'
   for (let at = 0; at < 25; at++) {
     const labels = { odd: String(at % 2), one: String(at) }
     await api.call('POST', place, { metadata: { name: `c${String(at).padStart(2, '0')}`, labels } })

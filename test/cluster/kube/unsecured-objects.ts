@@ -1,5 +1,4 @@
-import { createInterface } from 'node:readline'
-import { Readable } from 'node:stream'
+import { splitLines } from '../../../src/base/index.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
 
 /** Calls a Kubernetes API that needs no certificate. */
@@ -45,7 +44,7 @@ export class ObjectClient {
   async watch(path: string, signal?: AbortSignal): Promise<AsyncIterator<string>> {
     const { body } = await fetch(this.#url + path, signal === undefined ? {} : { signal })
     if (body === null) throw new Error('a watch has a body')
-    return createInterface({ input: Readable.fromWeb(body as never) })[Symbol.asyncIterator]()
+    return splitLines(body)
   }
 }
 

@@ -54,7 +54,7 @@ async function startRig(t: Test): Promise<Rig> {
   const api = await startApi(t, undefined, { frontProxy: foreign.frontProxy })
   const ending = new AbortController()
   t.teardown(() => ending.abort())
-  const client = new ApiClient({ url: api.url, ca: '', cert: '', key: '', name: 'controllers' })
+  const client = new ApiClient({ url: api.url, name: 'controllers' })
   const world = { api: client, clock: realClock, log: SILENT_LOG, signal: ending.signal }
   void new Availability(world).run()
   return { api, foreign }

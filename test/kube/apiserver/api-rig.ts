@@ -1,8 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto'
-import { createInterface } from 'node:readline'
-import { Readable } from 'node:stream'
 import type { Test } from 'tap'
-import { SILENT_LOG, type Network } from '../../../src/base/index.ts'
+import { SILENT_LOG, splitLines, type Network } from '../../../src/base/index.ts'
 import { connect } from '../../../src/client/index.ts'
 import { MEMBER_DEFAULTS, realClock, realRandom, startMember } from '../../../src/member/index.ts'
 import { sha1 } from '../../../src/member/real-world/index.ts'
@@ -105,7 +103,13 @@ export async function startUnloaded(
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
   const tokens = new ServiceAccountTokens(key, clock, here.store)
-  const around = { clock, random, tokens, ranges: readRanges(...ranges), frontProxy }
+  const around = {
+    clock,
+    random,
+    tokens,
+    ranges: readRanges(...ranges),
+    frontProxy: () => frontProxy,
+  }
   const api = new ObjectApi({ ...here, main: here, ...around }, new Map(), log, prepare)
   const place = { at: { host, port: 0 }, tls: undefined, log }
   const server = await serveObjects(api, place)
@@ -208,9 +212,7 @@ export class ApiCaller {
   async watch(path: string): Promise<() => Promise<JsonObject>> {
     const { body } = await fetch(this.url + path)
     if (body === null) throw new Error('a watch has a body')
-    const lines = createInterface({ input: Readable.fromWeb(body as never) })[
-      Symbol.asyncIterator
-    ]()
+    const lines = splitLines(body)
     return async () => JSON.parse(String((await lines.next()).value)) as JsonObject
   }
 }

@@ -3,7 +3,7 @@ import { SILENT_LOG, sleep } from '../../../src/base/index.ts'
 import { realClock } from '../../../src/member/index.ts'
 import { announceServer } from '../../../src/kube/controllers/apiserver-identity.ts'
 import { ApiClient } from '../../../src/kube/client/api-client.ts'
-import { foundCluster } from '../../../src/kube/controllers/bootstrap.ts'
+import { bootstrapCluster } from '../../../src/kube/controllers/bootstrap.ts'
 import { runControllers } from '../../../src/kube/control-plane/controllers.ts'
 import { runFakeNode } from '../../../src/kube/node/fake-node.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
@@ -123,12 +123,12 @@ async function makeOwned(api: ApiCaller, name: string): Promise<void> {
 void t.test('our controllers have nothing but what everybody has', async (t) => {
   const api = await startApi(t)
   const proxy = await RecordingProxy.start(t, api.url)
-  const client = new ApiClient({ url: proxy.url, ca: '', cert: '', key: '', name: 'anybody' })
+  const client = new ApiClient({ url: proxy.url, name: 'anybody' })
   const ending = new AbortController()
   t.teardown(() => ending.abort())
   const world = { api: client, clock: realClock, log: SILENT_LOG, signal: ending.signal }
   const place = { serviceAddress: '10.96.0.1', networks: ['10.96.0.0/16'], port: 6443 }
-  await foundCluster(world, { ...place, address: undefined })
+  await bootstrapCluster(world, { ...place, address: undefined })
   void announceServer(world, '10.0.0.1', place.port)
   void runControllers(world, 'anybody', { clients: 'ca', frontProxy: 'ca' })
   void runFakeNode(world, 'node')

@@ -249,7 +249,7 @@ function worldLater(t: Test, { url }: ApiCaller): InformerWorld {
     after: (milliseconds, fire) => realClock.after(milliseconds, fire),
     defer: (fire) => realClock.defer(fire),
   }
-  const api = new ApiClient({ url, ca: '', cert: '', key: '', name: 'controllers' })
+  const api = new ApiClient({ url, name: 'controllers' })
   return { api, clock, log: SILENT_LOG, signal: ending.signal }
 }
 

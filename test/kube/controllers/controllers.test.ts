@@ -57,7 +57,7 @@ interface Rig {
 
 async function startRig(t: Test): Promise<Rig> {
   const caller = await startApi(t)
-  const access = { url: caller.url, ca: '', cert: '', key: '', name: 'controllers' }
+  const access = { url: caller.url, name: 'controllers' }
   const api = new WatchedClient(access)
   const ending = new AbortController()
   t.teardown(() => ending.abort())

@@ -85,7 +85,7 @@ void t.test('a call that is not answered ends', async (t) => {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   t.teardown(() => server.close())
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  const api = new ApiClient({ url, ca: '', cert: '', key: '', name: 'a', callMs: 50 })
+  const api = new ApiClient({ url, name: 'a', callMs: 50 })
   await t.rejects(api.call('GET', '/version'), { name: 'AbortError' })
 })
 

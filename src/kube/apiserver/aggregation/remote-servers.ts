@@ -103,7 +103,7 @@ export class ForeignServers {
         port,
         path,
         agent: this.#agent,
-        ...this.#world.frontProxy,
+        ...this.#world.frontProxy(),
         ...(ca === undefined ? {} : { ca }),
         servername: `${service.name}.${service.namespace}.svc`,
         rejectUnauthorized: !isUnverified,

@@ -3,11 +3,8 @@ import type { User } from '../authn/user.ts'
 import { headerText } from '../http/header-text.ts'
 import type { Headers } from './relay.ts'
 
-/** By what others know that it is this server who asks: they take its word for whom. */
-export interface FrontProxy {
-  readonly cert: string
-  readonly key: string
-}
+/** Returns the current client certificate with which extension API servers trust our headers. */
+export type FrontProxy = () => { readonly cert: string; readonly key: string }
 
 /** What a client may not say of himself, and what is nobody's business but ours. */
 const OWN = /^(x-remote-(user|uid|group|extra-.*)|impersonate-.*|authorization|host|expect)$/

@@ -1,5 +1,5 @@
 import { createServer, ServerResponse, type IncomingMessage } from 'node:http'
-import { createServer as createSecureServer } from 'node:https'
+import { Server as SecureServer } from 'node:https'
 import type { AddressInfo, Server, Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { deferred, endpointUrl, errorText, type Log } from '../../../base/index.ts'
@@ -25,13 +25,17 @@ export interface ObjectServerOptions {
 /** Where the API listens. */
 export interface ObjectServer {
   readonly url: string
-  /** Takes a connection that has come in before. */
-  enter(socket: Socket): void
+  /** Serves a connection that was accepted before this server took over the port. */
+  accept(socket: Socket): void
+  /** Uses other certificates for new connections. Does nothing on a plain HTTP server. */
+  replaceTls(tls: ObjectTls): void
   close(): Promise<void>
 }
 
 /** Longer than clients keep a connection that they do not use: theirs is to close it. */
 const IDLE_MS = 180_000
+/** Go's limit on the request line and headers. Node's 16 KiB is too small for long selectors. */
+const HEADER_BYTES_MAX = (1 << 20) + 4096
 
 /** Serves the API until it is closed; rejects when the port cannot be had. */
 export async function serveObjects(
@@ -45,10 +49,14 @@ export async function serveObjects(
       response.destroy()
     })
   }
+  const limits = { maxHeaderSize: HEADER_BYTES_MAX }
   const server =
     tls === undefined
-      ? createServer(onRequest)
-      : createSecureServer({ ...tls, requestCert: true, rejectUnauthorized: false }, onRequest)
+      ? createServer(limits, onRequest)
+      : new SecureServer(
+          { ...limits, ...tls, requestCert: true, rejectUnauthorized: false },
+          onRequest,
+        )
   // Node reads TLS past the streams of a socket unless somebody listens to them, and then drops a
   // request whose body follows while the last answer is still counted as unsent.
   server.on('secureConnection', (socket: TLSSocket) => socket.on('data', () => {}))
@@ -67,7 +75,10 @@ export async function serveObjects(
   const { address, port } = server.address() as AddressInfo
   return {
     url: endpointUrl(address, port, tls !== undefined),
-    enter: (socket) => void server.emit('connection', socket),
+    accept: (socket) => void server.emit('connection', socket),
+    replaceTls: (next) => {
+      if (server instanceof SecureServer) server.setSecureContext(next)
+    },
     close: () => {
       const closed = deferred<void>()
       server.close(() => closed.resolve())

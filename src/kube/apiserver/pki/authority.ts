@@ -1,38 +1,47 @@
 import 'reflect-metadata'
-import { webcrypto } from 'node:crypto'
+import { randomUUID, webcrypto } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { readFile, rename } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import {
+  AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,
   ExtendedKeyUsage,
   ExtendedKeyUsageExtension,
+  KeyUsageFlags,
+  KeyUsagesExtension,
   SubjectAlternativeNameExtension,
+  SubjectKeyIdentifierExtension,
   X509Certificate,
   X509CertificateGenerator,
   type Extension,
 } from '@peculiar/x509'
-import { createFile, makeFolder } from '../../../member/index.ts'
+import { errorText } from '../../../base/index.ts'
+import { createFile, makeFolder, syncFolder } from '../../../member/real-world/index.ts'
 import { algorithm, alternativeName, keyText, newKeys, readKeys, validFor } from './certificates.ts'
 
 const AUTHORITY_DAYS = 3650
-const CERTIFICATE_DAYS = 365
+/** How long an issued certificate is valid. */
+export const CERTIFICATE_DAYS = 365
 
-/** A certificate and its key, as PEM. */
+/** A certificate and its private key, as PEM. */
 export interface KeyPair {
   readonly cert: string
   readonly key: string
 }
 
-/** Whom a certificate is for. */
+/** The identity that a certificate asserts. */
 export interface Subject {
   readonly name: string
   readonly groups?: readonly string[]
-  /** A server's names and addresses; without them it is a client's. */
+  /** DNS names and IP addresses of a server. Without them, the certificate is a client's. */
   readonly hosts?: readonly string[]
 }
 
-/** Signs the certificates of those who serve and use the object API. */
+/**
+ * A certificate authority of the Kubernetes API. Its certificates follow RFC 5280 closely enough
+ * for `openssl verify -x509_strict`, which Python applies by default since 3.13.
+ */
 export class ObjectAuthority {
   readonly #certificate: X509Certificate
   readonly #key: webcrypto.CryptoKey
@@ -43,60 +52,67 @@ export class ObjectAuthority {
   }
 
   /**
-   * The authority whose key lies in `folder`; it is made where there is none. All members of a
-   * cluster need the same one, as their clients trust it.
+   * Opens the CA in `folder`, and creates it if there is none. All API servers of a cluster must
+   * use the same key, because clients trust one CA.
    */
   static async open(folder: string, name = 'keelson-objects'): Promise<ObjectAuthority> {
-    const files = { cert: join(folder, 'ca.crt'), key: join(folder, 'ca.key') }
-    if (!existsSync(files.cert)) await makeAuthority(folder, name, files)
-    const [cert, key] = await Promise.all([
-      readFile(files.cert, 'utf8'),
-      readFile(files.key, 'utf8'),
-    ])
-    const { privateKey } = await readKeys(key)
-    return new ObjectAuthority(new X509Certificate(cert), privateKey)
+    const certFile = join(folder, 'ca.crt')
+    const isNew = !existsSync(certFile)
+    const keyFile = join(folder, 'ca.key')
+    if (isNew) await createKeyFile(keyFile)
+    const keys = await parseFile(keyFile, 'a P-256 key in PKCS #8', readKeys)
+    // The certificate is written last, so its presence implies the key's.
+    if (isNew) await createFile(certFile, pemBytes(await selfSign(name, keys)))
+    let certificate = await parseFile(certFile, 'a certificate', (pem) => new X509Certificate(pem))
+    if (lacksStrictExtensions(certificate, name)) {
+      certificate = await selfSign(name, keys)
+      await replaceIfWritable(certFile, pemBytes(certificate))
+    }
+    return new ObjectAuthority(certificate, keys.privateKey)
   }
 
   /**
-   * Who signs for this server where it asks others in the name of its clients. It is another one,
-   * or any client could pose as this server.
+   * The CA of the client certificate that the API server shows to extension API servers. It is a
+   * separate CA so that no ordinary client can pose as the API server.
    */
   static frontProxy(folder: string): Promise<ObjectAuthority> {
     return ObjectAuthority.open(join(folder, 'front-proxy'), 'keelson-front-proxy')
   }
 
-  /** The key that signs the tokens of service accounts, as PEM; it is made where there is none. */
+  /** The PEM key that signs service account tokens. It is created if there is none. */
   static async tokenKey(folder: string): Promise<string> {
     const file = join(folder, 'sa.key')
-    if (!existsSync(file)) {
-      await makeFolder(folder)
-      await createFile(file, Buffer.from(await keyText(await newKeys())))
-    }
+    if (!existsSync(file)) await createKeyFile(file)
     return readFile(file, 'utf8')
   }
 
-  /** What clients trust. */
+  /** The CA certificate as PEM. */
   get cert(): string {
     return this.#certificate.toString('pem')
   }
 
-  /** A new key with a certificate that says whose it is. */
+  /** Generates a key and signs a certificate for it. */
   async issue({ name, groups = [], hosts = [] }: Subject): Promise<KeyPair> {
-    const usage = hosts.length > 0 ? ExtendedKeyUsage.serverAuth : ExtendedKeyUsage.clientAuth
-    const names = hosts.map(alternativeName)
+    const isServer = hosts.length > 0
     const keys = await newKeys()
+    const extensions: Extension[] = [
+      new BasicConstraintsExtension(false, undefined, true),
+      new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
+      new ExtendedKeyUsageExtension([ExtendedKeyUsage[isServer ? 'serverAuth' : 'clientAuth']]),
+      await SubjectKeyIdentifierExtension.create(keys.publicKey, false, webcrypto),
+    ]
+    const issuerId = this.#certificate.getExtension(SubjectKeyIdentifierExtension)?.keyId
+    if (issuerId !== undefined) extensions.push(new AuthorityKeyIdentifierExtension(issuerId))
+    if (isServer) extensions.push(new SubjectAlternativeNameExtension(hosts.map(alternativeName)))
     const certificate = await X509CertificateGenerator.create(
       {
         ...validFor(CERTIFICATE_DAYS),
         subject: [...groups.map((group) => ({ O: [group] })), { CN: [name] }],
-        issuer: this.#certificate.subject,
+        issuer: this.#certificate.subjectName,
         publicKey: keys.publicKey,
         signingKey: this.#key,
         signingAlgorithm: algorithm,
-        extensions: [
-          new ExtendedKeyUsageExtension([usage]),
-          ...(names.length > 0 ? [new SubjectAlternativeNameExtension(names)] : []),
-        ],
+        extensions,
       },
       webcrypto,
     )
@@ -104,26 +120,67 @@ export class ObjectAuthority {
   }
 }
 
-async function makeAuthority(
-  folder: string,
-  name: string,
-  files: { readonly cert: string; readonly key: string },
-): Promise<void> {
-  await makeFolder(folder)
-  // Of members that start at once one makes the key, and each a certificate that is good for it.
-  await createFile(files.key, Buffer.from(await keyText(await newKeys())))
-  const keys = await readKeys(await readFile(files.key, 'utf8'))
-  const extensions: Extension[] = [new BasicConstraintsExtension(true, undefined, true)]
-  const certificate = await X509CertificateGenerator.createSelfSigned(
+/** If several members start at once, the first key that is written wins. */
+async function createKeyFile(file: string): Promise<void> {
+  await makeFolder(dirname(file))
+  await createFile(file, Buffer.from(await keyText(await newKeys())))
+}
+
+async function parseFile<T>(
+  file: string,
+  expected: string,
+  parse: (pem: string) => T | Promise<T>,
+): Promise<T> {
+  const pem = await readFile(file, 'utf8')
+  try {
+    return await parse(pem)
+  } catch (cause) {
+    throw new Error(`${file} is not ${expected}: ${errorText(cause)}`, { cause })
+  }
+}
+
+async function selfSign(name: string, keys: webcrypto.CryptoKeyPair): Promise<X509Certificate> {
+  const usages = KeyUsageFlags.digitalSignature | KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign
+  return X509CertificateGenerator.createSelfSigned(
     {
       ...validFor(AUTHORITY_DAYS),
       name: `CN=${name}`,
       keys,
       signingAlgorithm: algorithm,
-      extensions,
+      extensions: [
+        new BasicConstraintsExtension(true, undefined, true),
+        new KeyUsagesExtension(usages, true),
+        await SubjectKeyIdentifierExtension.create(keys.publicKey, false, webcrypto),
+      ],
     },
     webcrypto,
   )
-  // It comes last: where it is, the key is.
-  await createFile(files.cert, Buffer.from(certificate.toString('pem')))
+}
+
+/**
+ * Whether this is a CA certificate from Keelson 0.1.0, which had no key identifier and no key
+ * usage. Its replacement has the same name and key, so certificates verify against both, and old
+ * kubeconfigs keep working. A CA that the operator supplied is never replaced.
+ */
+function lacksStrictExtensions(certificate: X509Certificate, name: string): boolean {
+  const isOurs = certificate.subject === `CN=${name}` && certificate.issuer === certificate.subject
+  return isOurs && certificate.getExtension(SubjectKeyIdentifierExtension) === null
+}
+
+/** In a read-only directory, such as a mounted secret, the new certificate stays in memory. */
+async function replaceIfWritable(file: string, bytes: Uint8Array): Promise<void> {
+  // Members that share the directory do this at the same time, so each needs its own name.
+  const temporary = `${file}.${randomUUID()}`
+  try {
+    await createFile(temporary, bytes)
+  } catch (error) {
+    if (['EROFS', 'EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) return
+    throw error
+  }
+  await rename(temporary, file)
+  await syncFolder(dirname(file))
+}
+
+function pemBytes(certificate: X509Certificate): Uint8Array {
+  return Buffer.from(certificate.toString('pem'))
 }

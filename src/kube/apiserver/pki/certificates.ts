@@ -35,7 +35,8 @@ export async function readKeys(text: string): Promise<webcrypto.CryptoKeyPair> {
 export function validFor(days: number) {
   const now = Date.now()
   return {
-    serialNumber: randomBytes(16).toString('hex'),
+    // The first byte keeps the DER integer positive and minimal.
+    serialNumber: `01${randomBytes(16).toString('hex')}`,
     notBefore: new Date(now - EARLIER_MS),
     notAfter: new Date(now + days * DAY_MS),
   }

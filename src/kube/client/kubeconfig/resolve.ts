@@ -1,0 +1,89 @@
+import type { ApiAccess } from '../access.ts'
+import { readKubeconfigFiles, type Kubeconfig } from './files.ts'
+import { KubeconfigError, type Section } from './section.ts'
+import { credentialsOf, impersonationHeaders } from './user.ts'
+
+/** Which kubeconfig and context to use. */
+export interface KubeconfigOptions {
+  /** kubectl's `--kubeconfig`. */
+  readonly file?: string | undefined
+  /** kubectl's `--context`. */
+  readonly context?: string | undefined
+  /** Supplies `KUBECONFIG` and `HOME`, and is passed on to credential plugins. */
+  readonly env: NodeJS.ProcessEnv
+}
+
+const EXEC_EXTENSION = 'client.authentication.k8s.io/exec'
+
+/** Loads the server and credentials of a context. Rejects with `KubeconfigError`. */
+export async function loadKubeconfig(options: KubeconfigOptions): Promise<ApiAccess> {
+  const config = await readKubeconfigFiles(options.file, options.env)
+  const context = selectContext(config, options.context)
+  const clusterName = context.text('cluster')
+  if (clusterName === undefined) throw context.error('cluster is not set')
+  const cluster = config.clusters.get(clusterName)
+  if (cluster === undefined) throw context.error(`cluster "${clusterName}" is not defined`)
+  const userName = context.text('user')
+  const user = config.users.get(userName ?? '')
+  const server = await serverOf(cluster, user)
+  // kubectl sends no credentials over plain HTTP.
+  const isSecure = server.url.startsWith('https:')
+  if (user === undefined) {
+    if (userName === undefined || !isSecure) return server
+    throw context.error(`user "${userName}" is not defined`)
+  }
+  const plugin = { env: options.env, cluster: clusterInfo(server, cluster) }
+  const credentials = isSecure ? await credentialsOf(user, plugin) : undefined
+  return { ...server, credentials, headers: impersonationHeaders(user) }
+}
+
+function selectContext(config: Kubeconfig, chosen: string | undefined): Section {
+  const name = chosen || config.currentContext
+  const context = name === undefined ? undefined : config.contexts.get(name)
+  if (context !== undefined) return context
+  const refuse = (problem: string): KubeconfigError =>
+    new KubeconfigError('invalid', `kubeconfig ${config.files.join(', ')}: ${problem}`)
+  if (config.contexts.size === 0) throw refuse('no context is defined')
+  const problem =
+    name === undefined ? 'current-context is not set' : `context "${name}" is not defined`
+  throw refuse(`${problem}; pass --context with one of: ${[...config.contexts.keys()].join(', ')}`)
+}
+
+async function serverOf(cluster: Section, user: Section | undefined): Promise<ApiAccess> {
+  const server = cluster.text('server')
+  if (server === undefined) throw cluster.error('server is not set')
+  if (cluster.text('proxy-url') !== undefined) throw cluster.error('proxy-url is not supported')
+  const ca = await cluster.pem('certificate-authority')
+  const skipsVerification = cluster.flag('insecure-skip-tls-verify')
+  if (skipsVerification && ca !== undefined) {
+    throw cluster.error('insecure-skip-tls-verify and a certificate authority are both set')
+  }
+  // A bare `host:port` means HTTPS only if some TLS setting is present.
+  const certificate = user?.text('client-certificate') ?? user?.text('client-certificate-data')
+  const usesTls = skipsVerification || ca !== undefined || certificate !== undefined
+  const text = server.includes('://') ? server : `${usesTls ? 'https' : 'http'}://${server}`
+  const url = URL.canParse(text) ? new URL(text) : undefined
+  if (url?.protocol !== 'https:' && url?.protocol !== 'http:') {
+    throw cluster.error('server must be a URL such as https://127.0.0.1:6443')
+  }
+  return {
+    url: url.origin + url.pathname.replace(/\/+$/, ''),
+    ca,
+    serverName: cluster.text('tls-server-name'),
+    skipsVerification,
+  }
+}
+
+/** `spec.cluster` of an ExecCredential, for plugins that set `provideClusterInfo`. */
+function clusterInfo(server: ApiAccess, cluster: Section): object {
+  const extension = cluster
+    .sections('extensions')
+    .find((one) => one.text('name') === EXEC_EXTENSION)
+  return {
+    server: server.url,
+    'tls-server-name': server.serverName,
+    'insecure-skip-tls-verify': server.skipsVerification === true ? true : undefined,
+    'certificate-authority-data': server.ca && Buffer.from(server.ca).toString('base64'),
+    config: extension?.value('extension') ?? null,
+  }
+}

@@ -1,0 +1,107 @@
+import { readFile } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
+import { decodeBase64, errorText, KeelsonError } from '../../../base/index.ts'
+
+/** A kubeconfig cannot be used. `plugin`: its credential plugin failed, which may be temporary. */
+export class KubeconfigError extends KeelsonError<'missing' | 'invalid' | 'plugin'> {}
+
+/** A mapping in a kubeconfig file. Its getters throw `KubeconfigError` for a wrong type. */
+export class Section {
+  readonly #file: string
+  readonly #label: string
+  readonly #fields: Readonly<Record<string, unknown>>
+
+  /** `label` locates the mapping in error messages. A null or absent value is an empty mapping. */
+  constructor(file: string, label: string, value: unknown) {
+    this.#file = file
+    this.#label = label
+    const fields = value ?? {}
+    if (typeof fields !== 'object' || Array.isArray(fields)) throw this.error('must be a mapping')
+    this.#fields = fields as Readonly<Record<string, unknown>>
+  }
+
+  /** An error that names the file and this mapping. */
+  error(problem: string): KubeconfigError {
+    const parts = [`kubeconfig ${this.#file}`, this.#label, problem]
+    return new KubeconfigError('invalid', parts.filter((part) => part !== '').join(': '))
+  }
+
+  keys(): readonly string[] {
+    return Object.keys(this.#fields)
+  }
+
+  /** The unchecked value of a field; undefined if it is absent or null. */
+  value(key: string): unknown {
+    return this.#fields[key] ?? undefined
+  }
+
+  /** Undefined for an empty string too, which kubectl treats as unset. */
+  text(key: string): string | undefined {
+    const value = this.value(key) ?? ''
+    if (typeof value !== 'string') throw this.error(`${key} must be a string`)
+    return value === '' ? undefined : value
+  }
+
+  flag(key: string): boolean {
+    const value = this.value(key) ?? false
+    if (typeof value !== 'boolean') throw this.error(`${key} must be true or false`)
+    return value
+  }
+
+  texts(key: string): string[] {
+    return this.#list(key).map((item) => {
+      if (typeof item !== 'string') throw this.error(`${key} must be a list of strings`)
+      return item
+    })
+  }
+
+  section(key: string, label = this.#labelOf(key)): Section {
+    return new Section(this.#file, label, this.value(key))
+  }
+
+  sections(key: string): readonly Section[] {
+    return this.#list(key).map(
+      (item, at) => new Section(this.#file, this.#labelOf(`${key}[${at}]`), item),
+    )
+  }
+
+  /** Resolves a relative path against the directory of this file. */
+  resolve(path: string): string {
+    return resolve(dirname(this.#file), path)
+  }
+
+  /** The content of the file that a field names. */
+  async fileContent(key: string): Promise<string | undefined> {
+    const path = this.text(key)
+    if (path === undefined) return undefined
+    try {
+      return await readFile(this.resolve(path), 'utf8')
+    } catch (error) {
+      throw this.error(`cannot read ${key}: ${errorText(error)}`)
+    }
+  }
+
+  /** PEM that is given either as a path in `key` or as base64 in `key-data`. */
+  async pem(key: string): Promise<string | undefined> {
+    const inlineKey = `${key}-data`
+    const inline = this.text(inlineKey)
+    if (inline !== undefined && this.text(key) !== undefined) {
+      throw this.error(`${key} and ${inlineKey} are both set; remove one`)
+    }
+    const decoded = decodeBase64(inline ?? '')
+    if (decoded === undefined) throw this.error(`${inlineKey} is not valid base64`)
+    const pem = inline === undefined ? await this.fileContent(key) : decoded.toString()
+    if (pem === undefined || pem.includes('-----BEGIN ')) return pem
+    throw this.error(`${inline === undefined ? key : inlineKey} does not contain PEM`)
+  }
+
+  #list(key: string): readonly unknown[] {
+    const value = this.value(key) ?? []
+    if (!Array.isArray(value)) throw this.error(`${key} must be a list`)
+    return value
+  }
+
+  #labelOf(key: string): string {
+    return this.#label === '' ? key : `${this.#label}: ${key}`
+  }
+}
