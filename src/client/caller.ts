@@ -11,26 +11,30 @@ import { judge } from './verdict.ts'
 const checkMethod = method('grpc.health.v1.Health', 'Check')
 
 /**
- * - `read`: may be made again anywhere. - `write`: is made again only when it provably never left.
- * - `repeatable`: a write that is the same done twice, so it is made again as a read is.
+ * Decides when a call is retried.
+ * - `read`: after any failure, on any endpoint.
+ * - `write`: only when the request provably was not sent.
+ * - `repeatable`: an idempotent write, retried like a read.
  */
 export type CallKind = 'read' | 'write' | 'repeatable'
 
-/** What any call takes. */
+/** Options that every call accepts. */
 export interface RequestOptions {
   readonly signal?: AbortSignal | undefined
-  /** For the call with all its repeats. */
+  /** Time limit of the call, including all retries. */
   readonly timeoutMs?: number | undefined
 }
 
-/** What is asked, for the errors and the rules of repeating it. */
+/** Describes a call for the retry rules and for error messages. */
 export interface CallPlan extends RequestOptions {
   readonly name: string
   readonly kind: CallKind
   readonly attemptTimeoutMs?: number | undefined
+  /** A larger reply is not read: the call is `refused` with the status `ResourceExhausted`. */
+  readonly replyBytesMax?: number | undefined
 }
 
-/** One try at one endpoint. `perhapsDone`: an earlier try was sent and not answered. */
+/** One attempt on one endpoint. `perhapsDone`: an earlier attempt was sent and got no reply. */
 export type Attempt<T> = (
   channel: Channel,
   options: CallOptions,
@@ -42,12 +46,12 @@ interface Defaults {
   readonly attemptTimeoutMs: number
 }
 
-/** Makes calls: chooses endpoints, repeats what is safe to repeat, and says how it ended. */
+/** Runs calls: picks endpoints, retries where that is safe, and classifies failures. */
 export class Caller {
   readonly endpoints: Endpoints
   readonly clock: Clock
   readonly defaults: Defaults
-  /** Undefined: members are not told who calls. */
+  /** Undefined for a client without a login. */
   readonly credentials: Credentials | undefined
   readonly #closing = new AbortController()
 
@@ -56,7 +60,7 @@ export class Caller {
     this.clock = clock
     this.defaults = defaults
     this.credentials = credentials
-    // Each call listens while it waits to be made again.
+    // Every call that waits for a retry adds a listener.
     setMaxListeners(0, this.closing)
   }
 
@@ -65,7 +69,7 @@ export class Caller {
     return this.#closing.signal
   }
 
-  /** Resolves with the first answer. Rejects with a {@link ClientError} only. */
+  /** Resolves with the first reply. Rejects only with a {@link ClientError}. */
   async run<T>(plan: CallPlan, attempt: Attempt<T>): Promise<T> {
     const end = this.clock.now() + (plan.timeoutMs ?? this.defaults.timeoutMs)
     const call = new OngoingCall(plan)
@@ -89,7 +93,7 @@ export class Caller {
     }
   }
 
-  /** One try at the given endpoint, whatever is known of it. */
+  /** Makes one attempt on the given endpoint, regardless of its earlier failures. */
   async runAt<T>(url: string, plan: CallPlan, attempt: Attempt<T>): Promise<T> {
     const endpoint = this.endpoints.at(url)
     const call = new OngoingCall(plan)
@@ -104,7 +108,7 @@ export class Caller {
         } catch (error) {
           if (this.#renews(call, error)) continue
           call.failedAt(endpoint, error)
-          throw call.ended('it does not answer')
+          throw call.ended('the endpoint does not answer')
         }
       }
     } finally {
@@ -133,13 +137,13 @@ export class Caller {
     this.endpoints.close()
   }
 
-  /** `options` with what tells the member who calls. */
+  /** Adds the auth token to `options`. */
   async #sign({ channel }: Endpoint, options: CallOptions): Promise<CallOptions> {
     if (this.credentials === undefined) return options
     return { ...options, metadata: await this.credentials.metadata(channel, options) }
   }
 
-  /** The member did not know the token or what its user may do (any longer): both are new now. */
+  /** Whether to retry because the token, or the auth revision it was checked at, is outdated. */
   #renews(call: OngoingCall, error: unknown): boolean {
     const overtaken = error instanceof RpcError && isOvertaken(error.message)
     const renews = this.credentials?.renews(error) === true || overtaken
@@ -150,15 +154,15 @@ export class Caller {
 
   #options(plan: CallPlan, end: number, kind = plan.kind): CallOptions {
     const left = Math.max(end - this.clock.now(), 1)
-    // A write gets all the time there is: to give it up early only makes its outcome unknown.
+    // A write gets all the remaining time: giving up early would only make its outcome unknown.
     if (kind === 'write') return callOptions(plan, left)
     const longest = plan.attemptTimeoutMs ?? this.defaults.attemptTimeoutMs
     return callOptions(plan, Math.min(left, longest))
   }
 
   /**
-   * Whether anybody is there at all, asked before the first write: one that is sent to a member
-   * that hangs is lost for good, where this question can go on to the next.
+   * Probes an endpoint before the first write. A write sent to a hung member cannot be retried,
+   * while the probe can move on to the next endpoint.
    */
   async #answers(call: OngoingCall, endpoint: Endpoint, end: number): Promise<boolean> {
     if (endpoint.proven) return true
@@ -166,7 +170,7 @@ export class Caller {
       await endpoint.channel.unary(checkMethod, {}, this.#options(call.plan, end, 'read'))
     } catch (error) {
       if (!(error instanceof RpcError)) throw error
-      // Any answer will do, also that it does not know the question.
+      // Any reply proves that the member is alive, even Unimplemented.
       if (judge(error) !== 'refused') {
         call.unreached(endpoint, error)
         if (call.plan.signal?.aborted !== true) this.endpoints.failed(endpoint, error)
@@ -179,7 +183,7 @@ export class Caller {
     return true
   }
 
-  /** Throws what ends the call; returns when there is to be another try. */
+  /** Throws if the failure ends the call, and returns if the call is to be retried. */
   #failed(call: OngoingCall, endpoint: Endpoint, error: unknown): void {
     const { several } = this.endpoints
     if (error instanceof RpcError && judge(error, several) === 'refused') {
@@ -189,7 +193,7 @@ export class Caller {
     call.failedAt(endpoint, error, several)
     if (call.plan.signal?.aborted !== true) this.endpoints.failed(endpoint, error)
     this.#check(call)
-    if (call.perhapsDone && call.plan.kind === 'write') throw call.ended('it was not answered')
+    if (call.perhapsDone && call.plan.kind === 'write') throw call.ended('no reply arrived')
   }
 
   #check(call: OngoingCall): void {
@@ -198,15 +202,16 @@ export class Caller {
   }
 }
 
-function callOptions(plan: CallPlan, deadlineMs: number): CallOptions {
-  return plan.signal === undefined ? { deadlineMs } : { deadlineMs, signal: plan.signal }
+function callOptions({ signal, replyBytesMax }: CallPlan, deadlineMs: number): CallOptions {
+  const options = signal === undefined ? { deadlineMs } : { deadlineMs, signal }
+  return replyBytesMax === undefined ? options : { ...options, replyBytesMax }
 }
 
-/** What is known of a call by its tries so far. */
+/** What the attempts so far have revealed about a call. */
 class OngoingCall {
   readonly plan: CallPlan
   perhapsDone = false
-  /** Spent on it, after the first. */
+  /** Number of token renewals for this call. */
   tokens = 0
   #last: { readonly endpoint: Endpoint; readonly error: RpcError } | undefined
 
@@ -214,7 +219,9 @@ class OngoingCall {
     this.plan = plan
   }
 
-  /** Throws when the answer was no, or the fault is not the endpoint's. */
+  /**
+   * Records a failed attempt. Throws if the cluster refused, or if the error is not an RpcError.
+   */
   failedAt(endpoint: Endpoint, error: unknown, others = false): void {
     if (!(error instanceof RpcError)) throw error
     const verdict = judge(error, others)
@@ -230,7 +237,7 @@ class OngoingCall {
     this.#last = { endpoint, error }
   }
 
-  /** The error that ends it. A write that may be done is of unknown outcome, whatever ended it. */
+  /** Builds the final error. A write that may have been applied always has an unknown outcome. */
   ended(why: string, code: 'unavailable' | 'canceled' | 'closed' = 'unavailable'): ClientError {
     const { name, kind } = this.plan
     const last = this.#last

@@ -6,24 +6,24 @@ import { prefix, type Bytes } from './keys.ts'
 import { op } from './op.ts'
 
 /**
- * A place in the queue for a name, held by a lease: etcd's own recipe for locks and elections
- * (keys `NAME/LEASE`, the oldest has it), so that all clients of etcd exclude each other.
+ * A place in the queue for a name, bound to a lease. This is etcd's recipe for locks and elections
+ * (keys `NAME/LEASE`, the oldest key wins), so it interoperates with other etcd clients.
  */
 export interface Claim {
   readonly key: string
-  /** Of the write that took the place. */
+  /** The create revision of the key. */
   readonly revision: number
 }
 
-/** A claim, and when it was won. */
+/** A claim that has reached the head of the queue. */
 export interface WonClaim extends Claim {
-  /** The store's revision at that moment, which fences off whoever had it before. */
+  /** The store's revision when the claim was won. Usable as a fencing token. */
   readonly wonAt: number
 }
 
 /**
- * Queues up for `name` with a key that holds `value` and ends with `lease`, and resolves when it is
- * the oldest. When that fails, or `signal` aborts, the place is given up and it rejects.
+ * Queues for `name` with a key that holds `value` and is attached to `lease`. Resolves when that
+ * key is the oldest. On failure, or when `signal` aborts, deletes the key and rejects.
  */
 export async function claim(
   client: Client,
@@ -43,7 +43,7 @@ export async function claim(
   const known = !succeeded && mine?.type === 'range' ? mine.kvs[0] : undefined
   const place = { key, revision: known?.createRevision ?? revision }
   try {
-    // The same lease may come again with something else to say.
+    // The same lease may claim again with a new value.
     if (known !== undefined) await client.put(key, value, { lease, signal })
     await waitForOlder(client, name, place.revision, signal)
     return { ...place, wonAt: await checkHeld(client, place, signal) }
@@ -53,7 +53,7 @@ export async function claim(
   }
 }
 
-/** Gives a place up; nothing happens when it is lost already. */
+/** Releases a claim. Does nothing if the claim is already lost. */
 export async function release(client: Client, { key, revision }: Claim): Promise<void> {
   const held = compare.createRevision(key).equals(revision)
   await client.txn().if(held).then(op.delete(key)).commit()
@@ -75,7 +75,8 @@ async function holder(
 }
 
 /**
- * Tells who holds `name`, now and whenever that or what they say changes, until `signal` aborts.
+ * Yields the holder of `name`, first now and then whenever the holder or its value changes, until
+ * `signal` aborts.
  */
 export async function* observe(
   client: Client,
@@ -91,7 +92,7 @@ export async function* observe(
       changes: for await (const message of watch) {
         if (message.type === 'progress') continue
         for (const event of message.events) {
-          // Another may hold it now, or the first has just come.
+          // The holder has left, or the first claim has arrived: read the queue again.
           if (event.type === 'delete' || kv === undefined) break changes
           yield event.kv
         }
@@ -123,7 +124,7 @@ async function waitForOlder(
   }
 }
 
-/** Resolves once `key` was deleted, or perhaps was: who calls looks again. */
+/** Resolves once `key` is deleted, or may have been. The caller checks again. */
 async function waitForDelete(
   client: Client,
   key: Uint8Array,
@@ -136,10 +137,12 @@ async function waitForDelete(
   } catch (error) {
     if (!(error instanceof CompactedError)) throw error
   }
-  if (signal?.aborted === true) throw new ClientError('canceled', 'the claim was given up')
+  if (signal?.aborted === true) throw new ClientError('canceled', 'the claim was canceled')
 }
 
-/** The store's revision, if the claim is still there: who waited may have lost the lease. */
+/**
+ * Returns the store's revision if the claim still exists. Its lease may have expired while waiting.
+ */
 async function checkHeld(
   client: Client,
   { key, revision }: Claim,

@@ -1,6 +1,6 @@
-import { SILENT_LOG, type Clock, type Log, type Random } from '../base/index.ts'
+import type { Random } from '../base/index.ts'
 import type { Encodable, Method, WatchResponse } from '../proto/index.ts'
-import { Caller, type RequestOptions } from './caller.ts'
+import type { Caller, RequestOptions } from './caller.ts'
 import {
   callCompact,
   callMembers,
@@ -9,16 +9,13 @@ import {
   type MemberInfo,
   type MemberStatus,
 } from './cluster.ts'
-import { Credentials, type Login } from './credentials.ts'
 import { callDelete, type DeleteOptions, type DeleteResult } from './delete.ts'
-import { Endpoints, type OpenChannel } from './endpoints.ts'
 import type { KeyValue } from './key-value.ts'
 import { prefix, type Bytes, type Keys } from './keys.ts'
 import { LeaseClient } from './lease.ts'
-import { ATTEMPT_TIMEOUT_MS, TIMEOUT_MS } from './limits.ts'
 import { Membership } from './membership.ts'
 import { callPut, type PutOptions, type PutResult } from './put.ts'
-import { callRange, type RangeOptions, type RangeResult } from './range.ts'
+import { callRange, type RangeCallOptions, type RangeOptions, type RangeResult } from './range.ts'
 import { RevisionBatches } from './revision-batches.ts'
 import { callSnapshot, type SnapshotPiece } from './snapshot.ts'
 import { Txn } from './txn.ts'
@@ -26,33 +23,16 @@ import { WatchResponses } from './watch-reader.ts'
 import { Watch, type WatchOptions } from './watch.ts'
 import { callWire, streamWire, type WireCallOptions } from './wire-call.ts'
 
-/** What a client is made of. */
-export interface ClientOptions {
-  /** `http://host:port`, `host:port` or `unix:path` of any members. */
-  readonly endpoints: readonly string[]
-  /** An engine's `connect`. */
-  readonly openChannel: OpenChannel
-  readonly clock: Clock
-  readonly random: Random
-  readonly log?: Log
-  /** Who makes the calls, for a cluster that wants to know. */
-  readonly login?: Login | undefined
-  /** For a call with its repeats, where the call does not say; 10 s. */
-  readonly timeoutMs?: number
-  /** After that long another endpoint is asked, where that is safe; 3 s. */
-  readonly attemptTimeoutMs?: number
-}
-
-/** What single reads take. */
+/** Options for reading one key. */
 export type GetOptions = RequestOptions & Pick<RangeOptions, 'revision' | 'serializable'>
 
 /**
- * A client of a cluster. Calls fail over to other endpoints and are repeated where that is safe;
- * they reject with a ClientError only (or the codec's EncodeError for a number out of range).
+ * A client of an etcd v3 cluster. Calls fail over to other endpoints and are retried where that is
+ * safe. They reject only with a ClientError, or with an EncodeError for a number out of range.
  */
 export class Client {
   readonly lease: LeaseClient
-  /** Adds, removes, moves and promotes members. */
+  /** Adds, removes, updates and promotes members. */
   readonly membership: Membership
   readonly #caller: Caller
 
@@ -67,19 +47,19 @@ export class Client {
     return this.#caller.endpoints.all.map(({ url }) => url)
   }
 
-  /** One key; undefined when it does not exist. */
+  /** Reads one key. Resolves with undefined if it does not exist. */
   async get(key: Bytes, options: GetOptions = {}): Promise<KeyValue | undefined> {
     const { kvs } = await callRange(this.#caller, key, options)
     return kvs[0]
   }
 
-  /** All keys that begin with `start`. */
-  getPrefix(start: Bytes, options: RangeOptions & RequestOptions = {}): Promise<RangeResult> {
+  /** Reads all keys that begin with `start`. */
+  getPrefix(start: Bytes, options: RangeCallOptions = {}): Promise<RangeResult> {
     return callRange(this.#caller, prefix(start), options)
   }
 
-  /** Any keys, with the revision that they were read at. */
-  range(keys: Keys, options: RangeOptions & RequestOptions = {}): Promise<RangeResult> {
+  /** Reads a key or a span of keys. */
+  range(keys: Keys, options: RangeCallOptions = {}): Promise<RangeResult> {
     return callRange(this.#caller, keys, options)
   }
 
@@ -91,12 +71,12 @@ export class Client {
     return callDelete(this.#caller, keys, options)
   }
 
-  /** A new transaction, to be built and then sent by its `commit`. */
+  /** Starts building a transaction. Its `commit` sends it. */
   txn(): Txn {
     return new Txn(this.#caller)
   }
 
-  /** Forgets history before `revision`; with `physical`, resolves when the space is free. */
+  /** Discards the history before `revision`. With `physical`, waits until the space is freed. */
   compact(
     revision: number,
     options: RequestOptions & { readonly physical?: boolean | undefined } = {},
@@ -104,17 +84,17 @@ export class Client {
     return callCompact(this.#caller, revision, options)
   }
 
-  /** Begins to watch keys. */
+  /** Starts watching keys. */
   watch(keys: Keys, options: WatchOptions = {}): Watch {
     return new Watch(this.#caller, keys, options, new RevisionBatches(options.startRevision ?? 0))
   }
 
-  /** The same, but with the members' responses as they came, without what came twice. */
+  /** Like `watch`, but yields etcd's raw responses, without repeated events. */
   watchResponses(keys: Keys, options: WatchOptions = {}): Watch<WatchResponse> {
     return new Watch(this.#caller, keys, options, new WatchResponses(options.startRevision ?? 0))
   }
 
-  /** Any unary call of etcd's, in the form of the wire, for what has no method here. */
+  /** Makes any unary etcd call with raw messages, for RPCs that have no method here. */
   call<Req, Res>(
     method: Method<Req, Res>,
     request: Encodable<Req>,
@@ -123,7 +103,7 @@ export class Client {
     return callWire(this.#caller, method, request, options)
   }
 
-  /** The replies of any call that has many; see {@link streamWire}. */
+  /** Makes any server-streaming call; see {@link streamWire}. */
   stream<Req, Res>(
     method: Method<Req, Res>,
     request: Encodable<Req>,
@@ -132,43 +112,30 @@ export class Client {
     return streamWire(this.#caller, method, request, options)
   }
 
-  /** All members; asked of a quorum unless `serializable`. */
+  /** Lists the members. The read is linearizable unless `serializable` is set. */
   members(
     options: RequestOptions & { readonly serializable?: boolean | undefined } = {},
   ): Promise<readonly MemberInfo[]> {
     return callMembers(this.#caller, options)
   }
 
-  /** How one member stands: the one at `endpoint`, which is asked once and need not be ours. */
+  /** Asks the member at `endpoint` for its status, once. It need not be one of the endpoints. */
   status(endpoint: string, options: RequestOptions = {}): Promise<MemberStatus> {
     return callStatus(this.#caller, endpoint, options)
   }
 
-  /** The state of one member as a file that etcd's tools restore from, piece by piece. */
+  /** Streams one member's state as an etcd snapshot file. */
   snapshot(options: RequestOptions = {}): AsyncGenerator<SnapshotPiece, void, void> {
     return callSnapshot(this.#caller, options)
   }
 
-  /** Hands leadership on. The member at `endpoint` has it, or refuses. */
+  /** Transfers leadership to `target`. The member at `endpoint` must be the leader. */
   moveLeader(endpoint: string, target: bigint, options: RequestOptions = {}): Promise<void> {
     return callMoveLeader(this.#caller, endpoint, target, options)
   }
 
-  /** Ends watches and renewals and closes all connections. Calls that still run may fail. */
+  /** Ends watches and lease renewals and closes all connections. Running calls may fail. */
   close(): void {
     this.#caller.close()
   }
-}
-
-/** A client; it connects when it is first used. Throws ClientError `badEndpoint`. */
-export function connect(options: ClientOptions): Client {
-  const { endpoints, openChannel, clock, random, log, login } = options
-  const chosen = new Endpoints(endpoints, { openChannel, clock, random, log: log ?? SILENT_LOG })
-  const defaults = {
-    timeoutMs: options.timeoutMs ?? TIMEOUT_MS,
-    attemptTimeoutMs: options.attemptTimeoutMs ?? ATTEMPT_TIMEOUT_MS,
-  }
-  const credentials = login === undefined ? undefined : new Credentials(login)
-  const caller = new Caller(chosen, clock, defaults, credentials)
-  return new Client(caller, random)
 }

@@ -7,24 +7,24 @@ const statusMethod = method('etcdserverpb.Maintenance', 'Status')
 const moveLeaderMethod = method('etcdserverpb.Maintenance', 'MoveLeader')
 const compactMethod = method('etcdserverpb.KV', 'Compact')
 
-/** In the text that members refuse an old revision with. */
+/** Part of etcd's error text for a compacted revision. */
 const COMPACTED = 'revision has been compacted'
 
 /** One member of the cluster. */
 export interface MemberInfo {
   readonly id: bigint
-  /** Empty while it has never started. */
+  /** Empty until the member has started once. */
   readonly name: string
   readonly peerUrls: readonly string[]
   readonly clientUrls: readonly string[]
   readonly isLearner: boolean
 }
 
-/** How one member stands, as it says itself. */
+/** A member's status, as that member reports it. */
 export interface MemberStatus {
   readonly memberId: bigint
   readonly clusterId: bigint
-  /** 0n while it knows none. */
+  /** The leader's id, or 0n if the member knows no leader. */
   readonly leader: bigint
   readonly isLeader: boolean
   readonly isLearner: boolean
@@ -35,11 +35,11 @@ export interface MemberStatus {
   readonly raftTerm: number
   readonly raftIndex: number
   readonly raftAppliedIndex: number
-  /** Alarms and the like. */
+  /** Active alarms and other errors. */
   readonly errors: readonly string[]
 }
 
-/** All members, by id. A serializable list is what the member that is asked knows. */
+/** Lists the members, sorted by id. A serializable list is the local view of one member. */
 export function callMembers(
   caller: Caller,
   options: RequestOptions & { readonly serializable?: boolean | undefined },
@@ -53,12 +53,12 @@ export function callMembers(
   })
 }
 
-/** A member as the wire has it, for callers. */
+/** Converts a member from its protobuf form. */
 export function memberInfo({ ID, name, peerURLs, clientURLs, isLearner }: Member): MemberInfo {
   return { id: ID, name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner }
 }
 
-/** How the member at `endpoint` stands; it alone is asked, once. */
+/** Asks the member at `endpoint` for its status, without retry or failover. */
 export function callStatus(
   caller: Caller,
   endpoint: string,
@@ -70,20 +70,20 @@ export function callStatus(
   )
 }
 
-/** Hands leadership from the member at `endpoint`, which must have it, to the member of that id. */
+/** Transfers leadership from the member at `endpoint`, which must be the leader, to `target`. */
 export function callMoveLeader(
   caller: Caller,
   endpoint: string,
   target: bigint,
   options: RequestOptions,
 ): Promise<void> {
-  const plan = { ...options, name: 'the hand-over', kind: 'write' } as const
+  const plan = { ...options, name: 'the leadership transfer', kind: 'write' } as const
   return caller.runAt(endpoint, plan, async (channel, call) => {
     await channel.unary(moveLeaderMethod, { targetID: target }, call)
   })
 }
 
-/** Forgets history before `revision`. With `physical` it waits until that is done. */
+/** Discards the history before `revision`. With `physical`, waits until that is done. */
 export function callCompact(
   caller: Caller,
   revision: number,
@@ -95,7 +95,7 @@ export function callCompact(
     try {
       await channel.unary(compactMethod, { revision, physical }, call)
     } catch (error) {
-      // The try before, whose answer was lost, has done it.
+      // An earlier attempt succeeded, but its reply was lost.
       const done = error instanceof RpcError && error.message.includes(COMPACTED)
       if (!again || !done) throw error
     }

@@ -6,7 +6,7 @@ export interface Condition {
   readonly wire: Init<Compare>
 }
 
-/** What one property of a key must be; over several keys, of every one. */
+/** Compares one property of a key. For a span, the comparison must hold for every key. */
 export interface Comparison<T> {
   equals(wanted: T): Condition
   notEquals(wanted: T): Condition
@@ -36,8 +36,8 @@ function comparison<T>(
 }
 
 /**
- * Conditions for a transaction. A key that does not exist has version, revisions and lease 0, and
- * no value at all: every comparison of its value fails (etcd).
+ * Conditions for a transaction. A missing key has version, revisions and lease 0. It has no value,
+ * so every comparison of its value fails, as in etcd.
  */
 export const compare = {
   value: (keys: Keys): Comparison<Bytes> =>

@@ -3,7 +3,7 @@ import { RpcError, type CallOptions, type Channel } from '../rpc/index.ts'
 
 const authenticateMethod = method('etcdserverpb.Auth', 'Authenticate')
 
-/** Who a client is: a user with a password, for which members give a token, or a token itself. */
+/** A user and password, which the client exchanges for tokens, or a ready-made token. */
 export type Login =
   { readonly user: string; readonly password: string } | { readonly token: string }
 
@@ -11,17 +11,19 @@ type Metadata = ReadonlyMap<string, string>
 
 const NOBODY: Metadata = new Map()
 
-/** Users or roles have changed between a call's two checks. */
+/** Users or roles changed between the two permission checks of a call. */
 const OVERTAKEN = 'etcdserver: revision of auth store is old'
-/** The refusals that a new token helps against. */
+/** Errors that a new token can resolve. */
 const OUTDATED = ['etcdserver: invalid auth token', OVERTAKEN, 'etcdserver: user name is empty']
 
-/** Whether what was refused so may be asked again as it is, also by who has no new token. */
+/**
+ * Whether a refused call may be retried unchanged, even by a client that cannot get a new token.
+ */
 export function isOvertaken(refusal: string): boolean {
   return refusal.includes(OVERTAKEN)
 }
 
-/** What is added to each call so that members know who makes it. */
+/** Obtains and caches the auth token that is sent with each call. */
 export class Credentials {
   readonly #login: Login
   #metadata: Promise<Metadata> | undefined
@@ -30,7 +32,7 @@ export class Credentials {
     this.#login = login
   }
 
-  /** Rejects with the RpcError of a login that failed. */
+  /** Resolves with the call metadata. Rejects with an RpcError if the login fails. */
   metadata(channel: Channel, options: CallOptions): Promise<Metadata> {
     if (this.#metadata === undefined) {
       const asked = this.#authenticate(channel, options)
@@ -42,19 +44,19 @@ export class Credentials {
     return this.#metadata
   }
 
-  /** Whether the call may be made again, with a new token: then the old one is forgotten. */
+  /** Whether the call may be retried with a new token. If so, drops the cached token. */
   renews(error: unknown): boolean {
     if (!(error instanceof RpcError) || !this.mayRenew(error.message)) return false
     this.forget()
     return true
   }
 
-  /** Whether a new token may help against a refusal, whatever stands around its text. */
+  /** Whether a new token may resolve the error whose text contains `refusal`. */
   mayRenew(refusal: string): boolean {
     return !('token' in this.#login) && OUTDATED.some((text) => refusal.includes(text))
   }
 
-  /** The next call asks for a new token. */
+  /** Drops the cached token, so that the next call logs in again. */
   forget(): void {
     this.#metadata = undefined
   }
@@ -66,7 +68,7 @@ export class Credentials {
       const { token } = await channel.unary(authenticateMethod, { name, password }, options)
       return new Map([['token', token]])
     } catch (error) {
-      // Then everybody may do everything.
+      // With authentication disabled, calls need no token.
       const off =
         error instanceof RpcError && error.message.includes('authentication is not enabled')
       if (off) return NOBODY

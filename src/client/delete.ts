@@ -5,21 +5,21 @@ import { toSpan, type Keys } from './keys.ts'
 
 const deleteMethod = method('etcdserverpb.KV', 'DeleteRange')
 
-/** How keys are deleted. */
+/** Options of a delete. */
 export interface DeleteOptions {
-  /** Answer with what the keys held. */
+  /** Return the deleted key-values. */
   readonly previous?: boolean | undefined
 }
 
-/** A delete that was done. */
+/** The result of a delete. */
 export interface DeleteResult {
-  /** Of the write; of the store when there was nothing to delete. */
+  /** The revision of the delete, or the store's revision if nothing was deleted. */
   readonly revision: number
   readonly deleted: number
   readonly previous: readonly KeyValue[]
 }
 
-/** The request that these stand for. */
+/** Builds the protobuf request. */
 export function deleteRequest(keys: Keys, options: DeleteOptions): Init<DeleteRangeRequest> {
   return { ...toSpan(keys), prevKv: options.previous }
 }

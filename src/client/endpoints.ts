@@ -3,10 +3,12 @@ import { parseEndpoint, type Channel } from '../rpc/index.ts'
 import { ClientError } from './error.ts'
 import { REST_FIRST_MS, REST_LONGEST_MS } from './limits.ts'
 
-/** Opens a way to one `http://host:port` or `unix:path`; an engine's `connect`. */
+/** Opens a channel to one endpoint URL, like an RPC engine's `connect`. */
 export type OpenChannel = (url: string) => Channel
 
-/** What the choice among endpoints runs on. */
+type Scheme = 'http' | 'https'
+
+/** The dependencies of endpoint selection. */
 export interface EndpointWorld {
   readonly openChannel: OpenChannel
   readonly clock: Clock
@@ -14,14 +16,14 @@ export interface EndpointWorld {
   readonly log: Log
 }
 
-/** One member as a client reaches it, and how that went. */
+/** One member's URL, its channel and its recent failures. */
 export class Endpoint {
   readonly url: string
-  /** Failures in a row. */
+  /** Consecutive failures. */
   failures = 0
-  /** It has answered since it failed last. */
+  /** Whether the endpoint has replied since its last failure. */
   proven = false
-  /** It is left alone until then, on the clock. */
+  /** The clock time at which the endpoint's backoff ends. */
   restUntil = -Infinity
   readonly #open: OpenChannel
   #channel: Channel | undefined
@@ -31,7 +33,7 @@ export class Endpoint {
     this.#open = open
   }
 
-  /** Connects when it is first used. */
+  /** The channel, opened on first use. */
   get channel(): Channel {
     return (this.#channel ??= this.#open(this.url))
   }
@@ -48,33 +50,38 @@ export interface Choice {
 }
 
 /**
- * Which member to talk to. It stays with one that works, starting anywhere so that many clients
- * spread; one that fails rests for a time that doubles, and the fewest failures go first.
+ * Selects the endpoint for each attempt. It starts at a random one, to spread clients, and stays
+ * there while calls succeed. A failed endpoint backs off exponentially, and the endpoint with the
+ * fewest failures is preferred.
  */
 export class Endpoints {
   readonly all: readonly Endpoint[]
   readonly #world: EndpointWorld
+  readonly #scheme: Scheme
   #current: number
 
   /** Throws ClientError `badEndpoint`. */
-  constructor(urls: readonly string[], world: EndpointWorld) {
-    if (urls.length === 0) throw new ClientError('badEndpoint', 'there is no endpoint')
+  constructor(urls: readonly string[], world: EndpointWorld, scheme: Scheme) {
+    if (urls.length === 0) throw new ClientError('badEndpoint', 'the list of endpoints is empty')
     this.#world = world
-    this.all = [...new Set(urls.map(toUrl))].map((url) => new Endpoint(url, world.openChannel))
+    this.#scheme = scheme
+    const distinct = new Set(urls.map((url) => toUrl(url, scheme)))
+    this.all = [...distinct].map((url) => new Endpoint(url, world.openChannel))
     this.#current = world.random.below(this.all.length)
   }
 
-  /** The endpoint of that URL, which need not be one of those given. */
+  /** The endpoint for `url`, which need not be one of the configured ones. */
   at(url: string): Endpoint {
-    const known = this.all.find((endpoint) => endpoint.url === toUrl(url))
-    return known ?? new Endpoint(toUrl(url), this.#world.openChannel)
+    const full = toUrl(url, this.#scheme)
+    const known = this.all.find((endpoint) => endpoint.url === full)
+    return known ?? new Endpoint(full, this.#world.openChannel)
   }
 
   get several(): boolean {
     return this.all.length > 1
   }
 
-  /** The best endpoint now; when all rest, the one that is free first. */
+  /** The best endpoint now. If all are backing off, the one whose backoff ends first. */
   choose(): Choice {
     const current = this.all[this.#current]
     if (current?.failures === 0) return { endpoint: current, waitMs: 0 }
@@ -88,7 +95,7 @@ export class Endpoints {
     return { endpoint, waitMs: Math.max(endpoint.restUntil - now, 0) }
   }
 
-  /** A call there ended without an answer. Calls that fail together count once. */
+  /** Records a call that got no reply. Calls that fail together count once. */
   failed(endpoint: Endpoint, error: unknown): void {
     const { clock, random, log } = this.#world
     const now = clock.now()
@@ -96,12 +103,12 @@ export class Endpoints {
     const rest = Math.min(REST_FIRST_MS * 2 ** endpoint.failures, REST_LONGEST_MS)
     endpoint.failures += 1
     endpoint.proven = false
-    // Clients that lost the same member shall not all come back at the same time.
+    // Jitter keeps clients that lost the same member from returning at the same time.
     endpoint.restUntil = now + rest * (0.5 + random.next() / 2)
     log.debug('endpoint failed', { endpoint: endpoint.url, error: errorText(error) })
   }
 
-  /** A call there was answered. */
+  /** Records a call that got a reply. */
   worked(endpoint: Endpoint): void {
     endpoint.failures = 0
     endpoint.proven = true
@@ -113,7 +120,7 @@ export class Endpoints {
   }
 }
 
-/** The first of those with the least of `measure`. */
+/** The first endpoint with the smallest `measure`. */
 function leastOf(
   endpoints: readonly Endpoint[],
   measure: (endpoint: Endpoint) => number,
@@ -122,9 +129,9 @@ function leastOf(
   return endpoints.find((endpoint) => measure(endpoint) === least)
 }
 
-/** A full URL; `host:port` alone is taken as http, as etcdctl does. */
-function toUrl(text: string): string {
-  const url = /^[a-z]+:\/\/|^unixs?:/i.test(text) ? text : `http://${text}`
+/** Normalizes an endpoint. A bare `host:port` gets `scheme`, as in etcdctl. */
+function toUrl(text: string, scheme: Scheme): string {
+  const url = /^[a-z]+:\/\/|^unixs?:/i.test(text) ? text : `${scheme}://${text}`
   try {
     parseEndpoint(url)
   } catch (cause) {

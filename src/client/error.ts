@@ -2,18 +2,21 @@ import { KeelsonError } from '../base/index.ts'
 import type { StatusName } from '../rpc/index.ts'
 
 /**
- * - `unavailable`: no endpoint answered in time, and nothing was changed.
- * - `unknownOutcome`: a write was sent and not answered: it may be done now, later, or never.
- * - `refused`: the cluster's answer is no; `status` and the text are etcd's.
- * - `compacted`: see {@link CompactedError}. - `badEndpoint`: an endpoint that is no URL of ours.
- * - `canceled`: the caller's signal aborted, and nothing was changed. - `closed`: the client is.
+ * What is known about a failed call.
+ * - `unavailable`: no endpoint replied in time, and nothing was changed.
+ * - `unknownOutcome`: a write was sent and got no reply. It may be applied now, later, or never.
+ * - `refused`: the cluster rejected the call. `status` and the message are etcd's.
+ * - `compacted`: see {@link CompactedError}.
+ * - `badEndpoint`: an endpoint is not a supported URL.
+ * - `canceled`: the caller's signal aborted, and nothing was changed.
+ * - `closed`: the client was closed, and nothing was changed.
  */
 export type ClientErrorCode =
   'unavailable' | 'unknownOutcome' | 'refused' | 'compacted' | 'badEndpoint' | 'canceled' | 'closed'
 
-/** Any failure of a client's call. */
+/** The error of a failed client call. */
 export class ClientError extends KeelsonError<ClientErrorCode> {
-  /** The gRPC status of the last answer; undefined when there was none. */
+  /** The gRPC status of the last attempt, if there was one. */
   readonly status: StatusName | undefined
 
   constructor(
@@ -26,7 +29,7 @@ export class ClientError extends KeelsonError<ClientErrorCode> {
   }
 }
 
-/** A watch wanted, or fell back to, a revision that is compacted: events are lost for it. */
+/** A watch needs a revision that has been compacted, so it has missed events. */
 export class CompactedError extends ClientError {
   /** The oldest revision that can still be watched. */
   readonly compactRevision: number

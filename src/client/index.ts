@@ -1,17 +1,21 @@
 /**
- * client: a typed client of etcd v3 over any engine's channels.
+ * client: a typed etcd v3 client, and the entry point of `import ... from 'keelson'`.
  *
- * It chooses among endpoints, repeats what is safe to repeat, carries watches over faults and keeps
- * leases alive. Invariants owned: a write is sent twice only when the first provably never left or
- * twice is the same as once, and is otherwise told to be of unknown outcome; a watch gives every
- * event of its keys once, in order, whole revisions at a time, or says that history is gone. It
- * must never read time or randomness but what it was given, or know an engine or a server.
+ * It selects endpoints, retries where that is safe, resumes watches after faults and keeps leases
+ * alive. `migrate/` builds on it to copy a live cluster into another.
+ *
+ * Invariants: a write is retried only if it provably was not sent or is idempotent; otherwise its
+ * outcome is reported as unknown. A watch delivers every event once, in order and in whole
+ * revisions, or reports a compaction. Only `connect.ts` knows the real clock, randomness and
+ * network, so the simulator runs the same code.
  */
+/// <reference types="node" preserve="true" />
 export type { RequestOptions } from './caller.ts'
 export { claim, observe, release, type Claim, type WonClaim } from './claim.ts'
-export { connect, Client, type ClientOptions, type GetOptions } from './client.ts'
+export { Client, type GetOptions } from './client.ts'
 export type { MemberInfo, MemberStatus } from './cluster.ts'
 export { compare, type Comparison, type Condition } from './compare.ts'
+export { connect, type ClientOptions, type TlsOptions } from './connect.ts'
 export { Credentials, type Login } from './credentials.ts'
 export type { DeleteOptions, DeleteResult } from './delete.ts'
 export type { OpenChannel } from './endpoints.ts'
@@ -24,7 +28,13 @@ export type { MemberAddition, MembersChange, Membership } from './membership.ts'
 export { op, type Op, type OpResult } from './op.ts'
 export { pages } from './pages.ts'
 export type { PutOptions, PutResult } from './put.ts'
-export type { RangeOptions, RangeOrder, RangeResult, RangeSortBy } from './range.ts'
+export type {
+  RangeCallOptions,
+  RangeOptions,
+  RangeOrder,
+  RangeResult,
+  RangeSortBy,
+} from './range.ts'
 export type { RevisionBatch, WatchEvent, WatchMessage } from './revision-batches.ts'
 export type { SnapshotPiece } from './snapshot.ts'
 export type { Txn, TxnResult } from './txn.ts'

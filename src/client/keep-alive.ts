@@ -3,23 +3,25 @@ import type { Caller, RequestOptions } from './caller.ts'
 import { ClientError } from './error.ts'
 import { RENEWALS_PER_TTL } from './limits.ts'
 
-/** How a lease is kept alive. */
+/** Options of automatic lease renewal. */
 export interface KeepAliveOptions {
-  /** Stops it. */
+  /** Stops the renewal. */
   readonly signal?: AbortSignal | undefined
-  /** Called after each renewal with the lease's seconds to live, and the member's whole answer. */
+  /** Called after each renewal with the lease's TTL in seconds and the raw response. */
   readonly onRenewed?: ((ttl: number, answer: LeaseKeepAliveResponse) => void) | undefined
 }
 
-/** How one renewal is asked for. */
+/** Options of a single renewal. */
 export interface RenewOptions extends RequestOptions {
   readonly attemptTimeoutMs?: number | undefined
 }
 
 /**
- * Why a lease is no longer renewed. - `stopped`: it was asked to; the lease lives on for its TTL.
- * - `expired`: the cluster says that it is gone. - `unreachable`: it could not be renewed for a
- * whole TTL, so it must be taken for gone. - `refused`: the cluster will not renew it.
+ * Why a lease is no longer renewed.
+ * - `stopped`: the caller stopped it. The lease remains until its TTL runs out.
+ * - `expired`: the cluster reports that the lease is gone.
+ * - `unreachable`: renewal failed for a whole TTL, so the lease must be assumed lost.
+ * - `refused`: the cluster rejected the renewal.
  */
 export interface KeepAliveEnd {
   readonly type: 'stopped' | 'expired' | 'unreachable' | 'refused'
@@ -33,13 +35,13 @@ interface Renewer {
 /** The automatic renewal of one lease. */
 export class KeepAlive {
   readonly id: bigint
-  /** Resolves when it has ended, for whatever reason. */
+  /** Resolves when the renewal ends, for any reason. */
   readonly ended: Promise<KeepAliveEnd>
   readonly #lease: Renewer
   readonly #caller: Caller
   readonly #options: KeepAliveOptions
   readonly #stopping = new AbortController()
-  /** 0 until the first renewal tells. */
+  /** 0 until the first renewal succeeds. */
   #ttlMs = 0
 
   constructor(lease: Renewer, caller: Caller, id: bigint, options: KeepAliveOptions) {
@@ -54,14 +56,14 @@ export class KeepAlive {
     this.ended = this.#run().finally(() => signal?.removeEventListener('abort', onAbort))
   }
 
-  /** Ends the renewal. The lease itself lives on until it runs out. */
+  /** Stops renewing. The lease remains until its TTL runs out. */
   stop(): void {
     this.#stopping.abort()
   }
 
   async #run(): Promise<KeepAliveEnd> {
     const { clock } = this.#caller
-    // A renewal counts from when it was asked for: the member may have done it at once.
+    // The TTL counts from when the request was sent: the member may have renewed immediately.
     let renewedAt = clock.now()
     for (;;) {
       const askedAt = clock.now()
@@ -79,7 +81,7 @@ export class KeepAlive {
     }
   }
 
-  /** Tries until the lease would have run out. */
+  /** Retries until the lease would have expired. */
   #renew(renewedAt: number): Promise<LeaseKeepAliveResponse> {
     const { signal } = this.#stopping
     if (this.#ttlMs === 0) return this.#lease.renewal(this.id, { signal })

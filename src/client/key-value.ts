@@ -5,11 +5,11 @@ import { toText } from './keys.ts'
 export class KeyValue {
   readonly key: Uint8Array
   readonly value: Uint8Array
-  /** Revision of the write that made the key. */
+  /** The revision at which the key was created. */
   readonly createRevision: number
-  /** Revision of the write that made this version. */
+  /** The revision of the last write to the key. */
   readonly modRevision: number
-  /** Writes since the key was made, from 1; 0 for a key that is deleted. */
+  /** The number of writes since the key was created, starting at 1. 0 for a deleted key. */
   readonly version: number
   /** 0n without a lease. */
   readonly lease: bigint
@@ -32,7 +32,7 @@ export class KeyValue {
   }
 }
 
-/** The value that a write replaced, where it was asked for and there was one. */
+/** Wraps the previous key-value of a write, if the reply has one. */
 export function previousOf(wire: WireKeyValue | undefined): KeyValue | undefined {
   return wire === undefined ? undefined : new KeyValue(wire)
 }

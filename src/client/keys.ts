@@ -1,7 +1,9 @@
-/** A key or value as callers give it: text is taken as UTF-8. */
+/** A key or value. Strings are encoded as UTF-8. */
 export type Bytes = string | Uint8Array
 
-/** The keys of `[key, rangeEnd)`, in etcd's form: an end of one zero byte is the end of all. */
+/**
+ * The keys in `[key, rangeEnd)`. As in etcd, a `rangeEnd` of one zero byte means no upper bound.
+ */
 export interface KeySpan {
   readonly key: Uint8Array
   readonly rangeEnd: Uint8Array
@@ -11,7 +13,7 @@ export interface KeySpan {
 export type Keys = Bytes | KeySpan
 
 const encoder = new TextEncoder()
-// A mark at the start is a part of the text: without this the decoder would drop it.
+// A leading byte order mark is part of the text. By default the decoder would drop it.
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
 const ZERO = Uint8Array.of(0)
@@ -21,7 +23,7 @@ export function toBytes(given: Bytes): Uint8Array {
   return typeof given === 'string' ? encoder.encode(given) : given
 }
 
-/** Bytes read as UTF-8; what is none comes out as replacement characters. */
+/** Decodes UTF-8. Invalid bytes become replacement characters. */
 export function toText(bytes: Uint8Array): string {
   return decoder.decode(bytes)
 }
@@ -30,9 +32,9 @@ export function toText(bytes: Uint8Array): string {
 export function prefix(start: Bytes): KeySpan {
   const key = toBytes(start)
   const last = key.findLastIndex((byte) => byte < 0xff)
-  // Nothing comes after a run of 0xff but longer runs, so such a span is open.
+  // A prefix of only 0xff bytes has no successor, so its span has no upper bound.
   if (last < 0) return { key: key.length > 0 ? key : ZERO, rangeEnd: ZERO }
-  // Not `slice`: a Buffer's would be the caller's own bytes.
+  // `slice` would not copy a Buffer, and the next line would change the caller's bytes.
   const rangeEnd = Uint8Array.from(key.subarray(0, last + 1))
   rangeEnd[last] = (rangeEnd[last] ?? 0) + 1
   return { key, rangeEnd }

@@ -11,26 +11,26 @@ const keepAliveMethod = method('etcdserverpb.Lease', 'LeaseKeepAlive')
 const timeToLiveMethod = method('etcdserverpb.Lease', 'LeaseTimeToLive')
 const leasesMethod = method('etcdserverpb.Lease', 'LeaseLeases')
 
-/** A lease as it was granted. */
+/** A newly granted lease. */
 export interface GrantedLease {
   readonly id: bigint
-  /** Seconds; members raise what is too short for them. */
+  /** In seconds. The cluster raises a TTL that is below its minimum. */
   readonly ttl: number
 }
 
-/** How a lease stands. */
+/** The current state of a lease. */
 export interface LeaseState {
   readonly id: bigint
   /** Seconds left; -1 when there is no such lease. */
   readonly ttl: number
-  /** Seconds when it was granted or renewed. */
+  /** The TTL in seconds that a renewal restores. */
   readonly grantedTtl: number
-  /** The attached keys, where they were asked for. */
+  /** The attached keys, if they were requested. */
   readonly keys: readonly Uint8Array[]
   readonly keyTexts: readonly string[]
 }
 
-/** The calls about leases. */
+/** Lease operations. */
 export class LeaseClient {
   readonly #caller: Caller
   readonly #random: Random
@@ -41,8 +41,8 @@ export class LeaseClient {
   }
 
   /**
-   * Grants a lease of `ttl` seconds. Without an `id` one is drawn here, so that a grant whose
-   * answer was lost can be repeated: that the lease exists then means it was this one.
+   * Grants a lease of `ttl` seconds. Without an `id`, the client draws a random one. That makes the
+   * grant safe to retry: if the lease exists by then, an earlier attempt created it.
    */
   grant(
     ttl: number,
@@ -63,14 +63,14 @@ export class LeaseClient {
     })
   }
 
-  /** Ends a lease; its keys are deleted at one revision. */
+  /** Revokes a lease. Its keys are deleted in one revision. */
   async revoke(id: bigint, options: RequestOptions = {}): Promise<void> {
     const plan = { ...options, name: 'the revoke', kind: 'repeatable' } as const
     await this.#caller.run(plan, async (channel, call, again) => {
       try {
         await channel.unary(revokeMethod, { ID: id }, call)
       } catch (error) {
-        // The try before, whose answer was lost, has done it.
+        // An earlier attempt succeeded, but its reply was lost.
         if (!again || !has(error, 'NotFound')) throw error
       }
     })
@@ -81,7 +81,7 @@ export class LeaseClient {
     options: RequestOptions & { readonly keys?: boolean | undefined } = {},
   ): Promise<LeaseState> {
     const { keys, ...rest } = options
-    const plan = { ...rest, name: 'the question for the lease', kind: 'read' } as const
+    const plan = { ...rest, name: 'the lease lookup', kind: 'read' } as const
     return this.#caller.run(plan, async (channel, call) => {
       const reply = await channel.unary(timeToLiveMethod, { ID: id, keys }, call)
       const { TTL: ttl, grantedTTL: grantedTtl } = reply
@@ -89,7 +89,7 @@ export class LeaseClient {
     })
   }
 
-  /** The ids of all leases, those that end first at the front. */
+  /** Lists the ids of all leases, earliest expiry first. */
   list(options: RequestOptions = {}): Promise<readonly bigint[]> {
     const plan = { ...options, name: 'the list of leases', kind: 'read' } as const
     return this.#caller.run(plan, async (channel, call) => {
@@ -98,14 +98,14 @@ export class LeaseClient {
     })
   }
 
-  /** Renews a lease once. Answers its seconds to live; 0 when there is no such lease. */
+  /** Renews a lease once. Resolves with its TTL in seconds, or 0 if the lease does not exist. */
   async renew(id: bigint, options: RenewOptions = {}): Promise<number> {
     return Math.max((await this.renewal(id, options)).TTL, 0)
   }
 
-  /** The same, with the member's whole answer. */
+  /** Like `renew`, but resolves with the raw response. */
   renewal(id: bigint, options: RenewOptions = {}): Promise<LeaseKeepAliveResponse> {
-    // To renew it twice does no harm, and a lost answer leaves nothing to be found out.
+    // A renewal is retried like a read: repeating it is harmless.
     const plan = { ...options, name: 'the renewal', kind: 'read' } as const
     return this.#caller.run(plan, async (channel, call) => {
       const stream = channel.stream(keepAliveMethod, call)
@@ -115,7 +115,9 @@ export class LeaseClient {
     })
   }
 
-  /** Renews a lease, at once and then in good time, until it is stopped or lost. */
+  /**
+   * Renews a lease now and then periodically, until the renewal is stopped or the lease is lost.
+   */
   keepAlive(id: bigint, options: KeepAliveOptions = {}): KeepAlive {
     return new KeepAlive(this, this.#caller, id, options)
   }

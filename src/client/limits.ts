@@ -1,17 +1,19 @@
-/** A call with all its repeats may take so long. Members answer a write in 7 s, or refuse it. */
+/** Default time limit of a call with its retries. Members answer or fail a write within 7 s. */
 export const TIMEOUT_MS = 10_000
 
-/** What may be asked again is asked of another endpoint when the first is silent for so long. */
+/** A retriable call moves to another endpoint after this long without a reply. */
 export const ATTEMPT_TIMEOUT_MS = 3000
 
-/** First rest of an endpoint that failed; it doubles with every further failure. */
+/** First backoff of a failed endpoint. It doubles with every further failure. */
 export const REST_FIRST_MS = 50
 
-/** The longest such rest. */
+/** Longest backoff. */
 export const REST_LONGEST_MS = 5000
 
-/** A lease is renewed so often in its time to live: two renewals may fail (etcd's clients too). */
+/** Renewals per TTL, as in etcd's clients. Two in a row may fail. */
 export const RENEWALS_PER_TTL = 3
 
-/** A call asks for a new token so often: others may go on changing users and roles meanwhile. */
+/**
+ * Token renewals per call. Concurrent changes of users and roles can outdate a token repeatedly.
+ */
 export const TOKENS_PER_CALL = 5

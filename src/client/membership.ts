@@ -11,7 +11,7 @@ const promoteMethod = method('etcdserverpb.Cluster', 'MemberPromote')
 /** The cluster after a change of its members. */
 export interface MembersChange {
   readonly clusterId: bigint
-  /** All there are, by id. */
+  /** All members, sorted by id. */
   readonly members: readonly MemberInfo[]
 }
 
@@ -20,7 +20,7 @@ export interface MemberAddition extends MembersChange {
   readonly addedId: bigint
 }
 
-/** Changes who is a member; each call is made once. */
+/** Membership changes. A call that may have been applied is not retried. */
 export class Membership {
   readonly #caller: Caller
 
@@ -28,7 +28,7 @@ export class Membership {
     this.#caller = caller
   }
 
-  /** Adds a member that peers will reach at `peerUrls`: it is started next, to join the cluster. */
+  /** Adds a member that peers will reach at `peerUrls`. Start that member afterwards. */
   add(
     peerUrls: readonly string[],
     options: RequestOptions & { readonly learner?: boolean | undefined } = {},
@@ -40,14 +40,14 @@ export class Membership {
     })
   }
 
-  /** Removes a member for good; its process ends. */
+  /** Removes a member permanently. Its process exits. */
   remove(id: bigint, options: RequestOptions = {}): Promise<MembersChange> {
     return this.#run('the removal', options, async (channel, call) =>
       changeIn(await channel.unary(removeMethod, { ID: id }, call)),
     )
   }
 
-  /** Says where peers reach a member from now on. */
+  /** Changes a member's peer URLs. */
   update(
     id: bigint,
     peerUrls: readonly string[],
@@ -58,7 +58,7 @@ export class Membership {
     )
   }
 
-  /** Gives a learner that has caught up its vote. */
+  /** Promotes a learner that has caught up to a voting member. */
   promote(id: bigint, options: RequestOptions = {}): Promise<MembersChange> {
     return this.#run('the promotion', options, async (channel, call) =>
       changeIn(await channel.unary(promoteMethod, { ID: id }, call)),

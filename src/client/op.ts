@@ -1,19 +1,24 @@
-import type { Init, RequestOp, ResponseOp } from '../proto/index.ts'
+import type { Init, RequestOp, ResponseOp, TxnRequest } from '../proto/index.ts'
 import { deleteRequest, type DeleteOptions, type DeleteResult } from './delete.ts'
 import { KeyValue, previousOf } from './key-value.ts'
 import type { Bytes, Keys } from './keys.ts'
 import { putRequest, type PutOptions, type PutResult } from './put.ts'
 import { rangeRequest, rangeResult, type RangeOptions, type RangeResult } from './range.ts'
-import type { Txn } from './txn.ts'
 
 /** One operation of a transaction, made by {@link op}. */
 export interface Op {
   readonly wire: Init<RequestOp>
-  /** It changes nothing. */
+  /** Whether the operation is read-only. */
   readonly reads: boolean
 }
 
-/** The answer to the operation at the same place. */
+/** What `op.txn` needs of a transaction builder. */
+interface NestedTxn {
+  readonly request: Init<TxnRequest>
+  readonly reads: boolean
+}
+
+/** The result of one operation of a transaction. */
 export type OpResult =
   | ({ readonly type: 'range' } & RangeResult)
   | ({ readonly type: 'put' } & PutResult)
@@ -34,11 +39,11 @@ export const op = {
     wire: { requestDeleteRange: deleteRequest(keys, options) },
     reads: false,
   }),
-  /** A transaction within: its conditions are checked before anything is written (etcd). */
-  txn: (txn: Txn): Op => ({ wire: { requestTxn: txn.request }, reads: txn.reads }),
+  /** A nested transaction. As in etcd, its conditions are evaluated before any write. */
+  txn: (txn: NestedTxn): Op => ({ wire: { requestTxn: txn.request }, reads: txn.reads }),
 }
 
-/** The answers to a branch's operations. `revision` is the transaction's. */
+/** Converts the responses of a branch. `revision` is the transaction's revision. */
 export function opResults(responses: readonly ResponseOp[], revision: number): OpResult[] {
   return responses.map((response) => opResult(response, revision))
 }

@@ -1,31 +1,71 @@
 import type { RequestOptions } from './caller.ts'
 import type { Client } from './client.ts'
+import { ClientError } from './error.ts'
 import type { KeyValue } from './key-value.ts'
 import type { KeySpan } from './keys.ts'
 
-/** Key-values that are read at a time: few at first, then as many as make a good answer. */
 const FIRST_PAGE_KEYS = 10
-const PAGE_KEYS = 1000
+const PAGE_KEYS_MAX = 1000
+/** The size that a page aims at. */
 const PAGE_BYTES = 4 * 1024 * 1024
+/** Timeouts lower that aim down to this. */
+const PAGE_BYTES_MIN = 64 * 1024
+/** A larger reply is dropped at its header, unless it is a single key-value. */
+const REPLY_BYTES_MAX = 2 * PAGE_BYTES
 
 const ZERO = Uint8Array.of(0)
 
-/** All keys of a span as they stood at one revision, page after page. */
+/**
+ * Yields all keys of a span at one revision, in pages of about 4 MiB. A page exceeds 8 MiB only if
+ * it is a single key-value. After a timeout, the read is tried again with a smaller page.
+ */
 export async function* pages(
   client: Client,
   { key, rangeEnd }: KeySpan,
   revision: number,
   options: RequestOptions & { readonly keysOnly?: boolean } = {},
 ): AsyncGenerator<readonly KeyValue[], void, void> {
-  let limit = FIRST_PAGE_KEYS
+  const size = new PageSize()
   for (let start = key; ;) {
-    const span = { key: start, rangeEnd }
-    const { kvs, more } = await client.range(span, { ...options, revision, limit })
-    if (kvs.length > 0) yield kvs
-    const last = kvs.at(-1)
-    if (!more || last === undefined) return
+    const { limit, replyBytesMax } = size
+    const page = await client
+      .range({ key: start, rangeEnd }, { ...options, revision, limit, replyBytesMax })
+      .catch((error: unknown) => size.shrink(error))
+    if (page === undefined) continue
+    const last = page.kvs.at(-1)
+    if (last === undefined) return
+    yield page.kvs
+    if (!page.more) return
     start = Buffer.concat([last.key, ZERO])
+    size.adapt(page.kvs)
+  }
+}
+
+/** etcd limits a range only by key count, so the count is estimated from the previous page. */
+class PageSize {
+  limit = FIRST_PAGE_KEYS
+  #bytes = PAGE_BYTES
+
+  get replyBytesMax(): number | undefined {
+    return this.limit > 1 ? REPLY_BYTES_MAX : undefined
+  }
+
+  adapt(kvs: readonly KeyValue[]): void {
     const bytes = kvs.reduce((sum, kv) => sum + kv.key.length + kv.value.length, 1)
-    limit = Math.min(Math.ceil((PAGE_BYTES * kvs.length) / bytes), PAGE_KEYS)
+    const fitting = Math.ceil((this.#bytes * kvs.length) / bytes)
+    // Gradual growth avoids asking again for the large values that have just been refused.
+    this.limit = Math.min(fitting, 4 * this.limit, PAGE_KEYS_MAX)
+  }
+
+  /** Rethrows `error` if a smaller page cannot help. */
+  shrink(error: unknown): undefined {
+    if (!(error instanceof ClientError) || this.limit === 1) throw error
+    if (error.status === 'ResourceExhausted') {
+      this.limit = Math.ceil(this.limit / 16)
+    } else if (error.code === 'unavailable' && error.status === 'DeadlineExceeded') {
+      // Straight to one key, so that a cluster that is down costs only one more timeout.
+      this.limit = 1
+      this.#bytes = Math.max(this.#bytes / 4, PAGE_BYTES_MIN)
+    } else throw error
   }
 }

@@ -5,26 +5,26 @@ import { toBytes, type Bytes } from './keys.ts'
 
 const putMethod = method('etcdserverpb.KV', 'Put')
 
-/** How a key is written. */
+/** Options of a put. */
 export interface PutOptions {
-  /** The key is deleted when this lease ends. */
+  /** Attach the key to this lease. The key is deleted when the lease ends. */
   readonly lease?: bigint | undefined
-  /** Answer with what the key held before. */
+  /** Return the key's previous value. */
   readonly previous?: boolean | undefined
-  /** Keep the value the key has; give an empty one. */
+  /** Keep the key's current value. The given value must be empty. */
   readonly ignoreValue?: boolean | undefined
-  /** Keep the lease the key has; give none. */
+  /** Keep the key's current lease. `lease` must be absent. */
   readonly ignoreLease?: boolean | undefined
 }
 
-/** A put that was done. */
+/** The result of a put. */
 export interface PutResult {
-  /** Of the write. */
+  /** The revision of the write. */
   readonly revision: number
   readonly previous: KeyValue | undefined
 }
 
-/** The request that these stand for. */
+/** Builds the protobuf request. */
 export function putRequest(key: Bytes, value: Bytes, options: PutOptions): Init<PutRequest> {
   const { previous, ...rest } = options
   return { key: toBytes(key), value: toBytes(value), prevKv: previous, ...rest }

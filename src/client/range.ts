@@ -6,7 +6,7 @@ import {
   type RangeRequest,
   type RangeResponse,
 } from '../proto/index.ts'
-import type { Caller, RequestOptions } from './caller.ts'
+import type { Caller, CallPlan, RequestOptions } from './caller.ts'
 import { KeyValue } from './key-value.ts'
 import { toSpan, type Keys } from './keys.ts'
 
@@ -22,17 +22,17 @@ const TARGET = {
   value: SortTarget.VALUE,
 }
 
-/** Which order a range comes in. */
+/** The sort order of a range. */
 export type RangeOrder = keyof typeof ORDER
 
 /** What a range is sorted by. */
 export type RangeSortBy = keyof typeof TARGET
 
-/** Which of the keys' versions are wanted, and how much of each. */
+/** Options of a range read. */
 export interface RangeOptions {
-  /** As it stood at this revision; 0 or absent is now. */
+  /** Read at this revision. 0 or absent means the latest. */
   readonly revision?: number | undefined
-  /** Answered by the member that is asked alone: faster, perhaps stale. */
+  /** Read from one member without consulting a quorum: faster, but possibly stale. */
   readonly serializable?: boolean | undefined
   readonly limit?: number | undefined
   readonly order?: RangeOrder | undefined
@@ -45,18 +45,21 @@ export interface RangeOptions {
   readonly maxCreateRevision?: number | undefined
 }
 
-/** What a range held. */
+/** Options of a range read outside a transaction. */
+export type RangeCallOptions = RangeOptions & RequestOptions & Pick<CallPlan, 'replyBytesMax'>
+
+/** The result of a range read. */
 export interface RangeResult {
-  /** The store's newest revision, also when the past was read. */
+  /** The store's latest revision, even if an older one was read. */
   readonly revision: number
   readonly kvs: readonly KeyValue[]
-  /** Keys in the whole range; `limit` does not cut it. */
+  /** The number of keys in the whole range, regardless of `limit`. */
   readonly count: number
-  /** `limit` cut off some. */
+  /** Whether `limit` left keys out. */
   readonly more: boolean
 }
 
-/** The request that `keys` and `options` stand for. */
+/** Builds the protobuf request. */
 export function rangeRequest(keys: Keys, options: RangeOptions): Init<RangeRequest> {
   const { order, sortBy, ...rest } = options
   return {
@@ -67,7 +70,7 @@ export function rangeRequest(keys: Keys, options: RangeOptions): Init<RangeReque
   }
 }
 
-/** The answer to a range, or to one within a transaction. */
+/** Converts the response of a range, standalone or within a transaction. */
 export function rangeResult(response: RangeResponse, revision: number): RangeResult {
   const { kvs, count, more } = response
   return { revision, kvs: kvs.map((kv) => new KeyValue(kv)), count, more }
@@ -77,11 +80,11 @@ export function rangeResult(response: RangeResponse, revision: number): RangeRes
 export function callRange(
   caller: Caller,
   keys: Keys,
-  options: RangeOptions & RequestOptions,
+  options: RangeCallOptions,
 ): Promise<RangeResult> {
-  const { signal, timeoutMs, ...range } = options
+  const { signal, timeoutMs, replyBytesMax, ...range } = options
   const request = rangeRequest(keys, range)
-  const plan = { name: 'the read', kind: 'read', signal, timeoutMs } as const
+  const plan = { name: 'the read', kind: 'read', signal, timeoutMs, replyBytesMax } as const
   return caller.run(plan, async (channel, callOptions) => {
     const response = await channel.unary(rangeMethod, request, callOptions)
     return rangeResult(response, response.header?.revision ?? 0)

@@ -5,9 +5,9 @@ import type { WatchReader } from './watch-reader.ts'
 /** One change of one key. */
 export interface WatchEvent {
   readonly type: 'put' | 'delete'
-  /** After the change; of a deleted key only `key` and `modRevision` say anything. */
+  /** The key after the change. For a delete, only `key` and `modRevision` are set. */
   readonly kv: KeyValue
-  /** Before it, where it was asked for and is not compacted. */
+  /** The key before the change, if that was requested and is not compacted. */
   readonly previous: KeyValue | undefined
 }
 
@@ -18,12 +18,12 @@ export interface RevisionBatch {
   readonly events: readonly WatchEvent[]
 }
 
-/** Events of one revision, or that all up to `revision` have been told. */
+/** The events of one revision, or a notice that all events up to `revision` have been delivered. */
 export type WatchMessage = RevisionBatch | { readonly type: 'progress'; readonly revision: number }
 
 /**
- * The events of a watch, cut by revision, each exactly once whatever the streams repeat. A revision
- * counts as whole only with the response that ends it, since members may send it in fragments.
+ * Groups the events of a watch by revision and drops those that a reopened stream repeats. A
+ * revision is complete only with its last response, because members may send it in fragments.
  */
 export class RevisionBatches implements WatchReader<WatchMessage> {
   readonly fragments = true
@@ -49,7 +49,7 @@ export class RevisionBatches implements WatchReader<WatchMessage> {
     this.#held = undefined
   }
 
-  /** Nothing before `revision + 1` is still to come. */
+  /** Records that every event up to `revision` has been delivered. */
   reached(revision: number): void {
     if (this.#held === undefined) this.next = Math.max(this.next, revision + 1)
   }

@@ -8,12 +8,12 @@ import { judge } from './verdict.ts'
 const statusMethod = method('etcdserverpb.Maintenance', 'Status')
 const snapshotMethod = method('etcdserverpb.Maintenance', 'Snapshot')
 
-/** The next bytes of a snapshot file, and how many of the database follow. */
+/** The next bytes of a snapshot file, and the number of database bytes that remain. */
 export type SnapshotPiece = Pick<SnapshotResponse, 'blob' | 'remainingBytes' | 'version'>
 
 /**
- * One member's state as a file for etcd's tools, whose last piece is the SHA-256 of all others. It
- * takes as long as it takes: `timeoutMs` is for finding a member that answers.
+ * Streams one member's state as an etcd snapshot file. The last piece is the SHA-256 of all others.
+ * `timeoutMs` limits only the search for a responsive member, not the transfer.
  */
 export async function* callSnapshot(
   caller: Caller,
@@ -33,7 +33,7 @@ export async function* callSnapshot(
     if (!(error instanceof RpcError)) throw error
     const ways = { cause: error, status: error.code }
     if (judge(error) === 'refused') throw new ClientError('refused', error.message, ways)
-    const text = `the snapshot was broken off: ${errorText(error)}`
+    const text = `the snapshot was interrupted: ${errorText(error)}`
     throw new ClientError(options.signal?.aborted === true ? 'canceled' : 'unavailable', text, ways)
   }
 }

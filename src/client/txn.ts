@@ -5,13 +5,13 @@ import { opResults, type Op, type OpResult } from './op.ts'
 
 const txnMethod = method('etcdserverpb.KV', 'Txn')
 
-/** What a transaction did. */
+/** The result of a transaction. */
 export interface TxnResult {
-  /** Of its writes; of the store when it had none. */
+  /** The revision of the transaction's writes, or the store's revision if it wrote nothing. */
   readonly revision: number
-  /** Every condition held, so the `then` operations were run, else the `else` operations. */
+  /** True if all conditions held and `then` ran. False if `else` ran. */
   readonly succeeded: boolean
-  /** Of the operations that were run, in their order. */
+  /** The results of the operations that ran, in order. */
   readonly results: readonly OpResult[]
 }
 
@@ -24,8 +24,8 @@ interface Parts {
 const NOTHING: Parts = { conditions: [], success: [], failure: [] }
 
 /**
- * Builds a transaction: all at one revision, or nothing. Each step answers a new builder; `commit`
- * sends it.
+ * Builds a transaction, which is applied atomically at one revision. Each method returns a new
+ * builder, and `commit` sends it.
  */
 export class Txn {
   readonly #caller: Caller
@@ -44,17 +44,17 @@ export class Txn {
   /** Adds operations to run when the conditions hold. */
   // oxlint-disable-next-line unicorn/no-thenable -- the word of etcd's own clients; guarded below
   then(...ops: readonly Op[]): Txn {
-    // An `await` of the builder itself calls this with two functions.
+    // Awaiting the builder itself calls this method with two functions.
     if (typeof ops[0] === 'function') throw new TypeError('a transaction is sent by commit()')
     return this.#with({ success: [...this.#parts.success, ...ops] })
   }
 
-  /** Adds operations to run when they do not. */
+  /** Adds operations to run when a condition fails. */
   else(...ops: readonly Op[]): Txn {
     return this.#with({ failure: [...this.#parts.failure, ...ops] })
   }
 
-  /** It changes nothing, whatever the conditions say. */
+  /** Whether both branches are read-only. */
   get reads(): boolean {
     return [...this.#parts.success, ...this.#parts.failure].every(({ reads }) => reads)
   }
@@ -68,7 +68,7 @@ export class Txn {
     }
   }
 
-  /** Sends it. It is made again after a fault only when it reads alone, or was never sent. */
+  /** Sends the transaction. It is retried only if it is read-only or was never sent. */
   commit(options: RequestOptions = {}): Promise<TxnResult> {
     const { request } = this
     const kind = this.reads ? 'read' : 'write'

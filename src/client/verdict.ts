@@ -1,14 +1,16 @@
 import type { RpcError, StatusName } from '../rpc/index.ts'
 
 /**
- * - `refused`: the cluster decided, and changed nothing. - `neverSent`: it cannot have been done.
- * - `unanswered`: it may be done now, later, or never.
+ * What a failed attempt means for its request.
+ * - `refused`: the cluster rejected it and changed nothing.
+ * - `neverSent`: it cannot have been applied.
+ * - `unanswered`: it may be applied now, later, or never.
  */
 export type Verdict = 'refused' | 'neverSent' | 'unanswered'
 
 /**
- * Statuses that etcd gives with a decision. Every other one may stand for a fault on the way or a
- * change of leader, after which a write can still be committed.
+ * Statuses with which etcd definitively rejects a request. Any other status may come from a network
+ * fault or a leader change, after which a write can still commit.
  */
 const DECIDED: ReadonlySet<StatusName> = new Set([
   'InvalidArgument',
@@ -23,13 +25,13 @@ const DECIDED: ReadonlySet<StatusName> = new Set([
   'Unauthenticated',
 ])
 
-/** Said of a change of members before it is proposed, though with the status of a lost call. */
+/** Rejects a membership change before it is proposed, although its status is Unavailable. */
 export const UNHEALTHY = 'etcdserver: unhealthy cluster'
 
-/** A learner's no is its own, not the cluster's. */
+/** Only the learner refuses. Another member may accept the call. */
 const LEARNERS_REFUSAL = 'etcdserver: rpc not supported for learner'
 
-/** What the end of one call says of the request. `others`: more endpoints could be asked. */
+/** Classifies the error of one attempt. `others`: the client has other endpoints to try. */
 export function judge(error: RpcError, others = false): Verdict {
   if (error.neverSent || (others && error.message === LEARNERS_REFUSAL)) return 'neverSent'
   return DECIDED.has(error.code) || error.message === UNHEALTHY ? 'refused' : 'unanswered'

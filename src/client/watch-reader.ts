@@ -1,20 +1,20 @@
 import type { WatchResponse } from '../proto/index.ts'
 
-/** What a watch makes of the responses of its streams, one after another. */
+/** Turns the responses of a watch's successive streams into messages. */
 export interface WatchReader<Message> {
-  /** A revision may come in several responses. */
+  /** Whether the member may split a revision over several responses. */
   readonly fragments: boolean
-  /** The first revision that has not been given out whole; 0 while the watch has no start. */
+  /** The first revision not yet delivered in full. 0 until the start revision is known. */
   next: number
-  /** Forgets what had begun to come: the next stream begins at `next` again. */
+  /** Drops a partly received revision. The next stream starts at `next`. */
   restart(): void
-  /** What `response` completes, in order. */
+  /** Returns the messages that `response` completes, in order. */
   read(response: WatchResponse): readonly Message[]
-  /** What is still told of the response that ends the watch for good. */
+  /** Returns the messages for a response that cancels the watch permanently. */
   canceled(response: WatchResponse): readonly Message[]
 }
 
-/** The responses themselves, each event exactly once whatever the streams repeat. */
+/** Passes raw responses through, without the events that a reopened stream repeats. */
 export class WatchResponses implements WatchReader<WatchResponse> {
   readonly fragments = false
   next: number
@@ -24,7 +24,7 @@ export class WatchResponses implements WatchReader<WatchResponse> {
   }
 
   restart(): void {
-    // Nothing is held back: a revision comes whole.
+    // Nothing is buffered, because revisions are not fragmented.
   }
 
   read(response: WatchResponse): readonly WatchResponse[] {

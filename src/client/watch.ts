@@ -18,31 +18,32 @@ import type { WatchReader } from './watch-reader.ts'
 
 const watchMethod = method('etcdserverpb.Watch', 'Watch')
 
-/** A member that lost its leader ends the stream, so that the watch goes on at another one. */
+/** Makes a member end the stream when it loses its leader, so that the watch moves to another. */
 const METADATA = new Map([['hasleader', 'true']])
 
-/** What a watch tells of. */
+/** Options of a watch. */
 export interface WatchOptions {
-  /** The first revision of interest; 0 or absent is whatever comes from now on. */
+  /** The first revision to deliver. 0 or absent means changes from now on. */
   readonly startRevision?: number | undefined
-  /** Events tell what was there before. */
+  /** Include each key's previous value in the events. */
   readonly previous?: boolean | undefined
   readonly withoutPuts?: boolean | undefined
   readonly withoutDeletes?: boolean | undefined
-  /** Also tell how far the watch has come when there is nothing to tell. */
+  /** Also deliver periodic progress messages while there are no events. */
   readonly progress?: boolean | undefined
   /** Closes the watch. */
   readonly signal?: AbortSignal | undefined
 }
 
 /**
- * The changes of some keys, from now or a revision on, without a gap or a repeat over any fault:
- * it keeps the next revision and goes on from there at another endpoint, for as long as it takes.
- * It begins at once; iterate it once. That throws {@link CompactedError} when history is gone, or
- * ClientError `refused`, and ends after `close`.
+ * The changes of some keys, without gaps or repeats. After a fault the watch resumes at its next
+ * revision on another endpoint, and keeps trying indefinitely.
+ *
+ * The watch starts immediately and can be iterated once. Iteration ends after `close`. It throws
+ * {@link CompactedError} if needed history is gone, or ClientError `refused`.
  */
 export class Watch<Message = WatchMessage> implements AsyncIterable<Message> {
-  /** The first revision that it tells of, once a member has taken the watch. */
+  /** Resolves with the first revision to be delivered, once a member has accepted the watch. */
   readonly started: Promise<number>
   readonly #caller: Caller
   readonly #request: Init<WatchCreateRequest>
@@ -57,7 +58,7 @@ export class Watch<Message = WatchMessage> implements AsyncIterable<Message> {
   #closed = false
   readonly #closing = new AbortController()
 
-  /** `reader` begins at the start revision of `options`. */
+  /** `reader` must start at `options.startRevision`. */
   constructor(caller: Caller, keys: Keys, options: WatchOptions, reader: WatchReader<Message>) {
     this.#caller = caller
     this.#options = options
@@ -71,19 +72,19 @@ export class Watch<Message = WatchMessage> implements AsyncIterable<Message> {
     if (this.#signals().some((signal) => signal.aborted)) this.close()
     this.#messages = this.#run()
     this.#first = this.#messages.next()
-    // Whoever iterates, or waits for the start, hears of it; perhaps nobody does.
+    // Errors reach the caller through iteration or `started`. It may use neither.
     this.#first.catch(() => undefined)
     this.started.catch(() => undefined)
   }
 
-  /** Ends the watch and frees it at the member. What was read already can still be iterated. */
+  /** Ends the watch, also on the member. Messages already received can still be iterated. */
   close(): void {
     this.#closed = true
     this.#closing.abort()
     this.#stream?.cancel()
   }
 
-  /** Asks for a progress message now; a member that is still behind leaves it out (etcd). */
+  /** Requests a progress message. As in etcd, a member sends none while the watch is behind. */
   requestProgress(): void {
     this.#stream?.send({ progressRequest: {} })
   }
@@ -146,7 +147,7 @@ export class Watch<Message = WatchMessage> implements AsyncIterable<Message> {
       for await (const response of stream) {
         silent.cancel()
         if (response.canceled) {
-          // Users have changed since the stream was opened: the next one has a new token (etcd).
+          // Users or roles changed since the stream opened. The next stream gets a new token.
           const { cancelReason } = response
           const outdated = this.#caller.credentials?.mayRenew(cancelReason) === true
           if (outdated || isOvertaken(cancelReason)) {
@@ -165,7 +166,7 @@ export class Watch<Message = WatchMessage> implements AsyncIterable<Message> {
     }
   }
 
-  /** With a new token: a stream lives longer than the last one may. */
+  /** Logs in again, because the cached token may be about to expire. */
   async #sign({ channel }: Endpoint): Promise<ReadonlyMap<string, string>> {
     const { credentials, defaults } = this.#caller
     credentials?.forget()
@@ -179,7 +180,7 @@ export class Watch<Message = WatchMessage> implements AsyncIterable<Message> {
     this.#resolveStarted(this.#reader.next)
   }
 
-  /** Throws what no other endpoint can mend. */
+  /** Throws errors that another endpoint cannot resolve. */
   #check(error: unknown): void {
     if (!(error instanceof RpcError)) throw error
     if (judge(error, this.#caller.endpoints.several) !== 'refused') return

@@ -2,15 +2,15 @@ import type { Encodable, Method } from '../proto/index.ts'
 import type { CallOptions, Channel } from '../rpc/index.ts'
 import type { Caller, CallKind, RequestOptions } from './caller.ts'
 
-/** How a call of the wire is made. */
+/** Options of a raw call. */
 export interface WireCallOptions extends RequestOptions {
-  /** Whether it may be made again after a fault; a `write` unless told. */
+  /** Decides whether the call is retried after a fault. Default: `write`. */
   readonly kind?: CallKind | undefined
-  /** Only the member there is asked, once. */
+  /** Send the call only to this endpoint, once. */
   readonly endpoint?: string | undefined
 }
 
-/** Makes any unary call. Its kind says what is repeated. */
+/** Makes any unary call. */
 export function callWire<Req, Res>(
   caller: Caller,
   method: Method<Req, Res>,
@@ -25,8 +25,8 @@ export function callWire<Req, Res>(
 }
 
 /**
- * The replies to one request. Another endpoint is asked when the first has no first reply in time;
- * once that is there, a fault ends it with an RpcError, and there is no limit of time.
+ * Yields the replies of a server-streaming call. Until the first reply, the call has a time limit
+ * and fails over. After that it has no time limit, and a fault ends it with an RpcError.
  */
 export async function* streamWire<Req, Res>(
   caller: Caller,

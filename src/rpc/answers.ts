@@ -87,3 +87,9 @@ export function canceled(signal: AbortSignal | undefined): RpcError {
 export function deadlineExceeded(): RpcError {
   return new RpcError('DeadlineExceeded', 'context deadline exceeded')
 }
+
+/** grpc-go's error for a message over the receiver's size limit. */
+export function messageTooLarge(length: number, bytesMax: number): RpcError {
+  const text = `grpc: received message larger than max (${length} vs. ${bytesMax})`
+  return new RpcError('ResourceExhausted', text)
+}

@@ -63,6 +63,8 @@ export interface CallOptions {
   readonly metadata?: ReadonlyMap<string, string>
   /** From now; the server is told, and both sides end the call when it has passed. */
   readonly deadlineMs?: number
+  /** A unary call with a larger reply fails with `ResourceExhausted`. grpc-js ignores this. */
+  readonly replyBytesMax?: number
 }
 
 /** How a channel makes its connection and watches over it. */

@@ -1,7 +1,15 @@
 import { setMaxListeners } from 'node:events'
 import { deferred, TIMER_MS_MAX } from '../base/index.ts'
 import type { Codec, Encodable, Method } from '../proto/index.ts'
-import { canceled, deadlineExceeded, encodeReply, unknownMethod, wholeReply } from './answers.ts'
+import {
+  canceled,
+  deadlineExceeded,
+  encodeReply,
+  messageTooLarge,
+  unknownMethod,
+  wholeReply,
+} from './answers.ts'
+import { EncodedPieces } from './encoded-pieces.ts'
 import type { CallOptions, Channel, ClientStream } from './engine.ts'
 import type { CallContext, ReplySink, ServiceTable } from './handler.ts'
 import { MessageQueue } from './http2/message-queue.ts'
@@ -35,7 +43,11 @@ export function localChannel(services: ServiceTable, isTrusted = false): Channel
       try {
         const asked = method.request.decode(method.request.encode(request))
         const reply = await Promise.race([route.handler(asked, call), call.ended])
-        return method.response.decode(await wholeReply(method.response as Codec<unknown>, reply))
+        const { replyBytesMax = Infinity } = options
+        if (reply instanceof EncodedPieces) call.checkLength(reply.length, replyBytesMax)
+        const bytes = await wholeReply(method.response as Codec<unknown>, reply)
+        call.checkLength(bytes.length, replyBytesMax)
+        return method.response.decode(bytes)
       } finally {
         call.end()
       }
@@ -92,6 +104,14 @@ class LocalCall implements CallContext {
 
   abort(reason: RpcError): void {
     this.#ending.abort(reason)
+  }
+
+  /** Throws for a reply that is too large. Aborting makes the handler release what it holds. */
+  checkLength(length: number, bytesMax: number): void {
+    if (length <= bytesMax) return
+    const error = messageTooLarge(length, bytesMax)
+    this.abort(error)
+    throw error
   }
 
   /** Nobody waits any more. */

@@ -4,14 +4,14 @@ import type { Position } from './position.ts'
 import type { Target } from './target.ts'
 
 /**
- * Gives the target the source's leases, by the same ids and with their whole time, so that their
- * holders have time to come over. Until then the target had none: nobody there kept them alive.
- * Answers how many.
+ * Grants the source's leases on the target and attaches their keys. They keep their ids and get
+ * their full TTL, so that their holders have time to switch clusters. This runs only at the
+ * cut-over, because no client renews leases on the target before. Resolves with the lease count.
  */
 export async function attachLeases(source: Client, target: Target): Promise<number> {
   const { position } = target
   if (position === undefined) return 0
-  // From here on keys may end by themselves: who begins again compares them all.
+  // From now on keys can expire on the target, so a restarted migration must compare all keys.
   const again: Position = { ...position, copied: '', stale: true }
   await target.write([], again)
   const ids = await source.lease.list()
@@ -32,7 +32,7 @@ async function grant(target: Client, id: bigint, ttl: number): Promise<void> {
   try {
     await target.lease.grant(ttl, { id })
   } catch (error) {
-    // An earlier cut-over that was cut off has done it.
+    // An interrupted earlier cut-over has granted it.
     if (!(error instanceof ClientError) || !error.message.includes('already exists')) throw error
     await target.lease.renew(id)
   }

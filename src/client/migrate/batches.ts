@@ -1,13 +1,13 @@
 import type { Op } from '../index.ts'
 import { BYTES_PER_WRITE } from './limits.ts'
 
-/** A change of one key, and how large it is. */
+/** A change of one key, and its size. */
 export interface Change {
   readonly op: Op
   readonly bytes: number
 }
 
-/** Changes in their order, cut into as few transactions as members take. */
+/** Splits changes, in order, into the fewest transactions that fit a member's default limits. */
 export function* batchesOf(changes: readonly Change[], opsMax: number): Generator<readonly Op[]> {
   let ops: Op[] = []
   let bytes = 0

@@ -2,14 +2,14 @@ import { fromKey, pages, type Client, type KeyValue } from '../index.ts'
 import { lookAt } from './inspect.ts'
 import { POSITION_KEY } from './position.ts'
 
-/** Where two clusters differ first, and how many keys were alike before. */
+/** The first key at which two clusters differ, and the number of equal keys before it. */
 export interface Comparison {
   readonly alike: number
-  /** Undefined: nowhere. */
+  /** Undefined if the clusters are equal. */
   readonly differs: Uint8Array | undefined
 }
 
-/** Compares all keys and values of two clusters, each as it stands at the beginning. */
+/** Compares all keys, values and leases of two clusters, each at its current revision. */
 export async function compareKeys(
   source: Client,
   target: Client,

@@ -4,14 +4,14 @@ import { lookAt } from './inspect.ts'
 import { POSITION_KEY, type Position } from './position.ts'
 import type { Target } from './target.ts'
 
-/** Keys are known by their bytes. */
+/** A key in hexadecimal, for use in sets and positions. */
 const nameOf = ({ key }: { readonly key: Uint8Array }): string => Buffer.from(key).toString('hex')
 
 const POSITION = nameOf({ key: Buffer.from(POSITION_KEY) })
 
 /**
- * Brings all keys to where they stood at the position's revision, from the one after `copied` on.
- * `onCopied` is told the number of keys, page by page.
+ * Copies the keys after `position.copied` as of `position.revision`. Calls `onCopied` with the
+ * number of keys of each page.
  */
 export async function copyKeys(
   source: Client,
@@ -34,17 +34,17 @@ export async function copyKeys(
   await target.write(rest, { source: cluster, revision })
 }
 
-/** All keys behind one. */
+/** All keys after the given one. */
 function spanAfter(name: string): KeySpan {
   return fromKey(name === '' ? '' : Buffer.from(`${name}00`, 'hex'))
 }
 
-/** The write that gives the target the same key-value; its lease comes with the cut-over. */
+/** The put that copies a key-value. Its lease is attached at the cut-over. */
 export function putOf({ key, value }: KeyValue): Change {
   return { op: op.put(key, value), bytes: key.length + value.length }
 }
 
-/** Deletes for what the target has in `(after, last]` and the source has not. */
+/** Returns deletes for the keys in `(after, last]` that only the target has. */
 async function findGone(
   { client }: Target,
   after: string,

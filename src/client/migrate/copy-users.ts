@@ -16,20 +16,20 @@ const authStatus = method(service, 'AuthStatus')
 /** What was copied, and what is left to do by hand. */
 export interface UsersReport {
   readonly roles: readonly string[]
-  /** Nobody knows their passwords yet: no cluster tells the old ones. */
+  /** These users need new passwords: a cluster does not reveal the old ones. */
   readonly users: readonly string[]
-  /** The source asks who calls. */
+  /** Whether the source has authentication enabled. */
   readonly enabled: boolean
 }
 
-/** Gives the target the source's roles with their permissions, and its users with their roles. */
+/** Copies roles with their permissions, and users with their roles. */
 export async function copyUsers(source: Client, target: Client): Promise<UsersReport> {
   const read = { kind: 'read' } as const
   const { roles } = await source.call(listRoles, {}, read)
   for (const role of roles) {
     await unlessThere(target.call(addRole, { name: role }))
     const { perm } = await source.call(getRole, { role }, read)
-    // All that root may do is told as a permission without a key, which no role can be given.
+    // The root role is listed with a permission without a key, which cannot be granted.
     for (const each of perm.filter(({ key }) => key.length > 0)) {
       await target.call(grantPermission, { name: role, perm: each })
     }
@@ -43,12 +43,12 @@ export async function copyUsers(source: Client, target: Client): Promise<UsersRe
   return { roles, users, enabled: await isEnabled(source) }
 }
 
-/** Who is made without a password can never be given one. */
+/** A user that is created without a password can never get one, so it gets a random one. */
 function anyPassword(): string {
   return randomBytes(24).toString('base64url')
 }
 
-/** An etcd before 3.5 does not tell, which is taken for a no. */
+/** etcd before 3.5 lacks AuthStatus, which counts as disabled. */
 async function isEnabled(source: Client): Promise<boolean> {
   try {
     return (await source.call(authStatus, {}, { kind: 'read' })).enabled
@@ -58,7 +58,7 @@ async function isEnabled(source: Client): Promise<boolean> {
   }
 }
 
-/** An earlier run may have made it. */
+/** Ignores "already exists": an earlier run may have created the user or role. */
 async function unlessThere(made: Promise<unknown>): Promise<void> {
   try {
     await made

@@ -1,12 +1,12 @@
 /**
- * migrate: moves a running etcd's keys, leases, users and roles to another, while both serve.
+ * client/migrate: copies the keys, leases, users and roles of a live etcd v3 cluster to another.
  *
- * First all keys of one revision, in order, then each change by watch, until the cut-over. How far
- * it has come stands in a key of the target that each write moves on, so that the migration can be
- * stopped or killed at any point, as can either cluster, and goes on from there with nothing left
- * out. Invariants owned: the target holds what the source held at one revision, but for keys that
- * are being copied; no lease runs at the target before the cut-over. It must never write to the
- * source.
+ * It copies all keys of one revision in order, then follows changes with a watch until the
+ * cut-over. Its position is a key in the target that every write advances, so the migration or
+ * either cluster can be killed at any point and resume without loss.
+ *
+ * Invariants: apart from keys still being copied, the target equals the source at one revision. No
+ * lease runs on the target before the cut-over. The source is never written.
  */
 export { attachLeases } from './attach-leases.ts'
 export { batchesOf, type Change } from './batches.ts'
@@ -15,3 +15,4 @@ export { copyUsers, type UsersReport } from './copy-users.ts'
 export { lookAt } from './inspect.ts'
 export { MigrateError } from './migrate-error.ts'
 export { Migration, type MigrationWatcher } from './migration.ts'
+export { oversizedPut, putAlone } from './oversized.ts'

@@ -3,7 +3,7 @@ import { method } from '../../proto/index.ts'
 
 const rangeMethod = method('etcdserverpb.KV', 'Range')
 
-/** Which cluster a client talks to, by id, and the revision that it has come to. */
+/** Reads a cluster's id, in hexadecimal, and its current revision. */
 export async function lookAt(
   client: Client,
   options: RequestOptions = {},

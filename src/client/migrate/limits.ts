@@ -1,5 +1,5 @@
-/** Operations of one write to the target, one below what members take unless told. */
+/** Changes per transaction. With the position's put, that is the default of `--max-txn-ops`. */
 export const OPS_PER_WRITE = 127
 
-/** Bytes of one write, but for a single value that is larger: members take half as much again. */
+/** Bytes per transaction, unless one change is larger. The default request limit is 1.5 MiB. */
 export const BYTES_PER_WRITE = 1024 * 1024

@@ -1,7 +1,10 @@
 import { KeelsonError } from '../../base/index.ts'
 
 /**
- * - `notEmpty`: the target holds keys of its own. - `otherSource`: it is half filled from another
- * cluster. - `twice`: another migration fills it at the same time.
+ * Why a migration cannot proceed.
+ * - `notEmpty`: the target holds keys of its own.
+ * - `otherSource`: the target is partly filled from another cluster.
+ * - `twice`: another migration is writing to the target.
+ * - `tooLarge`: a key-value exceeds the target's request limit.
  */
-export class MigrateError extends KeelsonError<'notEmpty' | 'otherSource' | 'twice'> {}
+export class MigrateError extends KeelsonError<'notEmpty' | 'otherSource' | 'twice' | 'tooLarge'> {}

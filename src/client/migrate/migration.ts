@@ -6,21 +6,21 @@ import { lookAt } from './inspect.ts'
 import { POSITION_KEY } from './position.ts'
 import { Target } from './target.ts'
 
-/** Is told how a migration goes. */
+/** Receives a migration's progress. */
 export interface MigrationWatcher {
-  /** So many keys of all that this run has to copy are there. */
+  /** `keys` of the `all` keys that this run must copy have been copied. */
   onCopied(keys: number, all: number): void
-  /** All keys are there as they stood at `revision`; what changed since comes now. */
+  /** The copy of `revision` is complete, and later changes are now followed. */
   onFollow(revision: number): void
-  /** A cluster does not answer; it goes on when that does. */
+  /** A cluster is unreachable. The migration resumes when it is back. */
   onTrouble(error: ClientError): void
 }
 
 const COMPACTED = 'revision has been compacted'
 
-/** Fills one cluster with another's keys and keeps it so. */
+/** Copies one cluster's keys to another and keeps them in sync. */
 export class Migration {
-  /** The target stands as the source did at this revision; 0 while keys are being copied. */
+  /** The source revision that the target equals. 0 while keys are being copied. */
   reached = 0
   readonly target: Target
   readonly #source: Client
@@ -32,13 +32,13 @@ export class Migration {
     this.#watcher = watcher
   }
 
-  /** Throws MigrateError when the target is not to be filled from this source. */
+  /** Throws MigrateError if the target must not be filled from this source. */
   static async open(source: Client, target: Client, watcher: MigrationWatcher): Promise<Migration> {
     const { source: cluster } = await lookAt(source)
     return new Migration(source, await Target.open(target, cluster), watcher)
   }
 
-  /** Copies, and then follows the source, over any fault, until `signal` aborts. */
+  /** Copies and then follows the source until `signal` aborts, retrying after faults. */
   async run(signal: AbortSignal, pause: () => Promise<void>): Promise<void> {
     while (!signal.aborted) {
       try {
@@ -56,7 +56,7 @@ export class Migration {
     }
   }
 
-  /** What the source has forgotten cannot be followed: its keys are compared with the target's. */
+  /** The source has compacted changes that were still needed: copy again, deleting stale keys. */
   async #startAnew(): Promise<void> {
     this.reached = 0
     const now = await lookAt(this.#source)
@@ -64,7 +64,7 @@ export class Migration {
   }
 
   async #copy(signal: AbortSignal): Promise<void> {
-    // Before the first key: whoever goes on from there knows of which revision it is.
+    // Record the revision before the first key, so that a resumed run copies the same one.
     if (this.target.position === undefined) {
       await this.target.write([], { ...(await lookAt(this.#source)), copied: '' })
     }
@@ -88,8 +88,8 @@ export class Migration {
     this.#watcher.onFollow(position.revision)
     const options = { startRevision: position.revision + 1, signal }
     for await (const response of this.#source.watchResponses(fromKey(''), options)) {
-      // No revision is without a change. What else tells of one, etcd before 3.4.25 and 3.5.8 sends
-      // ahead of changes that are still to come.
+      // Progress notices are ignored. Every revision has an event, and etcd before 3.4.25 and 3.5.8
+      // may send a notice ahead of events that it has yet to deliver.
       const revision = response.events.at(-1)?.kv?.modRevision
       if (revision === undefined) continue
       await this.target.write(changesOf(response), { source: position.source, revision })
@@ -98,7 +98,7 @@ export class Migration {
   }
 }
 
-/** What a response leaves behind: the last change of each key. */
+/** The last change of each key in a response. */
 function changesOf({ events }: WatchResponse): Change[] {
   const last = new Map<string, Change>()
   for (const { type, kv } of events) {

@@ -1,14 +1,14 @@
-/** Where the target remembers how far it has come. No key of a user begins so. */
+/** The key in the target that holds the position. The zero byte keeps it apart from user keys. */
 export const POSITION_KEY = '\u0000keelson/migration'
 
-/** How far a migration has come. */
+/** The progress of a migration. */
 export interface Position {
-  /** The source's cluster. */
+  /** The id of the source cluster. */
   readonly source: string
-  /** The target stands as the source did then, or is being brought there. */
+  /** The source revision that the target equals, or is being copied from. */
   readonly revision: number
-  /** While keys are copied: the last that was, in hexadecimal; empty before the first. */
+  /** During the copy: the last key copied, in hexadecimal. Empty before the first. */
   readonly copied?: string
-  /** While keys are copied: the target may hold some that the source no longer has. */
+  /** During the copy: the target may hold keys that the source has deleted. */
   readonly stale?: boolean
 }

@@ -3,16 +3,17 @@ import { ClientError, compare, fromKey, op, type Client, type Op } from '../inde
 import { batchesOf, type Change } from './batches.ts'
 import { OPS_PER_WRITE } from './limits.ts'
 import { MigrateError } from './migrate-error.ts'
+import { oversizedPut, putAlone } from './oversized.ts'
 import { POSITION_KEY, type Position } from './position.ts'
 
 /**
- * The cluster that is being filled. Each write holds the position that it leads to, and counts only
- * if the last one does: so one whose answer was lost can be found out about, and none that comes
- * late, by way of a member that was cut off, undoes a newer one.
+ * The cluster being filled. Each transaction writes the new position and is conditional on the
+ * previous one. That reveals whether a write with a lost reply was applied, and keeps a write that
+ * a partitioned member delivers late from undoing a newer one.
  */
 export class Target {
   readonly client: Client
-  /** Undefined before the first write ever. */
+  /** Undefined before the first write. */
   position: Position | undefined
   #revision: number
 
@@ -22,7 +23,7 @@ export class Target {
     this.#revision = revision
   }
 
-  /** Throws MigrateError for a target that is not to be filled from `source`. */
+  /** Throws MigrateError if the target must not be filled from `source`. */
   static async open(client: Client, source: string): Promise<Target> {
     const known = await client.get(POSITION_KEY)
     if (known !== undefined) {
@@ -33,24 +34,38 @@ export class Target {
     }
     const { count } = await client.range(fromKey(''), { countOnly: true })
     if (count === 0) return new Target(client, undefined, 0)
-    throw new MigrateError('notEmpty', `the target holds ${count} keys: give one that is empty`)
+    throw new MigrateError('notEmpty', `the target holds ${count} keys: it must be empty`)
   }
 
-  /** Writes changes in as few transactions as members take; the last one moves the position. */
+  /** Writes changes in as few transactions as fit. The last one advances the position. */
   async write(changes: readonly Change[], position: Position): Promise<void> {
     const before = this.position ?? position
     assert(before === this.position || changes.length === 0, 'a migration begins with its position')
     const batches = [...batchesOf(changes, OPS_PER_WRITE)]
     const last = batches.pop() ?? []
-    // What is half done is done again from the old position, to the same end.
-    for (const ops of batches) await this.#commit(ops, before)
-    await this.#commit(last, position)
+    // An interrupted write is repeated from the old position, with the same result.
+    for (const ops of batches) await this.#writeBatch(ops, before, before)
+    await this.#writeBatch(last, before, position)
     this.position = position
   }
 
-  /** Forgets the migration: the target is nobody's but its users'. */
+  /** Deletes the position, which ends the migration. */
   async finish(): Promise<void> {
     await this.client.delete(POSITION_KEY)
+  }
+
+  async #writeBatch(ops: readonly Op[], before: Position, after: Position): Promise<void> {
+    try {
+      await this.#commit(ops, after)
+    } catch (error) {
+      const put = oversizedPut(ops, error)
+      if (put === undefined) throw error
+      // The value leaves no space for the position, so this put has no condition. The first commit
+      // detects another migration. If the put arrives late, the cut-over's comparison finds it.
+      await this.#commit([], before)
+      await putAlone(this.client, put)
+      await this.#commit([], after)
+    }
   }
 
   async #commit(ops: readonly Op[], position: Position): Promise<void> {
@@ -75,5 +90,8 @@ export class Target {
 }
 
 function twice(): MigrateError {
-  return new MigrateError('twice', 'another migration fills the target: stop one of the two')
+  return new MigrateError(
+    'twice',
+    'another migration is writing to the target: stop one of the two',
+  )
 }

@@ -1,4 +1,5 @@
 import { gunzipSync, inflateSync } from 'node:zlib'
+import { messageTooLarge } from '../answers.ts'
 import { RpcError } from '../status.ts'
 import type { HeldBytes, Holding } from '../held-bytes.ts'
 import type { ReceiveBudget } from './receive-budget.ts'
@@ -12,6 +13,8 @@ const EMPTY = Buffer.alloc(0)
 export interface MessageSource {
   /** What `grpc-encoding` says of compressed messages. */
   readonly encoding: string | undefined
+  /** Replaces the reader's size limit for this stream. */
+  readonly bytesMax?: number | undefined
   /** Nobody waits for messages any more. */
   readonly ended: boolean
   /** The reader's own: a message that has begun and not ended. */
@@ -75,7 +78,7 @@ export class MessageReader<Source extends MessageSource> {
     let at = start
     while (at < end && !source.ended) {
       if (source.part === undefined && end - at >= MESSAGE_HEAD_BYTES) {
-        const length = this.#check(bytes, at)
+        const length = this.#check(source, bytes, at)
         const from = at + MESSAGE_HEAD_BYTES
         if (length <= end - from) {
           const flag = bytes[at] ?? 0
@@ -123,7 +126,7 @@ export class MessageReader<Source extends MessageSource> {
       part.headLength += count
       at += count
       if (part.headLength < MESSAGE_HEAD_BYTES) return at
-      part.length = this.#check(part.head, 0)
+      part.length = this.#check(source, part.head, 0)
     }
     const count = Math.min(part.length - part.bodyLength, end - at)
     this.#reserve(part, part.bodyLength + count)
@@ -150,16 +153,14 @@ export class MessageReader<Source extends MessageSource> {
   }
 
   /** The length of the message whose head is at `at`. */
-  #check(bytes: Buffer, at: number): number {
+  #check(source: Source, bytes: Buffer, at: number): number {
     const flag = bytes[at] ?? 0
     const length = bytes.readUInt32BE(at + 1)
     if (flag > 1) {
       throw new RpcError('Internal', `grpc: received unexpected payload format ${flag}`)
     }
-    if (length > this.#bytesMax) {
-      const text = `grpc: received message larger than max (${length} vs. ${this.#bytesMax})`
-      throw new RpcError('ResourceExhausted', text)
-    }
+    const bytesMax = source.bytesMax ?? this.#bytesMax
+    if (length > bytesMax) throw messageTooLarge(length, bytesMax)
     return length
   }
 

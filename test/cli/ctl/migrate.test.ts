@@ -257,7 +257,7 @@ t.test('and out again, but not into what holds keys', async (t) => {
   t.match(await keelson(t, args), { code: 0, out: /^nothing to do/ }, 'once more')
   await clientOf(source).put('k/000001', 'written since')
   const again = await keelson(t, args)
-  t.match(again, { code: 1, err: /the target holds \d+ keys: give one that is empty/ })
+  t.match(again, { code: 1, err: /the target holds \d+ keys: it must be empty/ })
   const { url: nobody } = await freePlace()
   const away = await keelson(t, [...args.slice(0, 2), `--to=${nobody}`, '--command-timeout=1s'])
   t.match(away, { code: 1, err: `cannot connect ECONNREFUSED ${new URL(nobody).host}` })

@@ -1,6 +1,6 @@
 import { sleep } from '../../../base/index.ts'
 import { op, pages, prefix, type Client, type KeyValue } from '../../../client/index.ts'
-import { batchesOf, type Change } from '../../../client/migrate/index.ts'
+import { batchesOf, oversizedPut, putAlone, type Change } from '../../../client/migrate/index.ts'
 import { command } from '../command.ts'
 import { badArguments, CtlError } from '../ctl-error.ts'
 import { bool, int, text, uint, type FlagValues } from '../args/flags.ts'
@@ -65,6 +65,11 @@ async function mirror(
         .txn()
         .then(...ops)
         .commit()
+        .catch((error: unknown) => {
+          const alone = oversizedPut(ops, error)
+          if (alone === undefined) throw error
+          return putAlone(target, alone)
+        })
       written += ops.length
     }
   }

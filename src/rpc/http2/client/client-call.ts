@@ -51,4 +51,8 @@ export class ClientCall extends Stream {
     super(id, sendWindow)
     this.owner = owner
   }
+
+  get bytesMax(): number | undefined {
+    return this.owner.options.replyBytesMax
+  }
 }
