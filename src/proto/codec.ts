@@ -11,7 +11,7 @@ import { allocate } from './slab.ts'
 import { WireReader } from './wire-reader.ts'
 import { WireWriter } from './wire-writer.ts'
 
-/** How one message type becomes bytes and back. */
+/** Encodes and decodes one message type. */
 export interface Codec<T> {
   /** Full proto name, e.g. `etcdserverpb.PutRequest`. */
   readonly name: MessageName
@@ -20,34 +20,35 @@ export interface Codec<T> {
    * Throws `EncodeError` when a number does not fit its field.
    */
   encode(message: EncodableMessage<T>): Uint8Array
-  /** How many bytes `encode` gives. Throws as it does. */
+  /** The length of `encode`'s result. Throws the same errors. */
   size(message: EncodableMessage<T>): number
   /**
-   * Writes the same bytes into `target` from `at` on and says where they end, or -1, and nothing is
-   * written, when there is too little room.
+   * Encodes into `target` at `at` and returns the end offset. Returns -1, and writes nothing, if
+   * the message does not fit.
    */
   encodeInto(message: EncodableMessage<T>, target: Uint8Array, at: number): number
   /**
-   * Reads what lies in `[start, end)`. Every field set, nothing shared with `bytes`. 64-bit counts
-   * beyond ±(2^53 - 1) saturate, ids keep all bits. Unknown fields are skipped. Throws
-   * `DecodeError`, and nothing else; also for more than `partsMax` messages, this one and those in
-   * it: each comes in as little as two bytes, and takes half a microsecond.
+   * Decodes `[start, end)`. The result has every field set and shares no memory with `bytes`.
+   * 64-bit counts saturate at ±(2^53 - 1), and ids keep all bits. Unknown fields are skipped.
+   *
+   * Throws only `DecodeError`, also for more than `partsMax` messages, nested ones included: each
+   * needs only two bytes of input but half a microsecond to decode.
    */
   decode(bytes: Uint8Array, start?: number, end?: number, partsMax?: number): T
 }
 
-/** A codec for bytes that are one's own as well. */
+/** A codec that can also decode without copying, for buffers that the caller owns. */
 export interface SharingCodec<T> extends Codec<T> {
   /**
-   * As `decode`, but what the message holds are views of `bytes`, which must not change and stay in
-   * memory as long as any of them.
+   * Like `decode`, but the message holds views of `bytes`. The buffer must not change, and stays in
+   * memory as long as any of the views.
    */
   decodeShared(bytes: Uint8Array): T
 }
 
 const codecs = new Map<MessageName, unknown>()
 
-/** The codec of a message type. Built at first use, then always the same one. */
+/** The codec of a message type, built on first use and cached. */
 export function codec<N extends MessageName>(name: N): SharingCodec<MessageTypes[N]> {
   let known = codecs.get(name)
   if (known === undefined) {
@@ -109,7 +110,9 @@ function build<N extends MessageName>(name: N): SharingCodec<MessageTypes[N]> {
   }
 }
 
-/** The error with the message's name in front; what is no `DecodeError` is a bug of ours. */
+/**
+ * Prefixes a `DecodeError` with the message's name. Any other error is a bug and passes through.
+ */
 function located(name: MessageName, error: unknown): unknown {
   if (!(error instanceof DecodeError)) return error
   return new DecodeError(error.code, `${name}: ${error.message}`, { cause: error })

@@ -61,13 +61,13 @@ function fieldFromJson(field: FieldSchema, json: unknown, path: string, depth: n
   }
   if (field.shape === 'map') {
     const entries = Object.entries(objectAt(json, path))
-    // The key is the sender's text, so it stays out of the path.
+    // The key is untrusted input, so it stays out of the path.
     return new Map(entries.map(([key, item]) => [key, valueFromJson(field, item, path, depth)]))
   }
   return valueFromJson(field, json, path, depth)
 }
 
-/** Undefined: a name that the enum does not have. */
+/** Returns undefined for an unknown enum name. */
 function valueFromJson(field: FieldSchema, json: unknown, path: string, depth: number): unknown {
   switch (field.type) {
     case 'message':

@@ -6,7 +6,7 @@
  * uses all of its 64 bits, and is compared and printed but never added to.
  */
 export const idFields: Readonly<Record<string, readonly string[]>> = {
-  // Who answers, and who asks.
+  // Request and response headers.
   'etcdserverpb.ResponseHeader': ['cluster_id', 'member_id'],
   'etcdserverpb.RequestHeader': ['ID'],
   'etcdserverpb.InternalRaftRequest': ['ID'],

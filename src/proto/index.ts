@@ -1,14 +1,14 @@
 /**
- * proto: the wire, as types and as bytes.
+ * proto: etcd's protobuf messages as types, binary codecs and proto3 JSON.
  *
- * The .proto files under <root>/proto are the one source, from which `npm run proto` generates
- * messages.ts (types), decoders.ts and encoders.ts (straight-line code for each message, on
- * `WireReader` and `WireWriter`) and schemas.ts (what JSON and the table of methods must know), so
- * that nothing is parsed at start. Invariants owned: a message has one encoding (fields by number,
- * zero values left out); decoding accepts what any protobuf writer may send, sets every field,
- * shares no memory with its input, and fails only with `DecodeError`; no error text holds a value.
- * It must never know what a message means, open a socket, or let messages.ts import anything: pure
- * rooms import that file alone.
+ * The files in <root>/proto are the source. `npm run proto` runs `generator/`, which writes
+ * `generated/`: messages.ts (types), decoders.ts and encoders.ts (straight-line code per message)
+ * and schemas.ts (tables for JSON and for methods). Nothing is parsed at run time.
+ *
+ * Invariants: a message has one encoding (fields by number, zero values omitted). Decoding accepts
+ * any valid protobuf, sets every field, shares no memory with its input, and fails only with
+ * `DecodeError`. No error text contains a value. messages.ts imports nothing, so that the pure
+ * folders can import it.
  */
 export * from './generated/messages.ts'
 export { codec, type Codec } from './codec.ts'

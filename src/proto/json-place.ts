@@ -8,17 +8,17 @@ export interface JsonSpan {
   readonly end: number
 }
 
-/** Where a field lies in the text that its message was read from. */
+/** The location of a field in the JSON text of its message. */
 export interface JsonPlace {
-  /** The message whose field it is. */
+  /** The name of the message type that has the field. */
   readonly parent: string
-  /** The field, or the list that holds the value; undefined: the message itself. */
+  /** The field, which may be a list that holds the value. Undefined for the top-level message. */
   readonly field: FieldSchema | undefined
   readonly name: JsonSpan
   readonly value: JsonSpan
 }
 
-/** Finds what the `path` of a `JsonError` means, in the text of the message `name`. */
+/** Locates the `path` of a `JsonError` in the JSON text of the message `name`. */
 export function placeInJson(text: string, name: string, path: string): JsonPlace {
   const start = skipSpace(text, 0)
   let place: JsonPlace = {
@@ -42,7 +42,7 @@ export function placeInJson(text: string, name: string, path: string): JsonPlace
   return place
 }
 
-/** Of two values for one field the later is the one that is wrong. */
+/** If a field occurs twice, returns the later occurrence, which is the one in error. */
 function spansOfField(
   text: string,
   { value }: JsonPlace,

@@ -25,7 +25,7 @@ export interface FieldSchema {
   readonly oneof: string | undefined
 }
 
-/** A message type as plain data: all that JSON and the generator know of it. */
+/** A message type as plain data, for the JSON mapping and the generator. */
 export interface MessageSchema {
   readonly name: string
   readonly fields: readonly FieldSchema[]
@@ -41,18 +41,18 @@ export interface MethodSchema {
   readonly responseStream: boolean
 }
 
-/** The JSON name proto3 gives a field: underscores go, the letter after one is raised. */
+/** A field's proto3 JSON name: each underscore is dropped and the next letter capitalized. */
 export function jsonName(protoName: string): string {
   return protoName.replace(/_+(.)/g, (_, letter: string) => letter.toUpperCase())
 }
 
-/** The schema of an enum with these values by name; of two names for one value the first counts. */
+/** Builds an enum's schema. If two names share a value, the first is used. */
 export function enumSchema(name: string, values: Readonly<Record<string, number>>): EnumSchema {
   const names = Object.entries(values).toReversed()
   return { name, values, names: Object.fromEntries(names.map(([key, value]) => [value, key])) }
 }
 
-/** What few fields have. */
+/** Properties that most fields leave at their defaults. */
 type Trait = 'enumeration' | 'isId' | 'message' | 'oneof' | 'packed'
 
 const plain = {
@@ -63,7 +63,7 @@ const plain = {
   oneof: undefined,
 }
 
-/** The schema of a field with these traits and no others. */
+/** Builds a field's schema. */
 export function fieldSchema(
   number: number,
   protoName: string,

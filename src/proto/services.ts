@@ -9,7 +9,7 @@ export type ServiceName = keyof Services
 /** The names of a service's methods. */
 export type MethodName<S extends ServiceName> = keyof Services[S] & string
 
-/** One rpc, with all that a server or client needs to carry it. */
+/** One RPC method, with its path and codecs. */
 export interface Method<Request = unknown, Response = unknown> {
   readonly service: ServiceName
   readonly name: string
@@ -40,7 +40,7 @@ export function methodByPath(path: string): Method | undefined {
   return byPath.get(path)
 }
 
-/** The rpc by its names, typed. */
+/** Looks up a method by service and name, with its message types. */
 export function method<S extends ServiceName, M extends MethodName<S>>(
   service: S,
   name: M,

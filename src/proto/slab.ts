@@ -1,7 +1,7 @@
-// An array of more than 64 bytes gets memory of its own outside the JavaScript heap, which costs a
-// microsecond or more, often above all the rest of reading a message. So the middle sizes are cut
-// from shared slabs, as Node cuts its Buffers. The price: one of them that is kept for long keeps
-// its whole slab, so whoever stores single values for good copies them into a store of its own.
+// An array over 64 bytes is allocated outside the JavaScript heap, which takes a microsecond or
+// more, often longer than the rest of decoding. Medium arrays are therefore cut from shared slabs,
+// like Node's Buffers. One retained array retains its whole slab, so code that stores values
+// long-term must copy them.
 const onHeapMax = 64
 const sharedMax = 2048
 const slabBytes = 8192
@@ -9,14 +9,14 @@ const slabBytes = 8192
 let slab = new Uint8Array(0)
 let used = 0
 
-/** A new array of zeros or of old bytes of ours: the caller writes all of it. */
+/** Allocates an array whose contents are unspecified. The caller must overwrite all of it. */
 export function allocate(length: number): Uint8Array {
   if (length <= onHeapMax || length > sharedMax) return new Uint8Array(length)
   if (used + length > slab.length) {
     slab = new Uint8Array(slabBytes)
     used = 0
   }
-  // Cheaper than `subarray`, which asks for a species.
+  // Cheaper than `subarray`, which looks up Symbol.species.
   const piece = new Uint8Array(slab.buffer, used, length)
   used += length
   return piece

@@ -44,7 +44,7 @@ function messageToJson(name: string, source: Source, all: boolean, depth: number
   return Object.fromEntries(entries)
 }
 
-/** Undefined means: leave the field out. */
+/** Returns undefined for a field that is omitted. */
 function fieldToJson(
   field: FieldSchema,
   value: unknown,

@@ -4,27 +4,27 @@ import { anyParts, nestingMax } from './limits.ts'
 import { noBytes, noItems } from './generated/messages.ts'
 import { copyOf } from './slab.ts'
 
-/** A message that is being read: its fields may still be set. */
+/** A message being decoded, whose fields are still writable. */
 export type Draft<T> = { -readonly [K in keyof T]: T[K] }
 
-/** The list with one more item; the empty list is shared by all messages. */
+/** Appends an item. The empty list is shared by all messages, so it is replaced, not changed. */
 export function added<E>(list: readonly E[], item: E): readonly E[] {
   if (list === noItems) return [item]
-  // Made above, for a message that nobody else has yet.
+  // This list was created above, for a message that is still private to the decoder.
   const own = list as E[]
   own.push(item)
   return own
 }
 
-/** The map with one more entry, or another value for the key. */
+/** Sets a map entry. */
 export function entered<K, V>(map: ReadonlyMap<K, V>, key: K, value: V): ReadonlyMap<K, V> {
-  // Each message has a map of its own, and nobody else has this message yet.
+  // Each message has its own map, and the message is still private to the decoder.
   return (map as Map<K, V>).set(key, value)
 }
 
 /**
- * The place in a message's bytes: the generated decoders take tags and values off it. One reader
- * serves all messages in turn, so that reading allocates nothing but what the message holds.
+ * The cursor from which generated decoders read tags and values. One reader is reused for all
+ * messages, so decoding allocates only the message's contents.
  */
 export class WireReader {
   /** Where the next tag or value begins. */
@@ -34,16 +34,15 @@ export class WireReader {
   #bytes = noBytes
   #shares = false
   #depth = 0
-  /** So many messages may still begin. */
+  /** How many more nested messages are allowed. */
   #partsLeft = 0
-  // The halves of the varint read last, as signed numbers. An object each would be most of the cost
-  // of reading one.
+  // The signed halves of the last varint. Returning an object would dominate the cost of a read.
   #low = 0
   #high = 0
 
   /**
-   * Begins a message that is all of `[start, end)`. `shares`: what it holds may be views.
-   * `partsMax` counts the message itself and all that lie in it.
+   * Starts reading the message in `[start, end)`. With `shares`, bytes fields are views of `bytes`.
+   * `partsMax` limits the number of messages, this one included.
    */
   open(
     bytes: Uint8Array,
@@ -64,25 +63,27 @@ export class WireReader {
     this.#depth = -1
   }
 
-  /** Lets go of the bytes: they may be a part of a network buffer. */
+  /** Releases the input, which may be part of a large network buffer. */
   close(): void {
     this.#bytes = noBytes
   }
 
-  /** Begins a message that ends at `end`; the answer is for `leave`. */
+  /** Enters a nested message that ends at `end`. Pass the result to `leave`. */
   enter(end: number): number {
     if (++this.#depth > nestingMax) throw tooDeep()
     if (--this.#partsLeft < 0) throw new DecodeError('parts', 'too many messages lie in it')
     return this.narrow(end)
   }
 
-  /** Ends a message: what is around it goes on. */
+  /** Returns to the enclosing message. */
   leave(outerEnd: number): void {
     this.#depth--
     this.end = outerEnd
   }
 
-  /** Begins a packed list that ends at `end`; the answer is the end to set after it. */
+  /**
+   * Enters a packed list that ends at `end`. Returns the previous end, for the caller to restore.
+   */
   narrow(end: number): number {
     const outerEnd = this.end
     this.end = end
@@ -97,10 +98,7 @@ export class WireReader {
     return byte
   }
 
-  /**
-   * Reads a length and says where that much data ends; checked here, before anything is allocated
-   * for it.
-   */
+  /** Reads a length and returns where that data ends. Checks it before anything is allocated. */
   lengthEnd(): number {
     const byte = this.#bytes[this.at] ?? 0
     let length = byte
@@ -111,7 +109,7 @@ export class WireReader {
     return end
   }
 
-  /** A copy unless it is to share: a view of a network buffer would keep all of that alive. */
+  /** Copies unless sharing was requested: a view would keep the whole network buffer alive. */
   bytes(): Uint8Array {
     const end = this.lengthEnd()
     const start = this.at
@@ -235,7 +233,7 @@ export class WireReader {
     return (value | (last << 28)) >>> 0
   }
 
-  /** Reads a varint into the halves; the answer is what its tenth byte holds beyond 64 bits. */
+  /** Reads a varint into the halves. Returns the bits of its tenth byte that exceed 64 bits. */
   #varint(): number {
     const byte = this.#bytes[this.at] ?? 0
     if (byte > 0x7f || this.at >= this.end) return this.#longVarint()
@@ -276,8 +274,8 @@ export class WireReader {
 }
 
 /**
- * A count that grew past 2^53 cannot exist (a million a second for 285 years), so an answer beyond
- * it is a hostile or broken one: it saturates, and stays beyond any real revision.
+ * No real count exceeds 2^53 (a million a second for 285 years), so such a value is hostile or
+ * corrupt. It saturates, and so stays above every real revision.
  */
 function saturate(value: number): number {
   if (value > Number.MAX_SAFE_INTEGER) return Number.MAX_SAFE_INTEGER

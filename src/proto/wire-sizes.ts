@@ -1,9 +1,9 @@
 import { EncodeError } from './errors.ts'
 import { highHalf, lowHalf, signedId } from './id-halves.ts'
 
-// How many bytes a value takes; `label` names its field when the field cannot hold it.
+// Encoded sizes of values. `label` names the field in the error for a value out of range.
 
-/** Of a number of 32 bits without a sign. */
+/** The size of an unsigned 32-bit varint. */
 export function varintSize(value: number): number {
   if (value < 0x80) return 1
   if (value < 0x4000) return 2
@@ -11,12 +11,12 @@ export function varintSize(value: number): number {
   return value < 0x1000_0000 ? 4 : 5
 }
 
-/** Of bytes, and of anything nested, with the length in front. */
+/** The size of `length` bytes with their length prefix. */
 export function lengthSize(length: number): number {
   return length + varintSize(length)
 }
 
-/** Of a text as UTF-8. */
+/** The size of a string in UTF-8. */
 export function textSize(value: string): number {
   return value.length === 0 ? 0 : Buffer.byteLength(value)
 }
@@ -50,7 +50,7 @@ export function idSize(value: bigint): number {
 
 const varint64Max = 10
 
-/** Of a 64-bit number by its halves: a byte for each seven bits. */
+/** The size of a 64-bit varint, given as two halves: one byte per seven bits. */
 export function varint64Size(low: number, high: number): number {
   if (high === 0) return varintSize(low >>> 0)
   return Math.ceil((64 - Math.clz32(high)) / 7)

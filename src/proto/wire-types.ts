@@ -1,8 +1,8 @@
 import type { FieldSchema } from './schema.ts'
 
-/** Wire type of everything that is one varint. */
+/** The wire type of varints. */
 export const varintWire = 0
-/** Wire type of everything that has its length in front. */
+/** The wire type of length-delimited values. */
 export const lengthWire = 2
 
 /** The wire type a single value of the field has. */
@@ -10,7 +10,7 @@ export function wireTypeOf({ type }: FieldSchema): number {
   return type === 'bytes' || type === 'string' || type === 'message' ? lengthWire : varintWire
 }
 
-/** What stands in front of a value of that wire type of the field. */
+/** The tag that precedes a value of the field with the given wire type. */
 export function tagOf(field: FieldSchema, wireType: number): number {
   return ((field.number << 3) | wireType) >>> 0
 }

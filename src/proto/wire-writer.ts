@@ -6,26 +6,26 @@ import { noBytes, type EncodedMessage } from './generated/messages.ts'
 import { textSize, varintSize } from './wire-sizes.ts'
 
 /**
- * Where a message's bytes go. Generated code goes over a message twice: first it counts, so that
- * each nested length is known and the bytes are written once, in their place, with nothing
- * allocated. One writer serves all messages in turn.
+ * The output of generated encoders. They pass over a message twice: the first pass measures every
+ * nested length, so that the second writes each byte once, in place, without allocating. One writer
+ * is reused for all messages.
  */
 export class WireWriter {
   #bytes = noBytes
   #at = 0
   #depth = 0
-  // The sizes of what is nested, in the order in which both passes come to it.
+  // The sizes of nested values, in the order in which both passes visit them.
   #sizes = new Int32Array(256)
   #count = 0
   #next = 0
 
-  /** Begins the counting of a message. */
+  /** Starts measuring a message. */
   begin(): void {
     this.#depth = 0
     this.#count = 0
   }
 
-  /** Begins the counting of something nested; the answer is for `leave`. */
+  /** Starts measuring a nested value. Pass the result to `leave`. */
   enter(): number {
     if (++this.#depth > nestingMax) {
       throw new EncodeError('depth', 'messages are nested too deeply')
@@ -40,21 +40,21 @@ export class WireWriter {
     this.#sizes = longer
   }
 
-  /** Ends that counting: the size of what is nested with its length in front. */
+  /** Records the nested value's size, and returns it including its length prefix. */
   leave(slot: number, size: number): number {
     this.#depth--
     this.#sizes[slot] = size
     return size + varintSize(size)
   }
 
-  /** Begins the writing of the message that was counted. */
+  /** Starts writing the message that was just measured. */
   open(bytes: Uint8Array, at: number): void {
     this.#bytes = bytes
     this.#at = at
     this.#next = 0
   }
 
-  /** Ends the writing, which must have come to `end`. */
+  /** Finishes writing, and asserts that the output ends at `end`. */
   close(end: number): void {
     this.#bytes = noBytes
     assert(this.#at === end, 'a message is written in as many bytes as were counted')
@@ -66,12 +66,12 @@ export class WireWriter {
     return this
   }
 
-  /** The length of the next nested thing. */
+  /** Writes the length prefix of the next nested value. */
   length(): void {
     this.#varint(this.#sizes[this.#next++] ?? 0)
   }
 
-  /** All fields of a message that is encoded already. */
+  /** Copies a message that is already encoded. */
   encoded({ bytes, start, end }: EncodedMessage<unknown>): void {
     if (end - start <= shortCopy) {
       const to = this.#bytes
@@ -92,7 +92,7 @@ export class WireWriter {
   text(value: string): void {
     const size = textSize(value)
     this.#varint(size)
-    // Of an ASCII text each unit is a byte.
+    // In ASCII text, each code unit is one byte.
     if (size === value.length && size <= shortText) this.#ascii(value)
     else utf8.encodeInto(value, this.#bytes.subarray(this.#at, this.#at + size))
     this.#at += size
@@ -164,7 +164,7 @@ export class WireWriter {
 /** Up to this many units, a loop is faster than a call of the text encoder. */
 const shortText = 32
 
-/** And up to this many bytes, faster than a view of them that is copied. */
+/** Up to this many bytes, a loop is faster than copying a subarray. */
 const shortCopy = 64
 
 const utf8 = new TextEncoder()

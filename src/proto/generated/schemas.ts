@@ -30,7 +30,7 @@ const enumConfChangeType = enumSchema('raftpb.ConfChangeType', types.ConfChangeT
 const enumEntryType = enumSchema('raftpb.EntryType', types.EntryType)
 const enumMessageType = enumSchema('raftpb.MessageType', types.MessageType)
 
-/** The fields of each message, by number; made anew by each call. */
+/** The fields of each message, by number; each call builds a new list. */
 export const messageFields: { readonly [N in MessageName]: () => readonly FieldSchema[] } = {
   'authpb.Permission': () => [
     fieldSchema(1, 'permType', 'single', 'enum', { enumeration: enumPermissionType }),

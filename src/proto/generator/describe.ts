@@ -10,18 +10,18 @@ import {
   type ScalarType,
 } from '../schema.ts'
 
-/** What the .proto says above a type or a field. */
+/** The comment above a type or field in the .proto file. */
 interface Commented {
   readonly comment: string | undefined
 }
 
-/** An enum, with what the .proto says of it. */
+/** An enum with its comment. */
 export type DescribedEnum = EnumSchema & Commented
 
-/** A field, with what the .proto says of it. */
+/** A field with its comment. */
 export type DescribedField = FieldSchema & Commented
 
-/** A message type, with what the .proto says of it and of its fields. */
+/** A message type with its comment and those of its fields. */
 export interface DescribedMessage extends MessageSchema, Commented {
   readonly fields: readonly DescribedField[]
 }

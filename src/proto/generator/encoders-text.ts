@@ -75,23 +75,23 @@ ${encoded}${fields.join('')}}
 `
 }
 
-/** Of a message without fields no type says more than this. */
+/** The encoder's parameter type. A message without fields accepts any object. */
 function given({ fields }: MessageSchema, type: string): string {
   return fields.length === 0 ? 'object' : `EncodableMessage<types.${type}>`
 }
 
-/** Whether it counts lengths that the writer must keep. */
+/** Whether the message has nested lengths, which the writer must record. */
 function countsNested({ fields }: MessageSchema): boolean {
   return fields.some((field) => field.message !== undefined || field.packed)
 }
 
-/** Whether the field is written: its zero is left out where it has no presence. */
+/** The condition under which a field is written. Without presence, its zero value is omitted. */
 function isThere(field: FieldSchema): string {
   const value = `message.${field.name}`
   const isGiven = `${value} !== undefined`
   if (field.packed) return `${isGiven} && ${value}.length > 0`
   if (field.shape !== 'single') return isGiven
-  // Of these, what is false is what is left out.
+  // For these types, the zero value is exactly the falsy value.
   if (field.type === 'bool' || field.isId) return value
   if (wireTypeOf(field) === lengthWire) return `${isGiven} && ${value}.length > 0`
   return `${isGiven} && ${value} !== 0`
@@ -133,7 +133,7 @@ function fieldSize(schema: MessageSchema, field: FieldSchema, names: Names): str
   }
 }
 
-/** Of an entry both fields are always written, as protobuf has it. */
+/** Both fields of a map entry are always written, as in protobuf's own encoders. */
 function entrySize(map: FieldSchema, names: Names): string {
   const { key, value } = entryFields(map)
   return `2 + ${valueSize(key, 'key', '', names)} + ${valueSize(value, 'value', '', names)}`

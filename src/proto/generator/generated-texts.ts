@@ -10,7 +10,7 @@ import { typeNames } from './type-names.ts'
 
 const style = { parser: 'typescript', semi: false, singleQuote: true, printWidth: 100 } as const
 
-/** What the .proto files give: the text of each file of `generated/`, by its name. */
+/** Generates the files of `generated/`. Returns their texts by file name. */
 export async function generatedTexts(): Promise<ReadonlyMap<string, string>> {
   const root = loadRoot()
   const messages = collect(root, protobuf.Type).map(describeMessage)

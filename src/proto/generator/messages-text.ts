@@ -4,7 +4,7 @@ import type { FieldSchema, MethodSchema } from '../schema.ts'
 import { nameOf, type Names } from './type-names.ts'
 
 const header = `// Generated from proto/*.proto by src/proto/generator/generate.ts. Do not edit: run
-// \`npm run proto\` after a change there. Pure rooms import this file, so it
+// \`npm run proto\` after a change there. Pure folders import this file, so it
 // imports nothing.
 
 /**
@@ -42,11 +42,11 @@ export type EncodableMessage<T> = Encodable<T> | EncodedMessage<T>
 
 /**
  * The wire form of a message, \`[start, end)\` of \`bytes\`: it stands for that message inside
- * another one. What goes to many is encoded once, and what lies encoded need not be decoded.
+ * another one. A message for many receivers is encoded once, and a stored one is not decoded.
  * The encoder copies the bytes as they are, so they must be what \`encode\` gives for a \`T\`.
  */
 export class EncodedMessage<T> {
-  /** Never there: keeps the encoded form of one message type from standing for another. */
+  /** Type-only: prevents using the encoded form of one message type for another. */
   declare readonly type?: T
   readonly bytes: Uint8Array
   readonly start: number

@@ -27,7 +27,7 @@ export function schemasText(
   return [
     header,
     enumLines.join(''),
-    `/** The fields of each message, by number; made anew by each call. */
+    `/** The fields of each message, by number; each call builds a new list. */
 export const messageFields: { readonly [N in MessageName]: () => readonly FieldSchema[] } = {
 ${messageLines.join('')}}
 `,

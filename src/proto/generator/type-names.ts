@@ -1,4 +1,4 @@
-/** By full proto name. */
+/** TypeScript names by full proto name. */
 export type Names = ReadonlyMap<string, string>
 
 /**
@@ -30,7 +30,7 @@ function packageWord(parts: readonly string[]): string {
   return word.charAt(0).toUpperCase() + word.slice(1)
 }
 
-/** The TypeScript name; throws for what has none. */
+/** Looks up a TypeScript name. Throws for an unknown type. */
 export function nameOf(names: Names, full: string | undefined): string {
   const name = full === undefined ? undefined : names.get(full)
   if (name === undefined) throw new Error(`proto: ${full} has no TypeScript name`)
