@@ -1,10 +1,11 @@
-// Puts the program into few files, in `dist/bundle`, with V8's code for each beside it: see
-// `src/cli/bundle.ts`, which loads them.
+// Bundles the program into a few files in `dist/bundle`, each with a V8 code cache.
+// `src/cli/bundle.ts` loads them.
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
 import { rolldown } from 'rolldown'
+import { codeCacheOf } from '../dist/src/cli/bundle.js'
 import { packDocuments } from '../dist/src/kube/apiserver/openapi/built-in-documents.js'
 
 const dist = fileURLToPath(new URL('../dist/', import.meta.url))
@@ -12,7 +13,7 @@ const folder = `${dist}bundle/`
 const entry = `${folder}entry`
 const DAY_MS = 24 * 60 * 60 * 1000
 
-/** Modules find files by where they lie themselves: they are told where they lay. */
+/** Modules locate files through `import.meta.url`, so each keeps the URL of its unbundled file. */
 const places = {
   name: 'places',
   load: {
@@ -24,7 +25,7 @@ const places = {
   },
 }
 
-/** What the API says of its own kinds is made here, and not by every server. */
+/** Precomputes the OpenAPI documents of the built-in kinds, so that servers need not. */
 const documents = {
   name: 'documents',
   load: {
@@ -33,7 +34,7 @@ const documents = {
   },
 }
 
-/** Wants `reflect-metadata` to have run, and leaves it to its users to import that first. */
+/** tsyringe needs `reflect-metadata` to be loaded first, but does not import it. */
 const tsyringe = {
   name: 'tsyringe',
   transform: {
@@ -46,8 +47,8 @@ async function bundle() {
   const program = await rolldown({
     input: `${dist}src/cli/run.js`,
     platform: 'node',
-    // Machine code, and what only `--rpc-engine grpc-js` loads.
-    external: [/^(classic-level|bcrypt|node-unix-socket)$/, /^@grpc\//],
+    // Native addons, and what only `--rpc-engine grpc-js` loads.
+    external: [/^(level|bcrypt|node-unix-socket)$/, /^@grpc\//],
     plugins: [documents, places, tsyringe],
     logLevel: 'silent',
   })
@@ -62,15 +63,15 @@ async function bundle() {
   return output
 }
 
-/** V8's code for the file lies beside it. */
+/** Writes one chunk and its code cache. */
 async function write({ fileName, code }) {
   const filename = folder + fileName
   const text = `(function (exports, require, placeOf) {${code}\n})`
-  await writeWhole(`${filename}.code`, new Script(text, { filename }).createCachedData())
+  await writeWhole(codeCacheOf(filename), new Script(text, { filename }).createCachedData())
   await writeWhole(filename, text)
 }
 
-/** A build that is cut off, or another beside it, leaves no half of a file under its name. */
+/** Writes atomically, so that an interrupted or concurrent build leaves no partial file. */
 async function writeWhole(path, content, time) {
   const draft = `${path}.${process.pid}`
   await writeFile(draft, content, { flush: true })
@@ -79,15 +80,16 @@ async function writeWhole(path, content, time) {
 }
 
 /**
- * Who runs from an earlier bundle still finds its files, which have names of their own: those of the
- * last one, and all of a day.
+ * Deletes outdated chunks. Running processes load chunks lazily, so those of the previous bundle
+ * and of the last 24 hours are kept.
  */
-async function forgetOld(kept, now) {
+async function deleteOld(kept, now) {
   const last = existsSync(entry) ? (await stat(entry)).mtimeMs : 0
   for (const name of await readdir(folder)) {
     const { mtimeMs } = await stat(folder + name)
     const isOld = mtimeMs < Math.min(last, now - DAY_MS)
-    if (isOld && !kept.has(name.replace(/\.code$/, ''))) await rm(folder + name, { force: true })
+    if (isOld && !kept.has(name.replace(/\.js\..*\.code$/, '.js')))
+      await rm(folder + name, { force: true })
   }
 }
 
@@ -95,6 +97,6 @@ const begun = new Date()
 await mkdir(folder, { recursive: true })
 const files = await bundle()
 for (const file of files) await write(file)
-await forgetOld(new Set(['entry', ...files.map((file) => file.fileName)]), begun.getTime())
-// The last, since it makes the bundle known; it is as old as the modules that were read.
+await deleteOld(new Set(['entry', ...files.map((file) => file.fileName)]), begun.getTime())
+// Written last, because it activates the bundle. Its mtime is when the modules were read.
 await writeWhole(entry, files.find((file) => file.isEntry).fileName, begun)

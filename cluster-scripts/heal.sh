@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
-# Joins a member with its peers again: heal.sh m2.
+# Reconnects an isolated member to its peers: heal.sh m2.
 exec "$(dirname "$0")/cluster.sh" heal "$@"

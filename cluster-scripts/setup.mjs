@@ -1,44 +1,114 @@
-// Makes a fresh clone ready: installs what the lock file names, where it is not installed yet, and
-// builds. Says what it does on stderr, so that stdout stays the caller's.
+// Prepares a checkout: installs missing packages, compiles and bundles. Progress goes to stderr, so
+// that stdout belongs to the command that runs next.
+//
+//   setup.mjs          source and tests, type-checked
+//   setup.mjs source   the source alone, type-checked and with declarations: what the package holds
+//   setup.mjs run      only what running needs; a fresh clone gets no test tools and no type check
 import { spawnSync } from 'node:child_process'
-import { createHash } from 'node:crypto'
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
-const stamp = `${root}node_modules/.keelson-lock`
+
+/** The devDependencies that compile and bundle. */
+const BUILD_TOOLS = ['rolldown', 'typescript']
+const TRANSPILE_INFO = 'transpile.tsbuildinfo'
+
+function fail(message, status = 1) {
+  process.stderr.write(`${message}\n`)
+  process.exit(status)
+}
 
 function run(what, command, args) {
   process.stderr.write(`${what} ...\n`)
   const { status, error } = spawnSync(command, args, { cwd: root, stdio: ['ignore', 2, 2] })
-  if (status === 0) return
-  process.stderr.write(`${what} failed${error ? `: ${error.message}` : ''}\n`)
-  process.exit(status ?? 1)
+  if (status !== 0) fail(`${what} failed${error ? `: ${error.message}` : ''}`, status ?? 1)
 }
 
-function installed(lock) {
-  try {
-    return readFileSync(stamp, 'utf8') === lock
-  } catch {
-    return false
+function readJson(path) {
+  return JSON.parse(readFileSync(root + path, 'utf8'))
+}
+
+/**
+ * Whether the lock file's packages are installed in their versions: all, or those for running.
+ * npm writes its hidden lock file last, so an interrupted installation does not count.
+ */
+function isInstalled(all) {
+  if (!existsSync(`${root}node_modules/.package-lock.json`)) return false
+  const installed = readJson('node_modules/.package-lock.json').packages
+  const isBuildTool = (path) => BUILD_TOOLS.some((name) => path === `node_modules/${name}`)
+  return Object.entries(readJson('package-lock.json').packages).every(([path, entry]) => {
+    const isOptional = path === '' || entry.optional || entry.devOptional
+    const isNeeded = !isOptional && (all || !entry.dev || isBuildTool(path))
+    return !isNeeded || installed[path]?.version === entry.version
+  })
+}
+
+/** No install scripts are needed: the native packages ship prebuilt binaries. */
+function npmCi(folder) {
+  // These override what an enclosing `npm pack --dry-run` or `npm install --global` passes down.
+  const here = [`--prefix=${folder}`, '--global=false', '--dry-run=false', '--include=dev']
+  const quiet = ['--no-audit', '--no-fund', '--loglevel=error']
+  run('installing packages', 'npm', ['ci', '--ignore-scripts', ...here, ...quiet])
+}
+
+/** npm cannot select devDependencies, so this installs from a manifest that lists fewer. */
+function installForRunning() {
+  const staging = `${root}.cache/install`
+  const manifest = readJson('package.json')
+  const tools = BUILD_TOOLS.map((name) => [name, manifest.devDependencies[name]])
+  mkdirSync(staging, { recursive: true })
+  const reduced = { ...manifest, devDependencies: Object.fromEntries(tools) }
+  writeFileSync(`${staging}/package.json`, JSON.stringify(reduced))
+  copyFileSync(`${root}package-lock.json`, `${staging}/package-lock.json`)
+  npmCi(staging)
+  rmSync(`${root}node_modules`, { recursive: true, force: true })
+  renameSync(`${staging}/node_modules`, `${root}node_modules`)
+  rmSync(staging, { recursive: true })
+}
+
+function compile(project) {
+  // Transpiling and building write the same files, so each invalidates the other's record of them.
+  const isTranspiling = project === 'tsconfig.transpile.json'
+  mkdirSync(`${root}dist/build`, { recursive: true })
+  for (const name of readdirSync(`${root}dist/build`)) {
+    if ((name === TRANSPILE_INFO) !== isTranspiling) rmSync(`${root}dist/build/${name}`)
   }
+  run('building', process.execPath, [`${root}node_modules/typescript/bin/tsc`, '-b', project])
+}
+
+async function bundle() {
+  const { isBundled } = await import('../dist/src/cli/bundle.js')
+  const changedAt = (path) => statSync(root + path).mtimeMs
+  // The bundle contains packages too.
+  const isCurrent =
+    isBundled() && changedAt('node_modules/.package-lock.json') < changedAt('dist/bundle/entry')
+  if (!isCurrent) run('bundling', process.execPath, [`${root}cluster-scripts/bundle.mjs`])
 }
 
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
 if (major < 20 || (major === 20 && minor < 19)) {
-  process.stderr.write(`keelson needs Node 20.19 or newer; this is ${process.versions.node}\n`)
-  process.exit(1)
+  fail(`keelson needs Node 20.19 or newer; this is ${process.versions.node}`)
 }
-const lock = createHash('sha256')
-  .update(readFileSync(`${root}package-lock.json`))
-  .digest('hex')
-if (!installed(lock)) {
-  run('installing packages', 'npm', ['ci', '--no-audit', '--no-fund', '--loglevel=error'])
-  mkdirSync(`${root}node_modules`, { recursive: true })
-  // The bundle has parts of the earlier ones in it.
-  rmSync(`${root}dist/bundle/entry`, { force: true })
-  writeFileSync(stamp, lock)
+const [goal = 'all'] = process.argv.slice(2)
+if (!['all', 'source', 'run'].includes(goal)) fail('usage: setup.mjs [source | run]', 2)
+
+const hasAllPackages = isInstalled(true)
+if (goal === 'run' && !hasAllPackages) {
+  if (!isInstalled(false)) installForRunning()
+  compile('tsconfig.transpile.json')
+} else {
+  if (!hasAllPackages) npmCi(root)
+  compile(goal === 'all' ? '.' : 'src/cli')
 }
-run('building', process.execPath, [`${root}node_modules/typescript/bin/tsc`, '-b'])
-const { isBundled } = await import('../dist/src/cli/bundle.js')
-if (!isBundled()) run('bundling', process.execPath, [`${root}cluster-scripts/bundle.mjs`])
+await bundle()

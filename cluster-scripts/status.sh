@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
-# Shows each member, its process and how it stands.
+# Shows each member's process and status.
 exec "$(dirname "$0")/cluster.sh" status --output table "$@"

@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
-# Ends all members.
+# Stops all members.
 exec "$(dirname "$0")/cluster.sh" stop "$@"

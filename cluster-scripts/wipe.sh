@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
-# Removes data, logs and record of a cluster that was stopped.
+# Deletes the data, logs and cluster.json of a stopped cluster.
 exec "$(dirname "$0")/cluster.sh" wipe "$@"

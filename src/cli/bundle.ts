@@ -11,9 +11,9 @@ const dist = fileURLToPath(new URL('../../', import.meta.url))
 const folder = `${dist}bundle/`
 
 /**
- * The program out of few files, with V8's code for them (`cluster-scripts/bundle.mjs` makes both):
- * to load it as hundreds of modules costs a command several times what its call does. Undefined
- * where there is no bundle, or modules were built after it.
+ * Loads the bundled program, which `cluster-scripts/bundle.mjs` builds. Loading hundreds of modules
+ * instead would take several times as long as a typical command runs. Returns undefined if there is
+ * no current bundle.
  */
 export function loadBundle(): typeof Program | undefined {
   if (!isBundled()) return undefined
@@ -25,7 +25,7 @@ export function loadBundle(): typeof Program | undefined {
     if (known !== undefined) return known
     const load = loadFile(folder + id.slice(2))
     const exports = {}
-    // Before it runs: files that want each other find what is there so far.
+    // Registered before it runs, so that circular requires see the partial exports.
     loaded.set(id, exports)
     load(exports, require, placeOf)
     return exports
@@ -34,7 +34,7 @@ export function loadBundle(): typeof Program | undefined {
 }
 
 function loadFile(filename: string): Load {
-  const code = `${filename}.code`
+  const code = codeCacheOf(filename)
   const cachedData = existsSync(code) ? readFileSync(code) : undefined
   const script = new Script(readFileSync(filename, 'utf8'), { filename, cachedData })
   return script.runInThisContext() as Load
@@ -42,13 +42,24 @@ function loadFile(filename: string): Load {
 
 const placeOf: PlaceOf = (file) => pathToFileURL(dist + file).href
 
-/** Whether the bundle is of the modules as they are. */
-export function isBundled(): boolean {
-  const bundled = builtAt(`${folder}entry`)
-  return readdirSync(`${dist}build`).every((name) => builtAt(`${dist}build/${name}`) < bundled)
+/**
+ * The V8 code cache of a bundle file. It is valid only for the V8 and platform that made it. On any
+ * other, the bundle is compiled from its source.
+ */
+export function codeCacheOf(filename: string): string {
+  return `${filename}.${process.versions.v8}-${process.platform}-${process.arch}.code`
 }
 
-/** 0 where the file is not there. */
+/** Whether a bundle exists and no module was compiled after it. */
+export function isBundled(): boolean {
+  if (!existsSync(`${folder}entry`)) return false
+  // An installed package has no build records, so it does not matter that npm resets mtimes.
+  const records = existsSync(`${dist}build`) ? readdirSync(`${dist}build`) : []
+  const bundled = builtAt(`${folder}entry`)
+  return records.every((name) => builtAt(`${dist}build/${name}`) < bundled)
+}
+
+/** The file's mtime, or 0 if it does not exist. */
 function builtAt(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0
 }

@@ -42,6 +42,9 @@ t.test('a bundle counts until a module is built after it', async (t) => {
   t.ok(isBundled())
   touch('build/cli.tsbuildinfo', 1002)
   t.notOk(isBundled(), 'it is not of these modules')
+  rmSync(join(dist, 'build'), { recursive: true })
+  touch('bundle/entry', 0)
+  t.ok(isBundled(), 'an installed package has no build records, and any mtimes')
 })
 
 t.test('the build leaves a bundle that runs', async (t) => {
