@@ -1,7 +1,7 @@
 import { access } from 'node:fs/promises'
 import { join } from 'node:path'
 
-/** Whether a process has the member's data in `dataDir` open. */
+/** Whether a process holds the lock on the member data in `dataDir`. */
 export async function isDataLocked(dataDir: string): Promise<boolean> {
   const folder = join(dataDir, 'member')
   const exists = await access(join(folder, 'log')).then(
@@ -9,7 +9,7 @@ export async function isDataLocked(dataDir: string): Promise<boolean> {
     () => false,
   )
   if (!exists) return false
-  // Loaded here, since few commands need it.
+  // Imported lazily, because few commands need it.
   const { isMemberLocked } = await import('../member/index.ts')
   return isMemberLocked(folder)
 }

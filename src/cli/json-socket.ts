@@ -3,7 +3,7 @@ import { connect, type Socket } from 'node:net'
 import { KeelsonError, splitLines } from '../base/index.ts'
 import { openSocketPath, type SocketPath } from '../rpc/index.ts'
 
-/** - `refused`: the other side's answer is no. - `broken`: it ended without an answer. */
+/** `refused`: the server replied with an error. `broken`: it closed without a reply. */
 export class JsonSocketError extends KeelsonError<'refused' | 'broken'> {}
 
 interface Reply {
@@ -12,8 +12,8 @@ interface Reply {
 }
 
 /**
- * Sends one JSON line to the unix socket at `path` and gives its lines of answer, until it closes.
- * Undefined when nobody listens there.
+ * Sends one JSON line to the unix socket at `path`, and returns the reply's lines until the socket
+ * closes. Returns undefined if no process listens there.
  */
 export async function askLines(
   path: string,
@@ -25,13 +25,13 @@ export async function askLines(
   return splitLines(socket)
 }
 
-/** The same for an answer of one line, `{"ok":true}`. False when nobody listens there. */
+/** Like `askLines`, for the one-line reply `{"ok":true}`. Returns false if no process listens. */
 export async function tell(path: string, request: object): Promise<boolean> {
   const lines = await askLines(path, request)
   if (lines === undefined) return false
   const reply = JSON.parse(await firstOf(lines, path)) as Reply
   if (reply.ok === true) return true
-  throw new JsonSocketError('refused', reply.error ?? 'it was refused')
+  throw new JsonSocketError('refused', reply.error ?? 'the request was refused')
 }
 
 async function firstOf(lines: AsyncIterable<string>, path: string): Promise<string> {
@@ -50,7 +50,7 @@ async function open(path: string): Promise<Socket | undefined> {
     place = openSocketPath(path)
     const socket = connect(place.path)
     await once(socket, 'connect')
-    // Whoever reads its lines is told; until then nobody listens.
+    // Errors surface when the lines are read. Without a listener, an early one would crash.
     socket.on('error', () => {})
     return socket
   } catch (error) {

@@ -2,23 +2,23 @@ import { once } from 'node:events'
 import Table from 'cli-table3'
 import pc from 'picocolors'
 
-/** How results can be shown. */
+/** The values of `--output`. */
 export const OUTPUT_FORMS = ['simple', 'table', 'json'] as const
 
 /** One of {@link OUTPUT_FORMS}. */
 export type OutputForm = (typeof OUTPUT_FORMS)[number]
 
-/** One result in all forms. */
+/** A command's result, as JSON and as a table. */
 export interface View {
   readonly json: object
   readonly head: readonly string[]
   readonly rows: readonly (readonly string[])[]
 }
 
-/** Colours on a terminal, and nowhere else. */
+/** Colours, enabled only on a terminal. */
 export const colors = pc.createColors(process.stdout.isTTY && pc.isColorSupported)
 
-/** Writes a result to stdout in the form that was asked for. */
+/** Writes a result to stdout in the given format. */
 export async function show(view: View, form: OutputForm): Promise<void> {
   switch (form) {
     case 'json':
@@ -30,13 +30,13 @@ export async function show(view: View, form: OutputForm): Promise<void> {
   }
 }
 
-/** Writes to stdout and waits until it takes more. */
+/** Writes to stdout, respecting backpressure. */
 export async function write(chunk: string | Uint8Array): Promise<void> {
   if (!process.stdout.write(chunk)) await once(process.stdout, 'drain')
 }
 
 function table({ head, rows }: View): string {
-  // The library's own colours do not know whether there is a terminal.
+  // The library's own colours are disabled, because they ignore whether stdout is a terminal.
   const made = new Table({ head: head.map((name) => colors.bold(name)), style: PLAIN })
   made.push(...rows.map((row) => [...row]))
   return made.toString()

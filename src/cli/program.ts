@@ -1,6 +1,7 @@
-import { Command, CommanderError, InvalidArgumentError, Option } from 'commander'
+import { Command, CommanderError, Help, InvalidArgumentError, Option } from 'commander'
 import { clusterCommand } from './commands/cluster.ts'
 import { debugCommand } from './commands/debug.ts'
+import { CTL_COMMANDS } from './ctl-commands.ts'
 import { explain } from './explain.ts'
 import { OUTPUT_FORMS } from './printer.ts'
 import { gatewayCommand } from './commands/gateway.ts'
@@ -11,7 +12,7 @@ import { upCommand } from './commands/up.ts'
 const EXIT_FAILED = 1
 const EXIT_USAGE = 2
 
-/** Runs one command. Resolves with the exit status: 0 done, 1 failed, 2 not understood. */
+/** Runs one command. Resolves with the exit status: 0 success, 1 failure, 2 usage error. */
 export async function runProgram(args: readonly string[]): Promise<number> {
   let name = 'keelson'
   try {
@@ -20,10 +21,10 @@ export async function runProgram(args: readonly string[]): Promise<number> {
       name = fullName(command)
     })
     await program.parseAsync(args, { from: 'user' })
-    // Commands that end in their own way have set it.
+    // Some commands set their own exit code.
     return Number(process.exitCode ?? 0)
   } catch (error) {
-    // Of its own errors commander has told already, but not of those that an action throws.
+    // Commander prints its own errors, but not those that an action throws.
     const told = error instanceof CommanderError && !(error instanceof InvalidArgumentError)
     if (!told) console.error(`${name}: ${explain(error)}`)
     if (!(error instanceof CommanderError)) return EXIT_FAILED
@@ -31,25 +32,23 @@ export async function runProgram(args: readonly string[]): Promise<number> {
   }
 }
 
-/** All commands but those of ctl. */
+/** Builds the parser of all commands except ctl's, which only appear in its help. */
 export function buildProgram(): Command {
   const program = new Command('keelson')
-    .description('A drop-in, wire-compatible etcd v3.')
+    .description('A drop-in etcd v3 with a Kubernetes API on top.')
     .exitOverride()
-    .configureHelp({ showGlobalOptions: true })
+    .configureHelp({ showGlobalOptions: true, visibleCommands })
     .configureOutput({ outputError: (text, write) => write(`${usageLine(text)}\n`) })
     .addOption(
-      new Option('-w, --output <form>', 'how results are shown')
-        .choices(OUTPUT_FORMS)
-        .default('simple'),
+      new Option('-w, --output <form>', 'output format').choices(OUTPUT_FORMS).default('simple'),
     )
     .option('-V, --version', 'print the versions and exit')
   program
-    .command('server', 'run one member (its own flags: keelson server --help)')
-    .command('sim', 'whole clusters on virtual time under seeded faults, judged')
-    .command('chaos', 'a cluster of real processes under seeded faults, judged and drawn')
-    .command('ctl', "etcdctl's commands, also without this word: keelson get KEY")
-    .addHelpText('after', '\nExit status: 0 done, 1 failed, 2 not understood.')
+    .command('server', "run one member, with etcd's flags")
+    .command('sim', 'test simulated clusters under seeded faults')
+    .command('chaos', 'test a cluster of real processes under faults')
+    .command('ctl', "etcdctl's commands, listed below; ctl is optional")
+    .addHelpText('after', '\nExit status: 0 success, 1 failure, 2 usage error.')
   for (const command of commands()) {
     inherit(command, program)
     program.addCommand(command)
@@ -68,13 +67,25 @@ function commands(): readonly Command[] {
   ]
 }
 
-/** One line, whatever it suggests. */
+/** Commander lists these in the help, and picks its suggestion for a typo from them. */
+function visibleCommands(command: Command): Command[] {
+  const own = new Help().visibleCommands(command)
+  if (command.parent !== null) return own
+  const ofCtl = Object.entries(CTL_COMMANDS).flatMap(([heading, group]) =>
+    Object.entries(group).map(([name, summary]) =>
+      new Command(name).summary(summary).helpGroup(heading),
+    ),
+  )
+  return [...own, ...ofCtl]
+}
+
+/** Joins commander's error and its suggestion into one line. */
 function usageLine(text: string): string {
   const line = text.trim().replaceAll(/\s*\n\s*/g, ' ')
   return `keelson: ${line.replace(/^error: /, '')} (see --help)`
 }
 
-/** Commands made apart do not get their parent's settings by being added. */
+/** `addCommand` does not pass the parent's settings on. */
 function inherit(command: Command, parent: Command): void {
   command.copyInheritedSettings(parent)
   for (const child of command.commands) inherit(child, command)

@@ -2,19 +2,16 @@ import { connect, createServer, type Server, type Socket } from 'node:net'
 import { pipeline } from 'node:stream'
 import { errorText, type Clock, type Log } from '../base/index.ts'
 
-/** Somewhere to dial. */
+/** A TCP address. */
 export interface Place {
   readonly host: string
   readonly port: number
 }
 
-/** How long a place may take to answer before the next one is asked. */
+/** Connect timeout, after which the next backend is tried. */
 const DIAL_MS = 5_000
 
-/**
- * Passes each connection on, as it is, to one of several places in turn. One that cannot be reached
- * is asked last for a while.
- */
+/** A round-robin TCP proxy. A backend that cannot be reached is tried last for a while. */
 export class TcpGateway {
   readonly #server: Server
   readonly #places: readonly Place[]
@@ -22,13 +19,13 @@ export class TcpGateway {
   readonly #clock: Clock
   readonly #log: Log
   readonly #rankOf: (place: Place) => number
-  /** By place, when it may have its turn again. */
+  /** When each failed backend returns to the rotation. */
   readonly #backAt = new Map<Place, number>()
   #turn = 0
 
   /**
-   * `retryMs`: for how long a place that failed is asked last. `rankOf`: those of a lower rank are
-   * asked before others.
+   * `retryMs`: how long a failed backend is tried last. `rankOf`: backends of a lower rank are
+   * tried first.
    */
   constructor(
     places: readonly Place[],
@@ -57,7 +54,7 @@ export class TcpGateway {
     })
   }
 
-  /** Takes no more connections; those that are open go on. */
+  /** Stops accepting connections. Open connections continue. */
   close(): void {
     this.#server.close()
   }
@@ -68,7 +65,7 @@ export class TcpGateway {
       try {
         const far = await dial(place)
         this.#backAt.delete(place)
-        // Either end takes the other with it.
+        // When either socket closes, the other is closed too.
         return void pipeline(near, far, near, () => {})
       } catch (error) {
         this.#backAt.set(place, this.#clock.now() + this.#retryMs)
@@ -78,7 +75,7 @@ export class TcpGateway {
     near.destroy()
   }
 
-  /** All places, those first that are not known to be away. */
+  /** The backends in the order to try them, recently failed ones last. */
   #inTurn(): readonly Place[] {
     const now = this.#clock.now()
     const first = this.#turn++ % this.#places.length
@@ -93,7 +90,7 @@ export class TcpGateway {
 function dial(place: Place): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connect({ ...place, noDelay: true })
-    socket.setTimeout(DIAL_MS, () => socket.destroy(new Error('no answer in time')))
+    socket.setTimeout(DIAL_MS, () => socket.destroy(new Error('connect timed out')))
     socket.once('error', reject)
     socket.once('connect', () => {
       socket.setTimeout(0)

@@ -2,9 +2,9 @@ import { PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 
 /**
- * V8 goes through all of the heap less often. It counts buffers as well, of which a put makes ten
- * times its size, and would begin once they come to a few megabytes, though the next collection of
- * the young frees them: that took a sixth of the CPU time of a put on three members.
+ * Makes full garbage collections rarer. V8 counts buffers, of which a put allocates ten times its
+ * size, and would start marking after a few megabytes although the next scavenge frees them. That
+ * cost a sixth of the CPU time of a put on three members.
  */
 const HEAP_GROWTH = [
   '--heap-growing-percent=300',
@@ -12,42 +12,43 @@ const HEAP_GROWTH = [
   '--incremental-marking-hard-trigger=90',
 ]
 /**
- * Little of what a request makes outlives it, so one thread collects the young as fast as several;
- * and it need not wait until the others get a processor, which took 140 ms on a busy machine.
- * Buffers are freed at once then: what waits for another thread still counts, and had V8 go through
- * all of the heap for every 50 MB of pages that were read.
+ * Few objects outlive their request, so one thread scavenges as fast as several, and it does not
+ * wait for helper threads to be scheduled (140 ms on a busy machine). Buffers are freed at once
+ * too: those awaiting the sweeper thread still count, and caused a full collection per 50 MB read.
  */
 const YOUNG_AT_ONCE = ['--no-parallel-scavenge', '--no-concurrent-array-buffer-sweeping']
 /**
- * What runs often is compiled well after a seventh of V8's usual wait. A member that has few calls
- * a second would need minutes to become as fast as it can, and one with many gained a fifth too.
- * From Node 22 on another compiler fills that gap.
+ * Optimizes hot functions after a seventh of V8's usual budget. A lightly loaded member would
+ * otherwise need minutes to reach full speed, and a busy one gained a fifth. From Node 22 on, V8's
+ * mid-tier compiler fills this gap.
  */
 const COMPILED_SOON = process.versions.node.startsWith('20.') ? ['--interrupt-budget=10000'] : []
-/** The room of the young; V8 takes as much again to move them to. */
+/** The size of one semi-space. The young generation has two. */
 const YOUNG_BYTES = 4 << 20
 
-/** What serves many for long is compiled soon, and its heap gone through seldom. */
+/** Tunes V8 for a long-running server: earlier optimization and fewer full collections. */
 export function tuneEngine(): void {
   for (const flag of [...HEAP_GROWTH, ...COMPILED_SOON]) setFlagsFromString(flag)
 }
 
-/** Once the state is read: nearly all of that stays. */
+/**
+ * Switches to single-threaded scavenges. Call it after loading the state, which mostly survives.
+ */
 export function collectYoungAtOnce(): void {
   for (const flag of YOUNG_AT_ONCE) setFlagsFromString(flag)
 }
 
 /**
- * The young get two times 4 MB, where V8 would give them 32 MB once ten thousand objects stay.
- * A process that runs cannot be given a limit, only be told how to grow. That is decided after
- * each collection: at rest V8 cuts the room to 1 MB, and if it stayed so, all that is under way in
- * a busy moment would be taken for old, and kept until all of the heap is gone through.
+ * Keeps the semi-spaces at 4 MB each, where V8 would grow them to 32 MB in total once ten thousand
+ * objects survive. A running process cannot set the limit, only the growth factor, so the factor is
+ * adjusted after each collection. When idle, V8 shrinks the space to 1 MB; if it stayed there, a
+ * burst would promote its short-lived objects and keep them until a full collection.
  */
 export function keepYoungSmall(): void {
   let factor = 1
   const steer = (): void => {
     const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')
-    // Not its size, which counts the second half only while that is in use.
+    // Not space_size, which includes the second semi-space only while that is in use.
     const room = young ? young.space_used_size + young.space_available_size : YOUNG_BYTES
     const next = Math.max(1, Math.round(YOUNG_BYTES / room))
     if (next !== factor) setFlagsFromString(`--semi-space-growth-factor=${next}`)
@@ -58,8 +59,9 @@ export function keepYoungSmall(): void {
 }
 
 /**
- * After `tuneEngine`, for a process that is mostly a cache: garbage may add a third to what stays,
- * not three times as much. A write through the API leaves more among the old than its object takes.
+ * For a process that is mostly a cache; call it after `tuneEngine`. Lets the heap grow by 30 %
+ * between full collections instead of 300 %. An API write leaves more garbage in the old generation
+ * than its object occupies.
  */
 export function keepOldSmall(): void {
   setFlagsFromString('--heap-growing-percent=30')

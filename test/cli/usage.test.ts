@@ -1,6 +1,7 @@
 import t from 'tap'
 import { ClientError } from '../../src/client/index.ts'
 import { completeOwn } from '../../src/cli/commands/complete.ts'
+import { PROGRAM } from '../../src/cli/ctl/program.ts'
 import { explain } from '../../src/cli/explain.ts'
 import { clusterPicture, linesOnScreen, type MemberView } from '../../src/cli/local/up-screen.ts'
 import { temporaryDir } from '../cluster/processes.ts'
@@ -11,6 +12,8 @@ t.setTimeout(120_000)
 /** Arguments that are not understood, and what the one line about it must say. */
 const NOT_UNDERSTOOD: readonly (readonly [string, RegExp])[] = [
   ['bogus', /unknown command 'bogus'/],
+  ['stauts', /unknown command 'stauts'.*Did you mean status\?/],
+  ['clutser', /Did you mean cluster\?/],
   ['up --data-dir --json', /--data-dir.*'--json' is invalid.*want a directory/],
   ['debug log', /required option '--data-dir <dir>'/],
   ['cluster pause', /missing required argument 'member'/],
@@ -56,7 +59,8 @@ t.test('help and versions are no errors', async (t) => {
   t.same([help.code, versions.code, get.code], [0, 0, 0])
   t.match(versions.out, /^etcd Version: \d+\.\d+\.\d+\nKeelson Version: \d+\.\d+\.\d+\n$/)
   t.equal(server.out, versions.out)
-  for (const name of ['server', 'up', 'cluster', 'ctl', 'debug']) {
+  const ofCtl = PROGRAM.children.filter(({ hidden }) => hidden !== true).map(({ name }) => name)
+  for (const name of ['server', 'up', 'cluster', 'ctl', 'debug', ...ofCtl]) {
     t.match(help.out, new RegExp(`^ {2}${name}\\b`, 'm'), name)
   }
   t.match(get.out, /^Usage: keelson ctl get \[options\] <key>[^]*--prefix/)
@@ -101,7 +105,7 @@ t.test('what may come next beside the commands of ctl', (t) => {
 t.test('errors say what to do next', (t) => {
   t.match(
     explain(new ClientError('unknownOutcome', 'the outcome is unknown')),
-    /read what is there/,
+    /check whether the write was applied/,
   )
   t.equal(explain(new ClientError('refused', 'etcdserver: no')), 'etcdserver: no')
   t.equal(explain(new Error('two\nlines')), 'two lines')

@@ -3,8 +3,8 @@ import { buildProgram } from '../program.ts'
 import { SERVER_FLAGS } from '../flags/server-flags.ts'
 
 /**
- * What may stand for the last of `words`, a line each with its meaning behind a tab, among the
- * commands that are not ctl's. Undefined: the words are ctl's.
+ * Shell completions for the last of `words`, as lines of `candidate<TAB>description`. Returns
+ * undefined if the words are a ctl command, which ctl completes itself.
  */
 export function completeOwn(words: readonly string[]): readonly string[] | undefined {
   const begun = words.at(-1) ?? ''

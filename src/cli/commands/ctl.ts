@@ -15,7 +15,7 @@ export async function runCtlHere(args: readonly string[]): Promise<number> {
   return runCtl(wholeArguments(args), io, { clock: realClock, random: realRandom() })
 }
 
-/** Node spoils arguments that are no UTF-8, as keys may be; Linux still has their bytes. */
+/** Node replaces invalid UTF-8 in arguments, which keys may contain. Linux has the raw bytes. */
 function wholeArguments(args: readonly string[]): readonly string[] {
   if (process.platform !== 'linux' || !args.some((arg) => arg.includes('\ufffd'))) return args
   const all = textOf(readFileSync('/proc/self/cmdline')).split('\0')

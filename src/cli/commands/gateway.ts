@@ -5,7 +5,7 @@ import { parseEndpoint } from '../../rpc/index.ts'
 import { duration } from '../flags/read-argument.ts'
 import { TcpGateway, type Place } from '../tcp-gateway.ts'
 
-/** Where etcd's gateway and its members are, unless told. */
+/** The defaults of `etcd gateway`. */
 const LISTEN = '127.0.0.1:23790'
 const MEMBER = '127.0.0.1:2379'
 
@@ -18,29 +18,31 @@ interface GatewayFlags {
   readonly insecureDiscovery?: boolean
 }
 
-/** A gateway that would call itself. */
+/** The gateway's endpoints include its own address. */
 export class GatewayError extends KeelsonError<'loop'> {}
 
-/** `keelson gateway`, with the flags of etcd's. */
+/** `keelson gateway`, with the flags of `etcd gateway`. */
 export function gatewayCommand(): Command {
   const option = (flags: string, about: string, read: (text: string) => unknown, text: string) =>
     new Option(flags, about).argParser(read).default(read(text), text)
   return new Command('gateway')
-    .description('one address for all members: passes connections on as they are')
-    .argument('[start]', 'as etcd has it', readStart)
+    .description('run a TCP proxy in front of the members')
+    .argument('[start]', 'optional, for compatibility with etcd', readStart)
     .addOption(option('--endpoints <list>', "members' client addresses", readPlaces, MEMBER))
-    .addOption(option('--listen-addr <address>', 'where clients come in', readPlace, LISTEN))
-    .addOption(option('--retry-delay <time>', 'who fails is asked last so long', duration, '1m'))
-    .option('--discovery-srv <domain>', 'ask DNS for the members')
-    .option('--discovery-srv-name <name>', 'the service that DNS is asked for')
-    .option('--insecure-discovery', 'take members from DNS that serve without TLS, too')
+    .addOption(option('--listen-addr <address>', 'address to listen on', readPlace, LISTEN))
+    .addOption(
+      option('--retry-delay <time>', 'how long a failed endpoint is tried last', duration, '1m'),
+    )
+    .option('--discovery-srv <domain>', 'discover the members from DNS SRV records')
+    .option('--discovery-srv-name <name>', 'suffix of the SRV service name')
+    .option('--insecure-discovery', 'also accept discovered members without TLS')
     .option('--trusted-ca-file <file>', 'no effect: clients check certificates themselves')
     .action((_, flags: GatewayFlags) => startGateway(flags))
 }
 
 async function startGateway(flags: GatewayFlags): Promise<void> {
   const { discoverySrv, listenAddr, retryDelay } = flags
-  // Loaded here, since no other command needs them.
+  // Imported lazily, to keep other commands fast.
   const { serverDefaults } = await import('../flags/parse-server-flags.ts')
   const { createServerLog } = await import('../server/server-log.ts')
   const { notifyReady } = await import('../server/notify-ready.ts')
@@ -56,7 +58,7 @@ async function startGateway(flags: GatewayFlags): Promise<void> {
   await refuseLoop(endpoints, listenAddr)
   const gateway = new TcpGateway(endpoints, retryDelay, realClock, log)
   await gateway.listen(listenAddr)
-  // Etcd's words, which are looked for.
+  // etcd's exact text: scripts wait for it.
   log.info('ready to proxy client requests', { endpoints: endpoints.map(showPlace) })
   await notifyReady(process.env['NOTIFY_SOCKET'], log)
 }
@@ -79,14 +81,14 @@ function readPlaces(text: string): readonly Place[] {
   return text.split(',').map(readPlace)
 }
 
-/** `host:port`, or the URL of it. */
+/** Parses `host:port` or an http(s) URL. */
 function readPlace(text: string): Place {
   const url = /^https?:/i.test(text) ? text : `http://${text}`
   try {
     const endpoint = parseEndpoint(url.trim())
     if (endpoint.type === 'tcp') return endpoint
   } catch {
-    // Said below.
+    // Reported below.
   }
   throw new InvalidArgumentError('want host:port')
 }
