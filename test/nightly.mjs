@@ -1,10 +1,14 @@
-// `npm run nightly [-- WORD...]`: what `npm run verify` holds a small share of, for hours. New seeds
-// each time. Words choose some of it. Ends with 1 when anything was found, and goes on after it.
+// `npm run nightly [-- WORD...]`: the checks that are too long for CI, with new seeds. Takes hours.
+// Words select parts by name. Continues after a failure, and exits with 1 at the end.
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 
+const tools = (...args) =>
+  spawnSync('bash', ['.ci/tools', ...args], { cwd: root, stdio: 'inherit' }).status === 0
+
+/** Name, arguments of Node, environment, and the argument of .ci/tools that the part needs. */
 const PARTS = [
   ['simulation of whole members', 'dist/src/verify/sim/main.js --seeds 8000'],
   ['simulation of raft', 'dist/src/verify/sim/main.js --cores --seeds 500000'],
@@ -19,17 +23,32 @@ const PARTS = [
     { OBJECT_STORE: 'etcd' },
   ],
   ['fuzz, a million inputs each', 'test/run.mjs fuzz', { FUZZ_EACH: '1000000' }],
+  [
+    'generated requests',
+    'test/run.mjs conformance/gateway conformance/every-request',
+    { FUZZ_INPUTS: '1000000' },
+  ],
+  ['same answers as etcd 3.7', 'test/run.mjs beside-etcd', { ETCD: 'etcd-3.7' }, 'etcd-3.7'],
+  ['package from a tarball', 'test/run.mjs package/install', { PACKAGE_STARTS: '20' }],
+  [
+    'package from a git URL',
+    'test/run.mjs package/install',
+    { PACKAGE_STARTS: '20', PACKAGE_FROM: 'git' },
+  ],
 ]
 
 const words = process.argv.slice(2)
 const chosen = PARTS.filter(([name]) => words.every((word) => name.includes(word)))
 if (chosen.length === 0) {
-  process.stderr.write(`there is: ${PARTS.map(([name]) => name).join('; ')}\n`)
+  process.stderr.write(`the parts are: ${PARTS.map(([name]) => name).join('; ')}\n`)
   process.exit(2)
 }
-const told = chosen.map(([name, command, more]) => {
+process.env.PATH += `:${root}.cache/bin`
+const hasTools = tools()
+const results = chosen.map(([name, command, more, tool]) => {
   process.stdout.write(`\n== ${name}\n`)
   const began = performance.now()
+  const hasTool = tool === undefined || tools(tool)
   const env = { ...process.env, ...more }
   const { status } = spawnSync(process.execPath, command.split(' '), {
     cwd: root,
@@ -37,10 +56,8 @@ const told = chosen.map(([name, command, more]) => {
     stdio: 'inherit',
   })
   const minutes = ((performance.now() - began) / 60_000).toFixed(1)
-  return {
-    isSound: status === 0,
-    line: `${status === 0 ? 'sound ' : 'FAILED'} ${name}, ${minutes} min`,
-  }
+  const passed = hasTool && status === 0
+  return { passed, line: `${passed ? 'ok    ' : 'FAILED'} ${name}, ${minutes} min` }
 })
-process.stdout.write(`\n${told.map(({ line }) => line).join('\n')}\n`)
-process.exitCode = told.every(({ isSound }) => isSound) ? 0 : 1
+process.stdout.write(`\n${results.map(({ line }) => line).join('\n')}\n`)
+process.exitCode = hasTools && results.every(({ passed }) => passed) ? 0 : 1

@@ -23,7 +23,9 @@ export function missing(
   if (works()) return undefined
   if (process.getuid?.() !== 0) return `${program} is not installed and only root may install it`
   const options = { stdio: 'ignore', timeout: INSTALL_MS } as const
-  const { status, error } = spawnSync('apt-get', ['install', '-y', name], options)
+  // Another test file may be installing at the same time.
+  const install = ['install', '-y', '-o', 'DPkg::Lock::Timeout=90', name]
+  const { status, error } = spawnSync('apt-get', install, options)
   if (works()) return undefined
   return `apt-get did not install ${name}: ${error?.message ?? `status ${status}`}`
 }

@@ -134,10 +134,11 @@ t.test('nobody but the two who make certificates for tests has a private key in 
 })
 
 t.test('names and words', (t) => {
+  const faults: string[] = []
   for (const file of [...sources, ...tests]) {
     const name = file.split('/').at(-1) ?? ''
-    t.match(name, /^[a-z0-9-]+(\.test)?\.ts$/, `${file} is in kebab-case`)
-    t.notMatch(name, /^(utils|helpers|common)\.ts$/, `${file} says what it holds`)
+    if (!/^[a-z0-9-]+(\.test)?\.ts$/.test(name)) faults.push(`${file} is not in kebab-case`)
+    if (/^(utils|helpers|common)\.ts$/.test(name)) faults.push(`${file} has a vague name`)
     const lines = readFileSync(file, 'utf8').split('\n')
     // A template cannot be broken without changing what it says; a generated table is one.
     const isTemplate = (line: string): boolean => line.includes('`') && !/^\s*[/*]/.test(line)
@@ -151,8 +152,9 @@ t.test('names and words', (t) => {
       ['HA', 'CK'],
     ].map((two) => two.join(''))
     const banned = new RegExp(`\\b(${words.join('|')})\\b`)
-    t.notMatch(lines.join('\n'), banned, `${file} leaves nothing for later`)
+    if (banned.test(lines.join('\n'))) faults.push(`${file} leaves work for later`)
   }
+  t.strictSame(faults, [])
   t.end()
 })
 

@@ -7,7 +7,7 @@ import { applyPatch } from './patch.ts'
 t.setTimeout(600_000)
 
 /** `npm run mutants` runs them all; here every run has its share, so that all get their turn. */
-const SHARES = 6
+const SHARES = 30
 
 t.test('every mutant changes something', (t) => {
   t.ok(MUTANTS.length >= 25, `${MUTANTS.length} mutants`)

@@ -1,0 +1,42 @@
+// Which test files run when. An entry is a file's path below test/ without `.test.ts`, or a folder
+// with a trailing slash. A file that no list names belongs to `npm run test:full`.
+
+/** `npm test`: about 300 CPU seconds in all. The longest come first, since files start in order. */
+export const QUICK = [
+  'cluster/durability',
+  'cluster/kube/up-objects',
+  'conformance/golden',
+  'scenarios/leadership',
+  'member/crash',
+  'cli/usage',
+  'kube/apiserver/writes',
+  'kube/apiserver/reads',
+  'kube/controllers/controllers',
+  'state/',
+  'server/',
+  'client/',
+  'raft/core/',
+  'raft/log/',
+  'rpc/server',
+  'rpc/channel',
+  'base/',
+  'cli/bundle',
+  'cli/server-flags',
+  'docs/',
+  'tidy/tidy',
+]
+
+/** `npm test -- --smoke`, which CI runs on a second version of Node. */
+export const SMOKE = ['cluster/kube/up-objects', 'client/connect', 'cli/bundle']
+
+/** These need a program that takes minutes to build. `npm run nightly` builds and runs them. */
+export const NIGHTLY = ['cluster/kube/sample-apiserver', 'conformance/beside-etcd']
+
+/** These load every core or measure the machine, so no other file runs beside them. */
+export const ALONE = [
+  'cluster/full-device',
+  'cluster/server-process',
+  'verify/bench/',
+  'verify/chaos/chaos',
+  'verify/chaos/overload',
+]
