@@ -5,7 +5,7 @@ import { KEYS } from './load/loads.ts'
 import type { Mark } from './marks.ts'
 import type { RunningCluster } from './running-cluster.ts'
 
-/** What is measured: a cluster of one contender that holds so many keys. */
+/** The system under test: one contender's cluster, filled with `keys` keys. */
 export interface Subject {
   readonly contender: Contender
   readonly cluster: RunningCluster
@@ -13,34 +13,34 @@ export interface Subject {
 }
 
 export interface BenchTimes {
-  /** How often each case is measured; figures are the median. */
+  /** How many times each case is measured. Results are the median. */
   readonly rounds: number
   readonly warmMs: number
   readonly measureMs: number
 }
 
-/** Measures a subject once. Throws {@link SkippedError} where that cannot be. */
+/** Measures a subject once. Throws {@link SkippedError} if the case does not apply. */
 export type Measure = (subject: Subject, times: BenchTimes) => Promise<Figures>
 
-/** One line of the bench. */
+/** One benchmark case. */
 export interface Case {
   readonly name: string
   readonly members: number
   readonly keys: number
-  /** Whether `--quick` has it. */
+  /** Whether `--quick` includes it. */
   readonly quick: boolean
-  /** Where the bench's own are too many or too few; one stays one. */
+  /** Overrides the number of rounds, except in a single-round run. */
   readonly rounds?: number
   readonly marks: { readonly [Name in MetricName]?: Mark }
-  /** Called once, with what the others are compared with, and answers how each is measured. */
+  /** Called once with the reference contender. Returns the function that measures each one. */
   readonly prepare: (reference: Subject, times: BenchTimes) => Promise<Measure>
 }
 
-/** A case in words; the usual number of keys goes without saying. */
+/** A case's title. The key count is shown only if it is not the default. */
 export function title({ keys, members, name }: Case): string {
   const held = keys === KEYS ? '' : `, ${keys.toLocaleString('en')} keys`
   return `${name}, ${members} member${members === 1 ? '' : 's'}${held}`
 }
 
-/** A case that cannot be measured here, or not of this server; the message says why. */
+/** A case that cannot run on this machine or server. The message gives the reason. */
 export class SkippedError extends KeelsonError<'notInstalled' | 'notServed'> {}

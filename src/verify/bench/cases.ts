@@ -19,7 +19,7 @@ const largePuts = loadAt('put of 64 KB', { inFlight: 10 })
 
 type Place = Pick<Case, 'members' | 'keys' | 'quick' | 'rounds'>
 
-/** Every case of the bench, with its marks. */
+/** All benchmark cases, with their targets. */
 export const CASES: readonly Case[] = [
   line({ members: 1, keys: 0, quick: false }, 'empty, after a start', startUp(), {
     rss: atMost(100),
@@ -28,7 +28,7 @@ export const CASES: readonly Case[] = [
     ...calls(members),
     ...streams(members),
     ...extremes(members),
-    // Last, since others need not have so much on the disk.
+    // Last, so that its large values do not burden the other cases.
     line({ members, keys: KEYS, quick: false }, 'put of 64 KB, 10 in flight', largePuts),
   ]),
   line({ members: 3, keys: KEYS, quick: true, rounds: 7 }, 'kill -9 of the leader', failoverGap(), {
@@ -38,7 +38,7 @@ export const CASES: readonly Case[] = [
   ...mostKeys(),
 ]
 
-/** Unary calls. `--quick` has what has a mark there. */
+/** Unary calls. `--quick` includes those that have a target. */
 function calls(members: number): readonly Case[] {
   const one = members === 1
   const at = { members, keys: KEYS, quick: true }
@@ -81,7 +81,7 @@ function streams(members: number): readonly Case[] {
   ]
 }
 
-/** Latency at the same load for all, and the most that a raw generator gets. */
+/** Latency at equal offered load, and peak throughput with h2load. */
 function extremes(members: number): readonly Case[] {
   const three = members > 1
   const at = { members, keys: KEYS, quick: three }
@@ -109,7 +109,7 @@ function manyKeys(): readonly Case[] {
   ]
 }
 
-/** In this order: what a later one does to the keys does not matter to an earlier one. */
+/** The order matters: later cases rewrite and compact the keys. */
 function mostKeys(): readonly Case[] {
   const at = { members: 1, keys: MOST_KEYS, quick: false }
   const stall = atMost(50)

@@ -12,7 +12,7 @@ const ROW_HEIGHT = 22
 const BAR_HEIGHT = 12
 const FOOT_HEIGHT = 24
 
-/** It has a page of its own, so that it can be read on any other. */
+/** The chart paints its own background, so that it is readable on any page. */
 const STYLE = `
   .page { fill: #ffffff }
   text { font: 12px system-ui, sans-serif; fill: #24292f }
@@ -31,7 +31,7 @@ const STYLE = `
     .must, .aim { stroke: #e6edf3 }
   }`
 
-/** One bar: how many times better ours is, and from where on its marks are reached. */
+/** One bar: the factor by which Keelson is better, and the factors of its targets. */
 interface Bar {
   readonly label: string
   readonly times: number
@@ -40,8 +40,8 @@ interface Bar {
 }
 
 /**
- * The figures that have a mark, and the CPU of loads that have none, as bars on a log scale: to the
- * right of 1 ours is better by so many times, whether less or more of it is. Answers an SVG.
+ * Draws an SVG bar chart of the metrics that have a target, and of the CPU cost of the other loads.
+ * The scale is logarithmic, and a bar to the right of 1 always means that Keelson is better.
  */
 export function chart(contenders: readonly Contender[], judged: readonly Judged[]): string {
   const marked = new Set(judged.flatMap((each) => (each.mark === undefined ? [] : each.case)))

@@ -6,34 +6,34 @@ import { middle, type Figures } from './figures.ts'
 import { startFilled } from './filled-cluster.ts'
 import { generateAt } from './load/load-figures.ts'
 
-/** After servers were filled, until what they still write of it is written. */
+/** A pause after filling, for the servers' background writes to finish. */
 const SETTLE_MS = 2000
 
-/** A fresh server gets so many times the warm-up of a case before the first. */
+/** A fresh server's warm-up, as a multiple of a case's warm-up. */
 const STAGE_WARMTH = 4
 
-/** A case with what each contender did, in their order; undefined where it was not measured. */
+/** A case's results, in contender order. Undefined for a contender that was not measured. */
 export interface Comparison {
   readonly on: Case
   readonly figures: readonly (Figures | undefined)[]
 }
 
-/** What came of a bench. */
+/** The result of a benchmark run. */
 export interface BenchResult {
   readonly comparisons: readonly Comparison[]
-  /** What was not measured, on purpose, and why. */
+  /** Skipped cases, with the reason. */
   readonly skipped: readonly string[]
-  /** What was to be measured and could not be. */
+  /** Failed cases, with the error. */
   readonly failed: readonly string[]
 }
 
-/** Told what is going on, as one line. */
+/** Receives one-line progress messages. */
 export type Progress = (text: string) => void
 
 /**
- * Runs all cases. Cases of the same members and keys share a cluster a contender; these stand side
- * by side and are measured in turn, so that whatever else the machine does hits both. The last
- * contender is the one that others are compared with.
+ * Runs all cases. Cases with the same member and key counts share one cluster per contender. The
+ * clusters are measured alternately, so that noise on the machine affects all alike. The last
+ * contender is the reference.
  */
 export async function compare(
   contenders: readonly Contender[],
@@ -89,7 +89,7 @@ class Bench {
     }
   }
 
-  /** A server that has run for seconds only says little of one that runs for weeks. */
+  /** Warms a server up, because a fresh one is not representative. */
   async #warm(subject: Subject): Promise<void> {
     this.#progress(`warming ${subject.contender.name}`)
     const { warmMs } = this.#times
@@ -119,7 +119,7 @@ class Bench {
     this.result.comparisons.push({ on, figures: figures.map((each) => each && middle(each)) })
   }
 
-  /** Undefined when it failed, which is noted: the other cases are as good as before. */
+  /** Records a failure and returns undefined, so that the other cases still run. */
   async #attempt<T>(place: string, turn: string, run: () => Promise<T>): Promise<T | undefined> {
     this.#progress(`${this.#begun}/${this.#cases} ${place}${turn}`)
     try {

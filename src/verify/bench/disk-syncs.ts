@@ -3,17 +3,17 @@ import { Worker } from 'node:worker_threads'
 
 const PROGRAM = new URL('./sync-loop.js', import.meta.url)
 
-/** What the thread is told. */
+/** The worker thread's task. */
 export interface SyncTask {
   readonly file: string
   readonly everyMs: number
-  /** Shared: one number, in ms. */
+  /** The longest sync so far in milliseconds, in shared memory. */
   readonly longest: Float64Array
 }
 
 /**
- * Has the disk of `folder` write and sync a few bytes again and again. What is answered ends it,
- * and tells how many ms the longest of them took: so long a server there waits, whatever it does.
+ * Repeatedly writes and syncs a few bytes in `folder`. The returned function stops that and returns
+ * the longest sync in milliseconds, a stall that no server on that disk could avoid.
  */
 export function syncBeside(folder: string, everyMs: number): () => Promise<number> {
   const longest = new Float64Array(new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT))

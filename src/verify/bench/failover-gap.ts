@@ -8,15 +8,15 @@ import type { ServerProcess } from './server-process.ts'
 
 const PUT_EVERY_MS = 10
 const PUT_MS = 5000
-/** Puts go on so long before and after the leader is killed. */
+/** How long puts run before and after the leader is killed. */
 const AROUND_MS = 2000
 const GIVE_UP_MS = 30_000
 
 const put = method('etcdserverpb.KV', 'Put')
 
 /**
- * kill -9 of the leader while puts go to the others: the longest time in which none succeeds. The
- * timing is the default of both servers, 100 ms to a heartbeat and 1000 ms to an election.
+ * Measures the longest time without a successful put to the followers after a kill -9 of the
+ * leader. Both servers use their default timing: 100 ms heartbeat and 1000 ms election timeout.
  */
 export function failoverGap(): Case['prepare'] {
   return async () =>
@@ -28,7 +28,8 @@ export function failoverGap(): Case['prepare'] {
         const killed = performance.now()
         await leader.end('SIGKILL')
         while (puts.lastSuccess < killed + AROUND_MS) {
-          if (performance.now() > killed + GIVE_UP_MS) throw new Error('no put succeeds any more')
+          if (performance.now() > killed + GIVE_UP_MS)
+            throw new Error('no put succeeded after the leader was killed')
           await wait(PUT_EVERY_MS)
         }
         return { gap: puts.longestGapAfter(killed) }
@@ -40,7 +41,7 @@ export function failoverGap(): Case['prepare'] {
     }
 }
 
-/** A put at every tick, to one member after another, whatever becomes of those before. */
+/** Sends a put at every tick, to the members in turn, without waiting for earlier ones. */
 class SteadyPuts {
   readonly #channels
   readonly #timer
@@ -56,7 +57,7 @@ class SteadyPuts {
     return this.#successes.at(-1) ?? 0
   }
 
-  /** Between two successes of which the second came after `time`. */
+  /** The longest interval between two successes that ends after `time`. */
   longestGapAfter(time: number): number {
     const gaps = this.#successes.map((success, at) =>
       success <= time ? 0 : success - (this.#successes[at - 1] ?? success),
@@ -74,7 +75,7 @@ class SteadyPuts {
     const channel = this.#channels[at % this.#channels.length]
     channel?.unary(put, putAt(at), { deadlineMs: PUT_MS }).then(
       () => this.#successes.push(performance.now()),
-      // It is not put again: the next one is as good.
+      // A failed put is not retried: the next one serves as well.
       () => undefined,
     )
   }

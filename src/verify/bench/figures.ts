@@ -1,4 +1,4 @@
-/** What the bench can tell of a server, or of the load on it. */
+/** The metrics that the benchmark reports. */
 export const METRICS = {
   rate: { title: 'calls/s', digits: 0, moreIsBetter: true },
   cpu: { title: 'CPU µs/call', digits: 1, moreIsBetter: false },
@@ -24,13 +24,13 @@ interface Metric {
 
 export type MetricName = keyof typeof METRICS
 
-/** Their names, in the order in which they are shown. */
+/** The metric names, in display order. */
 export const METRIC_NAMES = Object.keys(METRICS) as readonly MetricName[]
 
-/** What one server did in one case. CPU, memory and disk are those of all its processes. */
+/** One server's results in one case. CPU, memory and disk are summed over its processes. */
 export type Figures = { readonly [Name in MetricName]?: number }
 
-/** The middle of several rounds, figure by figure. */
+/** The median of each metric over several rounds. */
 export function middle(rounds: readonly Figures[]): Figures {
   const names = METRIC_NAMES.filter((name) => rounds.every((round) => round[name] !== undefined))
   return Object.fromEntries(
@@ -38,7 +38,7 @@ export function middle(rounds: readonly Figures[]): Figures {
   )
 }
 
-/** The middle one, or the mean of the two in the middle; NaN of none. */
+/** The median, or NaN for an empty list. */
 function median(numbers: readonly number[]): number {
   const sorted = numbers.toSorted((a, b) => a - b)
   const half = sorted.length >> 1

@@ -5,7 +5,7 @@ import { startFilled } from './filled-cluster.ts'
 
 const IN_FLIGHT = 100
 
-/** CPU of a put in the subject, as a part of that in a fresh cluster with few keys beside it. */
+/** Measures a put's CPU cost in the subject, relative to that in a fresh cluster with few keys. */
 export function growth(): Case['prepare'] {
   return async () => async (subject, times) => {
     const { contender, cluster } = subject

@@ -1,10 +1,12 @@
 /**
- * bench: Keelson and etcd side by side on this machine, under the same load: `npm run bench`.
+ * Benchmarks Keelson and etcd on this machine under the same load: `npm run bench`.
  *
- * Invariants owned: figures come from real processes with synced disks, started by the same flags;
- * contenders are measured in turn, so that a ratio holds where a figure alone would not; the
- * generator's CPU is not counted as the server's. It must never measure a server with flags that
- * nobody runs in earnest, or leave out a figure without saying so.
+ * `cases.ts` lists the cases with their targets ("marks"), and `load/` holds the load generators.
+ *
+ * Servers are real processes with synced disks and production defaults, started with the same
+ * flags. They are measured alternately, so that ratios hold even on a noisy machine. The
+ * generator's CPU time is not counted as the server's, and every skipped or failed case is
+ * reported.
  */
 export { title, type BenchTimes, type Case, type Measure } from './case.ts'
 export { CASES } from './cases.ts'

@@ -4,18 +4,18 @@ import type { Contender } from './contender.ts'
 import { METRIC_NAMES, METRICS, type MetricName } from './figures.ts'
 import { markAgainst, reached, type Mark, type Reached } from './marks.ts'
 
-/** One figure of one case, beside the other server's and its marks. */
+/** One metric of one case, with the other server's value and the target. */
 export interface Judged {
   readonly case: string
   readonly metric: MetricName
   readonly ours: number | undefined
   readonly theirs: number | undefined
-  /** Ours as a part of theirs. */
+  /** Keelson's value divided by the other server's. */
   readonly ratio: number | undefined
   readonly mark: (Pick<Mark, 'must' | 'aim' | 'on'> & { readonly reached: Reached }) | undefined
 }
 
-/** Every figure that was found, judged where there is a mark. */
+/** Lists all measured metrics, and compares each with its target if it has one. */
 export function judge(
   contenders: readonly Contender[],
   comparisons: readonly Comparison[],

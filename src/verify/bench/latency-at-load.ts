@@ -2,13 +2,13 @@ import type { Case } from './case.ts'
 import { generateAt, measureAt } from './load/load-figures.ts'
 import type { LoadKind } from './load/load-spec.ts'
 
-/** Of the most that the reference does. */
+/** The offered load, as a share of the reference's peak throughput. */
 export const OFFERED_SHARE = 0.7
 const MOST_IN_FLIGHT = [100, 1000] as const
 
 /**
- * Latency at the same offered load for all: a share of the most calls a second that the reference
- * does, found just before. Calls begin by the clock, not by the answers.
+ * Measures latency at the same offered load for all contenders: a share of the reference's peak
+ * throughput, which is measured first. The load is open-loop.
  */
 export function latencyAtLoad(kind: LoadKind): Case['prepare'] {
   return async (reference, times) => {

@@ -29,12 +29,16 @@ const QUICK: BenchTimes = { rounds: 1, warmMs: 700, measureMs: 1200 }
 const WHOLE: BenchTimes = { rounds: 3, warmMs: 3000, measureMs: 4000 }
 
 const flags: Flags = new Command('bench')
-  .description('Keelson and etcd, where there is one, under the same load on this machine.')
-  .option('--quick', 'shorter, once each, without the long ones: in under two minutes')
-  .option('--only <pattern>', 'only cases whose title has this regular expression', pattern)
+  .description('Benchmarks Keelson, and etcd if available, under the same load on this machine.')
+  .option('--quick', 'run one short round of the main cases, in under two minutes')
+  .option(
+    '--only <pattern>',
+    'run only the cases whose title matches this regular expression',
+    pattern,
+  )
   .option('--peer-bin <path>', 'the etcd to compare with (default: the one on PATH, if any)')
-  .option('--json <file>', 'write all figures there too')
-  .option('--chart <file.svg>', 'draw there how many times better than etcd')
+  .option('--json <file>', 'also write all results to this file')
+  .option('--chart <file.svg>', 'draw a chart of the results relative to etcd')
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_USAGE))
   .parse()
   .opts()
@@ -47,10 +51,12 @@ async function main(): Promise<void> {
   if (chosen.length === 0) return refuse(titles())
   if (chosen.length < cases.length) {
     const count = `${cases.length - chosen.length} of ${cases.length} cases`
-    say(`--quick leaves out ${count}: starts, 100,000 keys and more, and what has no mark`)
+    say(
+      `--quick leaves out ${count}: start-up, stores of 100,000 keys or more, and cases without a target`,
+    )
   }
   if (isInMemory(tmpdir())) {
-    say(`${tmpdir()} is in memory, where a sync costs nothing: set TMPDIR to a place on a disk`)
+    say(`${tmpdir()} is in memory, where a sync costs nothing: set TMPDIR to a directory on a disk`)
   }
   const other = etcd(flags.peerBin ?? 'etcd')
   if (other === undefined && flags.peerBin !== undefined) {
@@ -61,7 +67,7 @@ async function main(): Promise<void> {
   if (other === undefined) {
     const none = 'no etcd on PATH, and no --peer-bin'
     if (flags.chart !== undefined) return refuse(`${none}: --chart has nothing to compare with`)
-    say(`${none}: Keelson alone`)
+    say(`${none}: measuring Keelson alone`)
   }
   const contenders = [keelson(), ...(other === undefined ? [] : [other])]
 
@@ -78,7 +84,7 @@ async function main(): Promise<void> {
   if (result.failed.length > 0) process.exitCode = EXIT_FAILED
 }
 
-/** One line that is written over on a terminal; elsewhere a line each. */
+/** Shows progress on one overwritten line of a terminal, or else one line per message. */
 function progress(text: string, begin: number): void {
   const seconds = Math.round((performance.now() - begin) / 1000)
   const line = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')} ${text}`
@@ -96,11 +102,11 @@ function refuse(why: string): void {
 }
 
 function titles(): string {
-  const head = `no case has ${flags.only?.source ?? 'a title'}; there are:`
+  const head = `no case matches ${flags.only?.source ?? 'these flags'}; the cases are:`
   return [head, ...CASES.map((one) => `  ${title(one)}`)].join('\n')
 }
 
-/** Asked before half an hour is spent; leaves nothing where nothing was. */
+/** Checks an output path before the long run, without leaving a new file behind. */
 function isWritable(path: string): boolean {
   const isNew = !existsSync(path)
   try {
@@ -116,6 +122,6 @@ function pattern(text: string): RegExp {
   try {
     return new RegExp(text, 'i')
   } catch {
-    throw new InvalidArgumentError('a regular expression is needed')
+    throw new InvalidArgumentError('expected a regular expression')
   }
 }

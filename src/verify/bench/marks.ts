@@ -1,22 +1,22 @@
-/** What a figure has to reach. */
+/** A performance target: a required value (`must`) and a goal (`aim`). */
 export interface Mark {
-  /** The figure as a part of the other server's, or as it stands. */
+  /** Whether the target applies to the ratio to the other server, or to the value itself. */
   readonly on: 'ratio' | 'figure'
   readonly must: number
   readonly aim?: number
-  /** Instead of both against etcd 3.4, which needs less CPU for a put and more for a read. */
+  /** Replaces both values against etcd 3.4, which uses less CPU for a put and more for a read. */
   readonly mustAgainst34?: number
 }
 
-/** How far it got; `alone` when there was nothing to compare with. */
+/** The target that was reached. `alone` means that there was no value to compare. */
 export type Reached = 'aim' | 'must' | 'missed' | 'alone'
 
 const PUT_34 = 0.65
 const READ_34 = 0.26
 
-/** CPU of what writes, as a part of etcd's. */
+/** The target for CPU per write, as a ratio to etcd's. */
 export const putCpu: Mark = { on: 'ratio', must: 0.5, aim: 0.25, mustAgainst34: PUT_34 }
-/** CPU of what reads. */
+/** The target for CPU per read, as a ratio to etcd's. */
 export const getCpu: Mark = { on: 'ratio', must: 0.4, aim: 0.15, mustAgainst34: READ_34 }
 
 export function ratio(must: number, aim: number): Mark {
@@ -27,14 +27,14 @@ export function atMost(must: number): Mark {
   return { on: 'figure', must }
 }
 
-/** The mark as it stands against that version of etcd. */
+/** The target values that apply against a version of etcd. */
 export function markAgainst(mark: Mark, version: string): Pick<Mark, 'must' | 'aim'> {
   const { aim, must, mustAgainst34 } = mark
   if (mustAgainst34 !== undefined && version.startsWith('3.4.')) return { must: mustAgainst34 }
   return aim === undefined ? { must } : { must, aim }
 }
 
-/** Judges a value by its marks. */
+/** Compares a value with its target. */
 export function reached(
   value: number | undefined,
   { aim, must }: Pick<Mark, 'must' | 'aim'>,

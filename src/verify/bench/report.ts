@@ -8,10 +8,10 @@ import { judge, type Judged } from './judge.ts'
 import { KEYS } from './load/loads.ts'
 
 const LOAD_COLUMNS = ['rate', 'cpu', 'p50', 'p99', 'p999', 'rss', 'written', 'ownCpu'] as const
-/** What the table of loads does not show, or not for what is no load. */
+/** Metrics shown in the second table even without a target. */
 const OTHERS: readonly MetricName[] = ['disk', 'serving', 'gap', 'stall', 'sync', 'growth']
 
-/** Tables for people: what each load did, then what has a mark or is no load. */
+/** Formats the result as two tables: the loads, then targets and other metrics. */
 export function showResult(contenders: readonly Contender[], result: BenchResult): string {
   const { comparisons, failed, skipped } = result
   const names = contenders.map(({ name, version }) => `${name} ${version}`).join(', ')
@@ -19,8 +19,8 @@ export function showResult(contenders: readonly Contender[], result: BenchResult
   const judged = judge(contenders, comparisons)
   const shown = judged.filter(({ mark, metric }) => mark !== undefined || OTHERS.includes(metric))
   return [
-    `${names}; ${cores} cores, Node ${node}. CPU, memory and disk are of all server processes;`,
-    `${KEYS.toLocaleString('en')} keys where no others are named; the median of all rounds.`,
+    `${names}; ${cores} cores, Node ${node}. CPU, memory and disk cover all server processes.`,
+    `${KEYS.toLocaleString('en')} keys unless a case says otherwise. Values are the median of all rounds.`,
     ...tableOfLoads(contenders, comparisons),
     ...tableOfMarks(contenders, shown),
     ...skipped.map((text) => `skipped: ${text}`),
@@ -28,7 +28,7 @@ export function showResult(contenders: readonly Contender[], result: BenchResult
   ].join('\n')
 }
 
-/** The same for programs. */
+/** Formats the result as JSON. */
 export function resultJson(contenders: readonly Contender[], result: BenchResult): string {
   const { comparisons, failed, skipped } = result
   const servers = contenders.map(({ name, version }) => ({ name, version }))
@@ -74,7 +74,7 @@ function tableOfMarks(
   const table = new Table({ head, style: PLAIN })
   for (const { case: name, mark, metric, ours, ratio, theirs } of judged) {
     const values = [ours, theirs].slice(0, names.length).map((value) => show(metric, value))
-    // A mark on a ratio says nothing of a figure that stands alone.
+    // A ratio target does not apply without a second server.
     const isAlone = mark?.reached === 'alone'
     const marks = isAlone ? ['', ''] : [mark?.must, mark?.aim].map((at) => showMark(metric, at))
     const far = isAlone ? 'not compared' : (mark?.reached ?? '')

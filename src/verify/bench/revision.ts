@@ -3,7 +3,7 @@ import { connect } from './connect.ts'
 
 const range = method('etcdserverpb.KV', 'Range')
 
-/** The revision at which the server at `endpoint` stands. */
+/** The current revision of the server at `endpoint`. */
 export async function revisionOf(endpoint: string): Promise<number> {
   const channel = connect(endpoint)
   try {

@@ -17,7 +17,7 @@ const POLL_MS = 10
 const range = method('etcdserverpb.KV', 'Range')
 const status = method('etcdserverpb.Maintenance', 'Status')
 
-/** Members of one contender on this machine, that nobody else uses. */
+/** A temporary local cluster of one contender. */
 export class RunningCluster {
   readonly members: readonly ServerProcess[]
   readonly #dir: string
@@ -29,11 +29,11 @@ export class RunningCluster {
   private constructor(dir: string, members: readonly ServerProcess[]) {
     this.#dir = dir
     this.members = members
-    // However the bench ends, no server and no data outlives it.
+    // Servers and their data must not outlive this process, however it exits.
     process.once('exit', this.#onExit)
   }
 
-  /** Starts so many fresh members, and waits until each serves. */
+  /** Starts a fresh cluster and waits until every member serves. */
   static async start({ command, name }: Contender, members: number): Promise<RunningCluster> {
     const dir = await mkdtemp(join(tmpdir(), `keelson-bench-${name}-`))
     const cluster = new RunningCluster(dir, await placeMembers(dir, command, members))
@@ -55,7 +55,7 @@ export class RunningCluster {
     return this.members.map(({ dataDir }) => dataDir)
   }
 
-  /** The one that leads, once all agree on it. */
+  /** Returns the leader once all members agree on it. */
   async leader(): Promise<ServerProcess> {
     const end = performance.now() + SERVE_MS
     while (performance.now() < end) {
@@ -69,7 +69,7 @@ export class RunningCluster {
     throw new Error('the members do not agree on a leader')
   }
 
-  /** Ends them and removes their data. */
+  /** Kills the members and deletes their data. */
   async stop(): Promise<void> {
     await Promise.all(this.members.map((member) => member.end('SIGKILL')))
     process.off('exit', this.#onExit)
@@ -77,7 +77,7 @@ export class RunningCluster {
   }
 }
 
-/** Resolves when a member answers a linearizable read; rejects when it has ended instead. */
+/** Resolves when a member answers a linearizable read. Rejects if it exits or times out. */
 export async function untilServes(member: ServerProcess): Promise<void> {
   const end = performance.now() + SERVE_MS
   while (member.running && performance.now() < end) {
@@ -86,7 +86,7 @@ export async function untilServes(member: ServerProcess): Promise<void> {
     if (reply !== undefined) return
     await wait(POLL_MS)
   }
-  throw new Error(`the server at ${member.endpoint} does not serve: ${member.lastWords()}`)
+  throw new Error(`the server at ${member.endpoint} does not serve: ${member.lastLogLine()}`)
 }
 
 function statusOf(member: ServerProcess): Promise<StatusResponse | undefined> {
@@ -94,8 +94,8 @@ function statusOf(member: ServerProcess): Promise<StatusResponse | undefined> {
 }
 
 /**
- * Undefined when it did not answer. Each try has a connection of its own: a channel rests after one
- * that failed, longer and longer.
+ * Returns undefined if the call fails. Each call opens a new connection, to avoid a channel's
+ * reconnect backoff.
  */
 async function asked<T>(
   { endpoint }: ServerProcess,

@@ -2,12 +2,12 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 
-/** After SIGTERM; a server that writes out a large state may take a while. */
+/** The time allowed after SIGTERM. A server may need a while to flush a large state. */
 const STOP_MS = 60_000
 
-/** One member of a cluster that is measured. */
+/** The process of one measured member. */
 export class ServerProcess {
-  /** Where clients reach it. */
+  /** The client URL. */
   readonly endpoint: string
   readonly dataDir: string
   readonly #command: readonly string[]
@@ -28,14 +28,14 @@ export class ServerProcess {
     return this.#child !== undefined
   }
 
-  /** Throws when it does not run: then there is nothing to measure. */
+  /** Throws if the process is not running. */
   get pid(): number {
     const pid = this.#child?.pid
-    if (pid === undefined) throw new Error(`${this.#command[0]} has ended: ${this.lastWords()}`)
+    if (pid === undefined) throw new Error(`${this.#command[0]} has ended: ${this.lastLogLine()}`)
     return pid
   }
 
-  /** Starts it unless it runs, and does not wait until it serves. */
+  /** Starts the process unless it is running. Does not wait for it to serve. */
   launch(): void {
     if (this.#child !== undefined) return
     const [program = '', ...args] = this.#command
@@ -50,7 +50,7 @@ export class ServerProcess {
     child.once('error', ended)
   }
 
-  /** SIGTERM, as an operator does, or SIGKILL, as a power cut of this one process. */
+  /** Sends the signal and waits for the process to exit. */
   async end(signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
     const child = this.#child
     if (child === undefined) return
@@ -61,13 +61,13 @@ export class ServerProcess {
     clearTimeout(timer)
   }
 
-  /** For a bench that ends before its time, and cannot wait. */
+  /** Kills the process without waiting, for use in an exit handler. */
   killNow(): void {
     this.#child?.kill('SIGKILL')
   }
 
   /** The last line of its log. */
-  lastWords(): string {
+  lastLogLine(): string {
     return readFileSync(this.#logFile, 'utf8').trim().split('\n').at(-1) ?? ''
   }
 }

@@ -8,13 +8,13 @@ import { generateAt } from './load/load-figures.ts'
 import { EVERYTHING, fill, keyAt } from './load/loads.ts'
 import { revisionOf } from './revision.ts'
 
-/** Puts that go on meanwhile: few enough that each is alone with the server. */
+/** The rate of probe puts, low enough that they do not queue. */
 const PUTS_A_SECOND = 100
-/** No long work takes longer than this. */
+/** The time limit for a long operation. */
 const LONGEST_MS = 300_000
-/** A compaction has the earlier revisions of one key in so many to remove. */
+/** One key in this many is rewritten, to give a compaction work. */
 const REWRITTEN_OF = 5
-/** What a Kubernetes API server asks for at once when it fills its cache. */
+/** The page size with which kube-apiserver fills its cache. */
 const PAGE_KEYS = 10_000
 
 const range = method('etcdserverpb.KV', 'Range')
@@ -22,12 +22,12 @@ const compact = method('etcdserverpb.KV', 'Compact')
 const snapshot = method('etcdserverpb.Maintenance', 'Snapshot')
 
 interface LongWork {
-  /** What has to be there for it. */
+  /** Prepares the data for the operation. */
   readonly before?: (channel: Channel, keys: number) => Promise<void>
   readonly run: (channel: Channel, endpoint: string) => Promise<unknown>
 }
 
-/** Work of one call that takes a server long. */
+/** Operations that keep a server busy for a long time. */
 const LONG_WORK = {
   listing: { run: (channel) => channel.unary(unread(range), EVERYTHING) },
   paging: { run: readPages },
@@ -47,8 +47,8 @@ const LONG_WORK = {
 } satisfies Readonly<Record<string, LongWork>>
 
 /**
- * The longest that a put takes while the server does long work for somebody else, and the longest
- * that its disk took meanwhile to sync a few bytes: that much no server is to blame for.
+ * Measures the longest put while the server runs a long operation for another client. Also measures
+ * the disk's longest sync meanwhile, which is latency that no server could avoid.
  */
 export function stallWhile(name: keyof typeof LONG_WORK): Case['prepare'] {
   const work: LongWork = LONG_WORK[name]
@@ -79,7 +79,7 @@ export function stallWhile(name: keyof typeof LONG_WORK): Case['prepare'] {
   }
 }
 
-/** As Kubernetes lists: page after page, all at the revision of the first. */
+/** Lists all keys as Kubernetes does: in pages, at the revision of the first. */
 async function readPages(channel: Channel): Promise<void> {
   let { key, revision, more } = { key: keyAt(0), revision: 0, more: true }
   while (more) {
@@ -91,7 +91,7 @@ async function readPages(channel: Channel): Promise<void> {
   }
 }
 
-/** The same call with replies that nobody looks into, so that reading them costs no CPU. */
+/** The same method without decoding of responses, to save the client's CPU. */
 function unread<Req>(method: Method<Req>): Method<Req> {
   return { ...method, response: { ...method.response, decode: ({ length }) => length } }
 }

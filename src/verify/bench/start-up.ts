@@ -3,10 +3,10 @@ import type { Case } from './case.ts'
 import { untilServes } from './running-cluster.ts'
 import { diskMb, residentMb } from './usage.ts'
 
-/** After a start, before memory is looked at: what a start leaves behind is given back. */
+/** A pause before measuring memory, so that start-up garbage is released. */
 const REST_MS = 5000
 
-/** Ends a member in good order and starts it again: the time to serving, then memory and disk. */
+/** Restarts a member gracefully, and measures the time to serving, memory and disk use. */
 export function startUp(): Case['prepare'] {
   return async () =>
     async ({ cluster }) => {

@@ -1,11 +1,9 @@
-/**
- * Writes and syncs the same few bytes again and again, in a thread of its own: see `disk-syncs`.
- */
+/** The worker thread of `disk-syncs.ts`. */
 import { fdatasyncSync, openSync, writeSync } from 'node:fs'
 import { workerData } from 'node:worker_threads'
 import type { SyncTask } from './disk-syncs.ts'
 
-/** As much as a put brings. */
+/** About the size of a put. */
 const BYTES = new Uint8Array(512)
 
 const { everyMs, file, longest } = workerData as SyncTask
@@ -16,7 +14,7 @@ function sync(): void {
   fdatasyncSync(fd)
 }
 
-// The first makes the file longer, which is more than those behind it do.
+// The first sync also extends the file, so it is not measured.
 sync()
 setInterval(() => {
   const since = performance.now()

@@ -1,11 +1,11 @@
 import { existsSync, readdirSync, readFileSync, statfsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** Linux counts CPU time in these. */
+/** The unit of CPU time in /proc. */
 const TICK_MS = 10
 const BLOCK_BYTES = 512
 const MEGABYTE = 1024 * 1024
-/** What Linux calls a file system that is in memory (statfs(2)). */
+/** The file system type of tmpfs in statfs(2). */
 const TMPFS = 0x01021994
 
 /** CPU time that these processes have spent so far, in milliseconds (from Linux' /proc). */
@@ -13,14 +13,14 @@ export function cpuMs(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + ticks(pid, 11) + ticks(pid, 12), 0) * TICK_MS
 }
 
-/** What servers have spent so far. */
+/** The resources that server processes have used so far. */
 export interface Usage {
   readonly cpuMs: number
-  /** Sent to the disk by them, however often the same. */
+  /** Bytes written to storage, including rewrites. */
   readonly diskBytes: number
 }
 
-/** What these processes have spent. Throws when one of them has ended. */
+/** The total usage of these processes. Throws if one has exited. */
 export function usageOf(pids: readonly number[]): Usage {
   const diskBytes = pids.reduce((sum, pid) => {
     const io = readFileSync(`/proc/${pid}/io`, 'utf8')
@@ -29,7 +29,7 @@ export function usageOf(pids: readonly number[]): Usage {
   return { cpuMs: cpuMs(pids), diskBytes }
 }
 
-/** What a call has cost them, in microseconds and bytes. */
+/** The cost per call, in CPU microseconds and bytes written. */
 export function costOfCall(
   before: Usage,
   after: Usage,
@@ -54,17 +54,17 @@ export function residentMb(pids: readonly number[]): number {
   }, 0)
 }
 
-/** What the files under these directories take on the disk, in megabytes; preallocated or not. */
+/** The allocated size of all files under these directories, in megabytes. */
 export function diskMb(dirs: readonly string[]): number {
   const files = dirs.flatMap((dir) =>
     readdirSync(dir, { recursive: true, encoding: 'utf8' }).map((name) => join(dir, name)),
   )
-  // A server may remove one meanwhile.
+  // A server may delete a file meanwhile.
   const blocks = files.map((file) => statSync(file, { throwIfNoEntry: false })?.blocks ?? 0)
   return (blocks.reduce((sum, count) => sum + count, 0) * BLOCK_BYTES) / MEGABYTE
 }
 
-/** Whether what is written there is on no disk, so that a sync costs nothing. */
+/** Whether a directory is on tmpfs, where a sync costs nothing. */
 export function isInMemory(dir: string): boolean {
   return existsSync(dir) && statfsSync(dir).type === TMPFS
 }

@@ -4,8 +4,8 @@ import { MachineTime } from './machine-time.ts'
 import type { Scheduler } from './scheduler.ts'
 
 /**
- * Virtual time as one life sees it. Like a stopped process, a paused life misses nothing: its
- * overdue timers fire when it is resumed. A life that ended never hears of its timers again.
+ * Virtual time as one process sees it. A paused process fires its overdue timers when it resumes,
+ * and the timers of a crashed process never fire.
  */
 export class SimClock implements Clock {
   readonly #scheduler: Scheduler
@@ -13,8 +13,8 @@ export class SimClock implements Clock {
   readonly #time: MachineTime
 
   /**
-   * Without a life: the world's own clock, for schedules of faults and for judges. `time` is that
-   * of the life's machine; without one it is the world's.
+   * Without `life` this is the world's clock, for fault schedules and judges. `time` is the clock
+   * of the process's machine, and defaults to world time.
    */
   constructor(scheduler: Scheduler, life: Life | undefined, time = new MachineTime(scheduler)) {
     this.#scheduler = scheduler
@@ -35,7 +35,7 @@ export class SimClock implements Clock {
     const due = time.now() + milliseconds
     const wait = (rest: number): Timer =>
       this.#scheduler.after(waitMs(rest, time.rate), this.#life, () => {
-        // A clock that has been slowed down meanwhile is not there yet.
+        // If the clock was slowed meanwhile, the timer is not due yet.
         const left = due - time.now()
         if (left < ROUNDING_MS) fire()
         else timer = wait(left)
@@ -49,13 +49,13 @@ export class SimClock implements Clock {
   }
 }
 
-/** Less than this is what sums of times are wrong by. */
+/** The tolerance for floating-point error in times. */
 const ROUNDING_MS = 1e-6
-/** A clock that stands still is looked at again after this. */
+/** The interval for rechecking a stopped clock. */
 const STANDS_MS = 100
 
-/** How long the world waits until a clock of that speed has gone on by `rest`. */
+/** The world time that a clock at `rate` needs to advance by `rest`. */
 function waitMs(rest: number, rate: number): number {
-  // Whoever waits for what a timer was short of must not find the same time for ever.
+  // Always advance a little, or a caller waiting out a rounding error would loop forever.
   return rate === 0 ? STANDS_MS : Math.max(rest, ROUNDING_MS) / rate
 }

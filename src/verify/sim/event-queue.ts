@@ -7,10 +7,7 @@ interface Scheduled<Item> extends HeapItem {
   readonly item: Item
 }
 
-/**
- * What is to happen, ordered by (time, order of scheduling): two events of one moment happen in
- * the order they were asked for, which is what makes a run repeat itself.
- */
+/** Pending events, ordered by time and then by insertion, which makes runs deterministic. */
 export class EventQueue<Item> {
   readonly #heap = new Heap<Scheduled<Item>>(
     (a, b) => a.at < b.at || (a.at === b.at && a.sequence < b.sequence),

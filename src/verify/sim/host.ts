@@ -1,23 +1,21 @@
 import type { Clock, Disk, Log, LogFields, Network, Random } from '../../base/index.ts'
 import type { Life } from './life.ts'
 
-/**
- * The outside world as one life of a member sees it. A restart gets a new one, on the same disk.
- */
+/** The environment of one run of a simulated process. A restart gets a new one on the same disk. */
 export interface SimHost {
   readonly name: string
   readonly clock: Clock
   readonly disk: Disk
   readonly network: Network
   readonly random: Random
-  /** Into the world's trace, from `info` on. */
+  /** Writes `info` and higher levels to the world's trace. */
   readonly log: Log
 }
 
-/** What a member's process does when it is started. A rejection fails the run. */
+/** The entry point of a simulated process. A rejection fails the run. */
 export type Boot = (host: SimHost) => void | Promise<void>
 
-/** A log of one life: nothing is heard of it afterwards. */
+/** A log that drops all output once its process has ended. */
 export function lifeLog(life: Life, line: (text: string) => void, fields: LogFields = {}): Log {
   const write =
     (level: string) =>

@@ -1,13 +1,16 @@
 /**
- * sim: clusters on virtual time, where one seed decides everything.
+ * Deterministic simulation of clusters on virtual time: `keelson sim`.
  *
- * Holds two worlds. `createWorld` implements the interfaces of base (clock, disk, network, random)
- * for whole members and clients; `runRaftSeed` drives raft cores alone, a thousand times faster.
- * Invariants owned: the same seed gives the same history, byte for byte; a crash kills every timer,
- * write and packet of its process and leaves what was synced; nothing crosses a cut. The checker
- * knows what no member knows, and fails a run at the step that breaks one of Raft's promises.
- * It must never read the real time or real randomness, touch a real disk or socket, or be imported
- * by what runs in production.
+ * - `members/`: whole members and clients, in a world (`createWorld`) that implements the Clock,
+ *   Disk, Network and Random interfaces of base.
+ * - `disk/` and `network/`: that world's disks and network, with their faults.
+ * - `raft/`: Raft cores alone (`runRaftSeed`), about a thousand times faster, with a checker that
+ *   sees all members and fails a run at the step that breaks an invariant.
+ *
+ * The same seed gives the same history, byte for byte. A crash discards a process's timers and
+ * packets and may lose any write that was not synced. No packet crosses a cut link. Simulated code
+ * must not use real time, randomness, disks or sockets, and production code must not import this
+ * module.
  */
 export * from './draw.ts'
 export * from './host.ts'

@@ -1,6 +1,6 @@
 /**
- * One life of a simulated process: from a start to the crash that ends it. Whatever belongs to a
- * life (its timers, what is on the way to it) ends with it, and waits while it is paused.
+ * One run of a simulated process, from start to crash. Its timers and incoming packets wait while
+ * it is paused, and are dropped when it ends.
  */
 export class Life {
   readonly name: string
@@ -20,7 +20,7 @@ export class Life {
     return this.#paused
   }
 
-  /** Runs `fire` in this life: now, when it is resumed, or never. */
+  /** Runs `fire` now, or after a pause ends, or never if the process has ended. */
   run(fire: () => void): void {
     if (!this.#alive) return
     if (this.#paused) this.#waiting.push(fire)
@@ -36,7 +36,7 @@ export class Life {
     this.#paused = true
   }
 
-  /** Answers what became due during the pause, in order; the caller has it run. */
+  /** Ends a pause. Returns the callbacks that became due, in order, for the caller to run. */
   resume(): readonly (() => void)[] {
     const waiting = this.#waiting
     this.#paused = false

@@ -5,12 +5,12 @@ import { Setting } from './setting.ts'
 const EPOCH_MS = Date.UTC(2026, 0, 1)
 
 /**
- * The two clocks of one machine, which outlive its processes: a monotonic one that may run fast,
- * slow or not at all, and a wall clock that somebody keeps right, or sets wrong, or holds.
+ * A machine's two clocks, which outlive its processes. The monotonic clock can run fast or slow, or
+ * stop. The wall clock can jump or be frozen.
  */
 export class MachineTime {
   readonly #scheduler: Scheduler
-  /** What the monotonic clock showed when its speed changed last, and when that was. */
+  /** The monotonic reading at the last rate change. `#changedAt` is the world time of it. */
   #shown = 0
   #changedAt = 0
   readonly #rate = new Setting(1)
@@ -21,12 +21,12 @@ export class MachineTime {
     this.#scheduler = scheduler
   }
 
-  /** Local milliseconds in one of the world's. */
+  /** Local milliseconds per millisecond of world time. */
   get rate(): number {
     return this.#rate.value
   }
 
-  /** Changes the speed, until the answer is called; 0 for a machine whose processes are paused. */
+  /** Changes the rate until the returned function is called. 0 models a suspended machine. */
   setRate(rate: number): () => void {
     this.#look()
     const end = this.#rate.change(rate)
@@ -44,22 +44,22 @@ export class MachineTime {
     return this.#wallStands.value ?? Math.floor(EPOCH_MS + this.#scheduler.now + this.#wallAheadMs)
   }
 
-  /** Sets the wall clock, as an operator or a wrong time server does. */
+  /** Steps the wall clock, as an operator or a faulty time server does. */
   jumpWall(milliseconds: number): void {
     this.#wallAheadMs += milliseconds
   }
 
-  /** Has the wall clock stand still, until the answer is called. */
+  /** Freezes the wall clock until the returned function is called. */
   holdWall(): () => void {
     return this.#wallStands.change(this.wallTime())
   }
 
-  /** The machine reads the time from its battery clock, as when it wakes up: it stands no more. */
+  /** Unfreezes the wall clock, as a machine does by reading its hardware clock on wake-up. */
   readBattery(): void {
     this.#wallStands.reset()
   }
 
-  /** Notes what the monotonic clock shows before its speed changes. */
+  /** Saves the monotonic reading before a rate change. */
   #look(): void {
     this.#shown = this.now()
     this.#changedAt = this.#scheduler.now

@@ -1,32 +1,32 @@
-/** How the network fares; it may change at any time. Times are virtual milliseconds. */
+/** Network conditions, which can change during a run. Times are virtual milliseconds. */
 export interface Weather {
-  /** One way between two members, drawn evenly from [min, max). */
+  /** One-way latency, uniform in [min, max). */
   readonly latencyMs: readonly [min: number, max: number]
-  /** The chance that something takes up to `lateMs` longer. */
+  /** The probability of an extra delay of up to `lateMs`. */
   readonly lateRate: number
   readonly lateMs: number
-  /** The chance that a frame is lost, or that a call or a chunk needs to be sent again. */
+  /** The probability that a frame is lost, or that a call or chunk is retransmitted. */
   readonly lossRate: number
   /**
-   * The chance that a frame arrives once more, after others that were sent later. With losses that
-   * is also how frames change their order.
+   * The probability that a frame is duplicated, possibly arriving after later ones. Together with
+   * losses, this also reorders frames.
    */
   readonly strayRate: number
 }
 
 /** How a simulated world behaves. Times are virtual milliseconds. */
 export interface WorldOptions extends Weather {
-  /** Which frames may stray: links promise that none does, so a member need not stand all. */
+  /** Selects the frames that may be duplicated. Real links never do that, so not all are safe. */
   readonly mayStray: (frame: Uint8Array) => boolean
-  /** Until a lost call or chunk is sent again. */
+  /** The delay before a lost call or chunk is retransmitted. */
   readonly retransmitMs: number
-  /** Silence after which a link or call counts as broken: gRPC's keep-alive. */
+  /** The silence after which a link or call breaks, as with gRPC's keep-alive. */
   readonly deadLinkMs: number
-  /** Between two attempts of a link to connect. */
+  /** The delay between a link's connection attempts. */
   readonly reconnectMs: number
-  /** Bytes that may be on the way on one link; more are refused. */
+  /** The most bytes in flight on one link. Further frames are refused. */
   readonly linkBytesMax: number
-  /** A synced write takes this long, drawn evenly from [min, max). */
+  /** The duration of a synced write, uniform in [min, max). */
   readonly syncMs: readonly [min: number, max: number]
   /** Lines that the trace keeps. */
   readonly traceLinesMax: number

@@ -5,10 +5,10 @@ import { replayMembers, runMembers } from './members/command.ts'
 import { replayCores, runCores } from './raft/command.ts'
 import { print } from './show-run.ts'
 
-/** Seeds are 32-bit: what the generator takes. */
+/** The random generator takes 32-bit seeds. */
 const SEEDS = 2 ** 32
 
-/** Status 1 is a seed that failed. */
+/** Status 1 is reserved for a failed seed. */
 const EXIT_USAGE = 2
 
 interface Flags {
@@ -21,7 +21,7 @@ interface Flags {
   readonly output: 'text' | 'json'
 }
 
-/** `keelson sim`. Resolves with the exit status: 0 all sound, 1 a seed failed, 2 not understood. */
+/** Runs `keelson sim`. Resolves with the exit status: 0 passed, 1 failed, 2 invalid arguments. */
 export async function runSim(args: readonly string[]): Promise<number> {
   try {
     const command = program().parse(args, { from: 'user' })
@@ -43,19 +43,19 @@ function program(): Command {
         .argParser(parseSeed)
         .conflicts(['seeds', 'from']),
     )
-    .addOption(new Option('--seeds <n>', 'run so many seeds').argParser(parseCount).default(100))
-    .addOption(new Option('--from <n>', 'the first of them (default: random)').argParser(parseSeed))
     .addOption(
-      new Option('--threads <n>', 'side by side')
-        .argParser(parseCount)
-        .default(availableParallelism(), 'one a processor'),
+      new Option('--seeds <n>', 'number of seeds to run').argParser(parseCount).default(100),
     )
-    .option('--cores', 'raft cores alone: a thousand times as many steps, and no clients')
-    .option('--trace', 'with --seed: print everything that happens')
+    .addOption(new Option('--from <n>', 'first seed (default: random)').argParser(parseSeed))
     .addOption(
-      new Option('--output <format>', 'how to print results')
-        .choices(['text', 'json'])
-        .default('text'),
+      new Option('--threads <n>', 'number of worker threads')
+        .argParser(parseCount)
+        .default(availableParallelism(), 'one per CPU'),
+    )
+    .option('--cores', 'simulate only the Raft cores, without clients: about 1000 times faster')
+    .option('--trace', 'with --seed: print the full trace')
+    .addOption(
+      new Option('--output <format>', 'output format').choices(['text', 'json']).default('text'),
     )
     .addHelpText('after', '\nExits with 1 when a seed fails, and prints how to replay it.')
 }
@@ -74,11 +74,11 @@ async function run({ cores, seed, output, seeds, threads, trace, ...flags }: Fla
 function parseSeed(text: string): number {
   const seed = Number(text)
   if (/^\d+$/.test(text) && seed < SEEDS) return seed
-  throw new InvalidArgumentError('a seed is a whole number below 2^32')
+  throw new InvalidArgumentError('expected an integer from 0 to 2^32 - 1')
 }
 
 function parseCount(text: string): number {
   const count = Number(text)
   if (/^\d+$/.test(text) && count > 0 && Number.isSafeInteger(count)) return count
-  throw new InvalidArgumentError('a whole number above 0 is needed')
+  throw new InvalidArgumentError('expected a positive integer')
 }

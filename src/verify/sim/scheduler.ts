@@ -3,13 +3,13 @@ import { EventQueue } from './event-queue.ts'
 import type { Life } from './life.ts'
 
 interface WorldEvent {
-  /** Undefined: the world's own, which no crash or pause holds up. */
+  /** Undefined for an event of the world itself, which no crash or pause affects. */
   readonly life: Life | undefined
   readonly fire: () => void
   cancelled: boolean
 }
 
-/** The virtual time of a world and what is to happen in it. Time moves only from event to event. */
+/** A world's virtual time and pending events. Time jumps from one event to the next. */
 export class Scheduler {
   readonly #queue = new EventQueue<WorldEvent>()
   #now = 0
@@ -25,7 +25,7 @@ export class Scheduler {
     return this.#events
   }
 
-  /** Has `fire` happen `milliseconds` from now in `life`, if that then still lasts. */
+  /** Schedules `fire` in `life`. It is dropped if that process has ended by then. */
   after(milliseconds: number, life: Life | undefined, fire: () => void): Timer {
     const event: WorldEvent = { life, fire, cancelled: false }
     this.#queue.push(this.#now + Math.max(0, milliseconds), event)
@@ -36,7 +36,7 @@ export class Scheduler {
     }
   }
 
-  /** Has what a paused life missed happen now, in its order. */
+  /** Resumes a process, and schedules the events that it missed, in order. */
   resume(life: Life): void {
     for (const fire of life.resume()) this.after(0, life, fire)
   }
@@ -52,7 +52,7 @@ export class Scheduler {
     return true
   }
 
-  /** Moves time on to `at`, where nothing is left to happen before it. */
+  /** Advances time to `at`. No event may be pending before it. */
   advanceTo(at: number): void {
     this.#now = Math.max(this.#now, at)
   }

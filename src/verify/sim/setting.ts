@@ -2,9 +2,7 @@ interface Change<Value> {
   readonly value: Value
 }
 
-/**
- * What faults change for a while. Of those that overlap the latest counts, and each ends alone.
- */
+/** A value that faults override temporarily. The latest active override wins. */
 export class Setting<Value> {
   readonly #usual: Change<Value>
   readonly #changes = new Set<Change<Value>>()
@@ -18,7 +16,7 @@ export class Setting<Value> {
     return this.#latest.value
   }
 
-  /** Changes it, until the answer is called. */
+  /** Overrides the value until the returned function is called. */
   change(value: Value): () => void {
     const change = (this.#latest = { value })
     this.#changes.add(change)

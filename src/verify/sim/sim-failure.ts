@@ -1,7 +1,7 @@
-/** Thrown when a simulation catches a broken promise; the message says which, where and how. */
+/** Thrown when a simulation finds a broken invariant. */
 export class SimFailure extends Error {
   override readonly name = 'SimFailure'
-  /** What had happened until then, where that was kept. */
+  /** The trace up to the failure, if one was kept. */
   readonly trace: readonly string[]
 
   constructor(message: string, trace: readonly string[] = []) {
@@ -10,7 +10,7 @@ export class SimFailure extends Error {
   }
 }
 
-/** Fails the run when `condition` is false. `what` is only called then. */
+/** Fails the run if `condition` is false. `what` builds the message only then. */
 export function expect(condition: boolean, what: () => string): asserts condition {
   if (!condition) throw new SimFailure(what())
 }

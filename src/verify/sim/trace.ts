@@ -1,8 +1,8 @@
 import { crc32c, latin1ToBytes } from '../../base/index.ts'
 
 /**
- * What happened in a run, a line an event. The newest lines are kept, and a sum of all: two runs
- * with equal digests did the same, byte for byte.
+ * A run's trace, one line per event. Keeps the newest lines and a digest of all lines, which shows
+ * whether two runs were identical.
  */
 export class Trace {
   readonly #linesMax: number
@@ -18,7 +18,7 @@ export class Trace {
     this.#count += 1
     this.#digest = crc32c(latin1ToBytes(`${text}\n`), this.#digest)
     this.#lines.push(text)
-    // Cut in halves, so that a full trace does not move all its lines for each new one.
+    // Trim in batches, so that a full trace is not copied for every line.
     if (this.#lines.length >= 2 * this.#linesMax) this.#lines = this.recent(this.#linesMax)
   }
 

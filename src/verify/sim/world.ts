@@ -10,8 +10,8 @@ import { SimMember } from './members/sim-member.ts'
 import { Trace } from './trace.ts'
 
 /**
- * Events between two pauses for the process itself, in which it sees rejections that nobody has
- * handled. Few, since such a rejection would end a real process at once.
+ * The number of events between yields to Node's event loop, which reports unhandled rejections. It
+ * is small because such a rejection would end a real process at once.
  */
 const BREATHE_EVERY = 16
 /** Trace lines in the text of a failure. */
@@ -23,22 +23,22 @@ export function createWorld(seed: number, options: Partial<WorldOptions> = {}): 
 }
 
 /**
- * A simulated world for whole members: virtual time, a network and disks with seeded faults. Its
- * members run on promises like real ones; between two events all of them come to rest, so that
- * nothing depends on the machine. Only `runFor`, `runUntil` and `settle` move time.
+ * A simulated world for whole members: virtual time, and a network and disks with seeded faults.
+ * Members use promises as in production. All microtasks drain between two events, so the host
+ * machine cannot affect the order. Only `runFor`, `runUntil` and `settle` advance time.
  */
 export class World {
   readonly seed: number
   /** For the world's own decisions, such as a schedule of faults. */
   readonly random: Random
-  /** Outlives every member: for schedules and judges. */
+  /** A clock that no crash or pause affects, for fault schedules and judges. */
   readonly clock: Clock
   readonly trace: Trace
   readonly #options: WorldOptions
   readonly #scheduler = new Scheduler()
   readonly #fabric: Fabric
   readonly #members = new Map<string, SimMember>()
-  /** What makes bad weather now, the latest last. */
+  /** The active changes to network conditions, oldest first. */
   readonly #weather = new Set<Partial<Weather>>()
   #failure: { readonly error: unknown } | undefined
 
@@ -78,21 +78,21 @@ export class World {
     return member
   }
 
-  /** Nothing gets from one group to another, from now on. Who is in no group reaches everybody. */
+  /** Blocks all traffic between the groups. Members in no group are unaffected. */
   partition(groups: readonly (readonly string[])[]): void {
     this.note(`partition ${groups.map((group) => group.join(',')).join(' | ')}`)
     this.#fabric.topology.partition(groups)
     this.#fabric.changed()
   }
 
-  /** Nothing gets from `from` to `to` any more; the other way stays open. */
+  /** Blocks traffic from `from` to `to`, but not in the other direction. */
   cut(from: string, to: string): void {
     this.note(`cut ${from}>${to}`)
     this.#fabric.topology.cut(from, to)
     this.#fabric.changed()
   }
 
-  /** Takes a cut back. */
+  /** Undoes one {@link cut}. */
   mend(from: string, to: string): void {
     this.note(`mend ${from}>${to}`)
     this.#fabric.topology.mend(from, to)
@@ -111,7 +111,7 @@ export class World {
     }
   }
 
-  /** Changes how the network fares, until the answer is called: faults overlap. */
+  /** Changes network conditions until the returned function is called. Changes can overlap. */
   setWeather(change: Partial<Weather>): () => void {
     this.#weather.add(change)
     this.#noteWeather()
@@ -120,7 +120,7 @@ export class World {
     }
   }
 
-  /** Ends all partitions and cuts, and bad weather. */
+  /** Ends all network faults. */
   heal(): void {
     this.note('heal')
     this.#fabric.topology.heal()
@@ -151,7 +151,7 @@ export class World {
   /** Lets time pass until `predicate`, asked after every event, holds; throws after `limitMs`. */
   async runUntil(predicate: () => boolean, limitMs = 60_000): Promise<void> {
     if (await this.#run(this.clock.now() + limitMs, predicate)) return
-    throw this.#failed(`what was awaited did not happen within ${limitMs} ms`)
+    throw this.#failed(`the awaited condition did not hold within ${limitMs} ms`)
   }
 
   /** Lets time pass until `promise` settles and answers with its value; throws after `limitMs`. */
@@ -193,7 +193,7 @@ export class World {
     return new SimFailure(`${message}\n${recent}`, trace)
   }
 
-  /** Streams of their own: who draws more must not change what others draw. */
+  /** A separate random stream per user, so that one user's draws do not shift another's. */
   #randomOf(what: string): Random {
     return seededRandom(this.#seedOf(what))
   }
@@ -203,17 +203,14 @@ export class World {
   }
 }
 
-/**
- * Resolves once all promises that can go on without another event have done so: Node empties its
- * whole queue of microtasks before the next tick.
- */
+/** Resolves once all microtasks have run: Node drains them before the next tick. */
 function atRest(): Promise<void> {
   return new Promise((resolve) => {
     process.nextTick(resolve)
   })
 }
 
-/** Lets the process do what else it has to. */
+/** Yields to Node's event loop. */
 function breathe(): Promise<void> {
   return new Promise((resolve) => {
     setImmediate(resolve)

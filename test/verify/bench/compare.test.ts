@@ -125,7 +125,7 @@ t.test('gets that h2load counts, and that brought nothing, are no gets', async (
   const cases = [{ ...one, keys: 0, name: 'raw', prepare: h2load('get', 5) }]
   const { comparisons, failed, skipped } = await compare([keelson()], cases, times, () => {})
   t.equal(comparisons[0]?.figures[0], undefined)
-  t.match([...failed, ...skipped].join(), /not all of them brought the value|is not installed/)
+  t.match([...failed, ...skipped].join(), /not all returned the value|is not installed/)
 })
 
 t.test('a leader that is killed leaves a gap, and the cluster whole', async (t) => {

@@ -8,17 +8,17 @@ const GENERATOR = fileURLToPath(new URL('./generator.js', import.meta.url))
 
 const NOTHING: Usage = { cpuMs: 0, diskBytes: 0 }
 
-/** What came of a load, and what it cost the servers. */
+/** A load's results, and its cost to the servers. */
 export interface Generated extends LoadFigures {
-  /** CPU time of the server processes while it was measured, in microseconds a call. */
+  /** Server CPU time in microseconds per call. */
   readonly cpu: number
-  /** What they wrote to the disk meanwhile, in bytes a call. */
+  /** Bytes that the servers wrote to disk per call. */
   readonly written: number
 }
 
 /**
- * Runs one load in a process of its own. `during` is begun when the warm-up is over, and ends the
- * load when it is done before its time.
+ * Runs one load in a separate process. `during` starts after the warm-up, and the load ends early
+ * when it completes.
  */
 export function generate(
   spec: LoadSpec,
@@ -29,7 +29,7 @@ export function generate(
     const child = spawn(process.execPath, [GENERATOR, JSON.stringify(spec)], {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
     })
-    // Of a server that has ended nothing can be read: then there is nothing to measure.
+    // If a server has exited, its usage cannot be read and the measurement fails.
     const spentUntilNow = (): Usage => {
       try {
         return usageOf(pids)
@@ -44,7 +44,7 @@ export function generate(
     child.once('message', () => {
       spent.before = spentUntilNow()
       if (during !== undefined) done = during().finally(() => child.connected && child.send('end'))
-      // Rejections are for whoever awaits the load, below.
+      // The `close` handler below reports the failure.
       done.catch(() => undefined)
     })
     let text = ''

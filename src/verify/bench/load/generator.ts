@@ -1,6 +1,6 @@
 /**
- * One load, in a process of its own so that its CPU is not the server's: reads a {@link LoadSpec}
- * from its argument, tells its parent when the warm-up is over, and prints its `LoadFigures`.
+ * The load generator's process. It reads a {@link LoadSpec} from its argument, notifies its parent
+ * when the warm-up is over, and prints its `LoadFigures`.
  */
 import { errorText } from '../../../base/index.ts'
 import { keepAliveCalls } from './lease-load.ts'
@@ -31,7 +31,7 @@ function open(spec: LoadSpec, took: (ms: number) => void): Promise<Call> | Call 
     case 'watch event':
       return watchCalls(endpoint, took)
     case 'lease keep-alive':
-      if (!('inFlight' in pace)) throw new Error('keep-alives have no rate of their own')
+      if (!('inFlight' in pace)) throw new Error('the keep-alive load needs a closed loop')
       return keepAliveCalls(endpoint, pace.inFlight, took)
     default:
       return unaryCalls(UNARY_LOADS[kind], spec, took)
@@ -42,15 +42,15 @@ function drive(call: Call, { pace }: LoadSpec, span: Span): Promise<void> {
   return 'rate' in pace ? openLoop(call, pace.rate, span) : closedLoop(call, pace.inFlight, span)
 }
 
-/** Says why in one line, for the parent to pass on. */
+/** Prints the error for the parent to report, and exits. */
 function fail(error: unknown): void {
   process.stderr.write(errorText(error), () => process.exit(EXIT_FAILED))
 }
 
-// A call of an open loop may fail while nobody waits for it yet.
+// A call can fail while nothing awaits it, as in an open loop.
 process.once('unhandledRejection', fail)
 const spec = JSON.parse(process.argv[2] ?? '') as LoadSpec
-// Its connections end with the process.
+// Exiting closes the connections.
 const print = (figures: LoadFigures): void =>
   void process.stdout.write(JSON.stringify(figures), () => process.exit())
 await run(spec).then(print, fail)

@@ -16,11 +16,11 @@ const VALUE_BYTES = putAt(0).value.length
 const put = method('etcdserverpb.KV', 'Put')
 const range = method('etcdserverpb.KV', 'Range')
 
-/** One request, as bytes, and where it goes. */
+/** An encoded request and its path. */
 interface Shot {
   readonly path: string
   readonly body: Uint8Array
-  /** Whether each call makes one revision, by which the calls are checked, or brings a value. */
+  /** Selects how calls are verified: a write creates a revision, and a read returns a value. */
   readonly writes: boolean
 }
 
@@ -31,7 +31,7 @@ export const SHOTS = {
   'get serializable': { ...shot(range, { key: keyAt(0), serializable: true }), writes: false },
 } as const satisfies Readonly<Record<string, Shot>>
 
-/** Raw requests a second, by nghttp2's h2load: one body, again and again, so many at a time. */
+/** Measures peak throughput with nghttp2's h2load, which repeats one request. */
 export function h2load(kind: keyof typeof SHOTS, inFlight: number): Case['prepare'] {
   return async () => {
     if (spawnSync('h2load', ['--version']).status !== 0) {
@@ -53,10 +53,10 @@ function measure(shot: Shot, inFlight: number): Measure {
     const written = (await revisionOf(endpoint)) - before.at
     // A gRPC status is in the trailers, where h2load does not look.
     if (shot.writes && written < calls) {
-      throw new Error(`h2load counts ${calls} puts, of which ${written} were done`)
+      throw new Error(`h2load counts ${calls} puts, but only ${written} were applied`)
     }
     if (!shot.writes && bytes < calls * VALUE_BYTES) {
-      throw new Error(`h2load counts ${calls} gets, but not all of them brought the value`)
+      throw new Error(`h2load counts ${calls} gets, but not all returned the value`)
     }
     return { rate, ...cost, ownCpu, rss: residentMb(pids) }
   }

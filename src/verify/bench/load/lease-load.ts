@@ -11,7 +11,7 @@ const TTL_SECONDS = 3600
 const grant = method('etcdserverpb.Lease', 'LeaseGrant')
 const keepAlive = method('etcdserverpb.Lease', 'LeaseKeepAlive')
 
-/** A stream that renews its leases in turn, one at a time: so a server reads it. */
+/** A stream that renews its leases in turn, one at a time, which is how servers process it. */
 interface Renewer {
   readonly ids: readonly bigint[]
   readonly stream: ClientStream<{ readonly ID: bigint }, LeaseKeepAliveResponse>

@@ -4,12 +4,12 @@ import { generate, type Generated } from './generate.ts'
 import type { LoadKind, Pace } from './load-spec.ts'
 import { residentMb } from '../usage.ts'
 
-/** Measures a load at its pace, warm, through the leader. */
+/** A case that measures a load through the leader, after a warm-up. */
 export function loadAt(kind: LoadKind, pace: Pace): Case['prepare'] {
   return () => Promise.resolve(measureAt(kind, pace))
 }
 
-/** The same, once it is prepared. */
+/** The measuring function of {@link loadAt}. */
 export function measureAt(kind: LoadKind, pace: Pace): Measure {
   return async (subject, times) => {
     const { pids } = subject.cluster
@@ -17,7 +17,7 @@ export function measureAt(kind: LoadKind, pace: Pace): Measure {
   }
 }
 
-/** Runs it once, and answers all that the generator tells. */
+/** Runs a load once and returns the generator's full results. */
 export async function generateAt(
   kind: LoadKind,
   pace: Pace,

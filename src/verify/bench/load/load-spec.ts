@@ -1,19 +1,19 @@
 import type { UNARY_LOADS } from './loads.ts'
 
-/** What one generator does; plain data, since it goes to another process. */
+/** A load's parameters, as plain data for the generator's process. */
 export interface LoadSpec {
   readonly kind: LoadKind
   readonly endpoint: string
   readonly pace: Pace
-  /** Keys that it uses in turn. */
+  /** The number of keys to cycle through. */
   readonly keys: number
   readonly warmMs: number
-  /** At most so long: its parent may end it earlier by any message. */
+  /** The maximum duration. Any message from the parent ends the load earlier. */
   readonly measureMs: number
 }
 
 /** One of the loads by its name. */
 export type LoadKind = keyof typeof UNARY_LOADS | 'watch event' | 'lease keep-alive'
 
-/** So many calls under way at any time, or so many begun each second. */
+/** A closed loop with a fixed concurrency, or an open loop with a fixed rate per second. */
 export type Pace = { readonly inFlight: number } | { readonly rate: number }

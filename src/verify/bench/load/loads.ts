@@ -2,18 +2,18 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { method, type Init, type RangeRequest, type TxnRequest } from '../../../proto/index.ts'
 import type { Channel } from '../../../rpc/index.ts'
 
-/** Keys of most cases. */
+/** The default number of keys. */
 export const KEYS = 10_000
 
 const VALUE = Buffer.alloc(256, 'v')
 const LARGE_VALUE = Buffer.alloc(64 * 1024, 'v')
-/** Keys of large values, beside the others. */
+/** The number of separate keys for large values. */
 const LARGE_KEYS = 100
 const RANGE_KEYS = 100
 const PAGE_KEYS = 10
-/** Of the mixed load, one call of so many is a put. */
+/** In the mixed load, one call in this many is a put. */
 const PUT_OF = 5
-/** As many operations as etcd lets one txn have. */
+/** etcd's default limit of operations per transaction. */
 const TXN_PUTS = 128
 const FILL_IN_FLIGHT = 100
 const FILL_TXNS_IN_FLIGHT = 8
@@ -24,7 +24,7 @@ const put = method('etcdserverpb.KV', 'Put')
 const range = method('etcdserverpb.KV', 'Range')
 const txn = method('etcdserverpb.KV', 'Txn')
 
-/** A key of the bench; in byte order as the numbers are. */
+/** The key for a number. Keys sort in numeric order. */
 export function keyAt(at: number): Uint8Array {
   return Buffer.from(`bench/${String(at).padStart(8, '0')}`, 'latin1')
 }
@@ -41,8 +41,8 @@ export const EVERYTHING: Init<RangeRequest> = {
 }
 
 /**
- * Writes the first `keys` keys once each. Single puts come first, since a fresh server's code for
- * them is cold; what there is beyond most cases' keys goes faster.
+ * Writes the first `keys` keys once each. Single puts come first, to warm up the server's put path.
+ * Keys beyond the default count are written in transactions, which is faster.
  */
 export async function fill(channel: Channel, keys: number = KEYS): Promise<void> {
   const single = Math.min(keys, KEYS)
@@ -62,7 +62,7 @@ export async function fill(channel: Channel, keys: number = KEYS): Promise<void>
   await Promise.all(Array.from({ length: FILL_TXNS_IN_FLIGHT }, putMany))
 }
 
-/** Makes a call on the key of that number, of so many that there are. */
+/** Makes one call on key number `at` of `keys`. */
 export type UnaryLoad = (channel: Channel, at: number, keys: number) => Promise<unknown>
 
 /** Loads of one request and one reply each. */
@@ -90,7 +90,7 @@ function putOne(channel: Channel, at: number): Promise<unknown> {
   return channel.unary(put, putAt(at))
 }
 
-/** One that fails is put again: what counts is when it is done. */
+/** Retries a put until it succeeds, so that the latency includes the failures. */
 async function putUntilDone(channel: Channel, at: number): Promise<unknown> {
   const end = performance.now() + GIVE_UP_MS
   for (;;) {
@@ -107,7 +107,7 @@ function getOne(channel: Channel, at: number): Promise<unknown> {
   return channel.unary(range, { key: keyAt(at) })
 }
 
-/** Puts where the key is there, reads where it is not. */
+/** Puts the key if it exists, and otherwise reads it. */
 function swap(key: Uint8Array): Init<TxnRequest> {
   return {
     compare: [{ result: 1, target: 0, key, version: 0 }],

@@ -1,18 +1,18 @@
 import { setTimeout as wait } from 'node:timers/promises'
 
-/** Makes a call that was to begin at `since`, whenever it really does; resolves when it is over. */
+/** Makes one call. Its latency counts from `since`, the time at which it was due. */
 export type Call = (since: number) => Promise<void>
 
-/** When a load ends: after its time, or when it is told to. */
+/** A load ends after `ms`, or when `stop` aborts. */
 export interface Span {
   readonly ms: number
   readonly stop: AbortSignal
 }
 
-/** The next tick of a timer; more often costs the servers a core. */
+/** The pacing interval. Polling more often would take a core from the servers. */
 const TICK_MS = 1
 
-/** So many callers, each of which makes its next call when the last is answered. */
+/** Runs `inFlight` callers, each of which waits for a response before its next call. */
 export async function closedLoop(call: Call, inFlight: number, { ms, stop }: Span): Promise<void> {
   const end = performance.now() + ms
   const work = async (): Promise<void> => {
@@ -24,8 +24,8 @@ export async function closedLoop(call: Call, inFlight: number, { ms, stop }: Spa
 }
 
 /**
- * So many calls a second, evenly, whether or not earlier ones are answered: calls that have to wait
- * behind a stall count with all of their wait.
+ * Starts `rate` calls a second without waiting for responses, so that calls delayed by a stall
+ * count their full wait.
  */
 export async function openLoop(call: Call, rate: number, { ms, stop }: Span): Promise<void> {
   const begin = performance.now()

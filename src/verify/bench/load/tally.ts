@@ -1,4 +1,4 @@
-/** What came of one load. */
+/** The results of one load. Latencies are in milliseconds. */
 export interface LoadFigures {
   /** Calls, or events delivered. */
   readonly calls: number
@@ -11,13 +11,13 @@ export interface LoadFigures {
   readonly ownCpu: number
 }
 
-/** Counts what a load does from its making on. */
+/** Collects a load's latencies from its construction on. */
 export class Tally {
   readonly #took: number[] = []
   readonly #begin = performance.now()
   readonly #cpu = process.cpuUsage()
 
-  /** One more call that took so long. */
+  /** Records one call's latency. */
   add(ms: number): void {
     this.#took.push(ms)
   }

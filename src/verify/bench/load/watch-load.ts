@@ -4,7 +4,7 @@ import type { Channel, ClientStream } from '../../../rpc/index.ts'
 import { connect } from '../connect.ts'
 import type { Call } from './pace.ts'
 
-/** As a few busy API servers watch: many watches a stream, several streams a connection. */
+/** Like a few busy API servers: many watches per stream, and several streams per connection. */
 const CONNECTIONS = 4
 const STREAMS = 10
 const WATCHES = 25
@@ -18,14 +18,14 @@ const NUMBER_DIGITS = 10
 const put = method('etcdserverpb.KV', 'Put')
 const watch = method('etcdserverpb.Watch', 'Watch')
 
-/** A put whose events have not all come. */
+/** A put whose events have not all arrived. */
 interface Wait {
   readonly since: number
   readonly over: () => void
   left: number
 }
 
-/** 1,000 watchers of one key; a call is a put of it, over when each of them has its event. */
+/** Opens 1,000 watchers of one key. A call puts the key and ends when all have the event. */
 export async function watchCalls(endpoint: string, took: (ms: number) => void): Promise<Call> {
   const waits = new Map<number, Wait>()
   const onReply = ({ events }: WatchResponse): void => {

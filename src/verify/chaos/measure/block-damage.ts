@@ -72,7 +72,7 @@ export async function damageBlocks(options: BlockDamageOptions): Promise<Measure
   await Promise.all(Array.from({ length: lanes }, (_, lane) => runLane(options, lane, found)))
   const { counts, failures } = found
   return {
-    name: `one block after the other of a member's disk (seed ${seed})`,
+    name: `repair of damaged blocks on one member's disk (seed ${seed})`,
     columns: ['file', 'damaged', 'by a new state', 'not mended'],
     rows: [
       ...Array.from(counts, ([kind, { renewed, tried }]) => [kind, tried, renewed, '']),

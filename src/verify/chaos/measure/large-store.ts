@@ -62,12 +62,12 @@ export async function measureLargeStore(options: LargeStoreOptions): Promise<Mea
       const longest = [alone.longestMs, beside.longestMs, rounded(await longestSync())]
       rows.push([work, beside.seconds, alone.medianMs, beside.medianMs, ...longest, GOAL_MS])
       report(
-        `${work}: ${beside.seconds} s, longest put alone, beside, and sync ${longest.join(', ')} ms`,
+        `${work}: ${beside.seconds} s; longest put before, longest put during, longest sync: ${longest.join(', ')} ms`,
       )
     }
     const columns = ['median alone ms', 'beside', 'longest alone ms', 'beside it ms', 'sync ms']
     return {
-      name: `puts beside long work on ${megabytes} MB, members: ${members}`,
+      name: `put latency during long tasks on ${megabytes} MB, members: ${members}`,
       columns: ['work', 's', ...columns, 'goal ms'],
       rows,
       passed: true,

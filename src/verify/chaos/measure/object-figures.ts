@@ -41,8 +41,8 @@ export async function measureObjects(pods: number): Promise<Measurement> {
   })
   const { gaps, changes, lost, doubled } = await measureWatchGaps(KILLS)
   const gapRows: readonly Row[] = [
-    [`without an event, ${KILLS} kills of the leader of three`, spread(gaps), '2000 ms'],
-    [`events lost and doubled, of ${changes}`, `${lost} and ${doubled}`, '0 and 0'],
+    [`event gap, ${KILLS} leader kills in a cluster of three`, spread(gaps), '2000 ms'],
+    [`events lost and duplicated, of ${changes}`, `${lost} and ${doubled}`, '0 and 0'],
   ]
   const name = `Kubernetes' API over one member, pods of ${POD_BYTES} bytes`
   const idleRows: readonly Row[] = [
@@ -64,9 +64,9 @@ async function measureLists(api: ObjectProcess, client: Client): Promise<readonl
   const json = await times(20, () => api.call('GET', list))
   const table = await times(20, () => api.call('GET', list, '', TABLE))
   return [
-    ['memory that its first work takes, once', begun, ''],
-    [`memory an object, of the first ${FEW}`, first, '3 KB'],
-    [`memory an object, of ${FEW} more`, more, '3 KB'],
+    ['one-time warm-up memory', begun, ''],
+    [`memory per object, first ${FEW}`, first, '3 KB'],
+    [`memory per object, next ${FEW}`, more, '3 KB'],
     [`list of ${FEW}, JSON`, spread(json), '1000 ms'],
     [`list of ${FEW}, as a table`, spread(table), '1000 ms'],
   ]
@@ -122,7 +122,7 @@ async function measureWatchers(api: ObjectProcess): Promise<readonly Row[]> {
   return [
     ['change, 20 a second beside 100 watchers', spread(changes), '100 ms'],
     ['from a change to 1,000 watchers', spread(delays), '50 ms'],
-    ['CPU that it takes for each of them', `${cpuMicros.toFixed(0)} µs`, ''],
+    ['CPU per watcher and event', `${cpuMicros.toFixed(0)} µs`, ''],
   ]
 }
 
@@ -139,7 +139,7 @@ async function measureIdleWatchers(store: string): Promise<Row> {
     const before = await atRest(api)
     await watch(IDLE_WATCHERS)
     const kept = (await atRest(api)) - before
-    return ['memory an idle watcher', `${(kept / IDLE_WATCHERS).toFixed(1)} KB`, '20 KB']
+    return ['memory per idle watcher', `${(kept / IDLE_WATCHERS).toFixed(1)} KB`, '20 KB']
   } finally {
     api.end()
   }
@@ -162,7 +162,7 @@ async function measureFew(
   return [
     [`list of 10 of ${pods} by a label`, spread(label), '10 ms'],
     [`list of 10 of ${pods} by their node`, spread(node), '10 ms'],
-    ['objects looked at for 10', looked.toFixed(1), '20'],
+    ['objects examined per 10 returned', looked.toFixed(1), '20'],
   ]
 }
 

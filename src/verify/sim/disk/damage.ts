@@ -2,7 +2,7 @@ import type { Random } from '../../../base/index.ts'
 import { pick } from '../draw.ts'
 import type { MemoryMap } from './memory-map.ts'
 
-/** What a disk can do to what it was given to keep, without a word. */
+/** The kinds of silent data corruption. */
 export const DAMAGES = ['flippedBit', 'zeroedBlock', 'misdirectedBlock', 'lostRecord'] as const
 
 /** One of {@link DAMAGES}. */
@@ -10,7 +10,7 @@ export type Damage = (typeof DAMAGES)[number]
 
 const BLOCK_BYTES = 4096
 
-/** Damages one record of a store. Answers its key, or undefined when there is none. */
+/** Corrupts a random record. Returns its key, or undefined if the store is empty. */
 export function damage(map: MemoryMap, kind: Damage, random: Random): Uint8Array | undefined {
   const pinned = map.pin()
   const records = [...pinned.slices({})].flat()

@@ -10,8 +10,8 @@ import type { Life } from '../life.ts'
 type Slices = ReturnType<DiskStore['scan']>
 
 /**
- * A member's disk as one life uses it: what the disk answers reaches the life only while it lasts
- * and is not paused, and a life that has ended changes nothing any more.
+ * A disk as one run of a process sees it. Results are delivered only while the process is alive and
+ * not paused, and a process that has ended cannot write.
  */
 export class LifeDisk implements Disk {
   readonly #disk: Disk
@@ -23,7 +23,7 @@ export class LifeDisk implements Disk {
   }
 
   async open(path: string, visit?: VisitRecord): Promise<DiskStore> {
-    // Not by the disk itself, which would go on beyond the end of this life.
+    // Visit the records through this wrapper, so that the scan stops if the process ends.
     return showRecords(this.#store(await this.#ask(() => this.#disk.open(path))), visit)
   }
 
@@ -86,7 +86,7 @@ export class LifeDisk implements Disk {
     }
   }
 
-  /** Never settles once the life has ended. */
+  /** Runs a disk call, which never settles if the process has ended. */
   #ask<Answer>(act: () => Promise<Answer>): Promise<Answer> {
     return new Promise((resolve, reject) => {
       if (!this.#life.alive) return

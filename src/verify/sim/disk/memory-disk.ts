@@ -9,24 +9,22 @@ import { Setting } from '../setting.ts'
 
 const LOG = 'log'
 
-/** What a simulated disk runs on. Times are milliseconds, drawn evenly from [min, max). */
+/** A simulated disk's options. Durations are milliseconds, uniform in [min, max). */
 export interface MemoryDiskOptions {
   /** A clock that outlives the processes which use the disk. */
   readonly clock: Clock
   readonly random: Random
-  /** Of an un-synced batch or a question; a hundredth of one or two unless said otherwise. */
+  /** The duration of an unsynced batch or a metadata read. Default: 0.01 to 0.02. */
   readonly writeMs?: readonly [min: number, max: number]
-  /**
-   * Of a synced batch, a small file and a removal; half a millisecond to two unless said otherwise.
-   */
+  /** The duration of a synced batch, file write or removal. Default: 0.5 to 2. */
   readonly syncMs?: readonly [min: number, max: number]
 }
 
 /**
- * A disk in memory that forgets un-synced writes at a crash, and takes its time by a clock.
+ * An in-memory disk with simulated latency, which can lose unsynced writes in a crash.
  *
- * A handle of before a crash is dead, as its process is: what it waits for never settles, and a
- * call on it breaks an invariant. What a crash leaves is durable: the next one keeps it.
+ * A crash invalidates all handles: their pending calls never settle, and new calls fail an
+ * assertion. Whatever survives a crash is durable from then on.
  */
 export class MemoryDisk implements Disk {
   readonly #options: MemoryDiskOptions
@@ -34,7 +32,7 @@ export class MemoryDisk implements Disk {
   readonly #stores = new Map<string, MemoryStore>()
   readonly #files = new Map<string, Uint8Array>()
   readonly #folders = new Set<string>()
-  /** Small files and removals. */
+  /** Orders file writes and removals. */
   readonly #queue: MemoryQueue
   readonly #full = new Setting(false)
   readonly #slowness = new Setting(1)
@@ -42,7 +40,7 @@ export class MemoryDisk implements Disk {
   #syncFails = false
   #readFails = false
   #heldUntil = 0
-  /** It has lost its end, and was not opened since. */
+  /** The log's tail was lost, and the log has not been opened since. */
   #isLogTorn = false
 
   constructor(options: MemoryDiskOptions) {
@@ -62,7 +60,7 @@ export class MemoryDisk implements Disk {
     await this.#turn()
     const store = this.#stores.get(path) ?? new MemoryStore(this.#device)
     if (store.opened) throw new DiskError('locked', `${path} is open already`)
-    // As a real disk does.
+    // Record the torn tail, as the real disk does.
     if (path === LOG && this.#isLogTorn) await noteCut(this)
     if (path === LOG) this.#isLogTorn = false
     this.#stores.set(path, store)
@@ -120,8 +118,8 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * The process that uses the disk is gone. Each store loses a random suffix of the batches that no
-   * sync covers, those in flight included; of files in flight some are written.
+   * Simulates a crash. Each store loses a random suffix of its unsynced batches, including those in
+   * flight. A random prefix of the pending file writes completes.
    */
   crash(random: Random): void {
     this.#life += 1
@@ -129,22 +127,22 @@ export class MemoryDisk implements Disk {
     this.#queue.crash(random.below(this.#queue.length + 1))
   }
 
-  /** The next sync, of whatever it is, fails as a broken device does. */
+  /** Makes the next sync fail with an I/O error. */
   failNextSync(): void {
     this.#syncFails = true
   }
 
-  /** The next read of a store fails so. */
+  /** Makes the next store read fail with an I/O error. */
   failNextRead(): void {
     this.#readFails = true
   }
 
-  /** Nothing is written for so long, as when a device resets or a network disk is away. */
+  /** Blocks all writes for a time, as a device reset or an unreachable network disk does. */
   hang(milliseconds: number): void {
     this.#heldUntil = Math.max(this.#heldUntil, this.#options.clock.now() + milliseconds)
   }
 
-  /** Writes take so many times as long, until the answer is called. */
+  /** Multiplies latency by `factor` until the returned function is called. */
   slowDown(factor: number): () => void {
     return this.#slowness.change(factor)
   }
@@ -154,13 +152,13 @@ export class MemoryDisk implements Disk {
     return [...this.#stores.keys()]
   }
 
-  /** Damages a record of the store at `path` in silence. Answers its key, if there is one. */
+  /** Silently corrupts a record of the store at `path`. Returns its key, if there is one. */
   damage(path: string, kind: Damage, random: Random): Uint8Array | undefined {
     const store = this.#stores.get(path)
     return store === undefined ? undefined : damage(store.map, kind, random)
   }
 
-  /** What lies at `path` is gone, though nobody asked for that. */
+  /** Deletes everything at `path` at once. */
   lose(path: string): void {
     for (const names of [this.#stores, this.#files, this.#folders]) {
       for (const name of names.keys()) if (isWithin(name, path)) names.delete(name)
@@ -168,20 +166,20 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * Up to `count` of the newest batches of the log are lost, to zeros or with the length of their
-   * file; the process that used the disk is down.
+   * Drops up to `count` of the log's newest batches, as a zeroed or truncated file tail does. The
+   * process must be down.
    */
   tearLog(count: number): void {
     this.#stores.get(LOG)?.tear(count)
     this.#isLogTorn = true
   }
 
-  /** Another disk has taken its place, an empty one; the process that used it is down. */
+  /** Replaces the disk with an empty one. The process must be down. */
   replace(): void {
     for (const things of [this.#stores, this.#files, this.#folders]) things.clear()
   }
 
-  /** All faults end; what was lost stays so. */
+  /** Ends all faults. Lost data stays lost. */
   recover(): void {
     this.#syncFails = this.#readFails = false
     this.#heldUntil = 0
@@ -189,7 +187,7 @@ export class MemoryDisk implements Disk {
     this.#slowness.reset()
   }
 
-  /** Until the answer is called every write fails; what is there stays, and can be read. */
+  /** Fails all writes with `noSpace` until the returned function is called. Reads still work. */
   fill(): () => void {
     return this.#full.change(true)
   }
@@ -213,7 +211,7 @@ export class MemoryDisk implements Disk {
     return (min + random.next() * (max - min)) * this.#slowness.value
   }
 
-  /** A question takes its time. Never resolves when the process crashes meanwhile. */
+  /** Waits for a metadata read's latency. Never resolves if the process crashes meanwhile. */
   #turn(): Promise<void> {
     const life = this.#life
     return new Promise((resolve) => {
@@ -223,7 +221,7 @@ export class MemoryDisk implements Disk {
     })
   }
 
-  /** And those above it. */
+  /** Creates a folder and its parents. */
   #makeFolder(path: string): void {
     const parts = path.split('/')
     for (let depth = 1; depth <= parts.length; depth++) {

@@ -1,13 +1,13 @@
 import { bytesToLatin1, latin1ToBytes, lowerBound } from '../../../base/index.ts'
 import type { DiskRange } from '../../../base/index.ts'
 
-/** Of a slice of a scan; whichever is reached first. */
+/** A scan slice ends at whichever of these two limits is reached first. */
 const SLICE_RECORDS = 256
 const SLICE_BYTES = 64 * 1024
 
 type Slice = readonly (readonly [Uint8Array, Uint8Array])[]
 
-/** One version of the map: it is not changed while anyone has it pinned. */
+/** One version of the map, which is immutable while it is pinned. */
 interface Version {
   /** In byte order. */
   readonly keys: string[]
@@ -15,22 +15,20 @@ interface Version {
   pins: number
 }
 
-/** What a pin sees, until it is released. */
+/** A snapshot of the map, valid until it is released. */
 export interface PinnedMap {
   get(key: Uint8Array): Uint8Array | undefined
-  /** Consecutive records of `range`, cut into slices as a disk hands them out. */
+  /** The records of `range`, in slices as a real disk returns them. */
   slices(range: DiskRange): Generator<Slice>
   release(): void
 }
 
-/**
- * A sorted map of bytes in memory. A pin costs nothing; the first write under it copies the map.
- */
+/** A sorted in-memory map of bytes, with copy-on-write snapshots. */
 export class MemoryMap {
   #version: Version = { keys: [], values: new Map(), pins: 0 }
   #bytes = 0
 
-  /** Of all keys and values. */
+  /** The total size of all keys and values. */
   get bytes(): number {
     return this.#bytes
   }
@@ -39,7 +37,7 @@ export class MemoryMap {
     return this.#version.values.get(bytesToLatin1(key))
   }
 
-  /** Undefined as the value deletes. Answers what was there. */
+  /** Sets a key, or deletes it if `value` is undefined. Returns the previous value. */
   set(key: Uint8Array, value: Uint8Array | undefined): Uint8Array | undefined {
     const { keys, values } = this.#writable()
     const name = bytesToLatin1(key)
@@ -100,7 +98,7 @@ function sizeOf(name: string, value: Uint8Array | undefined): number {
   return value === undefined ? 0 : name.length + value.length
 }
 
-/** Where `key` stands or would stand; keys mostly come in their order. */
+/** The insertion index of `key`, with a fast path for keys that arrive in order. */
 function placeOf(keys: readonly string[], key: string): number {
   const last = keys.at(-1)
   return last === undefined || last < key ? keys.length : lowerBound(keys, key)

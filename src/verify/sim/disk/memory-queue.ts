@@ -2,16 +2,16 @@ import type { Clock } from '../../../base/index.ts'
 
 interface Waiting {
   readonly milliseconds: number
-  /** Does it; throwing rejects the promise. */
+  /** The work. An exception rejects the promise. */
   readonly act: () => void
   readonly resolve: () => void
   readonly reject: (error: unknown) => void
 }
 
-/** Work that takes time and is done in its order, one piece after another. */
+/** A queue of timed disk operations, which run one at a time in order. */
 export class MemoryQueue {
   readonly #clock: Clock
-  /** Nothing is done before this time of that clock. */
+  /** The time before which no operation completes. */
   readonly #heldUntil: () => number
   #waiting: Waiting[] = []
   #idle: (() => void)[] = []
@@ -21,7 +21,7 @@ export class MemoryQueue {
     this.#heldUntil = heldUntil
   }
 
-  /** Has `act` run `milliseconds` after all before it has. */
+  /** Runs `act` `milliseconds` after all earlier operations have completed. */
   push(milliseconds: number, act: () => void): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ milliseconds, act, resolve, reject })
@@ -29,21 +29,18 @@ export class MemoryQueue {
     })
   }
 
-  /** Resolves once all that waits now, or comes meanwhile, is done. */
+  /** Resolves once the queue is empty. */
   drained(): Promise<void> {
     if (this.#waiting.length === 0) return Promise.resolve()
     return new Promise((resolve) => this.#idle.push(resolve))
   }
 
-  /** How many wait, the one under way included. */
+  /** The number of pending operations, including the current one. */
   get length(): number {
     return this.#waiting.length
   }
 
-  /**
-   * The process that asked is gone: the first `done` of what waits are done all the same, the rest
-   * is forgotten, and no promise settles.
-   */
+  /** Simulates a crash: the first `done` operations still take effect, and no promise settles. */
   crash(done: number): void {
     const waiting = this.#waiting
     this.#waiting = []
@@ -52,7 +49,7 @@ export class MemoryQueue {
       try {
         act()
       } catch {
-        // It would have failed, and nobody is left to hear of it.
+        // The operation failed, and its caller no longer exists.
       }
     }
   }
@@ -65,7 +62,7 @@ export class MemoryQueue {
     }
     const held = this.#heldUntil() - this.#clock.now()
     this.#clock.after(Math.max(current.milliseconds, held), () => {
-      // Dropped meanwhile: the process whose work this was is gone.
+      // A crash has dropped this operation.
       if (this.#waiting[0] !== current) return
       this.#waiting.shift()
       try {

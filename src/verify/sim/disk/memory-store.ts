@@ -13,30 +13,30 @@ import { MemoryQueue } from './memory-queue.ts'
 
 type Slices = ReturnType<DiskStore['scan']>
 
-/** How the device behaves just now. */
+/** The device's current latency and faults. */
 export interface MemoryDevice {
   readonly clock: Clock
   /** Milliseconds that the next write takes. */
   writeMs(sync: boolean): number
-  /** The error that a write fails with, where it is to fail. */
+  /** The error with which the next write fails, if any. */
   fault(sync: boolean): DiskError | undefined
-  /** The same for a read. */
+  /** The error with which the next read fails, if any. */
   readFault(): DiskError | undefined
-  /** The time of the clock until which nothing is written. */
+  /** The time before which no write completes. */
   heldUntil(): number
 }
 
-/** So many of the newest synced batches a disk may still lose. */
+/** The number of recent synced batches that `tear` can undo. */
 const TEARABLE = 20
 
-/** What is in one store: it outlives the handles that it is opened with, and crashes. */
+/** The contents of one store, which outlive its handles and survive crashes. */
 export class MemoryStore {
   readonly map = new MemoryMap()
   readonly #device: MemoryDevice
   readonly #queue: MemoryQueue
-  /** The way back from each batch that no sync has covered, oldest first. */
+  /** Undo records of the unsynced batches, oldest first. */
   #undo: (readonly DiskWrite[])[] = []
-  /** The same for the newest that a sync has covered. */
+  /** Undo records of the most recent synced batches. */
   #covered: (readonly DiskWrite[])[] = []
   #handle: MemoryHandle | undefined
 
@@ -58,7 +58,7 @@ export class MemoryStore {
   batch(writes: readonly DiskWrite[], sync: boolean): Promise<void> {
     return this.#queue.push(this.#device.writeMs(sync), () => {
       const fault = this.#device.fault(sync)
-      // When a sync fails the batch may have reached the device or not: a crash decides.
+      // After a failed sync the batch may or may not be durable. The next crash decides.
       if (fault?.code !== 'noSpace') this.#apply(writes)
       if (fault !== undefined) throw fault
       if (sync) this.#cover()
@@ -70,7 +70,7 @@ export class MemoryStore {
     this.#handle = undefined
   }
 
-  /** The process is gone: its handle is dead, and a random number of un-synced batches is lost. */
+  /** Invalidates the handle and loses a random suffix of the unsynced batches. */
   crash(random: Random): void {
     const kept = random.below(this.#undo.length + this.#queue.length + 1)
     const inFlightDone = Math.max(kept - this.#undo.length, 0)
@@ -81,9 +81,9 @@ export class MemoryStore {
     this.#handle = undefined
   }
 
-  /** The newest `count` batches are gone, synced as they were, or as many as are known. */
+  /** Undoes up to `count` of the newest batches, although they were synced. */
   tear(count: number): void {
-    assert(!this.opened, 'nobody has a store open whose end is lost')
+    assert(!this.opened, 'a store is closed when its tail is torn')
     const kept = Math.max(this.#covered.length - count, 0)
     for (const undo of this.#covered.splice(kept).toReversed()) this.#revert(undo)
   }
@@ -111,7 +111,7 @@ export class MemoryStore {
   }
 }
 
-/** A store as one process has it open. */
+/** One process's handle on a store. */
 class MemoryHandle implements DiskStore {
   readonly #store: MemoryStore
   readonly #device: MemoryDevice
@@ -132,7 +132,7 @@ class MemoryHandle implements DiskStore {
     } catch (error) {
       this.#failure ??= error as DiskError
     }
-    // Also for those that were in the queue behind the one that failed.
+    // Batches queued behind a failed one fail too.
     if (this.#failure !== undefined) throw this.#failure
   }
 
@@ -165,15 +165,15 @@ class MemoryHandle implements DiskStore {
     return Promise.resolve(this.#store.map.bytes)
   }
 
-  /** Nothing of what is gone takes space here. */
+  /** Deleted records take no space here. */
   async compact(): Promise<void> {
     this.#assertOpen()
   }
 
-  /** There is nothing beneath the records. */
+  /** There are no underlying files to scrub. */
   async *scrubFiles(): AsyncGenerator<never> {}
 
-  /** Reads take none. */
+  /** There is no read cache to release. */
   async releaseMemory(): Promise<void> {
     this.#assertOpen()
   }
@@ -200,7 +200,7 @@ class MemoryHandle implements DiskStore {
     }
   }
 
-  /** Each slice once other events have had their turn, as a real disk answers later. */
+  /** Yields each slice in a later event, as a real disk does. */
   async *#slowly<Slice>(slices: Iterable<Slice>): AsyncGenerator<Slice> {
     for (const slice of slices) {
       await new Promise<void>((resolve) => {

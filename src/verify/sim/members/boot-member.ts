@@ -11,24 +11,21 @@ import { createServices } from '../../../server/index.ts'
 import type { SimHost } from '../host.ts'
 import { rpcHandler } from '../network/rpc-server.ts'
 
-/** Real hashes take threads and time that no simulated clock knows of. */
+/** Real password hashing uses threads and real time, which the simulation cannot control. */
 const PLAIN_PASSWORDS = {
   hash: async (password: string) => password,
   matches: async (password: string, hash: string) => password === hash,
 }
 
-/** Who hears of a member's life. */
+/** Callbacks for a member's start and exit. */
 export interface MemberLife {
-  /** It runs; its services follow. */
+  /** The member is running. Its client services start next. */
   readonly started: (member: RunningMember) => void
-  /** It cannot go on, as it should for that reason, and has closed what it had open. */
+  /** The member has stopped for an expected reason and closed its resources. */
   readonly ended: (reason: Error) => void
 }
 
-/**
- * A member with all its services, as a process has them. Fails the run with whatever is no reason
- * for a sound process to end.
- */
+/** Starts a member with all its services, as the server does. An unexpected error fails the run. */
 export async function bootMember(
   { clock, disk, log, network, random, name }: SimHost,
   options: MemberOptions,
@@ -68,7 +65,7 @@ export async function bootMember(
   }
 }
 
-/** Alone, so that it ends the run: who tells of it may catch what comes back. */
+/** Throws in a separate event, so that the caller cannot catch the error and the run fails. */
 function throwLater(clock: Clock, error: unknown): void {
   clock.defer(() => {
     throw error
@@ -76,8 +73,8 @@ function throwLater(clock: Clock, error: unknown): void {
 }
 
 /**
- * It was removed, or its disk failed or is gone: any other reason is a finding. So is damage, where
- * nobody damages disks.
+ * Whether a member may exit with this error: it was removed, or its disk failed or was lost.
+ * Corruption is expected only in runs that damage disks.
  */
 function isGoodReason(error: unknown, mendsDisk: boolean): error is Error {
   if (error instanceof MembershipError) return error.code === 'removed'

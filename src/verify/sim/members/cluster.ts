@@ -14,9 +14,9 @@ export interface MemberClusterOptions {
   /** Applied entries between two truncations of the log, and those kept behind. */
   readonly snapshotCount: number
   readonly snapshotCatchupEntries: number
-  /** Other than etcd's defaults; `mendsDisk` is for runs that damage disks. */
+  /** Overrides of member options. Runs that damage disks set `mendsDisk`. */
   readonly settings: Partial<MemberOptions>
-  /** What stands between a member and its disk: a way to plant the fault of a lying one. */
+  /** Wraps each member's disk, so that tests can plant a disk that breaks its contract. */
   readonly throughDisk: (disk: Disk) => Disk
 }
 
@@ -29,19 +29,19 @@ export const MEMBER_CLUSTER_DEFAULTS: MemberClusterOptions = {
   throughDisk: (disk) => disk,
 }
 
-/** A process that ended by itself is started again after this, as by systemd. */
+/** The delay before a member that exited is restarted, as by systemd. */
 const RESTART_MS = 1_000
 
-/** Whole members on a simulated world: the code that runs in production, down to its edge. */
+/** A cluster of members that run the production code in a simulated world. */
 export class MemberCluster {
   readonly #world: World
   readonly #options: MemberClusterOptions
   readonly #running = new Map<string, RunningMember>()
-  /** Peer URLs of members that no longer listen where they began. */
+  /** The peer URLs of members that have moved. */
   readonly #moved = new Map<string, string>()
-  /** Members whose disk has damaged what it kept. */
+  /** Members whose disk has been damaged. */
   readonly #damaged = new Set<string>()
-  /** Members whose removal is asked for, and which may take their own vote. */
+  /** Members being removed, whose vote the removal may still need. */
   readonly #leaving = new Set<string>()
   #names: readonly string[]
 
@@ -54,24 +54,24 @@ export class MemberCluster {
     }
   }
 
-  /** Of all that belong to it now. */
+  /** The names of the current members. */
   get names(): readonly string[] {
     return this.#names
   }
 
-  /** Starts one more process, for a member that was added at its peer URL. */
+  /** Starts the process of a member that has been added to the cluster. */
   join(name: string): void {
     this.#names = [...this.#names, name]
     this.#world.addMember(name).start((host) => this.#boot(host, 'existing'))
   }
 
-  /** A member was removed: its process ends by itself, and nothing more is expected of it. */
+  /** Stops tracking a removed member. Its process exits by itself. */
   forget(name: string): void {
     this.#names = this.#names.filter((each) => each !== name)
     this.#damaged.delete(name)
   }
 
-  /** Forgets a member while `remove` is at work: until then its process is kept running. */
+  /** Forgets a member, but keeps its process running until `remove` completes. */
   async dismiss(name: string, remove: () => Promise<void>): Promise<void> {
     this.forget(name)
     this.#leaving.add(name)
@@ -79,14 +79,14 @@ export class MemberCluster {
     this.#leaving.delete(name)
   }
 
-  /** Whether nobody is coming or going: one member at least knows all, each with its vote. */
+  /** Whether at least one member sees all current members as voters. */
   get settled(): boolean {
     return this.names.some((name) => this.#isSettled(name))
   }
 
   /**
-   * Whose disk may be damaged now: a majority must hold all that it was given. Nobody's while a
-   * member comes or goes, nor ever the first one's, so that who is damaged can be replaced.
+   * The members whose disk may be damaged now, such that a majority stays intact. Empty during a
+   * membership change. Never includes the first member, which cannot be replaced.
    */
   get expendable(): readonly string[] {
     if (!this.settled) return []
@@ -95,7 +95,7 @@ export class MemberCluster {
     return isMore ? others : others.filter((name) => this.#damaged.has(name))
   }
 
-  /** Who may be replaced now: those who stay have a majority that is whole. The first one stays. */
+  /** The members that may be replaced, leaving an intact majority. Excludes the first member. */
   get replaceable(): readonly string[] {
     const spared = (this.names.length - 2) >> 1
     return this.names.slice(1).filter((name) => {
@@ -104,7 +104,7 @@ export class MemberCluster {
     })
   }
 
-  /** A member's disk has damaged something. */
+  /** Records that a member's disk was damaged. */
   damaged(name: string): void {
     this.#damaged.add(name)
   }
@@ -114,7 +114,7 @@ export class MemberCluster {
     return this.#world.member(name)
   }
 
-  /** The member of the present life of that name; undefined while it starts or is down. */
+  /** The running member of that name. Undefined while it starts or is down. */
   member(name: string): RunningMember | undefined {
     return this.process(name).running ? this.#running.get(name) : undefined
   }
@@ -129,7 +129,7 @@ export class MemberCluster {
     return leaders.toSorted((a, b) => term(b) - term(a))[0]
   }
 
-  /** Has the leader's process crash, and answers its name. */
+  /** Crashes the leader and returns its name. */
   crashLeader(): string | undefined {
     const name = this.leader()
     if (name !== undefined) this.crash(name)
@@ -141,22 +141,22 @@ export class MemberCluster {
     this.process(name).crash()
   }
 
-  /** Where a member serves clients. */
+  /** A member's client URL. */
   url(name: string): string {
     return clientUrl(name)
   }
 
-  /** Where its peers reach it. */
+  /** A member's peer URL. */
   peerUrl(name: string): string {
     return this.#moved.get(name) ?? `http://${name}:2380`
   }
 
-  /** From its next start on a member listens for its peers elsewhere. */
+  /** Changes a member's peer URL from its next start on. */
   move(name: string, peerUrl: string): void {
     this.#moved.set(name, peerUrl)
   }
 
-  /** Whether that member knows all who belong to the cluster now, each with its vote. */
+  /** Whether a member sees exactly the current members as voters. */
   #isSettled(name: string): boolean {
     const member = this.member(name)
     const { length } = this.names
@@ -189,13 +189,13 @@ export class MemberCluster {
       ended: (reason) => {
         this.#world.note(`${name} ends: ${reason.message}`)
         this.crash(name)
-        // Who was removed ends for good.
+        // A removed member is not restarted.
         if (!(reason instanceof MembershipError)) this.#restartLater(name)
       },
     })
   }
 
-  /** Unless it belongs to the cluster no more, or somebody was faster. */
+  /** Restarts a member after a delay, unless it was removed or is already running. */
   #restartLater(name: string): void {
     this.#world.clock.after(RESTART_MS, () => {
       const belongs = this.names.includes(name) || this.#leaving.has(name)

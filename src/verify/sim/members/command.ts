@@ -7,7 +7,7 @@ import { SimFailure } from '../sim-failure.ts'
 const HOUR_MS = 3_600_000
 const YEAR_MS = 365.25 * 24 * HOUR_MS
 
-/** Replays one seed of whole members. Answers whether it was sound. */
+/** Replays one seed of whole members. Returns whether it passed. */
 export async function replayMembers(
   seed: number,
   traced: boolean,
@@ -19,14 +19,14 @@ export async function replayMembers(
   if (json) printJson({ ...report, drawn })
   else {
     const { load, members, readMode } = drawn
-    const also = load.workloads.length === 0 ? 'nothing else' : load.workloads.join(', ')
+    const also = load.workloads.length === 0 ? 'no other workloads' : load.workloads.join(', ')
     print(`${members} members, reads ${readMode}, ${load.clients} clients, ${also}`)
     printSeed(report)
   }
   return report.problem === undefined
 }
 
-/** All that happens, however it ends. */
+/** The full trace of a seed, passed or failed. */
 async function traceOf(seed: number, drawn: MemberRunOptions): Promise<readonly string[]> {
   try {
     return (await runMemberSeed(seed, { ...drawn, traceTraffic: true })).trace
@@ -36,7 +36,7 @@ async function traceOf(seed: number, drawn: MemberRunOptions): Promise<readonly 
   }
 }
 
-/** Runs many of them in so many threads. Answers whether all were sound. */
+/** Runs many seeds in `threads` threads. Returns whether all passed. */
 export async function runMembers(
   from: number,
   seeds: number,
@@ -72,16 +72,14 @@ function printSeed({
   }
   print(`seed ${seed} passed: ${operations} operations in ${seconds(livedMs)} of virtual time`)
   print(`digest ${digest}, the same in every run of this seed`)
-  print(`back at work ${seconds(recoveryMs)} after the last fault`)
+  print(`recovered ${seconds(recoveryMs)} after the last fault`)
   print(`faults ${showCounts(faults)}`)
 }
 
 function printSummary(summary: MemberRunsSummary, tookMs: number): void {
   const { faults, failures, livedMs, operations, recoveryMs, seeds } = summary
   print(`faults ${showCounts(faults)}`)
-  print(
-    `${operations} operations, back at work at most ${seconds(recoveryMs)} after the last fault`,
-  )
+  print(`${operations} operations, recovered at most ${seconds(recoveryMs)} after the last fault`)
   const years = (livedMs / YEAR_MS).toFixed(6)
   const ratio = (livedMs / tookMs).toFixed(0)
   print(`${years} virtual years, ${ratio} times as fast as real time`)

@@ -7,24 +7,24 @@ import type { World } from '../world.ts'
 /** The machine on which all clients run. */
 export const CLIENTS = 'clients'
 
-/** Members find one that was moved so much later than clients do. */
+/** How much longer than clients the peers take to reach a migrated member. */
 const MOVED_MS = 600
 
 /** Ends a fault. */
 export type Undo = () => void
 
-/** Where a fault strikes. */
+/** The context in which a fault is injected. */
 export interface FaultScene {
   readonly world: World
   readonly cluster: MemberCluster
-  /** The member that it is about, which may be down. */
+  /** The target member, which may be down. */
   readonly victim: string
   readonly others: readonly string[]
   /** How long the fault will last, virtual milliseconds. */
   readonly lastsMs: number
 }
 
-/** Strikes, and answers how it ends; undefined where there is nothing to strike. */
+/** Injects a fault and returns its undo function, or undefined if it does not apply. */
 type Strike = (scene: FaultScene) => Undo | undefined
 
 const HOUR_MS = 3_600_000
@@ -44,10 +44,10 @@ const NETWORK_FAULTS = {
   isolate: ({ victim, others, world }) => cut(world, [...ways([victim], others, true)]),
   mute: ({ victim, others, world }) => cut(world, ways([victim], others)),
   deafen: ({ victim, others, world }) => cut(world, ways(others, [victim])),
-  /** Two hear nothing of each other, though all others hear both. */
+  /** Cuts two members off from each other. Both still reach all others. */
   splitPair: ({ victim, others, world }) =>
     cut(world, ways([victim], others.length === 0 ? [] : [pick(world.random, others)], true)),
-  /** Clients lose a member that works on. */
+  /** Cuts the clients off from a healthy member. */
   strand: ({ victim, world }) => cut(world, ways([CLIENTS], [victim], true)),
   halves: ({ cluster, world }) => {
     const names = shuffled(world.random, cluster.names)
@@ -95,10 +95,10 @@ const CLOCK_FAULTS = {
   wallStands: ({ cluster, victim }) => cluster.process(victim).time.holdWall(),
 } satisfies Readonly<Record<string, Strike>>
 
-/** Clocks that do not keep pace: `--read-mode lease` trusts that none of this happens. */
+/** Large differences in clock rate, which `--read-mode lease` assumes never occur. */
 const UNSTEADY_CLOCKS = {
   strongDrift: (scene) => drift(scene, LARGE_DRIFT),
-  /** As of a virtual machine: the process stands still, and so does its monotonic clock. */
+  /** Suspends a virtual machine: the process and its monotonic clock both stop. */
   suspend: (scene) => {
     const { time } = scene.cluster.process(scene.victim)
     const resume = move(scene)
@@ -112,7 +112,7 @@ const UNSTEADY_CLOCKS = {
   },
 } satisfies Readonly<Record<string, Strike>>
 
-/** What the disk does without a word. A majority is spared: somebody must hold it intact. */
+/** Silent data loss and corruption. A majority is always left intact. */
 const SILENT_FAULTS = {
   damage: ({ cluster, world }) => {
     const { expendable } = cluster
@@ -145,10 +145,10 @@ const FAULTS = {
     others.length === 0 ? undefined : world.firewall(others, victim),
 } satisfies Readonly<Record<string, Strike>>
 
-/** Everything that can be done to a cluster of whole members. */
+/** Any fault of a cluster of whole members. */
 export type MemberFault = keyof typeof FAULTS
 
-/** What members stand in either read mode. */
+/** The faults that members tolerate in both read modes. */
 export const STEADY_FAULTS = [
   ...Object.keys(PROCESS_FAULTS),
   ...Object.keys(NETWORK_FAULTS),
@@ -156,15 +156,15 @@ export const STEADY_FAULTS = [
   ...Object.keys(CLOCK_FAULTS),
 ] as readonly MemberFault[]
 
-/** What they stand unless reads trust the clocks. */
+/** The faults that members tolerate with `--read-mode safe`. */
 export const SAFE_MODE_FAULTS = [
   ...STEADY_FAULTS,
   ...Object.keys(UNSTEADY_CLOCKS),
 ] as readonly MemberFault[]
 
 /**
- * Damage, and what goes with it: after a sync that failed a member trusts its disk as little as if
- * it were damaged, and that may not happen to a majority.
+ * The faults for runs that damage disks. Other disk faults are excluded: a member treats a failed
+ * sync like damage, which must not affect a majority.
  */
 export const DAMAGING_FAULTS = [
   ...Object.keys(PROCESS_FAULTS),
@@ -173,13 +173,13 @@ export const DAMAGING_FAULTS = [
   ...Object.keys(SILENT_FAULTS),
 ] as readonly MemberFault[]
 
-/** The most that any clock may be ahead of the world's under these faults, as a share. */
+/** The largest clock drift that these faults can cause: 0.1 is 10 %. */
 export function driftOf(kinds: readonly MemberFault[]): number {
   if (kinds.includes('strongDrift')) return LARGE_DRIFT
   return kinds.includes('drift') ? SMALL_DRIFT : 0
 }
 
-/** Has a fault strike. Answers how to end it; undefined where it found nothing to do. */
+/** Injects a fault and returns its undo function, or undefined if it does not apply. */
 export function strike(kind: MemberFault, scene: FaultScene): Undo | undefined {
   return FAULTS[kind](scene)
 }
@@ -193,7 +193,7 @@ function crash(cluster: MemberCluster, names: readonly string[]): Undo | undefin
   }
 }
 
-/** All at once: the state is gone or damaged, and most of the time the log has lost its end. */
+/** Crashes a member and destroys or corrupts its state. Usually also tears its log's tail. */
 function forget({ cluster, world }: FaultScene): Undo | undefined {
   const { random } = world
   const victims = cluster.expendable.filter((name) => cluster.process(name).running)
@@ -212,7 +212,7 @@ function forget({ cluster, world }: FaultScene): Undo | undefined {
   return undo
 }
 
-/** All crash, and one log has lost its end: its state may or may not tell of that. */
+/** Crashes all members and drops the tail of one log. Its state may or may not reveal that. */
 function loseEnd({ cluster, world }: FaultScene): Undo | undefined {
   const victims = cluster.expendable.filter((name) => hasLeader(cluster, name))
   if (victims.length === 0) return undefined
@@ -224,8 +224,8 @@ function loseEnd({ cluster, world }: FaultScene): Undo | undefined {
 }
 
 /**
- * All crash, and any number of logs end in zeros that were never written. The next election may
- * need every member: so this goes neither with damage nor with members that are replaced.
+ * Crashes all members, leaving unwritten zeros at the end of any number of logs. The next election
+ * may need every member, so this is not combined with damage or member replacement.
  */
 function cutPower({ cluster, world }: FaultScene): Undo | undefined {
   const torn = cluster.names.filter((name) => hasLeader(cluster, name) && chance(world.random, 0.6))
@@ -243,16 +243,13 @@ function pause(cluster: MemberCluster, name: string): Undo | undefined {
   if (!process.running || process.paused) return undefined
   process.pause()
   const { host } = process
-  // A later life may be paused as well, by somebody else.
+  // Another fault may have restarted and paused the member since.
   return () => {
     if (process.running && process.host === host) process.resume()
   }
 }
 
-/**
- * A machine that stands still while it is moved, as virtual ones are: clients find it again before
- * the other members do.
- */
+/** Pauses a member as a live migration does. Clients reach it again before its peers do. */
 function move({ cluster, others, victim, world }: FaultScene): Undo | undefined {
   const resume = pause(cluster, victim)
   if (resume === undefined) return undefined
@@ -278,7 +275,7 @@ function cut(world: World, cuts: Ways): Undo | undefined {
   }
 }
 
-/** A link that comes and goes, faster than anybody gets used to it. */
+/** Cuts and restores one link at short random intervals. */
 function flap({ others, victim, world }: FaultScene): Undo | undefined {
   if (others.length === 0) return undefined
   const link = ways([victim], [pick(world.random, others)], true)

@@ -3,7 +3,7 @@ import { strike, type MemberFault, type Undo } from './fault-kinds.ts'
 import type { MemberCluster } from './cluster.ts'
 import type { World } from '../world.ts'
 
-/** When faults come, and which. Virtual milliseconds. */
+/** The kinds and timing of faults, in virtual milliseconds. */
 export interface FaultPlan {
   readonly kinds: readonly MemberFault[]
   /** Mean time between two faults; Infinity for none. */
@@ -12,9 +12,9 @@ export interface FaultPlan {
   readonly lastsMs: number
 }
 
-/** Breaks a simulated cluster again and again, as the world's randomness has it, until healed. */
+/** Injects random faults into a simulated cluster until `heal` is called. */
 export class MemberFaults {
-  /** How often each kind struck. */
+  /** The number of injected faults, by kind. */
   readonly counts = new Map<MemberFault, number>()
   readonly #world: World
   readonly #cluster: MemberCluster
@@ -29,7 +29,7 @@ export class MemberFaults {
     if (plan.everyMs < Infinity && plan.kinds.length > 0) this.#next()
   }
 
-  /** Ends every fault; no more come. */
+  /** Undoes all faults and injects no more. */
   heal(): void {
     this.#healed = true
     for (const undo of this.#undo) undo()
@@ -46,7 +46,7 @@ export class MemberFaults {
     })
   }
 
-  /** Every other fault is about the leader, which has the most to lose. */
+  /** Injects one fault. Half of them target the leader. */
   #strike(): void {
     const { random } = this.#world
     const { names } = this.#cluster

@@ -41,7 +41,7 @@ import { MemberTurnover } from './turnover.ts'
 import { SimChannel } from '../network/rpc-channel.ts'
 import type { World } from '../world.ts'
 
-/** What clients do beside reading and writing a few keys. */
+/** The optional workloads besides plain key-value operations. */
 export const WORKLOADS = [
   'leases',
   'locks',
@@ -56,10 +56,10 @@ export const WORKLOADS = [
 /** One of {@link WORKLOADS}. */
 export type Workload = (typeof WORKLOADS)[number]
 
-/** How much is done. Times are virtual milliseconds. */
+/** The load of a run. Times are virtual milliseconds. */
 export interface LoadPlan {
   readonly clients: number
-  /** Between two operations of one client, at most. */
+  /** The longest pause between two operations of one client. */
   readonly thinkMs: number
   readonly workloads: readonly Workload[]
   /** Mean time between two compactions, and between two replacements of a member. */
@@ -67,7 +67,7 @@ export interface LoadPlan {
   readonly replaceEveryMs: number
 }
 
-/** All that the clients found. */
+/** The records of the optional workloads. */
 export interface LoadEvidence {
   readonly leases: readonly LeaseRecord[]
   readonly claims: readonly ClaimRecord[]
@@ -83,17 +83,17 @@ const WISHES: readonly WatchWish[] = [
   { name: 'of deletes', span: ALL_KEYS, startRevision: 1, previousAsked: true, without: 'put' },
 ]
 
-/** At the members themselves, all on one stream, which reports progress for all at once. */
+/** Raw watches that share one stream, and so share its progress notifications. */
 const SHARED_WISHES: readonly WatchWish[] = [
   { name: 'from 1, shared', span: ALL_KEYS, startRevision: 1, previousAsked: true },
   { name: 'from now, shared', span: { key: KEYS[0] }, startRevision: 0, previousAsked: false },
 ]
 const SLOW_WISH = { name: 'slowly', span: ALL_KEYS, startRevision: 1, previousAsked: true }
-/** A slow reader rests after one message in so many, up to so long. */
+/** A slow reader pauses after one message in `REST_EVERY`, for up to `REST_MS`. */
 const REST_EVERY = 20
 const REST_MS = 1_500
 const LOGIN_MS = 2_000
-/** Watches that begin where a compaction has ended. */
+/** The most watches to start at a compaction revision. */
 const REST_WATCHES_MAX = 4
 
 const putMethod = method('etcdserverpb.KV', 'Put')
@@ -101,19 +101,19 @@ const putMethod = method('etcdserverpb.KV', 'Put')
 /** The clients of one run, on one simulated machine that never fails. */
 export class MemberLoad {
   readonly records: OperationRecord[] = []
-  /** Watches that go on over all faults. */
+  /** All watches, which continue across faults. */
   readonly tapes: WatchTape[] = []
-  /** Those of them that are on one stream. */
+  /** The watches that share one stream. */
   readonly sharedTapes = SHARED_WISHES.map((wish) => new WatchTape(wish))
   readonly context: WorkloadContext
   readonly turnover: MemberTurnover
   readonly objects: ObjectLoad | undefined
   readonly #host: SimHost
   readonly #cluster: MemberCluster
-  /** Auth comes and goes, so all but its own users are root. */
+  /** Whether the run toggles auth. If so, clients log in as root unless they test access. */
   readonly #guarded: boolean
   readonly #stop = new AbortController()
-  /** Of watches: they outlive the load, and end with the world. */
+  /** The watches' signal, which never aborts: they outlive the load. */
   readonly #forever = new AbortController().signal
   readonly #done: Promise<LoadEvidence>
 
@@ -139,14 +139,14 @@ export class MemberLoad {
     this.turnover = new MemberTurnover(cluster, this.#host, this.connect())
     const seed = world.seed * 1000
     if (plan.workloads.includes('objects')) {
-      // One stays with its member, as a member's own server does, and falls behind with it.
+      // One API server uses a single member, as an embedded one does, and lags with it.
       const servers = [this.connect(), this.connect(['m1'])]
       this.objects = new ObjectLoad(servers, this.#host.log, seededRandom(seed + 701), this.context)
     }
     this.#done = this.#run(seed, plan)
   }
 
-  /** A client of its own, which knows these members. */
+  /** Creates a client for these members. */
   connect(names: readonly string[] = this.#cluster.names, user: string = ROOT.user): Client {
     return connect({
       login: this.#guarded ? { user, password: PASSWORD } : undefined,
@@ -157,12 +157,12 @@ export class MemberLoad {
     })
   }
 
-  /** A way to one member alone. */
+  /** Opens a channel to one member. */
   channel(name: string): SimChannel {
     return new SimChannel(this.#host, this.#cluster.url(name))
   }
 
-  /** The same, for who may do everything. */
+  /** Opens a channel to one member, authenticated as root. */
   async #rootChannel(name: string): Promise<SimChannel> {
     const channel = this.channel(name)
     if (!this.#guarded) return channel
@@ -170,7 +170,7 @@ export class MemberLoad {
     return new SimChannel(this.#host, this.#cluster.url(name), metadata)
   }
 
-  /** Begins nothing more; resolves when all that runs has ended. */
+  /** Stops the load, and resolves when all workloads have finished. */
   end(): Promise<LoadEvidence> {
     this.#stop.abort()
     return this.#done
@@ -207,7 +207,7 @@ export class MemberLoad {
     )
     const leases = some(has('leases') ? Math.max(plan.clients, 2) : 0, 101, (number) => {
       const { names } = this.#cluster
-      // Some know one member only, and ask it again however long it is silent.
+      // Some renewers use a single member, and keep retrying it while it is unresponsive.
       const known = number % 2 === 0 ? names : [pick(this.#host.random, names)]
       const clients = { client: this.connect(), renewer: this.connect(known) }
       return runLeases(number, clients, randomOf(number), context, signal)
@@ -245,7 +245,7 @@ export class MemberLoad {
     }
   }
 
-  /** Users whose permissions change while they do things. */
+  /** Runs users whose permissions change while they make requests. */
   async #useAccess(randomOf: (number: number) => Random): Promise<AccessEvidence> {
     const { context } = this
     const { signal } = this.#stop
@@ -260,12 +260,12 @@ export class MemberLoad {
   }
 
   #compact(random: Random, { compactEveryMs }: LoadPlan) {
-    // The first member stays, whoever is replaced.
+    // The first member is never replaced.
     const openChannel = () => this.#rootChannel('m1')
     const { signal } = this.#stop
     let watches = 0
     const compacted = (revision: number): void => {
-      // Just what is left: the events of that revision are the first.
+      // Watch from the oldest revision that the compaction left.
       const wish = { name: 'of the rest', span: ALL_KEYS, startRevision: revision }
       if ((watches += 1) <= REST_WATCHES_MAX) this.#tape({ ...wish, previousAsked: false })
     }

@@ -9,16 +9,13 @@ const LOOK_MS = 50
 const HASH_MS = 2_000
 const FOREVER = new AbortController().signal
 
-/**
- * Sees what no client could: every member from inside, all the while. It has them hash the history
- * that they have in common, and keeps every revision that it saw.
- */
+/** Inspects every member's internals throughout a run, and records revisions and history hashes. */
 export class MemberObserver {
   readonly hashes: HashRecord[] = []
   readonly #world: World
   readonly #cluster: MemberCluster
   readonly #sightings = new Sightings()
-  /** What each member was at, whenever that had changed. */
+  /** Each observed change of a member's revision. */
   readonly revisions = this.#sightings.seen
   readonly #lives = new WeakMap<RunningMember, string>()
   #lifeCount = 0
@@ -30,7 +27,7 @@ export class MemberObserver {
     this.#hashLater()
   }
 
-  /** Has all running members hash what they have in common up to now; resolves with the answers. */
+  /** Hashes the history of all running members up to their highest common revision. */
   async hash(): Promise<void> {
     const running = this.#cluster.names.flatMap((name) => this.#cluster.member(name) ?? [])
     const revision = Math.min(...running.map(({ store }) => store.revision))
@@ -43,7 +40,7 @@ export class MemberObserver {
       const found = await upkeep.hashHistory(revision, FOREVER)
       this.hashes.push({ member: identity.name, ...found })
     } catch (error) {
-      // Compacted meanwhile, or the state was replaced.
+      // The revision was compacted, or the state replaced, meanwhile.
       if (!(error instanceof KeelsonError)) throw error
     }
   }

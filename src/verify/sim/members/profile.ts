@@ -4,14 +4,14 @@ import { DAMAGING_FAULTS, driftOf, SAFE_MODE_FAULTS, STEADY_FAULTS } from './fau
 import { WORKLOADS, type Workload } from './load.ts'
 import type { MemberRunOptions } from './run.ts'
 
-/** Each is in every other run; the others are drawn apart. */
+/** Each of these is in half of the runs. The other workloads are drawn separately. */
 const COMMON_WORKLOADS = WORKLOADS.filter(
   (kind) => kind !== 'turnover' && kind !== 'objects' && kind !== 'deadlines',
 )
 
 /**
- * Draws all that one seed decides at once: each plays with some faults and workloads, not with all,
- * so that rare meetings of two are not drowned by the others.
+ * Draws a seed's options. Each seed enables only some faults and workloads (swarm testing), so that
+ * the others do not mask a rare interaction.
  */
 export function drawMemberRun(seed: number): MemberRunOptions {
   const random = seededRandom(seed)
@@ -63,7 +63,7 @@ function drawWithoutObjects(random: Random): MemberRunOptions {
   return { ...drawn, faults: { ...faults, kinds: [...faults.kinds, 'powerCut'] } }
 }
 
-/** The same on disks that damage what they keep, and may lose much of it at once. */
+/** Adds disk corruption to a run and, with `losesMuch`, the loss of state and log tails. */
 function withDamage(drawn: MemberRunOptions, losesMuch: boolean): MemberRunOptions {
   const { faults, settings } = drawn
   const silent = losesMuch ? ['damage', 'amnesia', 'lostEnd'] : ['damage']

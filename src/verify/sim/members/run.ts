@@ -12,9 +12,9 @@ import { RpcError } from '../../../rpc/index.ts'
 import { mayRepeat } from '../../../raft/transport/index.ts'
 import { createWorld, type World } from '../world.ts'
 
-/** One life of whole members under clients and faults. Times are virtual milliseconds. */
+/** The options of one run of whole members. Times are virtual milliseconds. */
 export interface MemberRunOptions extends Partial<MemberClusterOptions> {
-  /** So many more members are added before anything else happens. */
+  /** The number of members to add before the load starts. */
   readonly added?: number
   readonly lifeMs: number
   readonly load: LoadPlan
@@ -22,44 +22,44 @@ export interface MemberRunOptions extends Partial<MemberClusterOptions> {
   readonly traceTraffic?: boolean
 }
 
-/** How it went. */
+/** The result of one run. */
 export interface MemberRunResult {
   readonly seed: number
   readonly records: readonly OperationRecord[]
   readonly revision: number
   readonly watchedEvents: number
-  /** Members that gave their place to new ones. */
+  /** The number of members that were replaced. */
   readonly replaced: number
   readonly faults: ReadonlyMap<MemberFault, number>
   readonly events: number
-  /** All of the virtual time, and what of it passed until the cluster was back at work. */
+  /** The total virtual time. `recoveryMs` is the part from healing until recovery. */
   readonly livedMs: number
   readonly recoveryMs: number
-  /** What the judges say; empty when all is well. */
+  /** The judges' findings. Empty if the run passed. */
   readonly violations: readonly string[]
-  /** Of the world's whole history: two runs with equal digests did the same, byte for byte. */
+  /** A digest of the whole trace, which shows whether two runs were identical. */
   readonly digest: string
-  /** Every line of it. */
+  /** The trace lines. */
   readonly trace: readonly string[]
 }
 
 /**
- * After the last fault a write succeeds and all members agree within this: time for members that
- * ended to be started again, for an election that fails twice, and for a snapshot.
+ * The time after the last fault within which a write must succeed and all members agree. It allows
+ * for restarts, two failed elections and a snapshot.
  */
 const RECOVERY_MS = 15_000
-/** What clients had begun, and leases that nobody renews, end within this. */
+/** The time allowed for clients to finish and for unrenewed leases to expire. */
 const QUIET_MS = 60_000
-/** Watches that are behind have caught up by then. */
+/** The time allowed for lagging watches to catch up. */
 const TOLD_MS = 30_000
 const DEADLINE_MS = 10_000
 const START_MS = 5_000
 const TRACE_LINES = 1_000_000
 
 /**
- * Runs whole members, clients and watches on a simulated world under seeded faults, then heals it
- * and asks the judges. The same seed and options give the same trace, byte for byte. Throws a
- * SimFailure where the members do not recover, or one breaks an invariant.
+ * Runs whole members, clients and watches under seeded faults, then heals the cluster and judges
+ * the history. The same seed and options give the same trace. Throws SimFailure if the cluster does
+ * not recover or a member breaks an invariant.
  */
 export async function runMemberSeed(
   seed: number,
@@ -128,12 +128,15 @@ export async function runMemberSeed(
   }
 }
 
-/** No fault makes members differ, and who is told so mends itself before any judge could see it. */
+/**
+ * Finds divergence reports in the members' logs. No fault should make members diverge, and a
+ * diverged member repairs itself before the judges could notice.
+ */
 function accusations(trace: readonly string[]): readonly string[] {
   return trace.filter((line) => line.includes(' of the members differ'))
 }
 
-/** Adds a member, and waits until it has its vote. */
+/** Adds a member and waits until it is a voter. */
 async function grow(world: World, cluster: MemberCluster): Promise<void> {
   const name = `m${cluster.names.length + 1}`
   const wish = { type: 'add', peerURLs: [cluster.peerUrl(name)], isLearner: false } as const
@@ -143,7 +146,7 @@ async function grow(world: World, cluster: MemberCluster): Promise<void> {
   await world.runUntil(() => cluster.settled, START_MS)
 }
 
-/** Waits for it longer than it may take. */
+/** Measures the recovery times. Waits beyond the limit, which a judge checks. */
 async function recover(world: World, cluster: MemberCluster, load: MemberLoad) {
   const healedAt = world.clock.now()
   await world.settle(lastPut(load, 'chaos/end'), QUIET_MS)
@@ -153,9 +156,9 @@ async function recover(world: World, cluster: MemberCluster, load: MemberLoad) {
 }
 
 /**
- * Waits until every watch was told of all that was written; answers the revision. A stream hears of
- * no progress while one of its watches is yet to begin (etcd). So where one was told more than the
- * other when their stream ended, both are told with the next write.
+ * Waits until every watch has delivered the final revision, and returns it. As in etcd, a stream
+ * gets no progress notification while one of its watches starts in the future. That happens if the
+ * shared watches resume at different revisions, and one more write resolves it.
  */
 async function watched(world: World, cluster: MemberCluster, load: MemberLoad): Promise<number> {
   const revision = cluster.member('m1')?.store.revision ?? 0
@@ -173,7 +176,7 @@ async function watched(world: World, cluster: MemberCluster, load: MemberLoad): 
   return watched(world, cluster, load)
 }
 
-/** One more put, recorded as all others, shows that the healed cluster serves. */
+/** Retries a recorded put until it succeeds, which shows that the healed cluster serves. */
 async function lastPut(load: MemberLoad, key: string): Promise<void> {
   const client = load.connect()
   const { context } = load
@@ -185,7 +188,7 @@ async function lastPut(load: MemberLoad, key: string): Promise<void> {
   }
 }
 
-/** Who meets damage of earlier only now is away for a moment, to be renewed. */
+/** Retries while a member is unavailable: it may find earlier damage only now and repair it. */
 async function onceThere<Answer>(clock: Clock, ask: () => Promise<Answer>): Promise<Answer> {
   for (;;) {
     try {
@@ -197,7 +200,7 @@ async function onceThere<Answer>(clock: Clock, ask: () => Promise<Answer>): Prom
   }
 }
 
-/** What a member knows of users and roles, a line each. */
+/** A member's auth state, one line per user or role. */
 function accessOf(auth: RunningMember['auth'] | undefined): readonly string[] {
   if (auth === undefined) return []
   const { enabled, revision } = auth
@@ -205,7 +208,7 @@ function accessOf(auth: RunningMember['auth'] | undefined): readonly string[] {
   return lines.map((line) => JSON.stringify(line))
 }
 
-/** Whether all run, and have come to the same revision of keys, and of users and roles. */
+/** Whether all members are running and have the same store and auth revisions. */
 function agreed(cluster: MemberCluster): boolean {
   const members = cluster.names.map((name) => cluster.member(name))
   const [first] = members

@@ -4,20 +4,20 @@ import { errorText } from '../../../base/index.ts'
 import { drawMemberRun } from './profile.ts'
 import { runMemberSeed, type MemberRunOptions } from './run.ts'
 
-/** What one seed came to, small enough to be sent between threads. */
+/** A seed's result, small enough to send between threads. */
 export interface SeedReport {
   readonly seed: number
-  /** What the judges or the members say; undefined when all is well. */
+  /** The violations or the error. Undefined if the seed passed. */
   readonly problem: string | undefined
   readonly operations: number
   readonly livedMs: number
   readonly recoveryMs: number
   readonly faults: ReadonlyMap<string, number>
-  /** Of all that happened; '' for a run that broke off. */
+  /** The trace's digest. Empty if the run ended with an error. */
   readonly digest: string
 }
 
-/** What many runs came to. Times are summed; that of the recovery is the longest. */
+/** The totals of many runs. `recoveryMs` is the maximum. */
 export interface MemberRunsSummary {
   readonly seeds: number
   readonly failures: readonly SeedReport[]
@@ -27,10 +27,10 @@ export interface MemberRunsSummary {
   readonly faults: ReadonlyMap<string, number>
 }
 
-/** After so many failing seeds there is enough to look at. */
+/** A batch stops after this many failed seeds. */
 const FAILURES_MAX = 5
 
-/** Lives one seed, as the swarm draws it unless told otherwise. */
+/** Runs one seed, by default with the options that it draws. */
 export async function reportSeed(
   seed: number,
   options: MemberRunOptions = drawMemberRun(seed),
@@ -47,8 +47,8 @@ export async function reportSeed(
 }
 
 /**
- * Runs `count` seeds from `from` on (modulo 2^32) in as many threads, at most until a few have
- * failed. `reported` hears of each as it ends; `options` take the place of what seeds draw.
+ * Runs `count` seeds from `from` (modulo 2^32) in `threads` threads, stopping after a few failures.
+ * `reported` is called for each seed. `options` replaces the options that the seeds draw.
  */
 export async function runMemberSeeds(
   from: number,
@@ -91,7 +91,7 @@ interface SeedTask {
   readonly options: MemberRunOptions | undefined
 }
 
-/** This very file in a thread of its own. */
+/** A worker thread that runs this module. */
 class SeedThread {
   readonly #worker = new Worker(new URL(import.meta.url), { workerData: SERVES_SEEDS })
 

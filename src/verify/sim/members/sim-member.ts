@@ -22,12 +22,10 @@ export interface MemberWorld {
   fail(error: unknown): void
 }
 
-/**
- * One simulated process with a disk of its own. Clients are members too: they merely serve nobody.
- */
+/** A simulated process with its own disk. Clients run in one too. */
 export class SimMember {
   readonly name: string
-  /** The member's disk as it stands, for a judge to look at. */
+  /** The underlying disk, for faults and judges. */
   readonly disk: MemoryDisk
   /** The clocks of its machine. */
   readonly time: MachineTime
@@ -57,13 +55,13 @@ export class SimMember {
     return this.#current?.life.paused === true
   }
 
-  /** The world as the present life sees it; throws while the member is down. */
+  /** The environment of the current process. Throws while the member is down. */
   get host(): SimHost {
     assert(this.#current !== undefined, `${this.name} is running`)
     return this.#current.host
   }
 
-  /** Starts the process for the first time, or anew with another `boot`. */
+  /** Starts the process with `boot`. */
   start(boot: Boot): void {
     assert(this.#current === undefined, `${this.name} is started when it is down`)
     this.#boot = boot
@@ -75,13 +73,13 @@ export class SimMember {
     this.#run(life, boot, host)
   }
 
-  /** Starts the process again as it was started last. */
+  /** Starts the process again with its previous `boot`. */
   restart(): void {
     assert(this.#boot !== undefined, `${this.name} was started before`)
     this.start(this.#boot)
   }
 
-  /** The process is gone at once, with its timers, its queues and what it had not synced. */
+  /** Kills the process, dropping its timers and queues and some of its unsynced writes. */
   crash(): void {
     if (this.#current === undefined) return
     this.#world.note(`${this.name} crashes`)
@@ -91,7 +89,7 @@ export class SimMember {
     this.disk.crash(this.#crashes)
   }
 
-  /** The process stops where it is, as under SIGSTOP: others see silence. */
+  /** Pauses the process as SIGSTOP does. */
   pause(): void {
     if (this.#current === undefined || this.paused) return
     this.#world.note(`${this.name} pauses`)
@@ -99,13 +97,13 @@ export class SimMember {
     this.#world.fabric.changed()
   }
 
-  /** It goes on, and finds all that came meanwhile. */
+  /** Resumes the process, which then handles the events that it missed. */
   resume(): void {
     const life = this.#current?.life
     if (life?.paused !== true) return
     this.#world.note(`${this.name} resumes`)
     this.#world.scheduler.resume(life)
-    // After what it missed: so it first learns of the links that broke.
+    // Recheck connections after the missed events, so that it first sees the links that broke.
     this.#world.scheduler.after(0, undefined, () => this.#world.fabric.changed())
   }
 
@@ -124,7 +122,7 @@ export class SimMember {
 
   #hostOf(life: Life): SimHost {
     const { scheduler, fabric } = this.#world
-    // Each life draws its own numbers, whatever the one before has drawn.
+    // Each run of the process has its own random stream.
     const random = seededRandom((this.#seed + this.#lives + 1) % 2 ** 32)
     return {
       name: this.name,

@@ -6,12 +6,9 @@ import type { MemberCluster } from './cluster.ts'
 
 const RETRY_MS = 200
 
-/**
- * Replaces members of a simulated cluster by new ones, through the API and as an operator would:
- * what failed is looked at and tried again.
- */
+/** Replaces members through the membership API as an operator would, retrying failed steps. */
 export class MemberTurnover {
-  /** Members that have gone and whose successors have a vote. */
+  /** The number of completed replacements. */
   replaced = 0
   readonly #cluster: MemberCluster
   readonly #host: SimHost
@@ -25,7 +22,7 @@ export class MemberTurnover {
     this.#lastNumber = cluster.names.length
   }
 
-  /** Resolves between two replacements once `stop` aborts. */
+  /** Replaces members until `stop` aborts, finishing the current replacement. */
   async run(everyMs: number, stop: AbortSignal): Promise<void> {
     const { clock, random } = this.#host
     while (!stop.aborted) {
@@ -54,7 +51,7 @@ export class MemberTurnover {
     this.replaced += 1
   }
 
-  /** Looks at the members until they are as wanted, and acts as long as they are not. */
+  /** Polls the member list, calling `act` each time, until `wanted` holds. */
   async #until(
     wanted: (members: readonly MemberInfo[]) => boolean,
     act?: (members: readonly MemberInfo[]) => Promise<unknown>,

@@ -3,14 +3,14 @@ interface Taker {
   readonly reject: (error: unknown) => void
 }
 
-/** Chunks that arrive one by one, as the receiver of an upload iterates them. */
+/** The receiving side of an upload: an async iterable of its chunks. */
 export class ChunkStream implements AsyncIterable<Uint8Array> {
   readonly #arrived: { readonly chunk: Uint8Array; readonly taken: () => void }[] = []
   #taker: Taker | undefined
   #ended = false
   #error: unknown
 
-  /** `taken` is called when the receiver has the chunk and could use the next. */
+  /** Queues a chunk. `taken` is called when the receiver consumes it. */
   push(chunk: Uint8Array, taken: () => void): void {
     this.#arrived.push({ chunk, taken })
     this.#serve()

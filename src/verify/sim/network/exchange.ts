@@ -4,7 +4,7 @@ import { ChunkStream } from './chunk-stream.ts'
 import type { Conduit, Fabric, Listener } from './fabric.ts'
 import type { Life } from '../life.ts'
 
-/** Where a call goes: to somebody, or nowhere with a clear answer, or into the void. */
+/** A call's destination: a listener, a refused connection, or no response at all. */
 export type Target = Listener | 'refused' | 'silent'
 
 interface CallRequest {
@@ -24,7 +24,7 @@ interface Outcome {
   readonly reject: (error: unknown) => void
 }
 
-/** Asks `target` and waits for its answer. */
+/** Sends a call to `target` and waits for the response. */
 export function call(
   fabric: Fabric,
   caller: Life,
@@ -38,7 +38,7 @@ export function call(
   })
 }
 
-/** Streams chunks to `target`, each when the one before is taken, and waits for its answer. */
+/** Streams chunks to `target`, one at a time, and waits for the response. */
 export function upload(
   fabric: Fabric,
   caller: Life,
@@ -54,9 +54,7 @@ export function upload(
   })
 }
 
-/**
- * Takes the next chunk from the caller only once the one before has been taken at the other end.
- */
+/** Sends each chunk only after the receiver has consumed the previous one. */
 function pump(exchange: Exchange, arrived: ChunkStream, chunks: AsyncIterable<Uint8Array>): void {
   const source = chunks[Symbol.asyncIterator]()
   const next = (): void => {
@@ -96,13 +94,13 @@ function isListener(target: Target): target is Listener {
   return target !== 'refused' && target !== 'silent'
 }
 
-/** The same outcome, also rejected when `signal` aborts; stops listening once it is settled. */
+/** Wraps an outcome so that it also rejects when `signal` aborts. */
 function abortable(signal: AbortSignal, aborted: () => void, outcome: Outcome): Outcome {
   const onAbort = (): void => {
     aborted()
     outcome.reject(cancelled())
   }
-  // Many calls of one caller may end together.
+  // Many calls can share one signal.
   setMaxListeners(0, signal)
   signal.addEventListener('abort', onAbort, { once: true })
   return {
@@ -131,7 +129,7 @@ function refusal(error: unknown): NetworkError {
   return new NetworkError('refused', errorText(error), options)
 }
 
-/** One call under way. Like TCP it sends again what a short cut swallowed; a long one breaks it. */
+/** One call in flight. Like TCP, it retransmits across a short cut and breaks on a long one. */
 class Exchange implements Conduit {
   readonly near: Life
   readonly far: Listener
@@ -178,7 +176,7 @@ class Exchange implements Conduit {
     this.#hop(this.far.life, this.near, what, bytes, arrive)
   }
 
-  /** Sends the callee's answer back, whatever it is. */
+  /** Sends the callee's response or error back to the caller. */
   answer(pending: Promise<Uint8Array>): void {
     pending.then(
       (answer) => {
@@ -194,7 +192,7 @@ class Exchange implements Conduit {
     )
   }
 
-  /** The caller gives up; the callee hears of it if it can. */
+  /** Fails the call for the caller, and cancels it at the callee. */
   abandon(error: unknown): void {
     this.#end(() => this.#outcome.reject(error))
   }

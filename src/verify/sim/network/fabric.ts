@@ -6,7 +6,7 @@ import type { Scheduler } from '../scheduler.ts'
 import { Topology } from './topology.ts'
 import type { Trace } from '../trace.ts'
 
-/** A served address: ends when it is closed or its life ends. */
+/** A listening address. It closes explicitly or when its process ends. */
 export interface Listener {
   readonly life: Life
   readonly handler: PeerHandler
@@ -14,28 +14,28 @@ export interface Listener {
   open: boolean
 }
 
-/** Something that lasts only as long as both its ends can hear each other: a link, a call. */
+/** A link or call, which breaks when its two ends lose contact. */
 export interface Conduit {
   readonly near: Life
   /** The other end; undefined while there is none. */
   readonly far: Listener | undefined
-  /** Since when the ends cannot hear each other. */
+  /** The time at which the ends lost contact. */
   silentSince: number | undefined
-  /** Told, in the near end's life, that `far` is lost. */
+  /** Called in the near process when the connection to `far` breaks. */
   broken(): void
-  /** Told that the near end's life is over. */
+  /** Called when the near process ends. */
   orphaned(): void
 }
 
 /**
- * What lies between the members of a world: addresses, ways, delays. It carries single packets;
- * links and calls are made of them in link.ts and exchange.ts.
+ * The network of a world: addresses, topology and delays. It carries single packets, from which
+ * link.ts and exchange.ts build links and calls.
  */
 export class Fabric {
   readonly scheduler: Scheduler
   readonly options: WorldOptions
   readonly topology = new Topology()
-  /** As it is now. */
+  /** The current network conditions. */
   weather: Weather
   readonly #random: Random
   readonly #trace: Trace
@@ -54,7 +54,7 @@ export class Fabric {
     return this.scheduler.now
   }
 
-  /** Opens `urls`; undefined when one of them is taken. */
+  /** Listens on `urls`. Returns undefined if one is in use. */
   listen(life: Life, urls: readonly string[], handler: PeerHandler): Listener | undefined {
     if (urls.some((url) => this.#listeners.get(url)?.open === true)) return undefined
     const listener: Listener = { life, handler, urls, open: true }
@@ -62,13 +62,13 @@ export class Fabric {
     return listener
   }
 
-  /** Nothing is delivered to `listener` any more; whoever is connected to it will notice. */
+  /** Closes a listener and breaks its connections. */
   unlisten(listener: Listener): void {
     listener.open = false
     this.changed()
   }
 
-  /** Closes all that a life had open: the kernel does so for a process that died. */
+  /** Ends a process and closes its listeners and connections, as the kernel would. */
   endLife(life: Life): void {
     life.end()
     for (const listener of this.#listeners.values())
@@ -82,8 +82,8 @@ export class Fabric {
   }
 
   /**
-   * The first of `urls` at which somebody answers `life` now, or will when he is resumed: the
-   * kernel takes calls for a process that stands still.
+   * The first listener on `urls` that `life` can reach. `orAsleep` includes paused processes, for
+   * which the kernel still accepts connections.
    */
   find(life: Life, urls: readonly string[], orAsleep = false): Listener | undefined {
     for (const url of urls) {
@@ -94,7 +94,7 @@ export class Fabric {
     return undefined
   }
 
-  /** Whether somebody answers at one of `urls` at all, could he be reached. */
+  /** Whether any process listens on one of `urls`, reachable or not. */
   isServed(urls: readonly string[]): boolean {
     return urls.some((url) => this.#listeners.get(url)?.open === true)
   }
@@ -106,7 +106,7 @@ export class Fabric {
     return min + this.#random.next() * (max - min) + late
   }
 
-  /** Draws whether something with chance `rate` happens; draws nothing when it cannot. */
+  /** Returns true with probability `rate`. A rate of 0 consumes no randomness. */
   chance(rate: number): boolean {
     return rate > 0 && this.#random.next() < rate
   }
@@ -115,7 +115,7 @@ export class Fabric {
     return this.scheduler.after(milliseconds, life, fire)
   }
 
-  /** Has `conduit` hear when its ends lose each other, if they have not already. */
+  /** Monitors a conduit, and breaks it when its ends lose contact. */
   watch(conduit: Conduit): void {
     this.#conduits.add(conduit)
     this.#check(conduit)
@@ -125,7 +125,7 @@ export class Fabric {
     this.#conduits.delete(conduit)
   }
 
-  /** After every change of ways, pauses or listeners: who lost his other end will hear of it. */
+  /** Rechecks all conduits. Call it after any change of topology, pauses or listeners. */
   changed(): void {
     for (const conduit of this.#conduits) this.#check(conduit)
   }
@@ -154,7 +154,7 @@ export class Fabric {
     })
   }
 
-  /** One line on something that passes, if traffic is traced. */
+  /** Traces a packet if `traceTraffic` is set. */
   note(from: Life, to: Life, what: string, bytes?: Uint8Array): void {
     if (!this.options.traceTraffic) return
     const content = bytes === undefined ? '' : ` ${bytes.length}:${crc32c(bytes).toString(16)}`

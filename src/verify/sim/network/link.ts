@@ -5,8 +5,8 @@ import type { Conduit, Fabric, Listener } from './fabric.ts'
 import type { Life } from '../life.ts'
 
 /**
- * One member's way to a peer: connects by itself, loses frames but never reorders them, and
- * notices a crash of the peer at once and silence after a while.
+ * A member's link to a peer. It reconnects by itself and can lose frames, but reorders only stray
+ * duplicates. It detects a peer's crash at once, and silence after a timeout.
  */
 export class SimLink implements PeerLink, Conduit {
   readonly near: Life
@@ -16,7 +16,7 @@ export class SimLink implements PeerLink, Conduit {
   readonly #onState: (state: LinkState) => void
   readonly #onFrame: (frame: Uint8Array) => void
   #far: Listener | undefined
-  /** Should nobody listen there, that has not been told yet. */
+  /** Whether `gone` is still to be reported if no process listens at the peer's URLs. */
   #lost = true
   #closed = false
   #lastArrival = 0
@@ -50,7 +50,7 @@ export class SimLink implements PeerLink, Conduit {
     if (this.#bytesOnTheWay + frame.length > fabric.options.linkBytesMax) return false
     fabric.note(this.near, far.life, 'frame', frame)
     const { lossRate, strayRate } = fabric.weather
-    // A copy: what the sender does with its bytes afterwards must not reach the other end.
+    // Copy the frame, because the sender may reuse its buffer.
     const copy = frame.slice()
     const strays = fabric.chance(strayRate) && fabric.options.mayStray(copy)
     if (strays) this.#deliver(far, copy, fabric.latency() + fabric.latency())
@@ -132,7 +132,7 @@ export class SimLink implements PeerLink, Conduit {
 
   #attempt(): void {
     const fabric = this.#fabric
-    // There and back: the hand-shake.
+    // The handshake takes one round trip.
     fabric.after(fabric.latency() + fabric.latency(), this.near, () => {
       if (this.#closed) return
       const far = fabric.find(this.near, this.#urls)

@@ -4,7 +4,7 @@ import type { Fabric } from './fabric.ts'
 import type { Life } from '../life.ts'
 import { SimLink } from './link.ts'
 
-/** The simulated network as one life uses it. */
+/** The simulated network as one run of a process sees it. */
 export class SimNetwork implements Network {
   readonly #fabric: Fabric
   readonly #life: Life

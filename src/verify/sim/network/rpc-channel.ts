@@ -15,7 +15,7 @@ import { STREAM_CALLS } from './rpc-server.ts'
 import { StreamQueue } from './stream-queue.ts'
 import { packCall, packOpening, unpackStream } from './stream-wire.ts'
 
-/** A client's way to one endpoint over the simulated network. */
+/** A client's channel to one endpoint over the simulated network. */
 export class SimChannel implements Channel {
   readonly #host: SimHost
   readonly #link: PeerLink
@@ -46,7 +46,7 @@ export class SimChannel implements Channel {
     return stream
   }
 
-  /** One call of the network, with its failure as a client of gRPC sees it. */
+  /** Makes one network call, and converts its failure to a gRPC error. */
   async call(name: string, body: Uint8Array, options: CallOptions): Promise<Uint8Array> {
     const { deadlineMs, metadata = this.#metadata, signal } = options
     const bytes = packCall(body, metadata)
@@ -80,9 +80,9 @@ class SimStream<Req, Res> implements ClientStream<Req, Res> {
   readonly #id: string
   readonly #replies = new StreamQueue<Uint8Array>()
   readonly #cancelled = new AbortController()
-  /** What came is not yet taken, and no more is asked for. */
+  /** True while received replies are unread and no request for more is pending. */
   #lingers = false
-  /** Requests go one after another, behind the opening. */
+  /** Orders the requests, starting with the call that opens the stream. */
   #sent: Promise<unknown>
 
   constructor(
@@ -95,7 +95,7 @@ class SimStream<Req, Res> implements ClientStream<Req, Res> {
     this.#method = method
     this.#id = id
     if (signal !== undefined) {
-      // One may end many streams.
+      // Many streams can share one signal.
       setMaxListeners(0, signal)
       signal.addEventListener('abort', () => this.cancel(), { once: true })
     }
@@ -127,7 +127,7 @@ class SimStream<Req, Res> implements ClientStream<Req, Res> {
     this.#leave(new RpcError('Canceled', 'the stream was cancelled'))
   }
 
-  /** Its deadline has passed; nothing happens when it has ended before. */
+  /** Fails the stream with DeadlineExceeded, unless it has ended. */
   expire(): void {
     this.#leave(deadlineExceeded())
   }
@@ -139,7 +139,7 @@ class SimStream<Req, Res> implements ClientStream<Req, Res> {
   #leave(error: RpcError): void {
     this.#cancelled.abort()
     this.#replies.fail(error)
-    // Nothing is being asked whose end would tell the member.
+    // No call is pending whose cancellation would notify the member, so tell it explicitly.
     if (this.#lingers) void this.#tellLeft().catch(() => undefined)
     this.#lingers = false
   }
@@ -162,7 +162,7 @@ class SimStream<Req, Res> implements ClientStream<Req, Res> {
     return this.#channel.call(name, packOpening(this.#id, rest), options)
   }
 
-  /** Who reads slowly lets the member wait. */
+  /** Asks for more replies only after the reader has drained the queue, as backpressure. */
   #readLater(): void {
     this.#lingers = true
     void this.#replies.drained().then(() => {

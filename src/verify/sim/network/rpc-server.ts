@@ -17,7 +17,7 @@ import type { SimHost } from '../host.ts'
 import { StreamQueue } from './stream-queue.ts'
 import { packStream, unpackCall, unpackOpening } from './stream-wire.ts'
 
-/** Calls that are not a method's path: what a stream is made of. */
+/** The network calls that implement a stream. */
 export const STREAM_CALLS = {
   open: 'open',
   send: 'send',
@@ -26,7 +26,7 @@ export const STREAM_CALLS = {
   leave: 'leave',
 } as const
 
-/** Replies that may wait for a client before `send` says to stop: few, so that watches lag. */
+/** Queued replies at which `send` signals backpressure. It is low so that watches lag. */
 const REPLIES_MAX = 8
 
 /** Node's timers count whole milliseconds, and so fire up to this much early. */
@@ -41,7 +41,7 @@ interface ServedStream {
   readonly abort: AbortController
 }
 
-/** Services as a simulated process serves them: a call of the network is one step of an rpc. */
+/** Serves gRPC services on the simulated network. Each network call is one step of an RPC. */
 export function rpcHandler(services: ServiceTable, host: ServerHost): PeerHandler {
   const peer = host.name
   const streams = new Map<string, ServedStream>()
@@ -82,7 +82,7 @@ export function rpcHandler(services: ServiceTable, host: ServerHost): PeerHandle
   }
 }
 
-/** What a member is told of who calls. */
+/** What a handler knows about its caller. */
 type CallerFacts = Pick<CallContext, 'peer' | 'metadata'>
 
 function contextOf(signal: AbortSignal, caller: CallerFacts): CallContext {
@@ -181,7 +181,7 @@ function sinkOf({ method, replies }: ServedStream): ReplySink<unknown> {
   }
 }
 
-/** Waits for replies; the last answer tells how the stream ended. */
+/** Waits for replies. The last batch includes the stream's status. */
 async function nextReplies(
   streams: Map<string, ServedStream>,
   id: string,
@@ -200,7 +200,7 @@ async function nextReplies(
   return packStream(items, { code, message: errorText(error) })
 }
 
-/** The caller went away. */
+/** Cancels a stream whose caller has gone. */
 function leave(streams: Map<string, ServedStream>, id: string): void {
   streams.get(id)?.abort.abort(new RpcError('Canceled', 'the caller went away'))
   streams.delete(id)

@@ -1,4 +1,4 @@
-/** Items from one side to the other of a simulated stream, in order, with a clear end. */
+/** One direction of a simulated stream: an ordered queue with an explicit end. */
 export class StreamQueue<Item> implements AsyncIterable<Item> {
   #items: Item[] = []
   #ended: { readonly error: unknown } | undefined
@@ -19,13 +19,13 @@ export class StreamQueue<Item> implements AsyncIterable<Item> {
     this.fail(undefined)
   }
 
-  /** Ends it with an error, undefined for none. What is queued is still taken. */
+  /** Ends the queue, with an error unless it is undefined. Queued items are still delivered. */
   fail(error: unknown): void {
     this.#ended ??= { error }
     this.#wake?.()
   }
 
-  /** All that is queued, once there is something or the end has come. */
+  /** Waits for an item or the end, and takes everything that is queued. */
   async take(): Promise<{ items: Item[]; ended: { readonly error: unknown } | undefined }> {
     while (this.#items.length === 0 && this.#ended === undefined) {
       await new Promise<void>((resolve) => {
@@ -38,7 +38,7 @@ export class StreamQueue<Item> implements AsyncIterable<Item> {
     return { items, ended: this.#ended }
   }
 
-  /** Resolves when nothing is queued, or nothing will be taken any more. */
+  /** Resolves when the queue is empty, or at once if it has ended. */
   async drained(): Promise<void> {
     if (this.#items.length === 0 || this.#ended !== undefined) return
     await new Promise<void>((resolve) => {

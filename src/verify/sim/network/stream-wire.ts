@@ -9,7 +9,7 @@ export interface StreamEnd {
 
 const NO_METADATA: ReadonlyMap<string, string> = new Map()
 
-/** What is said of the caller, then what he sends. */
+/** Encodes a call as its metadata followed by its body. */
 export function packCall(
   body: Uint8Array,
   metadata: ReadonlyMap<string, string> = NO_METADATA,
@@ -40,7 +40,7 @@ export function unpackOpening(body: Uint8Array): { id: string; path: string; res
   return { id: bytesToLatin1(body.subarray(1, start)), path: bytesToLatin1(rest), rest }
 }
 
-/** Replies, each behind its length, and how the stream ended if it did. */
+/** Encodes the stream's final status, if any, and the replies, each with a length prefix. */
 export function packStream(items: readonly Uint8Array[], end: StreamEnd | undefined): Uint8Array {
   const head = latin1ToBytes(end === undefined ? '' : `${end.code} ${end.message}`)
   const parts = [head, ...items].flatMap((part) => {

@@ -1,16 +1,16 @@
-/** Which member's packets reach which other's, by name. Ways are one-way. */
+/** Tracks which members can reach which, by name and per direction. */
 export class Topology {
-  /** How many cuts lie on a way: faults overlap, and each ends its own. */
+  /** The number of cuts per direction. Faults overlap, and each undoes only its own cut. */
   readonly #cuts = new Map<string, number>()
   readonly #firewalls = new Set<{ readonly from: readonly string[]; readonly to: string }>()
 
-  /** Nothing gets from `from` to `to` any more; the other way is untouched. */
+  /** Blocks traffic from `from` to `to`, but not in the other direction. */
   cut(from: string, to: string): void {
     const way = `${from}>${to}`
     this.#cuts.set(way, (this.#cuts.get(way) ?? 0) + 1)
   }
 
-  /** Takes one cut back; nothing where a healing has done so. */
+  /** Undoes one cut, unless `heal` has already removed it. */
   mend(from: string, to: string): void {
     const way = `${from}>${to}`
     const left = (this.#cuts.get(way) ?? 0) - 1
@@ -18,7 +18,7 @@ export class Topology {
     else this.#cuts.delete(way)
   }
 
-  /** Nothing gets from one group to another. Who is in no group reaches everybody. */
+  /** Blocks all traffic between the groups. Members in no group are unaffected. */
   partition(groups: readonly (readonly string[])[]): void {
     for (const group of groups) {
       for (const other of groups) {

@@ -2,7 +2,7 @@ import { EMPTY_BYTES } from '../../../base/index.ts'
 import { NOBODY } from '../../../raft/core/index.ts'
 import type { Entry, MemberId, Write } from '../../../raft/core/index.ts'
 
-/** The first entries of a cluster's log, the same on all of its members, as etcd founds it. */
+/** The initial log of a new cluster, the same on all members, as etcd bootstraps it. */
 export function foundingWrite(ids: readonly MemberId[]): Write {
   const entries = ids.map((id, at): Entry => {
     const change = { transition: 'auto', steps: [{ type: 'addVoter', id }] } as const

@@ -12,7 +12,7 @@ import type {
 import { expect } from '../sim-failure.ts'
 import type { TermView } from './term-view.ts'
 
-/** What the checker may look at of a member. */
+/** The checker's view of a member. */
 export interface CheckedMember {
   readonly id: MemberId
   /** Terms of its log, durable or not. */
@@ -27,8 +27,8 @@ interface KnownEntry {
 }
 
 /**
- * Watches a whole cluster from outside, with knowledge that no member has, and throws a
- * {@link SimFailure} as soon as one of Raft's promises is broken (thesis figure 3.2, 6.4).
+ * Observes a whole cluster, and throws a {@link SimFailure} as soon as one of Raft's safety
+ * properties is broken (Raft thesis, figure 3.2 and section 6.4).
  */
 export class RaftChecker {
   readonly #members: ReadonlyMap<MemberId, CheckedMember>
@@ -57,7 +57,7 @@ export class RaftChecker {
     return this.#leaderOfTerm.size
   }
 
-  /** The fewest voters that there have been since the founding entries. */
+  /** The smallest number of voters since the founding entries. */
   votersFewest(founded: number): number {
     const later = this.#confs.filter(({ index }) => index > founded)
     return Math.min(founded, ...later.map(({ conf }) => conf.voters.length))
@@ -75,12 +75,12 @@ export class RaftChecker {
     return this.#confs.findLast((known) => known.index <= index)?.conf
   }
 
-  /** A member begins a life: nothing that it says is compared with what it said before. */
+  /** Records a restart. The member's status is not compared with that of its previous run. */
   started(id: MemberId): void {
     this.#lastStatus.delete(id)
   }
 
-  /** A member hands over a write; its `terms` still are those before it. */
+  /** Checks a write that a member submits. `member.terms` must not include it yet. */
   wrote(member: CheckedMember, { entries, snapshot }: Write): void {
     const first = entries[0]
     if (first === undefined) return
@@ -99,7 +99,7 @@ export class RaftChecker {
     expect(!lost, () => `member ${id} replaces the committed entry ${index}/${committed}`)
   }
 
-  /** Log matching: (index, term) names one entry, with one predecessor and so one past. */
+  /** Log matching: an (index, term) pair identifies one entry and one predecessor. */
   #checkKnown({ id }: CheckedMember, entry: Entry, termBefore: number): void {
     const { index, term } = entry
     const ofIndex = (this.#known[index] ??= new Map<number, KnownEntry>())
@@ -110,7 +110,7 @@ export class RaftChecker {
     }
     expect(known.termBefore === termBefore, () => {
       const both = `${known.termBefore} and ${termBefore}`
-      return `log matching: before ${index}/${term} stand terms ${both} (member ${id})`
+      return `log matching: ${index}/${term} follows terms ${both} (member ${id})`
     })
     expect(
       sameEntry(known.entry, entry),
@@ -118,7 +118,7 @@ export class RaftChecker {
     )
   }
 
-  /** A hard state became durable. */
+  /** Checks a hard state that became durable. */
   saved(id: MemberId, before: HardState, after: HardState): void {
     const voteKept =
       after.term > before.term || before.vote === NOBODY || after.vote === before.vote
@@ -129,7 +129,7 @@ export class RaftChecker {
     })
   }
 
-  /** What a member says of itself after a step. */
+  /** Checks a member's status after a step. */
   observed(member: CheckedMember, status: RaftStatus): void {
     const last = this.#lastStatus.get(member.id)
     this.#lastStatus.set(member.id, status)
@@ -162,7 +162,7 @@ export class RaftChecker {
 
   #checkComplete(id: MemberId, terms: TermView, term: number, index: number): void {
     const committed = this.#committed[index] ?? 0
-    // A late vote may elect somebody in a term before that of the commit: he need not have it.
+    // A late vote can elect a leader in a term before the commit's. It need not have the entry.
     const complete = (this.#committedIn[index] ?? 0) > term || terms.at(index) === committed
     expect(complete, () => `leader ${id} of term ${term} lacks the committed ${index}/${committed}`)
   }
@@ -194,7 +194,7 @@ export class RaftChecker {
     }
   }
 
-  /** Acknowledged means on disk at a majority, of both halves of a joint configuration. */
+  /** A committed entry must be durable on a majority of each half of a joint configuration. */
   #checkQuorum({ voters, votersOutgoing }: ConfState, index: number, term: number): void {
     for (const half of [voters, votersOutgoing]) {
       if (half.length === 0) continue
@@ -206,7 +206,7 @@ export class RaftChecker {
     }
   }
 
-  /** A member applies the entry behind `before`: the same as everybody, and durable here. */
+  /** Checks that an applied entry follows `before`, is the committed one, and is durable here. */
   applied(member: CheckedMember, before: number, entry: Entry): void {
     const { id } = member
     const { index, term } = entry
@@ -220,7 +220,7 @@ export class RaftChecker {
     expect(durable, () => `member ${id} applies ${index}/${term}, which a crash would lose`)
   }
 
-  /** A member has the configuration `conf` once all up to `index` is applied. */
+  /** Checks that all members have the same configuration after applying `index`. */
   configured(id: MemberId, index: number, conf: ConfState): void {
     const at = this.#confs.findIndex((known) => known.index >= index)
     const known = this.#confs[at]
@@ -234,7 +234,7 @@ export class RaftChecker {
     }
   }
 
-  /** A member replaces its state by a received one. */
+  /** Checks a snapshot that a member installs. */
   restored(id: MemberId, { index, term, conf }: SnapshotMeta): void {
     const committed = this.#committed[index]
     expect(committed === term, () => `member ${id} takes a snapshot at ${index}/${term}`)
@@ -243,7 +243,7 @@ export class RaftChecker {
     expect(same, () => `a snapshot at ${index} holds the configuration ${showConf(conf)}`)
   }
 
-  /** A read asked for when `asked` was committed may go on at `index` (6.4). */
+  /** Checks a read index against `asked`, the commit index when the read began (section 6.4). */
   read(id: MemberId, asked: number, index: number): void {
     expect(index >= asked, () => `stale read on member ${id}: ${asked} was committed, got ${index}`)
     expect(index <= this.committed, () => `a read on member ${id} at ${index} runs ahead`)

@@ -14,12 +14,12 @@ import type { RaftSurroundings } from './environment.ts'
 import { showMessage } from './show-message.ts'
 import type { Trace } from '../trace.ts'
 
-/** What a run may be given beside its seed. */
+/** A run's options besides its seed. */
 export interface RaftClusterOptions {
   readonly trace?: Trace | undefined
-  /** Replaces each member's core: plants a bug, to see the checker find it. */
+  /** Wraps each member's core, so that tests can plant a bug for the checker to find. */
   readonly wrap?: ((raft: Raft, id: MemberId) => Raft) | undefined
-  /** Dials set by hand, over those that the seed draws. */
+  /** Overrides parts of the profile that the seed draws. */
   readonly profile?: Partial<RaftProfile> | undefined
 }
 
@@ -30,7 +30,7 @@ export class RaftCluster {
   readonly checker: RaftChecker
   readonly network: RaftNetwork
   readonly members = new Map<MemberId, RaftMember>()
-  /** Faults and other happenings so far, by kind. */
+  /** Counts of faults and other events, by kind. */
   readonly counts = new Map<string, number>()
   /** Called when a new term or vote of a member has just become durable. */
   onVoted: (member: RaftMember) => void = () => {}
@@ -87,7 +87,7 @@ export class RaftCluster {
     this.#queue.push(this.#now + units, fire)
   }
 
-  /** Calls `fire` again and again, `gap` time units apart on average, while it answers true. */
+  /** Calls `fire` repeatedly, on average every `gap` time units, while it returns true. */
   every(gap: number, fire: () => boolean): void {
     this.later(between(this.random, 1, 2 * gap), () => {
       if (fire()) this.every(gap, fire)
@@ -102,7 +102,7 @@ export class RaftCluster {
     this.#trace?.line(`${this.#now} ${line()}`)
   }
 
-  /** Adds a member that knows nothing and waits to be admitted. */
+  /** Starts an empty member that waits to be added to the cluster. */
   addSpare(): RaftMember {
     const member = this.#create(BigInt(this.members.size + 1))
     member.start()
@@ -113,7 +113,7 @@ export class RaftCluster {
     return [...this.members.values()].filter(({ life }) => life !== undefined)
   }
 
-  /** The newest configuration that anybody has applied; undefined at the very start. */
+  /** The newest configuration that any member has applied. Undefined at the very start. */
   conf(): ConfState | undefined {
     return this.checker.confAt(Infinity)
   }
@@ -129,7 +129,7 @@ export class RaftCluster {
     member.start()
   }
 
-  /** What became due to a paused process happens now, in its order. */
+  /** Resumes a paused process, and schedules the events that it missed, in order. */
   resume(life: Life): void {
     for (const fire of life.resume()) this.later(0, () => life.run(fire))
   }
@@ -151,7 +151,7 @@ export class RaftCluster {
 
   #tick(member: RaftMember): void {
     this.later(member.tickTime, () => this.#tick(member))
-    // A stopped process gets one tick when it goes on, not all that it missed.
+    // A paused process skips its ticks, and does not catch up on resuming.
     if (member.life?.paused === false) member.act((raft) => raft.tick())
   }
 
@@ -176,7 +176,7 @@ export class RaftCluster {
     else if (chance(this.random, 0.2)) {
       this.#tell(message.from, (raft) => raft.reportUnreachable(message.to))
     } else if (chance(this.random, 0.1)) {
-      // Also of who is only cut off: it must do no harm where it is wrong.
+      // Also report peers that are only cut off: a wrong report must be harmless.
       this.#tell(message.from, (raft) => raft.reportGone(message.to))
     }
   }

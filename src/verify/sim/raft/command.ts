@@ -6,7 +6,7 @@ import { Trace } from '../trace.ts'
 /** Lines of a full trace; a run has some tens of thousands. */
 const TRACE_LINES = 1_000_000
 
-/** Replays one seed of raft cores alone. Answers whether it was sound. */
+/** Replays one seed of Raft cores. Returns whether it passed. */
 export function replayCores(seed: number, traced: boolean, json: boolean): boolean {
   const trace = traced ? new Trace(TRACE_LINES) : undefined
   const result = runRaftSeed(seed, { trace })
@@ -24,7 +24,7 @@ export function replayCores(seed: number, traced: boolean, json: boolean): boole
   return result.type === 'passed'
 }
 
-/** Runs many of them. Answers whether all were sound. */
+/** Runs many seeds of Raft cores. Returns whether all passed. */
 export function runCores(from: number, seeds: number, json: boolean): boolean {
   const began = performance.now()
   const summary = runRaftSeeds(from, seeds, {

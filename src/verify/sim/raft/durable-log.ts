@@ -2,10 +2,10 @@ import { assert } from '../../../base/index.ts'
 import { NOBODY } from '../../../raft/core/index.ts'
 import type { Entry, HardState, LogReader, SnapshotMeta, Write } from '../../../raft/core/index.ts'
 
-/** The durable log of a simulated member: what a crash leaves behind. */
+/** A simulated member's durable log, which survives crashes. */
 export class DurableLog implements LogReader {
   hardState: HardState = { term: 0, vote: NOBODY, commit: 0 }
-  /** What `snapshot()` answers: the owner's state, which he alone knows. */
+  /** Supplies `snapshot()` from the member's state machine. */
   readonly #newestSnapshot: () => SnapshotMeta | undefined
   #entries: Entry[] = []
   /** Position of the entry before the first. */
@@ -74,7 +74,7 @@ export class DurableLog implements LogReader {
     this.#baseTerm = term
   }
 
-  /** Loses the entries behind `index`, durable as they were, and answers them. */
+  /** Drops the durable entries after `index`, and returns them. */
   loseEnd(index: number): readonly Entry[] {
     this.hardState = { ...this.hardState, commit: Math.min(this.hardState.commit, index) }
     return this.#entries.splice(index - this.#base)

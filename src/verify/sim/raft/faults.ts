@@ -6,10 +6,7 @@ import { nameOf } from './network.ts'
 import { drawWeather, FAIR_WEATHER, TICK } from './profile.ts'
 import type { FaultKind } from './profile.ts'
 
-/**
- * Does to a cluster, at random times, what its profile allows: whatever it does, it undoes some
- * time later, and `end` undoes all that is left.
- */
+/** Injects the profile's faults at random times, and undoes each after a while. */
 export class RaftFaults {
   readonly #cluster: RaftCluster
   #ended = false
@@ -24,7 +21,7 @@ export class RaftFaults {
     })
   }
 
-  /** From now on nothing goes wrong any more. */
+  /** Undoes all faults and injects no more. */
   end(): void {
     const cluster = this.#cluster
     this.#ended = true
@@ -33,7 +30,7 @@ export class RaftFaults {
     cluster.network.weather = FAIR_WEATHER
     for (const member of cluster.members.values()) {
       this.#restore(member)
-      // A backlog is to be worked off now, however slow that was before.
+      // Let the member work off its backlog quickly.
       member.applyDelayMax = 0
       member.diskDelayMax = Math.min(member.diskDelayMax, 3)
       if (member.life?.paused === true) cluster.resume(member.life)
@@ -76,7 +73,7 @@ export class RaftFaults {
     }
   }
 
-  /** Whoever leads is the most worth hitting. */
+  /** Picks a target, favouring the leader. */
   #victim(): RaftMember {
     const { random, members } = this.#cluster
     const leader = this.#cluster.running().find((member) => member.status()?.role === 'leader')
@@ -135,7 +132,7 @@ export class RaftFaults {
     for (const member of this.#cluster.running()) this.#crash(member)
   }
 
-  /** A disk loses what it had synced, on a minority at most; often all others crash with it. */
+  /** Drops synced entries, on at most a minority of members. Often crashes all others too. */
   #loseEnd(member: RaftMember): void {
     const { checker, members, profile, random } = this.#cluster
     const harmed = [...members.values()].filter((each) => each === member || each.cut === 'lost')
@@ -145,7 +142,7 @@ export class RaftFaults {
     member.cutLog(between(random, 1, 20))
   }
 
-  /** Any number of logs look as if they had lost their ends, and none has. */
+  /** Crashes all members. Any number of logs then look torn, although none has lost an entry. */
   #powerCut(): void {
     this.#crashAll()
     const { members, random } = this.#cluster
@@ -153,8 +150,8 @@ export class RaftFaults {
   }
 
   /**
-   * The leader is lost, two that do not hear each other stand one after the other, and voters crash
-   * with their vote on its way, to be back while the election goes on.
+   * Forces a contested election. The leader crashes, two members that cannot reach each other
+   * campaign in turn, and voters crash with their vote in flight and restart during the election.
    */
   #contest(): void {
     const cluster = this.#cluster
@@ -183,7 +180,7 @@ export class RaftFaults {
     if (!this.#ended && member.life?.paused === false) member.act((raft) => raft.campaign())
   }
 
-  /** A candidate crashes while its disk still works, and stands anew before all votes are in. */
+  /** A candidate crashes with a write pending, and campaigns again before all votes arrive. */
   #standAgain(member: RaftMember): void {
     const { random } = this.#cluster
     member.diskDelayMax = 20 * TICK

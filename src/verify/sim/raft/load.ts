@@ -9,13 +9,13 @@ import { between, chance, pick } from '../draw.ts'
 import type { RaftCluster } from './cluster.ts'
 import type { RaftMember } from './member.ts'
 
-/** At most so many voters, and so many members that ever were. */
+/** Limits on the current voters and on all members ever created. */
 const VOTERS_MAX = 7
 const MEMBERS_MAX = 12
 
 /**
- * What clients and operators ask of a cluster, of any member, whether or not it can do it:
- * proposals, reads, membership changes, hand-overs, elections, truncations.
+ * Sends client and operator requests to any member, whatever its role: proposals, reads, membership
+ * changes, leader transfers, campaigns and log truncations.
  */
 export class RaftLoad {
   readonly #cluster: RaftCluster
@@ -36,7 +36,7 @@ export class RaftLoad {
     this.#ended = true
   }
 
-  /** Proposes a few entries, no two of a run alike. */
+  /** Proposes a few entries, each unique within the run. */
   propose(member: RaftMember | undefined): void {
     const { random } = this.#cluster
     const count = chance(random, 0.7) ? 1 : between(random, 2, 6)
@@ -55,7 +55,7 @@ export class RaftLoad {
     })
   }
 
-  /** Mostly somebody who thinks that he leads; undefined when nobody runs. */
+  /** Picks a running member, favouring those that claim to lead. Undefined if none is running. */
   #anybody(): RaftMember | undefined {
     const { random } = this.#cluster
     const running = this.#cluster.running().filter(({ life }) => life?.paused === false)
@@ -76,7 +76,7 @@ export class RaftLoad {
     if (conf === undefined) return
     const change = this.#drawChange(conf)
     const data = this.#uniqueData(5)
-    // The fifth byte has every host refuse the change when it is committed.
+    // A 1 in the fifth byte makes every member reject the change when it is committed.
     if (chance(random, 0.05)) data[4] = 1
     this.#anybody()?.act((raft) => {
       const refusal = raft.propose([{ type: 'conf', change, data }])
@@ -116,7 +116,7 @@ export class RaftLoad {
     }
   }
 
-  /** Somebody who is not in the configuration: a new member, or one that was in it before. */
+  /** Picks a new or former member that is not in the configuration. */
   #newcomer(present: readonly MemberId[]): MemberId {
     const { random, members } = this.#cluster
     const outside = [...members.keys()].filter((id) => !present.includes(id))

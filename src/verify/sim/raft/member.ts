@@ -24,10 +24,10 @@ import { TermView } from './term-view.ts'
 interface RunningRaft {
   readonly life: Life
   readonly raft: Raft
-  /** What the core said of itself since the last turn. */
+  /** The core's statuses since the last turn. */
   readonly observations: RaftStatus[]
   readonly applyQueue: Entry[]
-  /** Writes that wait for the disk, and those that it works on. */
+  /** Writes that wait for the disk. `writing` holds those in progress. */
   waiting: Write[]
   writing: Write[]
   turnDue: boolean
@@ -39,12 +39,12 @@ interface RunningRaft {
   readonly answers: ReadState[]
 }
 
-/** More Readys in one turn than any honest core has. */
+/** More Readys than a correct core produces in one turn. */
 const READYS_MAX = 1000
 
 /**
- * The host of one raft core: a disk that takes its time, a state machine that lags, and a process
- * that can be stopped at any point. It does what a real host does, in the contract's loosest way.
+ * Hosts one Raft core with a slow disk, a lagging state machine and a process that can crash at any
+ * point. It takes every liberty that the core's contract allows.
  */
 export class RaftMember implements CheckedMember {
   readonly id: MemberId
@@ -55,11 +55,11 @@ export class RaftMember implements CheckedMember {
   /** Time units between two ticks. */
   tickTime: number
   terms: TermView
-  /** Reads answered in all its lives. */
+  /** Reads answered, summed over restarts. */
   readsAnswered = 0
-  /** Its log ended in zeros, and no leader has made that good: `lost` if entries were there. */
+  /** Set while its log has a torn tail that no leader has repaired: `lost` if entries are gone. */
   cut: 'torn' | 'lost' | undefined
-  /** Others may count on these, as they were acknowledged. */
+  /** Lost entries, which still count towards a quorum because they were acknowledged. */
   readonly #lost: Entry[] = []
   readonly #state = new RaftState()
   readonly #around: RaftSurroundings<RaftMember>
@@ -99,7 +99,7 @@ export class RaftMember implements CheckedMember {
     return this.log.holds(index, term) || this.#lost.some(isIt)
   }
 
-  /** While it is down, its log loses up to `count` entries of those that the state lacks. */
+  /** Drops up to `count` unapplied entries from the log's tail. The member must be down. */
   cutLog(count: number): void {
     const founded = this.#around.profile.members
     const lost = this.log.loseEnd(Math.max(this.log.lastIndex() - count, this.applied, founded))
@@ -107,7 +107,7 @@ export class RaftMember implements CheckedMember {
     this.cut = lost.length > 0 ? 'lost' : (this.cut ?? 'torn')
   }
 
-  /** Starts on what the disk holds. */
+  /** Starts the member from its durable state. */
   start(): void {
     assert(this.#run === undefined, 'a member is started when it is down')
     const { random, profile, checker, wrap } = this.#around
@@ -133,7 +133,7 @@ export class RaftMember implements CheckedMember {
     this.act(() => {})
   }
 
-  /** The process ends at once. A write under way happened or did not; all others did not. */
+  /** Crashes the member. The write in progress may survive; waiting writes are lost. */
   stop(): void {
     const run = this.#run
     if (run === undefined) return
@@ -144,7 +144,7 @@ export class RaftMember implements CheckedMember {
     this.#state.crash(random, checker)
   }
 
-  /** Has something happen to the core; what follows from it is done in the member's next turn. */
+  /** Calls the core, and processes its output in the member's next turn. */
   act(fire: (raft: Raft) => void): void {
     const run = this.#run
     if (run === undefined) return
@@ -161,7 +161,7 @@ export class RaftMember implements CheckedMember {
     })
   }
 
-  /** Asks for a read point and has its answer checked. */
+  /** Requests a read index, whose result the checker verifies. */
   askRead(): void {
     const run = this.#run
     if (run === undefined) return
@@ -172,7 +172,7 @@ export class RaftMember implements CheckedMember {
     })
   }
 
-  /** Syncs the state and forgets the log up to `keep` entries behind it. */
+  /** Syncs the state and truncates the log, keeping `keep` applied entries. */
   truncate(keep: number): void {
     if (this.#run === undefined) return
     this.#state.sync()
@@ -207,7 +207,10 @@ export class RaftMember implements CheckedMember {
 
   #checkRead({ reads }: RunningRaft, { readId, index }: ReadState): void {
     const asked = reads.get(readId)
-    expect(asked !== undefined, () => `member ${this.id} answers read ${readId}, nobody asks it`)
+    expect(
+      asked !== undefined,
+      () => `member ${this.id} answers read ${readId}, which was not requested`,
+    )
     this.#around.checker.read(this.id, asked, index)
     reads.delete(readId)
     this.readsAnswered += 1
@@ -230,7 +233,7 @@ export class RaftMember implements CheckedMember {
   #writeSoon(run: RunningRaft): void {
     if (run.writing.length > 0 || run.waiting.length === 0) return
     const { random } = this.#around
-    // Mostly all that waits joins the batch, as with a real disk; sometimes less.
+    // Usually batch all waiting writes, as a real disk does.
     const count = chance(random, 0.8) ? run.waiting.length : between(random, 1, run.waiting.length)
     run.writing = run.waiting.splice(0, count)
     this.#around.later(run.life, random.below(this.diskDelayMax + 1), () =>
@@ -298,7 +301,7 @@ export class RaftMember implements CheckedMember {
   }
 }
 
-/** The host's rule on which committed membership changes it refuses: the same on every member. */
+/** Whether a committed membership change is rejected. All members decide alike. */
 export function isVetoed(data: Uint8Array): boolean {
   return data[4] === 1
 }

@@ -4,10 +4,10 @@ import { chance } from '../draw.ts'
 import type { Weather } from './profile.ts'
 import { Topology } from '../network/topology.ts'
 
-/** Time units after which a message that strays arrives at the latest. */
+/** The longest extra delay of a stray message, in time units. */
 const STRAY_MAX = 1000
 
-/** What becomes of messages. */
+/** The network's callbacks into the cluster. */
 export interface RaftNetworkHost {
   readonly random: Random
   later(units: number, fire: () => void): void
@@ -17,7 +17,7 @@ export interface RaftNetworkHost {
   count(what: string): void
 }
 
-/** A network that promises nothing: messages are lost, doubled, late and out of order. */
+/** An unreliable network, which loses, duplicates, delays and reorders messages. */
 export class RaftNetwork {
   weather: Weather
   readonly topology = new Topology()
@@ -39,7 +39,7 @@ export class RaftNetwork {
       return this.#host.lost(message)
     }
     this.#travel(message)
-    // A snapshot is a stream of its own beside the messages: it is not doubled on the way.
+    // A snapshot travels on its own stream and is never duplicated.
     if (message.type === 'snapshot' || !chance(random, duplicateRate)) return
     this.#host.count('duplicate')
     this.#travel(message)

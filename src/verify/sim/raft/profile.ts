@@ -5,7 +5,7 @@ import { between, chance, pick } from '../draw.ts'
 /** Virtual time units in a tick of raft. */
 export const TICK = 10
 
-/** What can be done to a cluster, beside what its network does to every message. */
+/** The faults besides the per-message ones of {@link Weather}. */
 export const FAULT_KINDS = [
   'partition',
   'isolate',
@@ -25,7 +25,7 @@ export const FAULT_KINDS = [
 /** One of {@link FAULT_KINDS}. */
 export type FaultKind = (typeof FAULT_KINDS)[number]
 
-/** How messages fare: chances a message, delays in time units. */
+/** Network conditions. Rates are probabilities per message, and delays are time units. */
 export interface Weather {
   readonly lossRate: number
   readonly duplicateRate: number
@@ -34,7 +34,7 @@ export interface Weather {
   readonly strayRate: number
 }
 
-/** All that one seed decides at once. Each seed plays with some of the dials, not with all. */
+/** The parameters of one run. Each seed enables only some of the faults and features. */
 export interface RaftProfile {
   readonly members: number
   readonly raft: Omit<RaftConfig, 'id' | 'random'>
@@ -45,7 +45,7 @@ export interface RaftProfile {
   readonly faultTime: number
   readonly diskDelayMax: number
   readonly applyDelayMax: number
-  /** 0: a member acts on every event at once; else events gather for so long at most. */
+  /** The longest time for which a member batches events. 0 handles each at once. */
   readonly turnDelayMax: number
   readonly proposeGap: number
   readonly readGap: number
@@ -55,16 +55,16 @@ export interface RaftProfile {
   readonly truncateGap: number
   /** Entries kept behind a truncation, at most. */
   readonly keepMax: number
-  /** Snapshots are of the state as it is, as with LevelDB; else of the last truncation. */
+  /** Whether snapshots are of the current state, as with LevelDB, or of the last truncation. */
   readonly liveSnapshots: boolean
   /** Time units under faults. */
   readonly duration: number
 }
 
-/** Draws the dials of one run. */
+/** Draws the profile of one run. */
 export function drawProfile(random: Random): RaftProfile {
   const raft = drawRaft(random)
-  // A lease needs clocks that keep pace with each other, so nothing may hold one up.
+  // Lease reads assume that clocks run at the same rate, so these faults are excluded.
   const steady = raft.readMode === 'lease'
   const unsteady: readonly FaultKind[] = steady ? ['pause', 'clockSpeed'] : []
   const rarely = (gap: number): number => (chance(random, 0.7) ? between(random, gap, 6 * gap) : 0)
@@ -105,7 +105,7 @@ function drawRaft(random: Random): RaftProfile['raft'] {
   }
 }
 
-/** Good weather loses, doubles and strays little or nothing; bad weather much. */
+/** Draws network conditions. `bad` ones have much higher loss, duplication and delay. */
 export function drawWeather(random: Random, bad: boolean): Weather {
   return {
     lossRate: pick(random, bad ? [0.05, 0.1, 0.3] : [0, 0, 0.01, 0.02]),
@@ -115,5 +115,5 @@ export function drawWeather(random: Random, bad: boolean): Weather {
   }
 }
 
-/** Nothing goes wrong: for the end of a run. */
+/** A fault-free network, for the end of a run. */
 export const FAIR_WEATHER: Weather = { lossRate: 0, duplicateRate: 0, delayMax: 3, strayRate: 0 }

@@ -5,14 +5,14 @@ import type { RaftMember } from './member.ts'
 import { TICK } from './profile.ts'
 import { SimFailure } from '../sim-failure.ts'
 
-/** A healed cluster must be back at work after so many election timeouts, */
+/** The time allowed for recovery, in election timeouts. */
 const RECOVERY_ELECTIONS = 40
-/** and so many ticks for each entry of its backlog: they may have to travel one by one. */
+/** Additional ticks per entry of backlog, because entries may be sent one by one. */
 const TICKS_AN_ENTRY = 2
 
 /**
- * Liveness: once nothing goes wrong any more, new proposals are applied by every member and each
- * has a read answered. Answers how many ticks that took; throws when it takes too long.
+ * Checks liveness: after the faults end, every member must apply a new proposal and have a read
+ * answered. Returns the ticks that this took, and throws if it takes too long.
  */
 export function recover(cluster: RaftCluster, load: RaftLoad): number {
   const began = cluster.now
@@ -40,21 +40,21 @@ export function recover(cluster: RaftCluster, load: RaftLoad): number {
   return (cluster.now - began) / TICK
 }
 
-/** How far who is behind most is behind the longest log. */
+/** The number of entries between the least applied member and the longest log. */
 function backlog(cluster: RaftCluster): number {
   const last = Math.max(...cluster.running().map(({ log }) => log.lastIndex()))
   return last - Math.min(...insiders(cluster).map(({ applied }) => applied))
 }
 
-/** Everybody in the newest configuration. */
+/** The members of the newest configuration. */
 function insiders(cluster: RaftCluster): RaftMember[] {
   const conf = cluster.conf()
   return [...cluster.members.values()].filter(({ id }) => conf === undefined || isListed(conf, id))
 }
 
 /**
- * A removed member stops, as its host would see to, once everybody who stays knows that it is out:
- * until then its vote may be needed by one who does not (thesis 4.2.1).
+ * Stops a removed member once all remaining members know of the removal. Until then one of them may
+ * need its vote (Raft thesis, section 4.2.1).
  */
 function retireRemoved(cluster: RaftCluster): void {
   const staying = insiders(cluster)

@@ -9,13 +9,13 @@ import { Trace } from '../trace.ts'
 /** Trace lines that a failure shows. */
 const RECENT_LINES = 60
 
-/** How a run went, whether or not it was sound. */
+/** The statistics of a run, passed or failed. */
 export interface RaftRunFigures {
   readonly seed: number
   readonly steps: number
   readonly committed: number
   readonly elections: number
-  /** Ticks that the cluster took to be back at work after all faults had ended. */
+  /** The ticks from the end of all faults until the cluster had recovered. */
   readonly recoveryTicks: number
   readonly counts: ReadonlyMap<string, number>
 }
@@ -31,7 +31,7 @@ export type RaftRunResult =
       readonly recent: readonly string[]
     } & RaftRunFigures)
 
-/** Runs one seed. A failure without a trace is run again with one: it repeats itself exactly. */
+/** Runs one seed. A failure without a trace is replayed with tracing on. */
 export function runRaftSeed(seed: number, options: RaftClusterOptions = {}): RaftRunResult {
   const result = runOnce(seed, options)
   if (result.type === 'passed' || options.trace !== undefined) return result
@@ -53,7 +53,7 @@ function runOnce(seed: number, options: RaftClusterOptions): RaftRunResult {
     recovery.ticks = live(cluster)
     return { type: 'passed', ...figures() }
   } catch (error) {
-    // Whatever is thrown here is a finding: the core's own assertions as well as the checker's.
+    // Any error is a finding, whether from the core's assertions or from the checker.
     if (!(error instanceof Error)) throw error
     const where = error instanceof SimFailure ? error.message : (error.stack ?? error.message)
     const recent = options.trace?.recent(RECENT_LINES) ?? []
@@ -61,7 +61,7 @@ function runOnce(seed: number, options: RaftClusterOptions): RaftRunResult {
   }
 }
 
-/** A life under faults, then one without; answers how many ticks the recovery took. */
+/** Runs load and faults, then recovery. Returns the ticks that the recovery took. */
 function live(cluster: RaftCluster): number {
   const load = new RaftLoad(cluster)
   const faults = new RaftFaults(cluster)

@@ -1,13 +1,13 @@
 import { runRaftSeed } from './run.ts'
 import type { RaftRunResult } from './run.ts'
 
-/** After so many failing seeds there is enough to look at. */
+/** A batch stops after this many failed seeds. */
 const FAILURES_MAX = 5
 
 /** Seeds between two reports of progress. */
 const PROGRESS_SEEDS = 50
 
-/** What many runs came to. */
+/** The totals of many runs. */
 export interface RaftRunsSummary {
   /** How many were run. */
   readonly seeds: number
@@ -15,11 +15,11 @@ export interface RaftRunsSummary {
   readonly committed: number
   readonly elections: number
   readonly failures: readonly { readonly seed: number; readonly what: string }[]
-  /** Faults and other happenings, by kind. */
+  /** Counts of faults and other events, by kind. */
   readonly counts: ReadonlyMap<string, number>
 }
 
-/** Who listens while seeds run. */
+/** Callbacks for failures and progress. */
 export interface RaftRunsListener {
   failed(failure: Extract<RaftRunResult, { type: 'failed' }>): void
   progress(done: number): void

@@ -9,10 +9,10 @@ const NOTHING: SnapshotMeta = {
   conf: { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false },
 }
 
-/** A member's state machine, as far as Raft cares: how far it is, and the configuration there. */
+/** A member's state machine, reduced to its applied position and configuration. */
 export class RaftState {
   #now = NOTHING
-  /** What is surely on the disk. */
+  /** The position that is certainly durable. */
   #synced = NOTHING
   /** As of the last truncation of the log. */
   #truncated = NOTHING
@@ -29,20 +29,20 @@ export class RaftState {
     this.#now = { index, term, conf }
   }
 
-  /** Replaced by a received state, which is durable. */
+  /** Replaces the state with a durable snapshot. */
   restore(snapshot: SnapshotMeta): void {
     this.#now = snapshot
     this.#synced = snapshot
     this.#truncated = snapshot
   }
 
-  /** Synced, so that the log may be truncated. */
+  /** Makes the state durable, so that the log can be truncated. */
   sync(): void {
     this.#synced = this.#now
     this.#truncated = this.#now
   }
 
-  /** Falls back to some position since the last sync: an applied entry is written, not synced. */
+  /** Rolls back to a random position since the last sync, because applies are not synced. */
   crash(random: Random, checker: RaftChecker): void {
     const index = between(random, this.#synced.index, this.#now.index)
     if (index > this.#synced.index) {

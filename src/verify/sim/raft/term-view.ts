@@ -1,7 +1,7 @@
 import type { Write } from '../../../raft/core/index.ts'
 import type { DurableLog } from './durable-log.ts'
 
-/** The terms of a member's log as its writes tell it, durable or not. */
+/** The terms of a member's log, including writes that are not durable yet. */
 export class TermView {
   #terms: number[] = []
   /** The first position whose term is known: the entry before the first, or a snapshot. */
@@ -23,7 +23,7 @@ export class TermView {
     return this.#terms[index - this.#base]
   }
 
-  /** Takes over what a write will make of the log. */
+  /** Applies a submitted write. */
   apply({ entries, snapshot }: Write): void {
     if (snapshot !== undefined) {
       this.#base = snapshot.index

@@ -116,11 +116,11 @@ class OverloadRun {
     const cpuMs = this.#cpuMs() - spent
     const recovered = await this.#recovered([few, large])
     const rows: Row[] = [
-      ['puts a second that are sustained', Math.round(sustained)],
-      ['puts a second that are offered', Math.round(sustained * times)],
-      ['of which are answered', Math.round(answered.answered / seconds)],
-      ['processor time of the members for one, µs', Math.round(usual.cpuUs)],
-      ['the same under that load', Math.round((cpuMs * 1000) / answered.answered)],
+      ['sustained puts per second', Math.round(sustained)],
+      ['offered puts per second', Math.round(sustained * times)],
+      ['answered puts per second', Math.round(answered.answered / seconds)],
+      ['member CPU per put, sustained load, µs', Math.round(usual.cpuUs)],
+      ['member CPU per put, overload, µs', Math.round((cpuMs * 1000) / answered.answered)],
       // Without answered puts, every check for lost ones would pass.
       [
         'loads with no answered put',
@@ -130,12 +130,12 @@ class OverloadRun {
       ...errorRows(answered, 'put'),
       ...timeRows(few, `one of ${FEW} a second`),
       ...timeRows(large, 'one of 1 MiB'),
-      ['most memory of a member, MB', this.#mostMb, MEMORY_MB_MAX],
-      ['terms that passed', (await this.#terms()) - before],
+      ['peak memory of a member, MB', this.#mostMb, MEMORY_MB_MAX],
+      ['new Raft terms', (await this.#terms()) - before],
       ...recovered,
     ]
     return {
-      name: `${seconds} s at ${times} times the load that is sustained`,
+      name: `${seconds} s at ${times} times the sustained load`,
       columns: ['what', 'figure', 'at most'],
       rows: rows.map(([what, figure, most]) => [what, figure, most ?? '']),
       passed: rows.every(([, figure, most]) => most === undefined || Number(figure) <= most),
