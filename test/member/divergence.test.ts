@@ -6,6 +6,7 @@ import { DivergenceCheck } from '../../src/member/repair/divergence-check.ts'
 import { AlarmAction, AlarmType } from '../../src/proto/index.ts'
 import type { StoredMember } from '../../src/state/membership/index.ts'
 import { sumOfMembers } from '../../src/state/membership/record.ts'
+import { divergenceReports } from '../../src/verify/sim/index.ts'
 import { seedsOf } from '../state/mvcc/seeds.ts'
 import { MemberRig } from './member-rig.ts'
 
@@ -173,7 +174,7 @@ function keepWriting(rig: MemberRig, name: string, ID = 100n): void {
 }
 
 function accusations({ world }: MemberRig): number {
-  return world.trace.recent(Infinity).filter((line) => line.includes('members differ')).length
+  return divergenceReports(world.trace.recent(Infinity)).length
 }
 
 /** Who has an alarm after a leader with the sum 1 at index 256 has had these answers. */

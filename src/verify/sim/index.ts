@@ -24,7 +24,12 @@ export {
 } from './members/fault-kinds.ts'
 export { drawMemberRun } from './members/profile.ts'
 export { runMemberSeeds, type MemberRunsSummary, type SeedReport } from './members/runs.ts'
-export { runMemberSeed, type MemberRunOptions, type MemberRunResult } from './members/run.ts'
+export {
+  divergenceReports,
+  runMemberSeed,
+  type MemberRunOptions,
+  type MemberRunResult,
+} from './members/run.ts'
 export * from './options.ts'
 export { runSim } from './program.ts'
 export type { RaftProfile } from './raft/profile.ts'

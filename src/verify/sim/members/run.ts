@@ -118,7 +118,7 @@ export async function runMemberSeed(
     trace,
     revision,
     recoveryMs: recovery.agreedMs,
-    violations: [...judged.violations, ...accusations(trace)],
+    violations: [...judged.violations, ...divergenceReports(trace)],
     replaced: load.turnover.replaced,
     watchedEvents: watches.reduce((sum, { deliveries }) => sum + deliveries.length, 0),
     faults: faults.counts,
@@ -132,7 +132,7 @@ export async function runMemberSeed(
  * Finds divergence reports in the members' logs. No fault should make members diverge, and a
  * diverged member repairs itself before the judges could notice.
  */
-function accusations(trace: readonly string[]): readonly string[] {
+export function divergenceReports(trace: readonly string[]): readonly string[] {
   return trace.filter((line) => line.includes(' of the members differ'))
 }
 
