@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
+import { addAbortSignal } from 'node:stream'
 import { KeelsonError, splitLines } from '../base/index.ts'
 import { openSocketPath, type SocketPath } from '../rpc/index.ts'
 
@@ -18,16 +19,18 @@ interface Reply {
 export async function askLines(
   path: string,
   request: object,
+  signal?: AbortSignal,
 ): Promise<AsyncIterable<string> | undefined> {
   const socket = await open(path)
   if (socket === undefined) return undefined
+  if (signal !== undefined) addAbortSignal(signal, socket)
   socket.write(`${JSON.stringify(request)}\n`)
   return splitLines(socket)
 }
 
 /** Like `askLines`, for the one-line reply `{"ok":true}`. Returns false if no process listens. */
-export async function tell(path: string, request: object): Promise<boolean> {
-  const lines = await askLines(path, request)
+export async function tell(path: string, request: object, signal?: AbortSignal): Promise<boolean> {
+  const lines = await askLines(path, request, signal)
   if (lines === undefined) return false
   const reply = JSON.parse(await firstOf(lines, path)) as Reply
   if (reply.ok === true) return true

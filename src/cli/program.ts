@@ -2,6 +2,7 @@ import { Command, CommanderError, Help, InvalidArgumentError, Option } from 'com
 import { clusterCommand } from './commands/cluster.ts'
 import { debugCommand } from './commands/debug.ts'
 import { CTL_COMMANDS } from './ctl-commands.ts'
+import { downCommand } from './commands/down.ts'
 import { explain } from './explain.ts'
 import { OUTPUT_FORMS } from './printer.ts'
 import { gatewayCommand } from './commands/gateway.ts'
@@ -59,6 +60,7 @@ export function buildProgram(): Command {
 function commands(): readonly Command[] {
   return [
     upCommand(),
+    downCommand(),
     clusterCommand(),
     recoverCommand(),
     gatewayCommand(),

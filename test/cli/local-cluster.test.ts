@@ -70,7 +70,7 @@ t.test('a cluster is broken, mended, stopped and wiped by commands', async (t) =
   )
   const second = await leaderBut(t, first)
   t.equal((await members(t)).find(({ name }) => name === first)?.state, 'stopped')
-  await up.says(`keelson up: ${first} has ended (log: `)
+  await up.says(`keelson up: ${first} has exited (log: `)
   t.match(await refused(t, 'pause', first), `cluster start ${first}`)
   t.equal(await cluster(t, 'start', first), `${first} runs\n`)
   await until('its new process is in the record', () => {
@@ -103,11 +103,11 @@ t.test('a cluster is broken, mended, stopped and wiped by commands', async (t) =
   const script = startProgram(t, STATUS_SCRIPT, ['--data-dir', 'run'], { cwd: parent })
   t.match(await script.exited, { code: 0 }, `the directory is the caller's ${script.stderr}`)
   t.match(script.stdout, /│ m3 +│ \d+ +│ running │/)
-  t.match(await refused(t, 'pause', 'm9'), /no member m9: it has m1, m2, m3/)
-  t.match(await refused(t, 'wipe'), /still running: m1, m2, m3; keelson cluster stop/)
+  t.match(await refused(t, 'pause', 'm9'), /no member m9; the members are m1, m2, m3/)
+  t.match(await refused(t, 'wipe'), /still running: m1, m2, m3; run keelson down/)
   t.equal(await cluster(t, 'stop'), 'all members have ended\n')
   t.match(await up.exited, { code: 0 })
-  t.match(await refused(t, 'start'), /no keelson up runs there/)
+  t.match(await refused(t, 'start'), /keelson up is not running there/)
 })
 
 t.test('a member that the record does not know of is seen, ended, and its data kept', async (t) => {
@@ -122,7 +122,7 @@ t.test('a member that the record does not know of is seen, ended, and its data k
   const byHand = startKeelson(t, ['server', '--data-dir', name, ...flags], { cwd: dir })
   await byHand.says('serving client traffic')
   t.match((await members(t))[1], { name, pid: byHand.pid, state: 'running' })
-  t.match(await refused(t, 'wipe'), /still running: m2; keelson cluster stop/)
+  t.match(await refused(t, 'wipe'), /still running: m2; run keelson down/)
   t.equal(await cluster(t, 'stop'), 'all members have ended\n')
   t.match(await byHand.exited, { signal: 'SIGTERM' })
 
@@ -130,7 +130,7 @@ t.test('a member that the record does not know of is seen, ended, and its data k
   const disguised = startKeelson(t, ['server', ...flags], { env })
   await disguised.says('serving client traffic')
   for (const command of ['wipe', 'stop']) {
-    t.match(await refused(t, command), /another process has the data of m2 open: end that one/)
+    t.match(await refused(t, command), /another process has the data of m2 open: stop it first/)
   }
   t.ok(existsSync(join(dir, name, 'member', 'log')), 'nothing was removed under it')
   await disguised.end('SIGTERM')
@@ -143,7 +143,7 @@ t.test('a pid that went to another program is left alone', async (t) => {
     join(dir, 'cluster.json'),
     JSON.stringify({ ...record, members: pids, leader: 'm1' }),
   )
-  t.match(await refused(t, 'kill-leader'), /m1 does not run/)
+  t.match(await refused(t, 'kill-leader'), /m1 is not running/)
   t.equal(await cluster(t, 'stop'), 'all members have ended\n', 'and this process goes on')
 })
 
@@ -156,13 +156,32 @@ t.test('members whose `up` was killed are stopped by their pids; then all is wip
     left.every(({ pid }) => isAlive(pid)),
     'they go on',
   )
-  t.equal(await cluster(t, 'stop'), 'all members have ended\n')
+  const down = (...args: readonly string[]) => keelson(t, ['down', '--data-dir', dir, ...args])
+  const stopped = await down('--output', 'json')
+  t.match(JSON.parse(stopped.out), { ok: true, stopped: ['m1', 'm2', 'm3'] })
   t.ok((await members(t)).every(({ state }) => state === 'stopped'))
+  t.ok(existsSync(join(dir, 'm1', 'member')), 'the data is kept')
+  t.match(await down(), { code: 0, out: /^no member is running; data and logs are kept in / })
   writeFileSync(join(dir, 'mine'), 'x')
   t.match(await cluster(t, 'wipe'), /^removed the cluster in/)
   t.ok(existsSync(join(dir, 'mine')), 'what is not of the cluster stays')
   t.notOk(existsSync(join(dir, 'm1')) || existsSync(join(dir, 'cluster.json')))
   t.match(await refused(t, 'status'), /there is no cluster in/)
+  t.match(await down(), { code: 0, out: /^there is no cluster in .*; nothing to stop/ })
+})
+
+t.test('down stops a running `up`, and the members of a suspended one', async (t) => {
+  const own = join(parent, 'a\u001b[31m')
+  for (const isSuspended of [false, true]) {
+    const up = startKeelson(t, ['up', '--data-dir', own, '--members=1', '--no-objects', '--json'])
+    await up.says('"leader"', 90_000)
+    if (isSuspended) up.signal('SIGSTOP')
+    const down = await keelson(t, ['down', '--data-dir', own])
+    up.signal('SIGCONT')
+    const out = `stopped m1; data and logs are kept in ${parent}/a\\x1b[31m\n`
+    t.strictSame(down, { code: 0, out, err: '' })
+    t.match(await up.exited, { code: 0 })
+  }
 })
 
 /** Asks for something, and is gone before it is answered. */

@@ -1,9 +1,10 @@
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
+import { untilStalled } from '../../src/cli/local/start-watchdog.ts'
 import { method } from '../../src/proto/index.ts'
 import { http2Engine } from '../../src/rpc/http2/index.ts'
-import { freePorts, type ClusterRecord } from '../../src/member/supervisor/index.ts'
+import { freePorts, LocalCluster, type ClusterRecord } from '../../src/member/supervisor/index.ts'
 import { countOf, errorsIn, readLog } from './log-lines.ts'
 import {
   isAlive,
@@ -167,7 +168,7 @@ t.test('up on a pipe speaks in plain lines; Ctrl-C is a success', async (t) => {
   const begin = performance.now()
   t.strictSame(await up.endGroup('SIGINT'), { code: 0, signal: null })
   t.comment(`stopped in ${(performance.now() - begin).toFixed()} ms`)
-  t.equal(up.stderr, '')
+  t.equal(up.stderr.replaceAll(/^keelson up: port \d+ is in use; .*\n/gm, ''), '')
   for (const { pid, name } of record.members) t.equal(isAlive(pid), false, `${name} is gone`)
   const last = recordIn(dir)
   t.strictSame(
@@ -219,29 +220,55 @@ t.test('up refuses what it cannot do in one line', async (t) => {
   const dir = temporaryDir(t)
   const count = startKeelson(t, ['up', '--data-dir', dir, '--members', '0'])
   t.strictSame(await count.exited, { code: 2, signal: null })
-  t.equal(count.stderr, 'keelson up: --members is a number from 1 to 9\n')
+  t.equal(count.stderr, 'keelson up: --members must be a number from 1 to 9\n')
 
   const one = startKeelson(t, ['up', '--data-dir', dir, '--members', '1', '--json'])
   const record = await printed(one)
   t.teardown(() => endAll(record))
   await one.end('SIGTERM')
-  t.match(await refusal(t, dir), /holds a cluster of 1, not of 3: /)
+  t.match(await refusal(t, dir), /holds a cluster of size 1, not 3: pass --members 1/)
 
   const file = join(dir, 'cluster.json')
   const text = readFileSync(file, 'utf8')
   writeFileSync(file, text.replace('"m1"', '"../m1"'))
-  t.match(await refusal(t, dir), /cluster\.json is not the record of a cluster: restore it/)
+  t.match(await refusal(t, dir), /cluster\.json is not a valid cluster record: restore it/)
   t.match(readFileSync(file, 'utf8'), '../m1', 'it was not replaced')
   rmSync(file)
   t.match(await refusal(t, dir), /holds data of m1 but no cluster\.json, .*: restore that file/)
   t.equal(existsSync(file), false)
   writeFileSync(file, text)
-  t.match(await refusal(t, file), /cluster\.json is a file: give a directory/)
+  t.match(await refusal(t, file), /cluster\.json is a file, not a directory/)
+  t.match(
+    await refusal(t, '/proc/a\u001b'),
+    /cannot create the data directory \/proc\/a\\x1b \(no /,
+  )
 
   const client = record.members[0]?.client ?? ''
   await occupy(t, Number(new URL(client).port))
   const taken = startKeelson(t, ['up', '--data-dir', dir, '--members', '1', '--json'])
   t.strictSame(await taken.exited, { code: 1, signal: null })
-  t.match(taken.stderr, /^keelson up: m1 ended at start: .* in use.*\n$/)
+  t.match(taken.stderr, /^keelson up: m1 exited during startup: .* in use.*\n$/)
   t.match(taken.stderr, client)
+})
+
+t.test('a member that cannot have its port says where it serves instead', async (t) => {
+  const taken = Number(new URL(await occupy(t)).port)
+  const notices: string[] = []
+  const { members } = await LocalCluster.open(temporaryDir(t), {
+    members: 2,
+    clientPorts: [taken, ...(await freePorts(1))],
+    onPortTaken: (notice) => notices.push(notice),
+  })
+  const moved = members[0]?.spec.client
+  t.same(notices, [`port ${taken} is in use; m1 serves clients at ${moved} instead`])
+})
+
+t.test('a start has stalled only while no member is busy', async (t) => {
+  const idle = startProgram(t, 'sleep', ['60'])
+  const busy = startProgram(t, 'sh', ['-c', 'while :; do :; done'])
+  const limits = { sampleMs: 10, idleMs: 50 }
+  const both = [idle.pid, busy.pid]
+  await t.rejects(untilStalled(both, { ...limits, signal: AbortSignal.timeout(500) }), /aborted/)
+  await busy.end('SIGKILL')
+  await t.resolves(untilStalled(both, { ...limits, signal: AbortSignal.timeout(30_000) }))
 })

@@ -1,5 +1,6 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { Command } from 'commander'
+import { printable } from '../../base/index.ts'
 import type { MemberStatus } from '../../client/index.ts'
 import { roleText } from '../ctl/index.ts'
 import { LocalMembers } from '../local/local-members.ts'
@@ -9,9 +10,9 @@ import { colors, show, type OutputForm, type View } from '../printer.ts'
 import { directory, showId } from '../flags/read-argument.ts'
 
 const STATUS_TIMEOUT_MS = 1000
-/** How often, and how many times, a killed leader's heir is looked for: six seconds. */
-const HEIR_LOOK_MS = 100
-const HEIR_LOOKS = 60
+/** How often, and how many times, a killed leader's successor is looked for: six seconds. */
+const LEADER_POLL_MS = 100
+const LEADER_POLLS = 60
 
 interface ClusterFlags {
   readonly dataDir: string
@@ -23,8 +24,8 @@ type Act = (cluster: LocalMembers, name: string) => Promise<string>
 /** `keelson cluster`: the cluster that `keelson up` runs, and faults for it. */
 export function clusterCommand(): Command {
   const cluster = new Command('cluster')
-    .description('the members that keelson up runs: look at them, break them, mend them')
-    .option('--data-dir <dir>', 'where keelson up keeps them', directory, 'data')
+    .description('inspect the members that keelson up runs, and inject faults')
+    .option('--data-dir <dir>', 'the directory that keelson up uses', directory, 'data')
   const add = (name: string, description: string, act: Act): void => {
     cluster.addCommand(
       new Command(name)
@@ -36,7 +37,7 @@ export function clusterCommand(): Command {
   }
   const addNamed = (name: string, fallback: string, description: string, act: Act): void => {
     const form = fallback === '' ? '<member>' : '[member]'
-    const about = 'its name, or leader'
+    const about = 'a member name, or "leader"'
     const made = new Command(name).description(description)
     const named =
       fallback === '' ? made.argument(form, about) : made.argument(form, about, fallback)
@@ -46,21 +47,21 @@ export function clusterCommand(): Command {
     cluster.addCommand(made)
   }
   cluster.addCommand(clusterStatusCommand())
-  addNamed('start', 'all', 'start members that ended, again', start)
-  add('kill-leader', 'end the leader at once (SIGKILL)', killLeader)
-  addNamed('pause', '', 'halt a member (SIGSTOP)', pause)
-  addNamed('resume', '', 'let a halted member go on (SIGCONT)', resume)
-  addNamed('isolate', '', 'cut a member off its peers', isolate)
-  addNamed('heal', '', 'join a member with its peers again', heal)
-  add('stop', 'end all members', stop)
-  add('wipe', 'remove data, logs and record of a cluster that was stopped', wipe)
+  addNamed('start', 'all', 'restart members that have exited', start)
+  add('kill-leader', 'kill the leader (SIGKILL)', killLeader)
+  addNamed('pause', '', 'suspend a member (SIGSTOP)', pause)
+  addNamed('resume', '', 'resume a suspended member (SIGCONT)', resume)
+  addNamed('isolate', '', 'disconnect a member from its peers', isolate)
+  addNamed('heal', '', 'reconnect an isolated member', heal)
+  add('stop', 'stop all members, like keelson down', stop)
+  add('wipe', 'delete the data, logs and keys of a stopped cluster', wipe)
   return cluster
 }
 
 async function run(command: Command, name: string, act: Act): Promise<void> {
   const { dataDir, output } = command.optsWithGlobals<ClusterFlags>()
   const done = await act(await LocalMembers.open(dataDir), name)
-  await show({ json: { ok: true, done }, head: ['done'], rows: [[done]] }, output)
+  await show({ json: { ok: true, done }, head: ['done'], rows: [[printable(done)]] }, output)
 }
 
 async function start(cluster: LocalMembers, name: string): Promise<string> {
@@ -72,17 +73,21 @@ async function killLeader(cluster: LocalMembers): Promise<string> {
   const leader = await findLeader(cluster)
   cluster.signal(leader, 'SIGKILL')
   const killed = `killed ${leader.name} (pid ${leader.pid}), which led`
-  const heir = await waitForHeir(cluster.members.filter(({ name }) => name !== leader.name))
-  return heir === undefined ? `${killed}; no other leads yet` : `${killed}; ${heir} leads now`
+  const successor = await waitForNewLeader(
+    cluster.members.filter(({ name }) => name !== leader.name),
+  )
+  return successor === undefined
+    ? `${killed}; no other leads yet`
+    : `${killed}; ${successor} leads now`
 }
 
 /** The name of the next leader; undefined when there is none within some election timeouts. */
-async function waitForHeir(others: readonly LocalMember[]): Promise<string | undefined> {
-  for (let look = 0; look < HEIR_LOOKS; look++) {
+async function waitForNewLeader(others: readonly LocalMember[]): Promise<string | undefined> {
+  for (let look = 0; look < LEADER_POLLS; look++) {
     const views = await lookAt(others)
-    const heir = views.find(({ status }) => status?.isLeader === true)
-    if (heir !== undefined) return heir.member.name
-    await wait(HEIR_LOOK_MS)
+    const successor = views.find(({ status }) => status?.isLeader === true)
+    if (successor !== undefined) return successor.member.name
+    await wait(LEADER_POLL_MS)
   }
   return undefined
 }
@@ -160,7 +165,7 @@ async function lookAt(members: readonly LocalMember[]): Promise<readonly MemberV
 
 function clusterStatusCommand(): Command {
   return new Command('status')
-    .description('show each member, its process and how it stands')
+    .description('show the process and Raft status of each member')
     .action(async (_flags: object, command: Command) => {
       const { dataDir, output } = command.optsWithGlobals<ClusterFlags>()
       const { members } = await LocalMembers.open(dataDir)
@@ -180,8 +185,8 @@ function statusView(views: readonly MemberView[]): View {
       ...[status?.raftTerm, status?.raftIndex, status?.revision].map((value) =>
         String(value ?? '-'),
       ),
-      member.client,
-      member.metrics,
+      printable(member.client),
+      printable(member.metrics),
     ]),
   }
 }

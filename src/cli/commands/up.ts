@@ -1,26 +1,22 @@
 import { constants } from 'node:os'
 import { resolve } from 'node:path'
+import { setTimeout as wait } from 'node:timers/promises'
 import { Command, Option } from 'commander'
-import { errorText } from '../../base/index.ts'
-import {
-  ENDING_SIGNALS,
-  LocalCluster,
-  readRecord,
-  type LocalClusterOptions,
-} from '../../member/supervisor/index.ts'
+import { errorText, printable } from '../../base/index.ts'
+import { ENDING_SIGNALS, LocalCluster, readRecord } from '../../member/supervisor/index.ts'
+import { directory } from '../flags/read-argument.ts'
+import { awaitStart, type Started } from '../local/await-start.ts'
 import { ClusterWatcher } from '../local/cluster-watcher.ts'
 import { serveControlSocket } from '../local/control-socket.ts'
 import { findMembers } from '../local/member-pid.ts'
-import { directory } from '../flags/read-argument.ts'
+import { tlsSanOption } from '../local/tls-san-option.ts'
 import type { UpObjects } from '../local/up-objects.ts'
-import { proveItServes } from '../local/smoke-test.ts'
 import { UpScreen, type MemberView } from '../local/up-screen.ts'
 
-/** The ports that etcd's own three-member example listens on. */
+/** The client ports of etcd's own three-member example. */
 const CLIENT_PORTS = [2379, 22379, 32379]
-/** Who starts a cluster in one command has nobody who compacts it. */
-const CARE = ['--auto-compaction-retention=1h', '--auto-compaction-near-quota']
-const START_TIMEOUT_MS = 60_000
+/** No operator compacts a local cluster, so its members do. */
+const COMPACTION_FLAGS = ['--auto-compaction-retention=1h', '--auto-compaction-near-quota']
 const STOP_GRACE_MS = 10_000
 const REFRESH_MS = 500
 
@@ -29,147 +25,135 @@ interface UpOptions {
   readonly members: string
   readonly json?: boolean
   readonly objects: boolean
+  readonly tlsSan: readonly string[]
 }
 
-/** `keelson up`: a cluster on this machine, in the foreground until it is signalled. */
+/** The parts of a running `keelson up`. */
+interface Session {
+  readonly cluster: LocalCluster
+  readonly watcher: ClusterWatcher
+  readonly objects: UpObjects | undefined
+  readonly isJson: boolean
+  /** Resolves with the first signal that asks the process to stop. */
+  readonly signalled: Promise<NodeJS.Signals>
+}
+
+/** `keelson up`: runs a cluster on this machine, in the foreground, until a signal stops it. */
 export function upCommand(): Command {
   return (
     new Command('up')
-      .description('start a cluster on this machine and show how it does')
-      .option('--data-dir <dir>', 'where data, logs and cluster.json go', directory, 'data')
-      .option('--members <count>', 'how many', '3')
-      .option('--json', 'one line of JSON once it serves, for scripts')
-      .option('--no-objects', "members do not serve Kubernetes' API")
-      // Once it had to be asked for.
+      .description('start a cluster on this machine and show its status')
+      .option('--data-dir <dir>', 'directory for data, logs and cluster.json', directory, 'data')
+      .option('--members <count>', 'number of members, from 1 to 9', '3')
+      .option('--json', 'use free ports, and print one line of JSON once the cluster serves')
+      .option('--no-objects', 'do not serve the Kubernetes API')
+      .addOption(tlsSanOption())
+      // The default now; still accepted for older scripts.
       .addOption(new Option('--objects').default(true).hideHelp())
       .action(async (options: UpOptions) => {
-        process.exitCode = await up(options)
+        process.exitCode = await up(options).catch((error: unknown) => {
+          warn(errorText(error))
+          return 1
+        })
       })
   )
 }
 
+function warn(text: string): void {
+  console.error(`keelson up: ${printable(text)}`)
+}
+
+/** Resolves with the exit status. */
 async function up(options: UpOptions): Promise<number> {
   const count = Number(options.members)
   if (!Number.isInteger(count) || count < 1 || count > 9) {
-    complain('--members is a number from 1 to 9')
+    warn('--members must be a number from 1 to 9')
     return 2
   }
   const signalled = new Promise<NodeJS.Signals>((resolve) => {
     for (const signal of ENDING_SIGNALS) process.once(signal, resolve)
   })
-  const ports = options.json === true ? {} : { clientPorts: CLIENT_PORTS.slice(0, count) }
+  const isJson = options.json === true
+  await assertNotRunning(options.dataDir)
   const objects = options.objects ? await planObjects(options, count) : undefined
-  const cluster = await openCluster(options.dataDir, {
+  const cluster = await LocalCluster.open(options.dataDir, {
     members: count,
-    flags: CARE,
-    ...ports,
-    ...(objects === undefined ? {} : { ownFlags: (at) => objects.flagsOf(at) }),
+    flags: COMPACTION_FLAGS,
+    clientPorts: isJson ? [] : CLIENT_PORTS,
+    onPortTaken: warn,
+    ownFlags: (at) => objects?.flagsOf(at) ?? [],
   })
-  if (cluster === undefined) return 1
-  if (await isRunning(cluster.dir)) {
-    complain(
-      `a cluster already runs in ${cluster.dir}: stop it with keelson cluster ` +
-        `--data-dir ${options.dataDir} stop`,
-    )
-    return 1
-  }
-  // Whatever ends this process, such as the end of who reads its output, ends the members too.
+  // Any exit stops the members too, such as the one after stdout was closed.
   process.once('exit', () => void cluster.stop(STOP_GRACE_MS))
   const watcher = new ClusterWatcher(cluster)
   try {
-    const started = cluster.start(START_TIMEOUT_MS, complain)
-    // Members that a signal ends while they start are no failure to start.
-    started.catch(() => undefined)
-    const opened = objects?.open()
-    opened?.catch(() => undefined)
-    const signal = await Promise.race([signalled, started])
-    if (typeof signal === 'string') return await end(cluster, signal)
-    await opened
-    return await run(cluster, watcher, signalled, { isJson: options.json === true, objects })
-  } catch (error) {
-    complain(errorText(error))
-    await cluster.stop(STOP_GRACE_MS)
-    return 1
+    const signal = await run({ cluster, watcher, objects, isJson, signalled })
+    // Ctrl-C and `keelson down` ask for a clean stop, which is a success.
+    return signal === 'SIGINT' ? 0 : 128 + constants.signals[signal]
   } finally {
     watcher.close()
     objects?.close()
   }
 }
 
-/** What signs certificates is loaded here, since all commands load this file. */
+/** Imports the Kubernetes part here, because every command loads this file. */
 async function planObjects(options: UpOptions, count: number): Promise<UpObjects> {
   const { UpObjects } = await import('../local/up-objects.ts')
-  return UpObjects.plan(resolve(options.dataDir), count, options.json === true)
+  const dir = resolve(options.dataDir)
+  return UpObjects.plan({ dir, count, anyPort: options.json === true, tlsSans: options.tlsSan })
 }
 
-function complain(text: string): void {
-  console.error(`keelson up: ${text}`)
-}
-
-/** Undefined, with the reason said, when the directory holds something else. */
-async function openCluster(
-  dir: string,
-  options: LocalClusterOptions,
-): Promise<LocalCluster | undefined> {
-  try {
-    return await LocalCluster.open(dir, options)
-  } catch (error) {
-    complain(errorText(error))
-    return undefined
-  }
-}
-
-/** Whether a member that the directory's record names runs. */
-async function isRunning(dir: string): Promise<boolean> {
+async function assertNotRunning(dataDir: string): Promise<void> {
+  const dir = resolve(dataDir)
   const record = await readRecord(dir).catch(() => undefined)
   const members = await findMembers(dir, record?.members ?? [])
-  return members.some(({ state }) => state !== 'stopped')
+  if (members.every(({ state }) => state === 'stopped')) return
+  const advice = `stop it with keelson down --data-dir ${dataDir}`
+  throw new Error(`a cluster already runs in ${dir}: ${advice}`)
 }
 
-async function run(
-  cluster: LocalCluster,
-  watcher: ClusterWatcher,
-  signalled: Promise<NodeJS.Signals>,
-  { isJson, objects }: { readonly isJson: boolean; readonly objects: UpObjects | undefined },
-): Promise<number> {
-  const control = await serveControlSocket(cluster)
-  const look = async (): Promise<readonly MemberView[]> => {
-    const views = await watcher.look()
-    objects?.heed(views)
-    await cluster.writeRecord(leaderOf(views))
-    return views
-  }
-  const count = async (): Promise<number> =>
-    isJson || objects === undefined ? 0 : watcher.countObjects()
-  let views = await look()
+/** Starts the members, shows their status until a signal arrives, and stops them. */
+async function run(session: Session): Promise<NodeJS.Signals> {
+  const { cluster, watcher, objects, isJson, signalled } = session
   const screen = new UpScreen(cluster.dir, isJson, objects?.kubeconfig)
-  const proof = await proveItServes(cluster.members.map(({ spec }) => spec.client))
-  const record = { ...cluster.record(leaderOf(views)), kubeconfig: objects?.kubeconfig }
-  if (isJson) console.log(JSON.stringify(record))
-  else screen.show(views, proof, await count())
-
-  let signal: NodeJS.Signals | undefined
-  while (signal === undefined) {
-    const pause = new Promise<undefined>((resolve) => {
-      setTimeout(() => resolve(undefined), REFRESH_MS)
-    })
-    signal = await Promise.race([signalled, pause])
-    if (signal !== undefined) break
-    views = await look()
-    screen.show(views, proof, await count())
+  const stopping = new AbortController()
+  let control: { close(): Promise<void> } | undefined
+  let signal: NodeJS.Signals
+  try {
+    await cluster.launch()
+    control = await serveControlSocket(cluster)
+    const starting = [awaitStart(cluster, watcher, warn, stopping.signal), objects?.open()] as const
+    const first = await Promise.race([signalled, Promise.all(starting)])
+    signal = typeof first === 'string' ? first : await showStatus(session, screen, first[0])
+    screen.stopping()
+  } finally {
+    stopping.abort()
+    await control?.close()
+    await cluster.stop(STOP_GRACE_MS)
+    await cluster.writeRecord('')
   }
-  screen.stopping()
-  await control.close()
-  const status = await end(cluster, signal)
   screen.stopped()
-  return status
+  return signal
 }
 
-/** Ctrl-C asks for a clean stop, which is a success; another signal is passed on as the status. */
-async function end(cluster: LocalCluster, signal: NodeJS.Signals): Promise<number> {
-  await cluster.stop(STOP_GRACE_MS)
-  await cluster.writeRecord('')
-  return signal === 'SIGINT' ? 0 : 128 + constants.signals[signal]
+async function showStatus(
+  { cluster, watcher, objects, isJson, signalled }: Session,
+  screen: UpScreen,
+  { views: firstViews, report }: Started,
+): Promise<NodeJS.Signals> {
+  const update = async (views: readonly MemberView[]): Promise<void> => {
+    objects?.updateRouting(views)
+    await cluster.writeRecord(leaderOf(views))
+    screen.show(views, report, isJson || objects === undefined ? 0 : await watcher.countObjects())
+  }
+  await update(firstViews)
+  const record = { ...cluster.record(leaderOf(firstViews)), kubeconfig: objects?.kubeconfig }
+  if (isJson) console.log(JSON.stringify(record))
+  for (;;) {
+    const signal = await Promise.race([signalled, wait(REFRESH_MS, undefined)])
+    if (signal !== undefined) return signal
+    await update(await watcher.look())
+  }
 }
 
 function leaderOf(views: readonly MemberView[]): string {

@@ -48,9 +48,9 @@ export class ClusterWatcher {
     const name = member?.spec.name ?? ''
     const client = member?.spec.client ?? ''
     const metrics = member?.spec.metrics ?? ''
-    const unseen = { name, client, metrics, leads: false, term: 0, revision: 0, index: 0 }
-    if (member?.pid === undefined) return { ...unseen, state: 'down' }
-    if (member.paused) return { ...unseen, state: 'paused' }
+    const unknown = { name, client, metrics, leads: false, term: 0, revision: 0, index: 0 }
+    if (member?.pid === undefined) return { ...unknown, state: 'down' }
+    if (member.paused) return { ...unknown, state: 'paused' }
     try {
       const options = { deadlineMs: STATUS_TIMEOUT_MS }
       const status = await channel.unary(statusMethod, {}, options)
@@ -60,7 +60,7 @@ export class ClusterWatcher {
       const { raftTerm: term, raftIndex: index } = status
       return { name, client, metrics, leads, term, revision, index, state }
     } catch {
-      return { ...unseen, state: 'silent' }
+      return { ...unknown, state: 'silent' }
     }
   }
 }

@@ -39,7 +39,7 @@ async function perform({ command, member }: Request, cluster: LocalCluster): Pro
       process.kill(process.pid, 'SIGINT')
       return
     default:
-      throw new Error('commands are start and stop')
+      throw new Error('unknown command; expected start or stop')
   }
 }
 

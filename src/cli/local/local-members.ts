@@ -16,6 +16,7 @@ export class LocalMembersError extends KeelsonError<LocalMembersErrorCode> {}
 
 const DEBUG_SOCKET = 'debug.sock'
 const STOP_GRACE_MS = 10_000
+const UP_ANSWERS_MS = 5000
 const UP_ENDS_MS = 20_000
 const POLL_MS = 50
 
@@ -42,9 +43,12 @@ export class LocalMembers {
     const wanted = name === 'leader' ? this.#record.leader : name
     const found = this.members.find((member) => member.name === wanted)
     if (found !== undefined) return found
-    if (name === 'leader') throw new LocalMembersError('noLeader', 'there is no leader now')
+    if (name === 'leader') throw new LocalMembersError('noLeader', 'the cluster has no leader')
     const names = this.members.map((member) => member.name).join(', ')
-    throw new LocalMembersError('unknownMember', `there is no member ${name}: it has ${names}`)
+    throw new LocalMembersError(
+      'unknownMember',
+      `there is no member ${name}; the members are ${names}`,
+    )
   }
 
   /** Sends a signal to one member's process. */
@@ -56,7 +60,7 @@ export class LocalMembers {
   /** Cuts a member off its peers, or joins it again. Clients reach it all the time. */
   async cut(member: LocalMember, command: 'isolate' | 'heal'): Promise<void> {
     if (member.state === 'paused') {
-      const text = `${member.name} is paused: keelson cluster resume ${member.name} first`
+      const text = `${member.name} is paused: run keelson cluster resume ${member.name} first`
       throw new LocalMembersError('notRunning', text)
     }
     const socket = join(this.dir, member.name, 'member', DEBUG_SOCKET)
@@ -68,15 +72,14 @@ export class LocalMembers {
     const member = name === 'all' ? name : this.named(name).name
     const heard = await tell(join(this.dir, CONTROL_SOCKET), { command: 'start', member })
     if (heard) return
-    const text = `no keelson up runs there: start one with keelson up --data-dir ${this.dir}`
+    const text = `keelson up is not running there: start it with keelson up --data-dir ${this.dir}`
     throw new LocalMembersError('noUp', text)
   }
 
   /** Ends all members and the `up` that runs them, if one does; resolves when they have ended. */
   async stop(): Promise<void> {
-    const byUp = await tell(join(this.dir, CONTROL_SOCKET), { command: 'stop' }).catch(endedItself)
-    if (byUp) await this.#untilUpEnds()
-    // Those that an `up` has left behind, or that somebody has started by hand.
+    if (await this.#askUpToStop()) await this.#untilUpEnds()
+    // Members that a killed `up` left behind, or that were started by hand.
     const left = await findMembers(this.dir, this.#record.members)
     await Promise.all(left.map((member) => this.#end(member)))
     await this.#assertUnlocked()
@@ -87,7 +90,7 @@ export class LocalMembers {
     const running = this.members.filter(({ state }) => state !== 'stopped')
     if (running.length > 0 || (await this.#upListens())) {
       const who = running.length > 0 ? running.map(({ name }) => name).join(', ') : 'keelson up'
-      const text = `still running: ${who}; keelson cluster stop --data-dir ${this.dir} first`
+      const text = `still running: ${who}; run keelson down --data-dir ${this.dir} first`
       throw new LocalMembersError('running', text)
     }
     await this.#assertUnlocked()
@@ -101,13 +104,25 @@ export class LocalMembers {
     await rmdir(this.dir).catch(() => undefined)
   }
 
+  /** False if no `up` listens, or if it is suspended: that one exits when it is resumed. */
+  async #askUpToStop(): Promise<boolean> {
+    const late = AbortSignal.timeout(UP_ANSWERS_MS)
+    try {
+      return await tell(join(this.dir, CONTROL_SOCKET), { command: 'stop' }, late)
+    } catch (error) {
+      // `up` may close the socket before its answer is sent.
+      if (error instanceof JsonSocketError && error.code === 'broken') return !late.aborted
+      throw error
+    }
+  }
+
   async #end(member: LocalMember): Promise<void> {
     if (member.state === 'stopped') return
-    process.kill(member.pid, 'SIGTERM')
-    if (member.state === 'paused') process.kill(member.pid, 'SIGCONT')
+    signalIfRunning(member.pid, 'SIGTERM')
+    if (member.state === 'paused') signalIfRunning(member.pid, 'SIGCONT')
     const ended = async (): Promise<boolean> => (await memberState(this.dir, member)) === 'stopped'
     if (await until(ended, STOP_GRACE_MS)) return
-    process.kill(member.pid, 'SIGKILL')
+    signalIfRunning(member.pid, 'SIGKILL')
     await until(ended, STOP_GRACE_MS)
   }
 
@@ -115,7 +130,7 @@ export class LocalMembers {
   async #assertUnlocked(): Promise<void> {
     for (const { name } of this.members) {
       if (!(await isDataLocked(join(this.dir, name)))) continue
-      const text = `another process has the data of ${name} open: end that one first`
+      const text = `another process has the data of ${name} open: stop it first`
       throw new LocalMembersError('running', text)
     }
   }
@@ -126,7 +141,7 @@ export class LocalMembers {
       const { members } = await readRecord(this.dir)
       return members.every(({ pid }) => pid === 0)
     }, UP_ENDS_MS)
-    if (!ended) throw new LocalMembersError('running', 'keelson up does not end: see its terminal')
+    if (!ended) throw new LocalMembersError('running', 'keelson up did not stop: see its output')
   }
 
   async #upListens(): Promise<boolean> {
@@ -137,14 +152,16 @@ export class LocalMembers {
   }
 }
 
-/** It may end before its answer is out. */
-function endedItself(error: unknown): boolean {
-  if (error instanceof JsonSocketError && error.code === 'broken') return true
-  throw error
+function signalIfRunning(pid: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(pid, signal)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
+  }
 }
 
 function notRunning({ name }: LocalMember, dir: string): LocalMembersError {
-  const text = `${name} does not run: keelson cluster start ${name} --data-dir ${dir}`
+  const text = `${name} is not running: run keelson cluster start ${name} --data-dir ${dir}`
   return new LocalMembersError('notRunning', text)
 }
 

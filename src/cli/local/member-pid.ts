@@ -96,10 +96,15 @@ async function fromProc(pid: number): Promise<ProcessInfo | undefined> {
     readFile(`/proc/${pid}/stat`, 'utf8'),
     readlink(`/proc/${pid}/cwd`),
   ])
-  // The name before the state is in brackets and may hold anything.
-  const state = stat.slice(stat.lastIndexOf(')') + 2)[0]
+  const state = stateInStat(stat)
   if (state === 'Z' || state === 'X') return undefined
   return { pid, args: line.split('\0'), cwd, halted: state === 'T' }
+}
+
+/** The state letter in a `stat` file of Linux's /proc. */
+export function stateInStat(stat: string): string {
+  // The command name before the state is in parentheses, and may contain any character.
+  return stat.charAt(stat.lastIndexOf(')') + 2)
 }
 
 async function fromPs(...which: readonly string[]): Promise<readonly ProcessInfo[]> {

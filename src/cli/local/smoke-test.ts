@@ -1,69 +1,102 @@
-import { KeelsonError } from '../../base/index.ts'
+import { setTimeout as wait } from 'node:timers/promises'
+import { assert, KeelsonError } from '../../base/index.ts'
 import { method, type WatchResponse } from '../../proto/index.ts'
 import { http2Engine } from '../../rpc/http2/index.ts'
-import type { Channel } from '../../rpc/index.ts'
+import { RpcError, type Channel } from '../../rpc/index.ts'
 
-/** What was seen when the cluster was first used, a line a step. */
-export interface Proof {
+/** The result of the smoke test, one line for each step. */
+export interface SmokeReport {
   readonly lines: readonly string[]
 }
 
-/** The cluster answered, but not what it should. */
-export class ProofError extends KeelsonError<'wrongAnswer'> {}
+/** The cluster gave a wrong answer. */
+export class SmokeTestError extends KeelsonError<'wrongAnswer'> {}
+
+interface Connection {
+  readonly channel: Channel
+  /** The member's name. */
+  readonly name: string
+}
 
 const KEY = 'keelson/hello'
 const DEADLINE_MS = 10_000
+const RETRY_MS = 500
+/** How a slow cluster, or one that is electing a leader, fails. */
+const TEMPORARY = new Set(['Unavailable', 'DeadlineExceeded'])
 
-/** Puts, gets and watches one key, each through another member as far as there are several. */
-export async function proveItServes(endpoints: readonly string[]): Promise<Proof> {
+/**
+ * Puts, gets and watches one key, each through a different member if there are several. Retries
+ * timeouts until the signal aborts. A cluster that refuses the test, as one with authentication
+ * does, is serving: the refusal becomes the report.
+ */
+export async function runSmokeTest(
+  endpoints: readonly string[],
+  signal: AbortSignal,
+): Promise<SmokeReport> {
+  for (;;) {
+    try {
+      return { lines: await attempt(endpoints) }
+    } catch (error) {
+      if (!(error instanceof RpcError)) throw error
+      if (!TEMPORARY.has(error.code)) return { lines: [`put   ${KEY} refused: ${error.message}`] }
+      await wait(RETRY_MS, undefined, { signal })
+    }
+  }
+}
+
+async function attempt(endpoints: readonly string[]): Promise<readonly string[]> {
   const channels = endpoints.map((endpoint) => http2Engine.connect(endpoint))
-  const at = (index: number): { channel: Channel; name: string } => {
-    const place = index % channels.length
-    const channel = channels[place]
-    if (channel === undefined) throw new ProofError('wrongAnswer', 'there is no endpoint')
-    return { channel, name: `m${place + 1}` }
+  const connection = (step: number): Connection => {
+    const at = step % channels.length
+    const channel = channels[at]
+    assert(channel !== undefined, 'a cluster has a member')
+    return { channel, name: `m${at + 1}` }
   }
   try {
-    return { lines: await prove(at(0), at(1), at(2)) }
+    return await putGetWatch(connection(0), connection(1), connection(2))
   } finally {
     for (const channel of channels) channel.close()
   }
 }
 
-type Place = { readonly channel: Channel; readonly name: string }
-
-async function prove(first: Place, second: Place, third: Place): Promise<string[]> {
+/** The checks allow for the late put of an earlier attempt. */
+async function putGetWatch(
+  writer: Connection,
+  reader: Connection,
+  watcher: Connection,
+): Promise<readonly string[]> {
   const key = Buffer.from(KEY)
   const value = Buffer.from(`it is ${new Date().toISOString()}`)
   const options = { deadlineMs: DEADLINE_MS }
-  const stream = third.channel.stream(method('etcdserverpb.Watch', 'Watch'), options)
+  const stream = watcher.channel.stream(method('etcdserverpb.Watch', 'Watch'), options)
   const replies = stream[Symbol.asyncIterator]()
   stream.send({ createRequest: { key } })
   await next(replies)
 
   const begin = performance.now()
   const put = method('etcdserverpb.KV', 'Put')
-  const { header } = await first.channel.unary(put, { key, value }, options)
+  const { header } = await writer.channel.unary(put, { key, value }, options)
   const putMs = performance.now() - begin
-  const range = method('etcdserverpb.KV', 'Range')
-  const { kvs } = await second.channel.unary(range, { key }, options)
-  const found = Buffer.from(kvs[0]?.value ?? []).toString()
-  if (found !== value.toString()) throw new ProofError('wrongAnswer', 'a get missed the put')
-  const { events } = await next(replies)
-  stream.cancel()
   const revision = header?.revision ?? 0
-  if (events[0]?.kv?.modRevision !== revision) {
-    throw new ProofError('wrongAnswer', 'a watch missed the put')
+  const range = method('etcdserverpb.KV', 'Range')
+  const { kvs } = await reader.channel.unary(range, { key, revision }, options)
+  const found = Buffer.from(kvs[0]?.value ?? []).toString()
+  if (found !== value.toString()) throw new SmokeTestError('wrongAnswer', 'a get missed the put')
+  const seen: number[] = []
+  while ((seen.at(-1) ?? 0) < revision) {
+    seen.push(...(await next(replies)).events.map(({ kv }) => kv?.modRevision ?? 0))
   }
+  stream.cancel()
+  if (!seen.includes(revision)) throw new SmokeTestError('wrongAnswer', 'a watch missed the put')
   return [
-    `put   ${KEY} through ${first.name}: revision ${revision}, ${putMs.toFixed(1)} ms`,
-    `get   ${KEY} through ${second.name}: "${found}"`,
-    `watch ${KEY} through ${third.name}: saw revision ${revision}`,
+    `put   ${KEY} through ${writer.name}: revision ${revision}, ${putMs.toFixed(1)} ms`,
+    `get   ${KEY} through ${reader.name}: "${found}"`,
+    `watch ${KEY} through ${watcher.name}: saw revision ${revision}`,
   ]
 }
 
 async function next(replies: AsyncIterator<WatchResponse>): Promise<WatchResponse> {
   const reply = await replies.next()
-  if (reply.done === true) throw new ProofError('wrongAnswer', 'the watch ended')
+  if (reply.done === true) throw new SmokeTestError('wrongAnswer', 'the watch ended early')
   return reply.value
 }

@@ -8,67 +8,88 @@ import { stderrLog } from './stderr-log.ts'
 import type { MemberView } from './up-screen.ts'
 
 const HOST = '127.0.0.1'
-/** The port that Kubernetes' API has everywhere. */
-const USUAL_PORT = 6443
+/** kube-apiserver's default port. */
+const DEFAULT_PORT = 6443
 const RETRY_MS = 1000
 
-/**
- * The object API of a cluster on this machine: each member has one, and its users have one address
- * for all.
- */
+/** Options of {@link UpObjects.plan}. */
+export interface UpObjectsOptions {
+  /** The cluster's directory. */
+  readonly dir: string
+  /** The number of members. */
+  readonly count: number
+  /** A new cluster takes any free port instead of 6443. */
+  readonly anyPort: boolean
+  readonly tlsSans: readonly string[]
+}
+
+/** The Kubernetes API of a local cluster: an API server in each member, behind one gateway. */
 export class UpObjects {
-  /** For `kubectl --kubeconfig`. */
+  /** The path of the administrator's kubeconfig. */
   readonly kubeconfig: string
   readonly #keysDir: string
+  readonly #tlsSans: readonly string[]
+  readonly #wantedPort: number
   readonly #port: number
-  readonly #places: readonly Place[]
+  readonly #servers: readonly Place[]
   readonly #gateway: TcpGateway
   readonly #closing = new AbortController()
   #views: readonly MemberView[] = []
 
-  private constructor(dir: string, port: number, places: readonly Place[]) {
+  private constructor(
+    { dir, tlsSans }: UpObjectsOptions,
+    wantedPort: number,
+    port: number,
+    servers: readonly Place[],
+  ) {
     this.kubeconfig = join(dir, 'kubeconfig')
     this.#keysDir = join(dir, 'object-keys')
+    this.#tlsSans = tlsSans
+    this.#wantedPort = wantedPort
     this.#port = port
-    this.#places = places
-    const rankOf = (place: Place): number => this.#rankOf(place)
-    this.#gateway = new TcpGateway(places, RETRY_MS, realClock, SILENT_LOG, rankOf)
+    this.#servers = servers
+    const rankOf = (server: Place): number => this.#rankOf(server)
+    this.#gateway = new TcpGateway(servers, RETRY_MS, realClock, SILENT_LOG, rankOf)
   }
 
-  /** An API for each member of the cluster in `dir`, where nothing is written yet. */
-  static async plan(dir: string, count: number, anyPorts: boolean): Promise<UpObjects> {
-    // Somebody may have a copy of what was written at the last start.
+  /** Chooses the ports. Writes nothing yet. */
+  static async plan(options: UpObjectsOptions): Promise<UpObjects> {
+    const { dir, count, anyPort } = options
+    // Copies of the last kubeconfig keep working if the port stays the same.
     const last = await readFile(join(dir, 'kubeconfig'), 'utf8').catch(() => '')
-    const known = Number(/server: https:.*:(\d+)/.exec(last)?.[1] ?? 0)
-    const port = await freePort(known || (anyPorts ? 0 : USUAL_PORT))
+    const lastPort = Number(/server: https:.*:(\d+)/.exec(last)?.[1] ?? 0)
+    const wantedPort = lastPort || (anyPort ? 0 : DEFAULT_PORT)
+    const port = await freePort(wantedPort)
     const ports = (await freePorts(count + 1)).filter((each) => each !== port)
-    return new UpObjects(
-      dir,
-      port,
-      ports.slice(0, count).map((each) => ({ host: HOST, port: each })),
-    )
+    const servers = ports.slice(0, count).map((each) => ({ host: HOST, port: each }))
+    return new UpObjects(options, wantedPort, port, servers)
   }
 
-  /** Of the member at a position. */
+  /** The server flags of the member at a position. */
   flagsOf(at: number): readonly string[] {
-    const url = `https://${HOST}:${this.#places[at]?.port ?? 0}`
-    return [`--listen-object-urls=${url}`, `--object-keys-dir=${this.#keysDir}`]
+    const url = `https://${HOST}:${this.#servers[at]?.port ?? 0}`
+    const names = this.#tlsSans.length === 0 ? [] : [`--tls-san=${this.#tlsSans.join()}`]
+    return [`--listen-object-urls=${url}`, `--object-keys-dir=${this.#keysDir}`, ...names]
   }
 
-  /** Lets clients in, and writes what leads an administrator there. */
+  /** Opens the gateway and writes the kubeconfig, whose certificate is renewed until `close`. */
   async open(): Promise<void> {
+    const log = stderrLog('keelson up')
+    if (this.#wantedPort !== 0 && this.#wantedPort !== this.#port) {
+      log.warn(`port ${this.#wantedPort} is in use; the Kubernetes API uses port ${this.#port}`)
+    }
     await this.#gateway.listen({ host: HOST, port: this.#port })
-    // Loaded here, while the members start: what signs certificates takes a while.
+    // The certificate library loads slowly, so it loads while the members start.
     const admin = await import('../../kube/control-plane/admin-kubeconfig.ts')
     const server = `https://${HOST}:${this.#port}`
     await admin.maintainAdminKubeconfig(
       { file: this.kubeconfig, keysDir: this.#keysDir, server },
-      { clock: realClock, log: stderrLog('keelson up'), signal: this.#closing.signal },
+      { clock: realClock, log, signal: this.#closing.signal },
     )
   }
 
-  /** New connections go by how the members are from now on. */
-  heed(views: readonly MemberView[]): void {
+  /** Routes new connections by this status of the members. */
+  updateRouting(views: readonly MemberView[]): void {
     this.#views = views
   }
 
@@ -78,13 +99,13 @@ export class UpObjects {
   }
 
   /**
-   * The first that serves and does not lead, so that a watch outlives the leader: all go there,
-   * since the others may have to load first.
+   * All connections go to the first serving follower. A follower, so that watches survive a kill of
+   * the leader; always the same one, because the others may not have loaded the API server yet.
    */
-  #rankOf(place: Place): number {
-    const at = this.#places.indexOf(place)
+  #rankOf(server: Place): number {
+    const at = this.#servers.indexOf(server)
     const view = this.#views[at]
-    const standing = view?.state === 'serves' ? Number(view.leads) : 2
-    return standing * this.#places.length + at
+    const tier = view?.state === 'serves' ? Number(view.leads) : 2
+    return tier * this.#servers.length + at
   }
 }

@@ -2,7 +2,8 @@ import { relative } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import Table from 'cli-table3'
 import pc from 'picocolors'
-import type { Proof } from './smoke-test.ts'
+import { printable } from '../../base/index.ts'
+import type { SmokeReport } from './smoke-test.ts'
 
 /** Of a terminal that does not tell. */
 const COLUMNS = 80
@@ -52,18 +53,18 @@ export class UpScreen {
 
   /** `kubeconfig` leads to the object API, where there is one. */
   constructor(dir: string, quiet: boolean, kubeconfig: string | undefined) {
-    this.#dir = dir
+    this.#dir = printable(dir)
     this.#quiet = quiet
     this.#kubeconfig = kubeconfig
   }
 
   /** `objects`: how many there are. */
-  show(views: readonly MemberView[], proof: Proof, objects: number): void {
-    if (this.#quiet) this.#complain(views)
+  show(views: readonly MemberView[], report: SmokeReport, objects: number): void {
+    if (this.#quiet) this.#reportExits(views)
     else if (process.stdout.isTTY) {
       const lines = this.#kubeconfig === undefined ? [] : objectLines(this.#kubeconfig, objects)
-      this.#draw([clusterPicture(views, proof, this.#dir), ...lines].join('\n'))
-    } else this.#print(views, proof)
+      this.#draw([clusterPicture(views, report, this.#dir), ...lines].join('\n'))
+    } else this.#print(views, report)
   }
 
   stopping(): void {
@@ -81,29 +82,32 @@ export class UpScreen {
   }
 
   /** A script hears of members that ended, once each time. */
-  #complain(views: readonly MemberView[]): void {
+  #reportExits(views: readonly MemberView[]): void {
     for (const { name, state } of views) {
       if (state !== 'down') this.#down.delete(name)
       else if (!this.#down.has(name)) {
         this.#down.add(name)
         const again = `keelson cluster start ${name} --data-dir ${this.#dir}`
-        console.error(`keelson up: ${name} has ended (log: ${this.#dir}/${name}.log): ${again}`)
+        console.error(
+          `keelson up: ${name} has exited (log: ${this.#dir}/${name}.log); restart it with ${again}`,
+        )
       }
     }
   }
 
-  #print(views: readonly MemberView[], proof: Proof): void {
+  #print(views: readonly MemberView[], report: SmokeReport): void {
     const summary = views
       .map(({ name, leads, state }) => `${name}${leads ? ' (leader)' : ''}: ${state}`)
       .join(', ')
     if (summary === this.#last) return
     if (this.#last === '') {
       for (const { name, client, metrics } of views) {
-        console.log(`${name} serves clients at ${client}, health and metrics at ${metrics}`)
+        const urls = `clients at ${client}, health and metrics at ${metrics}`
+        console.log(printable(`${name} serves ${urls}`))
       }
-      for (const line of proof.lines) console.log(line)
+      for (const line of report.lines) console.log(printable(line))
       if (this.#kubeconfig !== undefined) {
-        console.log(`objects: kubectl --kubeconfig ${this.#kubeconfig} get all -A`)
+        console.log(`objects: kubectl --kubeconfig ${printable(this.#kubeconfig)} get all -A`)
       }
       console.log(`data and logs are in ${this.#dir}; Ctrl-C stops the cluster`)
     }
@@ -113,7 +117,11 @@ export class UpScreen {
 }
 
 /** What a terminal shows. */
-export function clusterPicture(views: readonly MemberView[], proof: Proof, dir: string): string {
+export function clusterPicture(
+  views: readonly MemberView[],
+  report: SmokeReport,
+  dir: string,
+): string {
   const table = new Table({
     head: ['member', 'role', 'term', 'revision', 'index', 'clients', 'health and metrics'],
     chars: NO_RULES,
@@ -136,10 +144,10 @@ export function clusterPicture(views: readonly MemberView[], proof: Proof, dir: 
   const endpoints = views.map(({ client }) => shortUrl(client)).join(',')
   return [
     table.toString(),
-    ...proof.lines.map((line) => `${pc.green('done')}  ${line}`),
+    ...report.lines.map((line) => `${pc.green('done')}  ${printable(line)}`),
     `try   E=${endpoints}`,
     `      etcdctl --endpoints $E get --prefix ''`,
-    `data  ${dir}, with the logs; Ctrl-C stops the cluster`,
+    `data  ${printable(dir)}, with the logs; Ctrl-C stops the cluster`,
   ].join('\n')
 }
 
@@ -147,12 +155,12 @@ export function clusterPicture(views: readonly MemberView[], proof: Proof, dir: 
 function objectLines(kubeconfig: string, count: number): readonly string[] {
   return [
     `kube  ${count === 0 ? 'no objects yet' : `${count} objects`}; each member serves them`,
-    `      kubectl --kubeconfig ${relative('.', kubeconfig)} get all -A`,
+    `      kubectl --kubeconfig ${printable(relative('.', kubeconfig))} get all -A`,
   ]
 }
 
 function shortUrl(url: string): string {
-  return url.replace('http://', '')
+  return printable(url.replace('http://', ''))
 }
 
 /** How many lines a terminal of so many columns needs, since it breaks those that are longer. */

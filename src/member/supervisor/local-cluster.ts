@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs'
-import { readFile, readdir, stat } from 'node:fs/promises'
+import { access, constants, readFile, readdir, stat } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
-import { KeelsonError } from '../../base/index.ts'
+import { getSystemErrorMap } from 'node:util'
+import { errorText, KeelsonError } from '../../base/index.ts'
 import { makeFolderNow, replaceText } from './durable-names.ts'
 import { freePort } from './free-port.ts'
 import { MemberProcess, type OnWarning } from './member-process.ts'
@@ -24,7 +25,7 @@ export interface ClusterRecord {
 
 /** `orphaned`: members' data without the record that says where they listen. */
 export type ClusterRecordErrorCode =
-  'notDirectory' | 'missing' | 'unreadable' | 'count' | 'orphaned'
+  'notDirectory' | 'unwritable' | 'missing' | 'unreadable' | 'count' | 'orphaned'
 
 /** The run directory does not hold what it should. */
 export class ClusterRecordError extends KeelsonError<ClusterRecordErrorCode> {}
@@ -33,6 +34,8 @@ export interface LocalClusterOptions {
   readonly members: number
   /** Client ports to try first; others are taken when they are in use. */
   readonly clientPorts?: readonly number[]
+  /** Called when a new member gets another client port than the one in `clientPorts`. */
+  readonly onPortTaken?: OnWarning
   readonly flags?: readonly string[]
   /** Flags of the member at a position alone. */
   readonly ownFlags?: (at: number) => readonly string[]
@@ -65,18 +68,18 @@ export class LocalCluster {
    */
   static async open(dir: string, options: LocalClusterOptions): Promise<LocalCluster> {
     const root = resolve(dir)
-    await makeDirectory(root)
-    const places = (await knownPlaces(root)) ?? (await newPlaces(options))
-    if (places.length !== options.members) {
+    await makeWritableDirectory(root)
+    const records = (await recordedMembers(root)) ?? (await planMembers(options))
+    if (records.length !== options.members) {
       throw new ClusterRecordError(
         'count',
-        `${root} holds a cluster of ${places.length}, not of ${options.members}: ` +
-          'give another --data-dir, or wipe it',
+        `${root} holds a cluster of size ${records.length}, not ${options.members}: ` +
+          `pass --members ${records.length}, choose another --data-dir, or run keelson cluster wipe`,
       )
     }
-    const initialCluster = places.map(({ name, peer }) => `${name}=${peer}`).join(',')
-    const peers = places.map(({ peer }) => peer)
-    const members = places.map(({ name, client, peer, metrics }, at) => {
+    const initialCluster = records.map(({ name, peer }) => `${name}=${peer}`).join(',')
+    const peers = records.map(({ peer }) => peer)
+    const members = records.map(({ name, client, peer, metrics }, at) => {
       const dataDir = join(root, name)
       const logFile = join(root, `${name}.log`)
       const environment = options.environment?.(at, peers) ?? {}
@@ -95,13 +98,23 @@ export class LocalCluster {
     return this.members.find(({ spec }) => spec.name === name)
   }
 
-  /** Starts all that do not run and resolves when each serves. */
-  async start(timeoutMs: number, onWarning?: OnWarning): Promise<void> {
-    // Before there is data that belongs to these ports.
+  /** Starts the members that are not running, and resolves when all serve. */
+  async start(timeoutMs: number): Promise<void> {
+    await this.launch()
+    await this.ready(timeoutMs)
+  }
+
+  /** Starts the processes of the members that are not running. */
+  async launch(): Promise<void> {
+    // The ports are recorded before any data depends on them.
     await this.writeRecord('')
     for (const member of this.members) member.launch()
-    // From here on others find them, even if whoever started them is gone.
+    // With the pids recorded, `keelson down` finds the members even if this process is killed.
     await this.writeRecord('')
+  }
+
+  /** Resolves when all members serve. See {@link MemberProcess.ready}. */
+  async ready(timeoutMs: number, onWarning?: OnWarning): Promise<void> {
     await Promise.all(this.members.map((member) => member.ready(timeoutMs, onWarning)))
   }
 
@@ -149,14 +162,17 @@ export class LocalCluster {
 export async function readRecord(dir: string): Promise<ClusterRecord> {
   const file = join(dir, RECORD)
   if (!existsSync(file)) {
-    throw new ClusterRecordError('missing', `there is no cluster in ${dir}: start one first`)
+    throw new ClusterRecordError(
+      'missing',
+      `there is no cluster in ${dir}: start one with keelson up`,
+    )
   }
   try {
     return asRecord(JSON.parse(await readFile(file, 'utf8')))
   } catch (cause) {
     throw new ClusterRecordError(
       'unreadable',
-      `${file} is not the record of a cluster: restore it, or use another directory`,
+      `${file} is not a valid cluster record: restore it, or choose another --data-dir`,
       { cause },
     )
   }
@@ -176,18 +192,27 @@ function asRecord(value: unknown): ClusterRecord {
   return record
 }
 
-/** Throws `notDirectory` where a file is in the way. */
-async function makeDirectory(path: string): Promise<void> {
-  if (existsSync(path)) {
-    if ((await stat(path)).isDirectory()) return
-    throw new ClusterRecordError('notDirectory', `${path} is a file: give a directory`)
+/** Throws `notDirectory` if a file is in the way, and `unwritable`. */
+async function makeWritableDirectory(path: string): Promise<void> {
+  let existing = path
+  while (!existsSync(existing)) existing = dirname(existing)
+  if (!(await stat(existing)).isDirectory()) {
+    throw new ClusterRecordError('notDirectory', `${existing} is a file, not a directory`)
   }
-  await makeDirectory(dirname(path))
-  makeFolderNow(path)
+  try {
+    makeFolderNow(path)
+    await access(path, constants.R_OK | constants.W_OK | constants.X_OK)
+  } catch (cause) {
+    const [, reason = errorText(cause)] =
+      getSystemErrorMap().get((cause as NodeJS.ErrnoException).errno ?? 0) ?? []
+    const verb = existing === path ? 'write to' : 'create'
+    const message = `cannot ${verb} the data directory ${path} (${reason}): choose another --data-dir`
+    throw new ClusterRecordError('unwritable', message, { cause })
+  }
 }
 
 /** Undefined for a directory in which no cluster lives yet. */
-async function knownPlaces(root: string): Promise<readonly MemberRecord[] | undefined> {
+async function recordedMembers(root: string): Promise<readonly MemberRecord[] | undefined> {
   try {
     return (await readRecord(root)).members
   } catch (error) {
@@ -198,12 +223,12 @@ async function knownPlaces(root: string): Promise<readonly MemberRecord[] | unde
   if (orphans.length === 0) return undefined
   throw new ClusterRecordError(
     'orphaned',
-    `${root} holds data of ${orphans.join(', ')} but no ${RECORD}, which says where members ` +
-      'listen: restore that file, or give another --data-dir',
+    `${root} holds data of ${orphans.join(', ')} but no ${RECORD}, which lists the ` +
+      'ports: restore that file, or choose another --data-dir',
   )
 }
 
-async function newPlaces(options: LocalClusterOptions): Promise<MemberRecord[]> {
+async function planMembers(options: LocalClusterOptions): Promise<MemberRecord[]> {
   const taken = new Set<number>()
   const port = async (preferred?: number): Promise<number> => {
     for (;;) {
@@ -213,12 +238,17 @@ async function newPlaces(options: LocalClusterOptions): Promise<MemberRecord[]> 
       return found
     }
   }
-  const places: MemberRecord[] = []
+  const records: MemberRecord[] = []
   for (let at = 0; at < options.members; at++) {
     const url = async (preferred?: number): Promise<string> =>
       `http://127.0.0.1:${await port(preferred)}`
-    const client = await url(options.clientPorts?.[at])
-    places.push({ name: `m${at + 1}`, pid: 0, client, peer: await url(), metrics: await url() })
+    const name = `m${at + 1}`
+    const wanted = options.clientPorts?.[at]
+    const client = await url(wanted)
+    if (wanted !== undefined && !client.endsWith(`:${wanted}`)) {
+      options.onPortTaken?.(`port ${wanted} is in use; ${name} serves clients at ${client} instead`)
+    }
+    records.push({ name, pid: 0, client, peer: await url(), metrics: await url() })
   }
-  return places
+  return records
 }

@@ -125,13 +125,13 @@ export class MemberProcess {
       if (this.#child === undefined) {
         throw new MemberProcessError(
           'ended',
-          `${this.spec.name} ended at start: ${lastMessage(said)} (log: ${this.spec.logFile})`,
+          `${this.spec.name} exited during startup: ${lastMessage(said)} (log: ${this.spec.logFile})`,
         )
       }
       if (performance.now() > end) {
         throw new MemberProcessError(
           'notReady',
-          `${this.spec.name} does not serve after ${timeoutMs / 1000} s (log: ${this.spec.logFile})`,
+          `${this.spec.name} is not serving after ${timeoutMs / 1000} s (log: ${this.spec.logFile})`,
         )
       }
       await new Promise((resolve) => {

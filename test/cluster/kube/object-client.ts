@@ -41,8 +41,12 @@ export async function startObjects(t: Test, members = 1): Promise<ObjectPlace> {
     ca: readFileSync(join(dir, 'object-keys', 'ca.crt'), 'utf8'),
     admin: { cert: pem(user['client-certificate-data']), key: pem(user['client-key-data']) },
   }
-  const namespace = '/api/v1/namespaces/default'
-  await until('it has namespaces', async () => (await ask(place, 'GET', namespace)).status === 200)
+  // No retry on 404: the first request waits for the system namespaces.
+  await until('it serves', async () => {
+    const { status } = await ask(place, 'GET', '/api/v1/namespaces/default')
+    if (status === 404) throw new Error('the first request found no default namespace')
+    return status === 200
+  })
   return place
 }
 

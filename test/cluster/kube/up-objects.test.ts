@@ -1,7 +1,12 @@
 import { readFileSync } from 'node:fs'
 import { request } from 'node:https'
 import { join } from 'node:path'
+import { DgramSocket } from 'node-unix-socket'
 import t from 'tap'
+import { ApiClient } from '../../../src/kube/client/api-client.ts'
+import { loadKubeconfig } from '../../../src/kube/client/kubeconfig/index.ts'
+import { freePort } from '../../../src/member/supervisor/index.ts'
+import { freePlace, serve } from '../lone-member.ts'
 import { ask, startObjects, type ObjectPlace } from './object-client.ts'
 import { startKeelson, temporaryDir, until } from '../processes.ts'
 
@@ -40,7 +45,7 @@ void t.test('a watch outlives the leader of the store', async (t) => {
   t.ok(seen.isOpen, 'by the same watch')
 })
 
-void t.test('nobody pays for objects who does not ask for them', async (t) => {
+void t.test('the API server is not loaded until it is used', async (t) => {
   const dir = temporaryDir(t)
   const up = startKeelson(t, ['up', '--members=1', `--data-dir=${dir}`, '--json'])
   await until('it serves', () => up.stdout.includes('\n'), 60_000)
@@ -63,6 +68,37 @@ void t.test('nobody pays for objects who does not ask for them', async (t) => {
   await until('it serves', () => none.stdout.includes('\n'), 60_000)
   t.notMatch(JSON.parse(none.stdout), { kubeconfig: String })
   t.match(await none.end('SIGINT'), { code: 0 })
+})
+
+void t.test('object serve reports READY=1 once the first create succeeds', async (t) => {
+  const dir = temporaryDir(t)
+  const store = await serve(t, 'keelson', join(dir, 'store'), await freePlace())
+  store.program.signal('SIGSTOP')
+  t.teardown(() => store.program.signal('SIGCONT'))
+  const socket = new DgramSocket()
+  socket.bind(join(dir, 'notify'))
+  t.teardown(() => socket.close())
+  const messages: string[] = []
+  socket.on('data', (data: Buffer) => messages.push(data.toString()))
+  const file = join(dir, 'kubeconfig')
+  const flags = [
+    `--etcd-servers=${store.url}`,
+    `--listen-url=https://127.0.0.1:${await freePort()}`,
+    `--keys-dir=${dir}/keys`,
+    `--kubeconfig=${file}`,
+    '--tls-san=a.example.com,b.example.com',
+  ]
+  const env = { ...process.env, NOTIFY_SOCKET: join(dir, 'notify') }
+  const server = startKeelson(t, ['object', 'serve', ...flags], { env })
+  await server.says('serving objects')
+  const access = await loadKubeconfig({ file, env: {} })
+  const api = new ApiClient({ ...access, serverName: 'b.example.com', name: 'test' })
+  await t.rejects(api.call('GET', '/version'), /not loaded yet/)
+  t.same(messages, [], 'not while the store is silent')
+  store.program.signal('SIGCONT')
+  await until('it is ready', () => messages.includes('READY=1'))
+  t.match(await api.call('POST', MAPS, { metadata: { name: 'a' } }), { kind: 'ConfigMap' })
+  t.match(await server.end('SIGTERM'), { code: 0 })
 })
 
 function clientOf(record: string): string {

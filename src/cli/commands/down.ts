@@ -1,0 +1,38 @@
+import { Command } from 'commander'
+import { printable } from '../../base/index.ts'
+import { ClusterRecordError } from '../../member/supervisor/index.ts'
+import { directory } from '../flags/read-argument.ts'
+import { LocalMembers } from '../local/local-members.ts'
+import { show, type OutputForm } from '../printer.ts'
+
+interface DownFlags {
+  readonly dataDir: string
+  readonly output: OutputForm
+}
+
+/** `keelson down`: stops the cluster of `keelson up`. It succeeds if nothing is running, too. */
+export function downCommand(): Command {
+  return new Command('down')
+    .description('stop the cluster that keelson up started, and keep its data')
+    .option('--data-dir <dir>', 'the directory that keelson up uses', directory, 'data')
+    .action(async (_flags: object, command: Command) => {
+      const { dataDir, output } = command.optsWithGlobals<DownFlags>()
+      const { done, stopped } = await down(dataDir)
+      const json = { ok: true, done, stopped }
+      await show({ json, head: ['done'], rows: [[printable(done)]] }, output)
+    })
+}
+
+async function down(dir: string): Promise<{ done: string; stopped: readonly string[] }> {
+  const cluster = await LocalMembers.open(dir).catch((error: unknown) => {
+    if (error instanceof ClusterRecordError && error.code === 'missing') return undefined
+    throw error
+  })
+  if (cluster === undefined) {
+    return { done: `there is no cluster in ${dir}; nothing to stop`, stopped: [] }
+  }
+  const stopped = cluster.members.filter(({ state }) => state !== 'stopped').map(({ name }) => name)
+  await cluster.stop()
+  const what = stopped.length === 0 ? 'no member is running' : `stopped ${stopped.join(', ')}`
+  return { done: `${what}; data and logs are kept in ${dir}`, stopped }
+}
