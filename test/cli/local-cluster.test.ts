@@ -66,13 +66,15 @@ t.test('a cluster is broken, mended, stopped and wiped by commands', async (t) =
   const first = record.leader
   t.match(
     await cluster(t, 'kill-leader'),
-    new RegExp(`^killed ${first} \\(pid ${pidOf(record, first)}\\), which led; m\\d leads now\n$`),
+    new RegExp(
+      `^killed the leader ${first} \\(pid ${pidOf(record, first)}\\); the new leader is m\\d\n$`,
+    ),
   )
   const second = await leaderBut(t, first)
   t.equal((await members(t)).find(({ name }) => name === first)?.state, 'stopped')
   await up.says(`keelson up: ${first} has exited (log: `)
   t.match(await refused(t, 'pause', first), `cluster start ${first}`)
-  t.equal(await cluster(t, 'start', first), `${first} runs\n`)
+  t.equal(await cluster(t, 'start', first), `${first} is running\n`)
   await until('its new process is in the record', () => {
     const pid = pidOf(current(), first)
     return pid !== pidOf(record, first) && pid > 0 && isAlive(pid)
@@ -105,7 +107,7 @@ t.test('a cluster is broken, mended, stopped and wiped by commands', async (t) =
   t.match(script.stdout, /│ m3 +│ \d+ +│ running │/)
   t.match(await refused(t, 'pause', 'm9'), /no member m9; the members are m1, m2, m3/)
   t.match(await refused(t, 'wipe'), /still running: m1, m2, m3; run keelson down/)
-  t.equal(await cluster(t, 'stop'), 'all members have ended\n')
+  t.equal(await cluster(t, 'stop'), 'all members have stopped\n')
   t.match(await up.exited, { code: 0 })
   t.match(await refused(t, 'start'), /keelson up is not running there/)
 })
@@ -123,7 +125,7 @@ t.test('a member that the record does not know of is seen, ended, and its data k
   await byHand.says('serving client traffic')
   t.match((await members(t))[1], { name, pid: byHand.pid, state: 'running' })
   t.match(await refused(t, 'wipe'), /still running: m2; run keelson down/)
-  t.equal(await cluster(t, 'stop'), 'all members have ended\n')
+  t.equal(await cluster(t, 'stop'), 'all members have stopped\n')
   t.match(await byHand.exited, { signal: 'SIGTERM' })
 
   const env = { ...process.env, ETCD_DATA_DIR: join(dir, name) }
@@ -144,7 +146,7 @@ t.test('a pid that went to another program is left alone', async (t) => {
     JSON.stringify({ ...record, members: pids, leader: 'm1' }),
   )
   t.match(await refused(t, 'kill-leader'), /m1 is not running/)
-  t.equal(await cluster(t, 'stop'), 'all members have ended\n', 'and this process goes on')
+  t.equal(await cluster(t, 'stop'), 'all members have stopped\n', 'and this process goes on')
 })
 
 t.test('members whose `up` was killed are stopped by their pids; then all is wiped', async (t) => {

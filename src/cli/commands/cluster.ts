@@ -10,7 +10,7 @@ import { colors, show, type OutputForm, type View } from '../printer.ts'
 import { directory, showId } from '../flags/read-argument.ts'
 
 const STATUS_TIMEOUT_MS = 1000
-/** How often, and how many times, a killed leader's successor is looked for: six seconds. */
+/** After `kill-leader`, the new leader is awaited for about six seconds. */
 const LEADER_POLL_MS = 100
 const LEADER_POLLS = 60
 
@@ -21,7 +21,7 @@ interface ClusterFlags {
 
 type Act = (cluster: LocalMembers, name: string) => Promise<string>
 
-/** `keelson cluster`: the cluster that `keelson up` runs, and faults for it. */
+/** `keelson cluster`: inspects the cluster that `keelson up` runs, and injects faults. */
 export function clusterCommand(): Command {
   const cluster = new Command('cluster')
     .description('inspect the members that keelson up runs, and inject faults')
@@ -66,22 +66,22 @@ async function run(command: Command, name: string, act: Act): Promise<void> {
 
 async function start(cluster: LocalMembers, name: string): Promise<string> {
   await cluster.start(name)
-  return name === 'all' ? 'all members run' : `${name} runs`
+  return name === 'all' ? 'all members are running' : `${name} is running`
 }
 
 async function killLeader(cluster: LocalMembers): Promise<string> {
   const leader = await findLeader(cluster)
   cluster.signal(leader, 'SIGKILL')
-  const killed = `killed ${leader.name} (pid ${leader.pid}), which led`
+  const killed = `killed the leader ${leader.name} (pid ${leader.pid})`
   const successor = await waitForNewLeader(
     cluster.members.filter(({ name }) => name !== leader.name),
   )
   return successor === undefined
-    ? `${killed}; no other leads yet`
-    : `${killed}; ${successor} leads now`
+    ? `${killed}; no new leader yet`
+    : `${killed}; the new leader is ${successor}`
 }
 
-/** The name of the next leader; undefined when there is none within some election timeouts. */
+/** The name of the new leader; undefined if none is elected in time. */
 async function waitForNewLeader(others: readonly LocalMember[]): Promise<string | undefined> {
   for (let look = 0; look < LEADER_POLLS; look++) {
     const views = await lookAt(others)
@@ -118,7 +118,7 @@ async function heal(cluster: LocalMembers, name: string): Promise<string> {
 
 async function stop(cluster: LocalMembers): Promise<string> {
   await cluster.stop()
-  return 'all members have ended'
+  return 'all members have stopped'
 }
 
 async function wipe(cluster: LocalMembers): Promise<string> {
@@ -130,7 +130,10 @@ async function find(cluster: LocalMembers, name: string): Promise<LocalMember> {
   return name === 'leader' ? findLeader(cluster) : cluster.named(name)
 }
 
-/** Asks the members, since the record is a moment old; a leader that is cut off still thinks so. */
+/**
+ * Asks the members, because the record may be stale. An isolated leader still claims to lead, so
+ * the highest term wins.
+ */
 async function findLeader(cluster: LocalMembers): Promise<LocalMember> {
   const views = await lookAt(cluster.members)
   const leaders = views.filter(({ status }) => status?.isLeader === true)
@@ -138,7 +141,7 @@ async function findLeader(cluster: LocalMembers): Promise<LocalMember> {
   return newest?.member ?? cluster.named('leader')
 }
 
-/** One member, and what it says itself; undefined when it does not answer. */
+/** A member and its status, which is undefined if it does not answer. */
 interface MemberView {
   readonly member: LocalMember
   readonly status: MemberStatus | undefined

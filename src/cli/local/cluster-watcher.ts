@@ -15,7 +15,7 @@ const OBJECTS = {
   serializable: true,
 }
 
-/** Asks each member how it is, over connections that it keeps. */
+/** Polls the status of each member over persistent connections. */
 export class ClusterWatcher {
   readonly #cluster: LocalCluster
   readonly #channels: readonly Channel[]
@@ -29,7 +29,7 @@ export class ClusterWatcher {
     return Promise.all(this.#channels.map((channel, at) => this.#lookAt(channel, at)))
   }
 
-  /** Of those that the object API keeps in the store; 0 where nobody tells. */
+  /** The number of Kubernetes objects in the store; 0 if no member answers. */
   async countObjects(): Promise<number> {
     const options = { deadlineMs: STATUS_TIMEOUT_MS }
     const asked = this.#channels.map((channel) => channel.unary(rangeMethod, OBJECTS, options))

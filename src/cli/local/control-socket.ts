@@ -3,7 +3,7 @@ import { errorText } from '../../base/index.ts'
 import { serveLines } from '../../rpc/index.ts'
 import type { LocalCluster } from '../../member/supervisor/index.ts'
 
-/** Its name in the run directory. */
+/** The socket's file name in the cluster's directory. */
 export const CONTROL_SOCKET = 'control.sock'
 const START_TIMEOUT_MS = 60_000
 
@@ -13,8 +13,9 @@ interface Request {
 }
 
 /**
- * How `keelson cluster` reaches a running `keelson up`, which alone can start members that it will
- * end again: one JSON line in (`{"command":"start","member":"m2"}`, `{"command":"stop"}`), one out.
+ * Serves the socket through which `keelson cluster` and `keelson down` control a running `keelson
+ * up`. A request is one line of JSON, `{"command":"start","member":"m2"}` or `{"command":"stop"}`,
+ * and so is the reply.
  */
 export async function serveControlSocket(
   cluster: LocalCluster,

@@ -8,10 +8,10 @@ import { isDataLocked } from '../data-lock.ts'
 import { JsonSocketError, tell } from '../json-socket.ts'
 import { findMembers, memberState, type LocalMember } from './member-pid.ts'
 
-/** The first three are of a member. - `noUp`: no `keelson up` runs there. */
+/** `noUp`: no `keelson up` runs in the directory. */
 export type LocalMembersErrorCode = 'unknownMember' | 'notRunning' | 'running' | 'noUp' | 'noLeader'
 
-/** What was asked cannot be done to the cluster as it is; the message says what to do. */
+/** The cluster's state does not allow the operation. The message says what to do. */
 export class LocalMembersError extends KeelsonError<LocalMembersErrorCode> {}
 
 const DEBUG_SOCKET = 'debug.sock'
@@ -20,7 +20,7 @@ const UP_ANSWERS_MS = 5000
 const UP_ENDS_MS = 20_000
 const POLL_MS = 50
 
-/** The cluster in a run directory, as its record and its processes tell. */
+/** Controls the cluster in a directory from another process than `keelson up`. */
 export class LocalMembers {
   readonly dir: string
   readonly #record: ClusterRecord
@@ -32,13 +32,13 @@ export class LocalMembers {
     this.members = members
   }
 
-  /** Throws ClusterRecordError when no cluster lives there. */
+  /** Throws `ClusterRecordError` if the directory holds no cluster. */
   static async open(dir: string): Promise<LocalMembers> {
     const record = await readRecord(dir)
     return new LocalMembers(dir, record, await findMembers(dir, record.members))
   }
 
-  /** The member of that name, or the leader of the record when the name is `leader`. */
+  /** The member with this name, or the recorded leader for the name `leader`. */
   named(name: string): LocalMember {
     const wanted = name === 'leader' ? this.#record.leader : name
     const found = this.members.find((member) => member.name === wanted)
@@ -57,7 +57,7 @@ export class LocalMembers {
     process.kill(member.pid, signal)
   }
 
-  /** Cuts a member off its peers, or joins it again. Clients reach it all the time. */
+  /** Disconnects a member from its peers, or reconnects it. Clients can reach it throughout. */
   async cut(member: LocalMember, command: 'isolate' | 'heal'): Promise<void> {
     if (member.state === 'paused') {
       const text = `${member.name} is paused: run keelson cluster resume ${member.name} first`
@@ -67,7 +67,7 @@ export class LocalMembers {
     if (!(await tell(socket, { command }))) throw notRunning(member, this.dir)
   }
 
-  /** Starts members again: only the `up` that will end them can. */
+  /** Restarts members through the running `keelson up`, so that they remain its children. */
   async start(name: string): Promise<void> {
     const member = name === 'all' ? name : this.named(name).name
     const heard = await tell(join(this.dir, CONTROL_SOCKET), { command: 'start', member })
@@ -76,7 +76,9 @@ export class LocalMembers {
     throw new LocalMembersError('noUp', text)
   }
 
-  /** Ends all members and the `up` that runs them, if one does; resolves when they have ended. */
+  /**
+   * Stops all members and the `up` that runs them, if any. Resolves when the members have exited.
+   */
   async stop(): Promise<void> {
     if (await this.#askUpToStop()) await this.#untilUpEnds()
     // Members that a killed `up` left behind, or that were started by hand.
@@ -85,7 +87,7 @@ export class LocalMembers {
     await this.#assertUnlocked()
   }
 
-  /** Removes data, logs and record. Refuses while a member runs. */
+  /** Removes data, logs, keys and the record. Refuses while a member runs. */
   async wipe(): Promise<void> {
     const running = this.members.filter(({ state }) => state !== 'stopped')
     if (running.length > 0 || (await this.#upListens())) {
@@ -95,12 +97,12 @@ export class LocalMembers {
     }
     await this.#assertUnlocked()
     const names = this.members.flatMap(({ name }) => [name, `${name}.log`])
-    // The record at last: as long as it is there, a wipe that failed can be made again.
+    // The record goes last, so that a failed wipe can be repeated.
     const objects = ['kubeconfig', 'object-keys']
     for (const name of [...names, ...objects, CONTROL_SOCKET, 'cluster.json']) {
       await rm(join(this.dir, name), { recursive: true, force: true })
     }
-    // Stays when somebody has put something of his own into it.
+    // The directory stays if it holds other files.
     await rmdir(this.dir).catch(() => undefined)
   }
 
@@ -126,7 +128,7 @@ export class LocalMembers {
     await until(ended, STOP_GRACE_MS)
   }
 
-  /** The data's own lock knows of a process that no list of processes shows for what it is. */
+  /** The data lock reveals members that their command line does not identify. */
   async #assertUnlocked(): Promise<void> {
     for (const { name } of this.members) {
       if (!(await isDataLocked(join(this.dir, name)))) continue
@@ -135,7 +137,7 @@ export class LocalMembers {
     }
   }
 
-  /** Its last act is to write a record in which nothing runs. */
+  /** `up` writes a record without pids just before it exits. */
   async #untilUpEnds(): Promise<void> {
     const ended = await until(async () => {
       const { members } = await readRecord(this.dir)

@@ -4,10 +4,10 @@ import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import type { MemberRecord } from '../../member/supervisor/index.ts'
 
-/** How the process of a member stands. */
+/** The state of a member's process. */
 export type MemberState = 'running' | 'paused' | 'stopped'
 
-/** One member and how its process stands; its `pid` is 0 when it is stopped. */
+/** A member with the state of its process. Its `pid` is 0 if it is stopped. */
 export interface LocalMember extends MemberRecord {
   readonly state: MemberState
 }
@@ -15,15 +15,15 @@ export interface LocalMember extends MemberRecord {
 interface ProcessInfo {
   readonly pid: number
   readonly args: readonly string[]
-  /** Empty where the system does not tell. */
+  /** Empty on systems without /proc. */
   readonly cwd: string
-  /** By SIGSTOP. */
+  /** Suspended, as by SIGSTOP. */
   readonly halted: boolean
 }
 
 /**
- * The members of a run directory with the processes that they are now. The record of them may be
- * behind: a member that it does not know of is looked for among all processes.
+ * Finds the current process of each member. The record may be stale, so a member whose recorded
+ * process is gone is searched for among all processes.
  */
 export async function findMembers(
   dir: string,
@@ -44,8 +44,8 @@ export async function findMembers(
 }
 
 /**
- * How the process that the record names stands. A pid alone proves nothing, since the system gives
- * it to another program once it is free: the process must be this member on this directory.
+ * The state of the recorded process. Pids are reused, so its command line must also name this
+ * member's data directory.
  */
 export async function memberState(dir: string, member: MemberRecord): Promise<MemberState> {
   if (member.pid <= 0) return 'stopped'
@@ -63,7 +63,7 @@ async function isMember(dir: string, name: string, { args, cwd }: ProcessInfo): 
   return (await real(resolve(cwd, dataDir))) === (await real(join(dir, name)))
 }
 
-/** As `keelson server` reads it; the last one counts. */
+/** The last `--data-dir` counts, as in `keelson server`. */
 function dataDirIn(args: readonly string[]): string | undefined {
   const at = args.findLastIndex((arg) => /^--?data-dir(=|$)/.test(arg))
   const [, value] = args[at]?.split(/=(.*)/s) ?? []
@@ -81,7 +81,7 @@ async function allProcesses(): Promise<readonly ProcessInfo[]> {
   return infos.filter((info) => info !== undefined)
 }
 
-/** Undefined when there is no such process, or it is another user's. */
+/** Undefined if there is no such process, or if it belongs to another user. */
 async function processInfo(pid: number): Promise<ProcessInfo | undefined> {
   try {
     return process.platform === 'linux' ? await fromProc(pid) : (await fromPs('-p', `${pid}`))[0]

@@ -5,10 +5,10 @@ import pc from 'picocolors'
 import { printable } from '../../base/index.ts'
 import type { SmokeReport } from './smoke-test.ts'
 
-/** Of a terminal that does not tell. */
+/** The width of a terminal that reports none. */
 const COLUMNS = 80
 
-/** Without rules between cells: the picture fits a terminal of 80 columns and 24 lines. */
+/** No borders, so that the screen fits 80 columns and 24 lines. */
 const NO_RULES = {
   top: '',
   'top-mid': '',
@@ -40,8 +40,8 @@ export interface MemberView {
 }
 
 /**
- * The cluster as a picture: redrawn in place on a terminal; elsewhere a line on each change of
- * leader or state, so that a log stays readable. Quiet: only members that ended, on stderr.
+ * Shows the cluster's status. A terminal is redrawn in place; other outputs get one line for each
+ * change of leader or state. In quiet mode only the exits of members are reported, on stderr.
  */
 export class UpScreen {
   readonly #dir: string
@@ -51,14 +51,14 @@ export class UpScreen {
   #drawn = 0
   #last = ''
 
-  /** `kubeconfig` leads to the object API, where there is one. */
+  /** `kubeconfig` is undefined if the Kubernetes API is not served. */
   constructor(dir: string, quiet: boolean, kubeconfig: string | undefined) {
     this.#dir = printable(dir)
     this.#quiet = quiet
     this.#kubeconfig = kubeconfig
   }
 
-  /** `objects`: how many there are. */
+  /** `objects` is the number of Kubernetes objects. */
   show(views: readonly MemberView[], report: SmokeReport, objects: number): void {
     if (this.#quiet) this.#reportExits(views)
     else if (process.stdout.isTTY) {
@@ -81,7 +81,7 @@ export class UpScreen {
     this.#drawn = linesOnScreen(picture, process.stdout.columns || COLUMNS)
   }
 
-  /** A script hears of members that ended, once each time. */
+  /** Reports each exit once. */
   #reportExits(views: readonly MemberView[]): void {
     for (const { name, state } of views) {
       if (state !== 'down') this.#down.delete(name)
@@ -116,7 +116,7 @@ export class UpScreen {
   }
 }
 
-/** What a terminal shows. */
+/** The status screen for a terminal. */
 export function clusterPicture(
   views: readonly MemberView[],
   report: SmokeReport,
@@ -151,7 +151,7 @@ export function clusterPicture(
   ].join('\n')
 }
 
-/** The layer above. */
+/** The lines about the Kubernetes API. */
 function objectLines(kubeconfig: string, count: number): readonly string[] {
   return [
     `kube  ${count === 0 ? 'no objects yet' : `${count} objects`}; each member serves them`,
@@ -163,7 +163,7 @@ function shortUrl(url: string): string {
   return printable(url.replace('http://', ''))
 }
 
-/** How many lines a terminal of so many columns needs, since it breaks those that are longer. */
+/** The number of terminal lines that the text takes, including wrapped lines. */
 export function linesOnScreen(picture: string, columns: number): number {
   return picture
     .split('\n')

@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { errorText, type Log } from '../../base/index.ts'
 import { ForeignServers } from './aggregation/remote-servers.ts'
 import { authenticate, impersonated } from './authn/authenticate.ts'
-import { deedOf, onlyMasters, refusalText, type Deed } from './authz/authorize.ts'
+import { actionOf, onlyMasters, refusalText, type Action } from './authz/authorize.ts'
 import { ISSUER } from './authn/tokens.ts'
 import type { User } from './authn/user.ts'
 import { kindWarnings } from './validation/warnings.ts'
@@ -91,7 +91,7 @@ export class ObjectApi {
     if (named?.isWatched === true) query.set('watch', 'true')
     const watches = isWatch(method, query)
     const user = await this.#userOf(request)
-    permit(user, deedOf(method, pathname, named, watches))
+    permit(user, actionOf(method, pathname, named, watches))
     if (pathname === '/metrics') {
       return send(request, response, metricsAnswer([this.#world, ...this.#elsewhere.values()]))
     }
@@ -141,8 +141,8 @@ export class ObjectApi {
     if (user === undefined) throw new ApiError('Unauthorized', 'Unauthorized')
     const other = impersonated(request.headers)
     if (other === undefined) return user
-    const deed = { verb: 'impersonate', group: '', resource: 'users', subresource: '' } as const
-    permit(user, { type: 'resource', ...deed, namespace: '', name: other.name })
+    const action = { verb: 'impersonate', group: '', resource: 'users', subresource: '' } as const
+    permit(user, { type: 'resource', ...action, namespace: '', name: other.name })
     return other
   }
 
@@ -161,11 +161,11 @@ async function loaded({ registry }: ObjectPlace): Promise<void> {
   throw new ApiError('ServiceUnavailable', 'the objects are not loaded yet', details)
 }
 
-function permit(user: User, deed: Deed): void {
-  if (onlyMasters(user, deed)) return
-  const about = deed.type === 'path' ? {} : { name: deed.name, group: deed.group }
-  const details = deed.type === 'path' ? {} : { ...about, kind: deed.resource }
-  throw new ApiError('Forbidden', refusalText(user, deed), details)
+function permit(user: User, action: Action): void {
+  if (onlyMasters(user, action)) return
+  const about = action.type === 'path' ? {} : { name: action.name, group: action.group }
+  const details = action.type === 'path' ? {} : { ...about, kind: action.resource }
+  throw new ApiError('Forbidden', refusalText(user, action), details)
 }
 
 function urlOf({ url = '/' }: IncomingMessage): URL {

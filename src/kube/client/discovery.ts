@@ -3,7 +3,7 @@ import { versionPath } from '../api/kinds.ts'
 import { ApiRefusal, type ApiClient } from './api-client.ts'
 import { objectsOf, textIn } from '../api/json.ts'
 
-/** A resource as the API's discovery tells of it. */
+/** A resource as the API's discovery describes it. */
 export interface Resource {
   readonly apiVersion: string
   readonly kind: string
@@ -11,27 +11,27 @@ export interface Resource {
   readonly isNamespaced: boolean
 }
 
-/** What a server says that it has. */
+/** The result of discovery. */
 interface Discovered {
   readonly resources: readonly Resource[]
-  /** Versions of which nobody tells now: another server has them, and is away. */
-  readonly silent: readonly string[]
+  /** Group versions whose discovery failed, usually because their extension API server is down. */
+  readonly unavailable: readonly string[]
 }
 
-/** Every resource whose objects can be listed and deleted, each in one version. */
+/** Finds every resource that supports list, watch and delete, in its preferred version. */
 export async function discoverResources(api: ApiClient): Promise<Discovered> {
   const { groups } = await api.call('GET', '/apis')
   const preferred = objectsOf(groups).map(({ preferredVersion }) => {
     return textIn((preferredVersion ?? {}) as JsonObject, 'groupVersion')
   })
-  const silent: string[] = []
+  const unavailable: string[] = []
   const lists = await Promise.all(
     ['v1', ...preferred].map(async (apiVersion) => {
       const { resources } = await api
         .call('GET', versionPath(apiVersion))
         .catch((error: unknown): JsonObject => {
           if (!(error instanceof ApiRefusal)) throw error
-          silent.push(apiVersion)
+          unavailable.push(apiVersion)
           return {}
         })
       return objectsOf(resources).map((resource) => ({ apiVersion, resource }))
@@ -49,10 +49,10 @@ export async function discoverResources(api: ApiClient): Promise<Discovered> {
       plural: textIn(resource, 'name'),
       isNamespaced: resource['namespaced'] === true,
     }))
-  return { resources, silent }
+  return { resources, unavailable }
 }
 
-/** Where the objects of a resource are; those of one namespace where that is said. */
+/** The path of a resource's collection or of one object, optionally within a namespace. */
 export function resourceUrl({ apiVersion, plural }: Resource, namespace = '', name = ''): string {
   const scope = namespace === '' ? '' : `/namespaces/${namespace}`
   return `${versionPath(apiVersion)}${scope}/${plural}${name === '' ? '' : `/${name}`}`

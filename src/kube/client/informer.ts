@@ -4,7 +4,7 @@ import { metadataOf, uidOf } from '../api/metadata.ts'
 import { textIn } from '../api/json.ts'
 import type { ApiClient } from './api-client.ts'
 
-/** What an informer stands on. */
+/** The dependencies of an informer or a controller. The signal stops it. */
 export interface InformerWorld {
   readonly api: ApiClient
   readonly clock: Clock
@@ -12,26 +12,26 @@ export interface InformerWorld {
   readonly signal: AbortSignal
 }
 
-/** The object as it is now, and as it was; one of them is missing when it came or went. */
+/** Receives the new and the old object. `before` is undefined for a create, `now` for a delete. */
 export type OnChange = (now: JsonObject | undefined, before: JsonObject | undefined) => void
 
 export interface InformerOptions {
-  /** Only what all objects have is asked for, and kept. */
+  /** Request and cache only the essential metadata of each object. */
   readonly metadataOnly?: boolean
-  /** Further conditions of the watch, such as a field selector. */
+  /** More query parameters of the watch, such as a field selector. */
   readonly query?: Readonly<Record<string, string>>
 }
 
-/** A watch begins so long after the last at the soonest. */
+/** The minimum time between the starts of two watches. */
 const RETRY_MS = 1000
 
 /**
- * All objects of a resource as the API tells them, kept up to date. Over any fault it begins anew
- * with what is there, so that nothing that lasts is missed; what came and went meanwhile is.
+ * A cache of all objects of a resource, by uid, kept current by a watch. After any failure it lists
+ * again, so it misses only objects that were created and deleted in between.
  */
 export class Informer {
   readonly objects = new Map<string, JsonObject>()
-  /** Resolves when all that is there was told, or nothing will be any more. */
+  /** Resolves when the initial list is complete, or when the informer stops. */
   readonly synced: Promise<void>
   readonly #path: string
   readonly #onChange: OnChange
@@ -54,16 +54,16 @@ export class Informer {
     })
   }
 
-  /** Resolves when the signal ends it. */
+  /** Resolves when the signal aborts. */
   async run(): Promise<void> {
     const { clock, log, signal } = this.#world
     while (!signal.aborted) {
       const next = clock.now() + RETRY_MS
       await this.#follow().catch((error: unknown) => {
         if (signal.aborted) return
-        log.debug('a watch of objects ended', { path: this.#path, error: errorText(error) })
+        log.debug('a watch failed; listing again', { path: this.#path, error: errorText(error) })
       })
-      // However it ended: some servers end each at once.
+      // Wait after a clean end too, because some servers close each watch immediately.
       await sleep(clock, Math.max(0, next - clock.now()), signal).catch(() => undefined)
     }
     this.#onSynced()
@@ -72,7 +72,7 @@ export class Informer {
   async #follow(): Promise<void> {
     const { api, signal } = this.#world
     const { metadataOnly, query } = this.#options
-    const asked = new URLSearchParams({
+    const parameters = new URLSearchParams({
       watch: 'true',
       sendInitialEvents: 'true',
       allowWatchBookmarks: 'true',
@@ -80,16 +80,16 @@ export class Informer {
       ...query,
     })
     const seen = new Set<string>()
-    let isWhole = false
-    const path = `${this.#path}?${asked.toString()}`
+    let isSynced = false
+    const path = `${this.#path}?${parameters.toString()}`
     for await (const { type, object } of api.watch(path, signal, metadataOnly)) {
       if (type === 'ERROR') throw new Error(textIn(object, 'message'))
       if (type !== 'BOOKMARK') {
         const uid = uidOf(object)
-        if (!isWhole) seen.add(uid)
+        if (!isSynced) seen.add(uid)
         this.#set(uid, type === 'DELETED' ? undefined : object)
-      } else if (!isWhole) {
-        isWhole = true
+      } else if (!isSynced) {
+        isSynced = true
         for (const uid of this.objects.keys()) if (!seen.has(uid)) this.#set(uid, undefined)
         this.#onSynced()
       }
@@ -98,7 +98,9 @@ export class Informer {
 
   #set(uid: string, given: JsonObject | undefined): void {
     const before = this.objects.get(uid)
-    const now = given && (this.#options.metadataOnly === true ? essence(given) : trimmed(given))
+    const now =
+      given &&
+      (this.#options.metadataOnly === true ? essentialMetadata(given) : withoutManagedFields(given))
     const version = (object: JsonObject | undefined): unknown =>
       object === undefined ? undefined : metadataOf(object)['resourceVersion']
     if (version(before) === version(now)) return
@@ -108,8 +110,8 @@ export class Informer {
   }
 }
 
-/** Who wrote which field is often longer than the rest, and no controller asks. */
-function trimmed(object: JsonObject): JsonObject {
+/** Drops `managedFields`, which is often the largest part and which no controller reads. */
+function withoutManagedFields(object: JsonObject): JsonObject {
   const { managedFields: _, ...metadata } = metadataOf(object)
   return { ...object, metadata }
 }
@@ -124,8 +126,8 @@ const ESSENTIAL = [
   'deletionTimestamp',
 ]
 
-/** Of each object that there is, a few words must do. */
-function essence(object: JsonObject): JsonObject {
+/** Keeps only the essential metadata, because the garbage collector caches every object. */
+function essentialMetadata(object: JsonObject): JsonObject {
   const kept = Object.entries(metadataOf(object)).filter(([name]) => ESSENTIAL.includes(name))
   return { metadata: Object.fromEntries(kept) }
 }

@@ -5,19 +5,20 @@ import { ApiRefusal, type ApiClient } from './api-client.ts'
 import { partOf, textIn } from '../api/json.ts'
 import { microTimeText } from '../api/times.ts'
 
-const PLACE = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases'
-const HOLD_S = 15
+const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases'
+const LEASE_DURATION_S = 15
 const RENEW_MS = 5000
-/** Who has not renewed it for so long ends his work, before another may begin. */
-const LEAD_MS = 10_000
+/** A leader that has not renewed for this long stops, before another candidate may take over. */
+const RENEW_DEADLINE_MS = 10_000
 const RETRY_MS = 2000
 
-/** A lease as old as that is over, whoever's clock is wrong. */
-const SURELY_OVER_MS = 60_000
+/** A Lease with a renew time this old has expired, even allowing for clock skew. */
+const SURELY_EXPIRED_MS = 60_000
 
 /**
- * Runs `work` while this program holds a lease that its equals wait for, as Kubernetes' own
- * controllers do: one is at work, and another takes over when it is gone.
+ * Runs `work` while this process holds the Lease `name` in kube-system, as Kubernetes' controllers
+ * do. The signal passed to `work` aborts when the Lease is lost, and the process then competes for
+ * it again.
  */
 export async function whileLeading(
   world: LeadWorld,
@@ -34,14 +35,17 @@ export async function whileLeading(
     }
     const losing = new AbortController()
     const leading = AbortSignal.any([signal, losing.signal])
-    // Each watch of each controller listens, and Node would warn of so many.
+    // Every watch of every controller listens to this signal, more than Node allows without a
+    // warning.
     setMaxListeners(0, leading)
     const working = work(leading).catch((error: unknown) => {
-      log.warn('controllers ended', { error: errorText(error) })
+      log.warn('the controllers failed', { error: errorText(error) })
     })
-    // By the clock, since a renewal may hang.
+    // A timer enforces the deadline, because a renewal may hang.
     const endInTime = (): Timer => {
-      return clock.after(Math.max(0, askedAt + LEAD_MS - clock.now()), () => losing.abort())
+      return clock.after(Math.max(0, askedAt + RENEW_DEADLINE_MS - clock.now()), () =>
+        losing.abort(),
+      )
     }
     let ending = endInTime()
     while (await slept(clock, leading)) {
@@ -57,7 +61,7 @@ export async function whileLeading(
   }
 }
 
-/** False when the signal came before the next renewal. */
+/** Waits until the next renewal is due. False if the signal aborts first. */
 function slept(clock: Clock, signal: AbortSignal): Promise<boolean> {
   return sleep(clock, RENEW_MS, signal).then(
     () => true,
@@ -65,7 +69,7 @@ function slept(clock: Clock, signal: AbortSignal): Promise<boolean> {
   )
 }
 
-/** What leading takes. */
+/** The dependencies of leader election. */
 export interface LeadWorld {
   readonly api: ApiClient
   readonly clock: Clock
@@ -73,12 +77,12 @@ export interface LeadWorld {
   readonly signal: AbortSignal
 }
 
-/** The lease as one of those sees it who want it. */
+/** One candidate's view of the Lease. */
 class LeaderLease {
   readonly #world: LeadWorld
   readonly #name: string
   readonly #holder: string
-  /** The last renewal by somebody else, and when it was first seen. */
+  /** The last renewal by another holder, and when this candidate first saw it. */
   #renewal = ''
   #seenAt = 0
 
@@ -88,41 +92,50 @@ class LeaderLease {
     this.#holder = holder
   }
 
-  /** Takes or renews it; false while somebody else has it. Rejects when that is not known. */
+  /**
+   * Acquires or renews the Lease. False if another candidate holds it; rejects if that is unknown.
+   */
   async hold(): Promise<boolean> {
     const { api, clock } = this.#world
     const now = microTimeText(clock.wallTime())
-    const held = { holderIdentity: this.#holder, leaseDurationSeconds: HOLD_S, renewTime: now }
-    const place = `${PLACE}/${this.#name}`
+    const held = {
+      holderIdentity: this.#holder,
+      leaseDurationSeconds: LEASE_DURATION_S,
+      renewTime: now,
+    }
+    const path = `${LEASES}/${this.#name}`
     let live: JsonObject
     try {
-      live = await api.call('GET', place)
+      live = await api.call('GET', path)
     } catch (error) {
       if (!(error instanceof ApiRefusal) || error.code !== 'NotFound') throw error
       const metadata = { name: this.#name }
       const lease = { kind: 'Lease', apiVersion: 'coordination.k8s.io/v1', metadata }
-      await api.call('POST', PLACE, { ...lease, spec: { ...held, acquireTime: now } })
+      await api.call('POST', LEASES, { ...lease, spec: { ...held, acquireTime: now } })
       return true
     }
     const spec = partOf(live, 'spec')
     const isMine = textIn(spec, 'holderIdentity') === this.#holder
-    if (!isMine && !this.#isOver(spec)) return false
+    if (!isMine && !this.#hasExpired(spec)) return false
     const taken = isMine ? {} : { acquireTime: now }
-    // The version that was read: of two who take it at once, one is refused.
-    await api.call('PUT', place, { ...live, spec: { ...spec, ...held, ...taken } })
+    // The update carries the resourceVersion that was read, so only one of two candidates wins.
+    await api.call('PUT', path, { ...live, spec: { ...spec, ...held, ...taken } })
     return true
   }
 
   /**
-   * Whether its holder has not renewed it for too long. That is measured here from when the renewal
-   * was seen, as in Kubernetes: his clock may be wrong.
+   * Whether the Lease has expired. As in client-go, the age counts from when this candidate saw the
+   * renewal, because the holder's clock may be wrong.
    */
-  #isOver(spec: JsonObject): boolean {
+  #hasExpired(spec: JsonObject): boolean {
     const { clock } = this.#world
     const renewTime = textIn(spec, 'renewTime')
     const renewal = `${textIn(spec, 'holderIdentity')} ${renewTime}`
-    if (renewal !== this.#renewal) [this.#renewal, this.#seenAt] = [renewal, clock.now()]
-    if (clock.wallTime() - Date.parse(renewTime) > SURELY_OVER_MS) return true
-    return clock.now() - this.#seenAt >= HOLD_S * 1000
+    if (renewal !== this.#renewal) {
+      this.#renewal = renewal
+      this.#seenAt = clock.now()
+    }
+    if (clock.wallTime() - Date.parse(renewTime) > SURELY_EXPIRED_MS) return true
+    return clock.now() - this.#seenAt >= LEASE_DURATION_S * 1000
   }
 }

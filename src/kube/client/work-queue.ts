@@ -3,7 +3,7 @@ import { errorText, type Clock, type Log, type Timer } from '../../base/index.ts
 const RETRY_FIRST_MS = 200
 const RETRY_MAX_MS = 60_000
 
-/** What a queue stands on; nothing more is done once the signal has aborted. */
+/** The dependencies of a work queue. No work starts after the signal aborts. */
 export interface QueueWorld {
   readonly clock: Clock
   readonly log: Log
@@ -11,8 +11,8 @@ export interface QueueWorld {
 }
 
 /**
- * Keys that need work, each once however often it is asked for, one after another. Work that fails
- * is done again, later each time: it must begin from what is there, not from what happened.
+ * Processes keys one at a time. A key that is added while it waits is processed once. A failed key
+ * is retried with exponential backoff, so `work` must act on the current state, not on an event.
  */
 export class WorkQueue {
   readonly #work: (key: string) => Promise<void>
@@ -35,18 +35,18 @@ export class WorkQueue {
     this.#isBusy = true
     const { clock, log, signal } = this.#world
     for (const key of this.#waiting) {
-      // Somebody else may be at this work by now.
+      // Another leader may be doing this work by now.
       if (signal.aborted) return
       this.#waiting.delete(key)
       const failed = this.#failures.get(key)
-      // Whoever asks meanwhile does not add to the retries: one is due at most.
+      // A key has at most one pending retry, however often it is added.
       failed?.retry.cancel()
       try {
         await this.#work(key)
         this.#failures.delete(key)
       } catch (error) {
         const count = (failed?.count ?? 0) + 1
-        log.debug('an object is tried again', { key, error: errorText(error) })
+        log.debug('reconciling failed; retrying', { key, error: errorText(error) })
         const waitMs = Math.min(RETRY_FIRST_MS * 2 ** (count - 1), RETRY_MAX_MS)
         this.#failures.set(key, { count, retry: clock.after(waitMs, () => this.add(key)) })
       }

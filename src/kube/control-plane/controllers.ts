@@ -11,8 +11,8 @@ import { ServiceNetworks } from '../apiserver/allocation/service-cidrs.ts'
 import { runUnscheduled } from '../controllers/unscheduled.ts'
 
 /**
- * Runs the controllers of the API itself wherever the lease is held, until the signal. `holder`
- * tells this program from its equals; others trust the API by the `authorities`.
+ * Runs the built-in controllers whenever this process is their leader, until the signal aborts.
+ * `holder` identifies the process in the Lease. `authorities` are published to the cluster.
  */
 export async function runControllers(
   world: InformerWorld,

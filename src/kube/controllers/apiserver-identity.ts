@@ -15,12 +15,12 @@ const SERVICE = 'kubernetes.io/service-name'
 const APPLY = 'apply-patch+yaml'
 const AS = 'fieldManager=keelson-controllers&force=true'
 const ANNOUNCE_MS = 10_000
-/** Who has said nothing for so long is gone. */
+/** An API server whose Lease is older than this is considered gone. */
 const TTL_S = 25
-const LOOK_MS = 10_000
-const FIRST_LOOK_MS = 500
+const RESYNC_MS = 10_000
+const RETRY_MS = 500
 
-/** Says now and then that a server of the API is there, until the signal, as Kubernetes' own do. */
+/** Renews this API server's identity Lease until the signal aborts, as kube-apiserver does. */
 export async function announceServer(
   { api, clock, log, signal }: InformerWorld,
   address: string,
@@ -37,41 +37,41 @@ export async function announceServer(
       spec: { holderIdentity: holder, leaseDurationSeconds: TTL_S, renewTime },
     }
     await api.call('PATCH', `${LEASES}/${name}?${AS}`, lease, APPLY).catch((error: unknown) => {
-      log.debug('a server cannot say that it is there', { error: errorText(error) })
+      log.debug('cannot renew the API server lease', { error: errorText(error) })
     })
     await sleep(clock, ANNOUNCE_MS, signal).catch(() => undefined)
   }
 }
 
-/** Keeps the service `kubernetes` leading to the servers that are there. */
+/** Keeps the endpoints of the Service `kubernetes` pointing at the live API servers. */
 export async function runApiServers(world: InformerWorld): Promise<void> {
   const { clock, log, signal } = world
   while (!signal.aborted) {
-    const count = await lead(world).catch((error: unknown) => {
-      log.debug('the service of the API is looked at again', { error: errorText(error) })
+    const count = await reconcileEndpoints(world).catch((error: unknown) => {
+      log.debug('cannot update the API server endpoints', { error: errorText(error) })
       return 0
     })
-    await sleep(clock, count === 0 ? FIRST_LOOK_MS : LOOK_MS, signal).catch(() => undefined)
+    await sleep(clock, count === 0 ? RETRY_MS : RESYNC_MS, signal).catch(() => undefined)
   }
 }
 
-/** Servers that differ in nothing but their address. */
+/** API servers with the same address family and port. */
 interface Group {
   readonly family: string
   readonly port: number
   readonly addresses: string[]
 }
 
-async function lead(world: InformerWorld): Promise<number> {
+async function reconcileEndpoints(world: InformerWorld): Promise<number> {
   const groups = grouped(await liveServers(world))
-  // Nobody who asks this is answered by no server: the leases are late.
+  // At least one server is answering this controller, so an empty list means late Leases.
   if (groups.length === 0) return 0
   const { api } = world
   await api.call('PATCH', `${ENDPOINTS}?${AS}`, endpointsOf(groups), APPLY)
   const slices = groups.map(sliceOf)
   for (const slice of slices) {
-    const place = `${SLICES}/${nameOf(slice)}`
-    await api.call('PATCH', `${place}?${AS}`, slice, APPLY)
+    const path = `${SLICES}/${nameOf(slice)}`
+    await api.call('PATCH', `${path}?${AS}`, slice, APPLY)
   }
   const { items } = await api.call('GET', `${SLICES}?labelSelector=${SERVICE}%3Dkubernetes`)
   const names = new Set(slices.map(nameOf))
@@ -81,7 +81,7 @@ async function lead(world: InformerWorld): Promise<number> {
   return groups.length
 }
 
-/** Where they are, as `address:port`; the leases of others are taken away. */
+/** The live API servers as `address:port`. Deletes the Leases of the others. */
 async function liveServers({ api, clock }: InformerWorld): Promise<readonly string[]> {
   const { items } = await api.call('GET', `${LEASES}?labelSelector=${IDENTITY}%3Dkube-apiserver`)
   const found: string[] = []
@@ -109,7 +109,7 @@ function grouped(servers: readonly string[]): readonly Group[] {
 }
 
 function endpointsOf(groups: readonly Group[]): JsonObject {
-  // It has slices of its own: nobody is to make others of it.
+  // This controller writes the EndpointSlices itself, so they must not be mirrored.
   const labels = { 'endpointslice.kubernetes.io/skip-mirror': 'true' }
   return {
     kind: 'Endpoints',
@@ -122,7 +122,7 @@ function endpointsOf(groups: readonly Group[]): JsonObject {
   }
 }
 
-/** All servers of a usual cluster have one port, and are in one slice. */
+/** In a typical cluster all servers use the same port and share the slice `kubernetes`. */
 function sliceOf({ family, port, addresses }: Group, at: number): JsonObject {
   const name = at === 0 ? 'kubernetes' : `kubernetes-${family.toLowerCase()}-${port}`
   return {

@@ -7,17 +7,17 @@ import { resourceUrl, type Resource } from '../client/discovery.ts'
 import { objectsOf, partOf, textIn } from '../api/json.ts'
 
 const FINALIZER = 'customresourcecleanup.apiextensions.k8s.io'
-const PLACE = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
-/** Read at a time: there may be any number of them. */
+const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
+/** The page size of lists, since the number of custom resources is unbounded. */
 const PAGE = 500
 
-/** Deletes the objects of a definition that is to go, and then lets it go. */
+/** Deletes the custom resources of a terminating definition, then removes its finalizer. */
 export function runCustomResources(world: InformerWorld): Promise<void> {
-  return finalizeDeleted(PLACE, world, (definition) => end(world, definition))
+  return finalizeDeleted(DEFINITIONS, world, (definition) => finalize(world, definition))
 }
 
-/** Rejects while an object is left: it is tried again. */
-async function end(world: InformerWorld, definition: JsonObject): Promise<void> {
+/** Rejects while objects remain, so that the queue retries. */
+async function finalize(world: InformerWorld, definition: JsonObject): Promise<void> {
   if (!finalizersOf(definition).includes(FINALIZER)) return
   const spec = partOf(definition, 'spec')
   const names = partOf(spec, 'names')
@@ -29,17 +29,17 @@ async function end(world: InformerWorld, definition: JsonObject): Promise<void> 
       plural: textIn(names, 'plural'),
       isNamespaced: spec['scope'] === 'Namespaced',
     })
-    if (left > 0) throw new Error(`${left} objects of it are left`)
+    if (left > 0) throw new Error(`${left} custom resources remain`)
   }
   const { resourceVersion = '' } = metadataOf(definition)
   const finalizers = finalizersOf(definition).filter((one) => one !== FINALIZER)
-  // On the condition that no other finalizer has come or gone meanwhile.
+  // The resourceVersion guards against a concurrent change of the finalizers.
   const metadata = { resourceVersion, finalizers: finalizers.length === 0 ? null : finalizers }
-  const place = `${PLACE}/${nameOf(definition)}`
-  await world.api.call('PATCH', place, { metadata }, 'merge-patch+json')
+  const path = `${DEFINITIONS}/${nameOf(definition)}`
+  await world.api.call('PATCH', path, { metadata }, 'merge-patch+json')
 }
 
-/** How many there were; some may wait for their finalizers. */
+/** Returns the number of objects found. Some may remain because of their own finalizers. */
 async function deleteAll({ api }: InformerWorld, resource: Resource): Promise<number> {
   let count = 0
   let next = ''
@@ -48,9 +48,9 @@ async function deleteAll({ api }: InformerWorld, resource: Resource): Promise<nu
     const answer = await api.call('GET', `${resourceUrl(resource)}?${page}`)
     for (const object of objectsOf(answer['items'])) {
       const namespace = textIn(metadataOf(object), 'namespace')
-      const place = resourceUrl(resource, namespace, nameOf(object))
-      await api.call('DELETE', place).catch((error: unknown) => {
-        // Somebody else was faster.
+      const path = resourceUrl(resource, namespace, nameOf(object))
+      await api.call('DELETE', path).catch((error: unknown) => {
+        // NotFound means that another client deleted it first.
         if (!(error instanceof ApiRefusal) || error.code !== 'NotFound') throw error
       })
       count++

@@ -4,17 +4,17 @@ import { Informer, type InformerWorld } from '../client/informer.ts'
 import { WorkQueue } from '../client/work-queue.ts'
 
 /**
- * Does `end` for each object of a resource that is to go, as often as it rejects: it waits for
- * what hangs on the object.
+ * Calls `finalize` for each object at `path` that has a deletion timestamp, and retries as long as
+ * it rejects.
  */
 export async function finalizeDeleted(
   path: string,
   world: InformerWorld,
-  end: (object: JsonObject) => Promise<void>,
+  finalize: (object: JsonObject) => Promise<void>,
 ): Promise<void> {
   const work = async (uid: string): Promise<void> => {
     const object = informer.objects.get(uid)
-    if (object !== undefined) await end(object)
+    if (object !== undefined) await finalize(object)
   }
   const queue = new WorkQueue(work, world)
   const onChange = (now: JsonObject | undefined): void => {

@@ -7,7 +7,7 @@ import { discoverResources, resourceUrl, type Resource } from '../client/discove
 import { WorkQueue } from '../client/work-queue.ts'
 import { textIn } from '../api/json.ts'
 
-/** An object that is owned, or owns. */
+/** A cached object with its resource. */
 interface Known {
   readonly resource: Resource
   readonly object: JsonObject
@@ -21,43 +21,42 @@ interface Owner {
   readonly name: string
 }
 
-/** Whether an owner stays, is gone, or goes once all that it owns has gone. */
+/** `waits`: the owner is being deleted in the foreground, and waits for its dependents. */
 type OwnerState = 'stays' | 'gone' | 'waits'
 
-/** What adds resources, and takes them away. */
-const ADDING = [
+/** The resources whose objects add or remove other resources. */
+const RESOURCE_SOURCES = [
   '/apis/apiextensions.k8s.io/v1/customresourcedefinitions',
   '/apis/apiregistration.k8s.io/v1/apiservices',
 ]
-/** Who serves a part of the API and does not answer holds up the others for so long. */
+/** How long an unresponsive extension API server may delay collection. */
 const SYNC_MS = 30_000
 
-/**
- * Deletes what has lost its owners. An owner that is to go in the foreground waits for what it
- * owns; one that orphans leaves it behind without its name.
- */
+/** Deletes objects whose owners are all gone, and implements foreground and orphan deletion. */
 export class GarbageCollector {
   readonly #world: InformerWorld
   readonly #known = new Map<string, Known>()
-  /** By the owner's uid. */
+  /** The uids of dependents, by the owner's uid. */
   readonly #owned = new Map<string, Set<string>>()
   readonly #queue: WorkQueue
   readonly #followed = new Map<string, AbortController>()
   #resources: readonly Resource[] = []
-  /** Who owned nothing but what is not known yet would be let go too early. */
+  /**
+   * Work waits for the caches. Otherwise an owner could be released before its dependents are seen.
+   */
   #synced: Promise<unknown> = new Promise(() => {})
 
   constructor(world: InformerWorld) {
     this.#world = world
-    this.#queue = new WorkQueue((uid) => this.#attend(uid), world)
+    this.#queue = new WorkQueue((uid) => this.#reconcile(uid), world)
   }
 
-  /** Resolves when the signal ends it. */
+  /** Resolves when the signal aborts. */
   async run(): Promise<void> {
     const discovery = new WorkQueue(() => this.#discover(), this.#world)
     discovery.add('')
     const onChange = (): void => discovery.add('')
-    const informers = ADDING.map((path) => {
+    const informers = RESOURCE_SOURCES.map((path) => {
       return new Informer(path, onChange, this.#world, { metadataOnly: true }).run()
     })
     await Promise.all(informers)
@@ -65,8 +64,8 @@ export class GarbageCollector {
 
   async #discover(): Promise<void> {
     const { signal, clock, api } = this.#world
-    const { resources, silent } = await discoverResources(api)
-    const kept = this.#resources.filter(({ apiVersion }) => silent.includes(apiVersion))
+    const { resources, unavailable } = await discoverResources(api)
+    const kept = this.#resources.filter(({ apiVersion }) => unavailable.includes(apiVersion))
     this.#resources = [...resources, ...kept]
     const urls = new Set(this.#resources.map((resource) => resourceUrl(resource)))
     for (const [url, following] of this.#followed) {
@@ -102,9 +101,9 @@ export class GarbageCollector {
     }
     if (now === undefined) this.#known.delete(uid)
     else this.#known.set(uid, { resource, object: now })
-    if (now === undefined || isGoing(now))
+    if (now === undefined || isTerminating(now))
       for (const one of this.#ownedBy(uid)) this.#queue.add(one)
-    // Its owners may wait for its end.
+    // Its owners may be waiting for its deletion.
     for (const owner of [...ownersOf(now), ...ownersOf(before)]) this.#queue.add(owner.uid)
     if (now !== undefined) this.#queue.add(uid)
   }
@@ -119,14 +118,14 @@ export class GarbageCollector {
     return [...(this.#owned.get(uid) ?? [])]
   }
 
-  async #attend(uid: string): Promise<void> {
+  async #reconcile(uid: string): Promise<void> {
     await this.#synced
     if (this.#world.signal.aborted) return
     const known = this.#known.get(uid)
     if (known === undefined) return
     const { object, resource } = known
     const finalizers = finalizersOf(object)
-    if (isGoing(object)) {
+    if (isTerminating(object)) {
       if (finalizers.includes('orphan')) return this.#orphan(uid, known)
       if (finalizers.includes('foregroundDeletion')) return this.#endForeground(uid, known)
       return
@@ -139,17 +138,17 @@ export class GarbageCollector {
       if (left.length < owners.length) await this.#setOwners(resource, object, left)
       return
     }
-    // Who is waited for must wait himself for what he owns.
+    // Foreground deletion cascades to a dependent that has dependents itself.
     const passesOn = states.includes('waits') && this.#ownedBy(uid).length > 0
     const policy = passesOn ? 'Foreground' : 'Background'
     await this.#delete(known, finalizers.includes('orphan') ? 'Orphan' : policy)
   }
 
-  /** What is not known here may only be new: the API is asked before anything is deleted. */
+  /** An owner that is not cached may just be new, so the API is asked before it counts as gone. */
   async #stateOf({ object }: Known, owner: Owner): Promise<OwnerState> {
     const known = this.#known.get(owner.uid)?.object
     if (known !== undefined) {
-      const waits = isGoing(known) && finalizersOf(known).includes('foregroundDeletion')
+      const waits = isTerminating(known) && finalizersOf(known).includes('foregroundDeletion')
       return waits ? 'waits' : 'stays'
     }
     const { apiVersion, kind, name, uid } = owner
@@ -159,7 +158,7 @@ export class GarbageCollector {
     })
     if (resource === undefined) return 'stays'
     const namespace = resource.isNamespaced ? textIn(metadataOf(object), 'namespace') : ''
-    // Nobody says in which namespace the owner of what is in none would be.
+    // A cluster-scoped object cannot name the namespace of a namespaced owner.
     if (resource.isNamespaced && namespace === '') return 'stays'
     try {
       const found = await this.#world.api.call('GET', resourceUrl(resource, namespace, name))
@@ -172,7 +171,7 @@ export class GarbageCollector {
 
   async #delete({ resource, object }: Known, propagationPolicy: string): Promise<void> {
     const { resourceVersion = '' } = metadataOf(object)
-    // On the condition that it has no other owners meanwhile, nor has been let go by this one.
+    // The preconditions fail if the object was adopted or orphaned meanwhile.
     const preconditions = { uid: uidOf(object), resourceVersion }
     const options = { kind: 'DeleteOptions', apiVersion: 'v1', propagationPolicy, preconditions }
     await this.#ignoringGone(this.#world.api.call('DELETE', urlOf(resource, object), options))
@@ -199,7 +198,7 @@ export class GarbageCollector {
   #setOwners(resource: Resource, object: JsonObject, left: readonly JsonObject[]): Promise<void> {
     const { resourceVersion = '' } = metadataOf(object)
     const ownerReferences = left.length === 0 ? null : left
-    // On the condition that nobody has added one meanwhile.
+    // The resourceVersion guards against an owner that was added meanwhile.
     return this.#patch(resource, object, { metadata: { resourceVersion, ownerReferences } })
   }
 
@@ -226,7 +225,7 @@ function urlOf(resource: Resource, object: JsonObject): string {
   return resourceUrl(resource, textIn(metadataOf(object), 'namespace'), nameOf(object))
 }
 
-function isGoing(object: JsonObject): boolean {
+function isTerminating(object: JsonObject): boolean {
   return metadataOf(object)['deletionTimestamp'] !== undefined
 }
 

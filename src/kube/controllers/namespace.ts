@@ -5,42 +5,43 @@ import { finalizeDeleted } from './finalize.ts'
 import type { InformerWorld } from '../client/informer.ts'
 import { discoverResources, resourceUrl } from '../client/discovery.ts'
 
-/** Others may have more to do. */
-const OURS = 'kubernetes'
+/** This controller's entry in `spec.finalizers`. Others may be present too. */
+const FINALIZER = 'kubernetes'
 
-/** Empties namespaces that are to go before they do. */
+/** Deletes the contents of terminating namespaces, then removes their finalizer. */
 export function runNamespaces(world: InformerWorld): Promise<void> {
-  return finalizeDeleted('/api/v1/namespaces', world, (namespace) => end(world, namespace))
+  return finalizeDeleted('/api/v1/namespaces', world, (namespace) => finalize(world, namespace))
 }
 
-/** Rejects while something is left in it: it is tried again. */
-async function end({ api }: InformerWorld, namespace: JsonObject): Promise<void> {
+/** Rejects while objects remain, so that the queue retries. */
+async function finalize({ api }: InformerWorld, namespace: JsonObject): Promise<void> {
   const name = nameOf(namespace)
   const live = await api.call('GET', `/api/v1/namespaces/${name}`)
-  // Once it is let go another may have its name at any time: what is in that stays.
+  // After finalization a new namespace may reuse the name, and its contents must stay.
   const finalizers = contentFinalizersOf(live)
-  if (!finalizers.includes(OURS) || uidOf(live) !== uidOf(namespace)) return
+  if (!finalizers.includes(FINALIZER) || uidOf(live) !== uidOf(namespace)) return
   let left = 0
   const failed: string[] = []
-  const { resources, silent } = await discoverResources(api)
+  const { resources, unavailable } = await discoverResources(api)
   for (const resource of resources) {
     if (!resource.isNamespaced) continue
-    const place = resourceUrl(resource, name)
+    const path = resourceUrl(resource, name)
     try {
-      const { items } = await api.call('GET', `${place}?limit=1`)
+      const { items } = await api.call('GET', `${path}?limit=1`)
       if (!Array.isArray(items) || items.length === 0) continue
       left++
-      await api.call('DELETE', place)
+      await api.call('DELETE', path)
     } catch (error) {
-      // The others need not wait for it.
+      // One failing resource does not hold up the others.
       failed.push(`${resource.plural}: ${errorText(error)}`)
     }
   }
   if (failed.length > 0) throw new Error(failed.join('; '))
   if (left > 0) throw new Error(`${name} still holds objects of ${left} kinds`)
-  if (silent.length > 0) throw new Error(`nobody says what ${name} holds of ${silent.join()}`)
+  if (unavailable.length > 0)
+    throw new Error(`cannot empty ${name}: discovery failed for ${unavailable.join()}`)
   await api.call('PUT', `/api/v1/namespaces/${name}/finalize`, {
     ...live,
-    spec: { finalizers: finalizers.filter((one) => one !== OURS) },
+    spec: { finalizers: finalizers.filter((one) => one !== FINALIZER) },
   })
 }

@@ -6,27 +6,27 @@ import { ApiRefusal } from '../client/api-client.ts'
 import { Informer, type InformerWorld } from '../client/informer.ts'
 import { WorkQueue } from '../client/work-queue.ts'
 
-/** Who signs for whom, as PEM. */
+/** The cluster's CA certificates, as PEM. */
 export interface Authorities {
-  /** For the API and its clients. */
+  /** Signs the certificates of the API server and its clients. */
   readonly clients: string
-  /** For the API where it asks others in the name of its clients. */
+  /** Signs the certificate that the API server presents to extension API servers. */
   readonly frontProxy: string
 }
 
-/** An object that stands in each namespace. */
-interface Furniture {
+/** An object that this controller keeps in place. */
+interface Published {
   readonly kind: 'ConfigMap' | 'ServiceAccount'
   readonly name: string
-  /** Of a `ConfigMap`. */
+  /** For a ConfigMap. */
   readonly data?: Readonly<Record<string, string>>
-  /** The only namespace that has it; all have where it is not said. */
+  /** The only namespace that gets the object; by default all do. */
   readonly namespace?: string
 }
 
 /**
- * What pods find in their namespaces: who they are, and what they trust the API by. Servers that
- * serve a part of the API find the latter in one place.
+ * Keeps the ServiceAccount `default` and the ConfigMap `kube-root-ca.crt` in every namespace, and
+ * `extension-apiserver-authentication` in kube-system.
  */
 export async function runRootCaPublisher(
   world: InformerWorld,
@@ -42,9 +42,9 @@ export async function runRootCaPublisher(
   const texts = Object.entries(headers).map(([name, list]) => [name, JSON.stringify(list)])
   const trust = { 'client-ca-file': clients, 'requestheader-client-ca-file': frontProxy }
   await Promise.all([
-    furnish(world, { kind: 'ServiceAccount', name: 'default' }),
-    furnish(world, { kind: 'ConfigMap', name: 'kube-root-ca.crt', data: { 'ca.crt': clients } }),
-    furnish(world, {
+    publish(world, { kind: 'ServiceAccount', name: 'default' }),
+    publish(world, { kind: 'ConfigMap', name: 'kube-root-ca.crt', data: { 'ca.crt': clients } }),
+    publish(world, {
       kind: 'ConfigMap',
       name: 'extension-apiserver-authentication',
       data: { ...trust, ...Object.fromEntries(texts) },
@@ -53,7 +53,7 @@ export async function runRootCaPublisher(
   ])
 }
 
-async function furnish(world: InformerWorld, one: Furniture): Promise<void> {
+async function publish(world: InformerWorld, one: Published): Promise<void> {
   const { kind, name, data = {}, namespace: only } = one
   const queue = new WorkQueue((namespace) => write(world, one, namespace), world)
   const onNamespace = (now: JsonObject | undefined, before: JsonObject | undefined): void => {
@@ -79,22 +79,22 @@ async function furnish(world: InformerWorld, one: Furniture): Promise<void> {
 
 async function write(
   { api }: InformerWorld,
-  { kind, name, data }: Furniture,
+  { kind, name, data }: Published,
   namespace: string,
 ): Promise<void> {
-  const place = `/api/v1/namespaces/${namespace}/${pluralOf(kind)}`
+  const path = `/api/v1/namespaces/${namespace}/${pluralOf(kind)}`
   const content = data === undefined ? {} : { data }
   try {
-    await api.call('POST', place, { kind, apiVersion: 'v1', metadata: { name }, ...content })
+    await api.call('POST', path, { kind, apiVersion: 'v1', metadata: { name }, ...content })
   } catch (error) {
     if (!(error instanceof ApiRefusal)) throw error
-    // The namespace has gone, or is about to.
+    // The namespace is deleted or terminating.
     if (error.code === 'NotFound' || error.code === 'Forbidden') return
     if (error.code !== 'AlreadyExists') throw error
-    await api.call('PATCH', `${place}/${name}`, content, 'merge-patch+json')
+    await api.call('PATCH', `${path}/${name}`, content, 'merge-patch+json')
   }
 }
 
-function pluralOf(kind: Furniture['kind']): string {
+function pluralOf(kind: Published['kind']): string {
   return `${kind.toLowerCase()}s`
 }

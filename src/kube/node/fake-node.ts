@@ -13,8 +13,8 @@ const RENEW_MS = 10_000
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases'
 
 /**
- * A node that runs nothing, as KWOK's: it takes pods that have no node and says of them what a
- * kubelet would, so that all that is built upon pods can be tried without a container.
+ * Runs a node without containers, like KWOK's. It binds unscheduled pods to itself and reports the
+ * statuses that a kubelet would. It waits for an API server that is unavailable.
  */
 export async function runFakeNode(world: InformerWorld, name: string): Promise<void> {
   await retryWhileUnavailable(world, () => register(world, name))
@@ -32,7 +32,7 @@ async function register(world: InformerWorld, name: string): Promise<void> {
   await createOrKeep(world, LEASES, lease)
 }
 
-/** Pods that have no node, or this one. */
+/** Drives the pods that are unscheduled or bound to this node. */
 class FakePods {
   readonly #world: InformerWorld
   readonly #node: string
@@ -60,7 +60,7 @@ class FakePods {
     return new Informer('/api/v1/pods', onPod, this.#world, { query })
   }
 
-  /** Takes a pod one step further; its next event calls for the next. */
+  /** Moves a pod one step forward. The resulting event triggers the next step. */
   async #advance(uid: string): Promise<void> {
     const { api, clock } = this.#world
     const pod = this.#own.objects.get(uid) ?? this.#unbound.objects.get(uid)
@@ -86,14 +86,14 @@ class FakePods {
         }
       }
     } catch (error) {
-      // Somebody else has bound or ended it: his event comes too.
+      // Another client bound or deleted the pod, and that change has its own event.
       const isSettled = error instanceof ApiRefusal && ['NotFound', 'Conflict'].includes(error.code)
       if (!isSettled) throw error
     }
   }
 }
 
-/** What a kubelet would say next; undefined when it has said all. */
+/** The next status that a kubelet would report; undefined if the status is final. */
 function nextStatus(pod: JsonObject, clock: Clock): JsonObject | undefined {
   const spec = partOf(pod, 'spec')
   const status = partOf(pod, 'status')
@@ -126,7 +126,7 @@ function nextStatus(pod: JsonObject, clock: Clock): JsonObject | undefined {
   }
 }
 
-/** Of its own and always the same. */
+/** A stable pod IP, derived from the uid. */
 function addressOf(pod: JsonObject): string {
   const hex = uidOf(pod).slice(0, 6)
   return `10.${[0, 2, 4].map((at) => Number.parseInt(hex.slice(at, at + 2), 16)).join('.')}`

@@ -3,8 +3,9 @@ import { open, rename, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 
 /**
- * Makes a folder and those above it, durably: a member syncs only those that it makes itself.
- * Node's own recursion never ends where a new name is refused as missing, such as in /proc.
+ * Creates a directory and its parents durably; a member syncs only those that it creates itself.
+ * Node's `recursive` option is avoided because it loops forever where mkdir fails with ENOENT, as
+ * in /proc.
  */
 export function makeFolderNow(path: string): void {
   if (existsSync(path)) return
@@ -12,7 +13,7 @@ export function makeFolderNow(path: string): void {
   try {
     mkdirSync(path, { mode: 0o700 })
   } catch (error) {
-    // Another process may have come before this one.
+    // Another process may have created it meanwhile.
     if (!existsSync(path)) throw error
   }
   const above = openSync(dirname(path), 'r')
@@ -23,7 +24,7 @@ export function makeFolderNow(path: string): void {
   }
 }
 
-/** After a power cut the file holds the old text or the new, and once resolved, the new. */
+/** Replaces a file atomically. The new text is durable once the promise resolves. */
 export async function replaceText(path: string, text: string): Promise<void> {
   await writeFile(`${path}.new`, text, { flush: true })
   await rename(`${path}.new`, path)

@@ -1,10 +1,10 @@
 const EXIT_INTERRUPTED = 130
-/** How a program is told to end. A terminal that is closed says the last. */
+/** The signals that ask a program to stop. Closing a terminal sends SIGHUP. */
 export const ENDING_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 /**
- * Has a signal end this process by an exit, with which its members end. npm passes Ctrl-C on, so it
- * comes twice: the second must not end what the first began.
+ * Turns these signals into `process.exit`, so that exit handlers stop the members. The handlers
+ * stay installed because npm forwards Ctrl-C, which then arrives twice.
  */
 export function exitOnSignals(): void {
   for (const signal of ENDING_SIGNALS) process.on(signal, () => process.exit(EXIT_INTERRUPTED))

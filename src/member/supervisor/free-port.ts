@@ -1,14 +1,14 @@
 import { createServer } from 'node:net'
 
-// Not among those that systems give to outgoing connections (from 32768 on, or higher): one of
-// these might have the port before the server does that it was found for.
+// Below the ephemeral range (32768 and up), where an outgoing connection could take the port before
+// the server binds it.
 const FIRST = 20_000
 const COUNT = 7_000
 
-/** Each process goes on from another place, so that two seldom find the same. */
+/** Each process starts at a different offset, so that two rarely pick the same port. */
 let next = (process.pid * 101) % COUNT
 
-/** A TCP port of loopback that was free a moment ago; `preferred` if that one is. */
+/** A loopback TCP port that was free a moment ago: `preferred` if possible. */
 export async function freePort(preferred = 0): Promise<number> {
   if (preferred !== 0 && (await isFree(preferred))) return preferred
   for (let tried = 0; tried < COUNT; tried++) {
@@ -19,7 +19,7 @@ export async function freePort(preferred = 0): Promise<number> {
   throw new Error(`no port between ${FIRST} and ${FIRST + COUNT} is free`)
 }
 
-/** Several different ones. */
+/** Several distinct free ports. */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const ports = new Set<number>()
   while (ports.size < count) ports.add(await freePort())

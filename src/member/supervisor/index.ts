@@ -1,10 +1,9 @@
 /**
- * supervisor: members as child processes on this machine, for `keelson up`, for chaos runs and for
- * tests.
+ * member/supervisor: runs members as child processes, for `keelson up`, chaos runs and tests.
  *
- * Invariants owned: a process started here is ended by its pid alone; a cluster's ports stay with
- * its directory. It must never talk to a member but through its command line, its signals and its
- * log.
+ * A process that is started here is stopped only by its pid. A cluster's ports are recorded in its
+ * directory and never change. The supervisor interacts with a member only through its command line,
+ * signals and its log.
  */
 export { ENDING_SIGNALS, exitOnSignals } from './exit-on-signals.ts'
 export { freePort, freePorts } from './free-port.ts'

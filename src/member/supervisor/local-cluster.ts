@@ -7,7 +7,7 @@ import { makeFolderNow, replaceText } from './durable-names.ts'
 import { freePort } from './free-port.ts'
 import { MemberProcess, type OnWarning } from './member-process.ts'
 
-/** What `cluster.json` tells of one member; `pid` 0 is a member that does not run. */
+/** One member in `cluster.json`. Its `pid` is 0 if it is not running. */
 export interface MemberRecord {
   readonly name: string
   readonly pid: number
@@ -19,31 +19,31 @@ export interface MemberRecord {
 /** The record of a local cluster, kept beside its data and printed by `keelson up --json`. */
 export interface ClusterRecord {
   readonly members: readonly MemberRecord[]
-  /** Its name; empty while there is none. */
+  /** The leader's name; empty if there is none. */
   readonly leader: string
 }
 
-/** `orphaned`: members' data without the record that says where they listen. */
+/** `orphaned`: the directory has member data, but no record of the ports. */
 export type ClusterRecordErrorCode =
   'notDirectory' | 'unwritable' | 'missing' | 'unreadable' | 'count' | 'orphaned'
 
-/** The run directory does not hold what it should. */
+/** The cluster's directory cannot be used. */
 export class ClusterRecordError extends KeelsonError<ClusterRecordErrorCode> {}
 
 export interface LocalClusterOptions {
   readonly members: number
-  /** Client ports to try first; others are taken when they are in use. */
+  /** Preferred client ports for a new cluster. A free port replaces one that is in use. */
   readonly clientPorts?: readonly number[]
   /** Called when a new member gets another client port than the one in `clientPorts`. */
   readonly onPortTaken?: OnWarning
   readonly flags?: readonly string[]
-  /** Flags of the member at a position alone. */
+  /** Extra flags for the member at a position. */
   readonly ownFlags?: (at: number) => readonly string[]
   /** An etcd to run in place of `keelson server`. */
   readonly program?: string | undefined
-  /** A Ctrl-C reaches this process alone, which has to end the members itself. */
+  /** Detach the members from this process group, so that Ctrl-C reaches only this process. */
   readonly ownGroup?: boolean
-  /** Environment of the member at a position, given all peer URLs in the order of members. */
+  /** Extra environment for the member at a position, given the peer URLs of all members. */
   readonly environment?: (at: number, peers: readonly string[]) => Readonly<Record<string, string>>
 }
 
@@ -62,9 +62,8 @@ export class LocalCluster {
   }
 
   /**
-   * The cluster that lives in `dir`, or a new one on free ports. Its ports are part of it: peers
-   * know each other by them, so a later start takes the same ones. Throws ClusterRecordError when
-   * what is there cannot be gone on with.
+   * Opens the cluster in `dir`, or plans a new one on free ports. An existing cluster keeps its
+   * ports, because peers identify each other by URL. Throws `ClusterRecordError`.
    */
   static async open(dir: string, options: LocalClusterOptions): Promise<LocalCluster> {
     const root = resolve(dir)
@@ -93,7 +92,7 @@ export class LocalCluster {
     return new LocalCluster(root, members)
   }
 
-  /** The member of that name; undefined if there is none. */
+  /** The member with this name, if any. */
   member(name: string): MemberProcess | undefined {
     return this.members.find(({ spec }) => spec.name === name)
   }
@@ -122,7 +121,7 @@ export class LocalCluster {
     await Promise.all(this.members.map((member) => member.stop(graceMs)))
   }
 
-  /** Has the members end with this process, however that ends, until the answer is called. */
+  /** Kills the members when this process exits. Returns a function that cancels this. */
   endWithUs(): () => void {
     const end = (): void => {
       for (const member of this.members) void member.kill()
@@ -140,8 +139,8 @@ export class LocalCluster {
   }
 
   /**
-   * Writes the record for other programs to find the members by, unless it says so already; one
-   * write after another.
+   * Writes the record by which other programs find the members, if it has changed. Writes are
+   * serialized.
    */
   async writeRecord(leader: string): Promise<void> {
     const write = async (): Promise<void> => {
@@ -152,7 +151,7 @@ export class LocalCluster {
       this.#written = text
     }
     const written = this.#lastWrite.then(write)
-    // The next one tries again, whatever became of this.
+    // A failed write does not block the next.
     this.#lastWrite = written.catch(() => undefined)
     await written
   }
@@ -178,7 +177,7 @@ export async function readRecord(dir: string): Promise<ClusterRecord> {
   }
 }
 
-/** Throws when it is not one. */
+/** Throws if the value is not a valid record. */
 function asRecord(value: unknown): ClusterRecord {
   const record = value as ClusterRecord
   const { members } = record
@@ -211,7 +210,7 @@ async function makeWritableDirectory(path: string): Promise<void> {
   }
 }
 
-/** Undefined for a directory in which no cluster lives yet. */
+/** Undefined if the directory holds no cluster yet. */
 async function recordedMembers(root: string): Promise<readonly MemberRecord[] | undefined> {
   try {
     return (await readRecord(root)).members

@@ -5,15 +5,15 @@ import { fileURLToPath } from 'node:url'
 import { KeelsonError } from '../../base/index.ts'
 import { makeFolderNow } from './durable-names.ts'
 
-/** The line that a member logs once it serves (etcd's own words, which harnesses wait for). */
+/** The message that a member logs once it serves. It is etcd's, which test harnesses wait for. */
 const READY = 'ready to serve client requests'
 const POLL_MS = 25
 const MAIN = fileURLToPath(new URL('../../cli/main.js', import.meta.url))
 
-/** A member process ended, or did not serve in time. The message says where its log is. */
+/** A member exited, or did not serve in time. The message names its log file. */
 export class MemberProcessError extends KeelsonError<'ended' | 'notReady'> {}
 
-/** Told of a warning, as one line. */
+/** Receives a warning as one line of text. */
 export type OnWarning = (text: string) => void
 
 /** How to start one member. URLs are `http://127.0.0.1:port`. */
@@ -29,11 +29,11 @@ export interface MemberSpec {
   readonly environment: Readonly<Record<string, string>>
   /** An etcd to run in place of `keelson server`. */
   readonly program?: string | undefined
-  /** It is not reached by the Ctrl-C of this process, which a terminal sends to all of a group. */
+  /** Run in a separate process group, which the terminal's Ctrl-C does not reach. */
   readonly ownGroup?: boolean | undefined
 }
 
-/** What a member runs as: this build with the flags of its cluster, but for what it says. */
+/** Overrides of the build and the flags that a member runs with. */
 export interface Release {
   /** The `main.js` of another build of Keelson. */
   readonly program?: string | undefined
@@ -56,7 +56,7 @@ export class MemberProcess {
     this.#initialCluster = initialCluster
   }
 
-  /** Undefined while it does not run. */
+  /** Undefined while the member is not running. */
   get pid(): number | undefined {
     return this.#child?.pid
   }
@@ -65,14 +65,14 @@ export class MemberProcess {
     return this.#paused && this.#child !== undefined
   }
 
-  /** Resolves when the process now running has ended. */
+  /** Resolves when the current process has exited. */
   get exited(): Promise<void> {
     return this.#exited
   }
 
   /**
-   * Starts it, as the same release as before or as another; `ready` tells when it serves. All in
-   * one step: two who start it at the same time must not both do so.
+   * Starts the process unless it is running, by default as the same release as before. It is
+   * synchronous, so that concurrent callers cannot start two. `ready` tells when it serves.
    */
   launch(release: Release = this.#release): void {
     if (this.#child !== undefined) return
@@ -106,8 +106,8 @@ export class MemberProcess {
   }
 
   /**
-   * Resolves when it serves; rejects with what it said last when it ended instead. What it warns of
-   * meanwhile is told once: it may be why it never serves.
+   * Resolves when the member serves. Rejects with its last log message if it exits first. Each
+   * warning that it logs meanwhile is passed on once, because it may explain the delay.
    */
   async ready(timeoutMs: number, onWarning: OnWarning = () => {}): Promise<void> {
     const end = performance.now() + timeoutMs
@@ -119,7 +119,7 @@ export class MemberProcess {
         warned.add(text)
         onWarning(`${this.spec.name} warns: ${text} (log: ${this.spec.logFile})`)
       }
-      // It says so once, whoever waits for it, and however late.
+      // The message is logged once, so it is remembered for later callers.
       this.#serves ||= said.includes(READY)
       if (this.#serves) return
       if (this.#child === undefined) {
@@ -150,13 +150,13 @@ export class MemberProcess {
     this.#paused = false
   }
 
-  /** SIGKILL, as a power cut of this one process. */
+  /** Sends SIGKILL and waits for the exit. */
   async kill(): Promise<void> {
     this.#child?.kill('SIGKILL')
     await this.#exited
   }
 
-  /** SIGTERM, and SIGKILL when it has not ended after `graceMs`. */
+  /** Sends SIGTERM, and SIGKILL if the process has not exited after `graceMs`. */
   async stop(graceMs: number): Promise<void> {
     if (this.#child === undefined) return
     if (this.#paused) this.resume()
@@ -195,11 +195,11 @@ export class MemberProcess {
   }
 }
 
-/** What the last line of a log says, without its JSON. */
+/** The most telling line of a log, without its JSON. */
 function lastMessage(log: string): string {
   const lines = log.trim().split('\n')
-  // A crash of the runtime ends with its version, and etcd's refusal of a flag with its usage; the
-  // line that names the error says more.
+  // A crash of Node ends with its version, and etcd's rejection of a flag with the usage text. The
+  // line that names the error is more useful.
   const cause = lines.find((line) => /^((Uncaught )?\w*Error|flag provided but)\b/.test(line))
   const line = cause ?? lines.at(-1) ?? ''
   return parseLine(line)?.text ?? line
@@ -210,7 +210,7 @@ function warningsIn(log: string): readonly string[] {
   return lines.filter((line) => line?.level === 'warn').map((line) => line?.text ?? '')
 }
 
-/** Undefined for what is no line of a member's log, or only a part of one. */
+/** Undefined for a line that is not JSON, such as an incomplete one. */
 function parseLine(line: string): { level: string; text: string } | undefined {
   try {
     const { level = '', msg, why, error } = JSON.parse(line) as Readonly<Record<string, string>>

@@ -50,7 +50,7 @@ const VERBS: Readonly<Record<string, readonly [one: string, all: string]>> = {
 }
 
 /** `apps/v1 deployments/status patch` for a call; empty where it is about the API itself. */
-function deedOf({ method, url }: Recorded): string {
+function actionOf({ method, url }: Recorded): string {
   const path = /^\/(?:api|apis\/[^/]+)\/[^/]+/.exec(url.pathname)?.[0]
   if (path === undefined) return ''
   const inside = url.pathname.slice(path.length).replace(/^\/namespaces\/[^/]+\/(?!finalize$)/, '/')
@@ -136,11 +136,11 @@ void t.test('our controllers have nothing but what everybody has', async (t) => 
 
   await t.test('all that they ask is what the API tells everybody that it does', async (t) => {
     const served = await servedDeeds(api)
-    const deeds = new Set(proxy.calls.map(deedOf))
+    const deeds = new Set(proxy.calls.map(actionOf))
     t.ok(deeds.size > 50, `${deeds.size} kinds of calls`)
     deeds.delete('')
     // The definition has gone by now.
-    const unknown = [...deeds].filter((deed) => !served.has(deed) && !deed.includes('things'))
+    const unknown = [...deeds].filter((action) => !served.has(action) && !action.includes('things'))
     t.same(unknown, [])
     const parameters = proxy.calls.flatMap(({ url }) => [...url.searchParams.keys()])
     t.same(

@@ -4,30 +4,32 @@ import type { ObjectCache } from '../storage/object-cache.ts'
 import type { StoredObject } from '../storage/stored-object.ts'
 import type { ServicePort } from './service-endpoints.ts'
 
-/** A version of a group of the API that another server serves. */
+/** A group version that an extension API server serves. */
 export interface ForeignVersion {
   readonly group: string
   readonly version: string
   /** `GROUP/VERSION`. */
   readonly apiVersion: string
   readonly service: ServicePort
-  /** Who has signed the server's certificate, as PEM; undefined where the world trusts him. */
+  /** The CA of the server's certificate, as PEM; undefined for the system's CAs. */
   readonly ca: string | undefined
-  /** Anybody may be the server. */
+  /** `insecureSkipTLSVerify`: any certificate is accepted. */
   readonly isUnverified: boolean
   readonly groupPriority: number
   readonly versionPriority: number
-  /** Whether it answered when it was last asked. */
+  /** The APIService's `Available` condition. */
   readonly isAvailable: boolean
 }
 
 const PLACE = 'apiregistration.k8s.io/apiservices/'
 const HTTPS_PORT = 443
 
-/** What others serve of the API now, as the stored `APIService` objects have it. */
+/** The group versions of extension API servers, according to the stored APIService objects. */
 export class ForeignVersions {
   readonly #registry: ObjectCache
-  /** One that changes leaves what is known of the others. */
+  /**
+   * Parsed objects, so that a change of one APIService keeps the identity of the other versions.
+   */
   readonly #read = new WeakMap<StoredObject, ForeignVersion | 'ours'>()
   #all: readonly ForeignVersion[] | undefined
 
@@ -38,7 +40,7 @@ export class ForeignVersions {
     })
   }
 
-  /** The preferred first. */
+  /** In order of priority. */
   get all(): readonly ForeignVersion[] {
     this.#all ??= this.#readAll()
     return this.#all
@@ -62,7 +64,7 @@ export class ForeignVersions {
   }
 }
 
-/** Undefined for a version that this server has itself. */
+/** Undefined for an APIService that this server serves itself. */
 export function foreignVersion(apiService: JsonObject): ForeignVersion | undefined {
   const spec = partOf(apiService, 'spec')
   const service = partOf(spec, 'service')

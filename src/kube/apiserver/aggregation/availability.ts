@@ -11,23 +11,23 @@ import { Informer, type InformerWorld } from '../../client/informer.ts'
 import { WorkQueue } from '../../client/work-queue.ts'
 
 const PLACE = '/apis/apiregistration.k8s.io/v1/apiservices'
-/** What decides where a server is. */
+/** The resources that determine where an extension API server listens. */
 const SERVICES = [
   '/api/v1/services',
   '/api/v1/endpoints',
   '/apis/discovery.k8s.io/v1/endpointslices',
 ]
-/** Nobody tells when a server hangs. */
+/** The polling interval. No event reports a server that hangs. */
 const LOOK_MS = 30_000
 
-/** Whether a server can be asked, and why not, as Kubernetes' aggregator says it. */
+/** The `Available` condition, with kube-aggregator's reasons and messages. */
 interface Verdict {
   readonly status: 'True' | 'False'
   readonly reason: string
   readonly message: string
 }
 
-/** Says of each version that another server serves whether he answers. */
+/** Maintains the `Available` condition of each APIService of an extension API server. */
 export class Availability {
   readonly #world: InformerWorld
   readonly #queue: WorkQueue
@@ -40,7 +40,7 @@ export class Availability {
     this.#informer = new Informer(PLACE, (now) => now && this.#note(now), world)
   }
 
-  /** Resolves when the signal ends it. */
+  /** Resolves when the signal aborts. */
   run(): Promise<void> {
     return this.#informer.run()
   }
@@ -48,7 +48,7 @@ export class Availability {
   #note(apiService: JsonObject): void {
     if (foreignVersion(apiService) === undefined) return
     this.#queue.add(uidOf(apiService))
-    // Most have no such server, and need not follow all services for one.
+    // Most clusters have no extension API server, so Services are watched only once there is one.
     if (!this.#isFollowing) void this.#follow()
     this.#isFollowing = true
   }
@@ -67,7 +67,7 @@ export class Availability {
     }
   }
 
-  /** Has the servers that are in a namespace checked again, or all. */
+  /** Queues the APIServices whose Service is in `namespace`, or all of them. */
   #look(namespace?: string): void {
     for (const [uid, apiService] of this.#informer.objects) {
       const { service } = foreignVersion(apiService) ?? {}
@@ -76,7 +76,7 @@ export class Availability {
     }
   }
 
-  /** Rejects while the server is away, to be called again. */
+  /** Rejects while the server is unavailable, so that the queue retries. */
   async #check(uid: string): Promise<void> {
     const apiService = this.#informer.objects.get(uid)
     if (apiService === undefined) return
@@ -109,7 +109,7 @@ async function judge(api: ApiClient, { service, apiVersion }: ForeignVersion): P
     return { status: 'False', reason, message }
   }
   try {
-    // The API asks the server for what he serves even while he is not known to be there.
+    // The API server forwards discovery requests even to a server that is marked unavailable.
     await api.call('GET', `/apis/${apiVersion}`)
     return { status: 'True', reason: 'Passed', message: 'all checks passed' }
   } catch (error) {

@@ -2,7 +2,7 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { objectsOf, textIn } from '../../api/json.ts'
 import type { ForeignDescription } from './remote-discovery.ts'
 
-/** What stands in an aggregated discovery for the entries of an `APIResourceList`. */
+/** Converts the entries of an `APIResourceList` to those of aggregated discovery. */
 export function discoveredEntries({
   version: { group, version },
   resources,
@@ -19,7 +19,7 @@ export function discoveredEntries({
       found.set(resource, { ...found.get(resource), ...named, shortNames, categories })
       continue
     }
-    // Servers of metrics have parts of resources that they do not have.
+    // Metrics servers list subresources without their parent resource.
     const whole: JsonObject = found.get(resource) ?? { resource, responseKind: {}, scope }
     const parts = objectsOf(whole['subresources'])
     const part = { subresource, responseKind, verbs }
@@ -28,7 +28,7 @@ export function discoveredEntries({
   return [...found.values()]
 }
 
-/** An entry says only where its kind is from another version than the list. */
+/** An entry names a group and version only if they differ from the list's. */
 function own(entry: JsonObject): JsonObject {
   const said = ['group', 'version', 'kind'].filter((name) => textIn(entry, name) !== '')
   return Object.fromEntries(said.map((name) => [name, textIn(entry, name)]))

@@ -8,12 +8,14 @@ interface Known<T> {
   readonly answer: Promise<T>
 }
 
-/** Asks for a version, with the last answer at hand; never rejects. */
+/** Fetches the answer for a version, given the previous one. It must not reject. */
 type Ask<T> = (version: ForeignVersion, before: T | undefined) => Promise<T>
 
 const KEPT_MS = 10_000
 
-/** What others say of each version that they serve: asked when it is wanted, and kept a while. */
+/**
+ * Answers of extension API servers for each group version, fetched on demand and cached briefly.
+ */
 export class ForeignAnswers<T> {
   readonly #servers: ForeignServers
   readonly #clock: Pick<Clock, 'now'>
@@ -26,9 +28,9 @@ export class ForeignAnswers<T> {
     this.#ask = ask
   }
 
-  /** All, the preferred first; never rejects, and waits a few seconds at most. */
+  /** The answers in order of priority. Never rejects, and takes a few seconds at most. */
   async all(): Promise<readonly T[]> {
-    // What is served no more is forgotten.
+    // Rebuilding the map drops versions that are no longer served.
     this.#known = new Map(this.#servers.versions.all.map((one) => [one.apiVersion, this.#of(one)]))
     return Promise.all([...this.#known.values()].map(({ answer }) => answer))
   }

@@ -4,8 +4,8 @@ import type { Duplex } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { deferred } from '../../../base/index.ts'
 
-/** What is said of one connection, and not of what is sent over it (RFC 9110, 7.6.1). */
-const OF_CONNECTION = [
+/** The hop-by-hop headers (RFC 9110, 7.6.1). */
+const HOP_BY_HOP = [
   'connection',
   'keep-alive',
   'proxy-authenticate',
@@ -20,33 +20,32 @@ const OF_CONNECTION = [
 /** Headers with all their values. */
 export type Headers = Readonly<Record<string, readonly string[]>>
 
-/** The headers of a message that are for whoever gets it in the end. */
+/** The end-to-end headers of a message. */
 export function passedOn({ headersDistinct: headers }: IncomingMessage): Headers {
   const named = (headers['connection'] ?? [])
     .join()
     .toLowerCase()
     .split(/\s*,\s*/)
-  const dropped = new Set([...OF_CONNECTION, ...named])
+  const dropped = new Set([...HOP_BY_HOP, ...named])
   const kept = Object.entries(headers).filter(([name]) => !dropped.has(name))
   return Object.fromEntries(kept) as Headers
 }
 
-/** The same, for who is asked to speak another protocol; that is between him and the client. */
+/** The end-to-end headers of a request, plus those of a protocol upgrade. */
 export function passedThrough(request: IncomingMessage): Headers {
   const { upgrade } = request.headersDistinct
   const headers = passedOn(request)
   return upgrade === undefined ? headers : { ...headers, connection: ['Upgrade'], upgrade }
 }
 
-/** Clients would follow it with what they show only to us. */
-function leadsElsewhere({ statusCode = 0, headers }: IncomingMessage): boolean {
+/** Redirects are refused, because clients would follow them with their credentials. */
+function isRedirect({ statusCode = 0, headers }: IncomingMessage): boolean {
   return statusCode >= 300 && statusCode < 400 && headers.location !== undefined
 }
 
 /**
- * Passes a request on and its answer back, each piece when the other side takes it, so that nothing
- * is kept here. Rejects while no answer has begun; one that breaks off later does so for the client
- * too.
+ * Streams a request to a backend and its response back, with backpressure and without buffering.
+ * Rejects if no response begins. A response that breaks later breaks for the client too.
  */
 export async function relay(
   request: IncomingMessage,
@@ -65,21 +64,21 @@ export async function relay(
     sent.end()
   }
   const answer = await answered.promise.finally(() => {
-    // Nobody reads the rest of what was answered before it was all there.
+    // The rest of the request body stays unread, so the connection cannot be reused.
     if (!request.complete) response.shouldKeepAlive = false
   })
   if (answer === undefined) return
-  if (leadsElsewhere(answer)) {
+  if (isRedirect(answer)) {
     sent.destroy()
     throw new Error('the backend attempted to redirect this request, which is not permitted')
   }
   response.writeHead(answer.statusCode ?? 502, passedOn(answer) as Record<string, string[]>)
-  // A watch may have nothing to tell for long.
+  // A watch may have no event for a long time.
   response.flushHeaders()
   await pipeline(answer, response).catch(() => response.destroy())
 }
 
-/** From now on each side has what the other sends, until one of them ends. */
+/** Completes an upgrade, and pipes the two connections together until one closes. */
 function join(request: IncomingMessage, answer: IncomingMessage, far: Duplex, head: Buffer): void {
   const near = request.socket
   const lines = [`HTTP/1.1 ${answer.statusCode} ${answer.statusMessage}`]

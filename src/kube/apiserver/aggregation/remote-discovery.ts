@@ -3,15 +3,15 @@ import { objectsOf, partOf, textIn } from '../../api/json.ts'
 import type { ForeignServers } from './remote-servers.ts'
 import type { ForeignVersion } from './api-services.ts'
 
-/** What another server says of a version that it serves. */
+/** An extension API server's description of one group version. */
 interface Description {
   /** The entries of its `APIResourceList`. */
   readonly resources: readonly JsonObject[]
-  /** Where its OpenAPI document is; empty where it has none. */
+  /** The path of its OpenAPI v3 document; empty if it has none. */
   readonly openApi: string
 }
 
-/** The same, and whether he could be asked lately. */
+/** A description, and whether the latest attempt to fetch it succeeded. */
 export interface ForeignDescription extends Description {
   readonly version: ForeignVersion
   readonly isCurrent: boolean
@@ -19,7 +19,9 @@ export interface ForeignDescription extends Description {
 
 const NOTHING: Description = { resources: [], openApi: '' }
 
-/** What he serves now; who does not answer is described as he was. */
+/**
+ * Fetches the description of a version. If the server does not answer, the previous one is kept.
+ */
 export async function describe(
   servers: ForeignServers,
   version: ForeignVersion,

@@ -4,7 +4,7 @@ import { partOf } from '../../api/json.ts'
 import type { ForeignServers } from './remote-servers.ts'
 import type { ForeignVersion } from './api-services.ts'
 
-/** Of a Swagger document what is about one version. */
+/** The part of an OpenAPI v2 document that describes one group version. */
 export interface ForeignTypes {
   readonly paths: JsonObject
   readonly definitions: JsonObject
@@ -12,7 +12,10 @@ export interface ForeignTypes {
 
 const NOTHING: ForeignTypes = { paths: {}, definitions: {} }
 
-/** How he tells older clients of his types: the same object as long as he says the same. */
+/**
+ * Fetches a version's OpenAPI v2 types. Returns `before` itself if they are unchanged or
+ * unavailable.
+ */
 export async function typesOf(
   servers: ForeignServers,
   version: ForeignVersion,

@@ -12,7 +12,7 @@ import { passedThrough, relay } from './relay.ts'
 import { withUser } from './remote-user.ts'
 import { serviceEndpoint, type Endpoint, type ServicePort } from './service-endpoints.ts'
 
-/** What a server serves is asked of it by many, and should not hold them up. */
+/** The timeout of discovery requests. It is short because many clients wait for them. */
 const DESCRIPTION_MS = 5000
 const CALL_MS = 60_000
 
@@ -20,19 +20,19 @@ const PATH = /^(?:\/openapi\/v3)?\/apis\/([^/]+\/[^/]+)(?:\/|$)/
 
 const OURSELVES: User = { name: 'system:kube-aggregator', groups: [MASTERS] }
 
-/** A request as it was judged: the address that was sent may read otherwise elsewhere. */
+/** The request as it was authorized. A backend might parse the raw URL differently. */
 interface Forwarded {
   readonly url: URL
   readonly user: User
-  /** It takes as long as its client likes. */
+  /** A watch or a stream, which has no timeout. */
   readonly isLong: boolean
 }
 
-/** Asks those who serve a part of the API, in the name of others or for itself. */
+/** Calls extension API servers, on behalf of a client or of the aggregator itself. */
 export class ForeignServers {
   readonly versions: ForeignVersions
   readonly #world: Pick<World, 'main' | 'random' | 'frontProxy'>
-  /** A connection a call: one that is kept may end just as it is used. */
+  /** No keep-alive: a reused connection may close just as a request is sent. */
   readonly #agent = new Agent()
   readonly #bodies: BodyReader
 
@@ -42,15 +42,15 @@ export class ForeignServers {
     this.versions = new ForeignVersions(world.main.registry)
   }
 
-  /** The version that a path is about, if another server has it. */
+  /** The group version of a path, if an extension API server serves it. */
   versionAt(path: string): ForeignVersion | undefined {
     const [, apiVersion] = PATH.exec(path) ?? []
     return apiVersion === undefined ? undefined : this.versions.find(apiVersion)
   }
 
   /**
-   * Has a request answered by whoever serves the version. Throws `ApiError` where he is away; what
-   * he serves he is asked in any case, since it shows whether he is back.
+   * Proxies a request to the server of a version. Throws `ApiError` if that server is unavailable.
+   * Discovery requests are always forwarded, because they show whether it has recovered.
    */
   async forward(
     version: ForeignVersion,
@@ -74,7 +74,7 @@ export class ForeignServers {
     })
   }
 
-  /** What is at a path of the server of a version; rejects with `ApiError`. */
+  /** Gets JSON from the server of a version. Rejects with `ApiError`. */
   read(version: ForeignVersion, path: string): Promise<JsonObject> {
     return this.#reach(version, path, async (place) => {
       const headers = headersOf(withUser({ accept: ['application/json'] }, OURSELVES))

@@ -6,10 +6,14 @@ import type { Headers } from './relay.ts'
 /** Returns the current client certificate with which extension API servers trust our headers. */
 export type FrontProxy = () => { readonly cert: string; readonly key: string }
 
-/** What a client may not say of himself, and what is nobody's business but ours. */
+/**
+ * Headers that are not forwarded: identity claims, credentials, and those meant for this server.
+ */
 const OWN = /^(x-remote-(user|uid|group|extra-.*)|impersonate-.*|authorization|host|expect)$/
 
-/** The headers of a request as another server gets them: with who asks, and not his secrets. */
+/**
+ * The headers for an extension API server: with the authenticated user, without its credentials.
+ */
 export function withUser(headers: Headers, user: User): Headers {
   const { name, uid = '', groups, extra = {} } = user
   const others = Object.entries(headers).filter(([header]) => !OWN.test(header))
@@ -24,7 +28,7 @@ export function withUser(headers: Headers, user: User): Headers {
   }
 }
 
-/** A key with what no name of a header holds escaped, as the other side expects it. */
+/** Percent-encodes a key for use in a header name, as extension API servers expect. */
 function headerName(key: string): string {
   return encodeURIComponent(key).replaceAll('(', '%28').replaceAll(')', '%29')
 }

@@ -16,22 +16,22 @@ export interface Endpoint {
   readonly port: number
 }
 
-/** What the API knows of a service. */
+/** A Service with its endpoints. */
 export interface ServiceObjects {
   readonly service: JsonObject | undefined
   readonly slices: readonly JsonObject[]
-  /** Of the older kind, for who has made no slices. */
+  /** Used only if there are no EndpointSlices. */
   readonly endpoints: JsonObject | undefined
 }
 
-/** Where a service is reached, or why it is not, in the words of Kubernetes' aggregator. */
+/** The endpoints of a Service, or kube-aggregator's reason why there are none. */
 export type Located =
   | { readonly type: 'found'; readonly endpoints: readonly Endpoint[] }
   | { readonly type: 'missing'; readonly reason: string; readonly message: string }
 
 /**
- * Where those who serve a service listen. They are asked themselves and not its cluster IP, which
- * leads to them only where something on this machine sees to that.
+ * Finds the ready endpoints of a Service port. They are dialled directly, because the cluster IP
+ * works only on a machine with a service proxy.
  */
 export function locate(place: ServicePort, known: ServiceObjects): Located {
   const what = `service/${place.name} in "${place.namespace}"`
@@ -76,7 +76,7 @@ function firstText(list: JsonValue | undefined): string {
   return Array.isArray(list) ? textOf((list as readonly JsonValue[])[0]) : ''
 }
 
-/** `Endpoints` as the slices that Kubernetes makes of them. */
+/** Converts `Endpoints` to EndpointSlices. */
 function slicesOf(endpoints: JsonObject | undefined): readonly JsonObject[] {
   return objectsOf(endpoints?.['subsets']).map(({ ports = [], addresses }) => ({
     ports,
@@ -84,7 +84,7 @@ function slicesOf(endpoints: JsonObject | undefined): readonly JsonObject[] {
   }))
 }
 
-/** Any of those who are ready to serve a port of a service. Throws. */
+/** Picks a random ready endpoint of a Service port. Throws if there is none. */
 export function serviceEndpoint(
   { index }: ObjectCache,
   random: Random,
@@ -98,7 +98,7 @@ export function serviceEndpoint(
   return chosen
 }
 
-/** As Kubernetes says it to who wants to call the service. */
+/** kube-apiserver's messages for a Service that cannot be resolved. */
 function refusal(reason: string, { name, port }: ServicePort): string {
   if (reason === 'ServiceNotFound') return `service "${name}" not found`
   if (reason === 'ServicePortError') return `no service port ${port} found for service "${name}"`

@@ -6,8 +6,9 @@ import type { TokenReader } from './tokens.ts'
 import { accountGroups, ANONYMOUS, AUTHENTICATED, OWNER, type User } from './user.ts'
 
 /**
- * Finds out who asks: by a certificate, else by a token. Undefined when a token is no good. Without
- * TLS it is the owner, but for web pages: throws `ApiError`.
+ * Identifies the user by client certificate, or else by bearer token. Undefined for an invalid
+ * token. Without TLS every client is `OWNER`, except that a request which may come from a web page
+ * throws `ApiError`.
  */
 export async function authenticate(
   request: IncomingMessage,
@@ -16,7 +17,7 @@ export async function authenticate(
   const { socket, headers } = request
   if (!(socket instanceof TLSSocket)) {
     if (!isFromPage(headers)) return OWNER
-    const why = 'a web page may have sent this: use https, or an address instead of a name'
+    const why = 'the request may come from a web page; use https, or an IP address as the host'
     throw new ApiError('Forbidden', `forbidden without TLS: ${why}`)
   }
   const known = byCertificate(socket)
@@ -26,27 +27,27 @@ export async function authenticate(
 }
 
 /**
- * Browsers say where a page that writes is from. They keep answers from it unless its own name
- * leads here (DNS rebinding), which has a dot in it.
+ * Browsers send `Origin` with cross-site writes. A page can read responses only through DNS
+ * rebinding, and then `Host` is its own dotted name.
  */
 function isFromPage({ origin, host = '' }: IncomingHttpHeaders): boolean {
   const name = host.replace(/:\d*$/, '')
   return origin !== undefined || (name.includes('.') && isIP(name) === 0)
 }
 
-/** The subject of a certificate that our authority has signed: its name, and its groups. */
+/** The user of a verified client certificate: CN is the name, and each O is a group. */
 function byCertificate(socket: TLSSocket): User | undefined {
   if (!socket.authorized) return undefined
   const { subject } = socket.getPeerCertificate()
   if (subject?.CN === undefined) return undefined
-  // Of several organisations Node makes a list, whatever its types say.
+  // Node returns an array for a repeated attribute, contrary to its types.
   const groups = [subject.O ?? []].flat() as readonly string[]
   return { name: [subject.CN].flat()[0] ?? '', groups: [...groups, AUTHENTICATED] }
 }
 
 const EXTRA = 'impersonate-extra-'
 
-/** As whom somebody wants to be treated; undefined when he is content with himself. */
+/** The user in the `Impersonate-*` headers; undefined if there are none. */
 export function impersonated(headers: IncomingHttpHeaders): User | undefined {
   const name = textOf(headers['impersonate-user'])
   const groups = listOf(headers['impersonate-group'])

@@ -7,20 +7,20 @@ import { isObject, partOf, textIn } from '../../api/json.ts'
 import type { ObjectAccess } from '../storage/object-store.ts'
 import { accountGroups, AUTHENTICATED, type User } from './user.ts'
 
-/** Who signs, and for whom where a request does not say. */
+/** The issuer of tokens, and their default audience. */
 export const ISSUER = 'https://kubernetes.default.svc.cluster.local'
 const ALGORITHM = 'ES256'
-/** Kubernetes' own: the server that has signed a token may have another clock. */
+/** Kubernetes' allowance for clock skew between API servers. */
 const TOLERANCE_S = 60
 
-/** An object that a token is bound to: the token ends with it. */
+/** An object that a token is bound to. Deleting the object invalidates the token. */
 export interface BoundObject {
   readonly kind: 'Pod' | 'Secret' | 'Node'
   readonly name: string
   readonly uid: string
 }
 
-/** What a new token says. */
+/** The claims of a new token. */
 export interface TokenClaims {
   readonly namespace: string
   readonly name: string
@@ -31,16 +31,16 @@ export interface TokenClaims {
   readonly bound: BoundObject | undefined
 }
 
-/** Somebody who is known by a token, and for which audiences. */
+/** The user of a valid token, and the requested audiences that the token has. */
 export interface TokenUser {
   readonly user: User
   readonly audiences: readonly string[]
 }
 
-/** Undefined when a token is no good here. */
+/** Resolves with undefined for an invalid token. */
 export type TokenReader = (token: string) => Promise<User | undefined>
 
-/** Where the objects are that a token hangs on. */
+/** The storage prefixes of the kinds that a token depends on. */
 const PLACES = {
   ServiceAccount: 'serviceaccounts',
   Pod: 'pods',
@@ -48,14 +48,14 @@ const PLACES = {
   Node: 'minions',
 }
 
-/** Signs and reads the tokens of service accounts. */
+/** Signs and verifies service account tokens. */
 export class ServiceAccountTokens {
   readonly #key: KeyObject
   readonly #publicKey: KeyObject
   readonly #clock: Clock
   readonly #store: ObjectAccess
 
-  /** `key` is a private key of P-256 as PEM; all servers of a cluster need the same. */
+  /** `key` is a P-256 private key as PEM. All API servers of a cluster need the same one. */
   constructor(key: string, clock: Clock, store: ObjectAccess) {
     this.#key = createPrivateKey(key)
     this.#publicKey = createPublicKey(this.#key)
@@ -87,8 +87,8 @@ export class ServiceAccountTokens {
   }
 
   /**
-   * Whose token it is, if one of `audiences` may take it. Undefined when it is not ours, too old,
-   * or the account or what it is bound to is gone.
+   * Verifies a token for one of `audiences`. Undefined if its signature is wrong, it has expired,
+   * or its service account or bound object is gone.
    */
   async read(token: string, audiences: readonly string[]): Promise<TokenUser | undefined> {
     const options = {
@@ -110,7 +110,7 @@ export class ServiceAccountTokens {
     }
   }
 
-  /** What others check tokens with. */
+  /** The JSON Web Key Set with which other services verify tokens. */
   async keySet(): Promise<JsonObject> {
     return { keys: [{ ...(await this.#jwk()) }] }
   }
@@ -142,7 +142,7 @@ export class ServiceAccountTokens {
     }
   }
 
-  /** Whether an object is still the one that a token was made for. */
+  /** Whether the object exists and still has the uid in the token. */
   async #isThere(
     kind: keyof typeof PLACES,
     namespace: string,
@@ -159,7 +159,7 @@ export class ServiceAccountTokens {
   }
 }
 
-/** Where an object that a token hangs on is stored. */
+/** The storage path of an object that a token depends on. */
 export function boundPath(kind: keyof typeof PLACES, namespace: string, name: string): string {
   return `${PLACES[kind]}/${kind === 'Node' ? name : `${namespace}/${name}`}`
 }

@@ -1,8 +1,8 @@
-/** Who asks. */
+/** The identity behind a request. */
 export interface User {
   readonly name: string
   readonly groups: readonly string[]
-  /** Of a service account; names may come again. */
+  /** Tells a service account from a later one with the same name. */
   readonly uid?: string
   readonly extra?: Readonly<Record<string, readonly string[]>>
 }
@@ -10,13 +10,13 @@ export interface User {
 export const AUTHENTICATED = 'system:authenticated'
 export const MASTERS = 'system:masters'
 
-/** Nobody in particular. */
+/** The user of a request without credentials. */
 export const ANONYMOUS: User = { name: 'system:anonymous', groups: ['system:unauthenticated'] }
 
-/** Whoever reaches a port without TLS, which is for one's own machine only. */
+/** The user of every request over plain HTTP. */
 export const OWNER: User = { name: 'system:unsecured', groups: [MASTERS, AUTHENTICATED] }
 
-/** The groups of a service account, but for that of all who are known. */
+/** The groups of a service account, apart from `system:authenticated`. */
 export function accountGroups(namespace: string): readonly string[] {
   return ['system:serviceaccounts', `system:serviceaccounts:${namespace}`]
 }

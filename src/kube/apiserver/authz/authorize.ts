@@ -2,8 +2,8 @@ import type { Target } from '../http/request-path.ts'
 import { groupVersion } from '../../api/kinds.ts'
 import { AUTHENTICATED, MASTERS, type User } from '../authn/user.ts'
 
-/** What somebody wants to do, in the words of Kubernetes' roles. */
-export type Deed =
+/** The action that a request performs, in the terms of RBAC rules. */
+export type Action =
   | {
       readonly type: 'resource'
       readonly verb: string
@@ -15,8 +15,8 @@ export type Deed =
     }
   | { readonly type: 'path'; readonly verb: string; readonly path: string }
 
-/** Whether somebody may do that. */
-export type Authorizer = (user: User, deed: Deed) => boolean
+/** Decides whether a user may perform an action. */
+export type Authorizer = (user: User, action: Action) => boolean
 
 const VERBS: Readonly<Record<string, readonly [one: string, all: string]>> = {
   GET: ['get', 'list'],
@@ -27,13 +27,13 @@ const VERBS: Readonly<Record<string, readonly [one: string, all: string]>> = {
   DELETE: ['delete', 'deletecollection'],
 }
 
-/** What a request comes to; `target` is what its path names, if that is a resource. */
-export function deedOf(
+/** The action of a request. `target` is undefined for a non-resource path. */
+export function actionOf(
   method: string,
   path: string,
   target: Target | undefined,
   isWatch: boolean,
-): Deed {
+): Action {
   if (target === undefined) return { type: 'path', verb: method.toLowerCase(), path }
   const { apiVersion, plural: resource, subresource, namespace, name } = target
   const verb = isWatch ? 'watch' : VERBS[method]?.[name === '' ? 1 : 0]
@@ -44,7 +44,7 @@ export function deedOf(
     group,
     resource,
     subresource,
-    // A namespace lies in itself.
+    // A Namespace counts as being in itself.
     namespace: resource === 'namespaces' ? name : namespace,
     name,
   }
@@ -54,24 +54,24 @@ const DISCOVERY = /^\/(api|apis|openapi|version|\.well-known|openid)(\/|$)/
 const ABOUT_ONESELF = /^selfsubject(access|rules|)reviews$/
 
 /**
- * Until there are roles: masters may do all. Others may see what there is and ask what they may,
- * which Kubernetes allows everybody who is known, and nothing else.
+ * The policy in the absence of RBAC: `system:masters` may do everything. Other authenticated users
+ * may read discovery and create self-reviews, and anonymous users may read `/version`.
  */
-export const onlyMasters: Authorizer = ({ groups }, deed) => {
+export const onlyMasters: Authorizer = ({ groups }, action) => {
   if (groups.includes(MASTERS)) return true
-  if (deed.type === 'path' && deed.path === '/version') return true
+  if (action.type === 'path' && action.path === '/version') return true
   if (!groups.includes(AUTHENTICATED)) return false
-  return deed.type === 'path'
-    ? deed.verb === 'get' && DISCOVERY.test(deed.path)
-    : deed.verb === 'create' && ABOUT_ONESELF.test(deed.resource)
+  return action.type === 'path'
+    ? action.verb === 'get' && DISCOVERY.test(action.path)
+    : action.verb === 'create' && ABOUT_ONESELF.test(action.resource)
 }
 
-/** Why it is refused, as clients know it. */
-export function refusalText({ name: user }: User, deed: Deed): string {
-  if (deed.type === 'path') {
-    return `forbidden: User "${user}" cannot ${deed.verb} path "${deed.path}"`
+/** kube-apiserver's message for a 403. */
+export function refusalText({ name: user }: User, action: Action): string {
+  if (action.type === 'path') {
+    return `forbidden: User "${user}" cannot ${action.verb} path "${action.path}"`
   }
-  const { verb, group, resource, subresource, namespace, name } = deed
+  const { verb, group, resource, subresource, namespace, name } = action
   const what = group === '' ? resource : `${resource}.${group}`
   const part = subresource === '' ? resource : `${resource}/${subresource}`
   const where = namespace === '' ? 'at the cluster scope' : `in the namespace "${namespace}"`

@@ -2,16 +2,18 @@ import { finished, type Readable } from 'node:stream'
 import { deferred, type Clock } from '../../../base/index.ts'
 import { ApiError } from '../api-error.ts'
 
-/** Of one body: as much as the store takes, with room for other forms of the same. */
+/** The limit of one body: twice the store's request limit, to allow for larger encodings. */
 const BODY_BYTES_MAX = 3 << 20
-/** Of all that are on their way. */
+/** The limit of all bodies that are being read. */
 const HELD_BYTES_MAX = 64 << 20
-/** There is always room for so little: large bodies must not cost anybody his lease. */
+/**
+ * Bodies up to this size are exempt from the total, so large uploads cannot block Lease renewals.
+ */
 const SMALL_BYTES = 64 << 10
-/** What it takes to keep a piece, though it be a single byte. */
+/** The memory overhead that is charged for each chunk. */
 const PIECE_BYTES = 256
 
-/** Reads bodies whole, in bounded time and memory however they are sent. */
+/** Reads whole bodies, in bounded time and memory. */
 export class BodyReader {
   readonly #clock: Clock
   #heldBytes = 0
@@ -20,7 +22,7 @@ export class BodyReader {
     this.#clock = clock
   }
 
-  /** Rejects with `ApiError`; what comes after that is dropped. */
+  /** Rejects with `ApiError`, and then discards the rest of the body. */
   async read(body: Readable, timeoutMs: number): Promise<Buffer> {
     const { promise, resolve, reject } = deferred<void>()
     const pieces: Buffer[] = []
@@ -36,7 +38,7 @@ export class BodyReader {
     }
     const timer = this.#clock.after(timeoutMs, () => reject(tooSlow()))
     const forget = finished(body.on('data', take), (error) => {
-      if (error) reject(new ApiError('BadRequest', `the body is cut short: ${error.message}`))
+      if (error) reject(new ApiError('BadRequest', `the body is incomplete: ${error.message}`))
       else resolve()
     })
     try {

@@ -9,10 +9,7 @@ interface Level {
 
 const STRING = /"(?:[^"\\]|\\.)*"/y
 
-/**
- * The paths of fields that stand twice in a JSON text, of which `JSON.parse` keeps the last in
- * silence. The text must be JSON.
- */
+/** The paths of duplicate fields in valid JSON. `JSON.parse` silently keeps the last of them. */
 export function duplicateKeys(text: string): readonly string[] {
   const found: string[] = []
   const levels: Level[] = []
@@ -48,7 +45,7 @@ export function duplicateKeys(text: string): readonly string[] {
   return found
 }
 
-/** A name is what a colon follows. */
+/** A string is a field name if a colon follows it. */
 function isName(text: string, from: number): boolean {
   let at = from
   while (/\s/.test(text.charAt(at))) at++

@@ -2,17 +2,17 @@ import type { ServerResponse } from 'node:http'
 import { sleep, type Clock } from '../../../base/index.ts'
 import type { ObjectPlace } from '../storage/object-place.ts'
 
-/** As long as Kubernetes' own server waits for its store. */
+/** The timeout of kube-apiserver's etcd health check. */
 const PATIENCE_MS = 2000
 const TEXT = { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' }
 
-/** What is looked at, by Kubernetes' names. */
+/** Health checks by kube-apiserver's names. */
 type Checks = Readonly<Record<string, () => Promise<boolean>>>
 
 /**
- * Answers `/livez`, `/readyz`, the older `/healthz`, and a single check of theirs, as
- * `/readyz/etcd`, to whoever asks. All fail while a store does not answer, as Kubernetes' do:
- * `/livez?exclude=etcd` is for who would not have the server ended for that.
+ * Serves `/livez`, `/readyz`, `/healthz` and single checks such as `/readyz/etcd`, without
+ * authentication. As in kube-apiserver, all fail while a store does not answer. A liveness probe
+ * can use `/livez?exclude=etcd` to avoid a restart in that case.
  */
 export class Health {
   readonly #kinds: ReadonlyMap<string, Checks>
@@ -24,7 +24,7 @@ export class Health {
       return client.get(`${root}health`, { timeoutMs: PATIENCE_MS })
     })
     const live = { ping: () => Promise.resolve(true), etcd }
-    // Lists and watches are answered from here, so whoever lags behind the store is not ready.
+    // Lists and watches are served from the cache, so a server whose cache lags is not ready.
     const isSynced = every(async ({ registry }) => {
       if (registry.revision === 0) throw new Error('the objects are not loaded yet')
       await registry.latest()
@@ -36,7 +36,7 @@ export class Health {
     ])
   }
 
-  /** False for any other path. */
+  /** Returns false if the path is not a health endpoint. */
   async answer(response: ServerResponse, address: string): Promise<boolean> {
     const [path = '', query = ''] = address.split('?', 2)
     const [, kind = '', one, ...more] = path.split('/')
@@ -56,7 +56,7 @@ export class Health {
   }
 }
 
-/** All checks but those that are left out, a line each where one fails or all is asked for. */
+/** Runs the checks that are not excluded. Lists them if one fails or `verbose` is set. */
 async function report(
   kind: string,
   checks: Checks,
@@ -81,7 +81,7 @@ async function report(
   return [isWell, [...told, `${kind} check ${isWell ? 'passed' : 'failed'}`, ''].join('\n')]
 }
 
-/** Whether it succeeds in time; all who ask meanwhile share one question. */
+/** Makes a check with a timeout. Concurrent callers share one run. */
 function once(clock: Clock, look: () => Promise<unknown>): () => Promise<boolean> {
   let asked: Promise<boolean> | undefined
   const ask = async (): Promise<boolean> => {

@@ -9,20 +9,20 @@ import type { ObjectApi } from '../object-api.ts'
 export interface ObjectTls {
   readonly cert: string
   readonly key: string
-  /** Whoever it has signed is known by his certificate. */
+  /** The CA of client certificates. */
   readonly ca: string
 }
 
-/** What the API needs where it listens. */
+/** Options of {@link serveObjects}. */
 export interface ObjectServerOptions {
-  /** An address, or whoever has it already and gives it up. */
+  /** An address to bind, or a listening server whose port is taken over. */
   readonly at: { readonly host: string; readonly port: number } | Server
-  /** Without it everybody who reaches the port may do all: for one's own machine only. */
+  /** Without TLS every client has full access, which is safe only on a private machine. */
   readonly tls: ObjectTls | undefined
   readonly log: Log
 }
 
-/** Where the API listens. */
+/** A listening API server. */
 export interface ObjectServer {
   readonly url: string
   /** Serves a connection that was accepted before this server took over the port. */
@@ -32,20 +32,20 @@ export interface ObjectServer {
   close(): Promise<void>
 }
 
-/** Longer than clients keep a connection that they do not use: theirs is to close it. */
+/** Longer than the idle timeouts of clients, so that the client is the one that closes. */
 const IDLE_MS = 180_000
 /** Go's limit on the request line and headers. Node's 16 KiB is too small for long selectors. */
 const HEADER_BYTES_MAX = (1 << 20) + 4096
 
-/** Serves the API until it is closed; rejects when the port cannot be had. */
+/** Serves the API until it is closed. Rejects if the port cannot be bound. */
 export async function serveObjects(
   api: ObjectApi,
   { at, tls, log }: ObjectServerOptions,
 ): Promise<ObjectServer> {
   const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
-    // Whatever slips through ends this request, and not the process.
+    // An unexpected error ends this request, not the process.
     api.handle(request, response).catch((error: unknown) => {
-      log.error('a request for objects was not answered', { error: errorText(error) })
+      log.error('cannot answer a Kubernetes API request', { error: errorText(error) })
       response.destroy()
     })
   }
@@ -57,15 +57,15 @@ export async function serveObjects(
           { ...limits, ...tls, requestCert: true, rejectUnauthorized: false },
           onRequest,
         )
-  // Node reads TLS past the streams of a socket unless somebody listens to them, and then drops a
-  // request whose body follows while the last answer is still counted as unsent.
+  // Without a data listener, Node's parser reads TLS sockets directly. It then drops a request
+  // whose body arrives while the previous response still counts as unsent.
   server.on('secureConnection', (socket: TLSSocket) => socket.on('data', () => {}))
   server.keepAliveTimeout = IDLE_MS
   const upgraded = new Set<Socket>()
   server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
     upgraded.add(socket)
     socket.on('error', () => {}).once('close', () => upgraded.delete(socket))
-    // Whoever is to have what comes next reads on.
+    // The handler of the upgrade reads these bytes.
     socket.pause().unshift(head)
     onRequest(request, lastAnswer(request, socket))
   })
@@ -90,8 +90,8 @@ export async function serveObjects(
 }
 
 /**
- * Who wants to speak another protocol from now on is answered by whoever speaks it, or is refused.
- * Node has let go of his connection, so there is no answer after that.
+ * The response to an upgrade request. Node has detached the socket from its HTTP parser, so the
+ * connection closes after this response.
  */
 function lastAnswer(request: IncomingMessage, socket: Socket): ServerResponse {
   const response = new ServerResponse(request)

@@ -1,13 +1,17 @@
 import type { ObjectPlace } from '../storage/object-place.ts'
 import type { Answer } from './response.ts'
 
-/** For Prometheus, by the names that Kubernetes' own server has for the same. */
+/** Prometheus metrics, under kube-apiserver's names. */
 export function metricsAnswer(places: readonly ObjectPlace[]): Answer {
   const sum = (name: 'visited' | 'returned'): number =>
     places.reduce((total, { registry }) => total + registry.counts[name], 0)
   const text = [
-    ...counter('fetched', 'Objects that lists have looked at.', sum('visited')),
-    ...counter('returned', 'Objects that lists have answered.', sum('returned')),
+    ...counter(
+      'fetched',
+      'Number of objects read from the cache while serving lists.',
+      sum('visited'),
+    ),
+    ...counter('returned', 'Number of objects returned by lists.', sum('returned')),
   ].join('\n')
   return { status: 200, type: 'text/plain; version=0.0.4', pieces: [Buffer.from(`${text}\n`)] }
 }

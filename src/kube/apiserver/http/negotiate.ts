@@ -1,18 +1,18 @@
 import { entryOf } from '../../api/json.ts'
 import { ApiError } from '../api-error.ts'
 
-/** How objects travel. */
+/** The wire format of objects. */
 export type Encoding = 'json' | 'yaml' | 'protobuf'
 
-/** What a client wants to see: the objects, rows of a table, or their metadata alone. */
+/** The representation that a client asked for: objects, a Table, or metadata only. */
 export interface Form {
   readonly encoding: Encoding
   readonly as: 'object' | 'table' | 'metadata'
-  /** Of the table or metadata: `v1` or `v1beta1`. */
+  /** The version of the Table or metadata: `v1` or `v1beta1`. */
   readonly version: string
-  /** What comes with each row of a table; the metadata where nothing is said. */
+  /** What each Table row includes of its object; `Metadata` by default. */
   readonly includes?: 'None' | 'Metadata' | 'Object'
-  /** JSON is indented, for people. */
+  /** Indent JSON. */
   readonly isPretty?: boolean
 }
 
@@ -36,7 +36,7 @@ const AS: Readonly<Record<string, Form['as']>> = {
   PartialObjectMetadataList: 'metadata',
 }
 
-/** The first form of the `Accept` header that there is. Throws `ApiError`. */
+/** The first supported form in an `Accept` header. Throws `ApiError`. */
 export function readAccept(header: string | undefined): Form {
   for (const choice of (header ?? '*/*').split(',')) {
     const { type, parameters: asked } = readParameters(choice)
@@ -56,14 +56,14 @@ export function readAccept(header: string | undefined): Form {
   throw new ApiError('NotAcceptable', message)
 }
 
-/** What a client wants beside each row. Throws `ApiError`. */
+/** Parses the `includeObject` parameter. Throws `ApiError`. */
 export function readIncludes(asked: string): 'None' | 'Metadata' | 'Object' {
   if (asked === 'None' || asked === 'Metadata' || asked === 'Object') return asked
   if (asked === '') return 'Metadata'
   throw new ApiError('BadRequest', `unrecognized includeObject value: "${asked}"`)
 }
 
-/** How a body is written. Throws `ApiError`. */
+/** The encoding that a `Content-Type` header names. Throws `ApiError`. */
 export function readContentType(header: string | undefined): Encoding {
   const type = (header ?? 'application/json').split(';', 1)[0]?.trim() ?? ''
   const encoding = type.includes('*') ? undefined : entryOf(ENCODINGS, type)
@@ -73,7 +73,7 @@ export function readContentType(header: string | undefined): Encoding {
   throw new ApiError('UnsupportedMediaType', message)
 }
 
-/** A media type and what stands behind it. */
+/** Splits a media type from its parameters. */
 export function readParameters(choice: string): {
   readonly type: string
   readonly parameters: ReadonlyMap<string, string>

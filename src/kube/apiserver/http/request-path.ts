@@ -1,23 +1,20 @@
 import type { Kind } from '../../api/kinds.ts'
 import { ApiError } from '../api-error.ts'
 
-/** What a path names: all objects of a kind, one of them, or a part of it. */
+/** What a request path names: a collection, an object, or a subresource. */
 export interface Target {
   readonly apiVersion: string
   readonly plural: string
   readonly namespace: string
   readonly name: string
   readonly subresource: string
-  /** Behind the subresource, as of a proxy. */
+  /** The path after the subresource, as in a proxy request. */
   readonly rest: string
-  /** By `/watch/` behind the version, as it was asked before there was a query for it. */
+  /** The path has the deprecated `/watch/` prefix. */
   readonly isWatched: boolean
 }
 
-/**
- * Reads `/api/v1/...` and `/apis/GROUP/VERSION/...`; undefined when no resource is named. A path of
- * namespaces is that of what is in them, but for the namespaces themselves.
- */
+/** Parses `/api/v1/...` and `/apis/GROUP/VERSION/...`. Undefined if the path names no resource. */
 export function readTarget(path: string): Target | undefined {
   const steps = path.split('/').slice(1).map(decoded)
   const isCore = steps[0] === 'api'
@@ -34,17 +31,17 @@ export function readTarget(path: string): Target | undefined {
   return { apiVersion, plural, namespace, name, subresource, rest: rest.join('/'), isWatched }
 }
 
-/** Pods are bound by a part of theirs; before there was one, by an object that names them. */
+/** Maps a POST to the legacy resource `bindings` to the subresource `pods/binding`. */
 export function bindingOf(target: Target, method: string): Target {
   const { apiVersion, plural, name } = target
   const isOld = method === 'POST' && apiVersion === 'v1' && plural === 'bindings' && name === ''
   return isOld ? { ...target, plural: 'pods', subresource: 'binding' } : target
 }
 
-/** Parts of a namespace, not resources in it. */
+/** Subresources of a Namespace, as opposed to resources in it. */
 const OF_NAMESPACE = new Set(['status', 'finalize'])
 
-/** The kinds of a server by the paths that name them. */
+/** The key under which a kind is looked up for a path. */
 export function kindKey({ apiVersion, plural }: Pick<Kind, 'apiVersion' | 'plural'>): string {
   return `${apiVersion}/${plural}`
 }

@@ -16,12 +16,12 @@ import type { Form } from './negotiate.ts'
 import type { FieldValidation } from '../verbs/read-object.ts'
 import type { Target } from './request-path.ts'
 
-/** A request for objects of a kind that is served. */
+/** A request for objects of a served kind. */
 export interface Call {
   readonly kind: Kind
-  /** The version of the kind in which it is stored. */
+  /** The storage version of the kind. */
   readonly storedAs: Kind
-  /** All objects of the kind lie below it. */
+  /** The key prefix of all objects of the kind. */
   readonly home: string
   readonly target: Target
   readonly query: URLSearchParams
@@ -34,19 +34,19 @@ export interface Call {
 
 const TIMEOUT_MS_MAX = 60_000
 
-/** Kubernetes' minute, or less where the client says so. Throws `ApiError`. */
+/** The request's `timeout`, limited to Kubernetes' default of one minute. Throws `ApiError`. */
 export function timeoutIn(query: URLSearchParams): number {
   const asked = parseDuration(query.get('timeout') || '0')
   if (asked !== undefined) return Math.min(asked || Infinity, TIMEOUT_MS_MAX)
   throw new ApiError('BadRequest', 'invalid timeout specified in the request URL')
 }
 
-/** Where the object of a call is. */
+/** The storage path of a call's object. */
 export function pathOf({ home, target }: Call, name = target.name): string {
   return home + objectPath(target.namespace, name)
 }
 
-/** Which objects a list, a watch or a deletion of many is about. Throws `ApiError`. */
+/** The objects that a list, watch or deletecollection selects. Throws `ApiError`. */
 export function selectionOf({ home, kind, target, query }: Call): Selection {
   const { namespace } = target
   const place = namespace === '' ? home : `${home}${namespace}/`
@@ -56,7 +56,7 @@ export function selectionOf({ home, kind, target, query }: Call): Selection {
     const labels = parseLabelSelector(query.get('labelSelector') ?? '')
     const name = target.name || nameIn(fields)
     if (name === '') return { prefix: place, labels, fields }
-    // Where only one object can have the name, none but that is looked at.
+    // If only one object can have the name, the prefix narrows the scan to it.
     const isOne = namespace !== '' || !kind.isNamespaced
     const named = { key: 'metadata.name', operator: 'in', values: [name] } as const
     return { prefix: isOne ? place + name : place, labels, fields: [named, ...fields] }
@@ -78,7 +78,7 @@ function nameIn(fields: readonly Requirement[]): string {
   return named?.values[0] ?? ''
 }
 
-/** Who says that he writes: by name, else by what his program is called. */
+/** The field manager: the `fieldManager` parameter, or else the program in `User-Agent`. */
 export function managerOf({ query, request }: Call): string {
   const named = query.get('fieldManager')
   if (named !== null && named !== '') return named
@@ -95,7 +95,7 @@ export function validationOf({ query }: Call): FieldValidation {
   throw new ApiError('BadRequest', message)
 }
 
-/** Whether all is done but the writing. Throws `ApiError`. */
+/** Whether the request is a dry run. Throws `ApiError`. */
 export function isDryRun({ query }: Call): boolean {
   const asked = query.getAll('dryRun')
   if (asked.some((one) => one !== 'All' && one !== '')) {
@@ -107,8 +107,8 @@ export function isDryRun({ query }: Call): boolean {
 const SWITCHES = ['allowWatchBookmarks', 'force', 'orphanDependents', 'sendInitialEvents', 'watch']
 
 /**
- * The query with its switches as `true` or `false`. To Kubernetes all is true but `0` and `false`,
- * in any case; Python's client has long written `True`.
+ * The query, with boolean parameters normalized to `true` or `false`. Kubernetes reads everything
+ * but `0` and `false` as true, ignoring case; the Python client sends `True`.
  */
 export function queryOf({ search }: URL): URLSearchParams {
   const query = new URLSearchParams(search)
@@ -119,7 +119,7 @@ export function queryOf({ search }: URL): URLSearchParams {
   return query
 }
 
-/** A number of the query; `fallback` where there is none. Throws `ApiError`. */
+/** A non-negative integer parameter, or `fallback` if it is absent. Throws `ApiError`. */
 export function numberIn(query: URLSearchParams, name: string, fallback: number): number {
   const text = query.get(name) ?? ''
   const value = text === '' ? fallback : Number(text)

@@ -9,18 +9,18 @@ import { MEDIA_TYPES, type Form } from './negotiate.ts'
 import { partialOf, tableOf } from '../tables/table.ts'
 import { textOf } from '../../api/json.ts'
 
-/** What goes back to a client. */
+/** An HTTP response. */
 export interface Answer {
   readonly status: number
   readonly type: string
   readonly pieces: readonly Uint8Array[]
-  /** What follows them, made while it is sent. */
+  /** A body that is produced while it is sent. */
   readonly rest?: AsyncIterable<Uint8Array>
-  /** Names these bytes, for clients that keep them. */
+  /** For clients that cache the response. */
   readonly etag?: string
 }
 
-/** One object in the form that was asked for. */
+/** A response with one object, in the requested form. */
 export function objectAnswer(
   status: number,
   kind: Shown,
@@ -32,13 +32,13 @@ export function objectAnswer(
   return { status, type, pieces: [encoded(formed(kind, object, form, now, true), form)] }
 }
 
-/** An object of the API's own, as a `Status`. */
+/** A response with a meta object such as a `Status`, which is never converted to a Table. */
 export function metaAnswer(status: number, object: JsonObject, form: Form): Answer {
   const plain: Form = { ...form, as: 'object', version: '' }
   return { status, type: MEDIA_TYPES[form.encoding], pieces: [encoded(object, plain)] }
 }
 
-/** The object, its row or its metadata. */
+/** The object itself, a Table of one row, or its metadata, according to `form`. */
 export function formed(
   kind: Shown,
   object: JsonObject,
@@ -53,16 +53,16 @@ export function formed(
   return tableOf(kind, [object], { resourceVersion }, form, { now, withColumns })
 }
 
-/** The bytes of any object. */
+/** Encodes any object. */
 export function encoded(object: JsonObject, { encoding, isPretty }: Form): Uint8Array {
-  // What two fields share is written twice: an object for people holds no references.
+  // Shared values are written out twice, because YAML aliases are hard to read.
   if (encoding === 'yaml')
     return Buffer.from(stringify(object, { aliasDuplicateObjects: false, compat: 'yaml-1.1' }))
   if (encoding === 'json') return Buffer.from(JSON.stringify(object, null, isPretty ? 2 : 0))
   const { apiVersion, kind } = object
   const type = kindSchema(textOf(apiVersion), textOf(kind))
   if (type === undefined) {
-    throw new ApiError('NotAcceptable', `${textOf(kind)} has no form in protobuf`)
+    throw new ApiError('NotAcceptable', `${textOf(kind)} cannot be encoded as protobuf`)
   }
   return encodeObject(type, canonicalObject(type, object))
 }

@@ -7,7 +7,7 @@ import type { Target } from './request-path.ts'
 import { create, get, list, patch, update } from '../verbs/verbs.ts'
 import type { Outcome, World } from '../context.ts'
 
-/** What is done for a call, by the verb that discovery and roles know. */
+/** A handler, with the verb under which discovery and authorization know it. */
 interface Route {
   readonly verb: string
   readonly run: (world: World, call: Call) => Promise<Outcome>
@@ -23,7 +23,7 @@ const ROUTES: Readonly<Record<string, Route>> = {
   'DELETE all': { verb: 'deletecollection', run: removeMany },
 }
 
-/** What a node does for a pod, also when asked with GET, for as long as the client likes. */
+/** Long-running subresources that a node serves. They are actions even with GET. */
 export const CONNECTS: ReadonlySet<string> = new Set([
   'log',
   'exec',
@@ -32,7 +32,7 @@ export const CONNECTS: ReadonlySet<string> = new Set([
   'proxy',
 ])
 
-/** What a call asks for. Throws `ApiError` when its kind has no such thing. */
+/** The handler of a call. Throws `ApiError` if the kind lacks the subresource or the verb. */
 export function routeOf(call: Call): Route['run'] {
   const { kind, target } = call
   const asked = target.subresource
@@ -44,8 +44,8 @@ export function routeOf(call: Call): Route['run'] {
 }
 
 /**
- * Throws `ApiError` where objects of the kind cannot be: in a namespace or in none. Those of all
- * namespaces can be read together, and nothing else; so it is with the path of a watch.
+ * Throws `ApiError` if the path does not fit the kind's scope. A namespaced kind can only be listed
+ * or watched without a namespace, and a `/watch/` path allows only GET.
  */
 export function checkScope({ isNamespaced }: Kind, target: Target, method: string): void {
   if (target.isWatched && target.subresource !== '') throw nothingHere()

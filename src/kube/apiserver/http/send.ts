@@ -7,10 +7,10 @@ import type { Answer } from './response.ts'
 import { warningHeaders } from './warning-headers.ts'
 
 const compress = promisify(gzip)
-/** Below it a client on the same network waits longer for the packing than for the bytes. */
+/** Below this size, compression takes longer than sending the bytes on a local network. */
 const GZIP_BYTES_MIN = 128 << 10
 
-/** Sends an answer, packed where that is worth it; nothing but its name when the client has it. */
+/** Sends a response, compressed if it is large, or 304 if the client's ETag matches. */
 export async function send(
   request: IncomingMessage,
   response: ServerResponse,
@@ -41,7 +41,7 @@ export async function send(
   response.end()
 }
 
-/** What comes piece by piece; a first one that is the only one is sent as it is. */
+/** Sends a streamed body, compressed if the client accepts gzip. */
 async function sendStream(
   request: IncomingMessage,
   response: ServerResponse,
@@ -53,7 +53,7 @@ async function sendStream(
     response.setHeader('content-encoding', 'gzip')
     await pipeline(source, createGzip({ level: 1 }), response)
   } catch (error) {
-    // Who has left need not hear the rest.
+    // A client that disconnects is not an error.
     if (!response.destroyed) throw error
   }
 }

@@ -1,11 +1,14 @@
 import { headerText } from './header-text.ts'
 
-/** Together; clients take only so much before a body. */
+/** The limit of all warnings together, because clients limit the size of headers. */
 const CHARACTERS_MAX = 4096
-/** Of each, where all would be too much. */
+/** The limit of each warning once the total is exceeded. */
 const SHORT = 256
 
-/** Warnings as RFC 7234 has them, each once; where there are very many, the first ones, cut. */
+/**
+ * `Warning` headers (RFC 7234) without duplicates. If they are too long, the first are kept,
+ * truncated.
+ */
 export function warningHeaders(warnings: readonly string[]): readonly string[] {
   const texts = [...new Set(warnings)]
   const size = texts.reduce((sum, text) => sum + text.length, 0)

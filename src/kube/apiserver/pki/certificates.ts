@@ -4,10 +4,10 @@ import { isIP } from 'node:net'
 import { PemConverter } from '@peculiar/x509'
 
 const DAY_MS = 24 * 3_600_000
-/** Clocks of clients may be behind. */
+/** Certificates are backdated, because a client's clock may be behind. */
 const EARLIER_MS = 3_600_000
 
-/** Of all keys that are made here. */
+/** The algorithm of all generated keys. */
 export const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const
 
 export function newKeys(): Promise<webcrypto.CryptoKeyPair> {
@@ -19,7 +19,7 @@ export async function keyText({ privateKey }: webcrypto.CryptoKeyPair): Promise<
   return PemConverter.encode(await webcrypto.subtle.exportKey('pkcs8', privateKey), 'PRIVATE KEY')
 }
 
-/** The keys of which `keyText` has told. */
+/** Imports a key pair from the PEM that `keyText` returns. */
 export async function readKeys(text: string): Promise<webcrypto.CryptoKeyPair> {
   const { subtle } = webcrypto
   const spki = createPublicKey(text).export({ type: 'spki', format: 'der' })
@@ -31,7 +31,7 @@ export async function readKeys(text: string): Promise<webcrypto.CryptoKeyPair> {
   return { privateKey, publicKey }
 }
 
-/** What a new certificate begins with: its number, and from when and until when it is good. */
+/** A random serial number and the validity period for a new certificate. */
 export function validFor(days: number) {
   const now = Date.now()
   return {
@@ -42,7 +42,7 @@ export function validFor(days: number) {
   }
 }
 
-/** A host as a certificate names it. */
+/** The subject alternative name for a DNS name or an IP address. */
 export function alternativeName(host: string) {
   return { type: isIP(host) === 0 ? 'dns' : 'ip', value: host } as const
 }

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../../../proto/index.ts'
-import type { Authorizer, Deed } from '../authz/authorize.ts'
+import type { Authorizer, Action } from '../authz/authorize.ts'
 import { ISSUER, type ServiceAccountTokens } from '../authn/tokens.ts'
 import type { User } from '../authn/user.ts'
 import { isObject, partOf, textIn, textsOf } from '../../api/json.ts'
@@ -15,7 +15,7 @@ export interface Asker {
 type Review = (asked: JsonObject, asker: Asker) => JsonObject | Promise<JsonObject>
 
 const ALL = { apiGroups: ['*'], resources: ['*'], verbs: ['*'] }
-const ANY: Deed = {
+const ANY: Action = {
   type: 'resource',
   verb: '*',
   group: '*',
@@ -41,7 +41,7 @@ const OF_ALL = {
   ],
 }
 
-function deedIn(spec: JsonObject): Deed {
+function deedIn(spec: JsonObject): Action {
   const path = partOf(spec, 'nonResourceAttributes')
   if (isObject(spec['nonResourceAttributes'])) {
     return { type: 'path', verb: textIn(path, 'verb'), path: textIn(path, 'path') }
