@@ -11,7 +11,7 @@ const defragmentMethod = method('etcdserverpb.Maintenance', 'Defragment')
 const CLEANUP_MS = 30_000
 
 /** Options shared by `check perf` and `check datascale`. */
-export interface CheckWays {
+export interface CheckOptions {
   readonly prefix: string
   readonly clients: number
   readonly autoCompact: boolean
@@ -21,7 +21,7 @@ export interface CheckWays {
 /** Runs `load` under a prefix that must be empty, then deletes the keys that it wrote. */
 export async function runCheck(
   ctl: Session,
-  ways: CheckWays,
+  ways: CheckOptions,
   load: (clients: readonly Client[]) => Promise<LoadReport>,
 ): Promise<LoadReport> {
   const client = await ctl.client()
@@ -40,7 +40,7 @@ export async function runCheck(
   }
 }
 
-async function cleanUp(ctl: Session, client: Client, ways: CheckWays): Promise<void> {
+async function cleanUp(ctl: Session, client: Client, ways: CheckOptions): Promise<void> {
   const { revision } = await client.delete(prefix(ways.prefix), { timeoutMs: CLEANUP_MS })
   if (ways.autoCompact) {
     await ctl.say(`Compacting with revision ${revision}`)

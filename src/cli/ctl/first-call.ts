@@ -5,7 +5,7 @@ import type { Session } from './session.ts'
  * Makes the first call of a long-running command without a deadline, as etcdctl does. Prints a
  * warning if the call takes longer than `--command-timeout`.
  */
-export async function patiently<T>(
+export async function withoutDeadline<T>(
   { globals, io, world }: Session,
   call: (options: RequestOptions) => Promise<T>,
 ): Promise<T> {

@@ -16,7 +16,7 @@ import { FORMS, render, type Form, type View } from './output/view.ts'
 const REQUEST_BYTES_MAX = 2 * 1024 * 1024
 
 /** Call options, and how a failure of the call is reported. */
-export interface CallWays extends WireCallOptions {
+export interface CallSettings extends WireCallOptions {
   readonly failure?: Failure
   /** Wraps the server's error message. */
   readonly says?: (text: string) => string
@@ -79,7 +79,7 @@ export class Session {
   async call<Req, Res>(
     method: Method<Req, Res>,
     request: Encodable<Req>,
-    { failure, says, endpoint, ...options }: CallWays = {},
+    { failure, says, endpoint, ...options }: CallSettings = {},
   ): Promise<Res> {
     const { client, urlOf } = await this.connection()
     try {

@@ -12,7 +12,7 @@ const TIMEOUT_MS_MIN = 1000
 const CHARTED = 60
 
 /** What `top` remembers of one cluster between refreshes. */
-interface Course {
+interface ClusterHistory {
   /** The last known member list, kept so that unresponsive members stay on screen. */
   members: readonly Member[]
   before?: Sample
@@ -23,7 +23,7 @@ interface Course {
 export class TopClusters {
   readonly #ctl: Session
   /** Keyed by cluster ID. */
-  readonly #courses = new Map<bigint, Course>()
+  readonly #clusters = new Map<bigint, ClusterHistory>()
   /** Resolved once, because resolving may need DNS. */
   #endpoints: readonly string[] | undefined
   /** Grows up to `--command-timeout` while every endpoint is slow, as on an overloaded machine. */
@@ -36,10 +36,14 @@ export class TopClusters {
   /** Samples all members and returns the screen. A cluster's first sample yields no lines. */
   async look(): Promise<readonly string[]> {
     await this.#listMembers()
-    const courses = [...this.#courses]
-    const screens = await Promise.all(courses.map(([, course]) => this.#lookAt(course)))
-    if (courses.length === 1) return screens.flat()
-    return courses.flatMap(([id], at) => [`cluster ${id.toString(16)}`, ...(screens[at] ?? []), ''])
+    const clusters = [...this.#clusters]
+    const screens = await Promise.all(clusters.map(([, history]) => this.#lookAt(history)))
+    if (clusters.length === 1) return screens.flat()
+    return clusters.flatMap(([id], at) => [
+      `cluster ${id.toString(16)}`,
+      ...(screens[at] ?? []),
+      '',
+    ])
   }
 
   /** Refreshes the member lists. Throws if no endpoint has ever responded. */
@@ -59,7 +63,7 @@ export class TopClusters {
     this.#timeoutMs = Math.max(TIMEOUT_MS_MIN, Math.min(2 * fastestMs, commandTimeout))
     for (const result of results) if (result.status === 'fulfilled') this.#learn(result.value)
     const failed = results.find((result) => result.status === 'rejected')
-    if (failed !== undefined && this.#courses.size === 0) throw failed.reason as Error
+    if (failed !== undefined && this.#clusters.size === 0) throw failed.reason as Error
   }
 
   async #listAt(endpoint: string): Promise<MemberListResponse> {
@@ -71,17 +75,17 @@ export class TopClusters {
 
   #learn({ header, members }: MemberListResponse): void {
     const id = header?.clusterId ?? 0n
-    const course = this.#courses.get(id)
-    if (course === undefined) this.#courses.set(id, { members, writes: [] })
-    else course.members = members
+    const history = this.#clusters.get(id)
+    if (history === undefined) this.#clusters.set(id, { members, writes: [] })
+    else history.members = members
   }
 
-  async #lookAt(course: Course): Promise<readonly string[]> {
+  async #lookAt(history: ClusterHistory): Promise<readonly string[]> {
     const atMs = this.#ctl.world.clock.now()
-    const members = course.members.toSorted((one, other) => one.name.localeCompare(other.name))
+    const members = history.members.toSorted((one, other) => one.name.localeCompare(other.name))
     const now = { atMs, members: await Promise.all(members.map((each) => this.#ask(each))) }
-    const { before, writes } = course
-    course.before = now
+    const { before, writes } = history
+    history.before = now
     if (before === undefined) return []
     writes.push(writeRate(before, now))
     return topScreen(before, now, writes.slice(-CHARTED), this.#ctl.io.colors)

@@ -1,11 +1,11 @@
 import { aborted } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import { CtlError } from './ctl-error.ts'
-import { patiently } from './first-call.ts'
+import { withoutDeadline } from './first-call.ts'
 import type { Session } from './session.ts'
 
 /** A lease that is being kept alive, as `lock` and `elect` use it. */
-export interface Tenure {
+export interface LeaseSession {
   readonly client: Client
   readonly lease: bigint
   /** Aborts when the user interrupts the command or the lease is lost. */
@@ -18,11 +18,13 @@ export interface Tenure {
 export async function withLease(
   ctl: Session,
   ttl: number,
-  use: (tenure: Tenure) => Promise<void>,
+  use: (session: LeaseSession) => Promise<void>,
 ): Promise<void> {
   const interruption = ctl.io.interruption()
   const client = await ctl.client()
-  const grant = patiently(ctl, (wait) => client.lease.grant(ttl, { ...wait, signal: interruption }))
+  const grant = withoutDeadline(ctl, (wait) =>
+    client.lease.grant(ttl, { ...wait, signal: interruption }),
+  )
   const { id: lease } = await grant.catch((error: unknown) => {
     throw canceled(error, interruption)
   })

@@ -15,7 +15,7 @@ export interface SyncTask {
  * Repeatedly writes and syncs a few bytes in `folder`. The returned function stops that and returns
  * the longest sync in milliseconds, a stall that no server on that disk could avoid.
  */
-export function syncBeside(folder: string, everyMs: number): () => Promise<number> {
+export function probeSyncs(folder: string, everyMs: number): () => Promise<number> {
   const longest = new Float64Array(new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT))
   const workerData: SyncTask = { file: join(folder, 'synced'), everyMs, longest }
   const worker = new Worker(PROGRAM, { workerData })

@@ -3,7 +3,7 @@ import { method, type Method } from '../../proto/index.ts'
 import { RpcError, type Channel } from '../../rpc/index.ts'
 import { SkippedError, type Case } from './case.ts'
 import { connect } from './connect.ts'
-import { syncBeside } from './disk-syncs.ts'
+import { probeSyncs } from './disk-syncs.ts'
 import { generateAt } from './load/load-figures.ts'
 import { EVERYTHING, fill, keyAt } from './load/loads.ts'
 import { revisionOf } from './revision.ts'
@@ -61,7 +61,7 @@ export function stallWhile(name: keyof typeof LONG_WORK): Case['prepare'] {
       const pace = { rate: PUTS_A_SECOND }
       let sync = Number.NaN
       const during = async (): Promise<void> => {
-        const longestSync = syncBeside(dirname(dataDir), 1000 / PUTS_A_SECOND)
+        const longestSync = probeSyncs(dirname(dataDir), 1000 / PUTS_A_SECOND)
         try {
           await work.run(channel, endpoint)
         } finally {

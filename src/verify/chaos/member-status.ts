@@ -3,16 +3,16 @@ import type { LocalCluster, MemberProcess } from '../../member/supervisor/index.
 import { LOOK_TIMEOUT_MS } from './limits.ts'
 
 /** Each member's status, in member order. Undefined for a member that does not respond. */
-export async function lookAtMembers(
+export async function memberStatuses(
   cluster: LocalCluster,
   client: Client,
   timeoutMs = LOOK_TIMEOUT_MS,
 ): Promise<readonly (MemberStatus | undefined)[]> {
-  return Promise.all(cluster.members.map((member) => lookAtMember(member, client, timeoutMs)))
+  return Promise.all(cluster.members.map((member) => memberStatus(member, client, timeoutMs)))
 }
 
 /** One member's status, or undefined if it does not respond. */
-export async function lookAtMember(
+export async function memberStatus(
   { spec, pid, paused }: MemberProcess,
   client: Client,
   timeoutMs = LOOK_TIMEOUT_MS,

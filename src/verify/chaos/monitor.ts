@@ -7,7 +7,7 @@ import type { MemberProcess } from '../../member/supervisor/index.ts'
 import { ignoreFaults, OPERATION_TIMEOUT_MS } from '../workloads/index.ts'
 import type { ChaosCluster } from './chaos-cluster.ts'
 import { HEAL_TIMEOUT_MS, LOOK_INTERVAL_MS, LOOK_TIMEOUT_MS, SAMPLE_INTERVAL_MS } from './limits.ts'
-import { lookAtMember } from './member-status.ts'
+import { memberStatus } from './member-status.ts'
 import { Sightings } from '../judge/sightings.ts'
 
 const hashKv = method('etcdserverpb.Maintenance', 'HashKV')
@@ -17,7 +17,7 @@ const authStatus = method('etcdserverpb.Auth', 'AuthStatus')
 export type Condition = 'leader' | 'follower' | 'silent' | 'paused' | 'down'
 
 /** A member's condition from `atMs` (history time) until its next record. */
-export interface Stand {
+export interface ConditionChange {
   readonly atMs: number
   readonly member: string
   readonly condition: Condition
@@ -32,8 +32,8 @@ interface Post {
 }
 
 /** Polls every member throughout a run, and records its condition, revisions and hashes. */
-export class Lookout {
-  readonly stands: Stand[] = []
+export class ClusterMonitor {
+  readonly stands: ConditionChange[] = []
   readonly hashes: HashRecord[] = []
   readonly sightings = new Sightings()
   readonly #posts: readonly Post[]
@@ -89,7 +89,7 @@ export class Lookout {
     const { name } = member.spec
     const atMs = performance.now() - this.#zero
     const see = this.#beginSighting('the store', member)
-    const status = await lookAtMember(member, client, this.#patienceMs)
+    const status = await memberStatus(member, client, this.#patienceMs)
     see(status?.revision)
     if (status === undefined) this.#revisions.delete(post)
     else this.#revisions.set(post, status.revision)

@@ -12,7 +12,7 @@ import { ChaosCluster } from './chaos-cluster.ts'
 import { FaultRunner } from './faults/fault-runner.ts'
 import { judgeRun } from '../judge/judge-run.ts'
 import { sumJudged } from '../judge/judged-counts.ts'
-import { Lookout } from './monitor.ts'
+import { ClusterMonitor } from './monitor.ts'
 import type { ObjectLoad } from '../workloads/objects/index.ts'
 import { makeSchedule, type FaultKind } from './faults/schedule.ts'
 import { missingEvidence, verdictOf, type ChaosResult } from './result.ts'
@@ -75,7 +75,7 @@ class ChaosRun {
   readonly #artifacts: Artifacts
   readonly #records: OperationRecord[] = []
   #faults: FaultRunner | undefined
-  #lookout: Lookout | undefined
+  #monitor: ClusterMonitor | undefined
   #watches: Watches | undefined
   #watchRecords: readonly WatchRecord[] = []
   /** Seconds under load: fewer than requested if the run ended early. */
@@ -121,8 +121,8 @@ class ChaosRun {
       const observer = cluster.client(seed)
       const faults = new FaultRunner(cluster, this.#options.other, observer, context.zero)
       this.#faults = faults
-      const lookout = new Lookout(cluster, seed, context.zero)
-      this.#lookout = lookout
+      const monitor = new ClusterMonitor(cluster, seed, context.zero)
+      this.#monitor = monitor
       this.#watches = new Watches(cluster, seed, context.zero)
       const side = await this.#load(cluster, faults, objectLoad, context)
       faults.note('all clients stopped')
@@ -131,21 +131,21 @@ class ChaosRun {
       await this.#watches.end(revision)
       faults.note('all watches closed')
       const objects = await inTime('lists of objects', objectLoad.evidence(revision))
-      await lookout.hashLast(revision)
-      await lookout.end()
-      const { hashes, sightings } = lookout
+      await monitor.hashLast(revision)
+      await monitor.end()
+      const { hashes, sightings } = monitor
       await this.#judge(cluster, revision, { ...side, objects, hashes, revisions: sightings.seen })
       faults.note('history checked')
     } finally {
       objectLoad.close()
       this.#faults?.lookForDeaths()
       this.problems.push(...(this.#faults?.deaths ?? []))
-      await this.#lookout?.end().catch(() => undefined)
+      await this.#monitor?.end().catch(() => undefined)
       // After a failure the watches would retry forever and keep this process alive.
       await this.#watches?.close().catch(() => undefined)
       await this.#artifacts.write('notes.jsonl', this.#faults?.notes ?? [])
       await this.#artifacts.write('faults.jsonl', this.#faults?.hits ?? [])
-      await this.#artifacts.write('members.jsonl', this.#lookout?.stands ?? [])
+      await this.#artifacts.write('members.jsonl', this.#monitor?.stands ?? [])
       await cluster.close()
     }
   }
@@ -186,7 +186,7 @@ class ChaosRun {
       records: this.#records,
       watches: this.#watchRecords,
       faults: this.#faults?.hits ?? [],
-      stands: this.#lookout?.stands ?? [],
+      stands: this.#monitor?.stands ?? [],
       notes: this.#faults?.notes ?? [],
     }
   }

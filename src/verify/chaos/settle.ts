@@ -10,7 +10,7 @@ import {
   type WorkloadContext,
 } from '../workloads/index.ts'
 import { HEAL_TIMEOUT_MS, LOOK_INTERVAL_MS, QUIET_MS } from './limits.ts'
-import { lookAtMembers } from './member-status.ts'
+import { memberStatuses } from './member-status.ts'
 import { LAST_CLIENT } from './service.ts'
 
 /** A healed cluster does not serve, expire its leases, or converge. */
@@ -63,7 +63,7 @@ async function agree(
   let revision = 0
   let since = performance.now()
   for (;;) {
-    const statuses = await lookAtMembers(cluster, client, OPERATION_TIMEOUT_MS)
+    const statuses = await memberStatuses(cluster, client, OPERATION_TIMEOUT_MS)
     const revisions = new Set(statuses.map((status) => status?.revision ?? 0))
     const [only = 0] = revisions.size === 1 ? revisions : []
     if (only !== revision) {

@@ -10,7 +10,7 @@ import {
   runPermissions,
   runUser,
   USERS,
-  type AccessSeat,
+  type AccessUser,
   type Archive,
   type OpenLeases,
   type WorkloadContext,
@@ -72,7 +72,7 @@ export async function runSideLoads(
 
 async function runDeadlineWriters(
   urls: readonly string[],
-  seat: () => Pick<AccessSeat, 'number' | 'random'>,
+  seat: () => Pick<AccessUser, 'number' | 'random'>,
   context: WorkloadContext,
   signal: AbortSignal,
 ): Promise<void> {
@@ -91,7 +91,7 @@ async function runDeadlineWriters(
 
 /** Runs users whose permissions change while they make requests. */
 async function runAccess(
-  seat: (user?: string) => Pick<AccessSeat, 'client' | 'number' | 'random'>,
+  seat: (user?: string) => Pick<AccessUser, 'client' | 'number' | 'random'>,
   shared: WorkloadContext,
   signal: AbortSignal,
 ): Promise<AccessEvidence> {

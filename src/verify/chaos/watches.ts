@@ -5,7 +5,7 @@ import {
   tapeClientWatch,
   tapeMemberWatches,
   WatchTape,
-  type WatchWish,
+  type WatchSpec,
 } from '../workloads/index.ts'
 import type { ChaosCluster } from './chaos-cluster.ts'
 import { realClock } from '../../member/index.ts'
@@ -57,7 +57,7 @@ export class Watches {
   }
 
   /** Runs a watch. If a compaction cancels it, starts another at the compaction revision. */
-  async #keep(wanted: WatchWish, run: (tape: WatchTape) => Promise<void>): Promise<void> {
+  async #keep(wanted: WatchSpec, run: (tape: WatchTape) => Promise<void>): Promise<void> {
     const tape = new WatchTape(wanted, this.#now)
     this.tapes.push(tape)
     await run(tape)
@@ -66,6 +66,6 @@ export class Watches {
   }
 }
 
-function wish(name: string, change: Partial<WatchWish>): WatchWish {
+function wish(name: string, change: Partial<WatchSpec>): WatchSpec {
   return { name, span: ALL_KEYS, startRevision: 0, previousAsked: true, ...change }
 }

@@ -154,7 +154,7 @@ export class World {
     throw this.#failed(`the awaited condition did not hold within ${limitMs} ms`)
   }
 
-  /** Lets time pass until `promise` settles and answers with its value; throws after `limitMs`. */
+  /** Lets time pass until `promise` settles and returns its value; throws after `limitMs`. */
   async settle<Value>(promise: PromiseLike<Value>, limitMs = 60_000): Promise<Value> {
     const state = { settled: false }
     const done = (): void => {

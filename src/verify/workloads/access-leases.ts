@@ -1,7 +1,7 @@
 import type { AccessKind, AccessNeed } from '../judge/index.ts'
 import { isOk } from '../judge/index.ts'
 import { method } from '../../proto/index.ts'
-import { noteAccess, type AccessSeat } from './access-recorder.ts'
+import { recordAccess, type AccessUser } from './access-recorder.ts'
 import { ignoreFaults } from './lease-load.ts'
 import { OPERATION_TIMEOUT_MS } from './limits.ts'
 import { AREAS } from './permission-load.ts'
@@ -24,7 +24,7 @@ export interface OpenLease {
 export type OpenLeases = OpenLease[]
 
 /** Grants a lease, attaches a key, and adds the lease to `leases`. */
-export async function leaveOpenLease(seat: AccessSeat, leases: OpenLeases): Promise<void> {
+export async function leaveOpenLease(seat: AccessUser, leases: OpenLeases): Promise<void> {
   const { client, context, number, random } = seat
   const { clock, nextId, recorder, zero } = context
   const area = AREAS[random.below(AREAS.length - 1)] ?? AREAS[0]
@@ -45,7 +45,7 @@ export async function leaveOpenLease(seat: AccessSeat, leases: OpenLeases): Prom
 }
 
 /** Revokes, renews or inspects a random lease of any user. */
-export async function tryOpenLease(seat: AccessSeat, leases: OpenLeases): Promise<void> {
+export async function tryOpenLease(seat: AccessUser, leases: OpenLeases): Promise<void> {
   const { client, random } = seat
   const open = leases[random.below(leases.length + 1)]
   if (open === undefined) return
@@ -83,7 +83,7 @@ interface LeaseWish {
 
 /** Records one request. `ask` returns undefined if the response revealed nothing protected. */
 async function attempt(
-  seat: AccessSeat,
+  seat: AccessUser,
   { what, kind, key, lags }: LeaseWish,
   ask: () => Promise<{ readonly laggedAt?: number } | undefined>,
 ): Promise<void> {
@@ -94,11 +94,11 @@ async function attempt(
   const asked = ask().then(
     (given) => {
       if (given === undefined) return
-      noteAccess(seat, { what, needs, invoked, returned: now(), ...given }, undefined)
+      recordAccess(seat, { what, needs, invoked, returned: now(), ...given }, undefined)
     },
     (error: unknown) => {
       const laggedAt = lags && 0
-      noteAccess(seat, { what, needs, invoked, returned: now(), laggedAt }, error)
+      recordAccess(seat, { what, needs, invoked, returned: now(), laggedAt }, error)
       throw error
     },
   )

@@ -8,7 +8,7 @@ import {
   type Operation,
 } from '../judge/index.ts'
 import { leaveOpenLease, tryOpenLease, type OpenLeases } from './access-leases.ts'
-import { noteAccess, type AccessSeat } from './access-recorder.ts'
+import { recordAccess, type AccessUser } from './access-recorder.ts'
 import { keysOf } from './perform.ts'
 import { AREAS } from './permission-load.ts'
 import { recorded } from './workload.ts'
@@ -21,7 +21,7 @@ const WATCH_MS = 2_000
  * permissions. Returns the requests that were allowed or denied.
  */
 export async function runUser(
-  seat: Omit<AccessSeat, 'records'>,
+  seat: Omit<AccessUser, 'records'>,
   leases: OpenLeases,
   signal: AbortSignal,
 ): Promise<readonly AccessRecord[]> {
@@ -38,7 +38,7 @@ export async function runUser(
   return asking.records
 }
 
-async function operate(seat: AccessSeat): Promise<void> {
+async function operate(seat: AccessUser): Promise<void> {
   const { client, context, number, random } = seat
   const id = context.nextId()
   const operation = randomAccess(random, `v${id}`)
@@ -49,10 +49,10 @@ async function operate(seat: AccessSeat): Promise<void> {
   const lags = operation.type === 'range' && operation.serializable
   const laggedAt = lags ? (outcome.type === 'ok' ? outcome.revision : 0) : undefined
   const error = outcome.type === 'ok' ? undefined : new Error(outcome.error)
-  noteAccess(seat, { what: showRecord(record), needs, invoked, returned, laggedAt }, error)
+  recordAccess(seat, { what: showRecord(record), needs, invoked, returned, laggedAt }, error)
 }
 
-async function watchSome(seat: AccessSeat): Promise<void> {
+async function watchSome(seat: AccessUser): Promise<void> {
   const { client, context, random } = seat
   const now = (): number => context.clock.now() - context.zero
   const span = { key: randomArea(random), end: AREAS.at(-1) ?? '' }
@@ -62,7 +62,7 @@ async function watchSome(seat: AccessSeat): Promise<void> {
   const timer = context.clock.after(random.next() * WATCH_MS, () => stop.abort())
   const watch = client.watch(keysOf(span), { previous: true, signal: stop.signal })
   const note = (laggedAt: number, error?: unknown): void => {
-    noteAccess(seat, { what: 'watch', needs, invoked, returned: now(), laggedAt }, error)
+    recordAccess(seat, { what: 'watch', needs, invoked, returned: now(), laggedAt }, error)
   }
   try {
     // The watch starts after the revision of the member that accepted it.

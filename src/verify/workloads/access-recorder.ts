@@ -4,7 +4,7 @@ import type { AccessRecord } from '../judge/index.ts'
 import type { WorkloadContext } from './workload.ts'
 
 /** One user of the access workload, with its own client and records. */
-export interface AccessSeat {
+export interface AccessUser {
   readonly number: number
   readonly user: string
   readonly client: Client
@@ -14,8 +14,8 @@ export interface AccessSeat {
 }
 
 /** Records a request as allowed or denied. Ignores errors other than "permission denied". */
-export function noteAccess(
-  { records, user }: Pick<AccessSeat, 'records' | 'user'>,
+export function recordAccess(
+  { records, user }: Pick<AccessUser, 'records' | 'user'>,
   record: Omit<AccessRecord, 'user' | 'outcome'>,
   error: unknown,
 ): void {

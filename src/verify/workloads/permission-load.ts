@@ -60,17 +60,17 @@ export async function runPermissions(
   context: WorkloadContext,
   signal: AbortSignal,
 ): Promise<readonly AccessTerm[]> {
-  const office = new PermissionOffice(client, random, context)
-  await office.open()
+  const manager = new PermissionManager(client, random, context)
+  await manager.open()
   while (!signal.aborted) {
     await sleep(context.clock, random.next() * context.thinkMs)
-    await office.change()
+    await manager.change()
   }
-  await office.close()
-  return office.terms
+  await manager.close()
+  return manager.terms
 }
 
-class PermissionOffice {
+class PermissionManager {
   readonly terms: AccessTerm[] = []
   readonly #client: Client
   readonly #random: Random

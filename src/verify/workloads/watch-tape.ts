@@ -1,7 +1,7 @@
 import type { HistoryEvent, KeySpan, WatchDelivery, WatchRecord } from '../judge/index.ts'
 
 /** The parameters of a watch. `startRevision` 0 starts at the current revision. */
-export interface WatchWish {
+export interface WatchSpec {
   readonly name: string
   readonly span: KeySpan
   readonly startRevision: number
@@ -12,7 +12,7 @@ export interface WatchWish {
 
 /** The recording of all responses of one watch. */
 export class WatchTape {
-  readonly wish: WatchWish
+  readonly wish: WatchSpec
   /** The first revision that the watch must deliver. 0 until that is known. */
   startRevision: number
   /** The error that ended the watch, if any. */
@@ -26,7 +26,7 @@ export class WatchTape {
   readonly #now: (() => number) | undefined
 
   /** With `now`, each response's arrival time is recorded too. */
-  constructor(wish: WatchWish, now?: () => number) {
+  constructor(wish: WatchSpec, now?: () => number) {
     this.wish = wish
     this.startRevision = wish.startRevision
     this.#now = now

@@ -26,11 +26,11 @@ export const electCommand = command('elect', {
       return listen(ctl, name)
     }
     if (flags.listen) throw badArguments('proposal given but -l is set')
-    await withLease(ctl, SESSION_SECONDS, async (tenure) => {
-      const { client, lease, signal } = tenure
+    await withLease(ctl, SESSION_SECONDS, async (session) => {
+      const { client, lease, signal } = session
       const won = await claim(client, name, lease, { value: proposal, signal })
       try {
-        await hold(ctl, tenure, won.key)
+        await hold(ctl, session, won.key)
       } finally {
         await release(client, won)
       }

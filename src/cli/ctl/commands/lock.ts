@@ -5,7 +5,7 @@ import { badArguments, CtlError } from '../ctl-error.ts'
 import { int } from '../args/flags.ts'
 import { rangeView } from './get.ts'
 import { bytesOf } from '../output/go-text.ts'
-import { withLease, type Tenure } from '../with-lease.ts'
+import { withLease, type LeaseSession } from '../with-lease.ts'
 import { runProgram } from '../run-program.ts'
 import type { Session } from '../session.ts'
 
@@ -23,11 +23,11 @@ export const lockCommand = command('lock', {
       throw badArguments('lock takes a lock name argument and an optional command to execute')
     }
     const name = claimName(given)
-    await withLease(ctl, flags.ttl, async (tenure) => {
-      const { client, lease, signal } = tenure
+    await withLease(ctl, flags.ttl, async (session) => {
+      const { client, lease, signal } = session
       const held = await claim(client, name, lease, { signal })
       try {
-        if (program.length === 0) await hold(ctl, tenure, held.key)
+        if (program.length === 0) await hold(ctl, session, held.key)
         else await runLocked(ctl, program, held)
       } finally {
         await release(client, held)
@@ -58,9 +58,9 @@ async function runLocked(
 }
 
 /** Prints the key of the held lock or leadership, then waits until it is released or lost. */
-export async function hold(ctl: Session, tenure: Tenure, key: string): Promise<void> {
+export async function hold(ctl: Session, session: LeaseSession, key: string): Promise<void> {
   const reply = await ctl.call(rangeMethod, { key: Buffer.from(key) }, { kind: 'read' })
   if (reply.kvs.length === 0) throw new CtlError('failed', 'lock lost on init')
   await ctl.show(rangeView(reply, ctl.globals.hex))
-  await tenure.ended
+  await session.ended
 }

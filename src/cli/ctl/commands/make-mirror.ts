@@ -5,7 +5,7 @@ import { command } from '../command.ts'
 import { badArguments, CtlError } from '../ctl-error.ts'
 import { bool, int, text, uint, type FlagValues } from '../args/flags.ts'
 import { openOther, OTHER_FLAGS } from '../other-cluster.ts'
-import { patiently } from '../first-call.ts'
+import { withoutDeadline } from '../first-call.ts'
 import type { Session } from '../session.ts'
 
 /** The interval at which the number of written keys is printed. */
@@ -77,7 +77,7 @@ async function mirror(
     let revision = flags.rev - 1
     if (revision <= 0) {
       const key = flags.prefix === '' ? 'foo' : flags.prefix
-      revision = (await patiently(ctl, (wait) => source.range(key, wait))).revision
+      revision = (await withoutDeadline(ctl, (wait) => source.range(key, wait))).revision
       for await (const kvs of pages(source, prefix(flags.prefix), revision)) {
         await write(kvs.map(put))
       }

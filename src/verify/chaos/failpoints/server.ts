@@ -7,7 +7,7 @@ import { CrashPoints, PointError, type CrashPoint } from './crash-points.ts'
 const STDERR = 2
 
 /** The gofail server's address, and the failpoints to set at start. */
-export interface PointsWish {
+export interface FailpointOptions {
   /** `host:port` */
   readonly address: string | undefined
   /** `name=payload;name=payload` */
@@ -18,7 +18,7 @@ export interface PointsWish {
 export async function openCrashPoints({
   address,
   points: wished,
-}: PointsWish): Promise<CrashPoints> {
+}: FailpointOptions): Promise<CrashPoints> {
   const points = new CrashPoints(die)
   for (const pair of wished.split(';').filter((each) => each.trim() !== '')) {
     const [name = '', ...payload] = pair.split('=')

@@ -11,7 +11,7 @@ import {
   SLOW_MS_MAX,
   STOP_GRACE_MS,
 } from '../limits.ts'
-import { leaderOf, lookAtMembers } from '../member-status.ts'
+import { leaderOf, memberStatuses } from '../member-status.ts'
 import type { MemberMachine } from './member-machine.ts'
 import type { PeerNetwork } from './peer-network.ts'
 import type { FaultKind, FaultStep, Lane } from './schedule.ts'
@@ -268,7 +268,7 @@ export class FaultRunner {
   /** Selects a step's target. Empty if no running member has the required role. */
   async #choose({ kind, pick }: FaultStep): Promise<readonly MemberProcess[]> {
     // Allow time for a login, or the leader could be missed and escape its fault.
-    const statuses = await lookAtMembers(this.#cluster, this.#client, OPERATION_TIMEOUT_MS)
+    const statuses = await memberStatuses(this.#cluster, this.#client, OPERATION_TIMEOUT_MS)
     const leader = leaderOf(statuses)
     const running = this.#running()
     // A leader that another fault is stopping is not in `running`.

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { syncBeside } from '../../bench/index.ts'
+import { probeSyncs } from '../../bench/index.ts'
 import type { Client } from '../../../client/index.ts'
 import { fillKeys, fillUp } from './fill-keys.ts'
 import { MeasuredCluster } from './measured-cluster.ts'
@@ -57,7 +57,7 @@ export async function measureLargeStore(options: LargeStoreOptions): Promise<Mea
       const run = await prepare(work, cluster, keys)
       await wait(REST_MS)
       const alone = await putsBeside(client, () => wait(ALONE_MS))
-      const longestSync = syncBeside(cluster.processes.dir, SYNC_MS)
+      const longestSync = probeSyncs(cluster.processes.dir, SYNC_MS)
       const beside = await putsBeside(client, run)
       const longest = [alone.longestMs, beside.longestMs, rounded(await longestSync())]
       rows.push([work, beside.seconds, alone.medianMs, beside.medianMs, ...longest, GOAL_MS])

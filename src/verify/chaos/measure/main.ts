@@ -11,12 +11,12 @@ import { showJson, showTable, type Measurement } from './measurement.ts'
 import { measureLeases } from './lease-lateness.ts'
 import { measureMemory } from './memory-use.ts'
 import { measureObjects } from './object-figures.ts'
-import { measureOverload, type Press } from './overload/overload.ts'
+import { measureOverload, type OverloadOptions } from './overload/overload.ts'
 import { measureRestart } from './restart-time.ts'
 import { measureRevoke } from './revoke-stall.ts'
 import { etcdProgram, exitOnUsage } from '../usage.ts'
 
-interface Flags extends Press {
+interface Flags extends OverloadOptions {
   readonly tries: number
   readonly part: Part
   readonly pods: number

@@ -7,7 +7,7 @@ import { realClock, realRandom } from '../../../member/index.ts'
 import { http2Engine } from '../../../rpc/http2/index.ts'
 import { LocalCluster, type MemberProcess } from '../../../member/supervisor/index.ts'
 import { LOOK_INTERVAL_MS, START_TIMEOUT_MS, STOP_GRACE_MS } from '../limits.ts'
-import { leaderOf, lookAtMembers } from '../member-status.ts'
+import { leaderOf, memberStatuses } from '../member-status.ts'
 
 export interface MeasuredOptions {
   /** Additional member flags. */
@@ -60,7 +60,7 @@ export class MeasuredCluster {
   async leader(): Promise<MemberProcess> {
     const end = performance.now() + START_TIMEOUT_MS
     while (performance.now() < end) {
-      const statuses = await lookAtMembers(this.processes, this.client)
+      const statuses = await memberStatuses(this.processes, this.client)
       const leader = this.processes.members[leaderOf(statuses) ?? -1]
       const known = new Set(statuses.map((status) => status?.leader))
       if (leader !== undefined && known.size === 1) return leader

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { OperationRecord, WatchRecord } from '../../judge/index.ts'
 import type { FaultHit, Note } from '../faults/fault-runner.ts'
-import type { Stand } from '../monitor.ts'
+import type { ConditionChange } from '../monitor.ts'
 import { readLines } from '../rejudge.ts'
 import { missingEvidence, type ChaosResult } from '../result.ts'
 
@@ -15,7 +15,7 @@ export interface TimelineEvidence {
   readonly records: readonly OperationRecord[]
   readonly watches: readonly WatchRecord[]
   readonly faults: readonly FaultHit[]
-  readonly stands: readonly Stand[]
+  readonly stands: readonly ConditionChange[]
   readonly notes: readonly Note[]
 }
 

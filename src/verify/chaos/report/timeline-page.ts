@@ -2,7 +2,7 @@ import { element, escapeMarkup } from '../../../base/index.ts'
 import { showJudged } from '../../judge/judged-counts.ts'
 import { OPERATION_TIMEOUT_MS } from '../../workloads/index.ts'
 import { lengthOf, serviceSlices, type ServiceSlice, type Stretch } from '../service.ts'
-import { seconds, timelineOf, type Happening, type Lane, type Timeline } from './timeline.ts'
+import { seconds, timelineOf, type TimelineEvent, type Lane, type Timeline } from './timeline.ts'
 import type { TimelineEvidence } from './timeline-evidence.ts'
 import { STYLE } from './timeline-style.ts'
 import { verdictHeading, verdictTitle } from './verdict.ts'
@@ -100,7 +100,7 @@ function chart(timeline: Timeline, { records }: TimelineEvidence): string {
   const slices = serviceSlices(records, endMs, count)
   const most = Math.max(1, ...slices.map(({ errors, ok }) => errors + ok))
   const perSecond = Math.round((most * 1000) / (endMs / count))
-  const kinds = (kind: Happening['kind']): string =>
+  const kinds = (kind: TimelineEvent['kind']): string =>
     happenings.map((each, at) => (each.kind === kind ? link(each, at, endMs) : '')).join('')
   const problems = kinds('problem')
   const lanes = [
@@ -152,7 +152,7 @@ function axis(endMs: number): string {
 }
 
 /** A bar that links to its row in the table, which links back. */
-function link(happening: Happening, at: number, endMs: number): string {
+function link(happening: TimelineEvent, at: number, endMs: number): string {
   const { kind } = happening
   // Show only the first line. The problem list has the evidence.
   const [text = ''] = happening.text.split('\n')

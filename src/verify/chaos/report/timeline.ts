@@ -1,6 +1,6 @@
 import { hasEffect, isOk, type OperationRecord, type WatchRecord } from '../../judge/index.ts'
 import type { FaultHit } from '../faults/fault-runner.ts'
-import type { Stand } from '../monitor.ts'
+import type { ConditionChange } from '../monitor.ts'
 import { MACHINE_FAULTS, NETWORK_FAULTS, type FaultKind } from '../faults/schedule.ts'
 import { lengthOf, writeGaps, type Stretch } from '../service.ts'
 import type { TimelineEvidence } from './timeline-evidence.ts'
@@ -11,7 +11,7 @@ const GAP_MS = 500
 const LATE_MS = 500
 
 /** An event shown in a lane and in the table. `kind` selects its style. */
-export interface Happening extends Stretch {
+export interface TimelineEvent extends Stretch {
   readonly kind: 'problem' | 'process' | 'network' | 'machine' | 'leader' | 'gap' | 'note'
   readonly text: string
   /** The affected members. */
@@ -20,7 +20,7 @@ export interface Happening extends Stretch {
 
 /** An interval in the lane of a member or watch. */
 export interface Phase extends Stretch {
-  readonly look: Stand['condition'] | 'late'
+  readonly look: ConditionChange['condition'] | 'late'
   readonly text: string
 }
 
@@ -34,7 +34,7 @@ export interface Lane {
 export interface Timeline {
   readonly endMs: number
   /** Sorted by start time. */
-  readonly happenings: readonly Happening[]
+  readonly happenings: readonly TimelineEvent[]
   readonly members: readonly Lane[]
   readonly watches: readonly Lane[]
 }
@@ -74,7 +74,7 @@ const FAULTS: Readonly<Record<FaultKind, string>> = {
 export function timelineOf(evidence: TimelineEvidence): Timeline {
   const { faults, notes, records, result, stands, watches } = evidence
   const endMs = endOf(evidence)
-  const happenings: readonly Happening[] = [
+  const happenings: readonly TimelineEvent[] = [
     ...faults.map((hit) => faultOf(hit, endMs)),
     ...leadersOf(stands),
     ...writeGaps(records, GAP_MS).map((gap) => {
@@ -104,11 +104,11 @@ function endOf({ faults, notes, records, result, stands }: TimelineEvidence): nu
   return Math.max(...last.map((time) => time ?? 0), stands.at(-1)?.atMs ?? 0, result.seconds * 1000)
 }
 
-function moment(kind: Happening['kind'], atMs: number, text: string): Happening {
+function moment(kind: TimelineEvent['kind'], atMs: number, text: string): TimelineEvent {
   return { kind, fromMs: atMs, toMs: atMs, text, members: [] }
 }
 
-function faultOf(hit: FaultHit, endMs: number): Happening {
+function faultOf(hit: FaultHit, endMs: number): TimelineEvent {
   const { detail = '', fromMs, kind, members, toMs = Infinity } = hit
   const isOf = (kinds: readonly FaultKind[]): boolean => kinds.includes(kind)
   const lane = isOf(NETWORK_FAULTS) ? 'network' : isOf(MACHINE_FAULTS) ? 'machine' : 'process'
@@ -123,7 +123,7 @@ function faultOf(hit: FaultHit, endMs: number): Happening {
 }
 
 /** One event per term, even if its leader was unresponsive for a while. */
-function leadersOf(stands: readonly Stand[]): readonly Happening[] {
+function leadersOf(stands: readonly ConditionChange[]): readonly TimelineEvent[] {
   const leading = stands.filter(({ condition }) => condition === 'leader')
   const first = leading.filter(
     ({ term }, at) => leading.findIndex((other) => other.term === term) === at,
@@ -133,7 +133,11 @@ function leadersOf(stands: readonly Stand[]): readonly Happening[] {
   )
 }
 
-function phasesOf(name: string, stands: readonly Stand[], endMs: number): readonly Phase[] {
+function phasesOf(
+  name: string,
+  stands: readonly ConditionChange[],
+  endMs: number,
+): readonly Phase[] {
   const own = stands.filter(({ member }) => member === name)
   return own.map(({ atMs, condition, term }, at) => ({
     fromMs: atMs,

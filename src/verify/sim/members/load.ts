@@ -21,7 +21,7 @@ import {
   type Archive,
   type OpenLeases,
   type SendPut,
-  type WatchWish,
+  type WatchSpec,
   type WorkloadContext,
 } from '../../workloads/index.ts'
 import { ObjectLoad } from '../../workloads/objects/index.ts'
@@ -76,7 +76,7 @@ export interface LoadEvidence {
   readonly access: AccessEvidence
 }
 
-const WISHES: readonly WatchWish[] = [
+const WISHES: readonly WatchSpec[] = [
   { name: 'from 1', span: ALL_KEYS, startRevision: 1, previousAsked: true },
   { name: 'from now', span: ALL_KEYS, startRevision: 0, previousAsked: true },
   { name: 'of puts', span: ALL_KEYS, startRevision: 1, previousAsked: false, without: 'delete' },
@@ -84,7 +84,7 @@ const WISHES: readonly WatchWish[] = [
 ]
 
 /** Raw watches that share one stream, and so share its progress notifications. */
-const SHARED_WISHES: readonly WatchWish[] = [
+const SHARED_WISHES: readonly WatchSpec[] = [
   { name: 'from 1, shared', span: ALL_KEYS, startRevision: 1, previousAsked: true },
   { name: 'from now, shared', span: { key: KEYS[0] }, startRevision: 0, previousAsked: false },
 ]
@@ -189,7 +189,7 @@ export class MemberLoad {
     void tapeMemberWatches(anyMember, clock, this.sharedTapes, this.#forever, dawdle)
   }
 
-  #tape(wish: WatchWish, dawdle?: () => Promise<void>): void {
+  #tape(wish: WatchSpec, dawdle?: () => Promise<void>): void {
     const tape = new WatchTape(wish)
     this.tapes.push(tape)
     void tapeClientWatch(this.connect(), this.#host.clock, tape, this.#forever, dawdle)

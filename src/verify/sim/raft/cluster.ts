@@ -4,13 +4,13 @@ import type { ConfState, MemberId, Message, Raft } from '../../../raft/core/inde
 import { between, chance } from '../draw.ts'
 import { EventQueue } from '../event-queue.ts'
 import type { Life } from '../life.ts'
-import { foundingWrite } from './bootstrap-write.ts'
+import { bootstrapWrite } from './bootstrap-write.ts'
 import { RaftChecker } from './checker.ts'
 import { RaftMember } from './member.ts'
 import { nameOf, RaftNetwork } from './network.ts'
 import { drawProfile, TICK } from './profile.ts'
 import type { RaftProfile } from './profile.ts'
-import type { RaftSurroundings } from './environment.ts'
+import type { RaftEnvironment } from './environment.ts'
 import { showMessage } from './show-message.ts'
 import type { Trace } from '../trace.ts'
 
@@ -35,7 +35,7 @@ export class RaftCluster {
   /** Called when a new term or vote of a member has just become durable. */
   onVoted: (member: RaftMember) => void = () => {}
   readonly #queue = new EventQueue<() => void>()
-  readonly #around: RaftSurroundings<RaftMember>
+  readonly #around: RaftEnvironment<RaftMember>
   readonly #trace: Trace | undefined
   #now = 0
   #steps = 0
@@ -137,7 +137,7 @@ export class RaftCluster {
   #found(): void {
     const { members } = this.profile
     const ids = Array.from({ length: members }, (_, at) => BigInt(at + 1))
-    const write = foundingWrite(ids)
+    const write = bootstrapWrite(ids)
     for (const id of ids) this.#create(id).log.apply(write)
     for (const member of this.members.values()) member.start()
   }

@@ -5,7 +5,7 @@ import type { RaftChecker } from './checker.ts'
 import type { RaftProfile } from './profile.ts'
 
 /** What a simulated member needs from its cluster. */
-export interface RaftSurroundings<Member> {
+export interface RaftEnvironment<Member> {
   readonly random: Random
   readonly profile: RaftProfile
   readonly checker: RaftChecker

@@ -16,7 +16,7 @@ import { DurableLog } from './durable-log.ts'
 import { Life } from '../life.ts'
 import type { CheckedMember } from './checker.ts'
 import { RaftState } from './state.ts'
-import type { RaftSurroundings } from './environment.ts'
+import type { RaftEnvironment } from './environment.ts'
 import { expect } from '../sim-failure.ts'
 import { TermView } from './term-view.ts'
 
@@ -62,10 +62,10 @@ export class RaftMember implements CheckedMember {
   /** Lost entries, which still count towards a quorum because they were acknowledged. */
   readonly #lost: Entry[] = []
   readonly #state = new RaftState()
-  readonly #around: RaftSurroundings<RaftMember>
+  readonly #around: RaftEnvironment<RaftMember>
   #run: RunningRaft | undefined
 
-  constructor(id: MemberId, around: RaftSurroundings<RaftMember>, tickTime: number) {
+  constructor(id: MemberId, around: RaftEnvironment<RaftMember>, tickTime: number) {
     this.id = id
     this.#around = around
     this.diskDelayMax = around.profile.diskDelayMax

@@ -26,7 +26,7 @@ export interface PutReport {
  * Sends puts from an otherwise idle thread, so that their latency reflects the members and not the
  * busy load generator.
  */
-export function putBeside(task: PutTask): Promise<PutReport> {
+export function runBackgroundPuts(task: PutTask): Promise<PutReport> {
   return new Promise((resolve, reject) => {
     new Worker(PROGRAM, { workerData: task }).once('message', resolve).once('error', reject)
   })

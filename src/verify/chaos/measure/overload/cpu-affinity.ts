@@ -6,7 +6,7 @@ import { cpus } from 'node:os'
  * no CPU from the servers. The returned function unpins this process. Has no effect with a single
  * CPU or without `taskset`.
  */
-export function keepApart(others: readonly number[]): () => void {
+export function separateCpus(others: readonly number[]): () => void {
   const last = cpus().length - 1
   const half = Math.ceil(last / 2)
   if (half === 0) return () => {}

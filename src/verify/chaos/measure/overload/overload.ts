@@ -8,18 +8,18 @@ import { LOOK_INTERVAL_MS } from '../../limits.ts'
 import { openSlowReader, vanish } from './bad-clients.ts'
 import { CallTally } from './call-tally.ts'
 import { keyFor } from '../fill-keys.ts'
-import { keepApart } from './cpu-affinity.ts'
+import { separateCpus } from './cpu-affinity.ts'
 import { LeaseCrowd } from './lease-crowd.ts'
-import { lookAtMembers } from '../../member-status.ts'
+import { memberStatuses } from '../../member-status.ts'
 import { MeasuredCluster } from '../measured-cluster.ts'
 import type { Measurement } from '../measurement.ts'
 import { checkPuts, PutLoad } from './put-load.ts'
-import { putBeside, type PutReport } from './background-puts.ts'
+import { runBackgroundPuts, type PutReport } from './background-puts.ts'
 import { residentMegabytes } from '../resident-memory.ts'
 import { WatcherCrowd } from './watcher-crowd.ts'
 
 /** The parameters of the overload. */
-export interface Press {
+export interface OverloadOptions {
   readonly seconds: number
   /** The offered load, as a multiple of the highest sustained rate. */
   readonly times: number
@@ -63,11 +63,11 @@ const status = method('etcdserverpb.Maintenance', 'Status')
  * Overloads three members that also serve many watchers, leases and misbehaving clients. Measures
  * refusals, latency and memory, and checks that nothing is lost and the cluster recovers.
  */
-export async function measureOverload(press: Press): Promise<Measurement> {
+export async function measureOverload(press: OverloadOptions): Promise<Measurement> {
   return MeasuredCluster.with(MEMBERS, async (cluster) => {
     await cluster.leader()
     const run = new OverloadRun(cluster, press)
-    const share = keepApart(cluster.processes.members.flatMap(({ pid }) => pid ?? []))
+    const share = separateCpus(cluster.processes.members.flatMap(({ pid }) => pid ?? []))
     try {
       return await run.go()
     } finally {
@@ -82,7 +82,7 @@ type Row = readonly [what: string, figure: string | number, most?: number]
 
 class OverloadRun {
   readonly #cluster: MeasuredCluster
-  readonly #press: Press
+  readonly #press: OverloadOptions
   readonly #channels: readonly Channel[]
   readonly #puts: PutLoad
   readonly #watchers: WatcherCrowd
@@ -90,7 +90,7 @@ class OverloadRun {
   readonly #stop = new AbortController()
   #mostMb = 0
 
-  constructor(cluster: MeasuredCluster, press: Press) {
+  constructor(cluster: MeasuredCluster, press: OverloadOptions) {
     const { connections, watchers } = press
     this.#cluster = cluster
     this.#press = press
@@ -201,7 +201,7 @@ class OverloadRun {
   #beside(name: string, rate: number, valueBytes: number): Promise<PutReport> {
     const urls = Array.from({ length: MEMBERS }, (_, at) => this.#url(at))
     const keys = Array.from({ length: BESIDE_KEYS }, (_, at) => `${name}/${keyFor(at)}`)
-    return putBeside({ urls, keys, valueBytes, rate, ms: this.#press.seconds * 1000 })
+    return runBackgroundPuts({ urls, keys, valueBytes, rate, ms: this.#press.seconds * 1000 })
   }
 
   /** Checks after the load that the cluster has recovered and lost nothing. */
@@ -234,7 +234,7 @@ class OverloadRun {
     const { client, processes } = this.#cluster
     for (;;) {
       const failure = await client.put('after', '').then(() => '', errorText)
-      const statuses = await lookAtMembers(processes, client)
+      const statuses = await memberStatuses(processes, client)
       const revisions = new Set(statuses.map((status) => status?.revision ?? 0))
       const [revision = 0] = revisions
       if (failure === '' && revisions.size === 1 && revision > 0) return revision
@@ -268,7 +268,7 @@ class OverloadRun {
   }
 
   async #terms(): Promise<number> {
-    const statuses = await lookAtMembers(this.#cluster.processes, this.#cluster.client)
+    const statuses = await memberStatuses(this.#cluster.processes, this.#cluster.client)
     return Math.max(...statuses.map((status) => status?.raftTerm ?? 0))
   }
 
