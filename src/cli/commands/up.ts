@@ -122,8 +122,9 @@ async function run(session: Session): Promise<NodeJS.Signals> {
   try {
     await cluster.launch()
     control = await serveControlSocket(cluster)
-    const starting = [awaitStart(cluster, watcher, warn, stopping.signal), objects?.open()] as const
-    const first = await Promise.race([signalled, Promise.all(starting)])
+    const serving = awaitStart(cluster, watcher, warn, stopping.signal)
+    const opened = objects?.open() ?? Promise.resolve()
+    const first = await Promise.race([signalled, Promise.all([serving, opened])])
     signal = typeof first === 'string' ? first : await showStatus(session, screen, first[0])
     screen.stopping()
   } finally {

@@ -21,9 +21,9 @@ const ONE_LIMIT = 'it is within --discovery-request-timeout'
 const NO_TRACES = 'no traces are sent'
 
 /**
- * Etcd's server flags, and thirteen of our own: `auto-compaction-near-quota`, `auto-disarm-nospace`,
- * `auto-promote-learners`, `client-cert-allowed-cn`, which etcd has in its file only,
- * `listen-object-urls`, `object-keys-dir`, `prefix-quota`, `read-mode`, `rpc-engine`,
+ * Etcd's server flags, and thirteen of our own: `auto-compaction-near-quota`,
+ * `auto-disarm-nospace`, `auto-promote-learners`, `client-cert-allowed-cn`, which etcd has in its
+ * file only, `listen-object-urls`, `object-keys-dir`, `prefix-quota`, `read-mode`, `rpc-engine`,
  * `rpc-threads`, `service-cluster-ip-range`, `service-node-port-range` and `tls-san`.
  */
 export const SERVER_FLAGS = {

@@ -6,7 +6,7 @@ import { Informer, type InformerWorld } from '../client/informer.ts'
 import { WorkQueue } from '../client/work-queue.ts'
 
 const MESSAGE =
-  'Keelson has no scheduler yet: bind the pod to a node, or run ' + '`keelson object fake-node`'
+  'Keelson has no scheduler yet: bind the pod to a node, or run `keelson object fake-node`'
 
 /** Marks pods without a node as unschedulable, so that users see that no scheduler is running. */
 export async function runUnscheduled(world: InformerWorld): Promise<void> {

@@ -44,7 +44,8 @@ export class ObjectClient {
   async watch(path: string, signal?: AbortSignal): Promise<AsyncIterator<string>> {
     const { body } = await fetch(this.#url + path, signal === undefined ? {} : { signal })
     if (body === null) throw new Error('a watch has a body')
-    return splitLines(body)
+    // Lock the body now: fetch cancels an unlocked one when its Response is garbage-collected.
+    return splitLines(body[Symbol.asyncIterator]())
   }
 }
 

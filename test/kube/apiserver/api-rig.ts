@@ -212,7 +212,8 @@ export class ApiCaller {
   async watch(path: string): Promise<() => Promise<JsonObject>> {
     const { body } = await fetch(this.url + path)
     if (body === null) throw new Error('a watch has a body')
-    const lines = splitLines(body)
+    // Lock the body now: fetch cancels an unlocked one when its Response is garbage-collected.
+    const lines = splitLines(body[Symbol.asyncIterator]())
     return async () => JSON.parse(String((await lines.next()).value)) as JsonObject
   }
 }
