@@ -128,7 +128,10 @@ t.test(
     const [a, b] = (await freePlaces(['a', 'b'])) as [Place, Place]
     // Raft snapshots are frequent, so the members are not in the WAL's entries alone.
     const start = (place: Place): Promise<Served> =>
-      serve(t, 'etcd', join(root, place.name), place, ['--snapshot-count=50'])
+      serve(t, 'etcd', join(root, place.name), place, [
+        '--snapshot-count=50',
+        '--strict-reconfig-check=false',
+      ])
     const [first, second] = await Promise.all([start(a), start(b)])
     await fill(first, 70n)
     const story = await storyOf(first)

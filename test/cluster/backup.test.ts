@@ -219,3 +219,30 @@ t.test('a damaged or cut file is refused with a sentence', async (t) => {
     t.notOk(existsSync(join(dir, 'never')))
   }
 })
+
+t.test('HashKV at a revision is the same before and after a compaction there', async (t) => {
+  const { channel } = await serve(t, 'keelson', temporaryDir(t), await freePlace())
+  const write = (key: string, value: string) =>
+    channel.unary(method('etcdserverpb.KV', 'Put'), putOf({ key, value }))
+  await write('a', '1')
+  await write('a', '2')
+  await write('b', '1')
+  await channel.unary(method('etcdserverpb.KV', 'DeleteRange'), { key: Buffer.from('a') })
+  await write('c', '1')
+  await write('c', '2')
+  const hashAt = async (revision: number): Promise<string> => {
+    const reply = await channel.unary(method('etcdserverpb.Maintenance', 'HashKV'), { revision })
+    return `${reply.hash} ${reply.compactRevision}`
+  }
+  const compactAt = (revision: number) =>
+    channel.unary(method('etcdserverpb.KV', 'Compact'), { revision, physical: true })
+  // The expected values are the answers of etcd 3.8-alpha. Revision 5 is the delete.
+  t.equal(await hashAt(5), '475587494 -1')
+  await compactAt(5)
+  t.equal(await hashAt(5), '475587494 -1')
+  await compactAt(7)
+  t.equal(await hashAt(7), '4166340653 5', 'also when it was not asked for before')
+  t.equal(await hashAt(5), '475587494 -1', 'earlier compactions are remembered')
+  await t.rejects(hashAt(6), /compacted/)
+  t.equal(await hashAt(0), '1360465444 7', 'revision 0 hashes what is left')
+})

@@ -15,7 +15,7 @@ export const DIFFERENCES: Differences = {
     '/etcdserverpb.Maintenance/Hash':
       'of all that is stored, so no etcd has the same: `HashKV` is what compares',
     '/etcdserverpb.Maintenance/HashKV':
-      "etcd's number; at the revision of a compaction it is of what was left, not of before",
+      "etcd's number",
     '/etcdserverpb.Maintenance/Snapshot': "etcd's own file, made while writes go on",
   },
   paths: {

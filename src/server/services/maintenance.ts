@@ -54,7 +54,8 @@ export function createMaintenanceService(
     },
 
     HashKV: async ({ revision }, call) => {
-      const hashed = await member.upkeep.hashHistory(revision, call)
+      const hashed =
+        member.store.compactionHash(revision) ?? (await member.upkeep.hashHistory(revision, call))
       const { hash, compactRevision, revision: hashRevision } = hashed
       const header = headerOf(member, member.store.revision)
       return { header, hash, compactRevision, hashRevision }

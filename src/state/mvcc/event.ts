@@ -4,7 +4,7 @@ import {
   type Encodable,
   type KeyValue,
 } from '../../proto/generated/messages.ts'
-import type { KeySpan } from './key-index/key-tree.ts'
+import type { KeySpan } from './key-index/key-span.ts'
 import type { Page } from './history/page.ts'
 import { createsAt, keyAt } from './history/record.ts'
 import { readKey, type View } from './view.ts'

@@ -1,4 +1,4 @@
-import type { KeySpan } from './key-index/key-tree.ts'
+import type { KeySpan } from './key-index/key-span.ts'
 
 /** What writes need of the leases. A key is attached to at most one lease. */
 export interface LeaseView {

@@ -8,6 +8,8 @@ import type {
   TxnRequest,
 } from '../../proto/generated/messages.ts'
 import { Compaction, MARK_PREFIX, type RevisionPin } from './history/compaction.ts'
+import { CompactionHashes } from './history/compaction-hashes.ts'
+import { HistoryHasher, type HistoryHash } from './history/history-hash.ts'
 import { runDeleteRange } from './delete-range.ts'
 import { MvccError } from './errors.ts'
 import type { RevisionListener } from './event.ts'
@@ -51,6 +53,7 @@ export class Store implements View {
   /** Of this process; they are no part of the state. */
   readonly counts = new OperationCounts()
   readonly #compaction: Compaction
+  readonly #compactionHashes = new CompactionHashes()
   #revision = 1
   #lastSub = -1
   #restored = false
@@ -214,7 +217,17 @@ export class Store implements View {
    * Throws `compacted` or `futureRevision`.
    */
   compact(revision: number): void {
+    // As in etcd, a compaction that overtakes another is not hashed, so hashing cannot starve it.
+    const isReadable = revision > Math.max(this.compactRevision, 0) && revision <= this.#revision
+    const hasher =
+      isReadable && this.compactFinished ? new HistoryHasher(this, revision) : undefined
     this.#compaction.schedule(revision, this.#revision)
+    this.#compactionHashes.begin(hasher)
+  }
+
+  /** The hash of history just before a recent compaction at `revision`, if there was one. */
+  compactionHash(revision: number): HistoryHash | undefined {
+    return this.#compactionHashes.at(revision)
   }
 
   /** Keeps what is needed to read at `revision`, which can be read now, until it is released. */
@@ -250,7 +263,11 @@ export class Store implements View {
    * together. Answers true when all is done.
    */
   compactStep(workMax: number): boolean {
-    return this.hearSome(workMax) && this.#compaction.step(workMax)
+    return (
+      this.hearSome(workMax) &&
+      this.#compactionHashes.step(workMax) &&
+      this.#compaction.step(workMax)
+    )
   }
 
   readonly #restoreRecord: VisitWrite = (main, sub, isDelete, bytes, start, end) => {

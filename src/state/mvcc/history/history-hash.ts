@@ -35,6 +35,7 @@ export class HistoryHasher {
   readonly #putPlace = this.#deletePlace.subarray(0, -1)
   #next: RecordPlace = { main: 0, sub: 0 }
   #hash = crc32c(BUCKET)
+  #recordsRead = 0
 
   /** A `revision` of 0 is the newest. Throws `futureRevision` or `compacted`. */
   constructor(view: View, revision: number) {
@@ -52,6 +53,7 @@ export class HistoryHasher {
     const { pages } = this.#view
     const page = pages.passedPage(this.#next)
     if (page === undefined) return false
+    this.#recordsRead += page.count
     for (let at = page.find(this.#next.main, this.#next.sub); at < page.count; at++) {
       if (page.mainAt(at) > this.revision) return false
       if (page.mainAt(at) > this.compactRevision || this.#isKept(page, at)) this.#add(page, at)
@@ -60,6 +62,11 @@ export class HistoryHasher {
     if (next === undefined || next.main > this.revision) return false
     this.#next = next
     return true
+  }
+
+  /** A measure of the work done so far. */
+  get recordsRead(): number {
+    return this.#recordsRead
   }
 
   /** Of all that was taken. */

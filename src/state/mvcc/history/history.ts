@@ -1,7 +1,7 @@
 import { assert } from '../../../base/index.ts'
 import { MvccError } from '../errors.ts'
 import { StoredEvent } from '../event.ts'
-import type { KeySpan } from '../key-index/key-tree.ts'
+import type { KeySpan } from '../key-index/key-span.ts'
 import type { Page } from './page.ts'
 import type { Pages } from './pages.ts'
 import { createsAt, keyAt } from './record.ts'

@@ -1,6 +1,6 @@
 import { readVarint, varintBytes, writeVarint } from '../../../base/index.ts'
 import type { KeyValue } from '../../../proto/generated/messages.ts'
-import type { KeyVersion } from '../key-index/key-index.ts'
+import type { KeyVersion } from '../key-index/key-version.ts'
 import { MvccError } from '../errors.ts'
 
 /** No lease; a shared constant, since each bigint literal in a record would be an object. */

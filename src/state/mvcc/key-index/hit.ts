@@ -1,6 +1,7 @@
 import { bytesToLatin1, EMPTY_BYTES, latin1ToBytes } from '../../../base/index.ts'
 import type { EncodedMessage, KeyValue } from '../../../proto/generated/messages.ts'
-import type { KeyIndex, KeyVersion } from './key-index.ts'
+import type { KeyIndex } from './key-index.ts'
+import type { KeyVersion } from './key-version.ts'
 import { readKeyValue, recordBytes } from '../history/key-value-bytes.ts'
 import type { PageReader } from '../history/page-reader.ts'
 import { storedPut } from '../view.ts'

@@ -1,5 +1,5 @@
 import { KeysGained } from '../history/history.ts'
-import type { KeySpan } from './key-tree.ts'
+import type { KeySpan } from './key-span.ts'
 import type { View } from '../view.ts'
 import { visitSome } from './visit-some.ts'
 

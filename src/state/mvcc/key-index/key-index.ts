@@ -1,4 +1,5 @@
 import { assert } from '../../../base/index.ts'
+import type { KeyVersion } from './key-version.ts'
 import { NO_LEASE } from '../history/key-value-bytes.ts'
 import type { OlderWrites } from './older-writes.ts'
 
@@ -14,14 +15,6 @@ const SUB = 8
 const VALUE_BYTES = 9
 const OLDER = 10
 const OLDER_LIST = 11
-
-/** What the index keeps of a put, beside the size of its value. */
-export interface KeyVersion {
-  readonly createRevision: number
-  readonly modRevision: number
-  readonly version: number
-  readonly lease: bigint
-}
 
 type Put = Omit<KeyVersion, 'modRevision'>
 

@@ -1,5 +1,6 @@
 import { assert } from '../../../base/index.ts'
-import { KeyIndex, PIECE_RECORDS, RecordPiece, type KeyVersion } from './key-index.ts'
+import { KeyIndex, PIECE_RECORDS, RecordPiece } from './key-index.ts'
+import type { KeyVersion } from './key-version.ts'
 import { OlderWrites } from './older-writes.ts'
 
 /**

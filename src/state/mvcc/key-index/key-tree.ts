@@ -5,7 +5,9 @@ import {
   type PackedKeys,
   type Visit,
 } from '../../../base/index.ts'
-import type { KeyIndex, KeyVersion } from './key-index.ts'
+import type { KeySpan } from './key-span.ts'
+import type { KeyIndex } from './key-index.ts'
+import type { KeyVersion } from './key-version.ts'
 import { KeyBatch } from './key-batch.ts'
 import { KeyRecords } from './key-records.ts'
 import type { KeyValueParts } from '../history/key-value-bytes.ts'
@@ -17,12 +19,6 @@ export const KEY_COST_BYTES = 256
 
 /** Above every key: keys hold one byte a character. */
 export const ABOVE_ALL_KEYS = '\u0100'
-
-/** A set of keys: from `from` up to `to`, not included; to the last key where `to` is undefined. */
-export interface KeySpan {
-  readonly from: string
-  readonly to: string | undefined
-}
 
 /** Called for a key, which is `keys.at(place)`; answers whether to go on. */
 export type VisitKey = (index: KeyIndex, keys: PackedKeys, place: number) => boolean

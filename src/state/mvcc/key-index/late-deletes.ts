@@ -1,6 +1,6 @@
 import { BTree, type KeyRun } from '../../../base/index.ts'
 import type { KeyIndex } from './key-index.ts'
-import type { KeySpan } from './key-tree.ts'
+import type { KeySpan } from './key-span.ts'
 
 /** The place of a key's delete in its revision; undefined for one that the index is right about. */
 export type SubOf = (key: string, index: KeyIndex) => number | undefined

@@ -1,5 +1,5 @@
 import { Hit } from './hit.ts'
-import type { KeySpan } from './key-tree.ts'
+import type { KeySpan } from './key-span.ts'
 import type { PageReader } from '../history/page-reader.ts'
 import type { View } from '../view.ts'
 import { visitSome } from './visit-some.ts'

@@ -1,4 +1,5 @@
-import type { KeySpan, KeyTree, VisitKey } from './key-tree.ts'
+import type { KeyTree, VisitKey } from './key-tree.ts'
+import type { KeySpan } from './key-span.ts'
 
 /**
  * Visits the keys of a span that have a write in history, until `visit` says to stop. Answers what

@@ -1,6 +1,6 @@
 import type { RangeRequest } from '../../../proto/generated/messages.ts'
 import type { Hit } from '../key-index/hit.ts'
-import type { KeySpan } from '../key-index/key-tree.ts'
+import type { KeySpan } from '../key-index/key-span.ts'
 import { KeyCount } from '../key-index/key-count.ts'
 import { PassingReader } from '../history/page-reader.ts'
 import { rangeAnswer, wantsKeys, type AnsweredKey } from './range.ts'

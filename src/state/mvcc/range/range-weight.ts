@@ -1,5 +1,6 @@
 import { FEW_WRITES } from '../key-index/key-count.ts'
-import type { KeySpan, VisitKey } from '../key-index/key-tree.ts'
+import type { VisitKey } from '../key-index/key-tree.ts'
+import type { KeySpan } from '../key-index/key-span.ts'
 import type { View } from '../view.ts'
 
 /** Keys that are looked at for those that a range answers: others may have been deleted before. */

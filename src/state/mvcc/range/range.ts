@@ -10,7 +10,8 @@ import {
 } from '../../../proto/generated/messages.ts'
 import { Hit } from '../key-index/hit.ts'
 import { countKeys } from '../key-index/key-count.ts'
-import type { KeySpan, VisitKey } from '../key-index/key-tree.ts'
+import type { VisitKey } from '../key-index/key-tree.ts'
+import type { KeySpan } from '../key-index/key-span.ts'
 import { keyValueBytes, NO_LEASE } from '../history/key-value-bytes.ts'
 import { keySpan, readRevision, type View } from '../view.ts'
 

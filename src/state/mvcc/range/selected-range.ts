@@ -2,7 +2,7 @@ import { SortedRuns } from '../../../base/index.ts'
 import type { RangeRequest } from '../../../proto/generated/messages.ts'
 import type { Hit } from '../key-index/hit.ts'
 import { KeyCount } from '../key-index/key-count.ts'
-import type { KeySpan } from '../key-index/key-tree.ts'
+import type { KeySpan } from '../key-index/key-span.ts'
 import { storedBytes, type MeasuredRange } from './measured-range.ts'
 import { PassingReader } from '../history/page-reader.ts'
 import {

@@ -1,6 +1,6 @@
 import { EventType } from '../../../proto/generated/messages.ts'
 import type { StoredEvent } from '../event.ts'
-import type { KeySpan } from '../key-index/key-tree.ts'
+import type { KeySpan } from '../key-index/key-span.ts'
 import { SpanTree } from './span-tree.ts'
 import type { WatchBatch, Watcher, WatchFilters } from './watcher.ts'
 

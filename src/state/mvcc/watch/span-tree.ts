@@ -1,4 +1,4 @@
-import type { KeySpan } from '../key-index/key-tree.ts'
+import type { KeySpan } from '../key-index/key-span.ts'
 
 interface Node<T> {
   readonly from: string

@@ -1,5 +1,5 @@
 import type { StoredEvent } from '../event.ts'
-import type { KeySpan } from '../key-index/key-tree.ts'
+import type { KeySpan } from '../key-index/key-span.ts'
 
 /** Whole revisions, in order. */
 export interface WatchBatch {
