@@ -31,16 +31,7 @@ export async function startObjects(t: Test, members = 1): Promise<ObjectPlace> {
   const store = process.env['OBJECT_STORE']
   const kubeconfig =
     store === undefined ? await startMembers(t, dir, members) : await startOver(t, dir, store)
-  const { clusters, users } = parse(readFileSync(kubeconfig, 'utf8')) as Kubeconfig
-  const pem = (data: string | undefined): string => Buffer.from(data ?? '', 'base64').toString()
-  const user = users[0]?.user ?? {}
-  const place = {
-    dir,
-    kubeconfig,
-    url: clusters[0]?.cluster['server'] ?? '',
-    ca: readFileSync(join(dir, 'object-keys', 'ca.crt'), 'utf8'),
-    admin: { cert: pem(user['client-certificate-data']), key: pem(user['client-key-data']) },
-  }
+  const place = placeOf(dir, kubeconfig)
   // No retry on 404: the first request waits for the system namespaces.
   await until('it serves', async () => {
     const { status } = await ask(place, 'GET', '/api/v1/namespaces/default')
@@ -50,8 +41,23 @@ export async function startObjects(t: Test, members = 1): Promise<ObjectPlace> {
   return place
 }
 
-/** Answers where the kubeconfig is. */
-async function startMembers(t: Test, dir: string, members: number): Promise<string> {
+/** The address, CA and credentials that a kubeconfig holds. */
+export function placeOf(dir: string, kubeconfig: string): ObjectPlace {
+  const { clusters, users } = parse(readFileSync(kubeconfig, 'utf8')) as Kubeconfig
+  const pem = (data: string | undefined): string => Buffer.from(data ?? '', 'base64').toString()
+  const cluster = clusters[0]?.cluster ?? {}
+  const user = users[0]?.user ?? {}
+  return {
+    dir,
+    kubeconfig,
+    url: cluster['server'] ?? '',
+    ca: pem(cluster['certificate-authority-data']),
+    admin: { cert: pem(user['client-certificate-data']), key: pem(user['client-key-data']) },
+  }
+}
+
+/** Runs `keelson up`, and returns the path of its kubeconfig. */
+export async function startMembers(t: Test, dir: string, members: number): Promise<string> {
   const up = startKeelson(t, ['up', `--members=${members}`, `--data-dir=${dir}`, '--json'])
   await until('it serves', () => up.stdout.includes('\n') || up.ending !== undefined, 60_000)
   if (up.ending !== undefined) throw new Error(`it ended at start: ${up.stderr}`)
