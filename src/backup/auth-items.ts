@@ -28,7 +28,7 @@ export function addAuth(file: BoltWriter, auth: Auth): void {
   }
 }
 
-/** Brings users and roles into a state that has none. */
+/** Imports users and roles into a state that has none. */
 export function restoreAuth(auth: Auth, { enabled, revision, roles, users }: BackupAuth): void {
   try {
     auth.takeOver({ enabled, revision }, users.map(userOf), roles.map(roleOf))

@@ -5,20 +5,23 @@ import { equalBytes } from '../base/index.ts'
 import type { BoltSource } from './bolt/index.ts'
 import { BackupError } from './errors.ts'
 
-/** Behind the database, whose pages fill sectors of a disk: so it shows in the size (etcd). */
+/**
+ * The SHA-256 after the database. As in etcd, the file size shows whether it is there, because the
+ * database is a whole number of sectors.
+ */
 export const SUM_BYTES = 32
 const SECTOR_BYTES = 512
 const CHUNK_BYTES = 1024 * 1024
 
-/** Told how far a long piece of work is, in bytes. */
+/** Reports the progress of a long operation, in bytes. */
 export type OnProgress = (done: number, total: number) => void
 
 /**
- * A snapshot file as a database to be read, without the checksum behind it. A copy of `snap/db` out
- * of an etcd's data directory has none.
+ * The database inside a snapshot file, without the trailing checksum. A copy of etcd's `snap/db`
+ * has no checksum.
  */
 export class BackupFile implements BoltSource {
-  /** Of the database. */
+  /** The size of the database. */
   readonly bytes: number
   readonly hasSum: boolean
   readonly #path: string
@@ -49,8 +52,8 @@ export class BackupFile implements BoltSource {
   }
 
   /**
-   * The SHA-256 of the database. Where it is to be checked, throws `noSum` for a file without one,
-   * and `damaged` for one whose content has another.
+   * Computes the SHA-256 of the database. With `check`, throws `noSum` if the file has no checksum
+   * and `damaged` if it differs.
    */
   async sum(check: boolean, onProgress: OnProgress): Promise<Uint8Array> {
     if (check && !this.hasSum) {
@@ -71,7 +74,7 @@ export class BackupFile implements BoltSource {
     if (!check) return found
     const wanted = this.read(this.bytes, SUM_BYTES)
     if (equalBytes(found, wanted)) return found
-    // It begins as etcd's does, which is looked for.
+    // The message begins like etcd's, which scripts match.
     const sums = [wanted, found].map((each) => Buffer.from(each).toString('hex')).join(', got ')
     const text = `expected sha256 ${sums}: ${this.#path} is damaged; take another copy of it`
     throw new BackupError('damaged', text)

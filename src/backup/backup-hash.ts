@@ -4,12 +4,12 @@ import { Bucket, parseRevision } from './buckets.ts'
 import { BackupError, damagedBackup } from './errors.ts'
 import type { BackupWrite, EtcdBackup } from './etcd-backup.ts'
 
-/** Of each key, the write that its value comes from. */
+/** Maps each key to the position of the write that holds its value. */
 type Values = Map<string, string>
 
 /**
- * What `HashKV` answers for the history in a backup: the number that tells whether a cluster still
- * holds the same. A `revision` of 0 is the newest. Throws `futureRevision` or `compacted`.
+ * Computes `HashKV` for the history in a backup, to compare it with a cluster. A `revision` of 0
+ * means the newest. Throws `futureRevision` or `compacted`.
  */
 export function backupHash(backup: EtcdBackup, revision: number): HistoryHash {
   const compactRevision = backup.compactRevision()
@@ -27,7 +27,7 @@ export function backupHash(backup: EtcdBackup, revision: number): HistoryHash {
   if (revision > 0 && revision < compactRevision) {
     throw new BackupError('compacted', 'mvcc: required revision has been compacted')
   }
-  // Where no key is left, etcd counts what the compaction has kept.
+  // If no key exists, etcd hashes what the compaction kept.
   const kept = new Set((left.size > 0 ? left : compacted).values())
   let hash = crc32c(latin1ToBytes(Bucket.key))
   for (const { key, value } of backup.itemsOf(Bucket.key)) {

@@ -4,20 +4,20 @@ import { decodeStored } from './decode-stored.ts'
 import { damagedBackup } from './errors.ts'
 import type { EtcdBackup } from './etcd-backup.ts'
 
-/** What etcd's tools tell of a snapshot file, in their names. */
+/** The output of etcd's `snapshot status`, with its field names. */
 export interface BackupStatus {
   /** CRC-32C of all names, keys and values, in the order of the file. */
   readonly hash: number
   readonly revision: number
   /** Keys that exist at that revision. */
   readonly totalKey: number
-  /** Of the database, without the checksum behind it. */
+  /** The size of the database, without the checksum. */
   readonly totalSize: number
-  /** Of the storage; empty before etcd 3.6. */
+  /** The storage version; empty before etcd 3.6. */
   readonly version: string
 }
 
-/** Reads all of a backup, and so checks that it reads. */
+/** Reads the whole backup, which also checks its structure. */
 export function backupStatus(backup: EtcdBackup): BackupStatus {
   const live = new Set<string>()
   let hash = 0

@@ -1,6 +1,6 @@
 import { latin1ToBytes } from '../base/index.ts'
 
-/** The buckets of etcd's database, in the order of their names; each is there, if empty. */
+/** The buckets of etcd's database, in name order. Each exists even when empty. */
 export const Bucket = {
   alarm: 'alarm',
   auth: 'auth',
@@ -27,12 +27,12 @@ export const MetaKey = {
   term: latin1ToBytes('term'),
 } as const
 
-/** Of a key in the bucket `key`: main (8), `_`, sub (8); a delete has a `t` behind. */
+/** The size of a key in the bucket `key`: main (8), `_`, sub (8). A delete adds a `t`. */
 export const REVISION_BYTES = 17
 const SEPARATOR = 0x5f
 const DELETE_MARK = 0x74
 
-/** The key of a write, in memory that the next call uses again. */
+/** Encodes the bucket key of a write, in a buffer that the next call reuses. */
 export class RevisionKey {
   readonly #put = new Uint8Array(REVISION_BYTES)
   readonly #delete = new Uint8Array(REVISION_BYTES + 1)
@@ -50,7 +50,7 @@ export class RevisionKey {
   }
 }
 
-/** A write's place and kind; undefined for what is no key of one. */
+/** Decodes the bucket key of a write; undefined if it is invalid. */
 export function parseRevision(
   key: Uint8Array,
 ): { readonly main: number; readonly sub: number; readonly isDelete: boolean } | undefined {
@@ -69,7 +69,7 @@ export function numberBytes(value: number | bigint): Uint8Array {
   return bytes
 }
 
-/** The inverse; above 2^53 it is not exact, which `Number.isSafeInteger` tells. */
+/** The inverse of {@link numberBytes}. Above 2^53 it is inexact; check `Number.isSafeInteger`. */
 export function readNumber(bytes: Uint8Array, at = 0): number {
   const view = new DataView(bytes.buffer, bytes.byteOffset + at, 8)
   return view.getUint32(0) * 2 ** 32 + view.getUint32(4)

@@ -1,7 +1,7 @@
 import { codec, type MessageName, type MessageTypes } from '../proto/index.ts'
 import { damagedBackup } from './errors.ts'
 
-/** Reads a message that etcd has stored; `what` names it where it does not read. */
+/** Decodes a message that etcd has stored; `what` names it in the error. */
 export function decodeStored<Name extends MessageName>(
   name: Name,
   bytes: Uint8Array,

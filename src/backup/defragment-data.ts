@@ -4,8 +4,8 @@ import { createLevelDisk, isInitialised, readCurrent } from '../member/index.ts'
 import { BackupError } from './errors.ts'
 
 /**
- * Gives free space of a member's data back to the disk while it does not run. Throws `noMember`,
- * and DiskError `locked` when it does run.
+ * Returns a stopped member's free space to the file system. Throws `noMember`, or DiskError
+ * `locked` if the member is running.
  */
 export async function defragmentData(dataDir: string): Promise<void> {
   const disk = createLevelDisk(join(dataDir, 'member'), SILENT_LOG)

@@ -1,11 +1,14 @@
 import { KeelsonError } from '../base/index.ts'
 
 /**
- * - `damaged`: not what was written, or not what etcd writes. - `noSum`: a file without a checksum.
- * - `notEmpty`: there is data where a backup shall be restored to. - `busy`: another restore or
- * save is under way there. - `unfinished`: one was, and did not end. - `noMember`: there is no
- * data.
- * - `compacted` and `futureRevision`: what a backup does not hold.
+ * Why a backup operation fails:
+ * - `damaged`: the file is corrupt or not etcd's.
+ * - `noSum`: the file has no checksum.
+ * - `notEmpty`: the target of a restore holds data.
+ * - `busy`: another restore or save is running there.
+ * - `unfinished`: an earlier restore was interrupted.
+ * - `noMember`: the directory holds no member.
+ * - `compacted`, `futureRevision`: the backup does not hold that revision.
  */
 export type BackupErrorCode =
   | 'damaged'
@@ -20,7 +23,7 @@ export type BackupErrorCode =
 /** A backup that cannot be saved, read or restored. */
 export class BackupError extends KeelsonError<BackupErrorCode> {}
 
-/** The error for `part` of a backup that is not what etcd writes. */
+/** The error for a corrupt `part` of a backup. */
 export function damagedBackup(part: string, cause?: unknown): BackupError {
   const text = `${part} in the backup is damaged: take another backup`
   return new BackupError('damaged', text, { cause })

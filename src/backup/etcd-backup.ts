@@ -5,7 +5,7 @@ import { Bucket, MetaKey, parseRevision, readNumber } from './buckets.ts'
 import { decodeStored } from './decode-stored.ts'
 import { damagedBackup } from './errors.ts'
 
-/** One write of a key, as a backup has it. Of a delete only the key is known. */
+/** One write of a key in a backup. A delete has only the key. */
 export interface BackupWrite {
   readonly main: number
   readonly sub: number
@@ -13,7 +13,7 @@ export interface BackupWrite {
   readonly kv: KeyValue
 }
 
-/** Of the buckets about users. */
+/** The content of the auth buckets. */
 export interface BackupAuth {
   readonly enabled: boolean
   readonly revision: number
@@ -22,8 +22,8 @@ export interface BackupAuth {
 }
 
 /**
- * What an etcd database holds, read as it is asked for. Throws {@link BackupError} and BoltError
- * for what etcd has not written.
+ * The content of an etcd database, read on demand. Throws {@link BackupError} or BoltError if it is
+ * corrupt.
  */
 export class EtcdBackup {
   readonly #database: BoltReader
@@ -34,7 +34,7 @@ export class EtcdBackup {
     throw damagedBackup('the bucket of keys')
   }
 
-  /** Of the database. */
+  /** The size of the database. */
   get bytes(): number {
     return this.#database.bytes
   }
@@ -46,7 +46,7 @@ export class EtcdBackup {
     }
   }
 
-  /** Those of one bucket, in the order of their keys. */
+  /** The items of one bucket, in key order. */
   itemsOf(bucket: string): Iterable<BoltItem> {
     return this.#database.items(bucket)
   }
@@ -66,7 +66,7 @@ export class EtcdBackup {
     return Math.max(...marks)
   }
 
-  /** Users, roles and whether they count. */
+  /** Users, roles and whether auth is enabled. */
   auth(): BackupAuth {
     const items = [...this.#database.items(Bucket.auth)]
     const valueOf = (name: Uint8Array) => items.find(({ key }) => equalBytes(key, name))?.value
@@ -74,7 +74,7 @@ export class EtcdBackup {
     const values = (bucket: string) => [...this.#database.items(bucket)].map(({ value }) => value)
     return {
       enabled: valueOf(MetaKey.authEnabled)?.[0] === 1,
-      // A store of before auth had one.
+      // Very old stores have no auth revision.
       revision: revision?.length === 8 ? readNumber(revision) : 1,
       users: values(Bucket.authUsers).map((each) => decodeStored('authpb.User', each, 'a user')),
       roles: values(Bucket.authRoles).map((each) => decodeStored('authpb.Role', each, 'a role')),
@@ -100,8 +100,8 @@ export class EtcdBackup {
   }
 
   /**
-   * All writes that are kept, in the order of history. One without a key stands for a revision that
-   * has none (a restored etcd begins with it).
+   * All stored writes, in history order. A write without a key is a placeholder for a revision,
+   * which a restore with a revision bump leaves.
    */
   *writes(): Generator<BackupWrite, void, void> {
     for (const { key, value } of this.#database.items(Bucket.key)) {

@@ -2,7 +2,7 @@ import type { ConfState, Member } from '../proto/generated/messages.ts'
 
 const encoder = new TextEncoder()
 
-/** A member as etcd keeps it. Ids are numbers there, too large for those of `JSON.stringify`. */
+/** A member in etcd's JSON form. Its id is a number too large for `JSON.stringify`. */
 export function memberJson({ ID, clientURLs, isLearner, name, peerURLs }: Member): Uint8Array {
   const rest = {
     peerURLs,

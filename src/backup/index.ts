@@ -1,13 +1,13 @@
 /**
- * backup: a member's state as the file that etcd's tools call a snapshot, and back.
+ * backup: converts between a member's state and etcd's files. It saves and restores snapshot files,
+ * which are an etcd database (`bolt/`) followed by its SHA-256, and it adopts etcd's data directory
+ * (`adopt/`).
  *
- * The file is etcd's own database (`bolt/`), whose buckets are filled from a pinned state while
- * writes go on, and followed by its SHA-256. Invariants owned: a real etcd that is restored from it
- * serves the same keys, revisions, versions and leases; a state that is restored from a backup of
- * either serves them too; what is read is checked, and refused with a sentence. Work is done in
- * slices, and memory does not grow with the state; a file or a data directory has its name only
- * once it is whole and durable. It must never change the state that it writes down, write over
- * data, or talk to a cluster: it is handed what a member sends.
+ * Invariants: etcd restored from a Keelson snapshot serves the same keys, revisions, versions and
+ * leases, and so does Keelson restored from either's; all input is checked. A snapshot is written
+ * from a pinned state, in slices, while writes go on, and memory does not grow with the state. A
+ * saved file or restored directory gets its name only once it is complete and durable. This module
+ * never changes the state it saves, overwrites data, or talks to a cluster.
  */
 export { adoptEtcdData, AdoptionError } from './adopt/index.ts'
 export { BackupFile, type OnProgress } from './backup-file.ts'

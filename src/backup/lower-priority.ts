@@ -5,16 +5,16 @@ import { constants, getPriority, setPriority } from 'node:os'
 const THREADS = '/proc/self/task'
 const PRIORITY = constants.priority.PRIORITY_BELOW_NORMAL
 
-/** Lets others have the processor first: members on this machine serve while a backup is moved. */
-export function stepAside(): void {
-  // Linux has a priority for each thread; one that starts later takes that of who starts it.
+/** Lowers this process's CPU priority, so that members on this machine keep serving. */
+export function lowerPriority(): void {
+  // Linux has a priority per thread, and a new thread inherits its creator's.
   const threads = existsSync(THREADS) ? readdirSync(THREADS).map(Number) : [0]
   for (const thread of threads) {
     try {
-      // Higher is further behind: whoever was started so (`nice -n 19`) stays there.
+      // A higher number is a lower priority; a process started with `nice -n 19` keeps that.
       if (getPriority(thread) < PRIORITY) setPriority(thread, PRIORITY)
     } catch {
-      // The thread has ended, or the system does not allow it: a backup is worth more than manners.
+      // The thread has ended, or the system forbids it. The backup goes on regardless.
     }
   }
 }

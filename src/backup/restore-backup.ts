@@ -19,37 +19,37 @@ import { BackupError } from './errors.ts'
 import { EtcdBackup } from './etcd-backup.ts'
 import { growHeapFreely } from './heap-growth.ts'
 import { restoreState, type RestoredState } from './restore-state.ts'
-import { stepAside } from './lower-priority.ts'
+import { lowerPriority } from './lower-priority.ts'
 
-/** What the directory of a member that is not whole yet is called, with more behind. */
+/** The name prefix of a member directory that is still being restored. */
 const UNFINISHED = 'member.restoring-'
-/** On a device of its own, a data directory is not quite empty. */
+/** An empty data directory on its own file system holds this. */
 const LOST_AND_FOUND = 'lost+found'
 
-/** Where a backup comes from, and what becomes of it. */
+/** The source and target of a restore. */
 export interface RestoreOptions extends RestoredCluster {
-  /** A snapshot file of etcd's tools or ours. */
+  /** A snapshot file of etcd or Keelson. */
   readonly file: string
-  /** Of the member to be: missing, or empty. */
+  /** The new member's data directory; it must be missing or empty. */
   readonly dataDir: string
-  /** Where its log shall live; empty: in `dataDir`. */
+  /** The directory for its log; empty means inside `dataDir`. */
   readonly walDir: string
-  /** Takes a file without a checksum, or with a wrong one. */
+  /** Accepts a file with a missing or wrong checksum. */
   readonly skipHashCheck: boolean
   /** See {@link restoreState}. */
   readonly bumpRevision: number
 }
 
 /**
- * Makes a data directory of a backup. The member's directory has its name only once all of it is
- * durable, so that nothing half restored can start; the next try begins anew.
+ * Creates a data directory from a backup. The member's directory gets its name only once it is
+ * durable, so a half-restored member cannot start, and the next attempt starts over.
  */
 export async function restoreBackup(
   options: RestoreOptions,
   onProgress: OnProgress,
 ): Promise<RestoredState> {
   growHeapFreely()
-  stepAside()
+  lowerPriority()
   const { bumpRevision, dataDir, skipHashCheck, walDir } = options
   const file = await BackupFile.open(options.file)
   try {
@@ -59,7 +59,7 @@ export async function restoreBackup(
     await clearDataDir(dataDir)
     const folder = await mkdtemp(join(dataDir, UNFINISHED))
     try {
-      // Only this name tells of a restore that was cut short, and leads to what it left in walDir.
+      // Only this name shows an interrupted restore, and leads to what it left in walDir.
       await syncFolder(dataDir)
       if (walDir !== '') await placeLog(folder, walDir)
       const disk = createLevelDisk(folder, SILENT_LOG)
@@ -68,7 +68,7 @@ export async function restoreBackup(
         restoreState(backup, state, bumpRevision),
       )
       await syncFolder(folder)
-      // A member that has come meanwhile is not replaced: its directory is not empty.
+      // The rename fails if a member has appeared meanwhile, since its directory is not empty.
       await rename(folder, join(dataDir, 'member'))
       await syncFolder(dataDir)
       return restored
@@ -81,42 +81,41 @@ export async function restoreBackup(
   }
 }
 
-/** Throws `unfinished` where a restore was killed: an empty member shall not take its place. */
+/**
+ * Throws `unfinished` after an interrupted restore, so that no empty member starts in its place.
+ */
 export async function refuseHalfRestored(dataDir: string): Promise<void> {
   const names = await namesIn(dataDir)
   const unfinished = names.some((name) => name.startsWith(UNFINISHED))
   if (!unfinished || names.includes('member')) return
-  const text = `a restore into ${dataDir} did not come to its end: run it again`
+  const text = `a restore into ${dataDir} was interrupted: run it again`
   throw new BackupError('unfinished', `${text}, or remove the directory`)
 }
 
-/** Members that were restored with other flags shall not meet either. */
+/** Includes the bump, so that members restored with different flags reject each other too. */
 function contentId(sum: Uint8Array, bumpRevision: number): bigint {
   const hash = createHash('sha256').update(sum).update(String(bumpRevision)).digest()
   return hash.readBigUInt64BE()
 }
 
-/**
- * Removes what restores have left that did not end. Throws `notEmpty`, and `busy` for one that
- * runs.
- */
+/** Removes the remains of interrupted restores. Throws `notEmpty`, or `busy` if one is running. */
 async function clearDataDir(dataDir: string): Promise<void> {
   const names = (await namesIn(dataDir)).filter((name) => name !== LOST_AND_FOUND)
   const unfinished = names.filter((name) => name.startsWith(UNFINISHED))
   if (unfinished.length < names.length) {
-    const text = `${dataDir} is not empty: nothing is restored over data; give another --data-dir`
+    const text = `${dataDir} is not empty: a restore never overwrites data; give another --data-dir`
     throw new BackupError('notEmpty', text)
   }
   for (const name of unfinished) {
     const folder = join(dataDir, name)
     if (await isMemberLocked(folder)) {
-      throw new BackupError('busy', `another restore is under way in ${dataDir}: wait for its end`)
+      throw new BackupError('busy', `another restore is running in ${dataDir}: wait until it ends`)
     }
     await discard(folder)
   }
 }
 
-/** Removes what did not become a member, with its log, wherever that is. */
+/** Removes a partly restored member and its log, wherever that is. */
 async function discard(folder: string): Promise<void> {
   await rm(await linkedFolder(join(folder, 'log')), { recursive: true, force: true })
   await rm(folder, { recursive: true, force: true })

@@ -7,7 +7,7 @@ import { restoreAuth } from './auth-items.ts'
 import { damagedBackup } from './errors.ts'
 import type { EtcdBackup } from './etcd-backup.ts'
 
-/** Bytes that are written at once. */
+/** The size of one write batch. */
 export const FLUSH_BYTES = 1024 * 1024
 
 /** An empty state, and where its history is written. */
@@ -27,11 +27,10 @@ export interface RestoredState extends HistoryEnds {
 }
 
 /**
- * Brings users, roles, leases and keys with their history into an empty state. With `bump` the
- * revision goes on that much above the last one, and all below is compacted: what clients remember
- * from after the backup is then refused instead of being taken for something else. With 0 it goes
- * on from the last revision, as etcd does. Members and alarms are of the cluster that was, and stay
- * behind.
+ * Imports users, roles, leases and key history into an empty state. A `bump` raises the revision by
+ * that much and compacts everything below, so revisions that clients saw after the backup are
+ * rejected instead of reused. With 0 it continues from the last revision, as etcd does. Members and
+ * alarms belong to the old cluster and are not imported.
  */
 export async function restoreState(
   backup: EtcdBackup,
@@ -65,7 +64,7 @@ export async function restoreState(
     }
     writes += 1
     if (backend.pendingBytes < FLUSH_BYTES) continue
-    // The disk writes while the next are read.
+    // Read the next batch while the disk writes this one.
     await flushed
     flushed = backend.flushPart()
     flushed.catch(() => {})
@@ -79,8 +78,8 @@ export async function restoreState(
 }
 
 /**
- * The keys that live on though their lease is gone, with their last revision: they are restored as
- * keys without one, since the id may be granted again.
+ * Finds the live keys whose lease is gone, with their last revision. They are restored without a
+ * lease, since the id may be granted again.
  */
 function outlivedLeases(
   backup: EtcdBackup,

@@ -7,29 +7,29 @@ import type { SnapshotResponse } from '../proto/generated/messages.ts'
 import { SUM_BYTES, type OnProgress } from './backup-file.ts'
 import { BackupError } from './errors.ts'
 import { growHeapFreely } from './heap-growth.ts'
-import { SteadyFile } from './synced-writer.ts'
-import { stepAside } from './lower-priority.ts'
+import { SyncedWriter } from './synced-writer.ts'
+import { lowerPriority } from './lower-priority.ts'
 
-/** A snapshot on its way from a member. */
+/** A snapshot stream from a member. */
 export type SentBackup = AsyncIterable<
   Pick<SnapshotResponse, 'blob' | 'remainingBytes' | 'version'>
 >
 
 /** What was saved. */
 export interface SavedBackup {
-  /** Of the file. */
+  /** The size of the file. */
   readonly bytes: number
-  /** Of the database in it, as its end says. */
+  /** The checksum of the database, from the end of the file. */
   readonly sha256: string
   /** The member's storage version; empty before etcd 3.6. */
   readonly version: string
 }
 
 /**
- * Writes what a member sends to `path`. The file has its name only once all of it is there, has the
- * right checksum and is durable; until then it is `path` with `.part` behind. For a process that
- * has little else to do, such as a command. Throws `damaged`, `busy` where another was begun at
- * `path` meanwhile, the file system's own errors, and what the member's pieces end with.
+ * Writes a snapshot stream to `path`. The file is named `path.part` until it is complete, verified
+ * and durable. It changes the process's priority and heap growth, so it suits a command. Throws
+ * `damaged`, `busy` if another save to `path` began meanwhile, and errors of the file system or the
+ * stream.
  */
 export async function saveBackup(
   pieces: SentBackup,
@@ -37,17 +37,17 @@ export async function saveBackup(
   onProgress: OnProgress,
 ): Promise<SavedBackup> {
   growHeapFreely()
-  stepAside()
+  lowerPriority()
   const part = `${path}.part`
-  // Another that is under way goes on with the file that it has, and is not mixed with this one.
+  // A concurrent save keeps its own unlinked file, so the two never mix.
   await rm(part, { force: true })
   const file = await open(part, 'wx', 0o600)
   try {
-    const steady = new SteadyFile(file)
-    const saved = await writePieces(pieces, steady, onProgress)
-    await steady.end()
+    const writer = new SyncedWriter(file)
+    const saved = await writePieces(pieces, writer, onProgress)
+    await writer.end()
     if (!(await isAt(part, file))) {
-      throw new BackupError('busy', `another backup was begun at ${path}: save one at a time`)
+      throw new BackupError('busy', `another save has started at ${path}: save one at a time`)
     }
     await rename(part, path)
     await syncFolder(dirname(path))
@@ -67,13 +67,13 @@ async function isAt(path: string, file: FileHandle): Promise<boolean> {
 
 async function writePieces(
   pieces: SentBackup,
-  file: SteadyFile,
+  file: SyncedWriter,
   onProgress: OnProgress,
 ): Promise<SavedBackup> {
   const sum = createHash('sha256')
   let bytes = 0
   let version = ''
-  // The checksum is the last piece, which is known only when no other follows.
+  // The checksum is the last piece, which is known to be last only when the stream ends.
   let last: Uint8Array | undefined
   for await (const piece of pieces) {
     if (last !== undefined) sum.update(last)

@@ -19,10 +19,10 @@ import { rangeOf, storedPages } from './stored-pages.ts'
 
 const alarmCodec = codec('etcdserverpb.AlarmMember')
 const leaseCodec = codec('leasepb.Lease')
-/** Of the first field of a message, where it is bytes. */
+/** The protobuf tag of field 1 with type bytes. */
 const FIRST_BYTES_TAG = 0x0a
 
-/** What is read from a pinned state is not written. */
+/** A pinned state is only read. */
 const NO_BACKEND: Backend = {
   get: () => undefined,
   put: () => {},
@@ -31,15 +31,15 @@ const NO_BACKEND: Backend = {
 }
 
 /**
- * Adds a pinned state to a file, bucket by bucket, and yields whenever there is time for something
- * else. The same state adds the same items each time.
+ * Adds a pinned state to a file, bucket by bucket, and yields wherever the caller may pause. The
+ * same state always adds the same items.
  */
 export async function* addState(
   file: BoltWriter,
   pinned: DiskSnapshot,
   storageVersion: string,
 ): AsyncGenerator<undefined, void, void> {
-  const state = await readSmallRooms(pinned)
+  const state = await readSmallRecords(pinned)
   addAlarms(file, state)
   addAuth(file, state.auth)
   file.bucket(Bucket.cluster)
@@ -53,17 +53,17 @@ export async function* addState(
   addMeta(file, state, storageVersion)
 }
 
-/** An alarm is its own key. */
+/** etcd stores an alarm as a key with no value. */
 function addAlarms(file: BoltWriter, { alarms }: StateMachine): void {
   file.bucket(Bucket.alarm)
   const keys = alarms.active.map((alarm) => alarmCodec.encode(alarm))
   for (const key of keys.toSorted(compareBytes)) file.add(key, EMPTY_BYTES)
 }
 
-/** All of the state but history and leases, as a start reads it. */
-async function readSmallRooms(pinned: DiskSnapshot): Promise<StateMachine> {
+/** Loads all of the state except history and leases. */
+async function readSmallRecords(pinned: DiskSnapshot): Promise<StateMachine> {
   const machine = createStateMachine({ backend: NO_BACKEND })
-  // Marks of dead records, pages and leases lie between.
+  // Dead marks, pages and leases lie between these two ranges.
   const before = { lt: Uint8Array.of(DEAD_PREFIX) }
   const behind = { gte: Uint8Array.of(LEASE_PREFIX + 1) }
   for (const range of [before, behind]) {
@@ -98,11 +98,11 @@ async function* addHistory(
     visitStoredPage(page, add)
     yield
   }
-  // A write of nothing keeps etcd from falling back behind the revision (so does etcdutl).
+  // An empty write keeps etcd at the revision; etcdutl does the same.
   if (last < restoredRevision) file.add(key.of(restoredRevision, 0), EMPTY_BYTES)
 }
 
-/** A `KeyValue` with nothing but its key: what etcd keeps of a delete. */
+/** A `KeyValue` with only its key, which is how etcd stores a delete. */
 function keyAlone(key: Uint8Array): Uint8Array {
   const message = new Uint8Array(1 + varintBytes(key.length) + key.length)
   message[0] = FIRST_BYTES_TAG
@@ -147,7 +147,7 @@ function addMeta(file: BoltWriter, state: StateMachine, storageVersion: string):
   file.bucket(Bucket.meta)
   file.add(MetaKey.confState, confStateJson(state.confState))
   file.add(MetaKey.index, numberBytes(state.appliedIndex))
-  // One that is not finished is resumed by etcd as it is by us.
+  // etcd resumes an unfinished compaction, as Keelson does.
   if (compactRevision >= 0) {
     if (compactFinished) file.add(MetaKey.finishedCompaction, compaction)
     file.add(MetaKey.scheduledCompaction, compaction)

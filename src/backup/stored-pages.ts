@@ -4,8 +4,8 @@ import { DEAD_PREFIX, RECORD_PREFIX, type StoredPage } from '../state/mvcc/index
 type Entry = readonly [Uint8Array, Uint8Array]
 
 /**
- * The pages of history, each with the marks of its dead records: both lie under the same place, so
- * one goes beside the other.
+ * The pages of history, each with its dead marks. Both are keyed by the page's position, so one
+ * merged scan pairs them.
  */
 export async function* storedPages(pinned: DiskSnapshot): AsyncGenerator<StoredPage, void, void> {
   const marks = entriesOf(pinned, DEAD_PREFIX)
@@ -37,7 +37,7 @@ async function nextOf(entries: AsyncGenerator<Entry, void, void>): Promise<Entry
   return next.done === true ? undefined : next.value
 }
 
-/** Of two keys whose first byte says what they are for. */
+/** Compares two keys without their prefix byte. */
 function comparePlaces(a: Uint8Array, b: Uint8Array): number {
   return compareBytes(a.subarray(1), b.subarray(1))
 }

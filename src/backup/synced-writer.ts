@@ -1,16 +1,15 @@
 import type { FileHandle } from 'node:fs/promises'
 
-/** Bytes that are written at once. */
+/** The size of one write. */
 const WRITE_BYTES = 1024 * 1024
 /**
- * Bytes that the disk may be behind, and as many again. A sync waits for all that the disk has to
- * write, whoever wrote it: of gigabytes that are synced at the end, a put of a member on the same
- * disk waits for 160 ms, and it is these bytes that it waits for now.
+ * The bytes between two syncs; at most twice this is unsynced. A sync waits for all of the disk's
+ * pending writes, so one final sync of gigabytes delayed a put on the same disk by 160 ms.
  */
 const BEHIND_BYTES = 2 * 1024 * 1024
 
-/** A long file that is written from front to back, and synced on the way. */
-export class SteadyFile {
+/** A large file that is written sequentially and synced as it grows. */
+export class SyncedWriter {
   readonly #file: FileHandle
   #waiting: Uint8Array[] = []
   #waitingBytes = 0
@@ -21,7 +20,7 @@ export class SteadyFile {
     this.#file = file
   }
 
-  /** Adds some bytes, which are the file's from now on. */
+  /** Appends bytes, which the caller must not change afterwards. */
   async add(bytes: Uint8Array): Promise<void> {
     this.#waiting.push(bytes)
     this.#waitingBytes += bytes.length
@@ -36,7 +35,7 @@ export class SteadyFile {
   }
 
   async #write(): Promise<void> {
-    // Of Node's ways to write, the only one that goes on after a part of it.
+    // `writeFile` is the only Node call that continues after a partial write.
     await this.#file.writeFile(Buffer.concat(this.#waiting))
     this.#unsyncedBytes += this.#waitingBytes
     this.#waiting = []
@@ -45,7 +44,7 @@ export class SteadyFile {
     await this.#syncing
     this.#unsyncedBytes = 0
     this.#syncing = this.#file.datasync()
-    // Whoever waits for it next hears of a failure.
+    // The next `await` of it reports a failure.
     this.#syncing.catch(() => {})
   }
 }

@@ -3,19 +3,19 @@ import { Turns, type Clock, type DiskSnapshot } from '../base/index.ts'
 import { BoltWriter, PAGE_BYTES } from './bolt/index.ts'
 import { addState } from './state-items.ts'
 
-/** Of one message on the way to a client (etcd). */
+/** The size of one message to the client, as in etcd. */
 const BLOB_BYTES = 32 * 1024
 
 /** The next bytes of a backup. */
 export interface BackupPiece {
   readonly blob: Uint8Array
-  /** Of the database, behind this piece; its checksum, the last piece, is not counted (etcd). */
+  /** The database bytes after this piece. As in etcd, the final checksum is not counted. */
   readonly remainingBytes: number
 }
 
 /**
- * The state of a pinned store as a file for etcd's tools. It is gone through twice, since the first
- * page says where the last one is; others get their turn of the event loop after each slice.
+ * Streams a pinned state as an etcd snapshot file. It makes two passes, since the first page refers
+ * to the last, and yields to the event loop after each slice.
  */
 export async function* writeBackup(
   pinned: DiskSnapshot,
@@ -51,7 +51,7 @@ export async function* writeBackup(
   yield { blob: new Uint8Array(sum.digest()), remainingBytes }
 }
 
-/** Bytes in pieces of one size. */
+/** Cuts a byte stream into pieces of one size. */
 class Blobs {
   #full: Uint8Array[] = []
   #open = new Uint8Array(BLOB_BYTES)
@@ -70,14 +70,14 @@ class Blobs {
     }
   }
 
-  /** Those that are full by now. */
+  /** Takes the full pieces. */
   take(): readonly Uint8Array[] {
     const full = this.#full
     this.#full = []
     return full
   }
 
-  /** What is left. */
+  /** The final, partial piece. */
   last(): Uint8Array {
     return this.#open.subarray(0, this.#used)
   }

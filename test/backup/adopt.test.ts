@@ -15,7 +15,13 @@ import { temporaryDir } from '../cluster/processes.ts'
 // etcd 3.8-alpha wrote this directory as the only member, with a Raft snapshot, and was killed. Its
 // last writes are only in the WAL. The numbers are what it answered just before.
 const FIXTURE = 'test/fixtures/etcd-3.8-killed.tar.gz'
-const ETCD_ANSWERS = { revision: 12, hash: 2716193079, users: ['app'], leases: 1, members: ['default'] }
+const ETCD_ANSWERS = {
+  revision: 12,
+  hash: 2716193079,
+  users: ['app'],
+  leases: 1,
+  members: ['default'],
+}
 
 function unpack(t: Test): string {
   const dataDir = temporaryDir(t)
@@ -39,22 +45,25 @@ async function answersOf(dataDir: string): Promise<object> {
   return { revision, hash, users, leases: machine.lessor.size, members }
 }
 
-t.test('the directory of a recent etcd is adopted, also after an interrupted attempt', async (t) => {
-  const dataDir = unpack(t)
-  const inMember = (name: string): string => join(dataDir, 'member', name)
-  const dropIdentity = (): void => {
-    for (const name of ['member.json', 'member.json.copy']) rmSync(inMember(name))
-  }
-  await adopt(dataDir)
-  t.strictSame(await answersOf(dataDir), ETCD_ANSWERS)
-  dropIdentity()
-  writeFileSync(inMember('state-1/CURRENT'), 'half written')
-  await adopt(dataDir)
-  t.strictSame(await answersOf(dataDir), ETCD_ANSWERS, 'a crash before the last step starts over')
-  dropIdentity()
-  writeFileSync(inMember('promises'), '')
-  await t.rejects(adopt(dataDir), { code: 'damaged' }, 'a member that has run never starts over')
-})
+t.test(
+  'the directory of a recent etcd is adopted, also after an interrupted attempt',
+  async (t) => {
+    const dataDir = unpack(t)
+    const inMember = (name: string): string => join(dataDir, 'member', name)
+    const dropIdentity = (): void => {
+      for (const name of ['member.json', 'member.json.copy']) rmSync(inMember(name))
+    }
+    await adopt(dataDir)
+    t.strictSame(await answersOf(dataDir), ETCD_ANSWERS)
+    dropIdentity()
+    writeFileSync(inMember('state-1/CURRENT'), 'half written')
+    await adopt(dataDir)
+    t.strictSame(await answersOf(dataDir), ETCD_ANSWERS, 'a crash before the last step starts over')
+    dropIdentity()
+    writeFileSync(inMember('promises'), '')
+    await t.rejects(adopt(dataDir), { code: 'damaged' }, 'a member that has run never starts over')
+  },
+)
 
 t.test('damaged and incomplete directories are refused with the name of the file', async (t) => {
   const cut = unpack(t)

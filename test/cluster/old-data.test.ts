@@ -56,7 +56,10 @@ t.test('a cluster of commit 030991b opens whole, and its kubeconfig works', asyn
   const ports = [...(await freePorts(4))]
   for (const path of [join(dir, 'cluster.json'), join(dir, 'kubeconfig')]) {
     const text = readFileSync(path, 'utf8')
-    writeFileSync(path, text.replace(/127\.0\.0\.1:\d+/g, () => `127.0.0.1:${ports.pop()}`))
+    writeFileSync(
+      path,
+      text.replace(/127\.0\.0\.1:\d+/g, () => `127.0.0.1:${ports.pop()}`),
+    )
   }
   // Read before the start, which may issue a new one: users keep copies of the old file.
   const old = placeOf(dir, join(dir, 'kubeconfig'))
@@ -76,7 +79,9 @@ t.test('a cluster of commit 030991b opens whole, and its kubeconfig works', asyn
 
   const shop = '/api/v1/namespaces/shop'
   const widgets = '/apis/example.com/v1/namespaces/shop/widgets'
-  t.match((await ask(old, 'GET', `${shop}/configmaps/settings`)).object, { data: { colour: 'green' } })
+  t.match((await ask(old, 'GET', `${shop}/configmaps/settings`)).object, {
+    data: { colour: 'green' },
+  })
   const secret = await ask(old, 'GET', `${shop}/secrets/login`)
   t.match(secret.object, { data: { password: btoa('swordfish') } })
   t.match((await ask(old, 'GET', `${widgets}/first`)).object, { spec: { size: 3 } })

@@ -14,8 +14,7 @@ export const DIFFERENCES: Differences = {
       'the cluster agrees on the version before; its members serve no less',
     '/etcdserverpb.Maintenance/Hash':
       'of all that is stored, so no etcd has the same: `HashKV` is what compares',
-    '/etcdserverpb.Maintenance/HashKV':
-      "etcd's number",
+    '/etcdserverpb.Maintenance/HashKV': "etcd's number",
     '/etcdserverpb.Maintenance/Snapshot': "etcd's own file, made while writes go on",
   },
   paths: {

@@ -8,13 +8,13 @@ import {
   writePageHead,
 } from './page.ts'
 
-/** A page as its parent knows it: by its first key. */
+/** A child page, with its first key. */
 export interface Child {
   readonly key: Uint8Array
   readonly id: number
 }
 
-/** A branch that is given up has so many children at least; one goes over to the next. */
+/** The fewest children that a branch has when it is full; one of them moves to the next branch. */
 const CHILDREN_MIN = 3
 
 interface OpenBranch {
@@ -23,24 +23,24 @@ interface OpenBranch {
 }
 
 /**
- * The pages above the leaves of one tree, from the lowest up. Each leaves as soon as it is full, so
- * that one a level is in memory.
+ * The branch pages of one tree, lowest level first. Each is written as soon as it is full, so only
+ * one per level is in memory.
  */
 export class Branches {
   readonly #levels: OpenBranch[] = []
-  /** Gives a full page away and answers the id that it got. */
+  /** Writes a full page and returns its id. */
   readonly #end: (children: readonly Child[], bytes: number) => number
 
   constructor(end: (children: readonly Child[], bytes: number) => number) {
     this.#end = end
   }
 
-  /** Adds a page that has been written behind all others of its level. */
+  /** Adds a written page as the last of its level. */
   add(child: Child, level = 0): void {
     const branch = (this.#levels[level] ??= emptyBranch())
     const full = branch.bytes + bytesOf(child) > PAGE_BYTES
     if (full && branch.children.length >= CHILDREN_MIN) {
-      // bbolt cannot delete below a page with a single child, which the last one would be.
+      // Carry one child over, because bbolt cannot delete below a branch with a single child.
       const last = branch.children.pop()
       assert(last !== undefined, 'a full branch has children')
       branch.bytes -= bytesOf(last)
@@ -53,7 +53,7 @@ export class Branches {
     branch.bytes += bytesOf(child)
   }
 
-  /** Ends the tree, whose last leaf is `leaf`: answers the id of its root. */
+  /** Ends the tree with its last leaf, and returns the id of its root. */
   finish(leaf: Child): number {
     if (this.#levels.length === 0) return leaf.id
     this.add(leaf)
@@ -72,7 +72,7 @@ export class Branches {
   }
 }
 
-/** A branch as it is written. */
+/** Encodes a branch page. */
 export function branchPage(id: number, children: readonly Child[], pages: number): Uint8Array {
   const page = new Uint8Array(pages * PAGE_BYTES)
   const view = viewOf(page)

@@ -1,12 +1,12 @@
 /**
- * bolt: the file format of bbolt, which etcd keeps its state in: pages of a B+tree a bucket.
+ * bolt: the file format of bbolt, etcd's database: one B+tree of pages for each bucket.
  *
- * Written from front to back, never changed: the same items are added twice, first to be counted,
- * then to be written, so that no more than a few pages are ever in memory. Read page by page.
- * Invariants owned: what is written opens in bbolt and passes its check, also after bbolt has
- * changed it; what is read is checked, and a damaged or hostile file ends in a `BoltError` within
- * bounded time and memory. It must never know what etcd keeps in its buckets, or touch a file: it
- * is given functions for bytes.
+ * A file is written sequentially in two passes, one to count and one to write, so only a few pages
+ * are in memory. It is read page by page.
+ *
+ * Invariants: a written file opens in bbolt and passes its check, also after bbolt has changed it;
+ * a damaged or hostile file throws `BoltError` within bounded time and memory. This module knows
+ * nothing of etcd's buckets and does no I/O; callers pass functions for the bytes.
  */
 export { BoltError, type BoltErrorCode } from './errors.ts'
 export { PAGE_BYTES } from './page.ts'

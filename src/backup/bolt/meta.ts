@@ -4,16 +4,16 @@ const MAGIC = 0xed0cdaed
 const VERSION = 2
 /** Magic, version, page size, flags (4 each), root (16), free list, end, transaction (8 each). */
 const SUMMED_BYTES = 56
-/** Of a page that holds one, up to its end. */
+/** The end offset of the metadata in its page. */
 export const META_END: number = PAGE_HEAD_BYTES + SUMMED_BYTES + 8
 
 const FNV_START = 0xcbf29ce484222325n
 const FNV_PRIME = 0x100000001b3n
 
-/** What a file says of itself, in each of its first two pages; the newer one that reads counts. */
+/** The file's metadata. Each of the first two pages has a copy, and the newer valid one counts. */
 export interface Meta {
   readonly pageBytes: number
-  /** The page where the bucket of all buckets begins. */
+  /** The root page of the top-level bucket. */
   readonly root: number
   readonly freelist: number
   /** The number of pages. */
@@ -21,7 +21,7 @@ export interface Meta {
   readonly transaction: number
 }
 
-/** Writes it behind the head of a page. */
+/** Writes the metadata after the page header. */
 export function writeMeta(page: DataView, meta: Meta): void {
   const at = PAGE_HEAD_BYTES
   page.setUint32(at, MAGIC, true)
@@ -34,7 +34,7 @@ export function writeMeta(page: DataView, meta: Meta): void {
   page.setBigUint64(at + SUMMED_BYTES, checksum(page, at), true)
 }
 
-/** The inverse; undefined where there is none, or a damaged one. */
+/** Reads the metadata; undefined if it is missing or corrupt. */
 export function readMeta(page: DataView): Meta | undefined {
   const at = PAGE_HEAD_BYTES
   if (page.byteLength < META_END) return undefined

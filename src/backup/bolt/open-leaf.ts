@@ -9,8 +9,9 @@ import {
 } from './page.ts'
 
 /**
- * A leaf grows so far, over several pages, since the last of them is seldom full: with one a leaf,
- * a quarter of a file of values of 2 kB would be empty. Larger items come in twos, as in bbolt.
+ * The target size of a leaf. It spans several pages because the last is seldom full: with one page
+ * per leaf, a quarter of a file of 2 kB values would be empty. Larger items go in pairs, as in
+ * bbolt.
  */
 const LEAF_BYTES = 8 * PAGE_BYTES
 const ITEMS_MIN = 2
@@ -18,8 +19,8 @@ const ITEMS_MIN = 2
 const HEAD_FIELDS = 3
 
 /**
- * The leaf that is being filled. Keys and values gather behind one another; what stands before them
- * is written with the page, once their number is known. One that only counts keeps none of them.
+ * The leaf being filled. Keys and values are collected first, and their headers are written with
+ * the page, once their number is known. In the counting pass it keeps no data.
  */
 export class OpenLeaf {
   /** The first key; empty while there is no item. */
@@ -35,18 +36,18 @@ export class OpenLeaf {
     this.#keeps = keeps
   }
 
-  /** How many pages it takes as it is. */
+  /** The number of pages that it needs now. */
   get pages(): number {
     return Math.ceil(this.#bytes / PAGE_BYTES)
   }
 
-  /** Whether an item of so many bytes still belongs here. */
+  /** Whether an item of this size still fits. */
   takes(itemBytes: number): boolean {
     if (this.#count < ITEMS_MIN) return true
     return this.#bytes + ITEM_HEAD_BYTES + itemBytes <= LEAF_BYTES
   }
 
-  /** Adds an item behind the others; its value is what lies there in `bytes`. */
+  /** Appends an item whose value is `bytes` from `start` to `end`. */
   add(flags: number, key: Uint8Array, bytes: Uint8Array, start: number, end: number): void {
     assert(key.length > 0, 'every item has a key')
     if (this.#count === 0) this.firstKey = key.slice()
@@ -64,7 +65,7 @@ export class OpenLeaf {
     this.#data.set(bytes.subarray(start, end), valueAt)
   }
 
-  /** The whole pages that it takes, for the id that it gets; the next call uses them again. */
+  /** Encodes the leaf as whole pages with this id. The next call reuses the buffer. */
   write(id: number): Uint8Array {
     const { pages } = this
     const bytes = pages * PAGE_BYTES
@@ -79,7 +80,7 @@ export class OpenLeaf {
     for (let field = 0; field < this.#count * HEAD_FIELDS; field += HEAD_FIELDS) {
       const [keyBytes = 0, valueBytes = 0] = [this.#heads[field + 1], this.#heads[field + 2]]
       view.setUint32(at, this.#heads[field] ?? 0, true)
-      // Counted from the item's own head.
+      // The offset is relative to the item's header.
       view.setUint32(at + 4, itemAt - at, true)
       view.setUint32(at + 8, keyBytes, true)
       view.setUint32(at + 12, valueBytes, true)
@@ -91,7 +92,7 @@ export class OpenLeaf {
     return page
   }
 
-  /** Begins anew. */
+  /** Empties the leaf. */
   clear(): void {
     this.#count = 0
     this.#dataBytes = 0

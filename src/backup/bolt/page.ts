@@ -1,13 +1,13 @@
-/** Of all files written here: what bbolt takes on most machines. Files may have other sizes. */
+/** The page size of written files, bbolt's default on most machines. Files read may have others. */
 export const PAGE_BYTES = 4096
 
-/** Before what is in a page: its id (8), kind (2), number of items (2), pages that follow (4). */
+/** A page header: id (8), kind (2), number of items (2), overflow pages (4). */
 export const PAGE_HEAD_BYTES = 16
 
-/** Before the keys and values of a page: what and where each is, in leaves and branches alike. */
+/** The size of an item's header, in leaves and branches alike. */
 export const ITEM_HEAD_BYTES = 16
 
-/** A bucket as an item of another: the id of its root (8), a counter that etcd has no use for. */
+/** A bucket's header: the id of its root (8), and a sequence number that etcd does not use (8). */
 export const BUCKET_BYTES = 16
 
 /** What a page holds. */
@@ -16,12 +16,12 @@ export const PageKind = { branch: 0x01, leaf: 0x02, meta: 0x04, freelist: 0x10 }
 /** Set in the head of a leaf's item that is a bucket. */
 export const BUCKET_FLAG = 0x01
 
-/** What stands before the items of a page. */
+/** The header of a page. */
 export interface PageHead {
   readonly id: number
   readonly kind: number
   readonly count: number
-  /** Pages behind this one that belong to it. */
+  /** The number of following pages that belong to this one. */
   readonly overflow: number
 }
 

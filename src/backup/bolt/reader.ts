@@ -12,21 +12,21 @@ import {
   viewOf,
 } from './page.ts'
 
-/** Where a database lies. */
+/** The bytes of a database. */
 export interface BoltSource {
   readonly bytes: number
-  /** Exactly these bytes, in memory of their own; they are within the source. */
+  /** Returns exactly this range, which is within the source, in a new buffer. */
   read(at: number, bytes: number): Uint8Array
 }
 
-/** What one key of a bucket holds. Both are views of the page. */
+/** One item of a bucket. Key and value are views of the page. */
 export interface BoltItem {
   readonly key: Uint8Array
   readonly value: Uint8Array
   readonly isBucket: boolean
 }
 
-/** Of a page with those behind it: more is not asked of memory, nor written by any etcd. */
+/** The largest accepted page with its overflow. etcd writes none that large. */
 const PAGE_BYTES_MAX = 128 * 1024 * 1024
 /** Levels of a tree: each has at least twice the pages of the one above. */
 const LEVELS_MAX = 48
@@ -34,15 +34,14 @@ const PAGE_BYTES_SMALLEST = 1024
 const PAGE_BYTES_LARGEST = 64 * 1024
 
 /**
- * Reads a bbolt database page by page, checking all it relies on: where pages and items lie, and
- * that keys rise. Whatever the file says, no more pages are read for a bucket than there are, and
- * no more bytes are answered.
+ * Reads a bbolt database page by page. It checks the positions of pages and items and the order of
+ * keys. Even for a hostile file, it reads no more pages per bucket than the file has.
  */
 export class BoltReader {
   readonly #source: BoltSource
   readonly #meta: Meta
 
-  /** Throws a {@link BoltError}, as everything here does. */
+  /** Throws a {@link BoltError}, as all methods do. */
   constructor(source: BoltSource) {
     this.#source = source
     this.#meta = newestMeta(source)
@@ -54,7 +53,7 @@ export class BoltReader {
     )
   }
 
-  /** Of all pages in use or free; the file may go on behind them. */
+  /** The size of all used and free pages. The file may be longer. */
   get bytes(): number {
     return this.#meta.pages * this.#meta.pageBytes
   }
@@ -64,12 +63,12 @@ export class BoltReader {
     return [...this.#bucketItems()].map(({ key }) => bytesToLatin1(key))
   }
 
-  /** All that is in a bucket, in the order of its keys; nothing where there is no such bucket. */
+  /** A bucket's items in key order; none if the bucket does not exist. */
   *items(bucket: string): Generator<BoltItem, void, void> {
     for (const { key, value } of this.#bucketItems()) {
       if (bytesToLatin1(key) !== bucket) continue
       const root = readPageId(viewOf(value), 0)
-      // A small bucket lies in the value itself, as a page without an id.
+      // A small bucket is inline in its value, as a page without an id.
       if (root === 0) yield* leafItems(value.subarray(BUCKET_BYTES), `bucket ${bucket}`)
       else yield* this.#treeItems(root)
     }
@@ -87,7 +86,7 @@ export class BoltReader {
   *#treeItems(root: number): Generator<BoltItem, void, void> {
     let pagesLeft = this.#meta.pages
     let before = EMPTY_BYTES
-    /** Of each level, the pages that are still to be read, the next one last. */
+    /** The unread pages of each level, in reverse order. */
     const levels: number[][] = [[root]]
     while (levels.length > 0) {
       const id = levels.at(-1)?.pop()
@@ -109,7 +108,7 @@ export class BoltReader {
     }
   }
 
-  /** A page with those that belong to it. */
+  /** Reads a page with its overflow. */
   #page(id: number): Uint8Array {
     const { pageBytes, pages } = this.#meta
     if (id < 2 || id >= pages) throw damaged(`a reference to page ${id}`)
@@ -123,7 +122,7 @@ export class BoltReader {
   }
 }
 
-/** The first page says how large pages are; where it does not read, the second is looked for. */
+/** The first page gives the page size. If it is corrupt, every size is tried to find the second. */
 function newestMeta(source: BoltSource): Meta {
   const first = metaAt(source, 0)
   const places = first === undefined ? possiblePages() : [first.pageBytes]
@@ -132,7 +131,7 @@ function newestMeta(source: BoltSource): Meta {
   )
   const [newest] = found.toSorted((a, b) => b.transaction - a.transaction)
   if (newest !== undefined) return newest
-  throw new BoltError('notBolt', 'it is no etcd database: neither of its first two pages reads')
+  throw new BoltError('notBolt', 'it is no etcd database: neither of its meta pages is valid')
 }
 
 function possiblePages(): readonly number[] {
@@ -159,7 +158,7 @@ function childrenOf(page: Uint8Array, id: number): number[] {
   )
 }
 
-/** The items of a page whose keys are above `before`. */
+/** The items of a leaf, whose keys must all be above `before`. */
 function* leafItems(
   page: Uint8Array,
   name: string,
@@ -177,7 +176,7 @@ function* leafItems(
     const start = at + view.getUint32(at + 4, true)
     const keyEnd = start + view.getUint32(at + 8, true)
     const end = keyEnd + view.getUint32(at + 12, true)
-    // They lie behind one another.
+    // Items must not overlap.
     if (start < free || end > page.length) throw damaged(`an item of ${name}`)
     free = end
     const key = page.subarray(start, keyEnd)

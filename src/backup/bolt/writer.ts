@@ -4,27 +4,26 @@ import { writeMeta } from './meta.ts'
 import { OpenLeaf } from './open-leaf.ts'
 import { BUCKET_BYTES, BUCKET_FLAG, PAGE_BYTES, PageKind, viewOf, writePageHead } from './page.ts'
 
-/** Two pages say what the file is, one that no page is free. */
+/** The empty freelist follows the two meta pages. */
 const FREELIST_ID = 2
 const FIRST_ID = 3
-/** Of what a bbolt of its own would have written last; the page before is an older copy. */
+/** The transaction id of the newer meta page. */
 const TRANSACTION = 2
 
-/** What the first pages say of the rest, and counting finds out. */
+/** The result of the counting pass, which the meta pages need. */
 export interface BoltPlan {
-  /** Of the whole file. */
+  /** The number of pages in the file. */
   readonly pages: number
-  /** The page where the bucket of all buckets begins. */
+  /** The root page of the top-level bucket. */
   readonly root: number
 }
 
-/** Takes whole pages, in the order of the file; their memory is used again after the call. */
+/** Receives whole pages in file order. The buffer is reused after the call. */
 export type PageSink = (pages: Uint8Array) => void
 
 /**
- * Writes a database from front to back: buckets in the order of their names, and in each the items
- * in the order of their keys. The first pages say where the last ones are, so everything is added
- * to a writer that counts before it is added to the one that writes.
+ * Writes a database sequentially: buckets in name order, and their items in key order. The first
+ * pages refer to the last ones, so everything is added to a counting writer first.
  */
 export class BoltWriter {
   readonly #plan: BoltPlan | undefined
@@ -43,12 +42,12 @@ export class BoltWriter {
     if (plan !== undefined && sink !== undefined) writeFirstPages(plan, sink)
   }
 
-  /** One that writes nothing: what counts is what `finish` answers. */
+  /** A writer that only counts; `finish` returns the plan. */
   static counting(): BoltWriter {
     return new BoltWriter()
   }
 
-  /** One that writes what was counted. */
+  /** A writer that writes what was counted. */
   static writing(plan: BoltPlan, sink: PageSink): BoltWriter {
     return new BoltWriter(plan, sink)
   }
@@ -61,7 +60,7 @@ export class BoltWriter {
     this.#bucket = name
   }
 
-  /** Adds an item to the bucket: its value is what lies there in `bytes`. */
+  /** Adds an item to the bucket; its value is `bytes` from `start` to `end`. */
   add(key: Uint8Array, bytes: Uint8Array, start = 0, end: number = bytes.length): void {
     assert(this.#bucket !== undefined, 'an item is in a bucket')
     this.#add(0, key, bytes, start, end)

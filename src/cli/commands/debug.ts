@@ -8,32 +8,30 @@ import { directory } from '../flags/read-argument.ts'
 
 const DEBUG_SOCKET = 'debug.sock'
 
-/** There is no member's log. */
+/** The directory holds no Raft log. */
 export class NoLogError extends KeelsonError<'noLog'> {}
 
-/** There is no member that runs. */
+/** No member is running on the directory. */
 export class NotRunningError extends KeelsonError<'notRunning'> {}
 
-/** `keelson debug`: looks into a member. */
+/** `keelson debug`: inspects a member. */
 export function debugCommand(): Command {
   return new Command('debug')
-    .description('look into a member')
+    .description('inspect a member')
     .addCommand(
       lookCommand('log', 'the data directory of a member, running or not', stoppedLog).description(
-        'print the committed entries of the raft log, a line of JSON each',
+        'print the committed entries of the raft log, one JSON line each',
       ),
     )
     .addCommand(
       lookCommand('heap', 'the data directory of a running member', noHeap).description(
-        "print all that lives in a member's memory, secrets too, for Chrome's tools " +
-          '(.heapsnapshot); it stands still meanwhile, a second for each 100 MB or so',
+        "print a heap snapshot (.heapsnapshot) for Chrome's tools; it contains secrets, " +
+          'and the member pauses for about a second per 100 MB',
       ),
     )
 }
 
-/**
- * Prints what a member's debug socket says to `name`; `stopped` speaks for one that does not run.
- */
+/** A subcommand that prints the debug socket's reply to `name`, or `stopped` if no member runs. */
 function lookCommand(
   name: string,
   where: string,
@@ -51,7 +49,7 @@ function noHeap(dataDir: string): never {
   throw new NotRunningError('notRunning', `no member runs on ${dataDir}: start it first`)
 }
 
-/** Lines from a log that nobody writes: its lock sees to that. */
+/** The log of a stopped member. The store's lock keeps writers out. */
 async function* stoppedLog(dataDir: string): AsyncGenerator<string, void, void> {
   const folder = join(dataDir, 'member')
   await access(join(folder, 'log')).catch((cause: unknown) => {
@@ -64,7 +62,7 @@ async function* stoppedLog(dataDir: string): AsyncGenerator<string, void, void> 
   const disk = createLevelDisk(folder, SILENT_LOG)
   const store = await disk.open('log')
   try {
-    // The log may be told of a commit later than the state is: what is applied was committed.
+    // The log's commit index may lag behind the state, and every applied entry is committed.
     const committed = Math.max(readHardState(store, 'log').commit, await appliedIndex(disk))
     for await (const entry of readLog(store, 'log')) {
       if (entry.index <= committed) yield logLine(entry)
@@ -74,7 +72,7 @@ async function* stoppedLog(dataDir: string): AsyncGenerator<string, void, void> 
   }
 }
 
-/** How far the state that the member would start with has come; 0 without one. */
+/** The applied index of the member's current state; 0 without a state. */
 async function appliedIndex(disk: Disk): Promise<number> {
   const { readStateMeta } = await import('../../state/apply/index.ts')
   const { openStateStore, readCurrent } = await import('../../member/index.ts')

@@ -8,51 +8,55 @@ import { show, write, type OutputForm, type View } from '../printer.ts'
 import { directory, showId } from '../flags/read-argument.ts'
 
 /**
- * - `running`: a member still has one of the directories open. - `unreadable`: none of them holds a
- * member's data. - `mixed`: they are of several clusters. - `removed`: none is of one who still was
- * a member.
+ * Why a recovery is refused:
+ * - `running`: a member still has one of the directories open.
+ * - `unreadable`: none of them holds a member's data.
+ * - `mixed`: they belong to different clusters.
+ * - `removed`: all belong to removed members.
  */
 export class RecoverError extends KeelsonError<'running' | 'unreadable' | 'mixed' | 'removed'> {}
 
-/** A data directory that reads, and when it was last written to. */
+/** A readable data directory, and when it was last written. */
 interface Candidate {
   readonly dir: string
   readonly survivor: Survivor
   readonly writtenAt: Date
 }
 
-/** What is known of all directories together. */
+/** The result of comparing all directories. */
 interface Finding {
   readonly best: Candidate
-  /** Those whose members were removed from the cluster, maybe while they were down. */
+  /** The directories of members that were removed, possibly while they were down. */
   readonly removed: ReadonlySet<Candidate | Unreadable>
 }
 
-/** One that does not, and why in words. */
+/** An unreadable data directory, and the reason. */
 interface Unreadable {
   readonly dir: string
   readonly error: unknown
   readonly fault: string
 }
 
-/** Said of a directory. */
 const REMOVED = ', removed from the cluster'
 const KEEP = 'keep it, since it may be the best that is left'
 const STATE_ALONE = 'with member/log moved aside its state counts, which may lack the last writes'
 
-/** `keelson recover`: after a quorum is lost for good, goes on from the best data that is left. */
+/** `keelson recover`: after a permanent loss of quorum, continues from the best remaining data. */
 export function recoverCommand(): Command {
   return new Command('recover')
-    .description('make a cluster of one member from the best data that a lost quorum left')
-    .argument('<data-dirs...>', 'of all members whose data is left; none may run')
-    .option('--apply', 'do it; without it nothing is changed')
+    .description('after a lost quorum, make a one-member cluster from the most recent data')
+    .argument(
+      '<data-dirs...>',
+      'the data directories of all surviving members, which must be stopped',
+    )
+    .option('--apply', 'perform the recovery; without it, only print the plan')
     .action(async (dirs: readonly string[], { apply }: { apply?: boolean }, command: Command) => {
       const found = await Promise.all(dirs.map((dir) => look(directory(dir))))
       const finding = choose(found)
       const { best, removed } = finding
       const lines = [
         ...found.map((each) => describe(each) + (removed.has(each) ? REMOVED : '')),
-        `best: ${best.dir}, since no other log that reads reaches further`,
+        `best: ${best.dir}, which has the most recent readable log`,
         ...(apply === true ? await recover(best) : proposal(best)),
       ]
       const { output } = command.optsWithGlobals<{ output: OutputForm }>()
@@ -70,7 +74,7 @@ async function look(dir: string): Promise<Candidate | Unreadable> {
     const writtenAt = await lastWrite(existsSync(log) ? log : dirname(log))
     const survivor = await readSurvivor(await diskOf(dir))
     if (linked !== log && survivor.isLogEmpty) throw notMounted(linked)
-    // LevelDB writes its files anew when it is opened: the next look shall find the same time.
+    // Opening LevelDB rewrites its files. Restore their time, so the next run reports the same.
     for (const file of await filesIn(log)) await utimes(file, writtenAt, writtenAt)
     return { dir, writtenAt, survivor }
   } catch (error) {
@@ -78,13 +82,13 @@ async function look(dir: string): Promise<Candidate | Unreadable> {
   }
 }
 
-/** The log may be whole on its device: a start that did not find it has left an empty one. */
+/** The log may be intact on an unmounted device, and a start without it has left an empty one. */
 function notMounted(logFolder: string): RecoverError {
   const advice = `mount its --wal-dir; if that is gone for good, ${STATE_ALONE}`
   return new RecoverError('unreadable', `there is no log in ${logFolder}: ${advice}`)
 }
 
-/** A member is told to delete what is damaged; here its peers may be gone. */
+/** Replaces the usual advice to delete damaged data, because here the peers may be gone. */
 async function faultOf(error: unknown, logFolder: string): Promise<string> {
   if (!(error instanceof KeelsonError) || error.code !== 'damaged') return errorText(error)
   const { damageText } = await import('../../raft/log/index.ts')
@@ -97,7 +101,7 @@ async function diskOf(dir: string): Promise<Disk> {
   return createLevelDisk(join(dir, 'member'), SILENT_LOG)
 }
 
-/** To the second, which every file system keeps exactly. */
+/** Rounded to the second, which every file system stores exactly. */
 async function lastWrite(folder: string): Promise<Date> {
   const stats = await Promise.all((await filesIn(folder)).map((file) => stat(file)))
   const newest = Math.max(0, ...stats.map(({ mtimeMs }) => mtimeMs))
@@ -109,8 +113,8 @@ async function filesIn(folder: string): Promise<readonly string[]> {
 }
 
 /**
- * The one whose log reaches furthest, as in an election: it has all that a majority promised. Who
- * was removed is out; a log that reaches less far than his own may only have wished for it.
+ * Picks the most up-to-date log, as an election does. A removed member is excluded, unless only a
+ * less up-to-date log has its removal, which may never have been committed.
  */
 function choose(found: readonly (Candidate | Unreadable)[]): Finding {
   for (const each of found) {
@@ -141,7 +145,7 @@ function choose(found: readonly (Candidate | Unreadable)[]): Finding {
   const best = candidates.find((each) => !removed.has(each))
   if (best !== undefined) return { best, removed }
   const dirs = candidates.map(({ dir }) => dir).join(', ')
-  const text = `who had ${dirs} was removed from the cluster: give the data of a member`
+  const text = `the member in ${dirs} was removed from the cluster: give the data of a member`
   throw new RecoverError('removed', text)
 }
 
@@ -155,7 +159,7 @@ function proposal({ survivor }: Candidate): readonly string[] {
   const names = others.map(({ ID, name }) => called(ID, name)).join(', ')
   return [
     `nothing was changed: --apply makes it the only member, without ${names}`,
-    'what no directory here holds is lost then: first look for the data of the other members',
+    'writes that none of these directories holds will be lost: look for the other members first',
   ]
 }
 
@@ -165,7 +169,7 @@ async function recover({ dir, survivor }: Candidate): Promise<readonly string[]>
   if (removed.length === 0) return survivor.loss === undefined ? ALONE : LOSS_ACCEPTED
   return [
     `done: it is the only member now, without ${removed.map(showId).join(', ')}`,
-    'start it as before, then add others anew on empty directories: keelson member add',
+    'start it as before, then add the others again with empty directories: keelson member add',
   ]
 }
 
@@ -199,13 +203,13 @@ function describe(each: Candidate | Unreadable): string {
   if ('error' in each) return `${each.dir}: ${each.fault}`
   const { memberId, lastTerm, lastIndex, revision, applied, loss } = each.survivor
   const who = called(memberId, nameOf(each))
-  const more = lastIndex > applied ? ` and what ${lastIndex - applied} entries more add to it` : ''
+  const more = lastIndex > applied ? ` plus ${lastIndex - applied} unapplied entries` : ''
   const state = `term ${lastTerm}, index ${lastIndex}, revision ${revision}${more}`
   const lost = loss === undefined ? '' : `; ${loss}`
   return `${each.dir}: ${who}, ${state}, last written ${each.writtenAt.toISOString()}${lost}`
 }
 
-/** Who was added and never ran has told nobody its name. */
+/** A member that was added but never started has no name. */
 function called(id: bigint, name: string): string {
   return name === '' ? showId(id) : `${name} (${showId(id)})`
 }

@@ -55,15 +55,15 @@ import { collectYoungAtOnce, tuneEngine } from '../tune-engine.ts'
 import { upkeepOptions } from '../flags/upkeep-flags.ts'
 import { KEELSON_VERSION } from '../version.ts'
 
-/** A gRPC message may be larger than a request by this much (etcd), to be refused with its text. */
+/** As in etcd, gRPC accepts this much more than the request limit, so the error is etcd's own. */
 const RECEIVE_OVERHEAD_BYTES = 512 * 1024
-/** Calls that are still open when the member stops get so long to end; long answers get more. */
+/** The time that open calls get to finish at shutdown. Long replies get more. */
 const CLOSE_GRACE_MS = 250
-/** After a fault all is closed within this, or left to the end of the process. */
+/** After a fault, whatever has not closed within this time is left to process exit. */
 const CLOSE_LIMIT_MS = 5_000
-/** A signal to this very process comes within this. */
+/** The longest wait for a signal that the process sends to itself. */
 const SIGNAL_LIMIT_MS = 1_000
-/** Between two starts on a disk that is full. */
+/** The pause between two starts on a full disk. */
 const FULL_RETRY_MS = 5_000
 const EXIT_FAILED = 1
 const EXIT_USAGE = 2
@@ -102,20 +102,20 @@ async function run(flags: ServerFlags, warnings: readonly string[]): Promise<num
     process.once('SIGTERM', resolve).once('SIGINT', resolve)
   })
   let opened: Closable[] = []
-  let reason = await live(flags, log, opened, signal)
-  // Where nobody lives any more, there is nothing to mend: the next start would found another.
+  let reason = await runOnce(flags, log, opened, signal)
+  // Restart only while the directory holds a member: otherwise a start would bootstrap a new one.
   const disk = createLevelDisk(join(dataDirOf(flags), 'member'), log)
-  while (reason instanceof Mendable && (await isInitialised(disk).catch(() => false))) {
-    log.error('this member starts anew', { error: damageText(reason) })
-    // What does not close keeps its lock, and so ends the next life.
+  while (reason instanceof RecoverableFault && (await isInitialised(disk).catch(() => false))) {
+    log.error('restarting the member to recover', { error: damageText(reason) })
+    // A store that does not close keeps its lock, which makes the next start fail.
     await Promise.race([closeAll(opened, log), sleep(realClock, CLOSE_LIMIT_MS)])
     opened = []
-    // Damage is mended at once; room comes when it comes.
-    if (reason.waitsForRoom) await Promise.race([signal, sleep(realClock, FULL_RETRY_MS)])
-    reason = await live(flags, log, opened, signal)
+    // Damage is repaired at once, but disk space must be waited for.
+    if (reason.waitsForSpace) await Promise.race([signal, sleep(realClock, FULL_RETRY_MS)])
+    reason = await runOnce(flags, log, opened, signal)
   }
   if (reason instanceof MembershipError && reason.code === 'removed') {
-    // No failure: a supervisor that restarts what fails need not do so.
+    // Exit with 0, so that a supervisor does not restart a removed member.
     log.warn(reason.message)
     log.warn('data-dir used by this member must be removed', { 'data-dir': dataDirOf(flags) })
     await closeAll(opened, log)
@@ -123,34 +123,34 @@ async function run(flags: ServerFlags, warnings: readonly string[]): Promise<num
   }
   if (reason instanceof Error) {
     log.error('the member cannot go on', { error: errorText(reason) })
-    // A close that waits for a broken disk must not keep it either.
+    // A close that hangs on a broken disk must not keep the process alive.
     setTimeout(() => process.exit(EXIT_FAILED), CLOSE_LIMIT_MS)
     await closeAll(opened, log)
-    // What a fault has left open must not keep a process that serves nothing.
+    // Neither must handles that the fault has left open.
     process.exit(EXIT_FAILED)
   }
   log.info('stopping', { signal: reason })
   await closeAll(opened, log)
   log.info('stopped')
-  // Dies by the signal, so that a supervisor sees what ended it; it may take a moment to come.
+  // Die by the signal, so that a supervisor sees the cause. Delivery may take a moment.
   process.kill(process.pid, reason)
   await sleep(realClock, SIGNAL_LIMIT_MS)
   return 128 + constants.signals[reason]
 }
 
-/** What ended a member, and its next start may find mended. */
-class Mendable extends Error {
-  /** It found no room to start. One that served has waited for room already. */
-  readonly waitsForRoom: boolean
+/** A fault that stopped the member, and that a restart may repair. */
+class RecoverableFault extends Error {
+  /** The start failed on a full disk. A member that was serving has already waited for space. */
+  readonly waitsForSpace: boolean
 
   constructor({ code, message }: KeelsonError, hasServed: boolean) {
     super(message)
-    this.waitsForRoom = code === 'noSpace' && !hasServed
+    this.waitsForSpace = code === 'noSpace' && !hasServed
   }
 }
 
-/** One life of the member; resolves with what ended it. */
-function live(
+/** Runs the member once, and resolves with the signal or error that stopped it. */
+function runOnce(
   flags: ServerFlags,
   log: Log,
   opened: Closable[],
@@ -159,11 +159,12 @@ function live(
   return new Promise((resolve) => {
     let isServing = false
     const onFatal = (error: Error): void => {
-      const fault = isMendable(error) ? new Mendable(error, isServing) : undefined
-      // A leader may say so while the member still opens its ports; the next start heeds it.
-      if (error instanceof LostLogError) void begun.then(() => resolve(new Mendable(error, true)))
-      // Damage that a start does not mend will not be mended by another.
-      else resolve(fault !== undefined && (isServing || fault.waitsForRoom) ? fault : error)
+      const fault = isMendable(error) ? new RecoverableFault(error, isServing) : undefined
+      // A leader may report a lost log while the ports still open; the next start acts on it.
+      if (error instanceof LostLogError)
+        void begun.then(() => resolve(new RecoverableFault(error, true)))
+      // Damage that one start does not repair, another will not repair either.
+      else resolve(fault !== undefined && (isServing || fault.waitsForSpace) ? fault : error)
     }
     void signal.then(resolve)
     const begun = serve(flags, log, opened, onFatal).then(() => {
@@ -172,7 +173,7 @@ function live(
   })
 }
 
-/** Undefined, with the reason said, when it cannot be written where it shall. */
+/** Prints the reason and returns undefined if the log outputs cannot be opened. */
 function openLog(flags: ServerFlags): Log | undefined {
   try {
     return createServerLog(flags).with({ caller: 'keelson/server' })
@@ -182,7 +183,7 @@ function openLog(flags: ServerFlags): Log | undefined {
   }
 }
 
-/** Starts everything, adding what to close on the way; resolves when clients are served. */
+/** Starts all parts and adds each to `opened`. Resolves when clients are served. */
 async function serve(
   flags: ServerFlags,
   log: Log,
@@ -218,7 +219,7 @@ async function serve(
   }
   const options = { ...memberOptions(flags), ...(await foundCluster(flags, world.disk, log)) }
   const member = await startMember(world, options, onFatal)
-  // Of a state that is read at a start nearly all stays.
+  // Nearly all of the state loaded at startup is long-lived.
   collectYoungAtOnce()
   opened.push({ close: () => member.stop() })
   const debug = { raftLog: member.raftLog, commit: () => member.status().raft.commit, network }
@@ -246,7 +247,7 @@ async function serve(
   opened.push({ close: async () => clients.site.close() })
   const web = { ...door, onHttp1: clients.site.accept }
   const webUrls = flags.list('listen-client-http-urls')
-  // As in etcd, the clients' address answers HTTP/1 as well, unless that has one of its own.
+  // As in etcd, the client URLs also serve HTTP/1, unless it has URLs of its own.
   const rpc = forClients.createServer(clients.services, {
     ...limits,
     ...(webUrls.length === 0 ? web : door),
@@ -260,13 +261,13 @@ async function serve(
   }
   const published = await letBegin(member, flags.number('election-timeout'))
   await listenAll(rpc, flags.list('listen-client-urls'), log)
-  // Before the store ends, so that clients can still call while leadership moves.
+  // Closed before the client listeners, so clients can still call while leadership moves.
   opened.push({ close: () => member.resign() })
   opened.push(...(await listenForObjects(flags, clients.services, log)))
   void announce(member, published.done, log)
 }
 
-/** Loaded where it is asked for. */
+/** The Kubernetes API is imported only if a flag asks for it. */
 async function listenForObjects(
   flags: ServerFlags,
   services: ServiceTable,
@@ -282,7 +283,7 @@ function dataDirOf(flags: ServerFlags): string {
   return flags.text('data-dir') || `${flags.text('name')}.etcd`
 }
 
-/** What an operator looks for first when a member behaves in another way than its peers. */
+/** The settings that an operator checks first when a member behaves unlike its peers. */
 function pace(flags: ServerFlags): LogFields {
   const names = [
     'heartbeat-interval',
@@ -295,7 +296,7 @@ function pace(flags: ServerFlags): LogFields {
   return Object.fromEntries(names.map((name) => [name, flags.number(name)]))
 }
 
-/** Where flags only say how to look for the cluster that a new member founds: what was found. */
+/** Discovers a new member's initial cluster, if the flags ask for SRV or token discovery. */
 async function foundCluster(flags: ServerFlags, disk: Disk, log: Log): Promise<object> {
   const isAsked = flags.text('discovery-srv') !== '' || flags.text('discovery-token') !== ''
   if (!isAsked || (await isInitialised(disk))) return {}
@@ -369,7 +370,7 @@ function serverOptions(flags: ServerFlags): ServerOptions {
   }
 }
 
-/** What was opened last goes first: calls under way are answered before the member stops. */
+/** Closes in reverse order, so that running calls are answered before the member stops. */
 async function closeAll(opened: readonly Closable[], log: Log): Promise<void> {
   for (const part of opened.toReversed()) {
     await part.close().catch((error: unknown) => {

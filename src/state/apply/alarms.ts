@@ -14,19 +14,19 @@ import {
 } from '../../proto/generated/messages.ts'
 import { APPLY_PREFIX, damaged } from './position.ts'
 
-/** What the key of an alarm begins with; 4 bytes of type and 8 of the member's id follow. */
+/** The prefix of an alarm's key; 4 bytes of type and 8 of member id follow. */
 const HEAD = concatBytes([Uint8Array.of(APPLY_PREFIX), latin1ToBytes('alarm ')])
 const KEY_BYTES = HEAD.length + 12
 
 /**
- * The alarm CORRUPT of a member that has stepped aside to rebuild itself. It is shown as CORRUPT,
- * and holds nobody up. The number is ours, far from etcd's.
+ * The CORRUPT alarm of a member that has stopped serving to rebuild itself. It is shown as CORRUPT
+ * but blocks no request. The number is Keelson's own, far from etcd's.
  */
 export const CORRUPT_ASIDE = 0x100 + AlarmType.CORRUPT
 
 /**
- * The alarms that are on. Each names one member and holds for the whole cluster: what it refuses
- * stands in `refuseInAlarm`.
+ * The active alarms. Each names one member and applies to the whole cluster; `refuseInAlarm` says
+ * what it blocks.
  */
 export class Alarms {
   readonly #backend: Backend
@@ -37,7 +37,7 @@ export class Alarms {
     this.#backend = backend
   }
 
-  /** Those that refuse something; sorted by type, then by member. */
+  /** The alarms that block requests, sorted by type and then by member. */
   get active(): readonly AlarmMember[] {
     return this.#active
   }
@@ -47,19 +47,19 @@ export class Alarms {
     return this.#all.filter(({ alarm }) => alarm === CORRUPT_ASIDE).map(({ memberID }) => memberID)
   }
 
-  /** Of all that are on, in any order: equal on members that have applied the same. */
+  /** An order-independent checksum of all alarms, for comparison between members. */
   get sum(): number {
     return this.#all.reduce((sum, alarm) => (sum + crc32c(alarmKey(alarm))) >>> 0, 0)
   }
 
-  /** Whether one of that type is on: of that member, or of any where none is named. */
+  /** Whether an alarm of that type is active for `member`, or for any member if none is given. */
   has(type: number, member?: bigint): boolean {
     return this.#all.some(
       ({ alarm, memberID }) => alarm === type && (member === undefined || memberID === member),
     )
   }
 
-  /** Takes one of these records found on the disk at start. Throws `damaged`. */
+  /** Loads a stored alarm at startup. Throws `damaged`. */
   restore(key: Uint8Array): void {
     const isAlarm = equalBytes(key.subarray(0, HEAD.length), HEAD)
     if (!isAlarm || key.length !== KEY_BYTES) throw damaged('key of a record')
@@ -68,9 +68,9 @@ export class Alarms {
   }
 
   /**
-   * Runs a committed request; answers the alarms that it found or touched. To turn on what is on
-   * answers it again, to turn off what is not answers nothing, and no alarm is of the type NONE
-   * (etcd).
+   * Applies an alarm request, and returns the alarms that it found or changed. As in etcd,
+   * activating an active alarm returns it again, deactivating an inactive one returns nothing, and
+   * the type NONE cannot be activated.
    */
   run({ action, alarm, memberID }: AlarmRequest): readonly AlarmMember[] {
     const named = { memberID, alarm }

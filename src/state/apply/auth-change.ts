@@ -1,7 +1,7 @@
 import type { Auth } from '../auth/index.ts'
 import type { InternalRaftRequest } from '../../proto/generated/messages.ts'
 
-/** What a request does to users, roles or auth itself; undefined: it is about something else. */
+/** The change that a request makes to users, roles or auth; undefined for any other request. */
 export function authChangeOf(request: InternalRaftRequest): ((auth: Auth) => void) | undefined {
   if (request.authEnable !== undefined) return (auth) => auth.enable()
   if (request.authDisable !== undefined) return (auth) => auth.disable()

@@ -1,11 +1,10 @@
 import { KeelsonError } from '../../base/index.ts'
 
 /**
- * `unsupported`: the request asks for something that this version does not know. `noSpace` and
- * `corrupt`: an alarm forbids it. All are refused alike on all members. `damaged` is no refusal:
- * what is on the disk is not what was written.
+ * `unsupported`: this version does not know the request. `noSpace` and `corrupt`: an alarm blocks
+ * it. Every member rejects these alike. `damaged`: a record on this member's disk is corrupt.
  */
 export type ApplyErrorCode = 'unsupported' | 'noSpace' | 'corrupt' | 'damaged'
 
-/** A refusal, or a fault of the stored state, that is no single room's. */
+/** An error of the state machine that belongs to none of its parts. */
 export class ApplyError extends KeelsonError<ApplyErrorCode> {}

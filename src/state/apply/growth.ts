@@ -17,9 +17,8 @@ type Counts = ((key: Uint8Array) => boolean) | undefined
 const LEASE_COST_BYTES = 64
 
 /**
- * Bytes that a request may add, as etcd counts them: the larger branch of a transaction, and a put
- * in full though it may replace another. 0 for what adds nothing. With `counts`, only the keys that
- * it answers true for.
+ * The bytes that a request may add, as etcd counts them: the larger branch of a transaction, and a
+ * put in full even if it replaces another. With `counts`, only keys that it accepts are counted.
  */
 export function growthOf(request: Init<InternalRaftRequest>, counts?: Counts): number {
   const { put, txn, leaseGrant } = request
@@ -29,15 +28,16 @@ export function growthOf(request: Init<InternalRaftRequest>, counts?: Counts): n
 }
 
 /**
- * Throws `corrupt` or `noSpace` for what an active alarm forbids: everything that reads or writes
- * keys by way of the log, or only what grows. Alarms, members and users can be changed always.
+ * Throws `corrupt` or `noSpace` if an active alarm blocks the request. CORRUPT blocks every logged
+ * request on keys and leases, NOSPACE only those that add data. Alarms, members and users can
+ * always be changed.
  */
 export function refuseInAlarm(alarms: Alarms, request: InternalRaftRequest): void {
   if (alarms.has(AlarmType.CORRUPT) && isOfKeys(request)) {
-    throw new ApplyError('corrupt', 'the alarm CORRUPT is on: the data of members differs')
+    throw new ApplyError('corrupt', 'the CORRUPT alarm is active: the members hold different data')
   }
   if (alarms.has(AlarmType.NOSPACE) && growthOf(request) > 0) {
-    throw new ApplyError('noSpace', 'the alarm NOSPACE is on: the data is over a quota')
+    throw new ApplyError('noSpace', 'the NOSPACE alarm is active: the data exceeds a quota')
   }
 }
 

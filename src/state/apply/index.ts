@@ -1,13 +1,12 @@
 /**
- * apply: a committed entry to a new state. The only writer of mvcc, lease, membership and auth, and
- * the keeper of alarms.
+ * apply: applies committed entries to the state. It is the only writer of mvcc, lease, membership
+ * and auth, and it holds the alarms.
  *
- * Invariants owned: the same entries give the same bytes, replies and refusals on every member and
- * on every run; an entry's writes and the applied index that covers them are put to the backend in
- * one synchronous piece, so that one batch holds both or neither; entries are applied once each and
- * in order; a request that is refused has written nothing. It must never read a clock or
- * randomness, wait, or tell one member from another. What leases and tokens need of time
- * is proposed by the leader.
+ * Invariants: the same entries give the same bytes, replies and errors on every member and every
+ * run; an entry's writes and its applied index reach the backend in one synchronous step, so a
+ * batch holds both or neither; entries are applied once each and in order; a rejected request has
+ * written nothing. This module never reads a clock or randomness, never waits, and does not know
+ * which member it runs on. The leader proposes whatever depends on time.
  */
 export { CORRUPT_ASIDE, type Alarms } from './alarms.ts'
 export { APPLY_PREFIX, type Position } from './position.ts'

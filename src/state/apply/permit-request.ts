@@ -9,14 +9,14 @@ import {
 } from '../auth/index.ts'
 import type { InternalRaftRequest } from '../../proto/generated/messages.ts'
 
-/** Who proposed a request, as far as whoever took it from its caller has found out. */
+/** The user of a request, as authenticated by the member that proposed it. */
 export function authorOf({ header }: InternalRaftRequest): Author {
   return header ?? NOBODY
 }
 
 /**
- * Throws for what changes keys or ends a lease against the permissions of its author. They count as
- * they are when it is applied: who lost one meanwhile is refused, on all members alike.
+ * Throws if the user may not change these keys or revoke this lease. The permissions at apply time
+ * count, so all members reject a user who has lost one since the proposal.
  */
 export function permitRequest(permits: Permits, request: InternalRaftRequest): void {
   const { put, deleteRange, txn, leaseRevoke } = request

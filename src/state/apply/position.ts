@@ -3,15 +3,15 @@ import type { StoredTrail, TrailMark } from '../mvcc/index.ts'
 import type { ConfState } from '../../proto/generated/messages.ts'
 import { ApplyError } from './errors.ts'
 
-/** First byte of the backend keys of this room: `a`, then a name. */
+/** The first byte of this module's backend keys: `a`, then a name. */
 export const APPLY_PREFIX = 0x61
 
 /** Where the position is stored. */
 export const POSITION_KEY = apply('position')
 
 /**
- * Where raft's configuration is stored, and the sum of history beside it: an earlier Keelson that
- * is sent this state refuses a key that it does not know, but not a field.
+ * The key of Raft's configuration and the history checksum. They share a record because an older
+ * Keelson that receives this state rejects an unknown key, but not an unknown field.
  */
 export const CONF_KEY = apply('conf')
 
@@ -51,7 +51,7 @@ export function decodePosition(value: Uint8Array): Position {
 
 type ConfJson = { readonly [Name in keyof ConfState | 'history']?: unknown }
 
-/** A configuration as bytes: JSON, ids in decimal; and the sum of history where that is known. */
+/** Encodes a configuration as JSON with decimal ids, with the history checksum if it is known. */
 export function encodeConf(conf: ConfState, trail: StoredTrail | undefined): Uint8Array {
   const { autoLeave } = conf
   const lists = {
@@ -65,7 +65,7 @@ export function encodeConf(conf: ConfState, trail: StoredTrail | undefined): Uin
   return encodeJson({ ...lists, autoLeave, history })
 }
 
-/** The sum of history beside a configuration; undefined where an earlier Keelson wrote it. */
+/** The history checksum stored with a configuration; undefined if an older Keelson wrote it. */
 export function decodeTrail(value: Uint8Array): StoredTrail | undefined {
   const { history }: ConfJson = decodeJson(value) ?? {}
   if (!Array.isArray(history)) return undefined
@@ -90,7 +90,7 @@ export function decodeConf(value: Uint8Array): ConfState {
   }
 }
 
-/** The error for stored bytes that are not what was written; `part` says which. */
+/** The error for a corrupt stored record, named by `part`. */
 export function damaged(part: string): ApplyError {
   return new ApplyError('damaged', `the stored ${part} is damaged`)
 }

@@ -13,8 +13,8 @@ import type {
 } from '../../proto/generated/messages.ts'
 
 /**
- * What a committed request answers: the field of the request's own name is set, none where etcd has
- * nothing to say. Headers hold the revision alone; the services add the rest.
+ * The reply to a committed request. The field named like the request is set, or none if etcd
+ * returns nothing. Headers hold only the revision; the services add the rest.
  */
 export interface ApplyReply {
   readonly put?: Init<PutResponse>
@@ -24,10 +24,10 @@ export interface ApplyReply {
   readonly leaseGrant?: Init<LeaseGrantResponse>
   readonly leaseRevoke?: Init<LeaseRevokeResponse>
   readonly authenticate?: Init<AuthenticateResponse>
-  /** Of every change of users, roles and auth itself: a header alone, as all of their replies. */
+  /** The reply to any change of users, roles or auth, which is only a header. */
   readonly authChange?: Init<AuthUserAddResponse>
   readonly alarm?: Init<AlarmResponse>
 }
 
-/** What an entry came to, on every member alike: its answer, or why nothing was changed. */
+/** The outcome of an entry, equal on all members: its reply, or the error that rejected it. */
 export type ApplyOutcome = { readonly reply: ApplyReply } | { readonly refusal: KeelsonError }

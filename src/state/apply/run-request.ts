@@ -17,7 +17,7 @@ import { refuseInAlarm } from './growth.ts'
 import { authorOf, permitRequest } from './permit-request.ts'
 import type { ApplyReply } from './reply.ts'
 
-/** The rooms that a request can change. */
+/** The parts of the state that a request can change. */
 export interface State {
   readonly store: Store
   readonly lessor: Lessor
@@ -27,9 +27,9 @@ export interface State {
 }
 
 /**
- * Runs one committed request. Throws a refusal, before anything is written, for what does not fit
- * the state, and `unsupported` for what this version does not serve: an entry of a newer member
- * must not stop an older one. A request without content that nobody waits for is only an index.
+ * Runs one committed request. A rejection is thrown before anything is written. An unknown request
+ * throws `unsupported`, so that a newer member's entry does not stop an older member. A request
+ * with neither content nor id is a no-op.
  */
 export function runRequest(state: State, request: InternalRaftRequest, index: number): ApplyReply {
   const { store, lessor, cluster, auth, alarms } = state
@@ -73,7 +73,7 @@ export function runRequest(state: State, request: InternalRaftRequest, index: nu
   throw new ApplyError('unsupported', `this version does not serve ${content ?? 'this request'}`)
 }
 
-/** The reply comes at once; who asked for `physical` waits for the steps that free the space. */
+/** Replies at once. With `physical`, the service then waits until the space is freed. */
 function compact({ store }: State, request: CompactionRequest): ApplyReply {
   store.compact(request.revision)
   return { compaction: { header: { revision: store.revision } } }
@@ -84,7 +84,7 @@ function grant({ store, lessor }: State, request: LeaseGrantRequest): ApplyReply
   return { leaseGrant: { header: { revision: store.revision }, ID: request.ID, TTL: ttl } }
 }
 
-/** All keys of the lease go in one revision, in byte order; without keys, none is used (etcd). */
+/** Deletes the lease's keys in one revision, in byte order. Without keys no revision is used. */
 function revoke({ store, lessor }: State, request: LeaseRevokeRequest): ApplyReply {
   store.deleteLeased(lessor.revoke(request.ID))
   return { leaseRevoke: { header: { revision: store.revision } } }
@@ -95,7 +95,10 @@ function checkpoint({ lessor }: State, request: LeaseCheckpointRequest): ApplyRe
   return {}
 }
 
-/** The entry's index makes the token one of its kind, and tells who waits for it (etcd's form). */
+/**
+ * As in etcd, the token ends with the entry's index, which makes it unique and tells a member how
+ * far to apply before it checks the token.
+ */
 function login(
   { auth, store }: State,
   { name, simpleToken }: InternalAuthenticateRequest,
@@ -106,12 +109,12 @@ function login(
   return { authenticate: { header: { revision: store.revision }, token } }
 }
 
-/** Who has an id waits for an answer: its content is then one that was dropped as unknown. */
+/** A request with an id has a waiting caller, so its content was dropped as an unknown field. */
 function hasId(request: InternalRaftRequest): boolean {
   return request.ID !== 0n || (request.header?.ID ?? 0n) !== 0n
 }
 
-/** Name of the first request that is set. */
+/** The name of the first request field that is set. */
 export function contentOf(request: InternalRaftRequest): string | undefined {
   return Object.entries(request).find(isContent)?.[0]
 }

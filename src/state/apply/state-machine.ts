@@ -45,21 +45,21 @@ import {
 import type { ApplyOutcome, ApplyReply } from './reply.ts'
 import { runRequest } from './run-request.ts'
 
-/** Entries between two marks: members under load are never asked at the same index. */
+/** Entries between two marks. Members under load are never at the same index when compared. */
 const MARK_EVERY = 256
-/** They reach as far back as the marks of history do. */
+/** Enough to reach as far back as the marks of history. */
 const MARKS_KEPT = 128
 
-/** What all records beside history came to with the entry at `index` applied. */
+/** The checksum of all records other than history, after the entry at `index`. */
 export interface RecordMark {
   readonly index: number
   readonly sum: number
 }
 
-/** What the state machine stands on. */
+/** Options of a state machine. */
 export interface StateMachineOptions {
   readonly backend: Backend
-  /** How the store is kept, where not as by itself. */
+  /** Overrides of the store's defaults. */
   readonly store?: Partial<StoreOptions>
 }
 
@@ -75,10 +75,9 @@ export function createStateMachine(options: StateMachineOptions): StateMachine {
 }
 
 /**
- * The replicated state and its place in the log. Entries come in order and one at a time; each call
- * runs to its end in one piece, so a flush of the backend before or after it, never within, keeps
- * the state and its position together. Where a fault ends a call early, no
- * flush takes place any more.
+ * The replicated state and its position in the log. Entries are applied in order, each in one
+ * synchronous call, so every flush stores a state together with its position. If a fault interrupts
+ * a call, all later flushes fail.
  */
 export class StateMachine {
   readonly store: Store
@@ -88,14 +87,14 @@ export class StateMachine {
   readonly alarms: Alarms
   readonly #backend: CountedBackend
   #position: Position = { index: 0, term: 0 }
-  /** As the backend has it. */
+  /** The position that the backend has. */
   #saved: Position = this.#position
   #conf: ConfState = EMPTY_CONF
-  /** As found on the disk. */
+  /** The history checksum that was loaded from disk. */
   #trail: StoredTrail | undefined
-  /** Of this life alone: the sums are of what there is, so a start finds them again. */
+  /** Kept in memory only. The checksums cover the current records, so a restart recomputes them. */
   readonly #marks: RecordMark[] = []
-  /** An entry is applied just now; for good once a fault came in between. */
+  /** True while an entry is being applied, and forever after a fault interrupted one. */
   #within = false
 
   constructor({ backend, store }: StateMachineOptions) {
@@ -108,7 +107,7 @@ export class StateMachine {
     this.alarms = new Alarms(this.#backend)
   }
 
-  /** The last entry in the state: where raft starts to apply, and what a snapshot stands at. */
+  /** The index of the last applied entry. */
   get appliedIndex(): number {
     return this.#position.index
   }
@@ -123,15 +122,15 @@ export class StateMachine {
     return this.#conf
   }
 
-  /** At some indexes that other members know as well, and now. */
+  /** Checksums at indexes that the other members mark too, and at the applied index. */
   get recordMarks(): readonly RecordMark[] {
-    // What a fault has left of an entry belongs to no index.
+    // A partly applied entry belongs to no index.
     return this.#within ? [...this.#marks] : [...this.#marks, this.#mark()]
   }
 
   /**
-   * Takes a record found on the disk at start; those of history come in byte order of their keys.
-   * Throws the room's own `damaged`, and this room's for a key that is none of the state's.
+   * Loads a stored record at startup; those of history come in key order. Throws `damaged` for a
+   * corrupt record or an unknown key.
    */
   restore(key: Uint8Array, value: Uint8Array): void {
     switch (key[0]) {
@@ -155,23 +154,25 @@ export class StateMachine {
     }
   }
 
-  /** All records are in: keys meet their leases again. Throws `damaged` where one is lost. */
+  /**
+   * Completes loading, and attaches keys to their leases. Throws `damaged` if a lease is missing.
+   */
   finishRestore(): void {
     this.store.finishRestore()
     const { revision, trail } = this.store
     if (this.#trail !== undefined) trail.restore(this.#trail)
-    // An earlier Keelson did not keep it.
+    // An older Keelson stored no history checksum.
     else if (revision > 1) trail.lose(revision)
     this.store.leasedKeys((lease, key, revision) => {
       if (this.lessor.has(lease)) return this.lessor.attach(lease, key)
-      // In etcd's backups a key may outlive its lease, and then lives on as one without.
+      // In etcd's backups a key may outlive its lease. It then has no lease.
       if (revision > this.store.restoredRevision) throw damaged('lease of a key')
     })
   }
 
   /**
-   * Applies a committed entry; `undefined` stands for one without content. Undefined is answered
-   * for an entry that the state has already: after a crash the log may hand it out again.
+   * Applies a committed entry; an undefined `request` is an empty entry. Returns undefined for an
+   * entry that is already applied, which the log may deliver again after a crash.
    */
   applyNormal(
     index: number,
@@ -187,10 +188,9 @@ export class StateMachine {
   }
 
   /**
-   * Applies a committed membership change. `toRaft` hands it to raft, or tells raft that it was
-   * refused here, and answers raft's configuration after that. Undefined, without a call of
-   * `toRaft`, for an entry that the state has already; raft, started from this state's position and
-   * configuration, knows it then.
+   * Applies a committed membership change. `toRaft` tells Raft whether it was accepted, and returns
+   * Raft's resulting configuration. For an entry that is already applied it returns undefined
+   * without calling `toRaft`, since Raft started from this state's configuration.
    */
   applyConf(
     index: number,
@@ -228,7 +228,7 @@ export class StateMachine {
     } else this.alarms.restore(key)
   }
 
-  /** Whether the entry is to be applied: it is begun then. */
+  /** Begins an entry. Returns false if it is already applied. */
   #begin(index: number, term: number): boolean {
     if (index <= this.#position.index) return false
     assert(index === this.#position.index + 1, 'entries are applied without a gap')
@@ -265,7 +265,7 @@ export class StateMachine {
   }
 
   #savePosition(): void {
-    // Part of an entry without its place in the log would be applied again by the next start.
+    // A partial entry stored without its position would be applied again after a restart.
     assert(!this.#within, 'a state is flushed between two entries')
     if (this.#saved === this.#position) return
     this.#saved = this.#position
@@ -273,7 +273,7 @@ export class StateMachine {
     this.#backend.put(CONF_KEY, encodeConf(this.#conf, this.store.trail.stored))
   }
 
-  /** Two records of who votes: etcd let them drift apart, and lost a promotion (#19557). */
+  /** Checks that Raft and the member records agree. In etcd they once diverged (#19557). */
   #checkMembers(): void {
     const { voters, learners, learnersNext } = this.#conf
     const listening = [...learners, ...learnersNext]
@@ -289,7 +289,7 @@ export class StateMachine {
   }
 }
 
-/** Damage is this member's alone, so it is no refusal: the member must stop. */
+/** Damage is local to this member, so it must stop the member instead of rejecting the request. */
 function isRefusal(error: unknown): error is KeelsonError {
   return (
     (error instanceof MvccError ||

@@ -29,20 +29,20 @@ import {
   type AuthUser,
 } from './record.ts'
 
-/** The user without whom auth cannot be enabled, and the role that may do everything. */
+/** The name of the user that auth requires, and of the role that may do everything. */
 export const ROOT = 'root'
 
 /**
- * Users, roles and whether they count. Written by apply alone, in log order; each change is refused
- * by a thrown `AuthError` before it changes anything. Codes and their order are etcd's.
+ * Users, roles and whether auth is enabled. Only apply writes it, in log order. A rejected change
+ * throws `AuthError` before it changes anything. The codes and their order are etcd's.
  */
 export class Auth {
-  /** Who is logged in here by a simple token: this member's alone. */
+  /** The simple-token logins. They are local to this member. */
   readonly logins = new Logins()
   readonly #backend: Backend
   readonly #users = new SummedMap<string, AuthUser>(sumOfUser)
   readonly #roles = new SummedMap<string, AuthRole>(sumOfRole)
-  /** Of each user who was asked about since the last change. */
+  /** Each user's merged permissions, cached until the next change. */
   readonly #spans = new Map<string, GrantedSpans>()
   #state: AuthState = { enabled: false, revision: 1 }
 
@@ -50,7 +50,6 @@ export class Auth {
     this.#backend = backend
   }
 
-  /** Whether permissions are asked for at all. */
   get enabled(): boolean {
     return this.#state.enabled
   }
@@ -60,7 +59,7 @@ export class Auth {
     return this.#state.revision
   }
 
-  /** Of all but the logins: equal on members that have applied the same. */
+  /** A checksum of everything but the logins, for comparison between members. */
   get sum(): number {
     return (this.#users.sum + this.#roles.sum + this.revision * 2 + Number(this.enabled)) >>> 0
   }
@@ -83,7 +82,7 @@ export class Auth {
     return [...this.#roles.values()].toSorted((a, b) => inBytes(a.name, b.name))
   }
 
-  /** The keys that the roles of a user allow together, but for what root may. */
+  /** The keys that a user's roles allow together. It ignores that the role root allows all. */
   spansOf(user: AuthUser): GrantedSpans {
     let spans = this.#spans.get(user.name)
     if (spans === undefined) {
@@ -94,7 +93,7 @@ export class Auth {
     return spans
   }
 
-  /** Takes one of this room's records found on the disk at start. Throws `damaged`. */
+  /** Loads a stored record at startup. Throws `damaged`. */
   restore(key: Uint8Array, value: Uint8Array): void {
     switch (key[1]) {
       case RecordKind.user: {
@@ -115,7 +114,7 @@ export class Auth {
     }
   }
 
-  /** Takes over what a backup has, into a room without users and roles. Throws as `enable`. */
+  /** Imports a backup's users and roles into an empty state. Throws like `enable`. */
   takeOver(
     { enabled, revision }: AuthState,
     users: Iterable<AuthUser>,
@@ -127,7 +126,7 @@ export class Auth {
     if (enabled) this.enable()
   }
 
-  /** Enabling twice is no fault. It is no change of users and roles, so the revision stays. */
+  /** Enabling twice is allowed. It does not raise the auth revision. */
   enable(): void {
     if (this.enabled) return
     const root = this.#users.get(ROOT)
@@ -142,7 +141,7 @@ export class Auth {
     this.logins.endAll()
   }
 
-  /** `token` begins the user's login; whoever proposed it has checked the password. */
+  /** Registers a login with `token`. The proposing member has checked the password. */
   login(name: string, token: string): void {
     if (!this.enabled) throw new AuthError('notEnabled')
     const user = this.#users.get(name)
@@ -200,7 +199,7 @@ export class Auth {
     this.#changed()
   }
 
-  /** Its users lose it. */
+  /** Also revokes the role from its users. */
   deleteRole(name: string): void {
     if (this.enabled && name === ROOT) throw new AuthError('invalidManagement')
     if (!this.#roles.has(name)) throw new AuthError('roleNotFound')
@@ -212,14 +211,14 @@ export class Auth {
     this.#changed()
   }
 
-  /** One on exactly the same range is replaced. */
+  /** Replaces a permission on exactly the same range. */
   grantPermission(name: string, permission: Permission | undefined): void {
     if (permission === undefined) throw new AuthError('permissionNotGiven')
     if (!isRange(permission)) throw new AuthError('invalidManagement')
     const role = this.#roles.get(name)
     if (role === undefined) throw new AuthError('roleNotFound')
     const others = role.permissions.filter((other) => !sameRange(other, permission))
-    // Of its own: the request's may be a small part of much more memory.
+    // Copy, because the request's bytes may be a view of a much larger buffer.
     const key = permission.key.slice()
     const rangeEnd = permission.rangeEnd.slice()
     const granted = { ...permission, key, rangeEnd }
@@ -268,7 +267,7 @@ export class Auth {
   }
 }
 
-/** A password comes as its hash: one in clear text is never in the log. Empty is none at all. */
+/** The log holds only password hashes, never clear text. An empty hash means no password. */
 function checkHash(hashedPassword: string): string {
   if (decodeBase64(hashedPassword) === undefined) throw new AuthError('noPasswordUser')
   return hashedPassword

@@ -1,12 +1,12 @@
 /**
- * auth: users, the roles they have, and what those may do.
+ * auth: users, roles and permissions.
  *
- * Replicated state, written by apply alone; the rules by which a request is judged, which are the
- * same where it is asked and where it is applied; and who is logged in here by a simple token,
- * which each member keeps for itself.
- * Invariants owned: a refused change has changed nothing; the revision grows with every change of
- * users and roles; while auth is enabled there is a user root with the role root. It must never see
- * a password in clear text, read a clock (time is handed in), or decide who calls: `server/` does.
+ * It holds the replicated state, which only apply writes; the permission checks, which run both
+ * when a request arrives and when it is applied; and each member's own simple-token logins.
+ *
+ * Invariants: a rejected change has changed nothing; every change of users and roles raises the
+ * auth revision; while auth is enabled, the user root has the role root. This module never sees a
+ * clear-text password and never reads a clock. `server/` authenticates callers.
  */
 export { Auth, ROOT } from './auth.ts'
 export { AuthError, type AuthErrorCode } from './errors.ts'

@@ -1,6 +1,6 @@
-/** A token that is used again within this time keeps its place among the others. */
+/** A token that is used again within this time is not moved in the LRU order. */
 const PLACE_MS = 1_000
-/** Of more logins the one that was used least recently is over. */
+/** Beyond this many logins, the least recently used one is dropped. */
 const LOGINS_MAX = 100_000
 
 interface Login {
@@ -10,26 +10,26 @@ interface Login {
 }
 
 /**
- * Who is logged in by a simple token. Each member learns all logins from the log and lets them end
- * by its own clock; they are not stored: a member that starts, or gets its state from another, asks
- * for a new login (etcd). Nothing that is applied depends on them.
+ * The simple-token logins. Each member learns all logins from the log and expires them by its own
+ * clock. They are not stored: as in etcd, clients log in again after a member restarts or installs
+ * a snapshot. Apply never depends on them.
  */
 export class Logins {
-  /** By token: those that were used least recently first. */
+  /** By token, least recently used first. */
   readonly #logins = new Map<string, Login>()
-  /** Goes along with the map: whoever begins at its front again passes all who have left there. */
+  /** A long-lived iterator. A new one would have to skip every deleted entry at the map's front. */
   #order = this.#logins.keys()
-  /** Where `#order` stands, while that token is in its place. */
+  /** The token that `#order` returned last, until that token is moved or removed. */
   #first: string | undefined
   #nowMs = 0
-  /** Nobody has said yet what time it is. */
+  /** True until `pass` first supplies the time. */
   #timeless = true
 
   get size(): number {
     return this.#logins.size
   }
 
-  /** The user has logged in. */
+  /** Registers a login. */
   begin(token: string, user: string): void {
     this.#logins.set(token, { user, usedMs: this.#nowMs })
     if (this.#logins.size <= LOGINS_MAX) return
@@ -38,8 +38,8 @@ export class Logins {
   }
 
   /**
-   * Whose token this is; its time runs anew. How long the look-up takes tells nothing of how near a
-   * guess came: the map goes by a hash of the whole token, with a seed of this process.
+   * Returns the token's user and renews the token. The lookup time does not leak how close a guess
+   * was, because the map hashes the whole token with a per-process seed.
    */
   userOf(token: string): string | undefined {
     const login = this.#logins.get(token)
@@ -52,7 +52,7 @@ export class Logins {
     return login.user
   }
 
-  /** All logins of the user are over. */
+  /** Ends all logins of the user. */
   endOf(user: string): void {
     for (const [token, login] of this.#logins) {
       if (login.user === user) this.#end(token)
@@ -64,9 +64,9 @@ export class Logins {
     this.#first = undefined
   }
 
-  /** It is `nowMs` by now: logins that nobody used for `ttlMs` are over. To be told often. */
+  /** Advances the time, and expires the logins that were unused for `ttlMs`. Call it often. */
   pass(nowMs: number, ttlMs: number): void {
-    // What was applied since the start, or since the state was received, is of now.
+    // Logins applied before the time was known count as new.
     if (this.#timeless) for (const login of this.#logins.values()) login.usedMs = nowMs
     this.#timeless = false
     this.#nowMs = nowMs
@@ -78,11 +78,11 @@ export class Logins {
     }
   }
 
-  /** The token that was used least recently; undefined where nobody is logged in. */
+  /** The least recently used token; undefined if there are no logins. */
   #idlest(): string | undefined {
     if (this.#first !== undefined || this.#logins.size === 0) return this.#first
     let next = this.#order.next()
-    // Once at the end, it stays there.
+    // A finished iterator does not see later entries.
     if (next.done === true) next = (this.#order = this.#logins.keys()).next()
     return (this.#first = next.value)
   }

@@ -2,16 +2,16 @@ import { compareBytes, equalBytes } from '../../base/index.ts'
 import { ABOVE_ALL_KEYS, KeySpans, keySpan } from '../mvcc/index.ts'
 import { PermissionType, type Permission } from '../../proto/generated/messages.ts'
 
-/** Keys as a permission names them: one, a range, or all from one on (`\0` as the end). */
+/** The keys of a permission: one key, a range, or all from `key` on (`rangeEnd` is `\0`). */
 export type PermittedRange = Pick<Permission, 'key' | 'rangeEnd'>
 
-/** What may be read and what written; ranges that touch or overlap are one. */
+/** The readable and the writable keys. Touching or overlapping ranges are merged. */
 export interface GrantedSpans {
   readonly read: KeySpans
   readonly write: KeySpans
 }
 
-/** Permissions of several roles as one. */
+/** Merges the permissions of several roles. */
 export function grantedSpans(permissions: readonly Permission[]): GrantedSpans {
   const read = new KeySpans()
   const write = new KeySpans()
@@ -27,7 +27,7 @@ export function grantedSpans(permissions: readonly Permission[]): GrantedSpans {
   return { read, write }
 }
 
-/** Whether a permission can be on this: the key is there, and below the end unless that is open. */
+/** Whether a permission's range is valid: it has a key, which is below the end if there is one. */
 export function isRange({ key, rangeEnd }: PermittedRange): boolean {
   if (key.length === 0) return false
   return rangeEnd.length === 0 || isOpen(rangeEnd) || compareBytes(key, rangeEnd) < 0

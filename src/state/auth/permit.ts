@@ -11,33 +11,31 @@ import { ROOT, type Auth } from './auth.ts'
 import { AuthError } from './errors.ts'
 import type { GrantedSpans } from './permissions.ts'
 
-/**
- * Who asks, and by which state of auth that was found out; as a request's header has it in the log.
- */
+/** A request's user, and the auth revision at which that user was authenticated. */
 export type Author = Pick<RequestHeader, 'username' | 'authRevision'>
 
-/** Who has not said who it is. */
+/** An unauthenticated caller. */
 export const NOBODY: Author = { username: '', authRevision: 0 }
 
-/** What is asked of the leases. */
+/** The part of the lessor that permission checks need. */
 export interface LeaseKeys {
   /**
-   * Whether each key attached to one lies in a span of which `endOf` tells the end; it answers
-   * undefined for a key in none.
+   * Whether every key of the lease lies in some span. `endOf` returns the end of the span that
+   * contains a key, or undefined.
    */
   keysAreWithin(id: bigint, endOf: (key: string) => string | undefined): boolean
 }
 
-/** What requests are judged by. */
+/** The state that permission checks read. */
 export interface Permits {
   readonly auth: Auth
   readonly lessor: LeaseKeys
 }
 
-// Each of these throws what etcd answers to an author who may not do what it is named after. They
-// are asked while auth is enabled only.
+// Each function below throws etcd's error if the user lacks the permission. Call them only while
+// auth is enabled.
 
-/** To manage the cluster, users and roles. A stale revision does no harm here (etcd). */
+/** Requires the role root. As in etcd, a stale auth revision is accepted here. */
 export function permitRoot(auth: Auth, { username }: Author): void {
   if (username === '') throw new AuthError('userNameEmpty')
   const user = auth.user(username)
@@ -45,7 +43,7 @@ export function permitRoot(auth: Auth, { username }: Author): void {
   if (!user.roles.includes(ROOT)) throw new AuthError('permissionDenied')
 }
 
-/** To read a range, and to watch it. */
+/** Requires read permission on a range, for reads and watches. */
 export function permitRange(
   auth: Auth,
   author: Author,
@@ -55,25 +53,25 @@ export function permitRange(
   if (spans !== 'all') permitSpan(spans, 'read', key, rangeEnd)
 }
 
-/** To read each of these keys, as the index has them. */
+/** Requires read permission on each of these latin1 keys. */
 export function permitReads(auth: Auth, author: Author, keys: readonly string[]): void {
   permitKeys(auth, author, 'read', (endOf) => keys.every((key) => endOf(key) !== undefined))
 }
 
 /**
- * To end a lease, to keep it alive, and to attach a key to it, which would let others end what is
- * not theirs: all keys that are attached must be the author's to write.
+ * Requires write permission on all keys of a lease, to revoke it, renew it or attach a key.
+ * Otherwise a user could end keys that it may not write.
  */
 export function permitLease({ auth, lessor }: Permits, author: Author, lease: bigint): void {
   permitKeys(auth, author, 'write', (endOf) => lessor.keysAreWithin(lease, endOf))
 }
 
-/** To be told of a lease: all keys that are attached must be the author's to read. */
+/** Requires read permission on all keys of a lease, to list or inspect it. */
 export function permitLeaseName({ auth, lessor }: Permits, author: Author, lease: bigint): void {
   permitKeys(auth, author, 'read', (endOf) => lessor.keysAreWithin(lease, endOf))
 }
 
-/** `judged`: the leases that this author was found to be allowed, for one request. */
+/** `judged` caches the leases that already passed the check in this request. */
 export function permitPut(
   permits: Permits,
   author: Author,
@@ -98,7 +96,7 @@ export function permitDelete(auth: Auth, author: Author, request: DeleteRangeReq
   if (request.prevKv) permitSpan(spans, 'read', request.key, request.rangeEnd)
 }
 
-/** Both branches count, whichever is taken, and those of transactions within. */
+/** Checks both branches, whichever is taken, and nested transactions. */
 export function permitTxn(
   permits: Permits,
   author: Author,
@@ -117,7 +115,9 @@ function permitOp(permits: Permits, author: Author, op: RequestOp, judged: Set<b
   if (op.requestTxn !== undefined) permitTxn(permits, author, op.requestTxn, judged)
 }
 
-/** Without keys nothing is asked of the author, and root's revision does not count here (etcd). */
+/**
+ * As in etcd, an empty set of keys needs no permission, and root's auth revision is not checked.
+ */
 function permitKeys(
   auth: Auth,
   author: Author,
@@ -143,7 +143,9 @@ function permitSpan(
   if (!spans[kind].covers(from, to)) throw new AuthError('permissionDenied')
 }
 
-/** What the author may touch; throws for one who is nobody, not known, or known from before. */
+/**
+ * The user's permissions. Throws if it is unauthenticated, unknown, or has a stale auth revision.
+ */
 function spansOf(auth: Auth, { username, authRevision }: Author): GrantedSpans | 'all' {
   if (authRevision === 0) throw new AuthError('userNameEmpty')
   if (authRevision < auth.revision) throw new AuthError('oldRevision')

@@ -10,20 +10,18 @@ import {
 import type { Permission } from '../../proto/generated/messages.ts'
 import { AuthError } from './errors.ts'
 
-/**
- * First byte of the backend keys of this room: `A`, then one of {@link RecordKind}, then a name.
- */
+/** The first byte of auth's backend keys: `A`, then a {@link RecordKind}, then a name. */
 export const AUTH_PREFIX = 0x41
 
-/** What a record of this room is about: `r`, `s` and `u`. */
+/** The second byte of a key: `r`, `s` or `u`. */
 export const RecordKind = { role: 0x72, state: 0x73, user: 0x75 } as const
 
 /** A user, as it is stored. */
 export interface AuthUser {
   readonly name: string
-  /** Bcrypt's text in base64, as a proposal has it; empty: no password opens the account. */
+  /** The bcrypt hash in base64. If it is empty, no password matches. */
   readonly passwordHash: string
-  /** Made without a password: comes in by a certificate alone. */
+  /** The user was created without a password, and can authenticate only by certificate. */
   readonly noPassword: boolean
   /** In byte order. */
   readonly roles: readonly string[]
@@ -36,7 +34,7 @@ export interface AuthRole {
   readonly permissions: readonly Permission[]
 }
 
-/** Whether permissions are asked for, and the number of changes so far. */
+/** Whether auth is enabled, and the auth revision. */
 export interface AuthState {
   readonly enabled: boolean
   readonly revision: number
@@ -86,17 +84,17 @@ export function decodeState(value: Uint8Array): AuthState {
   return { enabled, revision }
 }
 
-/** What members compare of a user. */
+/** A user's checksum, for comparison between members. */
 export function sumOfUser({ name, passwordHash, noPassword, roles }: AuthUser): number {
   return crc32c(encodeJson([name, passwordHash, noPassword, roles]))
 }
 
-/** What members compare of a role. */
+/** A role's checksum, for comparison between members. */
 export function sumOfRole(role: AuthRole): number {
   return crc32c(encodeRole(role))
 }
 
-/** The error for a record that is not what was written; `part` says which. */
+/** The error for a corrupt stored record, named by `part`. */
 export function damaged(part: string): AuthError {
   return new AuthError('damaged', part)
 }

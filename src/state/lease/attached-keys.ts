@@ -1,8 +1,10 @@
 import { BTree, KeyRun, PackedKeys } from '../../base/index.ts'
 
-/** So many are sorted when their order is asked for: a set takes less memory than a tree. */
+/**
+ * Up to this many keys are kept in a set and sorted on demand, which takes less memory than a tree.
+ */
 const FEW = 256
-/** Where so great a part of many goes at once, it is quicker to build the rest anew. */
+/** If at least this share of a tree's keys is removed at once, rebuilding the tree is faster. */
 const GREAT_PART = 1 / 8
 
 /** Keys from `from` on, up to `to` where there is one. */
@@ -15,17 +17,19 @@ export interface Span {
 export type EndOf = (key: string) => string | undefined
 
 /**
- * The keys of one lease. They end with it, all at once and in byte order: of many that order is
- * kept from the start, since everybody would wait until a hundred thousand are sorted, or found.
+ * The keys of one lease. A revoke deletes them at once and in byte order. Large sets are therefore
+ * kept sorted, since sorting 100,000 keys would block the event loop.
  */
 export class AttachedKeys {
-  /** Empty once there are many. */
+  /** Empty once the tree is in use. */
   readonly #few = new Set<string>()
   #many: BTree<true> | undefined
-  /** They may still be among the many: to take out one at a time costs ten times as much. */
+  /**
+   * Removed keys that may still be in the tree. Removing them one by one costs ten times as much.
+   */
   #gone: Set<string> | undefined
 
-  /** How many there are, or a little more. */
+  /** The number of keys; it may include some removed ones. */
   get count(): number {
     return this.#many?.weight('', undefined) ?? this.#few.size
   }
@@ -66,7 +70,7 @@ export class AttachedKeys {
     }
   }
 
-  /** Whether each lies in some span: of many keys, `endOf` is asked about the first in each. */
+  /** Whether every key lies in some span. With a tree, `endOf` is called once per span. */
   areWithin(endOf: EndOf): boolean {
     if (this.#many === undefined) {
       for (const key of this.#few) if (endOf(key) === undefined) return false
@@ -74,12 +78,12 @@ export class AttachedKeys {
     }
     if (areWithin(this.#many, endOf)) return true
     if (this.#gone === undefined) return false
-    // The one that lies elsewhere may be gone.
+    // The key outside the spans may be a removed one.
     this.sorted()
     return areWithin(this.#many, endOf)
   }
 
-  /** All of them, in byte order: they are right until one is added or deleted. */
+  /** All keys in byte order. The result is valid until the next change. */
   sorted(): KeyRun {
     if (this.#many === undefined) return KeyRun.of([...this.#few].toSorted())
     if (this.#gone !== undefined) this.#grow(this.#left(this.#many.allKeys(), this.#gone))

@@ -13,10 +13,9 @@ export function minTtlSeconds(electionTicks: number, heartbeatMs: number): numbe
 }
 
 /**
- * The grant to propose: the time to live raised to `minTtl` seconds; zero and negative ones are
- * asked for too. The floor is applied here, before the log, because it hangs on one member's
- * flags: applied after it (as etcd does), members with other flags would differ. Throws
- * `ttlTooLarge`. An ID of 0 is left to whoever chooses ids.
+ * Returns the grant to propose, with its TTL raised to at least `minTtl` seconds. The minimum
+ * depends on this member's flags, so it is applied before the log; applied after it, as in etcd,
+ * members with different flags would diverge. Throws `ttlTooLarge`. The caller replaces an ID of 0.
  */
 export function checkGrant(request: LeaseGrantRequest, minTtl: number): LeaseGrantRequest {
   refuseTooLarge(request.TTL)

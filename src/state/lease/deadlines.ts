@@ -10,7 +10,7 @@ export class Deadlines {
     (a, b) => a.dueMs < b.dueMs || (a.dueMs === b.dueMs && a.id < b.id),
   )
 
-  /** Ends the lease at `expiryMs`, armed before or not. */
+  /** Sets or moves the lease's expiry. */
   set(lease: Lease, expiryMs: number): void {
     lease.expiryMs = expiryMs
     lease.dueMs = expiryMs
@@ -28,8 +28,8 @@ export class Deadlines {
   }
 
   /**
-   * Up to `max` leases that are due, first things first. Each is due again after `retryMs`: what
-   * was done about it may have come to nothing.
+   * Up to `max` leases that are due, earliest first. Each is due again after `retryMs`, in case its
+   * revoke fails.
    */
   take(nowMs: number, max: number, retryMs: number): readonly Lease[] {
     const due: Lease[] = []

@@ -1,10 +1,10 @@
 import { KeelsonError } from '../../base/index.ts'
 
 /**
- * Why the lessor refuses. All but `damaged` are the caller's fault and change nothing; `damaged`
- * means that a record on the disk is not what was written. `server/` has etcd's text for each.
+ * Why the lessor rejects a request. `damaged` means a corrupt record on disk; the other codes are
+ * the caller's fault and change nothing. `server/` maps each to etcd's text.
  */
 export type LeaseErrorCode = 'notFound' | 'exists' | 'ttlTooLarge' | 'damaged'
 
-/** A refusal of the lessor. */
+/** An error of the lessor. */
 export class LeaseError extends KeelsonError<LeaseErrorCode> {}

@@ -17,7 +17,7 @@ export class LeaseList {
     this.#rankOf = rankOf
   }
 
-  /** Looks at no more than `max` leases; true once there are none left. */
+  /** Reads at most `max` leases. Returns true once all are read. */
   gather(max: number): boolean {
     const found: Ranked[] = []
     let next = this.#leases.next()
@@ -29,14 +29,14 @@ export class LeaseList {
     return next.done === true
   }
 
-  /** The next `max` of them; none behind the last. All must be gathered. */
+  /** The next `max` ids; none at the end. `gather` must have finished. */
   next(max: number): readonly bigint[] {
     const ids: bigint[] = []
     while (ids.length < max && !this.#sorted.empty) ids.push((this.#sorted.take() as Ranked).id)
     return ids
   }
 
-  /** All in one go. */
+  /** All ids in one step. */
   whole(): readonly bigint[] {
     while (!this.gather(Infinity));
     return this.next(Infinity)

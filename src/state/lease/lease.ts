@@ -10,15 +10,15 @@ export class Lease implements HeapItem {
   remaining: number
   /** When the last checkpoint was applied, on this member's clock; infinite until that is known. */
   sinceMs = Infinity
-  /** As the index has them. */
+  /** The attached keys, as latin1 strings. */
   readonly keys = new AttachedKeys()
   /** On a leader: when it ends, on the leader's clock. Infinite while it is not armed. */
   expiryMs = Infinity
-  /** On a leader: when to name it as expired, for the first time or again. */
+  /** On a leader: when to report it as expired, for the first time or again. */
   dueMs = Infinity
-  /** On a leader: its first checkpoint may be on its way, and not in `remaining` yet. */
+  /** On a leader: its first checkpoint may be proposed but not yet applied. */
   checkpointing = false
-  /** On a leader: somebody has renewed it here, or may have where another led. */
+  /** On a leader: a client has renewed it here, or may have under the previous leader. */
   renewing = false
   heapSlot = -1
 

@@ -8,45 +8,47 @@ import { LeaseList } from './lease-list.ts'
 import { Lease } from './lease.ts'
 import { decodeLease, encodeLease, leaseKey, sumOfLease } from './record.ts'
 
-/** How long a lease that was named as expired is given to be revoked before it is named again. */
+/** An expired lease that is not revoked within this time is reported again. */
 export const EXPIRED_RETRY_MS = 3_000
 
 /**
- * What is left of a lease is replicated for the first time when so much is over, and then each time
- * that so much more is, or a tenth of the time to live: members that ran count on by themselves.
+ * A lease's remaining time is first replicated after `first` seconds, and then every `again`
+ * seconds or tenth of its TTL, whichever is longer. Running members count down in between.
  */
 const CHECKPOINT_SECONDS = { first: 1, again: 5 } as const
 
-/** What came of a renewal. */
+/** The result of a renewal. */
 export interface Renewal {
   /** The full time to live, in seconds, that runs from now. */
   readonly ttl: number
   /**
-   * The replicated state has a shorter remaining time, or soon will. The leader proposes a
-   * checkpoint of 0 before it answers, else the next leader would end the renewed lease too early.
+   * The replicated state has, or soon will have, a shorter remaining time. The leader must propose
+   * a checkpoint of 0 before it replies, or the next leader would expire the lease too early.
    */
   readonly checkpointed: boolean
 }
 
 /**
- * All leases. Apply writes it by `grant`, `revoke`, `checkpoint` and, through the store, `attach`
- * and `detach`; the leader's host drives the deadlines with times of one monotonic clock.
+ * All leases. Apply writes it through `grant`, `revoke`, `checkpoint` and, via the store, `attach`
+ * and `detach`. The leader drives the deadlines with one monotonic clock.
  *
- * What is granted or checkpointed starts to run at the next call that brings the time: applying
- * knows no clock, and later is the safe side. The host calls `arm` when it has applied something.
+ * Apply has no clock, so a grant or checkpoint starts to run at the next call that passes the time;
+ * starting late is safe. The member calls `arm` after it applies entries.
  */
 export class Lessor {
   readonly #backend: Backend
   readonly #leases = new SummedMap<bigint, Lease>(sumOfLease)
   readonly #deadlines = new Deadlines()
-  /** Granted or checkpointed, and the time is still to be brought. */
+  /** Leases that were granted or checkpointed, and wait for `arm`. */
   readonly #fresh = new Set<Lease>()
-  /** Where `dueCheckpoints` is. */
+  /** The cursor of `dueCheckpoints`. */
   #round = this.#leases.values()
   #leading = false
-  /** Of this process, as etcd counts: grants and revokes as applied, renewals on the leader. */
+  /**
+   * Counters of this process, as in etcd: applied grants and revokes, and renewals on the leader.
+   */
   readonly counts = { granted: 0, revoked: 0, renewed: 0 }
-  /** That one lease has had at once, since this was made. */
+  /** The most keys that one lease has had in this process. */
   keysMost = 0
 
   constructor(backend: Backend) {
@@ -57,17 +59,17 @@ export class Lessor {
     return this.#leases.size
   }
 
-  /** Of all ids, granted times and checkpoints: equal on members that have applied the same. */
+  /** A checksum of ids, TTLs and checkpoints, for comparison between members. */
   get sum(): number {
     return this.#leases.sum
   }
 
-  /** Whether this member keeps the deadlines. The leader's calls are for then only. */
+  /** Whether this member keeps the deadlines. The "leader only" methods require it. */
   get leading(): boolean {
     return this.#leading
   }
 
-  /** Goes on from the counts of the lessor that this one replaces. */
+  /** Adds the counts of the lessor that this one replaces. */
   takeOverCounts({ counts }: Lessor): void {
     this.counts.granted += counts.granted
     this.counts.revoked += counts.revoked
@@ -83,17 +85,17 @@ export class Lessor {
     return this.#leases.get(id)?.ttl
   }
 
-  /** Whether each attached key lies in a span of which `endOf` tells the end. */
+  /** Whether every key of the lease lies in a span known to `endOf`. */
   keysAreWithin(id: bigint, endOf: EndOf): boolean {
     return this.#leases.get(id)?.keys.areWithin(endOf) ?? true
   }
 
-  /** The keys attached now, whatever comes later, in byte order; none for an unknown lease. */
+  /** A copy of the lease's keys, in byte order; empty for an unknown lease. */
   keysNow(id: bigint): KeyRun {
     return this.#leases.get(id)?.keys.sorted().copy() ?? new KeyRun([])
   }
 
-  /** Takes one of this room's records found on the disk at start. Throws `damaged`. */
+  /** Loads a stored lease at startup. Throws `damaged`. */
   restore(key: Uint8Array, value: Uint8Array): void {
     const { id, ttl, remaining } = decodeLease(key, value)
     assert(!this.#leases.has(id), 'a lease is stored once')
@@ -101,8 +103,8 @@ export class Lessor {
   }
 
   /**
-   * Throws `ttlTooLarge`, `exists`, and `notFound` for id 0, which means no lease (etcd). Less than
-   * a second becomes one: only a log that {@link checkGrant} did not see has that.
+   * Throws `ttlTooLarge`, `exists`, and, as etcd does, `notFound` for id 0. A TTL under one second
+   * is raised to one; only an entry that bypassed {@link checkGrant} has that.
    */
   grant(id: bigint, ttl: number): { readonly ttl: number } {
     if (id === 0n) throw new LeaseError('notFound', 'a lease is granted without an id')
@@ -116,7 +118,7 @@ export class Lessor {
     return { ttl: lease.ttl }
   }
 
-  /** Ends a lease. Answers the keys that were attached, in byte order. Throws `notFound`. */
+  /** Revokes a lease and returns its keys in byte order. Throws `notFound`. */
   revoke(id: bigint): KeyRun {
     const lease = this.#find(id)
     this.#leases.delete(id)
@@ -128,8 +130,8 @@ export class Lessor {
   }
 
   /**
-   * Notes how many seconds a lease has left, for the next leader; 0 stands for its full time. An
-   * unknown lease is passed over (etcd): it may have been revoked since.
+   * Records a lease's remaining seconds for the next leader; 0 means its full TTL. As in etcd, an
+   * unknown lease is ignored, since it may have been revoked meanwhile.
    */
   checkpoint(id: bigint, remaining: number): void {
     const lease = this.#leases.get(id)
@@ -137,7 +139,7 @@ export class Lessor {
     this.#leases.change(lease, () => {
       lease.remaining = Math.min(Math.max(remaining, 0), lease.ttl)
     })
-    // A shorter time that is on its way is taken back now, and not when a renewal asked for it.
+    // Cleared only on apply: until then a shorter checkpoint may still be in the log.
     if (lease.remaining === 0) lease.checkpointing = false
     lease.sinceMs = Infinity
     this.#fresh.add(lease)
@@ -156,15 +158,16 @@ export class Lessor {
     this.#leases.get(id)?.keys.delete(key)
   }
 
-  /** The same for all of its keys in a span. */
+  /** Detaches all of the lease's keys in a span. */
   detachSpan(id: bigint, span: Span): void {
     this.#leases.get(id)?.keys.deleteSpan(span)
   }
 
   /**
-   * Starts to keep deadlines, as the new leader: every lease gets its full time, since it may have
-   * been renewed just now, or what is left since the last checkpoint, which a renewal would have
-   * taken back; and `extendMs` (an election timeout) for clients to find this leader.
+   * Starts the deadlines on a new leader. A lease without a checkpoint gets its full TTL, since it
+   * may just have been renewed. Otherwise it gets what is left of the checkpoint, which a renewal
+   * would have cleared. Each also gets `extendMs` (an election timeout) for clients to find the
+   * leader.
    */
   promote(nowMs: number, extendMs: number): void {
     this.#leading = true
@@ -188,7 +191,7 @@ export class Lessor {
     this.#fresh.clear()
   }
 
-  /** Stops to keep deadlines; nothing of this leadership counts any more. */
+  /** Drops all deadlines when leadership ends. */
   demote(): void {
     this.#leading = false
     this.#fresh.clear()
@@ -200,8 +203,8 @@ export class Lessor {
   }
 
   /**
-   * Leader only. Lets the full time run again from `nowMs`. Throws `notFound` for an unknown lease,
-   * and for one that has expired: its revoke may be in the log already, so it is as good as gone.
+   * Leader only. Restarts the full TTL at `nowMs`. Throws `notFound` for an unknown lease, and for
+   * an expired one, whose revoke may already be in the log.
    */
   renew(id: bigint, nowMs: number): Renewal {
     this.#leadAt(nowMs)
@@ -224,25 +227,24 @@ export class Lessor {
   }
 
   /**
-   * Leader only. Up to `max` leases to revoke, the first to expire first. One that is still there
-   * after {@link EXPIRED_RETRY_MS} is named again.
+   * Leader only. Up to `max` leases to revoke, earliest first. One that still exists after {@link
+   * EXPIRED_RETRY_MS} is returned again.
    */
   expired(nowMs: number, max: number): readonly bigint[] {
     this.#leadAt(nowMs)
     return this.#deadlines.take(nowMs, max, EXPIRED_RETRY_MS).map((lease) => lease.id)
   }
 
-  /** Leader only. When `expired` will have something to name, if nothing is renewed until then. */
+  /** Leader only. When `expired` will next return a lease, unless it is renewed before. */
   nextExpiryMs(nowMs: number): number {
     this.#leadAt(nowMs)
     return this.#deadlines.nextMs
   }
 
   /**
-   * Leader only. Looks at the next `max` leases, going round, and answers the remaining seconds of
-   * those that the replicated state has too long by now: what the next leader is to go on from. Who
-   * may have renewed is given half of its time to do so again: the first checkpoint makes the next
-   * renewal dear.
+   * Leader only. Examines the next `max` leases, round-robin, and returns checkpoints for those
+   * whose replicated remaining time is too long. A lease that may be in renewal gets half its TTL
+   * first, because a checkpoint makes the next renewal go through the log.
    */
   dueCheckpoints(nowMs: number, max: number): readonly Init<LeaseCheckpoint>[] {
     this.#leadAt(nowMs)
@@ -264,9 +266,8 @@ export class Lessor {
   }
 
   /**
-   * All leases, the first to expire first; one that is granted or revoked while they are gathered
-   * may be among them. A member that does not lead knows no deadlines and goes by the time that
-   * each would get from it as the leader.
+   * All leases, earliest expiry first; it may include ones granted or revoked meanwhile. A follower
+   * has no deadlines, and sorts by the time that it would give each as leader.
    */
   list(nowMs: number): LeaseList {
     const leading = this.#leading

@@ -1,12 +1,12 @@
 import { crc32c } from '../../base/index.ts'
 import { LeaseError } from './errors.ts'
 
-/** First byte of the backend keys of this room: `l`, then the id in 8 bytes, big endian. */
+/** The first byte of a lease's backend key: `l`, then the id in 8 bytes, big endian. */
 export const LEASE_PREFIX = 0x6c
 
 const KEY_BYTES = 9
 const VALUE_BYTES = 16
-/** One for all sums: to make it takes longer than a sum does. */
+/** A shared buffer, because allocating one costs more than the checksum. */
 const SUMMED = new Uint8Array(24)
 const SUMMED_VIEW = new DataView(SUMMED.buffer)
 
@@ -47,7 +47,7 @@ export function decodeLease(key: Uint8Array, value: Uint8Array): LeaseRecord {
   return { id, ttl, remaining }
 }
 
-/** What members compare of a lease: all that is stored of it. */
+/** The checksum of a lease's stored fields, for comparison between members. */
 export function sumOfLease({ id, remaining, ttl }: LeaseRecord): number {
   SUMMED_VIEW.setBigInt64(0, id)
   SUMMED_VIEW.setFloat64(8, ttl)

@@ -7,16 +7,16 @@ export interface MemberStep {
   readonly id: bigint
 }
 
-/** A member as its record has it. */
+/** A member's stored record. */
 export interface StoredMember extends Member {
   /**
-   * It is to vote, and will once it has caught up: raft counts it as a learner until then, so that
-   * one who never comes up costs the others nothing. To clients it is a voter from the start.
+   * The member becomes a voter once it has caught up. Until then Raft treats it as a learner, so a
+   * member that never starts does not raise the quorum. Clients see it as a voter from the start.
    */
   readonly joining?: true
 }
 
-/** Who is a member, and who has been one. */
+/** The current members, and the ids of removed ones. */
 export interface MemberSet {
   readonly members: ReadonlyMap<bigint, StoredMember>
   readonly removed: ReadonlySet<bigint>
@@ -33,9 +33,9 @@ export function hasVote({ isLearner, joining }: StoredMember): boolean {
 }
 
 /**
- * The set after a change; throws a refusal if any of its steps does not fit. `record` tells of the
- * step with its id: an addition or update needs it. `addLearner` with a record that is no learner's
- * lets a voter join; `addVoter` without addresses gives the vote to who has none yet.
+ * Returns the set after a change, or throws if a step is invalid. An addition or update needs the
+ * `record` with its id. `addLearner` with a non-learner record adds a joining voter; `addVoter`
+ * without URLs promotes an existing member.
  */
 export function changeMembers(
   set: MemberSet,
@@ -54,7 +54,7 @@ export function changeMembers(
 function takeStep(draft: Draft, step: MemberStep, record: MembershipMember | undefined): void {
   const peerURLs = record?.raftAttributes?.peerUrls ?? []
   if (draft.removed.has(step.id)) {
-    throw new MembershipError('removed', `member ${idText(step.id)} was removed for good`)
+    throw new MembershipError('removed', `member ${idText(step.id)} was removed and cannot return`)
   }
   switch (step.type) {
     case 'addVoter':
@@ -95,13 +95,13 @@ function add(
 function promote(draft: Draft, id: bigint): void {
   const found = find(draft, id)
   if (hasVote(found)) {
-    throw new MembershipError('notLearner', `member ${idText(id)} votes already`)
+    throw new MembershipError('notLearner', `member ${idText(id)} is already a voter`)
   }
   const { joining: _, ...member } = found
   draft.members.set(id, { ...member, isLearner: false })
 }
 
-/** Changes the addresses alone: a learner stays a learner (etcd once forgot that, #21694). */
+/** Changes only the URLs: a learner stays a learner (etcd once lost that, #21694). */
 function update(draft: Draft, id: bigint, peerURLs: readonly string[]): void {
   const member = find(draft, id)
   refuseUrls(draft, id, peerURLs)

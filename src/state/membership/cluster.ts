@@ -29,7 +29,7 @@ import {
 } from './record.ts'
 
 const VERSION_KEY = Uint8Array.of(VERSION_PREFIX)
-/** Where the target of a downgrade is, while there is one. */
+/** The key of the downgrade target, while there is one. */
 const DOWNGRADE_KEY = Uint8Array.of(VERSION_PREFIX, 0x64)
 const VERSION_FORM = /^\d+\.\d+\.\d+$/
 
@@ -49,17 +49,17 @@ export class Cluster {
     this.#backend = backend
   }
 
-  /** The version that all members speak, as `3.6.0`; undefined while it is not decided. */
+  /** The cluster version, such as `3.6.0`; undefined until it is decided. */
   get version(): string | undefined {
     return this.#version
   }
 
-  /** The version that the cluster is to go back to; undefined when no downgrade is under way. */
+  /** The target version of a downgrade; undefined if none is in progress. */
   get downgrade(): string | undefined {
     return this.#downgrade
   }
 
-  /** Of members, removed ids and versions: equal on members that have applied the same. */
+  /** A checksum of members, removed ids and versions, for comparison between members. */
   get sum(): number {
     const set = this.#set
     if (this.#summed.set !== set) this.#summed = { set, sum: sumOfMembers(set) }
@@ -81,12 +81,12 @@ export class Cluster {
     return this.#set.removed.has(id)
   }
 
-  /** The ids of all who were removed. */
+  /** The ids of removed members. */
   removed(): readonly bigint[] {
     return [...this.#set.removed]
   }
 
-  /** Takes one of this room's records found on the disk at start. Throws `damaged`. */
+  /** Loads a stored record at startup. Throws `damaged`. */
   restore(key: Uint8Array, value: Uint8Array): void {
     if (key[0] === VERSION_PREFIX) {
       const version = bytesToLatin1(value)
@@ -106,8 +106,8 @@ export class Cluster {
   }
 
   /**
-   * Takes a committed membership change, all steps or none. `record` tells of the member that is
-   * added or updated; a promotion and a removal need none. Throws all codes but `badVersion`.
+   * Applies a committed membership change, all steps or none. `record` describes an added or
+   * updated member; promotions and removals need none. Throws a MembershipError.
    */
   change(steps: readonly MemberStep[], record: MembershipMember | undefined): void {
     this.#set = changeMembers(this.#set, steps, record)
@@ -125,7 +125,7 @@ export class Cluster {
     changeMembers(this.#set, steps, record)
   }
 
-  /** What a member tells of itself once it runs. Throws `removed` and `notFound`. */
+  /** Sets the name and client URLs that a member publishes. Throws `removed` or `notFound`. */
   setAttributes(id: bigint, attributes: Attributes): void {
     if (this.isRemoved(id)) throw new MembershipError('removed', `member ${idText(id)} was removed`)
     const member = this.member(id)

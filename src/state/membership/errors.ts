@@ -1,10 +1,12 @@
 import { KeelsonError } from '../../base/index.ts'
 
 /**
- * Why a change of the members is refused. `recordMissing`: an addition or update came without the
- * addresses it is about. `lastVoter`: nobody would be left to vote. `notStarted`, `unhealthy`: the
- * strict check finds too few members started, or connected. `behind`: a learner lags too far to
- * vote. `damaged` is no refusal: a record on the disk is not what was written.
+ * Why a membership change is rejected:
+ * - `recordMissing`: an addition or update has no peer URLs.
+ * - `lastVoter`: no voter would remain.
+ * - `notStarted`, `unhealthy`: the strict check finds too few started or connected members.
+ * - `behind`: a learner lags too far to be promoted.
+ * - `damaged`: a record on disk is corrupt.
  */
 export type MembershipErrorCode =
   | 'notFound'
@@ -21,14 +23,16 @@ export type MembershipErrorCode =
   | 'badVersion'
   | 'damaged'
 
-/** A refusal of the membership. */
+/** A rejected membership change. */
 export class MembershipError extends KeelsonError<MembershipErrorCode> {}
 
 /**
- * What is wrong with the initial cluster as configured. `nameMissing`: this member is not in it.
- * `urlMismatch`: it is, but with other peer URLs than it advertises. Of a cluster that exists:
- * `unreachable`: no member of it answers; `notAdded`: it has no member of these peer URLs;
- * `startedBefore`: it has, but one that has lost its data since.
+ * What is wrong with the configured initial cluster:
+ * - `nameMissing`: this member is not in it.
+ * - `urlMismatch`: this member advertises other peer URLs than it lists.
+ * - `unreachable`: no member of the existing cluster answers.
+ * - `notAdded`: the existing cluster has no member with these peer URLs.
+ * - `startedBefore`: it has one, which has run before and lost its data.
  */
 export type InitialClusterErrorCode =
   | 'empty'
@@ -42,5 +46,5 @@ export type InitialClusterErrorCode =
   | 'notAdded'
   | 'startedBefore'
 
-/** A configuration that no cluster can start from. The message names the culprit. */
+/** An invalid initial cluster configuration. The message names the wrong part. */
 export class InitialClusterError extends KeelsonError<InitialClusterErrorCode> {}

@@ -11,7 +11,7 @@ export function memberIdOf(peerURLs: readonly string[], token: string, sha1: Sha
   return head(sha1(utf8([...peerURLs.toSorted(), token].join(''))))
 }
 
-/** The id of a member that is added to a running cluster in that second of the epoch (etcd). */
+/** The id of a member added to a running cluster at that Unix time, as etcd derives it. */
 export function addedMemberId(peerURLs: readonly string[], seconds: number, sha1: Sha1): bigint {
   return memberIdOf(peerURLs, `${Math.floor(seconds)}`, sha1)
 }
@@ -33,7 +33,7 @@ function head(hash: Uint8Array): bigint {
   return new DataView(hash.buffer, hash.byteOffset).getBigUint64(0)
 }
 
-/** No encoder of text is part of the language itself; URI escapes are, and are UTF-8. */
+/** `TextEncoder` is not part of ECMAScript, so this gets UTF-8 from URI escapes. */
 function utf8(text: string): Uint8Array {
   return latin1ToBytes(encodeURIComponent(text).replace(/%(..)/g, unescapeByte))
 }

@@ -1,14 +1,13 @@
 /**
- * membership: who belongs to the cluster, under which name and addresses, and what all can speak.
+ * membership: the cluster's members, their names and URLs, and the cluster version.
  *
- * The records are replicated state: changed by committed membership changes, by what members tell
- * of themselves, and by the cluster's version. A cluster that starts afresh gets them, and its ids,
- * from its initial configuration, as etcd computes them. A member that is added to vote joins: it
- * has no vote before it has caught up.
- * Invariants owned: a change is taken whole or refused whole; the id of a removed member never
- * returns; no two members share a peer URL; a cluster that has voters keeps at least one.
- * It must never decide who votes (raft does, from the same changes), open a connection, or hash by
- * itself: SHA-1 is handed in.
+ * The records are replicated state, changed by committed membership changes, published attributes
+ * and version changes. A new cluster derives them and its ids from its initial configuration, as
+ * etcd does. A new voter gets its vote only after it has caught up.
+ *
+ * Invariants: a change is applied whole or not at all; a removed id never returns; no two members
+ * share a peer URL; a cluster keeps at least one voter. This module does not count votes (Raft
+ * does, from the same changes) and opens no connection. Callers pass in SHA-1.
  */
 export {
   changeMembers,

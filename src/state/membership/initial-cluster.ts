@@ -4,15 +4,15 @@ import { InitialClusterError } from './errors.ts'
 import { clusterIdOf, memberIdOf, type Sha1 } from './ids.ts'
 import { parsePeerUrl } from './peer-url.ts'
 
-/** One member of a cluster to be, as configured. */
+/** One member of `--initial-cluster`. */
 export interface InitialMember {
-  /** Empty where another member was added and has not started yet: nobody knows its name. */
+  /** Empty for a member that was added but has not started yet. */
   readonly name: string
   /** At least one, sorted. */
   readonly peerURLs: readonly string[]
 }
 
-/** A cluster that starts afresh: the same on all who start from the same configuration. */
+/** A new cluster. Members with the same configuration compute the same one. */
 export interface NewCluster {
   readonly id: bigint
   /** Sorted by id, all voters. */
@@ -54,8 +54,8 @@ function parsePair(part: string): { name: string; url: string } {
 }
 
 /**
- * This member's own entry. Throws `nameMissing`, and `urlMismatch` when the entry and what the
- * member advertises to its peers differ: the others would not reach it, or not know it.
+ * Returns this member's entry. Throws `nameMissing`, or `urlMismatch` if the entry differs from the
+ * advertised peer URLs, since peers could then not reach or recognize it.
  */
 export function checkOwnMember(
   initial: readonly InitialMember[],
@@ -79,8 +79,8 @@ export function checkOwnMember(
 }
 
 /**
- * The record of a member that was added and starts for the first time, among those of its cluster.
- * Throws `notAdded`, and `startedBefore` as {@link refuseReturn} does.
+ * Finds the record of an added member at its first start. Throws `notAdded`, or `startedBefore`
+ * like {@link refuseReturn}.
  */
 export function findAddedMember(members: readonly Member[], own: InitialMember): Member {
   refuseReturn(members, own)
@@ -95,15 +95,15 @@ export function findAddedMember(members: readonly Member[], own: InitialMember):
 }
 
 /**
- * Throws `startedBefore` if a member without data has run in that cluster: it has forgotten what it
- * promised, and the cluster could lose what it has acknowledged.
+ * Throws `startedBefore` if a member without data has run in the cluster. It has lost its votes and
+ * log, so the cluster could lose acknowledged writes.
  */
 export function refuseReturn(members: readonly Member[], own: InitialMember): void {
   const found = findMember(members, own)
   if (found !== undefined && hasRun(found)) throw startedBefore(found)
 }
 
-/** That a member has lost its data. */
+/** The error for a member that has lost its data. */
 export function startedBefore({ ID, peerURLs }: Member): InitialClusterError {
   const id = ID.toString(16)
   return new InitialClusterError(
@@ -113,17 +113,17 @@ export function startedBefore({ ID, peerURLs }: Member): InitialClusterError {
   )
 }
 
-/** The member that listens where this one is to. */
+/** The member with the same peer URLs as `own`. */
 export function findMember(members: readonly Member[], own: InitialMember): Member | undefined {
   return members.find(({ peerURLs }) => isSamePlace(peerURLs, own.peerURLs))
 }
 
-/** Whether a member has ever told where it serves clients (etcd's sign too). */
+/** Whether a member has ever published client URLs, which is also etcd's test. */
 export function hasRun({ clientURLs }: Member): boolean {
   return clientURLs.length > 0
 }
 
-/** `localhost` and its address are the same place; other names are compared as they are. */
+/** Compares URL lists. `localhost` equals 127.0.0.1; no other name is resolved. */
 function isSamePlace(one: readonly string[], other: readonly string[]): boolean {
   const comparable = (urls: readonly string[]): string =>
     urls
@@ -134,8 +134,8 @@ function isSamePlace(one: readonly string[], other: readonly string[]): boolean 
 }
 
 /**
- * Whether the cluster that runs may be the one that these members founded, however it has changed
- * since. If it is none of it, this one may take its place, a member after the other (etcd).
+ * Whether the running cluster descends from the one that these members bootstrap. If not, the new
+ * cluster may replace it member by member, as in etcd.
  */
 export function isSameCluster(
   founded: NewCluster,
@@ -147,8 +147,8 @@ export function isSameCluster(
 }
 
 /**
- * Ids and first records of a new cluster, as etcd has them; `token` keeps like clusters apart.
- * Throws `nameEmpty`: its members are known.
+ * Computes the ids and first records of a new cluster as etcd does. `token` separates clusters with
+ * equal configurations. Throws `nameEmpty`.
  */
 export function newCluster(
   initial: readonly InitialMember[],

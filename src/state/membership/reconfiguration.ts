@@ -3,21 +3,21 @@ import { hasVote, idText, type MemberStep, type StoredMember } from './change.ts
 import type { Cluster } from './cluster.ts'
 import { MembershipError } from './errors.ts'
 
-/** A peer counts as connected once its link has held for so long (etcd). */
+/** As in etcd, a peer counts as connected once its connection has lasted this long. */
 const STEADY_MS = 5_000
-/** So much of the leader's log a learner has before it may vote (etcd). */
+/** As in etcd, a learner needs this share of the leader's log to be promoted. */
 const READY_PART = 0.9
 
-/** How a member looks to the leader, itself included. */
+/** The leader's view of a member, itself included. */
 export interface MemberHealth {
   readonly id: bigint
-  /** For how long its link has held; undefined while it does not, infinite for the leader. */
+  /** How long it has been connected; undefined if it is not, and infinite for the leader. */
   readonly connectedMs: number | undefined
   /** The last index of the leader's log that it is known to have. */
   readonly matched: number
 }
 
-/** What the leader goes by when it is asked for a change. */
+/** The leader's inputs for checking a membership change. */
 export interface ReconfigurationRules {
   /** etcd's --strict-reconfig-check. */
   readonly strict: boolean
@@ -27,8 +27,8 @@ export interface ReconfigurationRules {
 }
 
 /**
- * Throws unless the leader may propose a change of one step: etcd's checks, in its order. They are
- * the leader's alone, since they hang on flags and connections, which differ between members.
+ * Throws unless the leader may propose this step: etcd's checks, in etcd's order. Only the leader
+ * runs them, because flags and connections differ between members.
  */
 export function checkReconfiguration(
   cluster: Cluster,
@@ -45,10 +45,10 @@ export function checkReconfiguration(
   cluster.checkChange([step], record)
   const learners = members.filter((member) => member.isLearner)
   if (type === 'addVoter' && !learners.some((learner) => learner.ID === id)) {
-    throw new MembershipError('notLearner', `member ${idText(id)} gets its vote by itself`)
+    throw new MembershipError('notLearner', `member ${idText(id)} is promoted automatically`)
   }
   if (addsLearner && learners.length >= rules.maxLearners) {
-    throw new MembershipError('tooManyLearners', `there may be ${rules.maxLearners} learners`)
+    throw new MembershipError('tooManyLearners', `the limit is ${rules.maxLearners} learners`)
   }
 }
 
@@ -64,7 +64,7 @@ function checkPromotion(
     const text = `member ${idText(id)} has the log up to ${found.matched} of ${ours}`
     throw new MembershipError('behind', text)
   }
-  // It counts as started: it answers.
+  // The learner counts as started, since it replicates.
   if (strict) checkStarted(members.filter(isVoter), 1, 1)
 }
 
@@ -74,7 +74,7 @@ function checkAddition(
   isLearner: boolean,
 ): void {
   const voters = members.filter(isVoter)
-  // A second member may join a lone one, which etcd restores clusters by.
+  // A second member may always join a single one; etcd's restore procedure relies on it.
   const second = voters.length === 1 && voters.every(isStarted)
   if (!isLearner && !second) checkStarted(voters, 1, 0)
   if (voters.length > 1) checkConnected(rules, voters, majority(voters.length + 1), 0)
@@ -86,7 +86,7 @@ function checkRemoval(
   id: bigint,
 ): void {
   const found = members.find((member) => member.ID === id)
-  // Raft does not wait for who has no vote yet.
+  // A member without a vote does not affect the quorum.
   if (found !== undefined && !hasVote(found)) return
   const voters = members.filter(isVoter)
   checkStarted(
@@ -95,11 +95,11 @@ function checkRemoval(
     0,
   )
   const isUp = rules.health.some((member) => member.id === id && member.connectedMs !== undefined)
-  // Who is down is no part of the quorum that works: it may always go.
+  // A disconnected member is no part of the working quorum, so it needs no connection check.
   if (isUp) checkConnected(rules, voters, 1 + Math.floor((voters.length - 1) / 2), 1)
 }
 
-/** Whether enough voters have ever run, with some more to come of whom so many have. */
+/** Throws unless a majority has started, counting `more` new voters of which `moreStarted` have. */
 function checkStarted(voters: readonly StoredMember[], more: number, moreStarted: number): void {
   const started = voters.filter(isStarted).length + moreStarted
   const needed = majority(voters.length + more)
@@ -107,7 +107,7 @@ function checkStarted(voters: readonly StoredMember[], more: number, moreStarted
   throw new MembershipError('notStarted', `${started} voters have started, ${needed} are needed`)
 }
 
-/** Whether `needed` voters are connected, beside `leaving` that will be gone. */
+/** Throws unless `needed` voters stay connected after `leaving` of them are removed. */
 function checkConnected(
   { health }: ReconfigurationRules,
   voters: readonly StoredMember[],
@@ -121,7 +121,7 @@ function checkConnected(
   throw new MembershipError('unhealthy', `${text}, ${needed} are needed`)
 }
 
-/** As clients see it: who joins is one. */
+/** A voter as clients see it, which includes a joining member. */
 function isVoter({ isLearner }: StoredMember): boolean {
   return !isLearner
 }

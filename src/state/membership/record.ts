@@ -27,7 +27,7 @@ export function parseMemberKey(key: Uint8Array): bigint {
   return new DataView(key.buffer, key.byteOffset).getBigUint64(1)
 }
 
-/** A member as JSON in ASCII: read by people, written seldom. The id is in the key. */
+/** Encodes a member as ASCII JSON. The id is in the key. */
 export function encodeMember(member: StoredMember): Uint8Array {
   const { name, peerURLs, clientURLs, isLearner, joining } = member
   const text = JSON.stringify({ name, peerURLs, clientURLs, isLearner, joining })
@@ -43,15 +43,16 @@ export function decodeMember(id: bigint, value: Uint8Array): StoredMember {
   return joining === true ? { ...member, joining } : member
 }
 
-/** What members compare of their records, in whatever order those came. */
+/** An order-independent checksum of the records, for comparison between members. */
 export function sumOfMembers({ members, removed }: MemberSet): number {
   const lines = [...[...members.values()].map(comparedOf), ...[...removed].map(String)]
   return lines.reduce((sum, line) => (sum + crc32c(encodeJson(line))) >>> 0, 0)
 }
 
 /**
- * Each founder writes the first records from its own flags, and only what makes the ids must agree:
- * neither the order of peer URLs, nor a name until its member has told it with its client URLs.
+ * Each initial member writes the first records from its own flags, which need to agree only in what
+ * determines the ids. So the order of peer URLs is ignored, and so is a name until its member has
+ * published it.
  */
 function comparedOf(member: StoredMember): readonly unknown[] {
   const { ID, name, peerURLs, clientURLs, isLearner, joining } = member
@@ -59,7 +60,7 @@ function comparedOf(member: StoredMember): readonly unknown[] {
   return [String(ID), peerURLs.toSorted(), isLearner, joining === true, ...told]
 }
 
-/** The error for a record that is not what was written; `part` says where. */
+/** The error for a corrupt stored record, named by `part`. */
 export function damaged(part: string): MembershipError {
   return new MembershipError('damaged', `the ${part} of a stored member is damaged`)
 }

@@ -12,13 +12,15 @@ import { MvccError } from './errors.ts'
 import { KeySpans } from './key-spans.ts'
 import { keySpan } from './view.ts'
 
-/** Work that each operation of the limit may stand for: etcd's own limit of them. */
+/**
+ * The work allowed for each operation of `--max-txn-ops`; equal to etcd's default for that flag.
+ */
 const WORK_OF_OP = 128
 
 const SORT_ORDERS: ReadonlySet<number> = new Set(Object.values(SortOrder))
 const SORT_TARGETS: ReadonlySet<number> = new Set(Object.values(SortTarget))
 
-/** Throws `emptyKey` or `invalidSortOption` for a range that no state could answer. */
+/** Validates a range request. Throws `emptyKey` or `invalidSortOption`. */
 export function checkRange(request: RangeRequest): void {
   checkKey(request.key)
   if (!SORT_ORDERS.has(request.sortOrder)) throw new MvccError('invalidSortOption')
@@ -38,9 +40,8 @@ export function checkDeleteRange(request: DeleteRangeRequest): void {
 }
 
 /**
- * Throws what is wrong with the form of a transaction, in etcd's order: `tooManyOps`; what is wrong
- * with a compare, then an operation of `success`, then of `failure`; then `duplicateKey` over both.
- * `opsMax` is the server's `--max-txn-ops`.
+ * Validates a transaction in etcd's order: `tooManyOps`, then the compares, the `success`
+ * operations, the `failure` operations, and last `duplicateKey`. `opsMax` is `--max-txn-ops`.
  */
 export function checkTxn(request: TxnRequest, opsMax: number): void {
   checkOps(request, opsMax)
@@ -52,8 +53,8 @@ export function checkTxn(request: TxnRequest, opsMax: number): void {
 }
 
 /**
- * Each operation counts once for every transaction around it, since {@link checkWrites} looks at it
- * so often. The limit of operations is one a path: of a tree it leaves room for millions.
+ * Counts each operation once per enclosing transaction, which is how often {@link checkWrites}
+ * visits it. `--max-txn-ops` limits only each path, so a tree could hold millions of operations.
  */
 function workOf({ compare, success, failure }: TxnRequest, depth: number): number {
   let work = depth * (compare.length + success.length + failure.length)
@@ -66,7 +67,7 @@ function checkKey(key: Uint8Array): void {
   if (key.length === 0) throw new MvccError('emptyKey')
 }
 
-/** A nested transaction has what its parent's longest list left of the limit. */
+/** A nested transaction gets the limit minus its parent's longest list. */
 function checkOps(request: TxnRequest, opsMax: number): void {
   const { compare, success, failure } = request
   const ops = Math.max(compare.length, success.length, failure.length)
@@ -81,7 +82,7 @@ function checkOp(op: RequestOp, opsMax: number): void {
   if (op.requestPut !== undefined) return checkPut(op.requestPut)
   if (op.requestDeleteRange !== undefined) return checkDeleteRange(op.requestDeleteRange)
   if (op.requestTxn !== undefined) return checkOps(op.requestTxn, opsMax)
-  // etcd's answer to an operation with nothing in it.
+  // etcd returns this error for an empty operation.
   throw new MvccError('keyNotFound')
 }
 
@@ -91,10 +92,10 @@ interface Writes {
 }
 
 /**
- * Throws `duplicateKey` when a key is put twice, or put and deleted, in one branch with all that is
- * nested in it. The two branches of one nested transaction may put the same key. Kept from etcd:
- * a delete of all keys from one on counts for nothing here, and neither does the delete of a nested
- * transaction against puts of those nested before it; such writes run in their order.
+ * Throws `duplicateKey` when one branch, nested transactions included, puts a key twice or puts and
+ * deletes it. The two branches of a nested transaction may put the same key. As in etcd, an
+ * open-ended delete is not checked, nor is a nested transaction's delete against the puts of
+ * earlier nested ones; such writes run in order.
  */
 function checkWrites(ops: readonly RequestOp[]): Writes {
   const writes: Writes = { puts: new Set(), deletes: new KeySpans() }

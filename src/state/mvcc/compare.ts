@@ -5,30 +5,30 @@ import type { KeyIndex } from './key-index/key-index.ts'
 import { keySpan, readPut, type View } from './view.ts'
 
 /**
- * Keys that the compares of one transaction may look at, nested ones included: all others wait for
- * it, on every member.
+ * The most keys that one transaction's compares may read, nested ones included. A transaction
+ * blocks the apply loop of every member.
  */
 const KEYS_COMPARED_MAX = 100_000
 
-/** What the compares of one transaction have looked at so far. */
+/** Counts the keys that one transaction's compares have read. */
 export class Looks {
   #left = KEYS_COMPARED_MAX
 
-  /** One more key. Throws `tooManyOps` for one too many. */
+  /** Counts one key. Throws `tooManyOps` over the limit. */
   take(): void {
     this.#left -= 1
     if (this.#left < 0) throw new MvccError('tooManyOps')
   }
 }
 
-/** Whether all compares hold. Throws `tooManyOps` when that takes too many looks. */
+/** Whether all compares hold. Throws `tooManyOps` if they read too many keys. */
 export function holdAll(view: View, compares: readonly Compare[], looks: Looks): boolean {
   return compares.every((compare) => holds(view, compare, looks))
 }
 
 /**
- * Whether every key of the compare's range relates to the given side as asked. A range without keys
- * counts as one key of zeros; comparing its value always fails.
+ * Whether the compare holds for every key of its range. An empty range counts as one key whose
+ * fields are zero, and a value compare on it always fails.
  */
 function holds(view: View, compare: Compare, looks: Looks): boolean {
   view.counts.ranges += 1
@@ -44,7 +44,7 @@ function holds(view: View, compare: Compare, looks: Looks): boolean {
   return compare.target !== CompareTarget.VALUE && relates(orderOfZeros(compare), compare.result)
 }
 
-/** An unknown result asks for nothing. */
+/** An unknown result type always holds. */
 function relates(difference: number, result: number): boolean {
   switch (result) {
     case CompareResult.EQUAL:
@@ -60,7 +60,10 @@ function relates(difference: number, result: number): boolean {
   }
 }
 
-/** Stored against given. A given side of another kind than the target counts as zero or empty. */
+/**
+ * Orders the stored field against the operand. An operand of the wrong type counts as zero or
+ * empty.
+ */
 function order(view: View, index: KeyIndex, compare: Compare): number {
   switch (compare.target) {
     case CompareTarget.VERSION:

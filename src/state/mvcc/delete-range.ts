@@ -7,7 +7,7 @@ import type {
 import { keySpan, readPut } from './view.ts'
 import type { RevisionWrite } from './write.ts'
 
-/** Deletes every key of the range, in key order. Where there is none, no revision is used. */
+/** Deletes every key of the range, in key order. An empty range uses no revision. */
 export function runDeleteRange(
   write: RevisionWrite,
   request: DeleteRangeRequest,

@@ -1,8 +1,8 @@
 import { KeelsonError } from '../../base/index.ts'
 
 /**
- * Why the store refuses. All but `damaged` are the caller's fault and change nothing; `damaged`
- * means that a record on the disk is not what was written. `server/` has etcd's text for each.
+ * Why the store rejects a request. `damaged` means a corrupt record on disk; the other codes are
+ * the caller's fault and change nothing. `server/` maps each to etcd's text.
  */
 export type MvccErrorCode =
   | 'emptyKey'
@@ -19,19 +19,19 @@ export type MvccErrorCode =
 
 const sentences: Readonly<Record<MvccErrorCode, string>> = {
   emptyKey: 'a key is empty',
-  keyNotFound: 'the key to keep a value or lease of does not exist',
-  valueProvided: 'a value is given together with the wish to keep the old one',
-  leaseProvided: 'a lease is given together with the wish to keep the old one',
+  keyNotFound: 'the key whose value or lease is to be kept does not exist',
+  valueProvided: 'a value is given together with ignore_value',
+  leaseProvided: 'a lease is given together with ignore_lease',
   tooManyOps: 'the transaction has too many operations',
   duplicateKey: 'the transaction writes a key twice',
-  invalidSortOption: 'the order or target to sort by is unknown',
+  invalidSortOption: 'the sort order or target is unknown',
   compacted: 'the revision is compacted',
-  futureRevision: 'the revision is still to come',
+  futureRevision: 'the revision is in the future',
   leaseNotFound: 'the lease does not exist',
   damaged: 'a stored record is damaged',
 }
 
-/** A refusal of the store. Its text never holds a key or a value. */
+/** An error of the store. Its message never contains a key or a value. */
 export class MvccError extends KeelsonError<MvccErrorCode> {
   constructor(code: MvccErrorCode, detail?: string) {
     super(code, detail === undefined ? sentences[code] : `${sentences[code]}: ${detail}`)

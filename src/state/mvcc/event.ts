@@ -9,19 +9,19 @@ import type { Page } from './history/page.ts'
 import { createsAt, keyAt } from './history/record.ts'
 import { readKey, type View } from './view.ts'
 
-/** What an event is taken to cost beside its key and record. */
+/** The estimated memory overhead of an event, beyond its record. */
 const EVENT_COST_BYTES = 200
 
 /**
- * One write of a committed revision, as watchers are told of it. It only says where the record is:
- * a revision may have a hundred thousand of them, and moving so much aside holds up everybody.
+ * One write of a committed revision, as watchers receive it. It only points to its record, because
+ * copying the 100,000 events of a large revision would block the event loop.
  */
 export class StoredEvent {
   readonly #store: View
   readonly #page: Page
   readonly #at: number
 
-  /** The write that is the record `at` of `page`. */
+  /** The event for record `at` of `page`. */
   constructor(store: View, page: Page, at: number) {
     this.#store = store
     this.#page = page
@@ -33,7 +33,7 @@ export class StoredEvent {
     return this.#page.deleteAt(this.#at) ? EventType.DELETE : EventType.PUT
   }
 
-  /** The key as the index has it (`bytesToLatin1`); read from the record each time. */
+  /** The key as a latin1 string, read from the record on each access. */
   get key(): string {
     return keyAt(this.#page, this.#at)
   }
@@ -42,17 +42,17 @@ export class StoredEvent {
     return this.#page.mainAt(this.#at)
   }
 
-  /** Of its record. */
+  /** The size of the record. */
   get bytes(): number {
     return this.#page.endAt(this.#at) - this.#page.startAt(this.#at)
   }
 
-  /** Bytes that it is taken to hold on its way to a watcher. */
+  /** The estimated memory that the event holds while it is queued for a watcher. */
   get cost(): number {
     return EVENT_COST_BYTES + this.bytes
   }
 
-  /** The whole key-value after a put, as it is stored; only key and mod revision of a delete. */
+  /** The stored key-value of a put, or only the key and mod revision of a delete. */
   get kv(): EncodedMessage<KeyValue> | Encodable<KeyValue> {
     const { bytes } = this.#page
     const start = this.#page.startAt(this.#at)
@@ -62,8 +62,8 @@ export class StoredEvent {
   }
 
   /**
-   * The key just before this event's revision, read when asked. Undefined for a create, and when
-   * that revision is compacted by now (etcd) and not pinned.
+   * Reads the key as it was just before this event's revision. Undefined for a create and, as in
+   * etcd, when that revision has been compacted and is not pinned.
    */
   prevKv(): KeyValue | undefined {
     const { modRevision } = this
@@ -75,8 +75,8 @@ export class StoredEvent {
 }
 
 /**
- * Told of each committed revision, once and in order, before the write's reply goes out. Its events
- * are in history, for who wants them; where they are so many that this is no time to read them,
- * their keys lie in `span`.
+ * Called once for each committed revision, in order, before the write's reply is sent. The listener
+ * reads the events from history. `span` is set, and covers their keys, when they are too many to
+ * read at once.
  */
 export type RevisionListener = (revision: number, span: KeySpan | undefined) => void

@@ -1,12 +1,12 @@
 /**
- * mvcc: every key with its history, and who watches it. etcd's revisions, ranges, writes,
- * transactions and compaction, as functions of what was applied.
+ * mvcc: the revisioned key space, with etcd's ranges, writes, transactions, compaction and watches.
+ * `history/` stores the records in pages, `key-index/` maps keys to their revisions, `range/`
+ * reads, and `watch/` delivers events.
  *
- * Invariants owned: a write that throws has changed nothing; each revision above the compacted one
- * has all its records, with subs from 0; the index names exactly the records that are needed, and
- * pages hold few others; the same writes in the same order give the same answers. The index knows
- * keys and revisions; records are in pages, of which memory holds some. This room must never read
- * a clock or randomness, wait, or know of Raft, gRPC or a disk.
+ * Invariants: a write that throws has changed nothing; each revision above the compacted one has
+ * all its records, with subs from 0; the index refers to exactly the records that are needed; the
+ * same writes in the same order give the same results. This module never reads a clock or
+ * randomness, never waits, and knows nothing of Raft, gRPC or disks.
  */
 export { checkDeleteRange, checkPut, checkRange, checkTxn } from './check.ts'
 export { MARK_PREFIX, type HistoryEnds, type RevisionPin } from './history/compaction.ts'

@@ -1,8 +1,8 @@
 import { lowerBound, upperBound } from '../../base/index.ts'
 
 /**
- * A growing set of keys made of half-open spans. Overlapping and touching spans are joined, so a
- * look-up is one binary search. Keys are as the index has them.
+ * A growing set of latin1 keys, made of half-open spans. Overlapping and touching spans are merged,
+ * so a lookup is one binary search.
  */
 export class KeySpans {
   /** Disjoint, ascending: start and end of each in turn. */
@@ -36,7 +36,7 @@ export class KeySpans {
     return next % 2 === 1 ? this.#edges[next] : undefined
   }
 
-  /** Whether all of `[from, to)` is in one span; of an empty one, whether its start is. */
+  /** Whether one span contains all of `[from, to)`, or `from` if that range is empty. */
   covers(from: string, to: string): boolean {
     const next = upperBound(this.#edges, from)
     return next % 2 === 1 && to <= (this.#edges[next] as string)

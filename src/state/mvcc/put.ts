@@ -6,8 +6,8 @@ import { readKey } from './view.ts'
 import type { RevisionWrite } from './write.ts'
 
 /**
- * Throws what the state has against a put: `leaseNotFound`, then `keyNotFound` for a put that keeps
- * the value or the lease of a key that does not exist.
+ * Checks a put against the state. Throws `leaseNotFound`, then `keyNotFound` if it keeps the value
+ * or lease of a missing key.
  */
 export function refusePut(write: RevisionWrite, request: PutRequest): void {
   const { lease, ignoreLease, ignoreValue } = request

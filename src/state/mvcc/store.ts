@@ -27,11 +27,11 @@ import { runTxn, type TxnAnswer } from './txn.ts'
 import type { View } from './view.ts'
 import { RevisionWrite } from './write.ts'
 
-/** How a store is kept. */
+/** Options of a store. */
 export interface StoreOptions extends PagesOptions {
-  /** Of more deletes in one revision than these the index hears by and by (`hearSome`). */
+  /** A revision with more deletes than this is applied to the index lazily (`hearSome`). */
   readonly deletesAtOnce: number
-  /** What the keys with each of these cost is kept count of. */
+  /** The key prefixes whose quota cost is tracked. */
   readonly prefixes: readonly string[]
 }
 
@@ -43,21 +43,21 @@ export function createStore(backend: Backend, options?: Partial<StoreOptions>): 
 }
 
 /**
- * The revisioned key space. Writes come from `apply/` alone, in log order; each is refused by a
- * thrown `MvccError` before it changes anything, or becomes one revision, or wrote nothing.
+ * The revisioned key space. Only `apply/` writes to it, in log order. A write throws `MvccError`
+ * before it changes anything, becomes one revision, or has no effect.
  */
 export class Store implements View {
-  /** Index and records; for this room only. */
+  /** The index and the records; for use inside `mvcc/` only. */
   readonly keys: KeyTree
   readonly pages: Pages
-  /** Of this process; they are no part of the state. */
+  /** Counters of this process, not replicated state. */
   readonly counts = new OperationCounts()
   readonly #compaction: Compaction
   readonly #compactionHashes = new CompactionHashes()
   #revision = 1
   #lastSub = -1
   #restored = false
-  /** Keys of which a write was restored that attached them to a lease, until that is learned. */
+  /** Keys with a loaded put that had a lease; kept until `leasedKeys` runs. */
   readonly #everLeased = new Set<string>()
   #listener: RevisionListener | undefined
 
@@ -72,7 +72,7 @@ export class Store implements View {
     return this.#revision
   }
 
-  /** Reads below it are refused, at it they are not. -1: nothing was ever compacted. */
+  /** The oldest readable revision. -1: nothing was ever compacted. */
   get compactRevision(): number {
     return this.#compaction.revision
   }
@@ -81,7 +81,7 @@ export class Store implements View {
     return this.#compaction.keptRevision
   }
 
-  /** Where it stood when it was restored from a backup; 0 when it never was. */
+  /** The revision at which the store was restored from a backup; 0 if it never was. */
   get restoredRevision(): number {
     return this.#compaction.restoredRevision
   }
@@ -91,17 +91,17 @@ export class Store implements View {
     return this.#compaction.finished
   }
 
-  /** Records written since it was made. */
+  /** Records written since the store was opened. */
   get recordsWritten(): number {
     return this.pages.written
   }
 
-  /** The sum of all that was ever written. */
+  /** The running checksum of all writes. */
   get trail(): HistoryTrail {
     return this.pages.trail
   }
 
-  /** What there is of history, the open page included. */
+  /** Statistics of the history, including the open page. */
   historyStats(): PagesStats {
     return this.pages.stats()
   }
@@ -111,17 +111,17 @@ export class Store implements View {
     return this.keys.liveCount
   }
 
-  /** What the keys that exist now cost by the rules of the quota. */
+  /** The quota cost of the live keys. */
   get liveBytes(): number {
     return this.keys.liveBytes
   }
 
-  /** The same for the keys with each of the options' prefixes, in their order. */
+  /** The quota cost under each of the options' prefixes, in their order. */
   get prefixUsages(): readonly PrefixUsage[] {
     return this.keys.prefixUsages
   }
 
-  /** Of all history that is kept: what a compaction can make less, and the quota is about. */
+  /** The size of the stored history. The quota limits it, and compaction reduces it. */
   get historyBytes(): number {
     return this.pages.bytes
   }
@@ -133,9 +133,8 @@ export class Store implements View {
   }
 
   /**
-   * Takes what this room has on the disk, at start. It comes in byte order of its keys: the marks
-   * of compaction, those of dead records, then the pages of history. Throws `damaged` for what
-   * cannot be one, and for a hole in the history that can still be read.
+   * Loads a stored record at startup. Records come in key order: compaction marks, dead marks, then
+   * pages. Throws `damaged` for an invalid record or a gap in the readable history.
    */
   restore(recordKey: Uint8Array, value: Uint8Array): void {
     assert(!this.#restored, 'records come before the first write')
@@ -146,9 +145,9 @@ export class Store implements View {
   }
 
   /**
-   * All records are in. A compaction that was cut off is due again (`compactStep`). Throws
-   * `damaged` when the newest revisions are missing: a compaction keeps what its own revision
-   * wrote, even deletes, so the store never falls back (as etcd did, #17780).
+   * Completes loading. An interrupted compaction resumes with `compactStep`. Throws `damaged` if
+   * the newest revisions are missing: a compaction keeps the writes of its own revision, even
+   * deletes, so the revision never goes back (etcd #17780).
    */
   finishRestore(): void {
     this.keys.finishRestore()
@@ -161,8 +160,8 @@ export class Store implements View {
   }
 
   /**
-   * Visits every attachment of a key to a lease, with the revision that made it, for the lessor to
-   * learn after a restore.
+   * Visits each key that is attached to a lease, with the revision of its put. The lessor uses it
+   * once, after loading.
    */
   leasedKeys(visit: (lease: bigint, key: string, revision: number) => void): void {
     for (const key of this.#everLeased) {
@@ -190,8 +189,8 @@ export class Store implements View {
   }
 
   /**
-   * Runs a transaction, checked by `checkTxn` before. Throws what a taken branch runs into:
-   * `leaseNotFound`, `keyNotFound`, `futureRevision`, `compacted`.
+   * Runs a transaction that passed `checkTxn`. A taken branch may throw `leaseNotFound`,
+   * `keyNotFound`, `futureRevision` or `compacted`.
    */
   txn(request: TxnRequest, leases: LeaseView): TxnAnswer {
     const write = new RevisionWrite(this, leases)
@@ -201,8 +200,8 @@ export class Store implements View {
   }
 
   /**
-   * Deletes what was attached to a lease that has ended, as one revision; `keys` are those, which
-   * exist, in byte order. Answers how many there were.
+   * Deletes the keys of a revoked lease in one revision. `keys` must be live and in byte order.
+   * Returns their number.
    */
   deleteLeased(keys: KeyRun): number {
     const write = new RevisionWrite(this, NO_LEASES)
@@ -213,7 +212,7 @@ export class Store implements View {
   }
 
   /**
-   * Forgets history below `revision`, for readers at once; `compactStep` then frees the space.
+   * Compacts history below `revision`. Readers see it at once, and `compactStep` frees the space.
    * Throws `compacted` or `futureRevision`.
    */
   compact(revision: number): void {
@@ -230,7 +229,7 @@ export class Store implements View {
     return this.#compactionHashes.at(revision)
   }
 
-  /** Keeps what is needed to read at `revision`, which can be read now, until it is released. */
+  /** Keeps `revision`, which must be readable now, readable until the pin is released. */
   pin(revision: number): RevisionPin {
     return this.#compaction.pin(revision)
   }
@@ -240,27 +239,27 @@ export class Store implements View {
     return this.#compaction.pins
   }
 
-  /** Whether a pinned revision keeps `compactStep` from going on. */
+  /** Whether a pin blocks `compactStep`. */
   get compactHeld(): boolean {
     return this.#compaction.held
   }
 
-  /** Whether `compactStep` is at the key index, and not yet at history. */
+  /** Whether `compactStep` has yet to finish the key index. */
   get compactingIndex(): boolean {
     return this.#compaction.forgetting
   }
 
   /**
-   * Has the index hear of `keysMax` more keys that a revision with many deletes has deleted.
-   * Answers are the same before and after; it is to be called again, soon, until it answers true.
+   * Applies up to `keysMax` pending deletes of a large revision to the index. Reads give the same
+   * results before and after. Call it again soon, until it returns true.
    */
   hearSome(keysMax: number): boolean {
     return this.keys.hearSome(keysMax)
   }
 
   /**
-   * Removes some of what is compacted: looks at keys and removes records, about `workMax` of both
-   * together. Answers true when all is done.
+   * Does one step of a compaction, about `workMax` keys and records for each of its phases. Returns
+   * true when the compaction is finished.
    */
   compactStep(workMax: number): boolean {
     return (

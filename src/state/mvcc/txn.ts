@@ -24,8 +24,8 @@ import { keySpan, type View } from './view.ts'
 import { RevisionWrite } from './write.ts'
 
 /**
- * Of all ranges of one transaction together: it is run in one piece, and by every member. More keys
- * are read by a range of its own, which others do not wait for.
+ * The most keys that the ranges of one transaction may return, because it blocks every member's
+ * apply loop. A separate range request has no such limit.
  */
 const KEYS_READ_MAX = 100_000
 
@@ -44,7 +44,7 @@ export interface OpAnswer extends Encodable<ResponseOp> {
   readonly responseTxn?: TxnAnswer
 }
 
-/** Whether a transaction only ranges. One that holds another counts as a write (etcd). */
+/** Whether a transaction has only ranges. As in etcd, a nested transaction counts as a write. */
 export function isReadOnlyTxn(request: TxnRequest): boolean {
   return [request.success, request.failure].every((ops) =>
     ops.every((op) => op.requestRange !== undefined),
@@ -74,13 +74,13 @@ export function readTxn(view: View, request: TxnRequest): TxnAnswer {
 export function runTxn(write: RevisionWrite, request: TxnRequest): TxnAnswer {
   const path = takenPath(write, request, new Looks())
   refuseTxn(write, request, new Walk(path), new KeySpans())
-  // For etcd deciding and writing are two pieces of work, so one compare and one put are no txn.
+  // etcd counts the compares and the writes separately, so one compare and one put is no txn.
   if (!isReadOnlyTxn(request)) write.countPiece()
   const reply = runBranch(write, request, new Walk(path))
   return { ...reply, header: { revision: write.revision } }
 }
 
-/** What the compares decided for each transaction of the taken branches, in order of execution. */
+/** The outcome of the compares of each transaction on the taken path, in execution order. */
 function takenPath(
   view: View,
   request: TxnRequest,
@@ -98,7 +98,7 @@ function takenPath(
 class Walk {
   readonly #path: readonly boolean[]
   #at = 0
-  /** Keys that its ranges will answer. */
+  /** The number of keys that the ranges will return. */
   keysRead = 0
 
   constructor(path: readonly boolean[]) {
@@ -132,15 +132,14 @@ function refuseTxn(write: RevisionWrite, request: TxnRequest, walk: Walk, delete
 
 function refuseTxnPut(write: RevisionWrite, request: PutRequest, deleted: KeySpans): void {
   refusePut(write, request)
-  // etcd panics here, on every member: what the put is to keep will be gone when it runs.
+  // etcd panics here on every member: an earlier delete removes what the put wants to keep.
   const keeps = request.ignoreValue || request.ignoreLease
   if (keeps && deleted.has(bytesToLatin1(request.key))) throw new MvccError('keyNotFound')
 }
 
 /**
- * In a transaction etcd takes only 0 for the newest revision: what is below may be compacted. All
- * answers are made in one piece, on every member: so many that memory would not hold them are too
- * many operations.
+ * Inside a transaction etcd takes only 0 as the newest revision, so a negative one may be
+ * compacted. Every member builds the whole reply in memory, so too many keys throw `tooManyOps`.
  */
 function refuseRange(view: View, request: RangeRequest, walk: Walk): void {
   if (request.revision > view.revision) throw new MvccError('futureRevision')

@@ -8,7 +8,7 @@ import type { OperationCounts } from './operation-counts.ts'
 import type { PageReader } from './history/page-reader.ts'
 import type { Pages } from './history/pages.ts'
 
-/** What a read stands on: the store between writes, or the revision that is being written. */
+/** The state that a read sees: the store between writes, or the revision being written. */
 export interface View {
   readonly pages: Pages
   readonly keys: KeyTree
@@ -16,9 +16,9 @@ export interface View {
   readonly revision: number
   /** Revisions below are gone. -1: nothing was ever compacted. */
   readonly compactRevision: number
-  /** From here on they are still there, for who began to read before they were compacted. */
+  /** The oldest revision that is still complete, for reads that began before a compaction. */
   readonly keptRevision: number
-  /** Up to here revisions may be without records, since a backup had none; 0 without a backup. */
+  /** Revisions up to this one may lack records, because the backup did; 0 without a backup. */
   readonly restoredRevision: number
   /** Where operations through the view are counted. */
   readonly counts: OperationCounts
@@ -36,8 +36,8 @@ export function keySpan(key: Uint8Array, rangeEnd: Uint8Array): KeySpan {
 }
 
 /**
- * The revision that a read of `requested` sees: the view's own for 0 and below. Throws
- * `futureRevision` above the view, and `compacted` below the compacted one: that can be read.
+ * Resolves a request's revision: 0 and below mean the view's own. Throws `futureRevision` above the
+ * view, and `compacted` below the compacted revision.
  */
 export function readRevision(view: View, requested: number): number {
   if (requested > view.revision) throw new MvccError('futureRevision')
@@ -46,13 +46,13 @@ export function readRevision(view: View, requested: number): number {
   return revision
 }
 
-/** The put at a place of history that the index names. */
+/** Decodes the put at a history position taken from the index. */
 export function readPut(pages: PageReader, main: number, sub: number): KeyValue {
   const { bytes, end, start } = storedPut(pages, main, sub)
   return readKeyValue(bytes, start, end)
 }
 
-/** The same as it lies in its page: for an answer that need not look into it. */
+/** Like {@link readPut}, but leaves the put encoded. */
 export function storedPut(pages: PageReader, main: number, sub: number): EncodedMessage<KeyValue> {
   const page = pages.pageOf(main, sub)
   const at = page.find(main, sub)

@@ -8,9 +8,8 @@ import { NO_LEASE } from './history/key-value-bytes.ts'
 import type { View } from './view.ts'
 
 /**
- * One revision in the making. All its writes share the main revision that follows the store's, and
- * count their subs from 0. Reads through it see what it has written. It stays without effect, and
- * the revision unused, while nothing is written.
+ * The revision being written. Its writes share the main revision after the store's, with subs from
+ * 0. Reads through it see those writes. Without a write, the revision stays unused.
  */
 export class RevisionWrite implements View {
   /** Writes so far. */
@@ -18,7 +17,7 @@ export class RevisionWrite implements View {
   readonly #store: View
   readonly #leases: LeaseView
   readonly #begin: number
-  /** Operations counted before this piece of work. */
+  /** The operation count before this request. */
   #counted: number
   #longSpan: (() => KeySpan) | undefined
 
@@ -58,12 +57,12 @@ export class RevisionWrite implements View {
     return this.#store.counts
   }
 
-  /** Where its keys lie, if it has deleted so many that this is no time to go through them. */
+  /** The span of the written keys, if the revision deletes too many to iterate at once. */
   get longSpan(): KeySpan | undefined {
     return this.#longSpan?.()
   }
 
-  /** Ends a piece of work: one of more than one operation counts as a transaction (etcd). */
+  /** Ends a unit of work. As in etcd, one with several operations counts as a transaction. */
   countPiece(): void {
     const { counts } = this
     if (counts.operations - this.#counted > 1) counts.txns += 1
@@ -99,7 +98,7 @@ export class RevisionWrite implements View {
     if (lease !== NO_LEASE) this.#leases.attach(lease, key)
   }
 
-  /** Deletes, in byte order, the keys of the span that exist; `seen` is told of each before. */
+  /** Deletes the span's live keys in byte order, and first calls `seen` for each. */
   deleteSpan(span: KeySpan, seen: (index: KeyIndex) => void): void {
     const found = new PackedKeys()
     const leases = new Set<bigint>()
@@ -111,7 +110,7 @@ export class RevisionWrite implements View {
       seen(index)
       const { lease } = index
       if (lease !== last) leases.add((last = lease))
-      // Those that lie side by side are added in one piece, since they may be very many.
+      // Adjacent keys are appended in bulk, because there may be very many.
       if (keys !== piece || place !== to) {
         if (piece !== undefined) found.append(piece, from, to)
         piece = keys
@@ -129,7 +128,7 @@ export class RevisionWrite implements View {
     this.delete(new KeyRun([found]))
   }
 
-  /** Deletes keys that exist, in byte order; no lease is told. */
+  /** Deletes live keys, given in byte order, without detaching them from their leases. */
   delete(found: KeyRun): void {
     if (found.length === 0) return
     const main = this.#begin + 1
@@ -138,7 +137,7 @@ export class RevisionWrite implements View {
     this.count += found.length
     if (!areMany) return
     const span = { from: found.at(0), to: `${found.at(found.length - 1)}\0` }
-    // What else the revision has written may lie anywhere.
+    // Other writes of the revision may be to any key.
     this.#longSpan = () => (this.count === found.length ? span : { from: '', to: undefined })
   }
 }

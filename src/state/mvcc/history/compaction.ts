@@ -12,26 +12,26 @@ import type { Page, RecordPlace } from './page.ts'
 import type { Pages } from './pages.ts'
 import { keyAt } from './record.ts'
 
-/** The first byte of the backend keys of the marks. */
+/** The first byte of the backend keys of the compaction and restore marks. */
 export const MARK_PREFIX = 0x4b
 
 const SCHEDULED = markKey('scheduledCompact')
 const FINISHED = markKey('finishedCompact')
 const RESTORED = markKey('restored')
 
-/** A revision that can be read until it is released, whatever is compacted meanwhile. */
+/** Keeps a revision readable until it is released, even if it is compacted meanwhile. */
 export interface RevisionPin {
   readonly revision: number
-  /** Whether it has not been released. */
+  /** True until the pin is released. */
   readonly held: boolean
   release(): void
 }
 
 /**
- * Forgetting history. A compaction holds from the moment it is scheduled, so that every member
- * refuses the same reads. What it has no use for goes later, in steps: first the keys forget it,
- * then the pages that hold much of it are written anew. Both ends leave a mark, so that a restart
- * resumes what was cut off.
+ * Compaction of the history. It takes effect when it is scheduled, so every member rejects the same
+ * reads. Space is freed later, in steps: first the key index drops the compacted writes, then pages
+ * with many dead records are rewritten. Start and end are both stored, so a restart resumes an
+ * interrupted compaction.
  */
 export class Compaction {
   readonly #backend: Backend
@@ -41,10 +41,10 @@ export class Compaction {
   #scheduled = -1
   #finished = -1
   #restored = 0
-  /** The next key to look at; undefined once all have forgotten. */
+  /** The next key to compact; undefined once the index is done. */
   #nextKey: string | undefined = ''
   #nextPage: RecordPlace = START
-  /** Revisions that somebody is reading in parts. */
+  /** The revisions that multi-step reads have pinned. */
   readonly #pins = new Set<RevisionPin>()
 
   constructor(backend: Backend, keys: KeyTree, pages: Pages, counts: OperationCounts) {
@@ -59,14 +59,14 @@ export class Compaction {
     return this.#scheduled
   }
 
-  /** From here on all is still there: below `revision` where a pin holds the compaction up. */
+  /** The oldest revision that is still complete. A pin can hold it below `revision`. */
   get keptRevision(): number {
     let kept = this.#scheduled
     for (const { revision } of this.#pins) kept = Math.min(kept, revision)
     return kept
   }
 
-  /** Where the store stood when it was restored from a backup; 0 when it never was. */
+  /** The revision at which the store was restored from a backup; 0 if it never was. */
   get restoredRevision(): number {
     return this.#restored
   }
@@ -76,12 +76,12 @@ export class Compaction {
     return this.#finished === this.#scheduled
   }
 
-  /** Whether keys still have to forget; what is left then is the pages'. */
+  /** Whether the compaction is still working on the key index, before the pages. */
   get forgetting(): boolean {
     return !this.finished && this.#nextKey !== undefined
   }
 
-  /** Keeps what is needed to read at `revision`, which is still kept now, until released. */
+  /** Keeps `revision` readable until the pin is released. It must not be below `keptRevision`. */
   pin(revision: number): RevisionPin {
     const pins = this.#pins
     const pin: RevisionPin = {
@@ -95,17 +95,17 @@ export class Compaction {
     return pin
   }
 
-  /** Revisions that are pinned, each as often as it is. */
+  /** The number of pins held. */
   get pins(): number {
     return this.#pins.size
   }
 
-  /** Whether a pin keeps the scheduled compaction from going on. */
+  /** Whether a pin blocks the scheduled compaction. */
   get held(): boolean {
     return this.keptRevision < this.#scheduled
   }
 
-  /** Takes one of the marks found on the disk. Throws `damaged` for what is none. */
+  /** Loads one stored mark. Throws `damaged` for an invalid one. */
   restore(key: Uint8Array, value: Uint8Array): void {
     const revision = parseMark(value)
     if (equalBytes(key, SCHEDULED)) this.#scheduled = revision
@@ -115,21 +115,21 @@ export class Compaction {
   }
 
   /**
-   * Makes `revision` the oldest that can be read. Throws `compacted` when one as new already is,
-   * `futureRevision` above `current`, the store's.
+   * Makes `revision` the oldest readable one. Throws `compacted` if it is not above the last
+   * compaction, and `futureRevision` if it is above `current`.
    */
   schedule(revision: number, current: number): void {
     if (revision <= this.#scheduled) throw new MvccError('compacted')
     if (revision > current) throw new MvccError('futureRevision')
     this.#scheduled = revision
-    // What an unfinished compaction had left to do is part of this one.
+    // This compaction takes over the remaining work of an unfinished one.
     this.#begin()
     this.#backend.put(SCHEDULED, latin1ToBytes(String(revision)))
   }
 
   /**
-   * Looks at keys and at records, about `workMax` of both together; does nothing while it is held.
-   * Answers whether all is done.
+   * Processes about `workMax` keys and records, or nothing while a pin blocks it. Returns true when
+   * the compaction is finished.
    */
   step(workMax: number): boolean {
     if (this.finished) return true
@@ -153,7 +153,7 @@ export class Compaction {
     this.#nextPage = START
   }
 
-  /** Answers how much of the work is left. */
+  /** Returns the unused part of `workMax`. */
   #forgetSome(workMax: number): number {
     let work = workMax
     let next: string | undefined
@@ -164,7 +164,7 @@ export class Compaction {
         return false
       }
       const kept = index.firstKept(this.#scheduled)
-      // At least one, so that every step gets on.
+      // Remove at least one write, so that every step makes progress.
       const removed = Math.min(kept, Math.max(work - 1, 1))
       for (let write = 0; write < removed; write++) {
         this.#pages.drop(index.mainAt(write), index.subAt(write))
@@ -181,7 +181,7 @@ export class Compaction {
     return Math.max(work, 1)
   }
 
-  /** Whether the index still names the record. */
+  /** Whether the index still refers to the record. */
   #lives(page: Page, at: number): boolean {
     const main = page.mainAt(at)
     const sub = page.subAt(at)
@@ -191,21 +191,21 @@ export class Compaction {
   }
 }
 
-/** Where a history that is taken over ends, and from where on it can be read. */
+/** The newest and the oldest readable revision of an imported history. */
 export interface HistoryEnds {
   readonly revision: number
   /** -1: nothing was ever compacted. */
   readonly compactRevision: number
 }
 
-/** Marks a backend whose records come from a backup; a compaction there is due again. */
+/** Marks a backend as restored from a backup. The backup's compaction will run again. */
 export function markRestored(backend: Backend, ends: HistoryEnds): void {
   backend.put(RESTORED, latin1ToBytes(String(ends.revision)))
   if (ends.compactRevision < 0) return
   backend.put(SCHEDULED, latin1ToBytes(String(ends.compactRevision)))
 }
 
-/** Before all that was ever written. */
+/** A position before every write. */
 const START: RecordPlace = { main: 0, sub: 0 }
 
 function markKey(name: string): Uint8Array {

@@ -1,18 +1,18 @@
 import { Page } from './page.ts'
 
-/** The places of all records of a page. */
+/** The indexes of all records of a page. */
 export function all({ count }: Page): number[] {
   return Array.from({ length: count }, (_, at) => at)
 }
 
-/** A page of some records of another, with room for so many bytes. */
+/** Copies some records into a new page with a capacity of `bytes`. */
 export function copyRecords(from: Page, records: readonly number[], bytes: number): Page {
   const [first = 0] = records
   const place = { main: from.mainAt(first), sub: from.subAt(first) }
   return copyInto(Page.open(place, bytes), from, records)
 }
 
-/** Adds some records of one page to another, which has room for them. */
+/** Appends some records of one page to another, which must have the capacity. */
 export function copyInto(to: Page, from: Page, records: readonly number[]): Page {
   for (const at of records) {
     const start = from.startAt(at)

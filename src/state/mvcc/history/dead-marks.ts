@@ -2,20 +2,23 @@ import { concatBytes } from '../../../base/index.ts'
 import { MvccError } from '../errors.ts'
 import { pageKey, readUint32, writeUint32, type RecordPlace } from './page.ts'
 
-/** The first byte of the backend keys of these marks; below that of pages, to be read before. */
+/**
+ * The first byte of the backend keys of dead-record marks. It sorts before the pages, so the marks
+ * load first.
+ */
 export const DEAD_PREFIX = 0x6a
 
-/** Of one record: main less the page's, and sub; 4 bytes each. */
+/** One mark is main (relative to the page) and sub, 4 bytes each. */
 const MARK_BYTES = 8
 
-/** Where the backend has the marks of the page that begins at that place. */
+/** The backend key of the marks of the page that begins at this position. */
 export function deadKey(page: RecordPlace): Uint8Array {
   const key = pageKey(page)
   key[0] = DEAD_PREFIX
   return key
 }
 
-/** Marks of the records at those places, pairs of main and sub, behind the page's `known` ones. */
+/** Appends marks for `places`, which are pairs of main and sub, to the page's `known` marks. */
 export function addMarks(
   page: RecordPlace,
   places: readonly number[],
@@ -28,7 +31,7 @@ export function addMarks(
   return known === undefined ? added : concatBytes([known, added])
 }
 
-/** The names of the places that are marked (`placeName`). Throws `damaged`. */
+/** The marked positions, as {@link placeName} strings. Throws `damaged`. */
 export function readMarks(page: RecordPlace, stored: Uint8Array): ReadonlySet<string> {
   if (stored.length % MARK_BYTES !== 0) throw new MvccError('damaged', 'marks of dead records')
   const names = new Set<string>()
@@ -38,7 +41,7 @@ export function readMarks(page: RecordPlace, stored: Uint8Array): ReadonlySet<st
   return names
 }
 
-/** A place of history as a key of maps and sets. */
+/** A history position as a key for maps and sets. */
 export function placeName(main: number, sub: number): string {
   return `${main}/${sub}`
 }

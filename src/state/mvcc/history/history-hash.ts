@@ -4,32 +4,34 @@ import { findKeys } from '../range/range.ts'
 import { keyAt } from './record.ts'
 import { readRevision, type View } from '../view.ts'
 
-/** What members compare: equal wherever both revisions are, unless history itself differs. */
+/**
+ * A hash of history. Members with the same history and the same two revisions get the same hash.
+ */
 export interface HistoryHash {
   readonly hash: number
-  /** Up to which revision history was hashed. */
+  /** The last revision that was hashed. */
   readonly revision: number
-  /** Below it only what can still be read counts. -1: nothing was ever compacted. */
+  /** Up to this revision only readable records are hashed. -1: nothing was ever compacted. */
   readonly compactRevision: number
 }
 
 /** The name of the bucket that etcd keeps history in; its hash begins with it. */
 const BUCKET = latin1ToBytes('key')
-/** etcd's key of a delete is main, `_`, sub and `t`; that of a put ends before the last. */
+/** etcd's bucket key: main, `_`, sub, and a final `t` for a delete. */
 const DELETE_PLACE = latin1ToBytes('\0\0\0\0\0\0\0\0_\0\0\0\0\0\0\0\0t')
 const TWO_POW_32 = 0x1_0000_0000
-/** Tag of the key in `mvccpb.KeyValue`, which is all that etcd has as the value of a delete. */
+/** The tag of the key in `mvccpb.KeyValue`, the only field that etcd stores for a delete. */
 const KEY_TAG = 0x0a
 
 /**
- * Hashes history a page at a time, the way etcd does, to the same number: CRC-32C over each
- * record's place and bytes. While it is under way `compactRevision` must be pinned.
+ * Computes etcd's history hash one page at a time: CRC-32C over each record's position and bytes.
+ * `compactRevision` must stay pinned until it is done.
  */
 export class HistoryHasher {
   readonly revision: number
   readonly compactRevision: number
   readonly #view: View
-  /** Of what is compacted, records count that are needed to read at this revision. */
+  /** A compacted record is hashed only if a read at this revision needs it. */
   readonly #keptAt: number
   readonly #deletePlace = DELETE_PLACE.slice()
   readonly #putPlace = this.#deletePlace.subarray(0, -1)
@@ -43,12 +45,12 @@ export class HistoryHasher {
     this.revision = readRevision(view, revision)
     this.compactRevision = view.compactRevision
     const everything = { from: '', to: undefined }
-    // Where no key is left, etcd counts all that it finds: what a compaction has kept.
+    // If no key exists, etcd hashes every record that the compaction kept.
     const left = findKeys(view, everything, this.revision, 1, false).length > 0
     this.#keptAt = left ? this.revision : this.compactRevision
   }
 
-  /** Takes the next page; answers whether there is more to do. */
+  /** Hashes the next page. Returns whether more remain. */
   step(): boolean {
     const { pages } = this.#view
     const page = pages.passedPage(this.#next)
@@ -69,7 +71,7 @@ export class HistoryHasher {
     return this.#recordsRead
   }
 
-  /** Of all that was taken. */
+  /** The hash of the pages read so far. */
   get result(): HistoryHash {
     const { compactRevision, revision } = this
     return { hash: this.#hash, revision, compactRevision }

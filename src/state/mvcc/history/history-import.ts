@@ -6,18 +6,20 @@ import type { RecordPlace } from './page.ts'
 import { Pages, PAGES_DEFAULTS, type PagesOptions } from './pages.ts'
 
 /**
- * Takes over the history of another store, write by write, for a backend that a {@link Store} is
- * made on later. It keeps no index, so it takes little memory however many keys there are.
+ * Imports another store's history, write by write, into a backend that a {@link Store} opens later.
+ * It keeps no index, so its memory does not grow with the number of keys.
  */
 export class HistoryImport {
   readonly #backend: Backend
   readonly #pages: Pages
   readonly #holesUntil: number
-  /** Of the last write; an empty store stands at revision 1. */
+  /** The position of the last write. An empty store is at revision 1. */
   #main = 1
   #sub = -1
 
-  /** Above `holesUntil` no write may be missing: it shall be possible to read there. */
+  /**
+   * No write may be missing above revision `holesUntil`, because those revisions must be readable.
+   */
   constructor(backend: Backend, holesUntil: number, options?: Partial<PagesOptions>) {
     this.#backend = backend
     this.#holesUntil = holesUntil
@@ -29,7 +31,7 @@ export class HistoryImport {
     return this.#main
   }
 
-  /** Adds a put behind all before. Throws `damaged` for one that cannot be there. */
+  /** Appends a put. Throws `damaged` if it is invalid or out of order. */
   put(place: RecordPlace, kv: KeyValue): void {
     const { createRevision, key, modRevision, version } = kv
     const right = key.length > 0 && createRevision > 0 && createRevision <= modRevision
@@ -40,14 +42,14 @@ export class HistoryImport {
     this.#pages.put(place, kv)
   }
 
-  /** The same for a delete. */
+  /** Appends a delete. Throws like {@link put}. */
   tombstone(place: RecordPlace, key: Uint8Array): void {
     if (key.length === 0) throw new MvccError('damaged', `the delete of revision ${place.main}`)
     this.#advance(place)
     this.#pages.tombstones(place.main, place.sub, KeyRun.of([bytesToLatin1(key)]))
   }
 
-  /** Says where the store stands, which is not before the last write. */
+  /** Records the store's revision, which must not be below the last write. */
   finish(ends: HistoryEnds): void {
     markRestored(this.#backend, ends)
   }

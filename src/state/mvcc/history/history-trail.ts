@@ -1,62 +1,64 @@
 import { crc32c } from '../../../base/index.ts'
 
-/** What everything written up to the end of a revision comes to. */
+/** The running checksum at the end of a revision. */
 export interface TrailMark {
   readonly revision: number
   readonly sum: number
 }
 
-/** A trail as it is kept on the disk. */
+/** The stored form of a trail. */
 export interface StoredTrail {
   readonly end: TrailMark
   readonly ends: readonly TrailMark[]
 }
 
-/** The sum begins anew after so many revisions: so who joins in the middle is soon comparable. */
+/**
+ * The checksum restarts after this many revisions, so a member that lacks it soon has one again.
+ */
 const PART = 4096
-/** Parts whose last mark is kept. */
+/** The number of parts whose final mark is kept. */
 const ENDS_KEPT = 8
-/** Between two marks within a part. */
+/** Revisions between two marks within a part. */
 const MARK_EVERY = 64
 
 /**
- * A sum that goes on with each record of history, whatever compactions remove later: two members
- * that ever wrote something else do not come to the same. To keep it costs a put a fifth of a
- * microsecond, and to compare it a few numbers, where a hash of all history reads all of it.
+ * A running checksum over every record written, unaffected by compaction. Members that ever wrote
+ * different records get different sums. It costs a put 0.2 µs and a comparison a few numbers, while
+ * a hash of history must read all of it.
  */
 export class HistoryTrail {
   #sum = 0
   #revision = 0
-  /** Whether the present part is known from its start. */
+  /** Whether the checksum covers the current part from its start. */
   #isWhole = true
-  /** The last revision of each part, and before each multiple of {@link MARK_EVERY} in this one. */
+  /** The marks at the end of each part, and at each {@link MARK_EVERY} within the current one. */
   #ends: readonly TrailMark[] = []
   #marks: TrailMark[] = []
 
-  /** As it stands, between two revisions. */
+  /** The state to store. Valid only between two revisions. */
   get stored(): StoredTrail | undefined {
     return this.#isWhole ? { end: this.#end, ends: this.#ends } : undefined
   }
 
-  /** Some revisions that other members know as well. */
+  /** Marks at revisions that the other members mark too. */
   get marks(): readonly TrailMark[] {
     return this.#isWhole ? [...this.#ends, ...this.#marks, this.#end] : []
   }
 
-  /** Goes on from where an earlier life was. */
+  /** Continues from the stored trail after a restart. */
   restore({ end, ends }: StoredTrail): void {
     this.#revision = end.revision
     this.#sum = end.sum
     this.#ends = ends
   }
 
-  /** The earlier life kept none: what this part came to, up to `revision`, is not known. */
+  /** Records that no trail was stored, so the current part's checksum is unknown. */
   lose(revision: number): void {
     this.#revision = revision
     this.#isWhole = false
   }
 
-  /** Takes a record of `revision` in. */
+  /** Adds a record of `revision` to the checksum. */
   add(revision: number, record: Uint8Array): void {
     if (revision !== this.#revision) this.#turn(revision)
     this.#sum = crc32c(record, this.#sum)
@@ -76,7 +78,7 @@ export class HistoryTrail {
       this.#sum = 0
     } else if (passes(MARK_EVERY)) this.#marks.push(this.#end)
     this.#revision = revision
-    // So that the same records in other revisions make a difference.
+    // Mix in the revision, so that the same records at other revisions give another sum.
     this.#sum = (this.#sum + revision) >>> 0
   }
 }

@@ -10,27 +10,27 @@ import type { View } from '../view.ts'
 /** The first revision that a write can have; an empty store stands at 1. */
 export const FIRST_REVISION = 2
 
-/** All that one revision wrote, in the order of its writes. */
+/** The writes of one revision, in order. */
 export interface HistoryRevision {
   readonly revision: number
   readonly events: readonly StoredEvent[]
 }
 
-/** A piece of the past; `next` is the revision to go on from. */
+/** Consecutive revisions of history; `next` is the revision to continue from. */
 export interface HistorySlice {
   readonly revisions: readonly HistoryRevision[]
   readonly next: number
 }
 
-/** A slice ends once it has so many revisions or so many bytes of records; it never cuts one. */
+/** Limits on a slice. A revision is never split. */
 export interface HistoryLimits {
   readonly revisionsMax: number
   readonly bytesMax: number
 }
 
 /**
- * Reads what happened from revision `from` on, which may be the compacted one; nothing when it is
- * still to come. Throws `compacted` below.
+ * Reads history from revision `from`, which may equal the compacted revision. Returns nothing for a
+ * future revision. Throws `compacted` for an older one.
  */
 export function readHistory(store: View, from: number, limits: HistoryLimits): HistorySlice {
   if (from < store.compactRevision) throw new MvccError('compacted')
@@ -38,7 +38,7 @@ export function readHistory(store: View, from: number, limits: HistoryLimits): H
   let bytes = 0
   let next = Math.max(from, FIRST_REVISION)
   if (next > store.revision) return { revisions, next }
-  // Restored from a backup without a single write.
+  // The store was restored from a backup that has no writes.
   if (store.pages.empty) return { revisions, next: store.revision + 1 }
   const cursor = new RecordCursor(store.pages, next)
   while (next <= store.revision) {
@@ -58,8 +58,8 @@ export function readHistory(store: View, from: number, limits: HistoryLimits): H
 }
 
 /**
- * How many more keys of a span there were when it was made than at an older revision, by what was
- * written between: the cost is that of the writes, however many keys there are.
+ * Counts how many keys a span has gained since an older revision, from the writes in between. The
+ * cost depends on the number of writes, not of keys.
  */
 export class KeysGained {
   gained = 0
@@ -73,7 +73,7 @@ export class KeysGained {
     this.#cursor = new RecordCursor(view.pages, revision + 1)
   }
 
-  /** Looks at no more than `writesMax` writes; true once `gained` is whole. */
+  /** Reads at most `writesMax` writes. Returns true once `gained` is final. */
   step(writesMax: number): boolean {
     const cursor = this.#cursor
     const { from, to } = this.#span
@@ -89,13 +89,13 @@ export class KeysGained {
   }
 }
 
-/** Goes through records in the order of history. */
+/** Iterates over records in history order. */
 export class RecordCursor {
   readonly #pages: Pages
   page: Page
   at: number
 
-  /** At the first record of `main`, which is there, or behind all. */
+  /** Starts at the first record of revision `main`, or at the end if there is none. */
   constructor(pages: Pages, main: number) {
     this.#pages = pages
     this.page = pages.pageOf(main, 0)
@@ -103,7 +103,7 @@ export class RecordCursor {
     this.#turn()
   }
 
-  /** The revision of the record it stands at; -1 behind all. */
+  /** The revision of the current record; -1 at the end. */
   get main(): number {
     return this.at < this.page.count ? this.page.mainAt(this.at) : -1
   }
@@ -116,7 +116,7 @@ export class RecordCursor {
   #turn(): void {
     const { page } = this
     if (this.at < page.count) return
-    // Where the page began says nothing: a compaction may have written it anew meanwhile.
+    // Seek from the last record, because a compaction may have rewritten the page meanwhile.
     const last = page.count - 1
     const next = this.#pages.pageAfter({ main: page.mainAt(last), sub: page.subAt(last) })
     if (next === undefined) return

@@ -17,14 +17,14 @@ const Tag = {
 } as const
 
 /**
- * Bytes of a key-value's wire form (protobuf, fields in the order of their numbers, zeros left
- * out). Values are kept in it, so that they are answered as they lie.
+ * The size of a key-value in protobuf form (fields in order, zeros omitted). Records are stored in
+ * that form, so replies can copy them unchanged.
  */
 export function keyValueBytes(kv: KeyValue): number {
   return recordBytes(kv.key.length, kv.value.length, kv)
 }
 
-/** The same where key and value are not at hand. */
+/** Like {@link keyValueBytes}, from the lengths of key and value. */
 export function recordBytes(
   keyBytes: number,
   valueBytes: number,
@@ -36,7 +36,7 @@ export function recordBytes(
   return 4 + varintBytes(keyBytes) + keyBytes + numbers + valueField + leaseField
 }
 
-/** Writes it at `start`, where {@link keyValueBytes} fit; answers where it ends. */
+/** Encodes `kv` at `start`, where {@link keyValueBytes} must fit. Returns the end offset. */
 export function writeKeyValue(bytes: Uint8Array, start: number, kv: KeyValue): number {
   const { createRevision, key, lease, modRevision, value, version } = kv
   let at = writeBytes(bytes, start, Tag.key, key)
@@ -54,7 +54,7 @@ export function writeKeyValue(bytes: Uint8Array, start: number, kv: KeyValue): n
   return at
 }
 
-/** Where the parts of a key-value lie in its bytes. One is used again and again. */
+/** The fields and offsets of an encoded key-value. One instance is reused for many records. */
 export class KeyValueParts {
   keyStart = 0
   keyEnd = 0
@@ -109,7 +109,7 @@ export class KeyValueParts {
 
 const parts = new KeyValueParts()
 
-/** The key-value that lies there; key and value share its memory. Throws `damaged`. */
+/** Decodes a key-value. Key and value are views of `bytes`. Throws `damaged`. */
 export function readKeyValue(bytes: Uint8Array, start: number, end: number): KeyValue {
   parts.read(bytes, start, end)
   const { createRevision, lease, modRevision, version } = parts
@@ -125,7 +125,7 @@ function writeBytes(bytes: Uint8Array, start: number, tag: number, part: Uint8Ar
   return at + part.length
 }
 
-/** An id is 64 bits, whose sign is nothing but the highest of them. */
+/** A lease id is encoded as an unsigned 64-bit number. */
 function varintBytesOfId(id: bigint): number {
   let bytes = 1
   for (let rest = BigInt.asUintN(64, id); rest >= 0x80n; rest >>= 7n) bytes += 1

@@ -2,15 +2,15 @@ import { assert } from '../../../base/index.ts'
 import type { Page } from './page.ts'
 import type { Pages } from './pages.ts'
 
-/** Where a read finds the page that has a record. */
+/** Finds the page that holds a record. */
 export interface PageReader {
   pageOf(main: number, sub: number): Page
 }
 
 /**
- * For who reads much, and once: its pages push no others out of memory. The last one is kept, since
- * keys that follow each other were often written so. That it may have been written anew meanwhile
- * does not matter: a page never changes, and whoever reads has pinned what he reads.
+ * A reader for large one-time scans, which bypasses the page cache. It keeps its last page, because
+ * neighbouring keys were often written together. That page stays valid after a rewrite: pages are
+ * immutable, and the caller has pinned its revision.
  */
 export class PassingReader implements PageReader {
   readonly #pages: Pages

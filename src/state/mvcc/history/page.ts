@@ -4,7 +4,7 @@ import { MvccError } from '../errors.ts'
 /** The first byte of the backend keys of pages. */
 export const RECORD_PREFIX = 0x6b
 
-/** A place in history: the revision, and the order of the write within it. */
+/** A position in history: the revision, and the order of the write within it. */
 export interface RecordPlace {
   readonly main: number
   readonly sub: number
@@ -22,33 +22,32 @@ export type VisitWrite = (
   end: number,
 ) => void
 
-/** Of the backend key of a page. */
+/** The length of a page's backend key. */
 export const PAGE_KEY_BYTES = 13
-/** Of one record: main less the page's, sub and kind, where it ends; 4 bytes each. */
+/** One directory entry: main (relative to the page), sub and kind, end offset; 4 bytes each. */
 const ENTRY_BYTES = 12
-/** The number of records. */
+/** A page ends with its number of records. */
 const TAIL_BYTES = 4
 const ENTRIES_FIRST = 32
 const TWO_POW_32 = 0x1_0000_0000
 const DELETE = 1
-/** Of all writes of a revision. */
+/** The limit on writes in one revision. */
 const SUB_END = 0x8000_0000
 
 /**
- * Records of consecutive writes, kept together: one value of the backend costs a fraction of what
- * one for each of them would. The records come first, then where each lies, then their number.
+ * The records of consecutive writes, stored as one backend value, which is far cheaper than a value
+ * for each. The layout is: records, directory, record count.
  *
- * A page is filled in place and never changed in what it holds, so that whoever knows where a
- * record lies may keep its bytes.
+ * A page is append-only, so a view of a record's bytes stays valid.
  */
 export class Page implements RecordPlace {
   readonly main: number
   readonly sub: number
-  /** Records, one after another, up to `used`. */
+  /** The records, back to back, up to `used`. */
   readonly bytes: Uint8Array
   used: number
   count: number
-  /** In `#directory` from `#directoryAt` on. */
+  /** The directory entries begin at `#directoryAt`. */
   #directory: Uint8Array
   readonly #directoryAt: number
 
@@ -66,14 +65,16 @@ export class Page implements RecordPlace {
     this.#directoryAt = records.directoryAt
   }
 
-  /** An empty page with room for so many bytes, whose first record will be at `first`. */
+  /**
+   * Creates an empty page with a capacity of `room` bytes, whose first record will be at `first`.
+   */
   static open(first: RecordPlace, room: number): Page {
     const bytes = new Uint8Array(room)
     const directory = new Uint8Array(ENTRIES_FIRST * ENTRY_BYTES)
     return new Page(first, bytes, { used: 0, count: 0, directory, directoryAt: 0 })
   }
 
-  /** A page as it was stored. Throws `damaged`. */
+  /** Decodes a stored page. Throws `damaged`. */
   static read(first: RecordPlace, stored: Uint8Array): Page {
     const count = stored.length < TAIL_BYTES ? 0 : readUint32(stored, stored.length - TAIL_BYTES)
     const used = stored.length - TAIL_BYTES - count * ENTRY_BYTES
@@ -83,12 +84,12 @@ export class Page implements RecordPlace {
     return page
   }
 
-  /** Whether records of so many bytes, up to revision `main`, still have room in it. */
+  /** Whether a record of this size and revision still fits. */
   takes(main: number, recordBytes: number): boolean {
     return this.used + recordBytes <= this.bytes.length && main - this.main < TWO_POW_32
   }
 
-  /** Adds a record behind the others; the caller writes its bytes from the answered place on. */
+  /** Appends a record, and returns the offset at which the caller must write its bytes. */
   append({ main, sub }: RecordPlace, isDelete: boolean, recordBytes: number): number {
     assert(sub < SUB_END, 'a revision has fewer than 2^31 writes')
     const start = this.used
@@ -97,8 +98,8 @@ export class Page implements RecordPlace {
   }
 
   /**
-   * Adds deletes of the keys from place `at` on, as many as there is room for but one at least; in
-   * one piece, since there may be a great many. Answers how many.
+   * Appends deletes for the keys from index `at` on: as many as fit, and at least one. They are
+   * copied in bulk, because there may be very many. Returns how many were added.
    */
   appendDeletes({ main, sub }: RecordPlace, keys: PackedKeys, at: number): number {
     assert(sub + keys.length - at < SUB_END, 'a revision has fewer than 2^31 writes')
@@ -164,7 +165,7 @@ export class Page implements RecordPlace {
     }
   }
 
-  /** Which record is at that place of history or, where there is none, the next after it. */
+  /** The index of the record at this history position, or else of the next record. */
   find(main: number, sub: number): number {
     // Most revisions are one write.
     const guess = main - this.main
@@ -184,7 +185,7 @@ export class Page implements RecordPlace {
     return at >= 0 && at < this.count && this.mainAt(at) === main && this.subAt(at) === sub
   }
 
-  /** As it is stored, in memory of its own. */
+  /** Encodes the page into a new buffer. */
   stored(): Uint8Array {
     const directoryBytes = this.count * ENTRY_BYTES
     const stored = new Uint8Array(this.used + directoryBytes + TAIL_BYTES)
@@ -196,7 +197,7 @@ export class Page implements RecordPlace {
     return stored
   }
 
-  /** For as many records as the page will hold if they stay as long as they are. */
+  /** Sizes the directory for a full page of records of the current average size. */
   #growDirectory(): void {
     const records = Math.ceil((this.count * this.bytes.length) / (this.used + 1)) + 1
     const grown = new Uint8Array(Math.max(records, this.count + ENTRIES_FIRST) * ENTRY_BYTES)
@@ -204,7 +205,7 @@ export class Page implements RecordPlace {
     this.#directory = grown
   }
 
-  /** Places rise, and the records fill the page. */
+  /** Checks that positions ascend and that the records fill the page. */
   #check(): void {
     let main = this.main
     let sub = this.sub - 1
@@ -227,8 +228,8 @@ export class Page implements RecordPlace {
 }
 
 /**
- * The entries of deletes, one after another. A hundred thousand keys are seldom deleted: the engine
- * interprets this, and everybody waits. So it is a loop without calls, over whole numbers.
+ * Writes the directory entries of consecutive deletes. Mass deletes are rare, so V8 interprets this
+ * loop while the event loop waits. It therefore uses only integers and no calls.
  */
 function writeDeletes(
   entries: Uint8Array,

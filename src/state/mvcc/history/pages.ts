@@ -8,62 +8,61 @@ import { Page, pageKey, parsePageKey, type RecordPlace, type VisitWrite } from '
 import { removeEmpty, Slot } from './slot.ts'
 import { visitLiving } from './stored-page.ts'
 
-/** How history is kept. */
+/** Sizes of history pages and their cache. */
 export interface PagesOptions {
-  /** A page takes no more records beyond this; a larger record has one alone. */
+  /** The capacity of a page. A larger record gets a page of its own. */
   readonly pageBytes: number
-  /** Of pages in memory: the newest, and those that are read. */
+  /** The size of the cache, which holds new and recently read pages. */
   readonly cacheBytes: number
 }
 
-/** How a store keeps it by itself. */
 export const PAGES_DEFAULTS: PagesOptions = {
   pageBytes: 16 * 1024,
   cacheBytes: 32 * 1024 * 1024,
 }
 
-/** What there is of history. */
+/** Statistics of the stored history. */
 export interface PagesStats {
   readonly pages: number
   readonly records: number
-  /** Records that a compaction has no use for. */
+  /** Compacted records that are still in their pages. */
   readonly dead: number
   readonly cachedBytes: number
 }
 
-/** A page is written anew once this share of its records is not needed any more. */
+/** A page is rewritten once more than this share of its records is dead. */
 const DEAD_SHARE = 1 / 4
 
-/** Full pages in a flush, by which the open one is closed as well. */
+/** A flush with this many full pages closes the open page too. */
 const FULL_PAGES = 2
 
 /** Whether a record is still needed. */
 export type Lives = (page: Page, at: number) => boolean
 
 /**
- * All records of history, in pages. The last page is open: it goes to the backend as it is with
- * each flush, and for good once it is full, or with others that are.
+ * All records of history, in pages. The last page is open: every flush writes it to the backend
+ * until it is closed.
  *
- * A dead record that stays in its page is marked before any later record goes: who restored an old
- * put without the delete that followed it would bring its key back.
+ * A dead record that stays in its page is marked before any later record is removed. Otherwise a
+ * restart could load an old put without the delete that followed it, and revive the key.
  */
 export class Pages {
   readonly #backend: Backend
   readonly #options: PagesOptions
   #slots: Slot[] = []
   #open: Slot | undefined
-  /** Records of the open page that the backend has. */
+  /** How many records of the open page the backend has. */
   #saved = 0
   /** Pages that were closed since the last flush. */
   #full = 0
-  /** Slots whose page is in memory, but for the open one; who is next to go comes first. */
+  /** The closed slots whose page is cached, in eviction order. */
   readonly #cached = new Set<Slot>()
   #cachedBytes = 0
-  /** Of the records in all pages but the open one. */
+  /** The bytes of the records in all closed pages. */
   #closedBytes = 0
-  /** The slot that was looked for last. */
+  /** The slot that the last lookup found. */
   #lastFound = 0
-  /** Of pages that are still to be restored, by their place. */
+  /** The dead marks of pages that are not loaded yet, by page position. */
   readonly #marks = new Map<string, ReadonlySet<string>>()
   /** Records written since this was made, to prove that a refusal wrote none. */
   written = 0
@@ -75,7 +74,7 @@ export class Pages {
     backend.beforeFlush(() => this.#flushed())
   }
 
-  /** Of all records, those that a compaction has left to be removed included. */
+  /** The bytes of all records, including dead ones that are not removed yet. */
   get bytes(): number {
     return this.#closedBytes + (this.#open?.used ?? 0)
   }
@@ -90,15 +89,15 @@ export class Pages {
     return { pages: this.#slots.length, records, dead, cachedBytes: this.#cachedBytes }
   }
 
-  /** Takes the marks of a page found on the disk, before their page. Throws `damaged`. */
+  /** Loads a page's stored dead marks, before the page itself. Throws `damaged`. */
   restoreMarks(key: Uint8Array, stored: Uint8Array): void {
     const place = parsePageKey(key)
     this.#marks.set(placeName(place.main, place.sub), readMarks(place, stored))
   }
 
   /**
-   * Takes a page found on the disk, in their order; visits what is not dead. Memory does not keep
-   * it: a start would have the collector run after each few thousand. Throws `damaged`.
+   * Loads a stored page, in key order, and visits its live records. The page is not cached, which
+   * at startup would cause constant garbage collection. Throws `damaged`.
    */
   restore(key: Uint8Array, stored: Uint8Array, visit: VisitWrite): void {
     const page = Page.read(parsePageKey(key), stored)
@@ -110,7 +109,7 @@ export class Pages {
     this.#marks.delete(name)
   }
 
-  /** Adds a put behind all that was written. */
+  /** Appends a put. */
   put(place: RecordPlace, kv: KeyValue): void {
     const bytes = keyValueBytes(kv)
     const page = this.#pageFor(place, bytes)
@@ -119,7 +118,7 @@ export class Pages {
     this.#grown(page, place)
   }
 
-  /** The same for deletes, of which the keys alone are kept, from write `first` of `main` on. */
+  /** Appends deletes for `keys`, starting at sub-revision `first` of `main`. */
   tombstones(main: number, first: number, keys: KeyRun): void {
     let sub = first
     for (const part of keys.parts) {
@@ -136,37 +135,37 @@ export class Pages {
     return this.#slots.length === 0
   }
 
-  /** The page that has a place of history, or comes before it, or is the first. */
+  /** The last page that begins at or before a position, or else the first page. */
   pageOf(main: number, sub: number): Page {
     const slot = this.#slots[Math.max(this.#slotOf(main, sub), 0)]
     assert(slot !== undefined, 'history that is read has a page')
     return this.#pageIn(slot)
   }
 
-  /** The first page that begins behind a place of history. */
+  /** The first page that begins after a position. */
   pageAfter({ main, sub }: RecordPlace): Page | undefined {
     const slot = this.#slots[this.#slotOf(main, sub) + 1]
     return slot === undefined ? undefined : this.#pageIn(slot)
   }
 
   /**
-   * The same for who goes through all of history once, which takes no room in memory; undefined
-   * where there is no history. Before the first page, that one.
+   * Like {@link pageOf}, but bypasses the cache, for one-time scans. Undefined if there is no
+   * history.
    */
   passedPage({ main, sub }: RecordPlace): Page | undefined {
     const slot = this.#slots[Math.max(this.#slotOf(main, sub), 0)]
     return slot === undefined ? undefined : (slot.page ?? this.#read(slot))
   }
 
-  /** Where the page behind `page` begins; undefined behind the last. */
+  /** The position at which the next page begins; undefined after the last page. */
   placeAfter(page: Page): RecordPlace | undefined {
     const slot = this.#slots[this.#slotOf(page.main, page.sub) + 1]
     return slot === undefined ? undefined : { main: slot.main, sub: slot.sub }
   }
 
   /**
-   * How many records came after revision `main`, or more than `max`. Those before it in the same
-   * page count as well, so that no page is read.
+   * Estimates the records after revision `main`, and stops counting above `max`. It counts whole
+   * pages, so that none is read.
    */
   recordsAfter(main: number, max: number): number {
     let records = 0
@@ -178,7 +177,7 @@ export class Pages {
     return records
   }
 
-  /** A compaction has no use for the record at that place; `tidy` may remove it. */
+  /** Counts the record at this position as dead. `tidy` may then remove it. */
   drop(main: number, sub: number): void {
     const slot = this.#slots[this.#slotOf(main, sub)]
     assert(slot !== undefined && slot.dead < slot.count, 'only a record that is there is dropped')
@@ -187,9 +186,9 @@ export class Pages {
   }
 
   /**
-   * Looks at the pages that begin at `from` or behind and up to revision `until`, and writes those
-   * anew that have enough dead records, and marks the others'; as many as `workMax` records allow.
-   * Answers where to go on.
+   * Visits the pages from `from` up to revision `until`, within a budget of `workMax` records.
+   * Rewrites those with enough dead records, and stores dead marks for the others. Returns the
+   * position to continue from, or undefined when done.
    */
   tidy(from: RecordPlace, until: number, workMax: number, lives: Lives): RecordPlace | undefined {
     let work = workMax
@@ -214,9 +213,8 @@ export class Pages {
   }
 
   /**
-   * Keeps what lives of a page, in the one before where there is room, else in one of its own.
-   * Answers how many records that took. Nothing of it stays in memory, where the pages of all of
-   * history would have the collector run again and again.
+   * Moves a page's live records into the previous page if they fit, or else into a new page.
+   * Returns the number of records processed. Nothing is cached, to spare the garbage collector.
    */
   #rewrite(slot: Slot, before: Slot | undefined, lives: Lives): number {
     const { count } = slot
@@ -308,8 +306,7 @@ export class Pages {
   }
 
   /**
-   * Where much is written, each flush has pages of its own: LevelDB then need not merge what one
-   * has written into what the last has.
+   * Under heavy load each flush gets its own pages, so LevelDB need not merge overlapping writes.
    */
   #flushed(): void {
     if (this.#full >= FULL_PAGES) this.#close()
@@ -346,7 +343,7 @@ export class Pages {
     for (const oldest of this.#cached) {
       if (this.#cachedBytes <= this.#options.cacheBytes || this.#cached.size === 1) return
       this.#cached.delete(oldest)
-      // Who was read meanwhile stays for another round.
+      // A page that was read since the last round gets a second chance.
       if (oldest.touched) this.#cached.add(oldest)
       else this.#drop(oldest)
       oldest.touched = false
@@ -364,7 +361,7 @@ export class Pages {
 
   /** The last slot that begins at or before the place; -1 when there is none. */
   #slotOf(main: number, sub: number): number {
-    // Who reads a range often finds one key beside the other in history as well.
+    // A range read often finds neighbouring keys in the same page.
     if (this.#beginsBy(this.#lastFound, main, sub)) {
       if (!this.#beginsBy(this.#lastFound + 1, main, sub)) return this.#lastFound
     }
@@ -379,7 +376,7 @@ export class Pages {
     return low - 1
   }
 
-  /** Whether there is a slot `at`, and it begins at the place or before. */
+  /** Whether slot `at` exists and begins at or before the position. */
   #beginsBy(at: number, main: number, sub: number): boolean {
     const slot = this.#slots[at]
     return slot !== undefined && (slot.main < main || (slot.main === main && slot.sub <= sub))

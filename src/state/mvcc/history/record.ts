@@ -4,7 +4,7 @@ import type { Page } from './page.ts'
 
 const parts = new KeyValueParts()
 
-/** The key of a page's record, as the index has it. Throws `damaged`. */
+/** The key of a page's record, as a latin1 string. Throws `damaged`. */
 export function keyAt(page: Page, at: number): string {
   const start = page.startAt(at)
   const end = page.endAt(at)

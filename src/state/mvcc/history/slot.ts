@@ -1,17 +1,17 @@
 import type { Page, RecordPlace } from './page.ts'
 
-/** What is known of a page that may lie in the backend alone. */
+/** The in-memory summary of a page, whether or not the page is cached. */
 export class Slot implements RecordPlace {
   main: number
   sub: number
   count: number
   used: number
-  /** Records that a compaction has no use for. */
+  /** The number of compacted records. */
   dead = 0
-  /** Pairs of main and sub: those of them that the backend does not know of. */
+  /** Pairs of main and sub: the dead records whose marks are not stored yet. */
   unmarked: number[] = []
   page: Page | undefined
-  /** Read since the cache last looked at it. */
+  /** Whether the page was read since the last eviction round. */
   touched = false
 
   constructor(page: Page) {
@@ -21,15 +21,15 @@ export class Slot implements RecordPlace {
     this.used = page.used
   }
 
-  /** Whether the backend has marks of it. */
+  /** Whether the backend has dead marks for this page. */
   get marked(): boolean {
     return this.dead > this.unmarked.length / 2
   }
 }
 
 /**
- * Takes out those of the slots from `from` up to `to` that have no records left. A compaction does
- * so in each of thousands of steps: to go through all slots each time took half of a processor.
+ * Removes the empty slots between `from` and `to`. A compaction calls this in each of thousands of
+ * steps, and scanning all slots each time took half a CPU.
  */
 export function removeEmpty(slots: Slot[], from: number, to: number): void {
   const kept = slots.slice(from, to).filter(({ count }) => count > 0)

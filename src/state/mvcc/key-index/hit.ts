@@ -7,9 +7,9 @@ import type { PageReader } from '../history/page-reader.ts'
 import { storedPut } from '../view.ts'
 
 /**
- * A key that existed at the revision read. What the index does not know is read late and once:
- * filters, limits and most ways of sorting do without it. It may be kept while that revision is
- * pinned, whatever is written or compacted meanwhile. Without `key` that is taken from the record.
+ * A key that existed at the revision being read. Its record is read lazily, since filters, limits
+ * and most sort orders need only the index. A hit stays valid while its revision is pinned. Without
+ * `key`, the key is taken from the record.
  */
 export class Hit {
   readonly #pages: PageReader
@@ -19,7 +19,7 @@ export class Hit {
   #key: string | undefined
   #whole: KeyValue | undefined
 
-  /** The put at `place` of what the index has of the key. */
+  /** The hit for the put at `place` in the key's index. */
   constructor(pages: PageReader, index: KeyIndex, place: number, key?: string) {
     this.#pages = pages
     this.#index = index
@@ -32,12 +32,12 @@ export class Hit {
     return (this.#key ??= bytesToLatin1(this.whole().key))
   }
 
-  /** All of it, as it is stored. */
+  /** The encoded key-value. */
   stored(): EncodedMessage<KeyValue> {
     return storedPut(this.#pages, this.#main, this.#sub)
   }
 
-  /** Bytes of what `stored` answers: from memory, unless the key was written since. */
+  /** The size of {@link stored}. Needs no page read unless the key was written since. */
   storedBytes(keyBytes: number): number {
     const version = this.#version
     if (version !== undefined) return recordBytes(keyBytes, this.#index.valueBytes, version)
@@ -45,7 +45,7 @@ export class Hit {
     return end - start
   }
 
-  /** All of it, from the record; copied, since it is kept, which its page need not be. */
+  /** The decoded key-value. It is a copy, so that it does not keep its page in memory. */
   whole(): KeyValue {
     if (this.#whole === undefined) {
       const { bytes, end, start } = this.stored()
@@ -54,7 +54,9 @@ export class Hit {
     return this.#whole
   }
 
-  /** All but the value: from memory, unless the key was written since. */
+  /**
+   * The key-value, possibly without its value. Needs no page read unless the key was written since.
+   */
   head(): KeyValue {
     const version = this.#version
     if (version === undefined) return this.whole()
@@ -69,12 +71,12 @@ export class Hit {
     return (this.#version ?? this.whole()).createRevision
   }
 
-  /** Writes since the key was created, that included. */
+  /** The number of puts since the key was created, including the first. */
   get version(): number {
     return (this.#version ?? this.whole()).version
   }
 
-  /** As the index has it, which knows no more than the newest write. */
+  /** The metadata from the index, which has it only for the newest write. */
   get #version(): KeyVersion | undefined {
     const { createRevision, main, sub, version, lease } = this.#index
     if (main !== this.#main || sub !== this.#sub) return undefined

@@ -1,24 +1,24 @@
 import { EMPTY_BYTES, PackedKeys, type Added } from '../../../base/index.ts'
 
-/** Few enough to sort in passing, enough for many to go into one leaf of the tree. */
+/** Small enough to sort quickly, and large enough that many keys land in the same tree leaf. */
 const BATCH_KEYS = 8192
 const BYTES_FIRST = 32 * BATCH_KEYS
 
-/** Writes read back from the disk: the key of each, and the number of its record. */
+/** A batch of writes loaded at startup: each one's key and record number. */
 export class KeyBatch {
-  /** The keys, one behind another: as strings they would be a million objects at a start. */
+  /** The keys, back to back. As strings they would be a million objects at startup. */
   #bytes = EMPTY_BYTES
   readonly #ends = new Uint32Array(BATCH_KEYS)
   #numbers: number[] = []
   #end = 0
-  /** Whether each key so far is above the one before: keys are often written in their order. */
+  /** Whether the keys so far ascend, as they often do. */
   #rises = true
 
   get full(): boolean {
     return this.#numbers.length >= BATCH_KEYS
   }
 
-  /** Adds the key that lies in `bytes` from `start` to `end`. */
+  /** Adds the key in `bytes` from `start` to `end`. */
   add(bytes: Uint8Array, start: number, end: number, number: number): void {
     const room = this.#end + end - start
     if (room > this.#bytes.length) this.#grow(room)
@@ -29,19 +29,19 @@ export class KeyBatch {
     this.#rises &&= place === 0 || this.#compare(place - 1, place) < 0
   }
 
-  /** Begins anew, in the same memory. */
+  /** Empties the batch and keeps its memory. */
   clear(): void {
     this.#numbers = []
     this.#end = 0
     this.#rises = true
   }
 
-  /** In the order of keys, each of them once: `join` makes one record of two that follow. */
+  /** The distinct keys in order. `join` merges two consecutive records of one key. */
   sorted(join: Added<number>['join']): Added<number> {
     const all = PackedKeys.from(this.#bytes, this.#ends.subarray(0, this.#numbers.length))
     if (this.#rises) return { keys: all, values: this.#numbers, join }
     const order = Array.from(this.#numbers, (_, place) => place)
-    // What was written first comes first of its key.
+    // Writes of the same key stay in history order.
     order.sort((a, b) => this.#compare(a, b) || a - b)
     const keys = new Uint8Array(this.#end)
     const ends = new Uint32Array(order.length)
@@ -61,7 +61,7 @@ export class KeyBatch {
     return { keys: PackedKeys.from(keys, ends.subarray(0, values.length)), values, join }
   }
 
-  /** Below 0 where the first of two keys is below the other. */
+  /** Negative if the first key sorts before the second. */
   #compare(first: number, second: number): number {
     const bytes = this.#bytes
     const a = this.#startOf(first)
@@ -87,7 +87,7 @@ export class KeyBatch {
   }
 }
 
-/** Copies what lies between two places and answers where it ends: `set` takes longer for a key. */
+/** Copies a byte range and returns its end in `to`. For short keys this is faster than `set`. */
 function copy(to: Uint8Array, at: number, from: Uint8Array, start: number, end: number): number {
   const shift = at - start
   for (let place = start; place < end; place++) to[place + shift] = from[place] as number

@@ -3,13 +3,13 @@ import type { KeySpan } from './key-span.ts'
 import type { View } from '../view.ts'
 import { visitSome } from './visit-some.ts'
 
-/** So many writes since are gone through whatever the span has. */
+/** Up to this many later writes are always scanned, however few keys the span has. */
 export const FEW_WRITES = 2000
 
 /**
- * How many keys of the span existed at `revision`: O(log n) at the newest, else by what was written
- * since (a list in pages reads at the revision of its first), or by looking at every key where that
- * is less.
+ * Counts the keys of the span that existed at `revision`. At the newest revision this is O(log n).
+ * At an older one, as in a paginated list, it scans the later writes or the span's keys, whichever
+ * is cheaper.
  */
 export function countKeys(view: View, span: KeySpan, revision: number): number {
   if (revision === view.revision) return view.keys.countLive(span)
@@ -18,7 +18,7 @@ export function countKeys(view: View, span: KeySpan, revision: number): number {
   return count.count
 }
 
-/** The same in steps; the revision must be pinned. */
+/** {@link countKeys} in steps. The revision must be pinned. */
 export class KeyCount {
   count = 0
   readonly #view: View
@@ -31,7 +31,7 @@ export class KeyCount {
     this.#revision = revision
     this.#rest = span
     const now = view.keys.countLive(span)
-    // Those that were deleted are looked at, too, however many they are.
+    // A scan of the keys also visits deleted ones, however many there are.
     const writesMax = Math.max(now / 4, FEW_WRITES)
     const { pages } = view
     if (pages.empty || pages.recordsAfter(revision, writesMax) > writesMax) return
@@ -39,7 +39,7 @@ export class KeyCount {
     this.#since = new KeysGained(view, span, revision)
   }
 
-  /** Looks at no more than `workMax` keys, or writes; true once `count` is right. */
+  /** Visits at most `workMax` keys or writes. Returns true once `count` is final. */
   step(workMax: number): boolean {
     if (this.#since === undefined) return this.#look(workMax)
     if (!this.#since.step(workMax)) return false

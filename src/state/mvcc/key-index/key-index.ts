@@ -4,9 +4,9 @@ import { NO_LEASE } from '../history/key-value-bytes.ts'
 import type { OlderWrites } from './older-writes.ts'
 
 export const PIECE_RECORDS = 4096
-/** Of a record, each of 8 bytes. */
+/** The size of a record, in 8-byte words. */
 const RECORD_NUMBERS = 6
-/** Which of them is what; the last two are four of 4 bytes. */
+/** Field offsets: the first four in 8-byte words, the others in 4-byte words. */
 const MAIN = 0
 const CREATE_REVISION = 1
 const VERSION = 2
@@ -18,17 +18,17 @@ const OLDER_LIST = 11
 
 type Put = Omit<KeyVersion, 'modRevision'>
 
-/** Of one that is not the newest only this much is known. */
+/** Stands in for an older put, of which the index knows no details. */
 const SOME_PUT: Put = { createRevision: 0, version: 1, lease: NO_LEASE }
 
-/** Records of some keys: the same memory, seen as numbers of three kinds. */
+/** A block of key records: one buffer, viewed as three number types. */
 export class RecordPiece {
   readonly numbers = new Float64Array(PIECE_RECORDS * RECORD_NUMBERS)
   readonly halves = new Uint32Array(this.numbers.buffer)
   readonly ids = new BigInt64Array(this.numbers.buffer)
-  /** Of all records; all writes but the newest. */
+  /** All writes but the newest, for all records. */
   readonly older: OlderWrites
-  /** Records that are in use. */
+  /** The number of records in use. */
   count = 0
 
   constructor(older: OlderWrites) {
@@ -40,7 +40,7 @@ export class RecordPiece {
     return (this.numbers[record * RECORD_NUMBERS + VERSION] as number) > 0
   }
 
-  /** Says of the newest write what is known beside its place; zeros where it is a delete. */
+  /** Sets the metadata of the newest write; zeros for a delete. */
   describe(record: number, put: Put | undefined, valueBytes: number): void {
     const at = record * RECORD_NUMBERS
     this.numbers[at + CREATE_REVISION] = put?.createRevision ?? 0
@@ -49,7 +49,7 @@ export class RecordPiece {
     this.ids[at + LEASE] = put?.lease ?? NO_LEASE
   }
 
-  /** Says where that is in history. */
+  /** Sets the history position of the newest write. */
   place(record: number, main: number, sub: number): void {
     const at = record * RECORD_NUMBERS
     this.numbers[at + MAIN] = main
@@ -66,14 +66,14 @@ export class RecordPiece {
 }
 
 /**
- * Where the writes of one key are in history, oldest first, by a place number from 0 to `newest`.
- * Of the newest write it knows more than that. It shows a record of {@link KeyRecords}, and may be
- * kept as long as the key is there.
+ * The history positions of one key's writes, numbered from 0 (oldest) to `newest`, and the metadata
+ * of the newest write. It is a view of a record of {@link KeyRecords}, valid while the key is in
+ * the index.
  */
 export class KeyIndex {
   readonly #piece: RecordPiece
   readonly #record: number
-  /** Where the record begins. */
+  /** The offset of the record. */
   readonly #at: number
 
   constructor(piece: RecordPiece, record: number) {
@@ -91,7 +91,7 @@ export class KeyIndex {
     return this.#piece.halves[2 * this.#at + SUB] as number
   }
 
-  /** Of the newest write; 0 when it is a delete. */
+  /** 0 when the newest write is a delete. */
   get createRevision(): number {
     return this.#piece.numbers[this.#at + CREATE_REVISION] as number
   }
@@ -130,7 +130,7 @@ export class KeyIndex {
     this.#piece.describe(this.#record, undefined, 0)
   }
 
-  /** Takes over the writes of a record that follows; that has no use any more. */
+  /** Appends the writes of a later record of the same key, which can then be removed. */
   follow(next: KeyIndex): void {
     for (let place = 0; place < next.newest; place++) {
       this.#advance(next.mainAt(place), next.subAt(place))
@@ -156,7 +156,7 @@ export class KeyIndex {
     return low - 1
   }
 
-  /** The place of exactly that write; -1 when it is not here, or forgotten. */
+  /** The place of exactly that write; -1 if it is unknown or compacted. */
   placeOf(main: number, sub: number): number {
     for (let place = this.find(main); place >= 0 && this.mainAt(place) === main; place--) {
       if (this.subAt(place) === sub) return place
@@ -192,7 +192,7 @@ export class KeyIndex {
     return place
   }
 
-  /** Forgets the writes before `place`, which is not above `newest`. */
+  /** Drops the writes before `place`, which must not be above `newest`. */
   forgetBefore(place: number): void {
     assert(place <= this.newest, 'the newest write is forgotten with its key')
     const { halves, older } = this.#piece
@@ -200,7 +200,7 @@ export class KeyIndex {
     halves[2 * this.#at + OLDER] = this.newest - place
   }
 
-  /** The list of older writes, which has that place: behind it lie the writes of others. */
+  /** The list of older writes. Checks `place`, because other keys' writes follow in memory. */
   #listWith(place: number): number {
     assert(place >= 0 && place < this.newest, 'a place is in the history of its key')
     return this.#olderList

@@ -4,18 +4,18 @@ import type { KeyVersion } from './key-version.ts'
 import { OlderWrites } from './older-writes.ts'
 
 /**
- * What the index has of all keys. They are numbers in a few large pieces of memory: as an object a
- * key, a million of them held up everything for a tenth of a second whenever the collector looked
- * at them. A key has the number of its record as long as it is here.
+ * The index records of all keys, as numbers in a few large buffers. With an object per key, a
+ * million keys caused garbage collection pauses of 100 ms. A key keeps its record number while it
+ * is in the index.
  */
 export class KeyRecords {
   readonly #pieces: (RecordPiece | undefined)[] = []
   readonly #older = new OlderWrites()
-  /** Numbers that were given back. */
+  /** Record numbers that can be reused. */
   readonly #free: number[] = []
   #next = 0
 
-  /** Makes a record, which has no write yet, and answers its number. */
+  /** Allocates an empty record and returns its number. */
   add(): number {
     const number = this.#free.pop() ?? this.#next++
     const piece = (this.#pieces[pieceOf(number)] ??= new RecordPiece(this.#older))
@@ -23,7 +23,7 @@ export class KeyRecords {
     return number
   }
 
-  /** The same for one whose only write, as far as is known, is this put; without one, a delete. */
+  /** Like {@link add}, with one write: `put`, or a delete if it is undefined. */
   addWrite(main: number, sub: number, put?: KeyVersion, valueBytes = 0): number {
     const number = this.add()
     const piece = this.#pieces[pieceOf(number)] as RecordPiece
@@ -38,12 +38,12 @@ export class KeyRecords {
     return new KeyIndex(piece, number % PIECE_RECORDS)
   }
 
-  /** The same as of `at`, for who goes through many. */
+  /** Like `at(number).live` without the allocation, for scans. */
   isLive(number: number): boolean {
     return this.#pieces[pieceOf(number)]?.isLive(number % PIECE_RECORDS) === true
   }
 
-  /** A piece without records is given back, too. */
+  /** Frees a record, and its block once that is empty. */
   remove(number: number): void {
     const piece = this.#pieces[pieceOf(number)]
     assert(piece !== undefined, 'a record is removed once')

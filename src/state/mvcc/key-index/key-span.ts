@@ -1,4 +1,4 @@
-/** A set of keys: from `from` up to `to`, not included; to the last key where `to` is undefined. */
+/** The keys from `from` up to, but excluding, `to`. An undefined `to` means no upper bound. */
 export interface KeySpan {
   readonly from: string
   readonly to: string | undefined

@@ -14,32 +14,32 @@ import type { KeyValueParts } from '../history/key-value-bytes.ts'
 import { LateDeletes } from './late-deletes.ts'
 import { PrefixUsages, type PrefixUsage } from './prefix-usage.ts'
 
-/** What the quota charges for a key beside its own bytes and those of its value (etcd's figure). */
+/** The quota cost of a key on top of its key and value bytes (etcd's figure). */
 export const KEY_COST_BYTES = 256
 
-/** Above every key: keys hold one byte a character. */
+/** Sorts after every key, since keys hold one byte per character. */
 export const ABOVE_ALL_KEYS = '\u0100'
 
-/** Called for a key, which is `keys.at(place)`; answers whether to go on. */
+/** Visits the key `keys.at(place)`. Returns whether to continue. */
 export type VisitKey = (index: KeyIndex, keys: PackedKeys, place: number) => boolean
 
-/** All keys that have a write in history, in byte order. Values are not here. */
+/** The index of all keys that have a write in history, in byte order. It holds no values. */
 export class KeyTree {
   readonly #records = new KeyRecords()
-  /** The numbers of their records. */
+  /** Maps each key to its record number. */
   readonly #tree = new BTree<number>(
     (number) => (this.#records.isLive(number) ? 1 : 0),
     roomsForKeys(),
   )
-  /** What was read back and is not in the tree yet. */
+  /** Writes loaded at startup that are not in the tree yet. */
   #restored = new KeyBatch()
   readonly #deletesAtOnce: number
   #liveBytes = 0
-  /** Undefined where nobody measures any: it is asked at each write. */
+  /** Undefined if no prefix is tracked, which keeps writes cheap. */
   readonly #prefixes: PrefixUsages | undefined
   #late: LateDeletes | undefined
 
-  /** Of more deletes than `deletesAtOnce` the index hears late. */
+  /** A revision with more than `deletesAtOnce` deletes is applied to the index lazily. */
   constructor(deletesAtOnce: number, prefixes: readonly string[] = []) {
     this.#deletesAtOnce = deletesAtOnce
     if (prefixes.length > 0) this.#prefixes = new PrefixUsages(prefixes)
@@ -50,12 +50,12 @@ export class KeyTree {
     return this.countLive({ from: '', to: undefined })
   }
 
-  /** Their cost by the rules of the quota: 256 bytes and the key and the value, for each. */
+  /** The quota cost of the live keys: 256 bytes plus key and value for each. */
   get liveBytes(): number {
     return this.#liveBytes
   }
 
-  /** The same for the keys with each prefix that is measured, kept up to date. */
+  /** The quota cost of the live keys under each tracked prefix. */
   get prefixUsages(): readonly PrefixUsage[] {
     return this.#prefixes?.all ?? []
   }
@@ -66,7 +66,7 @@ export class KeyTree {
     return index
   }
 
-  /** `index` is what `get` answers for the key, to look it up once a write. */
+  /** Records a put. `index` is the result of `get(key)`, which saves a second lookup. */
   put(
     key: string,
     index: KeyIndex | undefined,
@@ -86,7 +86,7 @@ export class KeyTree {
     index.put(sub, kv, valueBytes)
   }
 
-  /** The same for a delete. */
+  /** Records a delete. */
   tombstone(key: string, index: KeyIndex, main: number, sub: number): void {
     if (index.live) {
       this.#charge(key, -costOf(key, index))
@@ -96,8 +96,8 @@ export class KeyTree {
   }
 
   /**
-   * Takes a put found on the disk; they come in the order of history. Until `finishRestore` keys
-   * may be missing: they go into the tree by the thousand.
+   * Loads a stored put; writes come in history order. Keys enter the tree in batches, so some are
+   * missing until `finishRestore`.
    */
   restorePut(bytes: Uint8Array, put: KeyValueParts, sub: number): void {
     const { keyEnd, keyStart, valueEnd, valueStart } = put
@@ -109,7 +109,7 @@ export class KeyTree {
     this.#restore(bytes, keyStart, keyEnd, number)
   }
 
-  /** The same for a delete of the key that lies in `bytes` from `start` to `end`. */
+  /** Loads a stored delete of the key in `bytes` from `start` to `end`. */
   restoreTombstone(
     bytes: Uint8Array,
     [start, end]: readonly [start: number, end: number],
@@ -119,7 +119,7 @@ export class KeyTree {
     this.#restore(bytes, start, end, this.#records.addWrite(main, sub))
   }
 
-  /** All that is on the disk was read. */
+  /** Completes the index after all stored writes are loaded. */
   finishRestore(): void {
     this.#insertRestored()
     this.#restored = new KeyBatch()
@@ -155,9 +155,9 @@ export class KeyTree {
   }
 
   /**
-   * Revision `main` has deleted these keys, which existed, in byte order from its write `sub` on.
-   * Nobody notices that the index hears of many only as `hearSome` goes on; answers whether it
-   * does.
+   * Records that revision `main` deleted these live keys, in byte order from sub-revision `sub`.
+   * Returns true if they are so many that `hearSome` applies them lazily, which readers cannot
+   * observe.
    */
   deleted(main: number, sub: number, keys: KeyRun): boolean {
     const late = new LateDeletes(main, sub, keys)
@@ -170,7 +170,7 @@ export class KeyTree {
     return true
   }
 
-  /** Has the index hear of `keysMax` more deletes; answers whether there are none left. */
+  /** Applies up to `keysMax` pending deletes. Returns true when none are left. */
   hearSome(keysMax: number): boolean {
     if (this.#late === undefined) return true
     this.#tell(this.#late, keysMax)
@@ -199,7 +199,7 @@ export class KeyTree {
     this.#tree.ascendWeighted(span.from, span.to, this.#showing(chosen))
   }
 
-  /** Visits all keys that have a write in history; the index hears of late deletes on the way. */
+  /** Visits all keys that have a write in history, and applies their pending deletes. */
   visitAll(span: KeySpan, visit: VisitKey): void {
     const visitHeard: VisitKey = (index, keys, place) => {
       this.#hear(keys.at(place), index)

@@ -1,4 +1,4 @@
-/** What the index keeps of a put, beside the size of its value. */
+/** The metadata that the index keeps of a put, besides the size of its value. */
 export interface KeyVersion {
   readonly createRevision: number
   readonly modRevision: number

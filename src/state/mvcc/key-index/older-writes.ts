@@ -4,12 +4,11 @@ import { assert, Rooms } from '../../../base/index.ts'
 const WRITE_BYTES = 16
 
 /**
- * Lists of places in history, oldest first: pairs of main and `rest`, which is `2 * sub + (1 for a
- * delete)`. As arrays they were two objects for each key that was written again, and the collector
- * went through all of them.
+ * Lists of history positions, oldest first: pairs of main and `rest`, which is `2 * sub`, plus 1
+ * for a delete. Plain arrays cost the garbage collector two objects for each rewritten key.
  *
- * A list is known by its room, which changes as it grows. Who has it knows how long it is; there is
- * room for the next power of two.
+ * A list is identified by its allocation, which moves as it grows. The caller tracks its length;
+ * its capacity is the next power of two.
  */
 export class OlderWrites {
   readonly #rooms = new Rooms(WRITE_BYTES)
@@ -22,7 +21,7 @@ export class OlderWrites {
     return this.#numberAt(list, at * 2 + 1)
   }
 
-  /** Adds to a list of `length` writes; one without any is anywhere. Answers where it is now. */
+  /** Appends to a list of `length` writes (`list` is ignored if 0). Returns its new allocation. */
   append(list: number, length: number, main: number, rest: number): number {
     const room = length === 0 ? this.#rooms.take(1) : this.#fit(list, length, 0, length + 1)
     const { doubles } = this.#rooms.pieceOf(room)
@@ -32,14 +31,14 @@ export class OlderWrites {
     return room
   }
 
-  /** Removes the first `gone` writes of a list of `length`; answers where the others are now. */
+  /** Removes the first `gone` writes of a list of `length`. Returns its new allocation. */
   forget(list: number, length: number, gone: number): number {
     if (gone < length) return this.#fit(list, length, gone, length - gone)
     if (length > 0) this.#rooms.give(list, roomFor(length))
     return 0
   }
 
-  /** Gives a list the room for `wanted` writes, and begins it with its write `from`. */
+  /** Resizes a list for `wanted` writes, and drops the writes before `from`. */
   #fit(list: number, length: number, from: number, wanted: number): number {
     const units = roomFor(length)
     const unitsWanted = roomFor(wanted)

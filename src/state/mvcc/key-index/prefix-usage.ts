@@ -1,10 +1,10 @@
-/** What the keys with a prefix cost now, by the rules of the quota; its owner keeps it so. */
+/** The quota cost of the live keys under a prefix. The store updates it in place. */
 export interface PrefixUsage {
   readonly prefix: string
   readonly bytes: number
 }
 
-/** The costs of some prefixes, changed with each write. A key may have several of them. */
+/** Tracks the cost of some prefixes on every write. A key may match several. */
 export class PrefixUsages {
   readonly all: readonly PrefixUsage[]
   readonly #counts: readonly { readonly prefix: string; bytes: number }[]
@@ -13,12 +13,12 @@ export class PrefixUsages {
     this.all = this.#counts = prefixes.map((prefix) => ({ prefix, bytes: 0 }))
   }
 
-  /** A key costs so much more than before. */
+  /** Adds `bytes` to each prefix that the key has. */
   add(key: string, bytes: number): void {
     for (const count of this.#counts) if (key.startsWith(count.prefix)) count.bytes += bytes
   }
 
-  /** The same for a key as it lies on a page: a start has too many for a string each. */
+  /** Like {@link add} for a key inside a page, so that startup allocates no string per key. */
   addAt(page: Uint8Array, start: number, end: number, bytes: number): void {
     for (const count of this.#counts) {
       if (beginsWith(page, start, end, count.prefix)) count.bytes += bytes

@@ -4,18 +4,17 @@ import type { PageReader } from '../history/page-reader.ts'
 import type { View } from '../view.ts'
 import { visitSome } from './visit-some.ts'
 
-/** What a long range is after. */
+/** The parameters of a scan for a long range. */
 export interface HitSearch {
   readonly revision: number
-  /** Whether keys are wanted, and not all of their records. */
+  /** Whether hits need their keys without a read of their records. */
   readonly named: boolean
   readonly pages: PageReader
 }
 
 /**
- * Goes through the keys of a span that existed at a revision, until `take` has enough or `keysMax`
- * keys were looked at: most of them may have been deleted before. Answers what is left of the span;
- * undefined at its end.
+ * Visits the keys of a span that existed at a revision, until `take` returns false or `keysMax`
+ * keys, deleted ones included, were examined. Returns the rest of the span; undefined at its end.
  */
 export function visitHits(
   view: View,

@@ -2,8 +2,8 @@ import type { KeyTree, VisitKey } from './key-tree.ts'
 import type { KeySpan } from './key-span.ts'
 
 /**
- * Visits the keys of a span that have a write in history, until `visit` says to stop. Answers what
- * is left of the span, to go on with later; undefined behind the last.
+ * Visits the keys of a span that have a write in history, until `visit` returns false. Returns the
+ * rest of the span; undefined at its end.
  */
 export function visitSome(keys: KeyTree, span: KeySpan, visit: VisitKey): KeySpan | undefined {
   let rest: KeySpan | undefined

@@ -2,32 +2,31 @@ import { EncodedMessage } from '../../../proto/generated/messages.ts'
 import type { AnsweredKey } from './range.ts'
 
 /**
- * A range whose answer is too long to be made in one go. It is gone through twice, in steps: to
- * know how long the answer is, then to answer; so it is never in memory as a whole. From its first
- * step to its last its revision must be pinned, or not yet compacted.
+ * A range too large to answer in one step. It is scanned twice, in steps: once to measure the reply
+ * and once to produce it, so the whole reply is never in memory. Its revision must stay pinned or
+ * uncompacted throughout.
  */
 export interface MeasuredRange {
   /** The store's revision at the start, for the header. */
   readonly headerRevision: number
-  /** Of the state that is read. */
+  /** The revision being read. */
   readonly revision: number
-  /** Looks at about `keysMax` more keys, or writes; true once all below is known. */
+  /** Examines about `keysMax` more keys or writes. Returns true once the fields below are final. */
   measure(keysMax: number): boolean
-  /** Of all key-values, as they stand in the answer. */
+  /** The encoded size of all key-values in the reply. */
   readonly bytes: number
-  /** Key-values that `next` has still to answer. */
+  /** The number of key-values that `next` has yet to produce. */
   readonly left: number
   readonly count: number
   readonly more: boolean
   /**
-   * Adds the next of them to `kvs`, by a look at no more than `keysMax` keys: there may be none
-   * among those. Answers how many bytes are to be copied for them; it adds few more than
-   * `bytesMax`.
+   * Examines at most `keysMax` keys and adds those that match, possibly none, to `kvs`. Returns the
+   * bytes to copy for them, which exceed `bytesMax` only slightly.
    */
   next(kvs: AnsweredKey[], keysMax: number, bytesMax: number): number
 }
 
-/** Bytes of an answered key that are copied from its record. */
+/** The bytes that a reply copies from this key's record. */
 export function storedBytes(kv: AnsweredKey): number {
   return kv instanceof EncodedMessage ? kv.end - kv.start : 0
 }

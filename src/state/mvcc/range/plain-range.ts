@@ -8,7 +8,7 @@ import { answerBytes, limitOf, rangeAnswer, type AnsweredKey } from './range.ts'
 import { keySpan, readRevision, type View } from '../view.ts'
 import { visitHits } from '../key-index/visit-hits.ts'
 
-/** A long range in the order of keys, without filters; or the count alone, which knows neither. */
+/** A long range in key order without filters, or a count-only range. */
 export class PlainRange implements MeasuredRange {
   readonly headerRevision: number
   readonly revision: number
@@ -21,9 +21,9 @@ export class PlainRange implements MeasuredRange {
   readonly #request: RangeRequest
   readonly #limit: number
   readonly #whole: KeySpan
-  /** What is still to be gone through; undefined at the end. */
+  /** The part of the span not scanned yet; undefined at the end. */
   #rest: KeySpan | undefined
-  /** Of the keys behind the limit. */
+  /** Counts the keys past the limit. */
   #behind: KeyCount | undefined
 
   /** Throws `futureRevision` or `compacted`. */
@@ -71,7 +71,7 @@ export class PlainRange implements MeasuredRange {
     return bytes
   }
 
-  /** Goes on through the keys that existed, until `take` has enough. */
+  /** Continues the scan until `take` returns false. */
   #visit(keysMax: number, take: (hit: Hit, keyBytes: number) => boolean): void {
     if (this.#rest === undefined) return
     const search = {

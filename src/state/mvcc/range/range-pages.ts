@@ -7,22 +7,19 @@ import { rangeAnswer, wantsKeys, type AnsweredKey } from './range.ts'
 import { keySpan, readRevision, type View } from '../view.ts'
 import { visitHits } from '../key-index/visit-hits.ts'
 
-/** Keys, or writes, that are looked at for one part. */
+/** The most keys or writes examined for one part. */
 const LOOKS_MAX = 2000
 
 /** One part of a long range. */
 export interface RangePage {
   readonly kvs: readonly AnsweredKey[]
-  /** Nothing follows. The next two are known then; before they are 0 and false. */
+  /** Whether this is the last part. Until then `count` is 0 and `more` is false. */
   readonly last: boolean
   readonly count: number
   readonly more: boolean
 }
 
-/**
- * A range read in parts, in key order, without filters, all parts at the revision that was the
- * newest at the start, or the one asked for.
- */
+/** A range read in parts, in key order and without filters. All parts read the same revision. */
 export class RangePages {
   /** The store's revision at the start, for the header of the last part. */
   readonly headerRevision: number
@@ -31,10 +28,10 @@ export class RangePages {
   readonly #request: RangeRequest
   readonly revision: number
   readonly #limit: number
-  /** What is still to be gone through; undefined at the end. */
+  /** The part of the span not scanned yet; undefined at the end. */
   #rest: KeySpan | undefined
   #answered = 0
-  /** Of the keys behind the limit. */
+  /** Counts the keys past the limit. */
   #behind: KeyCount | undefined
 
   /** Throws `futureRevision` or `compacted`. */
@@ -50,8 +47,8 @@ export class RangePages {
   }
 
   /**
-   * Up to `keysMax` more keys; there may be none yet, since no more than `LOOKS_MAX` are looked at.
-   * Throws `compacted` when the revision went away meanwhile.
+   * Returns up to `keysMax` more keys; possibly none, since at most `LOOKS_MAX` are examined.
+   * Throws `compacted` if the revision was compacted meanwhile.
    */
   next(keysMax: number): RangePage {
     readRevision(this.#view, this.revision)
@@ -66,7 +63,7 @@ export class RangePages {
       const { to } = this.#rest
       let next: Hit | undefined
       this.#rest = visitHits(this.#view, this.#rest, search, LOOKS_MAX, (hit) => {
-        // One more is looked at, to know whether this part is the last.
+        // Examine one more key, to learn whether this part is the last.
         if (kvs.length === limit) next = hit
         else kvs.push(rangeAnswer(hit, this.#request))
         return next === undefined
@@ -79,7 +76,7 @@ export class RangePages {
     return { kvs, last: true, count: this.#answered + left, more: left > 0 }
   }
 
-  /** How many keys are behind the limit; undefined before it, or while they are being counted. */
+  /** The number of keys past the limit; undefined until it is known. */
   #countLeft(): number | undefined {
     if (this.#rest === undefined) return 0
     if (this.#answered < this.#limit) return undefined

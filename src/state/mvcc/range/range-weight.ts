@@ -3,13 +3,12 @@ import type { VisitKey } from '../key-index/key-tree.ts'
 import type { KeySpan } from '../key-index/key-span.ts'
 import type { View } from '../view.ts'
 
-/** Keys that are looked at for those that a range answers: others may have been deleted before. */
+/** The most keys to examine, deleted ones included. */
 const LOOKS_MAX = 5000
 
 /**
- * Whether the first `limit` keys of the span have more than `bytesMax` bytes of values by now, or
- * are hard to find as they were at an older revision. Most often it is known after a few of them,
- * or there are only a few.
+ * Whether a range is expensive: the current values of its first `limit` keys exceed `bytesMax`, or
+ * finding those keys takes too long. A few keys usually decide it.
  */
 export function weighsMore(
   view: View,
@@ -32,7 +31,7 @@ export function weighsMore(
   return bytes > bytesMax || looks === 0
 }
 
-/** Whether so much was written since that it takes long to tell how many keys there were. */
+/** Whether so much was written since `revision` that counting its keys is slow. */
 export function isLongAgo(view: View, revision: number): boolean {
   return isOlder(view, revision) && view.pages.recordsAfter(revision, FEW_WRITES) > FEW_WRITES
 }

@@ -15,7 +15,7 @@ import type { KeySpan } from '../key-index/key-span.ts'
 import { keyValueBytes, NO_LEASE } from '../history/key-value-bytes.ts'
 import { keySpan, readRevision, type View } from '../view.ts'
 
-/** A key of an answer: as it is stored, where nothing of it is left out. */
+/** A key-value of a reply. It stays encoded unless fields are left out. */
 export type AnsweredKey = KeyValue | EncodedMessage<KeyValue>
 
 /** The answer to a range; the member adds the rest of the header. */
@@ -27,9 +27,9 @@ export interface RangeAnswer extends Encodable<RangeResponse> {
 }
 
 /**
- * Answers a range as etcd does. `count` is the size of the whole range at the revision, whatever
- * limit and filters leave of it; `more` says that the limit cut. The header tells the view's
- * revision, also when an older one is read. Throws `futureRevision` or `compacted`.
+ * Answers a range as etcd does. `count` is the size of the whole range at the revision, before
+ * limit and filters; `more` means that the limit cut the result. The header has the view's
+ * revision, even for a read of an older one. Throws `futureRevision` or `compacted`.
  */
 export function range(view: View, request: RangeRequest): RangeAnswer {
   const revision = readRevision(view, request.revision)
@@ -59,7 +59,7 @@ function assemble(
   return { header, kvs, more: ordered.length > limit, count }
 }
 
-/** None of it, or that key. */
+/** Returns zero or one hit. */
 function findKey(view: View, key: string, revision: number): Hit[] {
   const index = view.keys.get(key)
   const place = index === undefined ? -1 : index.find(revision)
@@ -67,24 +67,24 @@ function findKey(view: View, key: string, revision: number): Hit[] {
   return [new Hit(view.pages, index, place, key)]
 }
 
-/** Those that pass the filters. */
+/** The hits that pass the request's filters. */
 export function wantedOf(found: readonly Hit[], request: RangeRequest): readonly Hit[] {
   return hasFilters(request) ? found.filter((hit) => passes(hit, request)) : found
 }
 
-/** Hits that came in the order of keys, as the request wants them. */
+/** Sorts hits, given in key order, as the request asks. */
 export function ordering(hits: readonly Hit[], request: RangeRequest): readonly Hit[] {
   return isSorted(request) ? hits.toSorted(comparator(request)) : hits
 }
 
-/** Zero and negative mean without end. */
+/** A limit of zero or less means no limit. */
 export function limitOf(request: RangeRequest): number {
   return request.limit > 0 ? request.limit : Infinity
 }
 
 /**
- * The first `limit` keys of the span that existed at `revision`, in key order. `named`: their keys
- * are wanted, and not all of their records. A long range goes by `visitHits`, in steps.
+ * The first `limit` keys of the span that existed at `revision`, in key order. With `named`, hits
+ * get their keys from the index. Long ranges use `visitHits` instead.
  */
 export function findKeys(
   view: View,
@@ -116,12 +116,12 @@ export function fetchLimit(request: RangeRequest): number {
   return natural && !hasFilters(request) ? limitOf(request) + 1 : Infinity
 }
 
-/** Whether it is answered, or put in order, by what the index knows. */
+/** Whether hits need their keys from the index, for the reply or for sorting. */
 export function wantsKeys(request: RangeRequest): boolean {
   return request.keysOnly || !isPlainRange(request)
 }
 
-/** Whether its keys come in their own order and none is left out: so it can be read in parts. */
+/** Whether the range has key order and no filters, so that it can be read in parts. */
 export function isPlainRange(request: RangeRequest): boolean {
   return !isSorted(request) && !hasFilters(request)
 }
@@ -146,7 +146,7 @@ function passes(hit: Hit, request: RangeRequest): boolean {
   return minCreateRevision === 0 || createRevision >= minCreateRevision
 }
 
-/** Which of two hits is answered first; equal ones stay in the order of keys. */
+/** The request's sort order. Equal hits stay in key order. */
 export function comparator({ sortOrder, sortTarget }: RangeRequest): (a: Hit, b: Hit) => number {
   const compare = ascending(sortTarget)
   return sortOrder === SortOrder.DESCEND ? (a, b) => compare(b, a) : compare
@@ -172,7 +172,7 @@ export function rangeAnswer(hit: Hit, request: RangeRequest): AnsweredKey {
   return request.keysOnly ? keyAnswer(hit, request) : hit.stored()
 }
 
-/** Bytes that it takes in the reply, the head of its field included. */
+/** The encoded size of a hit in the reply, including its field tag and length. */
 export function answerBytes(hit: Hit, request: RangeRequest, keyBytes: number): number {
   const bytes = request.keysOnly
     ? keyValueBytes(keyAnswer(hit, request))

@@ -18,12 +18,12 @@ import {
 import { keySpan, readRevision, type View } from '../view.ts'
 import { visitHits } from '../key-index/visit-hits.ts'
 
-/** To tell the first so many from all others takes no longer than a step may. */
+/** The largest limit for which selecting the top keys fits into one step. */
 const FIRST_KEYS_MAX = 1000
 
 /**
- * A long range in an order of its own, or with filters. All keys must be looked at before the first
- * is answered: each step sorts what it has found, and the answer is merged of those.
+ * A long range with a sort order or filters. It must examine all keys before it returns the first:
+ * each step sorts its own hits, and the reply merges these runs.
  */
 export class SelectedRange implements MeasuredRange {
   readonly headerRevision: number
@@ -37,11 +37,11 @@ export class SelectedRange implements MeasuredRange {
   readonly #limit: number
   readonly #found: SortedRuns<Hit>
   #rest: KeySpan | undefined
-  /** Keys that may still be looked at. */
+  /** How many more keys may be fetched. */
   #fetch: number
-  /** Of the keys behind those. */
+  /** Counts the keys that are not fetched. */
   #behind: KeyCount | undefined
-  /** What is answered, and how much of it has been. */
+  /** The hits of the reply, and how many of them were produced. */
   readonly #chosen: Hit[] = []
   #answered = 0
 
@@ -56,7 +56,7 @@ export class SelectedRange implements MeasuredRange {
     this.#rest = keySpan(request.key, request.rangeEnd)
     this.#fetch = fetchLimit(request)
     this.#limit = limitOf(request)
-    // One more than wanted tells that there are more.
+    // One extra hit shows whether there are more.
     const wanted = this.#limit <= FIRST_KEYS_MAX ? this.#limit + 1 : Infinity
     this.#found = new SortedRuns(comparator(request), wanted)
   }

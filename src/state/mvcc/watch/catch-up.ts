@@ -6,10 +6,9 @@ import type { WatchIndex } from './interest.ts'
 import type { WatchLimits } from './limits.ts'
 
 /**
- * One reading of the past, which gives the interests of an index their events: until now, or until
- * a batch is full, and always of one revision at least. Where the host's time is up before, the
- * reading is left, and gone on with: what comes in one batch does not hang on how fast a machine
- * is. Meanwhile the revision that it began at must be pinned.
+ * One read of history that collects events for the interests of an index. It covers at least one
+ * revision, and ends at the current revision or a full batch. It pauses when the time slice is up,
+ * so a batch does not depend on the machine's speed. Its first revision must stay pinned.
  */
 export class PastReading {
   readonly #store: View
@@ -18,11 +17,11 @@ export class PastReading {
   readonly #end: number
   readonly #cursor: RecordCursor | undefined
   #at: number
-  /** What the events cost that somebody wanted, of whole revisions. */
+  /** The cost of the matching events of the completed revisions. */
   #bytes = 0
   #readBytes = 0
   #isLong = false
-  /** And those of the one that is being read: however many they are, it is read to its end. */
+  /** The cost of those of the current revision, which is always read to its end. */
   #partBytes = 0
 
   constructor(store: View, index: WatchIndex, from: number, limits: WatchLimits) {
@@ -36,22 +35,22 @@ export class PastReading {
     this.#at = from
   }
 
-  /** The revision to go on from. */
+  /** The revision to continue from. */
   get next(): number {
     return this.#at
   }
 
-  /** What the events cost that it gave. */
+  /** The cost of the collected events. */
   get bytes(): number {
     return this.#bytes
   }
 
-  /** Whether a very long revision was among them: it is not to be read for each watcher. */
+  /** Whether it read a very long revision, which must not be read again for each watcher. */
   get isLong(): boolean {
     return this.#isLong
   }
 
-  /** Reads on; answers whether it has come to its end. */
+  /** Continues the read. Returns true when it is complete. */
   step(mayGoOn: () => boolean): boolean {
     const { batchBytes, readBytes, readRevisions } = this.#limits
     let revisions = 0
@@ -73,7 +72,7 @@ export class PastReading {
     return true
   }
 
-  /** Answers the bytes of its records; undefined when it is to be gone on with. */
+  /** Returns the bytes of the revision's records; undefined if it paused. */
   #readRevision(mayGoOn: () => boolean): number | undefined {
     const cursor = this.#cursor
     let bytes = 0

@@ -13,12 +13,12 @@ const ONE_REVISION = { revisionsMax: 1, bytesMax: Infinity }
 
 /** How the hub is driven. */
 export interface WatchHubOptions {
-  /** Called when there is work for `pump` after there was none. Must not call it there and then. */
+  /** Called when `pump` has work again. It must not call `pump` synchronously. */
   readonly onWork: () => void
   readonly limits?: Partial<WatchLimits>
 }
 
-/** A reading of the past for some watchers, which may take several turns. */
+/** A read of history for a group of watchers, which may take several pumps. */
 interface CatchUp {
   readonly reading: PastReading
   readonly cohort: Map<Watcher, Interest>
@@ -28,26 +28,26 @@ interface CatchUp {
 /** Figures for metrics. */
 export interface WatchHubStats {
   readonly watchers: number
-  /** Those that are behind (etcd's slow watchers). */
+  /** Watchers that are behind (etcd's slow watchers). */
   readonly slowWatchers: number
   /** Events handed to watchers since the start. */
   readonly events: number
 }
 
 /**
- * Tells watchers what was written: all of it from their start on, in order, each revision whole and
- * once. Synced watchers hear of a revision as it is applied; the others catch up in `pump`, from
- * history, at no cost to the first.
+ * Delivers events to watchers: every revision from their start on, in order, whole and once. Synced
+ * watchers get a revision as it is applied. The others catch up from history in `pump`, without
+ * slowing the synced ones.
  */
 export class WatchHub {
   readonly #onWork: () => void
   readonly #limits: WatchLimits
   #store: Store
   #revision: number
-  /** The synced watchers, and the same by what they watch. */
+  /** The synced watchers, as a set and indexed by span. */
   readonly #synced = new Set<Watcher>()
   #index = new WatchIndex()
-  /** In the order of their turns. */
+  /** In the order in which they catch up. */
   readonly #unsynced = new Set<Watcher>()
   #catchUp: CatchUp | undefined
   readonly #shared: SharedPast
@@ -57,7 +57,7 @@ export class WatchHub {
   #liveBatches: number
   #events = 0
 
-  /** On a store that is restored; takes its listener. */
+  /** `store` must be fully loaded. The hub becomes its listener. */
   constructor(store: Store, options: WatchHubOptions) {
     this.#onWork = options.onWork
     this.#limits = { ...WATCH_LIMITS, ...options.limits }
@@ -67,7 +67,7 @@ export class WatchHub {
     this.#revision = this.#follow(store)
   }
 
-  /** The newest revision that synced watchers were told of, which is the store's. */
+  /** The newest revision delivered to synced watchers, which is the store's. */
   get revision(): number {
     return this.#revision
   }
@@ -82,7 +82,7 @@ export class WatchHub {
     const { span, startRevision } = options
     assert(span.to === undefined || span.from < span.to, 'a watched span is not empty')
     assert(startRevision >= 0, 'a watch starts at a revision or at 0 for now')
-    // A start yet to come counts as synced, and hears of nothing before it (etcd).
+    // As in etcd, a watcher with a future start is synced and gets nothing before that start.
     const synced = startRevision === 0 || startRevision > this.revision
     const next = startRevision === 0 ? this.revision + 1 : startRevision
     const watcher = new Watcher(options, 'ended', next)
@@ -105,23 +105,23 @@ export class WatchHub {
     this.#queue(watcher)
   }
 
-  /** Whether the watcher has started and was told of everything up to `revision`. */
+  /** Whether the watcher has started and has received everything up to `revision`. */
   isCurrent(watcher: Watcher): boolean {
     const told = watcher.state === 'synced' && watcher.next <= this.revision + 1
     return told && watcher.startRevision <= this.revision
   }
 
   /**
-   * Keeps the events from `revision` on, with their previous values as far as those are still
-   * there: a compaction would else take them from a watcher whom it does not end.
+   * Pins the events from `revision` on, and their previous values if those are still there. A
+   * compaction could otherwise remove them from under a watcher that it does not cancel.
    */
   pinFrom(revision: number): RevisionPin {
     return this.#store.pin(Math.max(revision - 1, this.#store.keptRevision))
   }
 
   /**
-   * Works on watchers that are behind while `mayGoOn` says so, and a little in any case. Answers
-   * whether more waits: then call again soon, after other work had its turn.
+   * Catches watchers up while `mayGoOn` allows, and always by at least one step. Returns true if
+   * more work remains; call it again after yielding.
    */
   pump(mayGoOn: () => boolean): boolean {
     this.#liveBatches = this.#limits.liveBatches
@@ -131,7 +131,7 @@ export class WatchHub {
       if (watcher === undefined) break
       if (!first && !mayGoOn()) return true
       first = false
-      // What is being read is pinned: a compaction meanwhile ends none of those who wait for it.
+      // A read in progress is pinned, so a compaction cancels none of its watchers.
       if (this.#catchUp === undefined && this.#settle(watcher)) continue
       const past = this.#catchUp === undefined ? this.#shared.of(watcher) : undefined
       if (past !== undefined) this.#tellPast(watcher, past)
@@ -143,9 +143,9 @@ export class WatchHub {
   }
 
   /**
-   * Goes on with another store that holds the same history and more (a snapshot was installed).
-   * Watchers go on from their next revision: none sees anything twice, or misses it unless the new
-   * store has compacted it, which it is told (etcd #9775, #15271).
+   * Switches to a store with the same history and more, after a snapshot was installed. Each
+   * watcher continues from its next revision, without duplicates or gaps, or is cancelled if the
+   * new store has compacted it (etcd #9775, #15271).
    */
   rebind(store: Store): void {
     const reached = this.revision
@@ -189,7 +189,7 @@ export class WatchHub {
     }
   }
 
-  /** Whom a very long revision may concern gets it from history, which is read in pieces. */
+  /** Makes the watchers that a very long revision may match catch up from history, in slices. */
   #leaveBehind(revision: number, span: KeySpan): void {
     for (const watcher of [...this.#synced]) {
       if (watcher.next > revision || !overlap(watcher.span, span)) continue
@@ -199,7 +199,7 @@ export class WatchHub {
     }
   }
 
-  /** Hands the revision just applied to all who wait for it. */
+  /** Delivers the revision just applied to the interest's watchers. */
   #tell(interest: Interest, revision: number): void {
     for (const watcher of interest.watchers) {
       if (watcher.next > revision) continue
@@ -210,7 +210,7 @@ export class WatchHub {
         watcher.next = revision + 1
         this.#deliver(watcher, batch)
       } else {
-        // It keeps its place only: the events are in history.
+        // The watcher keeps only its position; the events stay in history.
         this.#leave(watcher)
         watcher.next = revision
         if (watcher.sink.ready) this.#queue(watcher)
@@ -219,7 +219,7 @@ export class WatchHub {
     }
   }
 
-  /** Moves a watcher that needs no events, or can get none, to where it belongs. */
+  /** Reassigns a watcher that is stalled, compacted or up to date. Returns whether it did. */
   #settle(watcher: Watcher): boolean {
     const { compactRevision } = this.#store
     if (!watcher.sink.ready) {
@@ -237,7 +237,7 @@ export class WatchHub {
     return true
   }
 
-  /** One reading of history from `from` on, for all watchers whose next revision is close by. */
+  /** Begins a read of history at `from`, for all watchers whose next revision is near. */
   #begin(from: number): CatchUp {
     const index = new WatchIndex()
     const cohort = new Map(this.#cohort(from).map((watcher) => [watcher, index.add(watcher)]))
@@ -251,9 +251,9 @@ export class WatchHub {
   }
 
   /**
-   * Goes on with the reading under way, or with a new one from `from` on. All whom it is for are
-   * told before another begins, in as many turns as that takes: where reading uses a turn up, each
-   * reading would else serve one watcher, and the others would have it read again.
+   * Continues the current read, or begins one at `from`. All its watchers are served before the
+   * next read begins, over several pumps if needed. Otherwise a read that fills a time slice would
+   * serve one watcher and be repeated for each of the others.
    */
   #readOn(from: number, mayGoOn: () => boolean): void {
     const { cohort, reading } = (this.#catchUp ??= this.#begin(from))

@@ -4,7 +4,7 @@ import type { KeySpan } from '../key-index/key-span.ts'
 import { SpanTree } from './span-tree.ts'
 import type { WatchBatch, Watcher, WatchFilters } from './watcher.ts'
 
-/** All watchers of one span, and what there is to tell them just now. */
+/** The watchers of one span, and the events pending for them. */
 export class Interest {
   readonly span: KeySpan
   readonly watchers = new Set<Watcher>()
@@ -24,8 +24,8 @@ export class Interest {
   }
 
   /**
-   * The batch for a watcher that has seen everything below `next`, with the same events for all who
-   * ask alike. Undefined when nothing is left for it.
+   * The batch for a watcher that has seen everything below `next`. Watchers with the same arguments
+   * share it. Undefined if it would be empty.
    */
   batch(next: number, without: WatchFilters, revision: number): WatchBatch | undefined {
     const name = next * 4 + (without.puts ? 2 : 0) + (without.deletes ? 1 : 0)
@@ -38,7 +38,7 @@ export class Interest {
     return batch
   }
 
-  /** Everyone is told. */
+  /** Drops the pending events after their delivery. */
   clear(): void {
     this.#events = []
     this.#batches.clear()
@@ -88,7 +88,7 @@ export class WatchIndex {
   }
 }
 
-/** Whether a span is one key: nothing lies between a key and the same with a zero byte behind. */
+/** Whether a span is a single key: `to` is `from` followed by a zero byte. */
 function isSingle({ from, to }: KeySpan): boolean {
   return to !== undefined && to.length === from.length + 1 && to === `${from}\0`
 }

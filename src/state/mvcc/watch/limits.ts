@@ -4,13 +4,13 @@ export interface WatchLimits {
   readonly batchRevisions: number
   /** A batch ends with the revision that brings its matching events to so many bytes. */
   readonly batchBytes: number
-  /** And with the one that brings what was read for it, wanted or not, to so many: others wait. */
+  /** A batch also ends once this many bytes were read for it, matching or not. */
   readonly readBytes: number
-  /** Revisions read from history between two looks at the host's budget. */
+  /** Revisions read from history between two checks of the time slice. */
   readonly readRevisions: number
-  /** Writes of one revision that are read between two such looks; one with more is very long. */
+  /** Writes of one revision read between two such checks. A revision with more is "very long". */
   readonly readWrites: number
-  /** Of very long revisions so much is kept for those who cannot be told at once. */
+  /** The bytes of very long revisions kept for watchers that cannot receive them at once. */
   readonly sharedBytes: number
   /** Watchers that share one reading of history (etcd: 512). */
   readonly cohortWatchers: number

@@ -1,20 +1,20 @@
 import type { Interest } from './interest.ts'
 import type { Watcher } from './watcher.ts'
 
-/** What was read of the past, for watchers that were not told yet. */
+/** Events read from history for watchers that have not received them yet. */
 export interface ReadPast {
-  /** The events that each of them waits for; those who see the same share them. */
+  /** Each watcher's pending events. Watchers of the same span share them. */
   readonly cohort: Map<Watcher, Interest>
-  /** The revision that they go on from. */
+  /** The revision that the watchers continue from. */
   readonly next: number
-  /** What its events cost. */
+  /** The cost of the events. */
   readonly bytes: number
 }
 
 /**
- * Very long revisions that were read, until all are told who were to be. A stream takes them for
- * one of its watches after the other, and each would have to read and encode them anew. Of too many
- * the oldest are forgotten, and read again where they are wanted.
+ * Keeps very long revisions until all their watchers have received them. A stream serves its
+ * watches one after another, and each would otherwise read and encode the revision again. Over the
+ * limit, the oldest are dropped and read again on demand.
  */
 export class SharedPast {
   readonly #bytesMax: number
@@ -29,12 +29,12 @@ export class SharedPast {
     this.#read = [past, ...this.#read].filter(({ bytes }) => (left -= bytes) >= 0)
   }
 
-  /** What was read for a watcher, if that is still known. */
+  /** The events kept for a watcher, if any. */
   of(watcher: Watcher): ReadPast | undefined {
     return this.#read.find(({ cohort }) => cohort.has(watcher))
   }
 
-  /** The watcher was told, or has ended. */
+  /** Releases a watcher that has received its events or has ended. */
   leave(watcher: Watcher): void {
     if (this.#read.length === 0) return
     for (const { cohort } of this.#read) cohort.delete(watcher)

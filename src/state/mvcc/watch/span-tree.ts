@@ -26,8 +26,9 @@ function compareSpans(a: KeySpan, b: KeySpan): number {
 }
 
 /**
- * Values by key span, one a span, found by a key within: an interval tree (a treap by lower bound,
- * with the highest upper bound of each subtree). A look-up costs the hits and the tree's height.
+ * Maps key spans to values, and finds the spans that contain a key. It is an interval tree: a treap
+ * by lower bound, with the highest upper bound of each subtree. A lookup costs the tree's height
+ * plus the hits.
  */
 export class SpanTree<T> {
   #root: Node<T> | undefined
@@ -60,7 +61,7 @@ export class SpanTree<T> {
     visitNode(this.#root, key, visit)
   }
 
-  /** A scrambled counter: this room has no randomness, and callers choose no ranks. */
+  /** A scrambled counter, because the state machine may not use randomness. */
   #nextRank(): number {
     this.#ranks = (this.#ranks + 0x9e3779b9) | 0
     const mixed = Math.imul(this.#ranks ^ (this.#ranks >>> 16), 0x21f0aaad)

@@ -5,16 +5,16 @@ import type { KeySpan } from '../key-index/key-span.ts'
 export interface WatchBatch {
   /** The store's revision when the batch was made: the last event's, or a newer in catching up. */
   readonly revision: number
-  /** Never empty. One array goes to all watchers that see the same: cache by it. */
+  /** Never empty. Watchers with the same events share the array, so it works as a cache key. */
   readonly events: readonly StoredEvent[]
 }
 
 /** Where a watcher's batches go. It may start and cancel watchers while it is called. */
 export interface WatchSink {
-  /** Whether `deliver` is welcome. Once it was not, call the hub's `resume` when it is again. */
+  /** Whether the sink can take a batch. Call the hub's `resume` when it turns true again. */
   readonly ready: boolean
   deliver(batch: WatchBatch): void
-  /** The watcher has ended: what it has yet to see is gone below `revision`. */
+  /** The watcher was cancelled, because events it has not seen are compacted below `revision`. */
   compacted(revision: number): void
 }
 
@@ -35,20 +35,22 @@ export interface WatchOptions {
 }
 
 /**
- * - `synced`: told of everything; gets each revision as it is applied.
- * - `unsynced`: behind, and due to catch up. - `stalled`: behind, and its sink takes nothing.
+ * The states of a watcher:
+ * - `synced`: up to date; gets each revision as it is applied.
+ * - `unsynced`: behind, and queued to catch up.
+ * - `stalled`: behind, and its sink is not ready.
  * - `ended`: cancelled by its owner or by a compaction.
  */
 export type WatcherState = 'synced' | 'unsynced' | 'stalled' | 'ended'
 
-/** One watch. It holds no events, only its place; the hub alone changes it. */
+/** One watch. It holds a position but no events, and only the hub changes it. */
 export class Watcher {
   readonly span: KeySpan
   readonly startRevision: number
   readonly without: WatchFilters
   readonly sink: WatchSink
   state: WatcherState
-  /** It has seen all that it wants below this revision; a synced one may have seen more. */
+  /** The watcher has seen all its events below this revision; a synced one may have seen more. */
   next: number
 
   constructor(options: WatchOptions, state: WatcherState, next: number) {

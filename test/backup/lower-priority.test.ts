@@ -1,14 +1,14 @@
 import { constants, getPriority, setPriority } from 'node:os'
 import t from 'tap'
-import { stepAside } from '../../src/backup/lower-priority.ts'
+import { lowerPriority } from '../../src/backup/lower-priority.ts'
 
 const { PRIORITY_BELOW_NORMAL, PRIORITY_LOW } = constants.priority
 
 // A nightly backup is often started by `nice`: to ask for more than that is refused to most users.
 void t.test('a backup lets others go first, and never gets ahead of where it was', async (t) => {
-  stepAside()
+  lowerPriority()
   t.ok(getPriority() >= PRIORITY_BELOW_NORMAL)
   setPriority(PRIORITY_LOW)
-  stepAside()
+  lowerPriority()
   t.equal(getPriority(), PRIORITY_LOW)
 })
