@@ -1,199 +1,138 @@
-import type { ApplyReply } from '../state/apply/index.ts'
-import { errorText, Later, type Clock, type DiskSnapshot, type Log } from '../base/index.ts'
-import type { Lessor } from '../state/lease/index.ts'
-import { WatchHub, type Store } from '../state/mvcc/index.ts'
+import type { DiskSnapshot, Later } from '../base/index.ts'
 import type { Encodable, LeaseTimeToLiveResponse, Member as MemberRecord } from '../proto/index.ts'
-import { type LogReader, type Raft, type SnapshotMeta } from '../raft/core/index.ts'
-import type { RaftLog } from '../raft/log/index.ts'
-import type { PeerHandlers, PeerTransport } from '../raft/transport/index.ts'
-import { MemberError, type Caller, type Member, type ProposedRequest } from './api.ts'
-import type { MemberIdentity, MemberStatus, MembersChanged, MembershipWish } from './api.ts'
-import { storeFigures, type MemberFigures } from './metrics/figures.ts'
-import { FullDisk, isNoSpace } from './repair/full-disk.ts'
-import { LeaderHandover } from './loop/leader-handover.ts'
-import { Housekeeper } from './upkeep/housekeeper.ts'
-import { LeaderCalls } from './loop/leader-calls.ts'
-import { LeaseExpiry } from './upkeep/lease-expiry.ts'
-import { LIMITS, requestTimeoutMs } from './limits.ts'
-import type { MemberOptions, World } from './options.ts'
-import { OwnMembership } from './lifecycle/own-membership.ts'
-import { PeerCounts } from './metrics/peer-counts.ts'
-import { peerEvents } from './loop/peer-events.ts'
-import { Proposals } from './loop/proposals.ts'
-import { propose, type ProposalPath } from './loop/propose.ts'
-import { VoteFile } from './disk/vote-file.ts'
-import { RaftLoop } from './loop/raft-loop.ts'
-import { ReadQueue } from './loop/read-queue.ts'
-import { RequestEncoder } from './loop/request-encoder.ts'
-import { RootCall } from './loop/root-call.ts'
-import { SnapshotTransfer } from './loop/snapshot-transfer.ts'
+import type { LogReader, Raft, SnapshotMeta } from '../raft/core/index.ts'
+import type { PeerHandlers } from '../raft/transport/index.ts'
+import type { ApplyReply } from '../state/apply/index.ts'
+import type { Lessor } from '../state/lease/index.ts'
+import type { Store, WatchHub } from '../state/mvcc/index.ts'
+import type {
+  Caller,
+  Member,
+  MemberIdentity,
+  MembersChanged,
+  MembershipWish,
+  ProposedRequest,
+} from './api.ts'
+import type { MemberContext } from './context.ts'
 import { stateMeta, type State } from './disk/state.ts'
+import type { MemberStorage } from './disk/storage.ts'
+import { OwnMembership } from './lifecycle/own-membership.ts'
+import { RunState } from './lifecycle/run-state.ts'
+import { LeaderCalls } from './loop/leader-calls.ts'
+import { peerEvents } from './loop/peer-events.ts'
+import { Proposer } from './loop/proposer.ts'
+import { Replication, type ReplicationEvents } from './loop/replication.ts'
+import type { SnapshotTransfer } from './loop/snapshot-transfer.ts'
+import { storeFigures, type MemberFigures, type MemberStatus } from './metrics/figures.ts'
+import { Housekeeper } from './upkeep/housekeeper.ts'
+import { Leases } from './upkeep/leases.ts'
 import { Upkeep } from './upkeep/upkeep.ts'
+import { WatchPump } from './upkeep/watch-pump.ts'
 
-/** What `startMember` has opened for a member to run on. */
-export interface MemberParts {
-  readonly world: World
-  readonly options: MemberOptions
-  readonly identity: MemberIdentity
-  readonly state: State
-  readonly raftLog: RaftLog
-  readonly raft: Raft
-  readonly transport: PeerTransport
-  /** Called once when the member cannot go on; the process should end. */
-  readonly onFatal: (error: Error) => void
-}
-
-/** One member: its raft loop, its state, and what its callers wait for. */
+/**
+ * One running member. It delegates the {@link Member} interface to its parts, routes replication's
+ * events to the other parts, and shuts them down in order.
+ */
 export class RunningMember implements Member {
   readonly identity: MemberIdentity
-  readonly watchHub: WatchHub
-  /** Streams of state to and from peers. */
-  readonly snapshots: SnapshotTransfer
-  readonly peerEvents: PeerHandlers
-  /** The durable log, to be read. */
-  readonly raftLog: LogReader
-  /** This member among the others. */
   readonly membership: OwnMembership
   readonly upkeep: Upkeep
-  readonly #parts: Omit<MemberParts, 'state'>
-  readonly #proposals: Proposals
-  readonly #wayIn: ProposalPath
-  readonly #full: FullDisk
-  readonly #reads: ReadQueue
-  readonly #loop: RaftLoop
-  readonly #leases: LeaseExpiry
+  /** The handlers that the peer transport calls. */
+  readonly peerEvents: PeerHandlers
+  readonly #context: MemberContext
+  readonly #storage: MemberStorage
+  readonly #raft: Raft
+  readonly #runState: RunState
+  readonly #replication: Replication
+  readonly #watches: WatchPump
   readonly #keeper: Housekeeper
-  readonly #leaderCalls: LeaderCalls
-  readonly #peerCounts: PeerCounts
-  readonly #handover: LeaderHandover
-  readonly #voteFile: VoteFile
-  #state: State
-  #stopped = false
-  #failure: Error | undefined
+  readonly #leases: Leases
+  readonly #proposer: Proposer
   #closed: Promise<void> | undefined
 
-  constructor(parts: MemberParts) {
-    const { world, options, raft, raftLog, transport } = parts
-    const { clock, log, random } = world
-    const timeoutMs = requestTimeoutMs(options)
-    const { state, ...rest } = parts
-    // The first state is let go of when a received one replaces it.
-    this.#parts = rest
-    this.identity = parts.identity
-    this.raftLog = raftLog
-    this.#state = state
-    this.watchHub = new WatchHub(this.store, { onWork: () => this.#keeper.pumpSoon() })
-    const { proposalQueueBytes: queueBytesMax, proposalWaitMs: waitMs } = LIMITS
-    this.#proposals = new Proposals(clock, random, { timeoutMs, queueBytesMax, waitMs })
-    this.#reads = new ReadQueue(clock, random, timeoutMs, {
-      readIndex: (readId) => raft.readIndex(readId),
-      askSoon: () => this.#loop.schedule(),
-      applied: () => this.#state.machine.appliedIndex,
-    })
-    this.#leases = this.#leaseKeeper(clock, log, options.leaseCheckpoint)
-    const voteFile = (this.#voteFile = new VoteFile(world.disk, raftLog))
-    this.#keeper = new Housekeeper(world, options, {
-      state: () => this.#state,
-      raftLog,
-      transport,
-      voteFile,
-      identity: parts.identity,
-      hub: this.watchHub,
-      rewriteCurrent: () => this.snapshots.rewriteCurrent(),
-      raftStatus: () => this.#loop.status,
-      drained: () => this.#loop.resumeApplying(),
-      fatal: (error) => this.#fatal(error),
-    })
-    this.#peerCounts = new PeerCounts(transport)
-    this.snapshots = new SnapshotTransfer(world, {
-      state: () => this.#state,
-      transport,
-      counts: this.#peerCounts,
-      step: (message) => this.#loop.stepNow(message),
-      report: (id, ok) => this.#loop.tell((raft) => raft.reportSnapshot(id, ok)),
-      swapped: (next) => this.#swap(next),
-      // Who has no state to give must not lead on: those who need one may be the quorum.
-      met: (fault) => (isNoSpace(fault) ? this.#die(fault) : this.fail(fault)),
-    })
-    this.#loop = new RaftLoop(
-      {
-        world,
-        options,
-        raft,
-        raftLog,
-        voteFile,
-        transport,
-        proposals: this.#proposals,
-        reads: this.#reads,
-      },
-      {
-        state: () => this.#state,
-        sendSnapshot: (message) => this.snapshots.send(message),
-        snapshotWanted: () => this.snapshots.wanted(),
-        installSnapshot: (write) => this.snapshots.install(write),
-        membersChanged: () => this.membership.changed(),
-        follows: () => this.#leases.follow(),
-        leads: () => this.#leases.lead(options.electionMs),
-        applied: () => this.#applied(),
-        ticked: () => this.#ticked(),
-        fatal: (error) => this.#fatal(error),
-      },
+  /** `onFatal` is called once if the member cannot continue; the process should then exit. */
+  constructor(context: MemberContext, raft: Raft, onFatal: (error: Error) => void) {
+    this.identity = context.identity
+    this.#context = context
+    this.#storage = context.storage
+    this.#raft = raft
+    this.#runState = new RunState((reason) => this.#halt(reason), onFatal)
+    const replication = new Replication(context, raft, this.#runState, this.#replicationEvents())
+    const leaderCalls = new LeaderCalls(context, replication, () => this.leading)
+    this.#replication = replication
+    this.#watches = new WatchPump(context.world.clock, this.store, (error) =>
+      replication.fatal(error),
     )
-    const loop = this.#loop
-    const self = this.identity.id
-    const ways = { world, options, transport, loop, proposals: this.#proposals }
-    const handover = (this.#handover = new LeaderHandover({ self, ...ways }))
-    const leaderCalls = (this.#leaderCalls = new LeaderCalls(this, ways))
-    this.upkeep = new Upkeep(world, options, this, {
-      transport,
+    this.#keeper = new Housekeeper(context, replication)
+    this.#leases = new Leases(context, this, leaderCalls)
+    this.upkeep = new Upkeep(context, this, this.#keeper)
+    this.#proposer = new Proposer(context, replication, this.upkeep.quota)
+    this.membership = new OwnMembership({
+      ...context,
+      replication,
+      leaderCalls,
       keeper: this.#keeper,
-      state: () => this.#state,
     })
-    this.membership = this.#ownMembership(transport)
-    const { membership, snapshots, upkeep } = this
-    const heard = { raft, loop, handover, leaderCalls, membership, upkeep, snapshots }
-    this.peerEvents = peerEvents({ ...heard, source: this })
-    this.#wayIn = { ...ways, quota: upkeep.quota, encoder: new RequestEncoder() }
-    this.#full = new FullDisk(world, { ...ways, end: (error) => this.#die(error) })
+    const { membership, upkeep } = this
+    this.peerEvents = peerEvents({
+      raft,
+      replication,
+      leaderCalls,
+      membership,
+      upkeep,
+      source: this,
+    })
+  }
+
+  get watchHub(): WatchHub {
+    return this.#watches.hub
+  }
+
+  get raftLog(): LogReader {
+    return this.#storage.raftLog
+  }
+
+  get snapshots(): SnapshotTransfer {
+    return this.#replication.snapshots
   }
 
   get store(): Store {
-    return this.#state.machine.store
+    return this.#storage.machine.store
   }
 
   get lessor(): Lessor {
-    return this.#state.machine.lessor
+    return this.#storage.machine.lessor
   }
 
   get auth(): Member['auth'] {
-    return this.#state.machine.auth
+    return this.#storage.machine.auth
   }
 
-  /** Names the state as it is now, which may be sent to a peer. */
+  /** The index, term and configuration of the current state. */
   snapshotMeta(): SnapshotMeta {
-    return stateMeta(this.#state)
+    return stateMeta(this.#storage.state)
   }
 
-  /** Whether this member keeps the deadlines of leases now. */
+  /** Whether this member is the leader and has started to track lease deadlines. */
   get leading(): boolean {
-    return this.#leases.leading
+    return this.#leases.expiry.leading
   }
 
-  /** Begins to tick. Throws `corrupt` when what it was left with differs from the others'. */
+  /** Starts the Raft loop. Throws `corrupt` if the initial corruption check fails. */
   async start(): Promise<void> {
     this.membership.changed()
-    await this.#voteFile.begin()
+    await this.#storage.voteFile.begin()
     if (this.store.revision > 1) await this.upkeep.checkAtStart()
-    // The awaits above may have outlasted it.
-    if (!this.#stopped) this.#loop.start()
+    // The member may have stopped during the awaits above.
+    if (!this.#runState.stopped) this.#replication.loop.start()
   }
 
   term(): number {
-    return this.#loop.status.term
+    return this.#replication.loop.status.term
   }
 
   leader(): bigint {
-    return this.#loop.status.leader
+    return this.#replication.loop.status.leader
   }
 
   learner(): boolean {
@@ -201,27 +140,19 @@ export class RunningMember implements Member {
   }
 
   clusterVersion(): string | undefined {
-    return this.#state.machine.cluster.version
+    return this.#storage.machine.cluster.version
   }
 
   onLeaderChange(listener: (leader: bigint) => void): () => void {
-    return this.#loop.onLeaderChange(listener)
+    return this.#replication.loop.onLeaderChange(listener)
   }
 
   propose(request: ProposedRequest, caller: Caller): Later<ApplyReply> {
-    try {
-      if (this.#sendsAway) throw this.#whyAway()
-      return propose(this.#wayIn, request, caller, this.auth.enabled ? caller.author : undefined)
-    } catch (error) {
-      return Later.failed(error)
-    }
+    return this.#proposer.propose(request, caller)
   }
 
   linearizable(): Later<void> {
-    if (this.#sendsAway) return Later.failed(this.#whyAway())
-    const read = this.#reads.add()
-    this.#loop.schedule()
-    return read
+    return this.#replication.linearizable()
   }
 
   compacted(revision: number, signal: AbortSignal): Promise<void> {
@@ -229,7 +160,7 @@ export class RunningMember implements Member {
   }
 
   renewLease(id: bigint, signal: AbortSignal): Promise<number> {
-    return this.#leaderCalls.renew(id, signal)
+    return this.#leases.renew(id, signal)
   }
 
   leaseTimeToLive(
@@ -237,11 +168,11 @@ export class RunningMember implements Member {
     keys: boolean,
     signal: AbortSignal,
   ): Promise<Encodable<LeaseTimeToLiveResponse>> {
-    return this.#leaderCalls.timeToLive(id, keys, signal)
+    return this.#leases.timeToLive(id, keys, signal)
   }
 
   members(): readonly MemberRecord[] {
-    return this.#state.machine.cluster.members()
+    return this.#storage.machine.cluster.members()
   }
 
   changeMembers(wish: MembershipWish, signal: AbortSignal): Promise<MembersChanged> {
@@ -249,172 +180,120 @@ export class RunningMember implements Member {
   }
 
   status(): MemberStatus {
-    const { alarms, cluster } = this.#state.machine
+    const { alarms, cluster } = this.#storage.machine
+    const { proposals } = this.#replication
     return {
-      raft: this.#parts.raft.status(),
+      raft: this.#raft.status(),
       ...this.#keeper.sizes(),
       quotaBytes: this.upkeep.quota.bytes,
       learner: this.learner(),
       alarms: alarms.active,
       aside: alarms.aside,
       downgrade: cluster.downgrade,
-      proposalsPending: this.#proposals.pending,
-      proposalsFailed: this.#proposals.failed,
+      proposalsPending: proposals.pending,
+      proposalsFailed: proposals.failed,
     }
   }
 
   pinState(): Promise<DiskSnapshot> {
-    return this.#state.backend.snapshot()
+    return this.#storage.state.backend.snapshot()
   }
 
   figures(): MemberFigures {
     const { store, lessor } = this
+    const { loop, peerCounts, reads, snapshots } = this.#replication
     return {
       status: this.status(),
       store: storeFigures(store),
-      logBytes: this.#parts.raftLog.stats().writtenBytes,
+      logBytes: this.#storage.raftLog.stats().writtenBytes,
       watch: this.watchHub.stats,
-      leases: { count: lessor.size, ...lessor.counts, expired: this.#leases.expired },
-      ...this.#loop.figures(),
+      leases: { count: lessor.size, ...lessor.counts, expired: this.#leases.expiry.expired },
+      ...loop.figures(),
       ...this.#keeper.figures(),
-      receivedStates: this.snapshots.received.figures(),
-      reads: { failed: this.#reads.failed, slow: this.#reads.slow },
-      snapshotApplying: this.snapshots.applying,
-      peers: this.#peerCounts.figures(),
-      refused: this.#parts.transport.refused(),
+      receivedStates: snapshots.received.figures(),
+      reads: { failed: reads.failed, slow: reads.slow },
+      snapshotApplying: snapshots.applying,
+      peers: peerCounts.figures(),
+      refused: this.#context.transport.refused(),
       prefixes: store.prefixUsages,
     }
   }
 
   moveLeader(to: bigint, signal: AbortSignal): Promise<void> {
-    return this.#handover.move(to, signal)
+    return this.#replication.handover.move(to, signal)
   }
 
-  /** Gives leadership to another, where this member has it, so that nobody has to wait for one. */
+  /** Transfers leadership if this member has it, which saves the cluster an election timeout. */
   async resign(): Promise<void> {
-    if (!this.#stopped) await this.#handover.run()
+    if (!this.#runState.stopped) await this.#replication.handover.run()
   }
 
   stop(): Promise<void> {
     return (this.#closed ??= this.#close())
   }
 
-  /** An invariant broke, or damage was met, outside of the member: see `Housekeeper.met`. */
+  /** Reports a broken invariant or disk damage found outside the member; see `Housekeeper.met`. */
   fail(error: Error): void {
     this.#keeper.met(error)
   }
 
-  get #sendsAway(): boolean {
-    return this.#stopped || this.snapshots.lacksSpace
-  }
-
-  #whyAway(): MemberError {
-    const why = this.#stopped ? 'is stopping' : "has no room for the leader's state"
-    return new MemberError('stopped', `the member ${why}`)
-  }
-
-  #applied(): void {
-    this.#leases.applied()
-    this.#keeper.applied()
-  }
-
-  #ticked(): void {
-    this.#peerCounts.sample()
-    this.#keeper.ticked()
-    // An heir whose disk is full too would depose this leader, and never be elected.
-    if (this.#full.error === undefined) this.membership.ticked()
-  }
-
-  #leaseKeeper(clock: Clock, log: Log, checkpoints: boolean): LeaseExpiry {
-    return new LeaseExpiry(clock, log, {
-      lessor: () => this.lessor,
-      revoke: async (ID, signal) => {
-        await this.propose({ leaseRevoke: { ID } }, new RootCall(signal, this.auth))
+  #replicationEvents(): ReplicationEvents {
+    return {
+      membersChanged: () => this.membership.changed(),
+      follows: () => this.#leases.expiry.follow(),
+      leads: () => this.#leases.expiry.lead(this.#context.options.electionMs),
+      applied: () => {
+        this.#leases.expiry.applied()
+        this.#keeper.applied()
       },
-      checkpoint: checkpoints ? (...due) => this.upkeep.checkpointLeases(...due) : undefined,
-    })
+      ticked: () => {
+        this.#keeper.ticked()
+        if (this.#replication.fullDisk.error === undefined) this.membership.ticked()
+      },
+      stateReceived: (next) => this.#replaceState(next),
+      stateUnreadable: (fault) => this.fail(fault),
+    }
   }
 
-  #ownMembership(transport: PeerTransport): OwnMembership {
-    const { options, world } = this.#parts
-    const { clusterId, id: self } = this.identity
-    return new OwnMembership({
-      self,
-      clusterId,
-      world,
-      options,
-      transport,
-      loop: this.#loop,
-      handover: this.#handover,
-      leaderCalls: this.#leaderCalls,
-      keeper: this.#keeper,
-      voteFile: this.#voteFile,
-      proposals: this.#proposals,
-      applied: () => this.snapshotMeta(),
-      cluster: () => this.#state.machine.cluster,
-      linearizable: () => this.linearizable(),
-      fatal: (error) => this.#fatal(error),
-    })
-  }
-
-  #swap(next: State): void {
-    this.#leases.follow()
-    next.machine.store.counts.takeOver(this.store.counts)
-    next.machine.lessor.takeOverCounts(this.lessor)
-    this.#state = next
+  #replaceState(next: State): void {
+    this.#leases.expiry.follow()
+    this.#storage.replaceState(next)
     this.watchHub.rebind(next.machine.store)
     this.membership.changed()
-    this.#loop.stateReplaced(next.machine.appliedIndex)
   }
 
-  /** Also after a fault, when only what was opened is left to be closed. */
+  #halt(reason: string): void {
+    this.membership.stop()
+    this.#keeper.halt()
+    this.#watches.halt()
+    this.upkeep.stop()
+    this.#replication.halt(reason)
+    this.#leases.expiry.follow()
+  }
+
+  /** Also runs after a fault. It rejects only with errors that arise during the shutdown. */
   async #close(): Promise<void> {
-    const { transport, raftLog } = this.#parts
-    let told = this.#failure
+    const { storage, transport } = this.#context
+    const { fullDisk, loop, snapshots } = this.#replication
+    const runState = this.#runState
+    let reported = runState.failure
     await this.resign()
-    this.#end('the member is stopping')
-    if (this.#failure === undefined) told = this.#failure = this.#full.error
+    runState.halt('the member is stopping')
+    if (runState.failure === undefined) reported = runState.failure = fullDisk.error
     const steps = [
       () => transport.close(),
-      () => this.#loop.stop(),
-      () => this.snapshots.close(),
+      () => loop.stop(),
+      () => snapshots.close(),
       () => this.#keeper.stop(),
-      // After a fault nothing is written any more: the log has all that counts.
-      async () => (this.#failure === undefined ? this.#keeper.writeOut() : undefined),
-      () => this.#voteFile.close(this.#failure),
-      () => this.#state.backend.close(),
-      () => raftLog.close(),
+      // Nothing is written after a fault: the next start replays the log.
+      async () => (runState.failure === undefined ? this.#keeper.writeOut() : undefined),
+      () => storage.voteFile.close(runState.failure),
+      () => storage.state.backend.close(),
+      () => storage.raftLog.close(),
     ]
     const failures: unknown[] = []
     for (const step of steps) await step().catch((error: unknown) => failures.push(error))
-    if (this.#failure !== told) failures.unshift(this.#failure)
+    if (runState.failure !== reported) failures.unshift(runState.failure)
     if (failures.length > 0) throw failures[0]
-  }
-
-  #fatal(error: unknown): void {
-    if (isNoSpace(error) && !this.#stopped) this.#full.met(error)
-    else this.#die(error)
-  }
-
-  #die(error: unknown): void {
-    if (this.#failure !== undefined) return
-    this.#failure = error instanceof Error ? error : new Error(errorText(error))
-    // `stop` tells it then.
-    if (this.#stopped) return
-    this.#end('the member stopped after a fault')
-    this.#parts.onFatal(this.#failure)
-  }
-
-  #end(why: string): void {
-    this.#stopped = true
-    this.membership.stop()
-    this.#loop.halt()
-    this.#keeper.halt()
-    this.#full.halt()
-    this.upkeep.stop()
-    this.#proposals.failAll(new MemberError('stopped', why))
-    this.#reads.failAll(new MemberError('stopped', why))
-    this.#leases.follow()
-    this.snapshots.stop()
   }
 }

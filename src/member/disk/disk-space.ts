@@ -1,4 +1,4 @@
-import type { Disk } from '../../base/index.ts'
+import { DiskError, type Disk } from '../../base/index.ts'
 import type { World } from '../options.ts'
 
 const MIB = 1024 * 1024
@@ -73,4 +73,9 @@ export function devicesOf({ disk, logDevice }: Pick<World, 'disk' | 'logDevice'>
 export async function useReserve(disk: Disk): Promise<void> {
   if ((await disk.freeBytes()) >= RESERVE_BYTES) return
   for (const { path } of PIECES) await disk.remove(path)
+}
+
+/** Whether a write failed because the disk is full. */
+export function isNoSpace(error: unknown): error is DiskError {
+  return error instanceof DiskError && error.code === 'noSpace'
 }

@@ -1,11 +1,10 @@
 import { sleep } from '../../base/index.ts'
-import { MembershipError } from '../../state/membership/index.ts'
+import { MembershipError, type Cluster } from '../../state/membership/index.ts'
 import { codec } from '../../proto/index.ts'
-import type { Position } from '../../raft/log/index.ts'
 import type { Introduction } from '../../raft/transport/index.ts'
 import type { MembersChanged, MembershipWish } from '../api.ts'
 import type { Housekeeper } from '../upkeep/housekeeper.ts'
-import type { VoteFile } from '../disk/vote-file.ts'
+import { stateMeta } from '../disk/state.ts'
 import { Promoter } from './promoter.ts'
 import { Reconfigurer, type ReconfigurerHost } from './reconfigurer.ts'
 
@@ -16,14 +15,7 @@ const questionCodec = codec('etcdserverpb.MemberListRequest')
 const listCodec = codec('etcdserverpb.MemberListResponse')
 
 export interface OwnMembershipHost extends ReconfigurerHost {
-  readonly clusterId: bigint
-  /** Has the next start know who votes and where they listen, whatever it has lost. */
-  readonly voteFile: Pick<VoteFile, 'setMembers'>
   readonly keeper: Pick<Housekeeper, 'syncSoon'>
-  /** The last entry that the state has. */
-  applied(): Position
-  /** The member must end, for this reason. */
-  fatal(error: unknown): void
 }
 
 /**
@@ -42,8 +34,10 @@ export class OwnMembership {
 
   constructor(host: OwnMembershipHost) {
     this.#host = host
-    const reconfigurer = (this.#reconfigurer = new Reconfigurer(host))
-    this.#promoter = new Promoter(host, (id) => reconfigurer.promote(id))
+    this.#reconfigurer = new Reconfigurer(host)
+    this.#promoter = new Promoter({ ...host, loop: host.replication.loop }, (id) =>
+      this.#reconfigurer.promote(id),
+    )
   }
 
   /** Changes who is a member, through the leader; see `Member.changeMembers`. */
@@ -54,19 +48,19 @@ export class OwnMembership {
   /** A heartbeat interval is over. */
   ticked(): void {
     this.#promoter.ticked()
-    this.#host.handover.ticked()
   }
 
   /** The state has other members than before. */
   changed(): void {
-    const { voteFile, self, transport } = this.#host
-    const cluster = this.#host.cluster()
+    const { identity, storage, transport } = this.#host
+    const self = identity.id
+    const cluster = this.#cluster
     const others = cluster.members().filter((member) => member.ID !== self)
     transport.setPeers(others.map(({ ID, peerURLs }) => ({ id: ID, urls: peerURLs })))
     const urls = others.flatMap(({ peerURLs }) => peerURLs)
-    voteFile
-      .setMembers(this.#host.applied(), urls)
-      .catch((error: unknown) => this.#host.fatal(error))
+    storage.voteFile
+      .setMembers(stateMeta(storage.state), urls)
+      .catch((error: unknown) => this.#host.replication.fatal(error))
     // The state knows it too, should `promises` be lost.
     this.#host.keeper.syncSoon()
     this.learner = cluster.member(self)?.isLearner === true
@@ -75,10 +69,10 @@ export class OwnMembership {
 
   /** Where peers reach this member: as it was told at first, until its record says it. */
   introduction(): Introduction {
-    const { loop, options, self } = this.#host
-    const record = this.#host.cluster().member(self)
+    const { identity, options, replication } = this.#host
+    const record = this.#cluster.member(identity.id)
     const urls = record?.peerURLs ?? options.initialAdvertisePeerUrls
-    return { urls, applied: loop.status.applied }
+    return { urls, applied: replication.loop.status.applied }
   }
 
   /** It was removed: it must not go on and disturb the others. */
@@ -90,26 +84,27 @@ export class OwnMembership {
     const error = new MembershipError('removed', text)
     this.#host.world.clock.after(LEAVE_MS, () => {
       // Where it still leads, the others would otherwise have to miss it first.
-      void this.#host.handover.run().then(() => this.#host.fatal(error))
+      void this.#host.replication.handover.run().then(() => this.#host.replication.fatal(error))
     })
   }
 
   /** Whether an id is a member's, as far as is applied here. */
   isMember(id: bigint): boolean {
-    return this.#host.cluster().member(id) !== undefined
+    return this.#cluster.member(id) !== undefined
   }
 
   /** Whether an id was a member's once. */
   isRemoved(id: bigint): boolean {
-    return this.#host.cluster().isRemoved(id)
+    return this.#cluster.isRemoved(id)
   }
 
   /** What who is no member yet needs to know; linearizable: only while there is a quorum. */
   async describe(question: Uint8Array): Promise<Uint8Array> {
-    if (questionCodec.decode(question).linearizable) await this.#host.linearizable()
-    const { clusterId, loop, self: memberId } = this.#host
-    const header = { clusterId, memberId, raftTerm: loop.status.term }
-    return listCodec.encode({ header, members: this.#host.cluster().members() })
+    if (questionCodec.decode(question).linearizable) await this.#host.replication.linearizable()
+    const { identity, replication } = this.#host
+    const { clusterId, id: memberId } = identity
+    const header = { clusterId, memberId, raftTerm: replication.loop.status.term }
+    return listCodec.encode({ header, members: this.#cluster.members() })
   }
 
   /** The member ends: nothing more is told. */
@@ -124,7 +119,11 @@ export class OwnMembership {
     return !this.stopped
   }
 
+  get #cluster(): Cluster {
+    return this.#host.storage.machine.cluster
+  }
+
   #isJoining(): boolean {
-    return this.#host.cluster().member(this.#host.self)?.joining === true
+    return this.#cluster.member(this.#host.identity.id)?.joining === true
   }
 }

@@ -1,15 +1,10 @@
 import { errorText } from '../../base/index.ts'
-import { hasRun, type Cluster, type StoredMember } from '../../state/membership/index.ts'
-import type { PeerTransport } from '../../raft/transport/index.ts'
-import type { MemberOptions, World } from '../options.ts'
+import { hasRun, type StoredMember } from '../../state/membership/index.ts'
+import type { MemberContext } from '../context.ts'
 import type { RaftLoop } from '../loop/raft-loop.ts'
 
-export interface PromoterHost {
-  readonly world: World
-  readonly options: MemberOptions
-  readonly transport: PeerTransport
+export interface PromoterHost extends MemberContext {
   readonly loop: RaftLoop
-  cluster(): Cluster
 }
 
 /**
@@ -49,7 +44,7 @@ export class Promoter {
 
   #isDue(id: bigint): boolean {
     const { options } = this.#host
-    const member = this.#host.cluster().member(id)
+    const member = this.#host.storage.machine.cluster.member(id)
     if (member === undefined || !isWanted(member, options.autoPromoteLearners)) return false
     const peers = this.#host.transport.peers()
     // Once it has told that it runs, it is not taken for a newcomer should it lose its data.

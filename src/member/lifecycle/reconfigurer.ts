@@ -1,4 +1,3 @@
-import type { Later } from '../../base/index.ts'
 import {
   addedMemberId,
   checkReconfiguration,
@@ -11,13 +10,11 @@ import { codec, type ChangeContext, type MemberListResponse } from '../../proto/
 import type { Encodable } from '../../proto/index.ts'
 import type { Refusal } from '../../raft/core/index.ts'
 import { decodeConfChange, encodeConfChange } from '../../raft/log/index.ts'
-import type { PeerTransport } from '../../raft/transport/index.ts'
 import { MemberError, type MembersChanged, type MembershipWish } from '../api.ts'
-import type { LeaderHandover } from '../loop/leader-handover.ts'
 import type { LeaderCalls, LeaderQuestion } from '../loop/leader-calls.ts'
-import type { MemberOptions, World } from '../options.ts'
-import type { Proposals } from '../loop/proposals.ts'
-import type { RaftLoop } from '../loop/raft-loop.ts'
+import type { MemberContext } from '../context.ts'
+import type { World } from '../options.ts'
+import type { Replication } from '../loop/replication.ts'
 
 const contextCodec = codec('keelson.membership.ChangeContext')
 
@@ -27,17 +24,9 @@ interface Change {
   readonly context: ChangeContext
 }
 
-export interface ReconfigurerHost {
-  readonly self: bigint
-  readonly world: World
-  readonly options: MemberOptions
-  readonly transport: PeerTransport
-  readonly proposals: Proposals
-  readonly loop: RaftLoop
-  readonly handover: LeaderHandover
+export interface ReconfigurerHost extends MemberContext {
+  readonly replication: Replication
   readonly leaderCalls: LeaderCalls
-  cluster(): Cluster
-  linearizable(): Later<void>
 }
 
 /**
@@ -52,7 +41,7 @@ export class Reconfigurer {
     reply: codec('etcdserverpb.MemberListResponse'),
     answer: async (change) => {
       await this.#inTurn(() => this.#make(change))
-      return { members: this.#host.cluster().members() }
+      return { members: this.#cluster.members() }
     },
   }
   #last: Promise<void> = Promise.resolve()
@@ -68,13 +57,18 @@ export class Reconfigurer {
     const { id } = change.step
     const { members } = await this.#ask(change, signal)
     // Who was removed will not learn more. It is made, even if this member cannot see it now.
-    if (id !== this.#host.self) await this.#host.linearizable().then(undefined, () => {})
+    if (id !== this.#host.identity.id)
+      await this.#host.replication.linearizable().then(undefined, () => {})
     return { id, members }
   }
 
   /** On the leader: gives a member its vote, without asking whether it should have it. */
   promote(id: bigint): Promise<void> {
     return this.#inTurn(() => this.#propose(changeWith('addVoter', id)))
+  }
+
+  get #cluster(): Cluster {
+    return this.#host.storage.machine.cluster
   }
 
   async #ask(change: Change, signal: AbortSignal): Promise<Encodable<MemberListResponse>> {
@@ -86,7 +80,7 @@ export class Reconfigurer {
       return await this.#host.leaderCalls.ask(this.#question, change, signal, onLost)
     } catch (error) {
       // A leader that was lost had made it, and its successor refuses to do so again.
-      if (lost && (await this.#isMade(change))) return { members: this.#host.cluster().members() }
+      if (lost && (await this.#isMade(change))) return { members: this.#cluster.members() }
       throw error
     }
   }
@@ -99,10 +93,10 @@ export class Reconfigurer {
   }
 
   async #make(change: Change): Promise<void> {
-    const { handover, loop, self } = this.#host
+    const { handover, loop } = this.#host.replication
     const { step, context } = change
-    checkReconfiguration(this.#host.cluster(), this.#rules(), step, context)
-    if (step.type === 'remove' && step.id === self) {
+    checkReconfiguration(this.#cluster, this.#rules(), step, context)
+    if (step.type === 'remove' && step.id === this.#host.identity.id) {
       // Its successor removes it, so that there is no moment without a leader.
       await handover.run()
       if (loop.status.role !== 'leader') throw notNow()
@@ -111,7 +105,7 @@ export class Reconfigurer {
   }
 
   async #propose({ step, context }: Change): Promise<void> {
-    const { loop, proposals } = this.#host
+    const { loop, proposals } = this.#host.replication
     const data = contextCodec.encode({ ...context, requestId: proposals.newId() })
     const change = { transition: 'auto', steps: [step] } as const
     let refusal: Refusal | undefined = 'noLeader'
@@ -123,10 +117,11 @@ export class Reconfigurer {
   }
 
   #rules(): ReconfigurationRules {
-    const { loop, options, self, transport, world } = this.#host
+    const { identity, options, replication, transport, world } = this.#host
+    const self = identity.id
     const now = world.clock.now()
     const upSince = new Map(transport.peers().map((peer) => [peer.id, peer.upSince]))
-    const health = loop.status.progress.map(({ id, matched }) => {
+    const health = replication.loop.status.progress.map(({ id, matched }) => {
       const since = id === self ? -Infinity : upSince.get(id)
       return { id, matched, connectedMs: since === undefined ? undefined : now - since }
     })
@@ -135,8 +130,8 @@ export class Reconfigurer {
   }
 
   async #isMade({ step, context }: Change): Promise<boolean> {
-    await this.#host.linearizable()
-    const cluster = this.#host.cluster()
+    await this.#host.replication.linearizable()
+    const cluster = this.#cluster
     const member = cluster.member(step.id)
     switch (step.type) {
       case 'addLearner':

@@ -17,6 +17,7 @@ import { isDamage, LOG_PATH, openMember, type OpenedMember } from './open-member
 import type { MemberOptions, World } from '../options.ts'
 import { readVoteFile } from '../disk/vote-file.ts'
 import { rebuildMember } from '../repair/rebuild-member.ts'
+import { MemberStorage } from '../disk/storage.ts'
 import { RunningMember } from '../running-member.ts'
 import { reportFlawedFiles, reportMissingVoteFile } from '../repair/small-files.ts'
 import { forceNewCluster, noteForced } from './force-new-cluster.ts'
@@ -129,25 +130,23 @@ async function assemble(
       return handlers
     },
   })
-  const member: RunningMember = new RunningMember({
+  const context = {
     world,
     options,
     identity: { id: identity.memberId, clusterId: identity.clusterId, name: options.name },
-    state,
-    raftLog,
-    raft,
+    storage: new MemberStorage(world.disk, raftLog, state),
     transport,
-    onFatal,
-  })
+  }
+  const member: RunningMember = new RunningMember(context, raft, onFatal)
   const birth = await readBootstrapRecord(world.disk, world.random)
-  const admission = new BootstrapGate({ world, identity, founders, birth, transport })
-  const handlers = admission.guard(member.peerEvents)
+  const gate = new BootstrapGate({ world, identity, founders, birth, transport })
+  const handlers = gate.guard(member.peerEvents)
   try {
     // The others will remember it: it must be the same after a crash.
     if (founders !== undefined) await writeBootstrapRecord(world.disk, birth)
     await transport.serve(options.listenPeerUrls)
     const isOver = (): boolean => member.membership.stopped
-    const started = admission.admit(isOver).then((isIn) => (isIn ? member.start() : undefined))
+    const started = gate.admit(isOver).then((isIn) => (isIn ? member.start() : undefined))
     // Its clients need not wait for that, nor does who asks how it is.
     if (founders === undefined) await started
     else started.catch((error: Error) => member.fail(error))

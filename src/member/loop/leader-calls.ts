@@ -1,33 +1,14 @@
-import {
-  latin1ToBytes,
-  NetworkError,
-  sleep,
-  Turns,
-  type Clock,
-  type Later,
-} from '../../base/index.ts'
-import { LeaseError, type Lessor } from '../../state/lease/index.ts'
-import {
-  codec,
-  type Codec,
-  type Encodable,
-  type LeaseKeepAliveRequest,
-  type LeaseKeepAliveResponse,
-  type LeaseTimeToLiveRequest,
-  type LeaseTimeToLiveResponse,
-} from '../../proto/index.ts'
+import { NetworkError, sleep, type Clock } from '../../base/index.ts'
+import type { Codec, Encodable } from '../../proto/index.ts'
 import { NOBODY } from '../../raft/core/index.ts'
 import type { PeerTransport } from '../../raft/transport/index.ts'
 import { MemberError } from '../api.ts'
 import { requestTimeoutMs } from '../limits.ts'
-import type { MemberOptions, World } from '../options.ts'
-import type { RaftLoop } from './raft-loop.ts'
-import type { Upkeep } from '../upkeep/upkeep.ts'
+import type { MemberContext } from '../context.ts'
+import type { Replication } from './replication.ts'
 
 /** Between two tries to find a leader that answers (etcd: 50 ms). */
 const RETRY_MS = 50
-/** Keys of a lease that are told in one slice. */
-const KEYS_AT_ONCE = 1000
 /** Of who does not lead: nothing was done. */
 const IDLE_REFUSALS: ReadonlySet<string> = new Set(['notLeader', 'noLeader'])
 /** Of a leader that is going, or cannot prove any more that it leads. */
@@ -53,73 +34,29 @@ export interface LeaderQuestion<Request, Reply> {
   readonly answer: (request: Request) => Encodable<Reply> | PromiseLike<Encodable<Reply>>
 }
 
-export interface LeaderCallsHost {
-  readonly identity: { readonly id: bigint }
-  readonly lessor: Lessor
-  /** Whether this member keeps the deadlines now. */
-  readonly leading: boolean
-  leader(): bigint
-  linearizable(): Later<void>
-  readonly upkeep: Pick<Upkeep, 'checkpointLeases'>
-}
-
-export interface LeaderCallsParts {
-  readonly world: Pick<World, 'clock'>
-  readonly options: Pick<MemberOptions, 'electionMs'>
-  readonly transport: PeerTransport
-  readonly loop: Pick<RaftLoop, 'status'>
-}
-
 /**
  * What only the leader can answer, since it alone knows the deadlines of leases and how far the
  * others are: asked of it from any member, tried again while leadership moves.
  */
 export class LeaderCalls {
-  readonly #host: LeaderCallsHost
+  readonly #self: bigint
+  readonly #isLeading: () => boolean
   readonly #transport: PeerTransport
-  readonly #loop: LeaderCallsParts['loop']
+  readonly #replication: Replication
   readonly #clock: Clock
-  readonly #turns: Turns
   readonly #electionMs: number
   /** The last proof that this member leads: in which term, and when it began, by both clocks. */
   #proof = { term: 0, since: -Infinity, wallSince: -Infinity }
   readonly #answers = new Map<string, (body: Uint8Array) => Promise<Uint8Array>>()
-  readonly #renewal: LeaderQuestion<LeaseKeepAliveRequest, LeaseKeepAliveResponse> = {
-    name: 'lease/renew',
-    request: codec('etcdserverpb.LeaseKeepAliveRequest'),
-    reply: codec('etcdserverpb.LeaseKeepAliveResponse'),
-    // Who succeeds this member does so after the proof, and gives each lease that has no checkpoint
-    // its whole time and an election timeout: a renewal less than that after the proof is kept.
-    recentProof: true,
-    answer: ({ ID }) => {
-      const { term } = this.#loop.status
-      const { checkpointed, ttl: TTL } = this.#host.lessor.renew(ID, this.#clock.now())
-      if (!checkpointed) return { ID, TTL }
-      // The next leader must not end it by the deadline that it had.
-      const whole = { ID, remainingTTL: 0 }
-      return this.#host.upkeep.checkpointLeases([whole]).map(() => {
-        // One that led before it heard of this goes on with that deadline: it is to be asked.
-        if (!this.#host.leading || this.#loop.status.term !== term) throw notLeading(true)
-        return { ID, TTL }
-      })
-    },
-  }
-  readonly #timeToLive: LeaderQuestion<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse> = {
-    name: 'lease/timeToLive',
-    request: codec('etcdserverpb.LeaseTimeToLiveRequest'),
-    reply: codec('etcdserverpb.LeaseTimeToLiveResponse'),
-    answer: (request) => this.#answerTimeToLive(request),
-  }
 
-  constructor(host: LeaderCallsHost, { loop, options, transport, world }: LeaderCallsParts) {
-    this.#host = host
-    this.#transport = transport
-    this.#loop = loop
-    this.#clock = world.clock
-    this.#turns = new Turns(world.clock)
-    this.#electionMs = options.electionMs
-    this.serve(this.#renewal)
-    this.serve(this.#timeToLive)
+  /** `isLeading`: whether this member leads and has applied the entries of all earlier terms. */
+  constructor(context: MemberContext, replication: Replication, isLeading: () => boolean) {
+    this.#self = context.identity.id
+    this.#isLeading = isLeading
+    this.#transport = context.transport
+    this.#replication = replication
+    this.#clock = context.world.clock
+    this.#electionMs = context.options.electionMs
   }
 
   /** Has this member answer a question of its peers while it leads. */
@@ -128,25 +65,6 @@ export class LeaderCalls {
       await this.#proveLeading(question)
       return question.reply.encode(await question.answer(question.request.decode(body)))
     })
-  }
-
-  /** The renewed time to live, in seconds. Throws LeaseError `notFound`. */
-  async renew(id: bigint, signal: AbortSignal): Promise<number> {
-    try {
-      const { TTL = 0 } = await this.ask(this.#renewal, { ID: id }, signal)
-      return TTL
-    } catch (error) {
-      if (!(error instanceof NetworkError) || error.peerCode !== 'notFound') throw error
-      throw new LeaseError('notFound', 'the lease does not exist')
-    }
-  }
-
-  timeToLive(
-    id: bigint,
-    keys: boolean,
-    signal: AbortSignal,
-  ): Promise<Encodable<LeaseTimeToLiveResponse>> {
-    return this.ask(this.#timeToLive, { ID: id, keys }, signal)
   }
 
   /** Answers a peer that took this member for the leader. */
@@ -170,9 +88,9 @@ export class LeaderCalls {
     const end = this.#clock.now() + requestTimeoutMs({ electionMs: this.#electionMs })
     for (;;) {
       try {
-        const leader = this.#host.leader()
+        const { leader } = this.#replication.loop.status
         if (leader === NOBODY) throw new MemberError('noLeader', 'no leader is known')
-        if (leader !== this.#host.identity.id) {
+        if (leader !== this.#self) {
           const body = question.request.encode(request)
           const reply = await this.#transport.call(leader, question.name, body, signal)
           return question.reply.decode(reply)
@@ -189,40 +107,22 @@ export class LeaderCalls {
     }
   }
 
-  /** A lease may have a great many keys: others have their turn in between. */
-  async #answerTimeToLive({
-    ID,
-    keys,
-  }: LeaseTimeToLiveRequest): Promise<Encodable<LeaseTimeToLiveResponse>> {
-    const { lessor } = this.#host
-    const grantedTTL = lessor.grantedTtl(ID)
-    if (grantedTTL === undefined) return { ID, TTL: -1 }
-    const answer = { ID, TTL: lessor.remaining(ID, this.#clock.now()), grantedTTL }
-    if (!keys) return answer
-    const attached: Uint8Array[] = []
-    for (const key of lessor.keysNow(ID)) {
-      attached.push(latin1ToBytes(key))
-      if (attached.length % KEYS_AT_ONCE === 0) await this.#turns.next()
-    }
-    return { ...answer, keys: attached }
-  }
-
   /** A leader that was cut off or paused must not keep leases alive that its successor ends. */
   async #proveLeading({ recentProof }: { readonly recentProof?: true }): Promise<void> {
-    const { leading } = this.#host
+    const leading = this.#isLeading()
     if (leading && !(recentProof && this.#provenLately())) {
       const since = this.#clock.now()
       const wallSince = this.#clock.wallTime()
-      const proof = { term: this.#loop.status.term, since, wallSince }
-      await this.#host.linearizable()
-      if (proof.term === this.#loop.status.term) this.#proof = proof
+      const proof = { term: this.#replication.loop.status.term, since, wallSince }
+      await this.#replication.linearizable()
+      if (proof.term === this.#replication.loop.status.term) this.#proof = proof
     }
-    if (!this.#host.leading) throw notLeading(leading)
+    if (!this.#isLeading()) throw notLeading(leading)
   }
 
   /** It also knows all that any member may have told of, as the grant of a lease. */
   #provenLately(): boolean {
-    const { applied, commit, term } = this.#loop.status
+    const { applied, commit, term } = this.#replication.loop.status
     const { since, term: provenIn, wallSince } = this.#proof
     // While a machine is suspended its monotonic clock stands still; the other one tells.
     const passed = [this.#clock.now() - since, Math.abs(this.#clock.wallTime() - wallSince)]
@@ -231,7 +131,8 @@ export class LeaderCalls {
   }
 }
 
-function notLeading(before: boolean): MemberError {
+/** The refusal of a member that is not the leader, or that lost leadership during the call. */
+export function notLeading(before: boolean): MemberError {
   return new MemberError('notLeader', `this member ${before ? 'no longer leads' : 'does not lead'}`)
 }
 

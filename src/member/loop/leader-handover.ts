@@ -1,16 +1,11 @@
-import type { PeerTransport } from '../../raft/transport/index.ts'
 import { MemberError } from '../api.ts'
-import type { MemberOptions, World } from '../options.ts'
+import type { MemberContext } from '../context.ts'
 import type { RaftLoop } from './raft-loop.ts'
 
 /** What one write of state may take: where memory was full of it, a slow disk has much to do. */
 const STATE_WRITE_MS = 10_000
 
-export interface LeaderHandoverParts {
-  readonly self: bigint
-  readonly world: World
-  readonly options: MemberOptions
-  readonly transport: PeerTransport
+export interface LeaderHandoverParts extends MemberContext {
   readonly loop: RaftLoop
 }
 
@@ -52,11 +47,11 @@ export class LeaderHandover {
 
   /** Resolves when another leads, or nobody would; does nothing on a member that does not lead. */
   async run(): Promise<void> {
-    const { self, transport, world, loop } = this.#parts
+    const { identity, transport, world, loop } = this.#parts
     const { role, progress } = loop.status
     if (role !== 'leader') return
     const candidates = progress
-      .filter((peer) => peer.id !== self && !peer.learner && peer.recentActive)
+      .filter((peer) => peer.id !== identity.id && !peer.learner && peer.recentActive)
       .toSorted((a, b) => b.matched - a.matched)
     for (const { id } of candidates) {
       if (loop.status.role !== 'leader') return
@@ -72,14 +67,14 @@ export class LeaderHandover {
 
   /** Hands over to `to` and resolves once it leads; see `Member.moveLeader`. */
   async move(to: bigint, signal: AbortSignal): Promise<void> {
-    const { loop, self } = this.#parts
+    const { identity, loop } = this.#parts
     const { role, progress } = loop.status
     if (role !== 'leader') throw new MemberError('notLeader', 'this is not the leader')
     const target = progress.find((peer) => peer.id === to)
     if (target === undefined || target.learner) {
       throw new MemberError('badTransferee', 'leadership can go to voting members only')
     }
-    if (to === self) return
+    if (to === identity.id) return
     loop.tell((raft) => raft.transferLeader(to))
     await loop.leaderIs((leader) => leader === to, signal)
   }
@@ -91,13 +86,13 @@ export class LeaderHandover {
 
   /** Whether another leads in the end. Raft itself gives up after an election timeout. */
   async #to(id: bigint): Promise<boolean> {
-    const { self, world, options, loop } = this.#parts
+    const { identity, world, options, loop } = this.#parts
     const limit = new AbortController()
     const timer = world.clock.after(options.electionMs, () => limit.abort())
     this.#transferee = { id, lost: () => limit.abort() }
     try {
       loop.tell((raft) => raft.transferLeader(id))
-      await loop.leaderIs((leader) => leader !== self, limit.signal)
+      await loop.leaderIs((leader) => leader !== identity.id, limit.signal)
       return true
     } catch (error) {
       if (error instanceof MemberError) return false

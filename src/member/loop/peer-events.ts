@@ -1,28 +1,25 @@
 import type { Raft } from '../../raft/core/index.ts'
 import type { PeerHandlers } from '../../raft/transport/index.ts'
-import type { LeaderHandover } from './leader-handover.ts'
 import type { LeaderCalls } from './leader-calls.ts'
 import type { OwnMembership } from '../lifecycle/own-membership.ts'
-import type { RaftLoop } from './raft-loop.ts'
+import type { Replication } from './replication.ts'
 import { answerRebuild, type RebuildSource } from '../repair/rebuild-member.ts'
-import type { SnapshotTransfer } from './snapshot-transfer.ts'
 import type { Upkeep } from '../upkeep/upkeep.ts'
 
 /** The parts of a member that hear of its peers. */
 export interface PeerEventParts {
   readonly raft: Pick<Raft, 'hears'>
-  readonly loop: RaftLoop
-  readonly handover: LeaderHandover
+  readonly replication: Replication
   readonly leaderCalls: LeaderCalls
   readonly membership: OwnMembership
   readonly upkeep: Upkeep
-  readonly snapshots: SnapshotTransfer
   readonly source: RebuildSource
 }
 
 /** What a member does with what its peers say, and with what becomes of them. */
 export function peerEvents(parts: PeerEventParts): PeerHandlers {
-  const { raft, loop, handover, leaderCalls, membership, upkeep, snapshots, source } = parts
+  const { raft, replication, leaderCalls, membership, upkeep, source } = parts
+  const { handover, loop, snapshots } = replication
   return {
     onMessages: (messages) => loop.step(messages),
     onUnreachable: (id) => {

@@ -11,18 +11,15 @@ import {
   type Refusal,
   type Write,
 } from '../../raft/core/index.ts'
-import type { RaftLog } from '../../raft/log/index.ts'
-import type { PeerTransport } from '../../raft/transport/index.ts'
 import { MemberError } from '../api.ts'
 import { Applier } from './applier.ts'
 import type { MemberFigures } from '../metrics/figures.ts'
 import { LIMITS } from '../limits.ts'
 import { LogWriter } from './log-writer.ts'
-import type { MemberOptions, World } from '../options.ts'
-import type { VoteFile } from '../disk/vote-file.ts'
+import type { MemberContext } from '../context.ts'
 import type { Proposals } from './proposals.ts'
 import type { ReadQueue } from './read-queue.ts'
-import type { State } from '../disk/state.ts'
+import type { SnapshotTransfer } from './snapshot-transfer.ts'
 
 const contextCodec = codec('keelson.membership.ChangeContext')
 
@@ -33,24 +30,15 @@ type LoopFigures = Pick<
   'lateHeartbeats' | 'leaseTtls' | 'logSyncs' | 'logWrite' | 'operations' | 'slowApplies'
 >
 
-export interface RaftLoopParts {
-  readonly world: World
-  readonly options: MemberOptions
+export interface RaftLoopParts extends MemberContext {
   readonly raft: Raft
-  readonly raftLog: RaftLog
-  readonly voteFile: VoteFile
-  readonly transport: PeerTransport
   readonly proposals: Proposals
   readonly reads: ReadQueue
+  readonly snapshots: Pick<SnapshotTransfer, 'install' | 'send' | 'wanted'>
 }
 
 /** What the loop tells its member, and asks of it. */
-export interface RaftLoopHost {
-  state(): State
-  sendSnapshot(message: Extract<Message, { type: 'snapshot' }>): void
-  /** Raft will install the state that was received: its write is queued. */
-  snapshotWanted(): void
-  installSnapshot(write: Write): Promise<void>
+export interface RaftLoopEvents {
   membersChanged(): void
   /** This member does not lead, or no longer in the same term. */
   follows(): void
@@ -72,7 +60,7 @@ export class RaftLoop {
   readonly writer: LogWriter
   readonly applier: Applier
   readonly #parts: RaftLoopParts
-  readonly #host: RaftLoopHost
+  readonly #events: RaftLoopEvents
   readonly #leaderListeners = new Set<(leader: bigint) => void>()
   #status: RaftStatus
   #appliedTerm: number
@@ -86,26 +74,26 @@ export class RaftLoop {
   /** Before its start and after its end nothing happens, whoever asks. */
   #runs = false
 
-  constructor(parts: RaftLoopParts, host: RaftLoopHost) {
+  constructor(parts: RaftLoopParts, events: RaftLoopEvents) {
     this.#parts = parts
-    this.#host = host
+    this.#events = events
     this.#status = parts.raft.status()
-    this.#appliedTerm = host.state().machine.appliedTerm
+    this.#appliedTerm = parts.storage.machine.appliedTerm
     this.writer = new LogWriter(parts.world.clock, {
-      append: (writes) => parts.voteFile.append(writes),
-      installSnapshot: (write) => host.installSnapshot(write),
+      append: (writes) => parts.storage.voteFile.append(writes),
+      installSnapshot: (write) => parts.snapshots.install(write),
       persisted: (writes) => this.#persisted(writes),
-      fatal: (error) => host.fatal(error),
+      fatal: (error) => events.fatal(error),
     })
     this.applier = new Applier(parts.world, {
       slowMs: parts.options.warningApplyMs,
       applyNormal: (entry, request) =>
-        host.state().machine.applyNormal(entry.index, entry.term, request),
+        parts.storage.machine.applyNormal(entry.index, entry.term, request),
       applyConf: (entry) => this.#applyConf(entry),
       settle: (id: bigint, outcome: ApplyOutcome) => parts.proposals.settle(id, outcome),
       sliceDone: (index, term) => this.#sliceDone(index, term),
-      overloaded: () => host.state().backend.pendingBytes > LIMITS.unflushedStateBytes,
-      fatal: (error) => host.fatal(error),
+      overloaded: () => parts.storage.state.backend.pendingBytes > LIMITS.unflushedStateBytes,
+      fatal: (error) => events.fatal(error),
     })
   }
 
@@ -249,7 +237,7 @@ export class RaftLoop {
       if (late && this.#status.role === 'leader') this.#lateHeartbeats += 1
       this.#forwardingPaused = false
       this.#parts.raft.tick()
-      this.#host.ticked()
+      this.#events.ticked()
       this.#tick()
       this.schedule()
     }
@@ -262,7 +250,7 @@ export class RaftLoop {
     try {
       act()
     } catch (error) {
-      this.#host.fatal(error)
+      this.#events.fatal(error)
     }
   }
 
@@ -320,7 +308,7 @@ export class RaftLoop {
   #perform(ready: Ready): void {
     const { reads } = this.#parts
     this.#send(ready.messages)
-    if (ready.write?.snapshot !== undefined) this.#host.snapshotWanted()
+    if (ready.write?.snapshot !== undefined) this.#parts.snapshots.wanted()
     if (ready.write !== undefined) this.writer.enqueue(ready.write)
     reads.answered(ready.reads)
     reads.dropped(ready.readsDropped)
@@ -331,7 +319,7 @@ export class RaftLoop {
     const small = messages.filter((message) => message.type !== 'snapshot')
     if (small.length > 0) this.#parts.transport.send(small)
     for (const message of messages) {
-      if (message.type === 'snapshot') this.#host.sendSnapshot(message)
+      if (message.type === 'snapshot') this.#parts.snapshots.send(message)
     }
   }
 
@@ -341,9 +329,9 @@ export class RaftLoop {
     const before = this.#status
     this.#status = this.#parts.raft.status()
     const { leader, role, term } = this.#status
-    if (role !== 'leader' || term !== before.term) this.#host.follows()
+    if (role !== 'leader' || term !== before.term) this.#events.follows()
     // The entry of its term may have been applied within the very turn that made it the leader.
-    if (role === 'leader' && term === this.#appliedTerm) this.#host.leads()
+    if (role === 'leader' && term === this.#appliedTerm) this.#events.leads()
     if (leader === NOBODY && isOnlyVoter(this.#status)) this.tell((raft) => raft.campaign())
     if (leader === before.leader) return
     this.#forwardingPaused = false
@@ -367,27 +355,27 @@ export class RaftLoop {
     const { proposals, raft, world } = this.#parts
     const context = entry.data.length === 0 ? undefined : contextCodec.decode(entry.data)
     const change = { steps: entry.change.steps, record: context }
-    const { machine } = this.#host.state()
+    const { machine } = this.#parts.storage
     const outcome = machine.applyConf(entry.index, entry.term, change, (accepted) =>
       raft.applyConf(accepted ? entry.change : undefined),
     )
     if (outcome !== undefined && 'refusal' in outcome) {
       world.log.warn('refused a membership change', { error: errorText(outcome.refusal) })
     }
-    this.#host.membersChanged()
+    this.#events.membersChanged()
     if (outcome !== undefined) proposals.settle(context?.requestId ?? 0n, outcome)
   }
 
   #sliceDone(index: number, term: number): void {
-    const { proposals, raft, raftLog, reads } = this.#parts
+    const { proposals, raft, reads, storage } = this.#parts
     raft.applied(index)
-    raftLog.applied(index)
+    storage.raftLog.applied(index)
     if (term > this.#appliedTerm) {
       this.#appliedTerm = term
       proposals.termApplied(term)
     }
     reads.applied()
-    this.#host.applied()
+    this.#events.applied()
     // A turn goes on until raft has nothing more to do.
     if (!this.#turning) this.schedule()
   }

@@ -15,3 +15,6 @@ export class RootCall implements Caller {
     return this.#signal.aborted
   }
 }
+
+/** The caller of the member's own background requests, which end only by timeout. */
+export const BACKGROUND_CALLER: Caller = { aborted: false }

@@ -3,7 +3,9 @@ import { assert, DiskError, errorText, sleep } from '../../base/index.ts'
 import type { Message, Write } from '../../raft/core/index.ts'
 import type { PeerTransport } from '../../raft/transport/index.ts'
 import { Durations, SNAPSHOT_BUCKETS } from '../metrics/durations.ts'
-import { isNoSpace } from '../repair/full-disk.ts'
+import { isNoSpace } from '../disk/disk-space.ts'
+import type { MemberContext } from '../context.ts'
+import type { MemberStorage } from '../disk/storage.ts'
 import type { World } from '../options.ts'
 import type { PeerCounts } from '../metrics/peer-counts.ts'
 import { SnapshotBackoff } from './snapshot-backoff.ts'
@@ -14,16 +16,13 @@ import { discardState, SnapshotRefused, receiveState } from '../disk/receive-sta
 type SnapshotMessage = Extract<Message, { type: 'snapshot' }>
 
 export interface SnapshotTransferHost {
-  state(): State
-  readonly transport: PeerTransport
-  readonly counts: PeerCounts
   /** Gives raft the message that a received state came with, and performs what follows. */
   step(message: Message): void
   report(id: bigint, ok: boolean): void
   /** The member's state is now this one. */
   swapped(next: State): void
   /** The state does not read, or the disk has failed. */
-  met(fault: DiskError): void
+  sendFailed(fault: DiskError): void
 }
 
 /**
@@ -36,6 +35,9 @@ export class SnapshotTransfer {
   /** From the begin of each received state until it was stored and read. */
   readonly received = new Durations(SNAPSHOT_BUCKETS)
   readonly #world: World
+  readonly #storage: MemberStorage
+  readonly #transport: PeerTransport
+  readonly #counts: PeerCounts
   readonly #host: SnapshotTransferHost
   readonly #sending = new Map<bigint, Promise<void>>()
   readonly #pauses = new SnapshotBackoff()
@@ -49,8 +51,11 @@ export class SnapshotTransfer {
   /** Settles when `CURRENT` is not being written anew for the state that is in use. */
   #rewritten: Promise<unknown> = Promise.resolve()
 
-  constructor(world: World, host: SnapshotTransferHost) {
-    this.#world = world
+  constructor(context: MemberContext, counts: PeerCounts, host: SnapshotTransferHost) {
+    this.#world = context.world
+    this.#storage = context.storage
+    this.#transport = context.transport
+    this.#counts = counts
     this.#host = host
   }
 
@@ -61,7 +66,7 @@ export class SnapshotTransfer {
 
   /** Whether there is no room for the state that this member needs: callers would wait in vain. */
   get lacksSpace(): boolean {
-    return this.#unstored > 0 && this.#unstored > this.#host.state().machine.appliedIndex
+    return this.#unstored > 0 && this.#unstored > this.#storage.machine.appliedIndex
   }
 
   /** Whether this member applies nothing until it has another state. */
@@ -90,7 +95,7 @@ export class SnapshotTransfer {
     const ended = given.then(
       () => {},
       (error: unknown) => {
-        if (error instanceof DiskError) this.#host.met(error)
+        if (error instanceof DiskError) this.#host.sendFailed(error)
       },
     )
     this.#sending.set(
@@ -115,7 +120,7 @@ export class SnapshotTransfer {
     const next = this.#received
     assert(next !== undefined, 'a state was received before raft takes it')
     assert(next.machine.appliedIndex === write.snapshot?.index, 'raft takes the received state')
-    const old = this.#host.state()
+    const old = this.#storage.state
     await old.backend.flush(false)
     await this.#rewritten
     await makeCurrent(this.#world.disk, next)
@@ -134,7 +139,7 @@ export class SnapshotTransfer {
    */
   async rewriteCurrent(): Promise<void> {
     if (this.#installing) return
-    const written = makeCurrent(this.#world.disk, this.#host.state())
+    const written = makeCurrent(this.#world.disk, this.#storage.state)
     this.#rewritten = Promise.allSettled([written])
     await written
   }
@@ -181,7 +186,7 @@ export class SnapshotTransfer {
   async #sendCounted(message: SnapshotMessage, signal: AbortSignal): Promise<void> {
     const { to } = message
     const { clock, log } = this.#world
-    const counts = this.#host.counts.sent(to)
+    const counts = this.#counts.sent(to)
     counts.inFlight += 1
     const begun = clock.now()
     try {
@@ -198,19 +203,19 @@ export class SnapshotTransfer {
       if (pauseMs > 0) await Promise.allSettled([sleep(clock, pauseMs, signal)])
       this.#host.report(to, false)
       // A peer's failure is none of this disk's.
-      if (error instanceof DiskError) this.#host.met(error)
+      if (error instanceof DiskError) this.#host.sendFailed(error)
     }
   }
 
   async #stream(message: SnapshotMessage, signal: AbortSignal): Promise<void> {
-    const pinned = await this.#host.state().backend.snapshot()
+    const pinned = await this.#storage.state.backend.snapshot()
     try {
       const snapshot = readStateMeta((key) => pinned.get(key))
       this.#world.log.info('sending database snapshot', {
         to: message.to.toString(16),
         'snapshot-index': snapshot.index,
       })
-      await this.#host.transport.sendSnapshot({ ...message, snapshot }, packRecords(pinned), signal)
+      await this.#transport.sendSnapshot({ ...message, snapshot }, packRecords(pinned), signal)
       this.#world.log.info('sent database snapshot', { to: message.to.toString(16) })
     } finally {
       await pinned.close()
@@ -218,12 +223,12 @@ export class SnapshotTransfer {
   }
 
   async #storeCounted(message: SnapshotMessage, chunks: AsyncIterable<Uint8Array>): Promise<State> {
-    const counts = this.#host.counts.received(message.from)
+    const counts = this.#counts.received(message.from)
     counts.inFlight += 1
     const { clock } = this.#world
     const begun = clock.now()
     try {
-      const { machine, path } = this.#host.state()
+      const { machine, path } = this.#storage.state
       const prefixes = machine.store.prefixUsages.map(({ prefix }) => prefix)
       const { disk } = this.#world
       const next = nextStatePath(path)

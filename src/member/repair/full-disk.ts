@@ -1,4 +1,4 @@
-import { DiskError, errorText, sleep, type Disk } from '../../base/index.ts'
+import { errorText, sleep, type Disk, type DiskError } from '../../base/index.ts'
 import { MemberError } from '../api.ts'
 import { devicesOf, useReserve } from '../disk/disk-space.ts'
 import { LIMITS } from '../limits.ts'
@@ -14,11 +14,6 @@ export interface FullDiskHost {
   readonly proposals: Pick<Proposals, 'failAll'>
   /** Ends the member, whose next start opens its stores anew. */
   end(error: DiskError): void
-}
-
-/** Whether a write has failed for want of room. */
-export function isNoSpace(error: unknown): error is DiskError {
-  return error instanceof DiskError && error.code === 'noSpace'
 }
 
 /**

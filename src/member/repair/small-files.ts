@@ -1,10 +1,10 @@
 import type { Disk, Log } from '../../base/index.ts'
 import type { RaftLog } from '../../raft/log/index.ts'
-import type { MemberIdentity } from '../api.ts'
+import type { MemberContext } from '../context.ts'
 import { IDENTITY, writeIdentity } from '../disk/data-dir.ts'
 import { copiesOf, flawsOf, type Flaw } from '../disk/checksummed-file.ts'
-import { endOf, VOTE_FILE, type VoteFile } from '../disk/vote-file.ts'
-import { CURRENT, FIRST_STATE, type State } from '../disk/state.ts'
+import { endOf, VOTE_FILE } from '../disk/vote-file.ts'
+import { CURRENT, FIRST_STATE } from '../disk/state.ts'
 
 /** A small file of a member that runs, and that has in memory what it says. */
 export interface SmallFile {
@@ -15,29 +15,24 @@ export interface SmallFile {
   rewrite(): Promise<void>
 }
 
-/** Who writes the small files while a member runs. */
-export interface SmallFilesHost {
-  readonly identity: MemberIdentity
-  readonly voteFile: Pick<VoteFile, 'save'>
-  state(): State
-  rewriteCurrent(): Promise<void>
-}
-
 /** Those that the next start needs. The second copy of `promises` is the log. */
-export function smallFiles(disk: Disk, host: SmallFilesHost): readonly SmallFile[] {
-  const { clusterId, id: memberId } = host.identity
+export function smallFiles(
+  { identity, storage, world }: MemberContext,
+  rewriteCurrent: () => Promise<void>,
+): readonly SmallFile[] {
+  const { clusterId, id: memberId } = identity
   return [
     {
       copies: copiesOf(IDENTITY),
       isWritten: () => true,
-      rewrite: () => writeIdentity(disk, { memberId, clusterId }),
+      rewrite: () => writeIdentity(world.disk, { memberId, clusterId }),
     },
     {
       copies: copiesOf(CURRENT),
-      isWritten: () => host.state().path !== FIRST_STATE,
-      rewrite: () => host.rewriteCurrent(),
+      isWritten: () => storage.state.path !== FIRST_STATE,
+      rewrite: rewriteCurrent,
     },
-    { copies: [VOTE_FILE], isWritten: () => true, rewrite: () => host.voteFile.save() },
+    { copies: [VOTE_FILE], isWritten: () => true, rewrite: () => storage.voteFile.save() },
   ]
 }
 

@@ -1,8 +1,4 @@
 import type { Timer } from '../../base/index.ts'
-import type { WatchHub } from '../../state/mvcc/index.ts'
-import type { RaftStatus } from '../../raft/core/index.ts'
-import type { RaftLog } from '../../raft/log/index.ts'
-import type { PeerTransport } from '../../raft/transport/index.ts'
 import { MemberError } from '../api.ts'
 import { CompactionTimes } from '../metrics/compaction-times.ts'
 import { DISK_BUCKETS, Durations } from '../metrics/durations.ts'
@@ -12,10 +8,13 @@ import { CutLog, forgetCut } from '../repair/log-cut.ts'
 import { LogRetention } from '../loop/log-retention.ts'
 import { isDamage } from '../lifecycle/open-member.ts'
 import { hasQuorumWithout } from '../lifecycle/join-cluster.ts'
+import type { MemberContext } from '../context.ts'
+import type { MemberStorage } from '../disk/storage.ts'
+import type { Replication } from '../loop/replication.ts'
 import type { MemberOptions, World } from '../options.ts'
 import { warmUp } from './warm-up.ts'
 import { Scrubber } from '../repair/scrubber.ts'
-import { smallFiles, type SmallFilesHost } from '../repair/small-files.ts'
+import { smallFiles } from '../repair/small-files.ts'
 import { FLUSH_BYTES } from '../disk/state-backend.ts'
 
 /** Keys that one step of removing compacted history looks at. */
@@ -29,8 +28,6 @@ const HEAR_PAUSE_MS = 2
 const HEAR_AFTER_MS = 300
 /** Before much that was written goes to the store; for the same reason. */
 const FLUSH_PAUSE_MS = 60
-/** A slice for watchers that lag: a put meets one in each of the many turns that it needs. */
-const PUMP_MS = 1
 /** Between two slices of compaction, so that it never takes more than half of the loop. */
 const COMPACT_PAUSE_MS = 10
 /**
@@ -42,16 +39,6 @@ const COMPACT_AHEAD_BYTES = 4 * FLUSH_BYTES
 /** A lease with so many keys may get ten times as many, and then be revoked. */
 const WARM_UP_FROM_KEYS = 10_000
 const SIZE_REFRESH_MS = 2_000
-
-export interface HousekeeperHost extends SmallFilesHost {
-  readonly raftLog: RaftLog
-  readonly hub: WatchHub
-  readonly transport: Pick<PeerTransport, 'peers'>
-  raftStatus(): RaftStatus
-  /** Unwritten state went to the store: applying may go on. */
-  drained(): void
-  fatal(error: unknown): void
-}
 
 interface CompactionWaiter {
   readonly revision: number
@@ -70,8 +57,9 @@ export class Housekeeper {
   readonly #compactions: CompactionTimes
   readonly #world: World
   readonly #options: MemberOptions
-  readonly #host: HousekeeperHost
-  readonly #needs: LogRetention
+  readonly #storage: MemberStorage
+  readonly #replication: Replication
+  readonly #retention: LogRetention
   readonly #compactionWaiters = new Set<CompactionWaiter>()
   readonly #scrubber: Scrubber
   readonly #cut: CutLog
@@ -81,25 +69,26 @@ export class Housekeeper {
   #truncating = false
   #compacting = false
   #hearing = false
-  #pumping = false
   #warmedUp = false
   #dbSize = 0
   #dbSizeAt = -Infinity
   #stopped = false
 
-  constructor(world: World, options: MemberOptions, host: HousekeeperHost) {
+  constructor(context: MemberContext, replication: Replication) {
+    const { identity, options, storage, transport, world } = context
     this.#world = world
     this.#compactions = new CompactionTimes(world.clock)
     this.#cut = new CutLog(world)
     this.#options = options
-    this.#host = host
-    this.#needs = new LogRetention(host.transport)
+    this.#storage = storage
+    this.#replication = replication
+    this.#retention = new LogRetention(transport)
     this.#scrubber = new Scrubber(world, {
-      raftLog: host.raftLog,
-      smallFiles: smallFiles(world.disk, host),
-      state: () => host.state(),
-      isSpare: () => hasQuorumWithout(world, host.state().machine, host.identity.id),
-      fatal: (error) => host.fatal(error),
+      raftLog: storage.raftLog,
+      smallFiles: smallFiles(context, () => replication.snapshots.rewriteCurrent()),
+      state: () => storage.state,
+      isSpare: () => hasQuorumWithout(world, storage.machine, identity.id),
+      fatal: (error) => replication.fatal(error),
       forgetLog: (to) => this.#forgetLog(to),
     })
   }
@@ -115,8 +104,8 @@ export class Housekeeper {
   /** A heartbeat interval is over: so is the time of some logins. */
   ticked(): void {
     if (this.#options.mendsDisk) this.#scrubber.start()
-    const { appliedTerm, auth, lessor } = this.#host.state().machine
-    if (this.#cut.isJustMended(this.#host.raftStatus(), appliedTerm)) {
+    const { appliedTerm, auth, lessor } = this.#storage.machine
+    if (this.#cut.isJustMended(this.#replication.loop.status, appliedTerm)) {
       this.#run(() => forgetCut(this.#world.disk))
     }
     if (!this.#warmedUp && lessor.keysMost >= WARM_UP_FROM_KEYS) {
@@ -134,17 +123,7 @@ export class Housekeeper {
   /** Somebody met a fault: it ends the member, unless that is needed and a part of it is whole. */
   met(error: Error): void {
     if (isDamage(error)) this.#scrubber.met(error)
-    else this.#host.fatal(error)
-  }
-
-  /** Some watcher is behind. */
-  pumpSoon(): void {
-    if (this.#pumping || this.#stopped) return
-    this.#pumping = true
-    this.#world.clock.defer(() => {
-      this.#pumping = false
-      this.#guard(() => this.#pump())
-    })
+    else this.#replication.fatal(error)
   }
 
   sizes(): { dbSize: number; dbSizeInUse: number } {
@@ -154,7 +133,7 @@ export class Housekeeper {
       this.#run(() => this.measure())
     }
     // Never 0, as in etcd: the gateway would leave it out, and whoever divides by it is surprised.
-    const dbSizeInUse = Math.max(this.#host.state().machine.store.historyBytes, 1)
+    const dbSizeInUse = Math.max(this.#storage.machine.store.historyBytes, 1)
     return { dbSize: Math.max(this.#dbSize, dbSizeInUse), dbSizeInUse }
   }
 
@@ -169,12 +148,12 @@ export class Housekeeper {
 
   /** Finds out what the state's store takes on the disk now. */
   async measure(): Promise<void> {
-    this.#dbSize = await this.#host.state().store.size()
+    this.#dbSize = await this.#storage.state.store.size()
   }
 
   /** Resolves when nothing below `revision` is left to remove and that is durable. */
   async compacted(revision: number, signal: AbortSignal): Promise<void> {
-    const { store } = this.#host.state().machine
+    const { store } = this.#storage.machine
     if (!(store.compactRevision >= revision && store.compactFinished)) {
       await this.#waitCompacted(revision, signal)
     }
@@ -226,7 +205,7 @@ export class Housekeeper {
   #run(work: () => Promise<void>): void {
     if (this.#stopped) return
     this.#work = this.#work.then(work).catch((error: unknown) => {
-      if (!this.#stopped) this.#host.fatal(error)
+      if (!this.#stopped) this.#replication.fatal(error)
     })
   }
 
@@ -236,12 +215,12 @@ export class Housekeeper {
     try {
       act()
     } catch (error) {
-      this.#host.fatal(error)
+      this.#replication.fatal(error)
     }
   }
 
   #scheduleFlush(): void {
-    const { backend } = this.#host.state()
+    const { backend } = this.#storage.state
     if (backend.pendingBytes >= FLUSH_BYTES && !backend.flushing) return this.#flushSoon()
     if (this.#flushTimer !== undefined || this.#stopped) return
     this.#flushTimer = this.#world.clock.after(LIMITS.flushMs, () => {
@@ -266,14 +245,14 @@ export class Housekeeper {
 
   async #commit(sync: boolean): Promise<void> {
     const { clock } = this.#world
-    const { backend } = this.#host.state()
+    const { backend } = this.#storage.state
     const started = clock.now()
     try {
       if (await backend.flush(sync)) this.#commits.note(clock.now() - started)
-      this.#host.drained()
+      this.#replication.loop.resumeApplying()
     } catch (error) {
       // Whoever waits for it, the member ends.
-      this.#host.fatal(error)
+      this.#replication.fatal(error)
       throw error
     }
   }
@@ -283,9 +262,9 @@ export class Housekeeper {
    * lag a little, and what they need who are sent the state, unless that is too much.
    */
   #truncateLog(): void {
-    const { raftLog } = this.#host
+    const { raftLog } = this.#storage
     const { snapshotCount, snapshotCatchupEntries } = this.#options
-    const { machine } = this.#host.state()
+    const { machine } = this.#storage.state
     const index = machine.appliedIndex
     const { bytes, firstIndex, lastIndex } = raftLog.stats()
     const kept = index - firstIndex + 1
@@ -293,7 +272,7 @@ export class Housekeeper {
     // Where most is not applied yet, little can go.
     const isLarge = bytes > bytesMax && kept > (lastIndex - firstIndex) / 2
     // Asked each time: it must see who has caught up.
-    const neededFrom = this.#needs.first(this.#host.raftStatus(), snapshotCatchupEntries)
+    const neededFrom = this.#retention.first(this.#replication.loop.status, snapshotCatchupEntries)
     if (this.#truncating || (kept < snapshotCount + snapshotCatchupEntries && !isLarge)) return
     const spare = Math.min(index - snapshotCatchupEntries, neededFrom - 1)
     if (spare < firstIndex + snapshotCount - 1 && !isLarge) return
@@ -321,9 +300,9 @@ export class Housekeeper {
   /** Truncates the log through `last`, which is applied: that part of it is damaged. */
   #forgetLog(last: number): void {
     this.#run(async () => {
-      const { appliedIndex } = this.#host.state().machine
+      const { appliedIndex } = this.#storage.machine
       await this.#commit(true)
-      const { raftLog } = this.#host
+      const { raftLog } = this.#storage
       // What the log does not know to be committed goes when the damage is found again.
       const to = Math.min(last, raftLog.hardState().commit)
       if (to >= raftLog.firstIndex()) raftLog.truncate(to, appliedIndex)
@@ -331,25 +310,25 @@ export class Housekeeper {
   }
 
   #hearDeletes(pauseMs = HEAR_AFTER_MS): void {
-    if (this.#hearing || this.#host.state().machine.store.hearSome(0)) return
+    if (this.#hearing || this.#storage.machine.store.hearSome(0)) return
     this.#hearing = true
     this.#world.clock.after(pauseMs, () => {
       this.#hearing = false
       this.#guard(() => {
-        this.#host.state().machine.store.hearSome(HEAR_STEP_KEYS)
+        this.#storage.machine.store.hearSome(HEAR_STEP_KEYS)
         this.#hearDeletes(HEAR_PAUSE_MS)
       })
     })
   }
 
   #compact(): void {
-    if (this.#compacting || this.#host.state().machine.store.compactFinished) return
+    if (this.#compacting || this.#storage.machine.store.compactFinished) return
     this.#compacting = true
     this.#compactSlice()
   }
 
   #compactSlice(): void {
-    const { backend, machine } = this.#host.state()
+    const { backend, machine } = this.#storage.state
     const { store } = machine
     const { clock } = this.#world
     const since = clock.now()
@@ -372,12 +351,5 @@ export class Housekeeper {
     for (const waiter of this.#compactionWaiters) {
       if (waiter.revision <= compactRevision) waiter.done()
     }
-  }
-
-  /** Serves watchers that lag, a slice at a time, until none has anything waiting. */
-  #pump(): void {
-    const { clock } = this.#world
-    const end = clock.now() + PUMP_MS
-    if (this.#host.hub.pump(() => clock.now() < end)) this.pumpSoon()
   }
 }

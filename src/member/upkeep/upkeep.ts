@@ -8,9 +8,8 @@ import {
   type Timer,
 } from '../../base/index.ts'
 import type { HistoryHash } from '../../state/mvcc/index.ts'
-import { AlarmAction, AlarmType, type Init, type LeaseCheckpoint } from '../../proto/index.ts'
-import type { PeerTransport } from '../../raft/transport/index.ts'
-import type { Caller, MemberIdentity, ProposedRequest } from '../api.ts'
+import { AlarmAction, AlarmType } from '../../proto/index.ts'
+import type { Caller, MemberMaintenance, ProposedRequest } from '../api.ts'
 import { AutoCompactor } from './auto-compaction.ts'
 import { CorruptionCheck } from '../repair/corruption-check.ts'
 import { devicesOf, DiskSpace } from '../disk/disk-space.ts'
@@ -18,15 +17,15 @@ import { writeRebuildMarker } from '../repair/rebuild-marker.ts'
 import { hashHistory, hashState } from '../repair/hashes.ts'
 import type { Housekeeper } from './housekeeper.ts'
 import { LIMITS } from '../limits.ts'
+import type { MemberContext } from '../context.ts'
+import { BACKGROUND_CALLER } from '../loop/root-call.ts'
 import type { MemberOptions, World } from '../options.ts'
 import { Quota } from './quota.ts'
 import type { SnapshotTransfer } from '../loop/snapshot-transfer.ts'
-import type { State } from '../disk/state.ts'
 import { DivergenceCheck } from '../repair/divergence-check.ts'
 
 /** The member that is looked after, as it looks after itself. */
 export interface UpkeepMember {
-  readonly identity: MemberIdentity
   /** Whether it keeps the deadlines of leases now. */
   readonly leading: boolean
   readonly snapshots: Pick<SnapshotTransfer, 'awaited'>
@@ -36,34 +35,26 @@ export interface UpkeepMember {
   fail(error: Error): void
 }
 
-export interface UpkeepParts {
-  readonly transport: PeerTransport
-  readonly keeper: Pick<Housekeeper, 'measure' | 'sizes'>
-  state(): State
-}
-
 /** A member whose data is in doubt goes on for so long. */
 const STEP_ASIDE_MS = 100
 
 /** Less than this LevelDB keeps in its write-ahead file anyway. */
 const WORTH_FREEING_BYTES = 4 * 1024 * 1024
 
-/** For what a member does by itself: only its time ends it. */
-const BACKGROUND_CALLER: Caller = { aborted: false }
-
 /**
  * What a member does by itself for the good order of the cluster: it tells of itself, keeps to the
  * quota, compacts history, compares the members' data, and has the version that all agree on.
  */
-export class Upkeep {
+export class Upkeep implements MemberMaintenance {
   readonly quota: Quota
   readonly #world: World
   readonly #options: MemberOptions
   readonly #member: UpkeepMember
-  readonly #parts: UpkeepParts
+  readonly #context: MemberContext
+  readonly #keeper: Housekeeper
   readonly #compactor: AutoCompactor | undefined
   readonly #check: CorruptionCheck
-  readonly #trails: DivergenceCheck
+  readonly #divergence: DivergenceCheck
   readonly #spaces: readonly DiskSpace[]
   /** By what they are for. */
   readonly #timers = new Map<() => void, Timer>()
@@ -74,14 +65,15 @@ export class Upkeep {
   #defragmenting: Promise<void> | undefined
   #stopped = false
 
-  constructor(world: World, options: MemberOptions, member: UpkeepMember, parts: UpkeepParts) {
+  constructor(context: MemberContext, member: UpkeepMember, keeper: Housekeeper) {
+    const { identity, options, transport, world } = context
     const { clock, log } = world
     this.#world = world
     this.#options = options
     this.#member = member
-    this.#parts = parts
-    const { transport } = parts
-    const self = member.identity.id
+    this.#context = context
+    this.#keeper = keeper
+    const self = identity.id
     const propose = (request: ProposedRequest) => member.propose(request, BACKGROUND_CALLER)
     this.#spaces = devicesOf(world).map((device) => new DiskSpace(device))
     this.quota = new Quota(options, self, world, {
@@ -114,7 +106,7 @@ export class Upkeep {
       hash: (revision) => this.hashHistory(revision, BACKGROUND_CALLER),
       propose,
     })
-    this.#trails = new DivergenceCheck(log, {
+    this.#divergence = new DivergenceCheck(log, {
       ...others,
       trail: () => ({
         applied: this.#machine.appliedIndex,
@@ -127,7 +119,7 @@ export class Upkeep {
         const action = isAside ? AlarmAction.ACTIVATE : AlarmAction.DEACTIVATE
         return propose({ alarm: { action, alarm: CORRUPT_ASIDE, memberID } })
       },
-      doubt: options.mendsDisk ? (why) => this.#doubt(why) : undefined,
+      doubt: options.mendsDisk ? (why) => this.#requestRebuild(why) : undefined,
     })
   }
 
@@ -139,7 +131,7 @@ export class Upkeep {
   async publish(): Promise<boolean> {
     const { advertiseClientUrls: clientUrls, clusterVersion, heartbeatMs, name } = this.#options
     const { clock, log } = this.#world
-    const memberID = this.#member.identity.id
+    const memberID = this.#context.identity.id
     const attributes = { memberID, memberAttributes: { name, clientUrls } }
     const propose = (request: ProposedRequest) => this.#member.propose(request, BACKGROUND_CALLER)
     const failures = new ThrottledLog(clock, log)
@@ -172,17 +164,9 @@ export class Upkeep {
     if (this.#options.initialCorruptCheck) await this.#check.atStart()
   }
 
-  /** Has all members know what is left of leases, for the next leader; 0 is the whole time. */
-  checkpointLeases(
-    checkpoints: readonly Init<LeaseCheckpoint>[],
-    caller = BACKGROUND_CALLER,
-  ): Later<ApplyReply> {
-    return this.#member.propose({ leaseCheckpoint: { checkpoints } }, caller)
-  }
-
   /** Answers a peer that compares; undefined when it asks for something else. */
   answer(method: string, body: Uint8Array): Promise<Uint8Array> | undefined {
-    return this.#check.answer(method, body) ?? this.#trails.answer(method)
+    return this.#check.answer(method, body) ?? this.#divergence.answer(method)
   }
 
   /** Hashes history up to `revision`, 0 for all: equal on all members. */
@@ -193,7 +177,7 @@ export class Upkeep {
 
   /** Hashes what is on this member's disk. */
   hashState(): Promise<number> {
-    return hashState(this.#parts.state())
+    return hashState(this.#context.storage.state)
   }
 
   /** Gives free space of the state's store back to the disk. Calls under way share one turn. */
@@ -205,7 +189,7 @@ export class Upkeep {
   }
 
   get #machine(): StateMachine {
-    return this.#parts.state().machine
+    return this.#context.storage.machine
   }
 
   #begin(): void {
@@ -220,7 +204,7 @@ export class Upkeep {
     this.#freedRevision = this.#machine.store.compactRevision
     this.#every(LIMITS.upkeepMs, () => this.#freeCompacted())
     this.#every(LIMITS.compareTrailsMs, async () => {
-      if (this.#mayCompare()) await this.#trails.run()
+      if (this.#mayCompare()) await this.#divergence.run()
     })
     this.#every(corruptCheckMs, () => this.#compareNewest())
     this.#every(compactHashCheckMs, () => this.#compareCompacted())
@@ -267,14 +251,14 @@ export class Upkeep {
     const due = compactRevision > this.#checkedRevision
     if (due) {
       const peers = await this.#check.run(compactRevision)
-      if (peers === this.#parts.transport.peers().length) this.#checkedRevision = compactRevision
+      if (peers === this.#context.transport.peers().length) this.#checkedRevision = compactRevision
     }
     const fields = { 'number-of-hashes-checked': due ? 1 : 0 }
     this.#world.log.info('finished compaction hash check', fields)
   }
 
   /** Has the next start take the state of the peers, and that be soon. */
-  async #doubt(why: string): Promise<void> {
+  async #requestRebuild(why: string): Promise<void> {
     const { clock, disk } = this.#world
     await writeRebuildMarker(disk, why)
     // Whoever found out is answered first.
@@ -306,9 +290,8 @@ export class Upkeep {
 
   /** Where at least so many bytes are to be gained. */
   async #defragmentFrom(threshold: number): Promise<void> {
-    const { keeper } = this.#parts
-    await keeper.measure()
-    const { dbSize, dbSizeInUse } = keeper.sizes()
+    await this.#keeper.measure()
+    const { dbSize, dbSizeInUse } = this.#keeper.sizes()
     if (dbSize - dbSizeInUse >= threshold) return this.defragment()
     // Etcd's words, which are looked for.
     this.#world.log.info('Skipping defragmentation', { dbSize, dbSizeInUse, threshold })
@@ -318,9 +301,9 @@ export class Upkeep {
     const { clock, log } = this.#world
     const started = clock.now()
     log.info('starting defragment')
-    await this.#parts.state().backend.compact()
+    await this.#context.storage.state.backend.compact()
     // Whoever asked for it looks at the size next.
-    if (!this.#stopped) await this.#parts.keeper.measure()
+    if (!this.#stopped) await this.#keeper.measure()
     log.info('finished defragment', { 'took-ms': Math.round(clock.now() - started) })
   }
 }

@@ -483,7 +483,7 @@ const LEASES: readonly Mutant[] = [
   },
   {
     name: 'renews what the next leader will end before',
-    patch: patch('member/loop/leader-calls', 'if (!checkpointed)', 'if (true)'),
+    patch: patch('member/upkeep/leases', 'if (!checkpointed)', 'if (true)'),
     world: HEIRS,
     seedsMax: 20,
   },

@@ -1,0 +1,13 @@
+import type { PeerTransport } from '../raft/transport/index.ts'
+import type { MemberIdentity } from './api.ts'
+import type { MemberStorage } from './disk/storage.ts'
+import type { MemberOptions, World } from './options.ts'
+
+/** The environment, settings and open resources that all parts of a running member share. */
+export interface MemberContext {
+  readonly world: World
+  readonly options: MemberOptions
+  readonly identity: MemberIdentity
+  readonly storage: MemberStorage
+  readonly transport: PeerTransport
+}

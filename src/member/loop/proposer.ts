@@ -1,0 +1,58 @@
+import type { ApplyReply } from '../../state/apply/index.ts'
+import { Later } from '../../base/index.ts'
+import { MemberError, type Caller, type ProposedRequest } from '../api.ts'
+import type { MemberContext } from '../context.ts'
+import { LIMITS } from '../limits.ts'
+import type { Quota } from '../upkeep/quota.ts'
+import { TOO_MANY_REQUESTS } from './proposals.ts'
+import type { Replication } from './replication.ts'
+import { RequestEncoder } from './request-encoder.ts'
+
+/** Admits write requests: checks load, quota and size, then queues them for Raft. */
+export class Proposer {
+  readonly #context: MemberContext
+  readonly #replication: Replication
+  readonly #quota: Quota
+  readonly #encoder = new RequestEncoder()
+
+  constructor(context: MemberContext, replication: Replication, quota: Quota) {
+    this.#context = context
+    this.#replication = replication
+    this.#quota = quota
+  }
+
+  /** See `Member.propose`. A request that is refused here is never applied. */
+  propose(request: ProposedRequest, caller: Caller): Later<ApplyReply> {
+    try {
+      const refusal = this.#replication.unavailable()
+      return refusal === undefined ? this.#admit(request, caller) : Later.failed(refusal)
+    } catch (error) {
+      return Later.failed(error)
+    }
+  }
+
+  #admit(request: ProposedRequest, caller: Caller): Later<ApplyReply> {
+    const { options, storage } = this.#context
+    const { loop, proposals } = this.#replication
+    const author = storage.machine.auth.enabled ? caller.author : undefined
+    // A full disk is the only log failure that a member survives.
+    if (loop.writer.stopped) {
+      // Clients treat NOSPACE on Authenticate as fatal; Unavailable makes them try another member.
+      const code = request.authenticate === undefined ? 'noSpace' : 'stopped'
+      return Later.failed(new MemberError(code, 'the disk is full'))
+    }
+    if (loop.backlog > LIMITS.applyBacklogEntries || proposals.crowded) {
+      return Later.failed(TOO_MANY_REQUESTS)
+    }
+    const refused = this.#quota.refuse(request)
+    if (refused !== undefined) return refused
+    const data = this.#encoder.encode(request, proposals.newId(), author)
+    if (data.length > options.maxRequestBytes) {
+      const text = `a request of ${data.length} bytes is too large`
+      return Later.failed(new MemberError('requestTooLarge', text))
+    }
+    const applied = proposals.add(data, caller)
+    loop.schedule()
+    return applied
+  }
+}

@@ -1,0 +1,123 @@
+import { Later, type DiskError } from '../../base/index.ts'
+import type { Raft } from '../../raft/core/index.ts'
+import { MemberError } from '../api.ts'
+import type { MemberContext } from '../context.ts'
+import { isNoSpace } from '../disk/disk-space.ts'
+import type { State } from '../disk/state.ts'
+import type { RunState } from '../lifecycle/run-state.ts'
+import { LIMITS, requestTimeoutMs } from '../limits.ts'
+import { PeerCounts } from '../metrics/peer-counts.ts'
+import { FullDisk } from '../repair/full-disk.ts'
+import { LeaderHandover } from './leader-handover.ts'
+import { Proposals } from './proposals.ts'
+import { RaftLoop, type RaftLoopEvents } from './raft-loop.ts'
+import { ReadQueue } from './read-queue.ts'
+import { SnapshotTransfer } from './snapshot-transfer.ts'
+
+/** What replication reports to the rest of the member. All calls are synchronous. */
+export interface ReplicationEvents extends Omit<RaftLoopEvents, 'fatal'> {
+  /** A received snapshot is durable, and must replace the current state now. */
+  stateReceived(next: State): void
+  /** Reading the state for a peer failed. */
+  stateUnreadable(fault: DiskError): void
+}
+
+/**
+ * The part of a member that runs Raft: the Ready loop, the proposals and reads that wait for it,
+ * snapshot transfers, and leadership handover.
+ */
+export class Replication {
+  readonly proposals: Proposals
+  readonly reads: ReadQueue
+  readonly peerCounts: PeerCounts
+  readonly snapshots: SnapshotTransfer
+  readonly loop: RaftLoop
+  readonly handover: LeaderHandover
+  readonly fullDisk: FullDisk
+  readonly #runState: RunState
+  readonly #events: ReplicationEvents
+
+  constructor(context: MemberContext, raft: Raft, runState: RunState, events: ReplicationEvents) {
+    const { options, storage, transport, world } = context
+    const timeoutMs = requestTimeoutMs(options)
+    this.#runState = runState
+    this.#events = events
+    this.proposals = new Proposals(world.clock, world.random, {
+      timeoutMs,
+      queueBytesMax: LIMITS.proposalQueueBytes,
+      waitMs: LIMITS.proposalWaitMs,
+    })
+    this.reads = new ReadQueue(world.clock, world.random, timeoutMs, {
+      readIndex: (readId) => raft.readIndex(readId),
+      askSoon: () => this.loop.schedule(),
+      applied: () => storage.machine.appliedIndex,
+    })
+    this.peerCounts = new PeerCounts(transport)
+    this.snapshots = new SnapshotTransfer(context, this.peerCounts, {
+      step: (message) => this.loop.stepNow(message),
+      report: (id, ok) => this.loop.tell((raft) => raft.reportSnapshot(id, ok)),
+      swapped: (next) => this.#stateReceived(next),
+      sendFailed: (fault) => this.#sendFailed(fault),
+    })
+    const { proposals, reads, snapshots } = this
+    this.loop = new RaftLoop(
+      { ...context, raft, proposals, reads, snapshots },
+      { ...events, ticked: () => this.#ticked(), fatal: (error) => this.fatal(error) },
+    )
+    this.handover = new LeaderHandover({ ...context, loop: this.loop })
+    this.fullDisk = new FullDisk(world, {
+      loop: this.loop,
+      proposals,
+      end: (error) => runState.abort(error),
+    })
+  }
+
+  /** The error for new requests while the member cannot serve any; otherwise undefined. */
+  unavailable(): MemberError | undefined {
+    if (this.#runState.stopped) return new MemberError('stopped', 'the member is stopping')
+    if (!this.snapshots.lacksSpace) return undefined
+    return new MemberError('stopped', "the member has no disk space for the leader's snapshot")
+  }
+
+  /** See `Member.linearizable`. */
+  linearizable(): Later<void> {
+    const refusal = this.unavailable()
+    if (refusal !== undefined) return Later.failed(refusal)
+    const read = this.reads.add()
+    this.loop.schedule()
+    return read
+  }
+
+  /** Stops the member after a fault. A full disk only makes it read-only; see {@link FullDisk}. */
+  fatal(error: unknown): void {
+    if (isNoSpace(error) && !this.#runState.stopped) this.fullDisk.met(error)
+    else this.#runState.abort(error)
+  }
+
+  /** Starts no further work, and fails the pending proposals and reads with `reason`. */
+  halt(reason: string): void {
+    this.loop.halt()
+    this.fullDisk.halt()
+    this.proposals.failAll(new MemberError('stopped', reason))
+    this.reads.failAll(new MemberError('stopped', reason))
+    this.snapshots.stop()
+  }
+
+  #ticked(): void {
+    this.peerCounts.sample()
+    this.#events.ticked()
+    // A transferee whose disk is also full would depose this leader and never win the election.
+    if (this.fullDisk.error === undefined) this.handover.ticked()
+  }
+
+  #stateReceived(next: State): void {
+    this.#events.stateReceived(next)
+    this.loop.stateReplaced(next.machine.appliedIndex)
+  }
+
+  /** A leader that cannot send snapshots must not stay: its quorum may depend on one. */
+  #sendFailed(fault: DiskError): void {
+    if (isNoSpace(fault)) this.#runState.abort(fault)
+    else this.#events.stateUnreadable(fault)
+  }
+}
