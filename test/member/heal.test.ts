@@ -8,6 +8,7 @@ import {
   type Disk,
   type DiskStore,
 } from '../../src/base/index.ts'
+import { stallCause, StallMeter } from '../../src/member/loop/stall-meter.ts'
 import { writeRebuildMarker } from '../../src/member/repair/rebuild-marker.ts'
 import { noteCut } from '../../src/member/repair/log-cut.ts'
 import { AlarmType } from '../../src/proto/index.ts'
@@ -237,6 +238,44 @@ t.test(
     }
   },
 )
+
+t.test('a leader whose write is late names the cause: the disk or a lack of CPU', async (t) => {
+  /** The first warning of a leader whose write takes 1.2 s, while `meanwhile` lets time pass. */
+  async function warning(meanwhile: (rig: MemberRig, name: string) => Promise<void>) {
+    const rig = new MemberRig(1, {})
+    await rig.led()
+    await rig.putAll('m1', 10)
+    const name = rig.cluster.leader() ?? ''
+    rig.cluster.process(name).disk.hang(1_200)
+    rig.put(name)
+    await meanwhile(rig, name)
+    return rig.world.trace.recent(1000).find((line) => line.includes('transferring leadership'))
+  }
+  const starved = (pauseMs: number) => async (rig: MemberRig, name: string) => {
+    for (let passed = 0; passed < 1_500; passed += pauseMs + 10) {
+      await rig.world.runFor(10)
+      rig.cluster.process(name).pause()
+      await rig.world.runFor(pauseMs)
+      rig.cluster.process(name).resume()
+    }
+    await rig.world.runFor(10)
+  }
+  const disk = await warning(({ world }) => world.runFor(1_500))
+  t.match(disk, /the disk has not completed a write.*"event-loop-delay-ms":\d{1,2}\b/)
+  t.match(await warning(starved(1_100)), /short of CPU.*"event-loop-delay-ms":(9|10)\d\d\b/)
+  t.match(await warning(starved(350)), /short of CPU/, 'short delays add up')
+})
+
+t.test('event-loop delay counts only for the wait in which it happened', async (t) => {
+  const meter = new StallMeter(100)
+  meter.sample(0, 0)
+  meter.sample(5_000, 4_990)
+  t.equal(stallCause(meter, 1_000), 'cpu')
+  for (let ms = 100; ms <= 1_000; ms += 100) meter.sample(5_000 + ms, 4_990 + ms)
+  t.equal(stallCause(meter, 1_000), 'disk', 'the write is still pending after a second on time')
+  meter.sample(6_100, 50)
+  t.equal(meter.loopDelayMs, 0, 'the next write starts from zero')
+})
 
 t.test('a member whose history differs takes that of the others', async (t) => {
   for (const seed of seedsOf(t, 2)) {

@@ -1,9 +1,15 @@
 import { MemberError } from '../api.ts'
 import type { MemberContext } from '../context.ts'
 import type { RaftLoop } from './raft-loop.ts'
+import { stallCause, StallMeter } from './stall-meter.ts'
 
 /** What one write of state may take: where memory was full of it, a slow disk has much to do. */
 const STATE_WRITE_MS = 10_000
+
+const STALL_WARNINGS = {
+  disk: 'the disk has not completed a write in time: transferring leadership',
+  cpu: 'this process is short of CPU or was paused, so a write is late: transferring leadership',
+} as const
 
 export interface LeaderHandoverParts extends MemberContext {
   readonly loop: RaftLoop
@@ -15,6 +21,8 @@ export interface LeaderHandoverParts extends MemberContext {
  */
 export class LeaderHandover {
   readonly #parts: LeaderHandoverParts
+  readonly #logStall: StallMeter
+  readonly #stateStall: StallMeter
   /** Who is asked now. */
   #transferee: { readonly id: bigint; readonly lost: () => void } | undefined
 
@@ -25,23 +33,30 @@ export class LeaderHandover {
 
   constructor(parts: LeaderHandoverParts) {
     this.#parts = parts
+    this.#logStall = new StallMeter(parts.options.heartbeatMs)
+    this.#stateStall = new StallMeter(parts.options.heartbeatMs)
   }
 
   /** A heartbeat interval is over. */
   ticked(): void {
     const { world, options, loop } = this.#parts
     const now = world.clock.now()
-    if (loop.status.role !== 'leader') {
-      this.#ledSince = now
-      return
-    }
-    // Under a load that one disk cannot take the next leader's would not, either: it gets its time.
-    const stateMs = Math.min(loop.applier.stalledMs, now - this.#ledSince)
-    const hangs = loop.writer.stalledMs >= options.electionMs || stateMs >= STATE_WRITE_MS
-    if (!hangs || now - this.#triedAt < options.electionMs) return
-    if (loop.status.progress.length === 1) return
+    const isLeader = loop.status.role === 'leader'
+    if (!isLeader) this.#ledSince = now
+    this.#logStall.sample(now, loop.writer.stalledMs)
+    // A load that saturates one disk saturates the next leader's too: give each the full time.
+    this.#stateStall.sample(now, Math.min(loop.applier.stalledMs, now - this.#ledSince))
+    if (!isLeader || loop.status.progress.length === 1) return
+    const isLogStalled = this.#logStall.waitedMs >= options.electionMs
+    const stall = isLogStalled ? this.#logStall : this.#stateStall
+    const limitMs = isLogStalled ? options.electionMs : STATE_WRITE_MS
+    if (stall.waitedMs < limitMs || now - this.#triedAt < options.electionMs) return
     this.#triedAt = now
-    world.log.warn('the disk hangs: leadership is handed over')
+    world.log.warn(STALL_WARNINGS[stallCause(stall, limitMs)], {
+      write: isLogStalled ? 'log' : 'state',
+      'waited-ms': Math.round(stall.waitedMs),
+      'event-loop-delay-ms': Math.round(stall.loopDelayMs),
+    })
     void this.run()
   }
 
