@@ -19,7 +19,7 @@ export type { DurationFigures } from './metrics/durations.ts'
 export type { MemberFigures, MemberStatus } from './metrics/figures.ts'
 export type { PeerFigures } from './metrics/peer-counts.ts'
 
-/** Why a member could not serve a call. The state's own refusals are MvccError and LeaseError. */
+/** Why a member could not serve a call. The state machine throws MvccError and LeaseError. */
 export type MemberErrorCode =
   | 'noLeader'
   | 'leaderChanged'
@@ -39,35 +39,35 @@ export type MemberErrorCode =
 /** A call that this member could not serve. */
 export class MemberError extends KeelsonError<MemberErrorCode> {}
 
-/** Cluster, member and time of a reply; the services add the revision where etcd does. */
+/** The ids that go into response headers, and the member's name. */
 export interface MemberIdentity {
   readonly id: bigint
   readonly clusterId: bigint
   readonly name: string
 }
 
-/** Who waits for an answer; an AbortSignal is one, and so is a call. */
+/** The caller that waits for a reply. An AbortSignal and a gRPC call both qualify. */
 export interface Caller {
-  /** Nobody does any more. */
+  /** Whether the caller has cancelled. */
   readonly aborted: boolean
-  /** Who it is, where somebody has found out; asked while auth is enabled. */
+  /** The authenticated user, if known. Read only while auth is enabled. */
   readonly author?: Author | undefined
 }
 
-/** What a caller asks for; its id and its header are the member's to say. */
+/** A request to propose. The member adds the id and the header. */
 export type ProposedRequest = Omit<Init<InternalRaftRequest>, 'ID' | 'header'>
 
-/** What clients ask for about the members. URLs are in the form of `parsePeerUrl`, sorted. */
+/** A requested membership change. URLs are normalised by `parsePeerUrl`, and sorted. */
 export type MembershipWish =
   | { readonly type: 'add'; readonly peerURLs: readonly string[]; readonly isLearner: boolean }
   | { readonly type: 'update'; readonly id: bigint; readonly peerURLs: readonly string[] }
   | { readonly type: 'promote' | 'remove'; readonly id: bigint }
 
-/** Such a wish fulfilled. */
+/** The result of a membership change. */
 export interface MembersChanged {
-  /** Of the member that it was about. */
+  /** The member that was changed. */
   readonly id: bigint
-  /** All there are after it, sorted by id, as a reply takes them. */
+  /** All members after the change, sorted by id. */
   readonly members: Encodable<MemberListResponse>['members']
 }
 
@@ -84,7 +84,7 @@ export interface MemberMaintenance {
 /** One running member, as the services of `server/` see it. */
 export interface Member {
   readonly identity: MemberIdentity
-  /** The replicated state; read it freely, in one synchronous piece, never write it. */
+  /** The replicated store. It is read-only here, and consistent within one synchronous run. */
   readonly store: Store
   readonly watchHub: WatchHub
   readonly lessor: Lessor
@@ -93,27 +93,26 @@ export interface Member {
   term(): number
   /** The leader's id, 0n when none is known. */
   leader(): bigint
-  /** Whether this member is a learner, and so may serve little (etcd). */
+  /** Whether this member is a learner, which serves only a few calls, as in etcd. */
   learner(): boolean
-  /** What all members speak, as `3.7.0`; undefined while the cluster has not decided it. */
+  /** The cluster version, such as `3.7.0`; undefined until the cluster has decided it. */
   clusterVersion(): string | undefined
-  /** Called on every change of leader, with 0n while there is none. Returns the way to stop. */
+  /** Calls `listener` on each leader change, with 0n for none. Returns an unsubscribe function. */
   onLeaderChange(listener: (leader: bigint) => void): () => void
   /**
-   * Proposes on any member; settles as soon as this member has applied it, with a reply that is the
-   * caller's own. Fails with the refusals of the state (MvccError, LeaseError, AuthError) and of
-   * the member (MemberError); nothing is thrown. After a timeout or `leaderChanged` the request may
-   * still be applied later. With `cancelled` it is not: its caller was gone before it could be
+   * Proposes a request on any member, and settles once this member has applied it. The caller owns
+   * the reply. Never throws: it fails with MvccError, LeaseError, AuthError or MemberError. After a
+   * timeout or `leaderChanged` the request may still be applied. After `cancelled` it was never
    * proposed.
    */
   propose(request: ProposedRequest, caller: Caller): Later<ApplyReply>
   /** Settles when everything acknowledged before the call is applied here (ReadIndex, batched). */
   linearizable(): Later<void>
-  /** Resolves when all that a compaction at `revision` removes is removed here and durable. */
+  /** Resolves when the compaction at `revision` has finished on this member and is durable. */
   compacted(revision: number, signal: AbortSignal): Promise<void>
-  /** Renews on the leader, from any member. Answers the new TTL in seconds; throws LeaseError. */
+  /** Renews a lease on the leader. Returns the new TTL in seconds; throws LeaseError. */
   renewLease(id: bigint, signal: AbortSignal): Promise<number>
-  /** Asked of the leader; without a header. Unknown lease: `{ ID, TTL: -1 }`. */
+  /** The leader's answer, without a header. An unknown lease gives `{ ID, TTL: -1 }`. */
   leaseTimeToLive(
     id: bigint,
     keys: boolean,
@@ -122,22 +121,21 @@ export interface Member {
   /** All members, sorted by id. */
   members(): readonly MemberRecord[]
   /**
-   * Changes who is a member, through the leader; from when it resolves this member shows it. Fails
-   * with a MembershipError, or a NetworkError that has its code.
+   * Changes the membership through the leader, and resolves once this member shows the change.
+   * Fails with a MembershipError, or a NetworkError that carries its code.
    */
   changeMembers(wish: MembershipWish, signal: AbortSignal): Promise<MembersChanged>
   status(): MemberStatus
   /**
-   * All records of the state at one moment, while writes go on; the caller closes it. When the
-   * state is replaced by one of a peer's, reading fails.
+   * Pins a consistent view of all state records while writes continue. The caller closes it. Reads
+   * fail once a snapshot replaces the state.
    */
   pinState(): Promise<DiskSnapshot>
   /** All that metrics show, read at one moment. */
   figures(): MemberFigures
-  /** Hashes, and the state's store put in order. */
   readonly upkeep: MemberMaintenance
   /** Hands leadership to `to` and resolves once it leads. */
   moveLeader(to: bigint, signal: AbortSignal): Promise<void>
-  /** Hands leadership over where it has it, stops, and closes what it opened. */
+  /** Transfers leadership if this member has it, stops, and closes all resources. */
   stop(): Promise<void>
 }

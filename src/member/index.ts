@@ -1,13 +1,28 @@
 /**
- * member: one member of the cluster, whole but for the services before it.
+ * member: one member of the cluster, without the gRPC services in front of it.
  *
- * Raft's Ready loop between the disk, the peers, the state machine and the callers; the real Clock,
- * Disk and Random are here too. Invariants owned: an answer to a write is given only once its entry
- * is applied here; an answer to a linearizable read only behind a read point that came after the
- * question; state reaches its store together with its applied index, and the log is cut only
- * behind what is synced; a failed write to the log ends the member. Everything but the files named
- * `level-*`, `real-*` and `debug-socket` runs as well on a simulated world, so it must never read
- * time, randomness, files or sockets but through `World`.
+ * `startMember` opens the data directory and returns a `RunningMember`, which implements `Member`
+ * (api.ts). Subfolders:
+ * - loop: the Raft Ready loop, proposals, linearizable reads and snapshot transfer.
+ * - disk: the data directory and the state store; disk/level is the LevelDB implementation.
+ * - lifecycle: bootstrap, join, restore, start and membership changes.
+ * - upkeep: background work such as flushing, compaction, leases and the quota.
+ * - repair: detection of damaged or divergent data, and rebuilding from peers.
+ * - metrics: counters and histograms.
+ * - debug: the debug socket, and network wrappers for fault tests.
+ * - real-world: Node's clock, randomness and SHA-1.
+ * - supervisor: runs members as child processes.
+ *
+ * Invariants:
+ * - A write is answered only after its entry is applied on this member.
+ * - A linearizable read waits for a read index that was obtained after the read arrived.
+ * - The state is stored atomically with its applied index, and the log is truncated only up to
+ *   synced state.
+ * - A failed log write stops the member. If the disk is full, it first serves reads for a while.
+ *
+ * The simulator runs this code too, so it must reach time, randomness, files and sockets only
+ * through `World`. The exceptions are disk/level, disk/member-lock.ts, real-world, supervisor and
+ * the debug socket.
  */
 export * from './api.ts'
 export {

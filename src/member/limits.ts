@@ -1,54 +1,54 @@
-/** Bounds of one member. Bytes unless the name says otherwise. */
+/** The limits of one member, in bytes unless the name says otherwise. */
 export const LIMITS = {
-  /** Of entries in one append message (etcd: 1 MiB). */
+  /** Entry data in one append message (etcd: 1 MiB). */
   messageBytes: 1024 * 1024,
   inflightMessages: 512,
-  /** Read and encoded in one turn when a follower comes back. */
+  /** Unacknowledged data per follower. All of it is read and encoded in one turn on reconnect. */
   inflightBytes: 4 * 1024 * 1024,
-  /** Of the leader's uncommitted tail. */
+  /** The leader's uncommitted entries. */
   uncommittedBytes: 256 * 1024 * 1024,
-  /** Of entries handed out for applying at once. */
+  /** Committed entries handed to the applier at once. */
   committedBytes: 16 * 1024 * 1024,
-  /** Of requests that wait here for a leader. */
+  /** Requests queued on this member while it waits for a leader. */
   proposalQueueBytes: 256 * 1024 * 1024,
-  /** Requests shall not wait much longer than this behind others; more are refused. */
+  /** The target queueing time of a request. New requests are refused when it is far exceeded. */
   proposalWaitMs: 1000,
-  /** Committed and not yet applied entries at which new requests are refused (etcd: 5,000). */
+  /** New requests are refused above this many committed, unapplied entries (etcd: 5,000). */
   applyBacklogEntries: 5_000,
   /**
-   * The log may keep so many bytes for followers that lag, and more beside a larger state: a share
-   * of what it takes to send them that instead. What it keeps, a start reads.
+   * The log keeps at most `logBytes` for lagging followers, or `logShare` of the history size if
+   * that is more, since a larger snapshot costs more to send. Startup reads the whole log.
    */
   logBytes: 64 * 1024 * 1024,
   logShare: 1 / 4,
-  /** Unwritten state at which applying waits for the disk. */
+  /** Applying pauses while more state than this is unflushed. */
   unflushedStateBytes: 64 * 1024 * 1024,
-  /** One piece of work on the event loop. */
+  /** The longest slice of work on the event loop. */
   sliceMs: 5,
-  /** State goes to its store at least this often while it changes. */
+  /** The state is flushed at least this often while it changes. */
   flushMs: 100,
-  /** A request's time beside two election timeouts (etcd). */
+  /** The request timeout is this plus two election timeouts, as in etcd. */
   requestMs: 5_000,
   /**
-   * The leader looks for expired leases when the next one is due, but not more often than the first
-   * nor more seldom than the second (etcd: every 500 ms); and how many it takes at once.
+   * The leader scans for expired leases when the next one is due, within these bounds (etcd: every
+   * 500 ms). The two counts limit the revocations in flight and per scan.
    */
   leaseScanMinMs: 5,
   leaseScanMaxMs: 250,
   leaseRevokesInFlight: 256,
   leaseRevokesAScan: 500,
-  /** Leases looked at in one scan for deadlines that the other members should know. */
+  /** The number of leases that one scan considers for a checkpoint. */
   leaseCheckpointsAScan: 5_000,
   quotaDefault: 2 * 1024 * 1024 * 1024,
-  /** What the puts of one request may cost by the rules of the quota, beside their own bytes. */
+  /** The most that the puts of one request count against the quota beyond their own bytes. */
   quotaMarginBytes: 1024 * 1024,
-  /** How often a member looks after its quota, and the leader after the cluster's version. */
+  /** How often a member checks its quota, and the leader checks the cluster version. */
   upkeepMs: 500,
-  /** How often the leader compares the sums that the members keep of their state. */
+  /** How often the leader compares the members' running checksums. */
   compareTrailsMs: 5_000,
 } as const
 
-/** How long a request may wait for a leader, for a majority, and to be applied (etcd). */
+/** How long a request may take to find a leader, commit and be applied, as in etcd. */
 export function requestTimeoutMs({ electionMs }: { readonly electionMs: number }): number {
   return LIMITS.requestMs + 2 * electionMs
 }

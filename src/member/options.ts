@@ -1,11 +1,11 @@
 import type { Clock, Disk, Log, Network, Random } from '../base/index.ts'
 
-/** The worlds a member runs on: Node's, or a simulated one. */
+/** A member's environment: Node's, or the simulator's. */
 export interface World {
   readonly clock: Clock
   /** Rooted at the member's own directory. */
   readonly disk: Disk
-  /** The folder around the log, where that is on a device of its own, which runs full by itself. */
+  /** The log's parent directory, if it is on a separate device that can fill up independently. */
   readonly logDevice?: Disk | undefined
   readonly network: Network
   readonly random: Random
@@ -20,14 +20,14 @@ export interface AutoCompaction {
   readonly retention: number
 }
 
-/** What the keys with a prefix may cost, by the rules of the quota; infinite: only measured. */
+/** A quota on the keys under a prefix. An infinite quota only measures usage. */
 export interface PrefixQuota {
-  /** One byte a character, as the index has keys. */
+  /** In latin1, one character per byte, like the keys of the index. */
   readonly prefix: string
   readonly bytes: number
 }
 
-/** What a member is told; names and defaults are etcd's flags. */
+/** A member's settings. Names and defaults follow etcd's flags. */
 export interface MemberOptions {
   readonly name: string
   /** `name=peerURL,...` of all founding members. Ignored once the directory holds a member. */
@@ -49,46 +49,45 @@ export interface MemberOptions {
   readonly electionMs: number
   readonly preVote: boolean
   /**
-   * How a leader knows that it leads when it is asked for a linearizable read: by a round of
-   * heartbeats, or by the one that it had within an election timeout, which trusts that the clocks
-   * of the members run alike.
+   * How a leader confirms its leadership for a linearizable read. `safe` uses a heartbeat round.
+   * `lease` relies on a round within the last election timeout, which assumes bounded clock drift.
    */
   readonly readMode: 'safe' | 'lease'
-  /** Count all but a tick of the first election timeout's fixed part as passed (etcd). */
+  /** Advance the first election timer by all but one tick of the election timeout, as etcd does. */
   readonly initialElectionTickAdvance: boolean
   /** Applied entries between two truncations of the log. */
   readonly snapshotCount: number
   /** Entries kept behind a truncation for followers that lag. */
   readonly snapshotCatchupEntries: number
-  /** Of history that is kept; 0 is the default of 2 GiB, negative is none. */
+  /** The quota on retained history; 0 means the default of 2 GiB, negative means unlimited. */
   readonly quotaBackendBytes: number
-  /** On the keys with a prefix; a request that may go beyond one is refused. */
+  /** A request that may exceed one of these is refused. */
   readonly prefixQuotas: readonly PrefixQuota[]
-  /** An alarm that the quota raised ends by itself when space is back. */
+  /** Clear a NOSPACE alarm raised by the quota when space is free again. */
   readonly alarmEndsItself: boolean
   /** History is compacted when the quota is nearly reached. */
   readonly compactNearQuota: boolean
-  /** All members know the deadlines of leases that are not renewed, for the next leader. */
+  /** Replicate the remaining TTLs of leases that are not renewed, for the next leader. */
   readonly leaseCheckpoint: boolean
-  /** History is compacted by itself: `retention` milliseconds or revisions are kept; 0 is never. */
+  /** Automatic compaction keeps `retention` milliseconds or revisions; 0 disables it. */
   readonly autoCompaction: AutoCompaction
-  /** Between two comparisons of the members' data; 0 is never. */
+  /** The interval between hash comparisons of the members' data; 0 disables them. */
   readonly corruptCheckMs: number
-  /** The same for what a compaction has left; etcd has it behind a feature gate. */
+  /** The same at the compaction revision. etcd has this behind a feature gate. */
   readonly compactHashCheckMs: number
   /**
-   * What the disk has lost is mended, of what is left or by the peers. Without it damage ends the
-   * member: for who looks for faults of Keelson's own, which would be mended as well.
+   * Repair disk damage from the remaining data or from peers. If false, damage stops the member, so
+   * that repair cannot hide Keelson's own bugs from a test.
    */
   readonly mendsDisk: boolean
   /** Compare the data with the other members' before serving. */
   readonly initialCorruptCheck: boolean
-  /** Free space that a start gives back to the disk; 0: it does not look. */
+  /** Defragment at startup if that frees at least this much; 0 disables it. */
   readonly defragmentAtStartBytes: number
   readonly maxRequestBytes: number
   /** An entry that takes longer to apply is counted, and the log says so. */
   readonly warningApplyMs: number
-  /** A simple token that nobody has used for so long is over. */
+  /** A simple token expires after being unused for this long. */
   readonly authTokenTtlMs: number
   /** The API version that the cluster agrees on: `major.minor.0`. */
   readonly clusterVersion: string

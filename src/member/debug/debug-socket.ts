@@ -7,11 +7,11 @@ import { serveLines } from '../../rpc/index.ts'
 import { logLine } from './log-lines.ts'
 import type { SwitchableNetwork } from './switchable-network.ts'
 
-/** Its name under the member's directory. */
+/** The socket's name in the member's directory. */
 export const DEBUG_SOCKET = 'debug.sock'
 const ENTRIES_BYTES = 1024 * 1024
 
-/** What the socket shows and switches. */
+/** What the socket exposes and controls. */
 export interface DebugTarget {
   readonly raftLog: LogReader
   commit(): number
@@ -19,11 +19,11 @@ export interface DebugTarget {
 }
 
 /**
- * A unix socket for the owner of the data directory: one JSON line in, JSON lines out.
- * `{"command":"log"}` prints every committed entry from the first kept one; `{"command":"heap"}`
- * all that lives in memory, as V8 tells it, which has keys, tokens and private keys in it and so is
- * for nobody else; `{"command":"isolate"}` and `{"command":"heal"}` cut this member off its peers
- * and join it again.
+ * Serves a Unix socket for the owner of the data directory. It reads one JSON line, such as
+ * `{"command":"log"}`, and answers with JSON lines. The commands:
+ * - `log` prints every committed entry that the log still holds.
+ * - `heap` writes a V8 heap snapshot, which contains keys, tokens and private keys.
+ * - `isolate` and `heal` disconnect this member from its peers and reconnect it.
  */
 export async function serveDebugSocket(
   path: string,
@@ -41,7 +41,7 @@ export async function serveDebugSocket(
     )
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error
-    // The path is too long for one: a member is worth more than a look into it.
+    // The path may be too long for a Unix socket. The member can run without one.
     log.warn('no debug socket', { error: errorText(error) })
     return { close: async () => {} }
   }
@@ -75,7 +75,7 @@ function commandOf(line: string): unknown {
   }
 }
 
-/** As many at a time as the reader takes. */
+/** Yields the entries in chunks, at the reader's pace. */
 async function* logLines(target: DebugTarget): AsyncGenerator<string, void, void> {
   const { raftLog } = target
   const last = Math.min(target.commit(), raftLog.lastIndex())

@@ -2,7 +2,7 @@ import type { Entry } from '../../raft/core/index.ts'
 import { encodeConfChange } from '../../raft/log/index.ts'
 
 /**
- * One committed entry as a line for outside judges of the log: index, term, type, and the entry's
+ * Formats a committed entry as a JSON line for external checkers: index, term, type, and the
  * payload (etcd's InternalRaftRequest, or raftpb's ConfChangeV2) in base64.
  */
 export function logLine(entry: Entry): string {

@@ -1,8 +1,8 @@
 import type { Network } from '../../base/index.ts'
 
 /**
- * Dials some peers elsewhere than they advertise: behind an address translation, or through the
- * proxies of a fault test. `routes` maps an advertised URL to the one to dial.
+ * Dials some peers at other URLs than they advertise, for NAT or for the proxies of a fault test.
+ * `routes` maps an advertised URL to the one to dial.
  */
 export function routed(network: Network, routes: ReadonlyMap<string, string>): Network {
   if (routes.size === 0) return network

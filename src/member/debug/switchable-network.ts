@@ -1,12 +1,12 @@
 import { NetworkError, type Network, type PeerHandler, type PeerLink } from '../../base/index.ts'
 
-/** A network that can be cut, to see what a cluster does about it. */
+/** A network that can be disconnected, for fault tests. */
 export interface SwitchableNetwork extends Network {
   /** While cut, nothing comes in and nothing goes out. */
   cut(isCut: boolean): void
 }
 
-/** Wraps a member's network; it is joined until told otherwise. */
+/** Wraps a member's network. It starts connected. */
 export function switchable(network: Network): SwitchableNetwork {
   let isCut = false
   const refuse = (): void => {

@@ -10,18 +10,18 @@ const requestCodec = codec('etcdserverpb.InternalRaftRequest')
 
 type ConfEntry = Extract<Entry, { type: 'conf' }>
 
-/** What the applier needs of its member; all of it synchronous. */
+/** The applier's dependencies. All calls are synchronous. */
 export interface ApplierHost {
-  /** An entry that takes longer to apply is counted, and the log says so. */
+  /** An entry that takes longer than this to apply is counted and logged. */
   readonly slowMs: number
   /** Applies one request; undefined is the empty entry of a new leader. */
   applyNormal(entry: Entry, request: InternalRaftRequest | undefined): ApplyOutcome | undefined
   applyConf(entry: ConfEntry): void
-  /** The caller's request with this id came to `outcome`. Answers since when he has waited. */
+  /** Answers the request with this id. Returns when it arrived, if it waits on this member. */
   settle(id: bigint, outcome: ApplyOutcome): number | undefined
-  /** A slice ended at `index`, of `term`: reads go on, watchers are served, raft is told. */
+  /** A slice ended at this entry. The host releases reads, serves watchers and notifies Raft. */
   sliceDone(index: number, term: number): void
-  /** Whether the disk must catch up first; then `resume` is called. */
+  /** Whether applying must wait for a flush. The host calls `resume` after the flush. */
   overloaded(): boolean
   fatal(error: unknown): void
 }
@@ -38,9 +38,9 @@ export class Applier {
   readonly #host: ApplierHost
   readonly #log: Log
   readonly #queue = new Fifo<Entry>()
-  /** Since when the caller of the entry that was applied last has waited, if he is here. */
+  /** When the request of the last applied entry arrived, if its caller waits on this member. */
   #asked: number | undefined = undefined
-  /** Since when the disk holds it back. */
+  /** When applying began to wait for a flush; infinite while it does not wait. */
   #heldSince = Infinity
   #scheduled = false
   #stopped = false
@@ -57,8 +57,8 @@ export class Applier {
   }
 
   /**
-   * So long nothing could be applied, since the disk has finished no write of state; 0 otherwise.
-   * While there is room in memory a disk may take its time: the log has it all.
+   * How long applying has been blocked on a flush of the state, or 0. A slow flush does not count
+   * until the memory limit is reached, because the log already holds the entries.
    */
   get stalledMs(): number {
     return Math.max(this.#clock.now() - this.#heldSince, 0)
@@ -70,13 +70,13 @@ export class Applier {
     if (!this.#scheduled) this.#slice()
   }
 
-  /** The disk caught up. */
+  /** Continues after a flush. */
   resume(): void {
     this.#heldSince = Infinity
     if (!this.#scheduled) this.#slice()
   }
 
-  /** Forgets what a received state already holds. */
+  /** Drops the queued entries that a received snapshot already covers. */
   dropTo(index: number): void {
     this.#queue.filter((entry) => entry.index > index)
     this.#heldSince = Infinity
@@ -129,7 +129,7 @@ export class Applier {
     })
   }
 
-  /** Answers where its time is noted. */
+  /** Returns the histograms in which to record the entry's duration. */
   #apply(entry: Entry): OperationTimes | undefined {
     this.#asked = undefined
     if (entry.type === 'conf') {
@@ -140,7 +140,7 @@ export class Applier {
       this.#host.applyNormal(entry, undefined)
       return undefined
     }
-    // What of it is kept is copied by whoever keeps it.
+    // The request shares the entry's memory, so code that retains a part of it must copy it.
     const request = requestCodec.decodeShared(entry.data)
     const outcome = this.#host.applyNormal(entry, request)
     if (outcome === undefined) return undefined

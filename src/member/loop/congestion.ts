@@ -1,30 +1,30 @@
-/** With so few requests waiting, none is refused, however slow all is. */
+/** Requests are never refused while fewer than this are pending. */
 const FEW = 100
 /**
- * Nor with so few while nothing moves, or before one has waited for some times as long as it
- * should: where each round takes long, the more go together the more is done.
+ * Below `CROWD` pending requests, none is refused during a stall, or until the oldest has waited
+ * `CROWD_PATIENCE` times the target. When each round is slow, larger batches raise throughput.
  */
 const CROWD = 1000
 const CROWD_PATIENCE = 2
 
 /**
- * Finds out whether requests come faster than they are applied. Then each would wait longer than
- * the one before, until none is answered within its time and all work is in vain: who would have to
- * wait for too long is better told so at once. While nothing moves, as when a leader is missing,
- * and for a while after it, twice as many may wait: they are no sign of too much.
+ * Detects that requests arrive faster than they are applied. Without a limit the queue would grow
+ * until every request times out, so a request that would wait too long is refused at once. During a
+ * stall, such as an election, and shortly after it, twice as many may wait: that backlog does not
+ * indicate overload.
  */
 export class Congestion {
   readonly #waitMs: number
-  /** Requests that were settled since `#since`, and in as long before that. */
+  /** Requests settled since `#since`, and in the window before that. */
   #settled = 0
   #settledBefore = 0
   #since = 0
-  /** What was settled at the last look, and when that had last changed. */
+  /** The value of `#settled` at the last check, and when it last changed. */
   #seen = 0
   #movedAt = 0
   #stalledAt = -Infinity
 
-  /** Requests shall wait for about `waitMs` at most. */
+  /** `waitMs` is the target for the longest wait. */
   constructor(waitMs: number) {
     this.#waitMs = waitMs
   }
@@ -34,14 +34,14 @@ export class Congestion {
     this.#settled += 1
   }
 
-  /** Whether another would wait too long, behind `pending` of which the oldest came at `oldest`. */
+  /** Whether a new request would wait too long. `oldest` is when the oldest pending one arrived. */
   refuses(now: number, pending: number, oldest: number): boolean {
     this.#look(now)
     const waited = now - oldest
     if (pending < FEW || waited <= this.#waitMs) return false
     const stalled = now - this.#stalledAt < this.#waitMs
     if (pending < CROWD && (stalled || waited <= CROWD_PATIENCE * this.#waitMs)) return false
-    // One that waits for long may have been lost on its way, while all others are done at once.
+    // One old request may simply be lost, so also compare the queue with recent throughput.
     return pending > (stalled ? 2 : 1) * Math.max(this.#settled, this.#settledBefore)
   }
 
@@ -57,7 +57,7 @@ export class Congestion {
       this.#seen = this.#settled
       return
     }
-    // How much was done in a time in which nothing moved for long says little.
+    // A window that contains a stall says little about throughput.
     if (!stood) this.#settledBefore = (this.#settled * this.#waitMs) / passed
     this.#since = now
     this.#settled = 0

@@ -7,11 +7,11 @@ import { requestTimeoutMs } from '../limits.ts'
 import type { MemberContext } from '../context.ts'
 import type { Replication } from './replication.ts'
 
-/** Between two tries to find a leader that answers (etcd: 50 ms). */
+/** The pause between attempts to reach a leader (etcd: 50 ms). */
 const RETRY_MS = 50
-/** Of who does not lead: nothing was done. */
+/** Refusals from a member that is not the leader: the call had no effect. */
 const IDLE_REFUSALS: ReadonlySet<string> = new Set(['notLeader', 'noLeader'])
-/** Of a leader that is going, or cannot prove any more that it leads. */
+/** Refusals that are retried: the leader is stepping down, or cannot confirm its leadership. */
 const PASSING_REFUSALS: ReadonlySet<string> = new Set([
   ...IDLE_REFUSALS,
   'unreachable',
@@ -20,7 +20,7 @@ const PASSING_REFUSALS: ReadonlySet<string> = new Set([
   'timeout',
 ])
 
-/** A question as its asker has it, and as it travels to another member. */
+/** A call that the leader serves, with its wire encoding. */
 export interface LeaderQuestion<Request, Reply> {
   readonly name: string
   readonly request: {
@@ -28,15 +28,15 @@ export interface LeaderQuestion<Request, Reply> {
     decode(bytes: Uint8Array): Request
   }
   readonly reply: Codec<Reply>
-  /** A proof within half an election timeout before will do. */
+  /** Accept a leadership proof that is less than half an election timeout old. */
   readonly recentProof?: true
-  /** What a leader says that has just proved that it leads. */
+  /** Runs on the leader after it has proved its leadership. */
   readonly answer: (request: Request) => Encodable<Reply> | PromiseLike<Encodable<Reply>>
 }
 
 /**
- * What only the leader can answer, since it alone knows the deadlines of leases and how far the
- * others are: asked of it from any member, tried again while leadership moves.
+ * Routes calls that only the leader can answer, because only it knows lease deadlines and follower
+ * progress. Any member can make them. They are retried while leadership changes.
  */
 export class LeaderCalls {
   readonly #self: bigint
@@ -45,7 +45,7 @@ export class LeaderCalls {
   readonly #replication: Replication
   readonly #clock: Clock
   readonly #electionMs: number
-  /** The last proof that this member leads: in which term, and when it began, by both clocks. */
+  /** The last leadership proof: its term, and its start on the monotonic and wall clocks. */
   #proof = { term: 0, since: -Infinity, wallSince: -Infinity }
   readonly #answers = new Map<string, (body: Uint8Array) => Promise<Uint8Array>>()
 
@@ -59,7 +59,7 @@ export class LeaderCalls {
     this.#electionMs = context.options.electionMs
   }
 
-  /** Has this member answer a question of its peers while it leads. */
+  /** Registers a call that this member answers for its peers while it leads. */
   serve<Request, Reply>(question: LeaderQuestion<Request, Reply>): void {
     this.#answers.set(question.name, async (body) => {
       await this.#proveLeading(question)
@@ -67,7 +67,7 @@ export class LeaderCalls {
     })
   }
 
-  /** Answers a peer that took this member for the leader. */
+  /** Answers a peer that believes this member is the leader. */
   async answer(name: string, body: Uint8Array): Promise<Uint8Array> {
     const answer = this.#answers.get(name)
     if (answer === undefined) throw new MemberError('notLeader', `there is no call named ${name}`)
@@ -75,9 +75,9 @@ export class LeaderCalls {
   }
 
   /**
-   * The leader's answer. Fails with its refusal when this member leads, and with a NetworkError
-   * that has the refusal's code when another does. `onLost` is told of a leader that may have done
-   * what it was asked for, and was lost before it said so: the next one is asked.
+   * Returns the leader's answer. A refusal is thrown as it is if this member leads, and as a
+   * NetworkError with the refusal's code otherwise. `onLost` is called before a retry if the lost
+   * leader may have executed the call.
    */
   async ask<Request, Reply>(
     question: LeaderQuestion<Request, Reply>,
@@ -107,7 +107,7 @@ export class LeaderCalls {
     }
   }
 
-  /** A leader that was cut off or paused must not keep leases alive that its successor ends. */
+  /** A partitioned or paused leader must not renew leases that its successor expires. */
   async #proveLeading({ recentProof }: { readonly recentProof?: true }): Promise<void> {
     const leading = this.#isLeading()
     if (leading && !(recentProof && this.#provenLately())) {
@@ -120,11 +120,13 @@ export class LeaderCalls {
     if (!this.#isLeading()) throw notLeading(leading)
   }
 
-  /** It also knows all that any member may have told of, as the grant of a lease. */
+  /**
+   * Also requires that all committed entries are applied, such as a grant seen on another member.
+   */
   #provenLately(): boolean {
     const { applied, commit, term } = this.#replication.loop.status
     const { since, term: provenIn, wallSince } = this.#proof
-    // While a machine is suspended its monotonic clock stands still; the other one tells.
+    // The monotonic clock stops while a machine is suspended, so check the wall clock too.
     const passed = [this.#clock.now() - since, Math.abs(this.#clock.wallTime() - wallSince)]
     const lately = Math.max(...passed) < this.#electionMs / 2
     return lately && term === provenIn && applied >= commit
@@ -136,9 +138,9 @@ export function notLeading(before: boolean): MemberError {
   return new MemberError('notLeader', `this member ${before ? 'no longer leads' : 'does not lead'}`)
 }
 
-/** The code of a refusal, here or there; undefined where nobody else is to be asked. */
+/** The code of a local or remote refusal; undefined if a retry is pointless. */
 function refusalOf(error: unknown): string | undefined {
-  // This member itself ends.
+  // A local `stopped` means that this member is shutting down.
   if (error instanceof MemberError) return error.code === 'stopped' ? undefined : error.code
   if (!(error instanceof NetworkError)) return undefined
   return error.code === 'unreachable' ? error.code : error.peerCode

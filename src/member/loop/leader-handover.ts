@@ -3,7 +3,7 @@ import type { MemberContext } from '../context.ts'
 import type { RaftLoop } from './raft-loop.ts'
 import { stallCause, StallMeter } from './stall-meter.ts'
 
-/** What one write of state may take: where memory was full of it, a slow disk has much to do. */
+/** The time allowed for one flush of the state, which may be as large as the memory limit. */
 const STATE_WRITE_MS = 10_000
 
 const STALL_WARNINGS = {
@@ -16,19 +16,19 @@ export interface LeaderHandoverParts extends MemberContext {
 }
 
 /**
- * A leader that stops, or whose disk hangs, gives the others a leader at once: in the first case
- * they would miss it for an election timeout, in the second never, since it goes on to speak.
+ * Transfers leadership when the leader stops or its writes stall. Otherwise the followers would
+ * wait an election timeout in the first case, and forever in the second, since heartbeats continue.
  */
 export class LeaderHandover {
   readonly #parts: LeaderHandoverParts
   readonly #logStall: StallMeter
   readonly #stateStall: StallMeter
-  /** Who is asked now. */
+  /** The target of the current transfer. */
   #transferee: { readonly id: bigint; readonly lost: () => void } | undefined
 
-  /** When the disk hung last. */
+  /** When a stall last caused a transfer attempt. */
   #triedAt = -Infinity
-  /** Since when this member leads, as far as it has looked. */
+  /** The last tick at which this member was not the leader. */
   #ledSince = -Infinity
 
   constructor(parts: LeaderHandoverParts) {
@@ -37,7 +37,7 @@ export class LeaderHandover {
     this.#stateStall = new StallMeter(parts.options.heartbeatMs)
   }
 
-  /** A heartbeat interval is over. */
+  /** Checks for stalled writes. Called once per heartbeat interval. */
   ticked(): void {
     const { world, options, loop } = this.#parts
     const now = world.clock.now()
@@ -60,7 +60,7 @@ export class LeaderHandover {
     void this.run()
   }
 
-  /** Resolves when another leads, or nobody would; does nothing on a member that does not lead. */
+  /** Resolves when another member leads or all candidates have failed. A no-op on a follower. */
   async run(): Promise<void> {
     const { identity, transport, world, loop } = this.#parts
     const { role, progress } = loop.status
@@ -70,7 +70,7 @@ export class LeaderHandover {
       .toSorted((a, b) => b.matched - a.matched)
     for (const { id } of candidates) {
       if (loop.status.role !== 'leader') return
-      // When a whole cluster is stopped, the candidates go away while they are asked.
+      // When the whole cluster is stopping, candidates disconnect during this loop.
       if (transport.peers().find((peer) => peer.id === id)?.upSince === undefined) continue
       if (await this.#to(id)) {
         world.log.info('handed leadership over', { to: id.toString(16) })
@@ -80,7 +80,7 @@ export class LeaderHandover {
     if (candidates.length > 0) world.log.warn('nobody took leadership over')
   }
 
-  /** Hands over to `to` and resolves once it leads; see `Member.moveLeader`. */
+  /** Transfers leadership to `to` and resolves once it leads; see `Member.moveLeader`. */
   async move(to: bigint, signal: AbortSignal): Promise<void> {
     const { identity, loop } = this.#parts
     const { role, progress } = loop.status
@@ -94,12 +94,12 @@ export class LeaderHandover {
     await loop.leaderIs((leader) => leader === to, signal)
   }
 
-  /** Messages to this peer are being lost. */
+  /** Abandons a transfer to this peer, because messages to it are being lost. */
   unreachable(id: bigint): void {
     if (this.#transferee?.id === id) this.#transferee.lost()
   }
 
-  /** Whether another leads in the end. Raft itself gives up after an election timeout. */
+  /** Returns whether another member became leader. Raft gives up after an election timeout. */
   async #to(id: bigint): Promise<boolean> {
     const { identity, world, options, loop } = this.#parts
     const limit = new AbortController()

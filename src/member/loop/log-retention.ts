@@ -2,8 +2,8 @@ import type { MemberId, RaftStatus } from '../../raft/core/index.ts'
 import type { PeerTransport } from '../../raft/transport/index.ts'
 
 /**
- * Followers that are sent the state, until they have caught up. Were the log behind it cut before,
- * they would need another state, and the next one after that: under load they never got there.
+ * Tracks followers that are sent a snapshot, until they have caught up. If the log after the
+ * snapshot were truncated earlier, they would need another snapshot, and under load never finish.
  */
 export class LogRetention {
   readonly #transport: Pick<PeerTransport, 'peers'>
@@ -14,8 +14,8 @@ export class LogRetention {
   }
 
   /**
-   * The first entry that one of them has yet to get; infinite without one. One that lacks only a
-   * `few` when this is asked has caught up.
+   * The first index that a tracked follower still needs; infinite if there is none. A follower that
+   * lacks at most `few` entries has caught up, and is no longer tracked.
    */
   first({ lastIndex, progress }: Pick<RaftStatus, 'lastIndex' | 'progress'>, few: number): number {
     for (const id of this.#behind) if (!this.#isThere(id)) this.#behind.delete(id)
@@ -23,7 +23,7 @@ export class LogRetention {
     for (const { id, matched, next, state } of progress) {
       if (state === 'snapshot') this.#behind.add(id)
       else if (lastIndex - matched <= few) this.#behind.delete(id)
-      // The state that is on its way holds what is before `next`.
+      // The snapshot in transit covers everything before `next`.
       const needed = state === 'snapshot' ? next : matched + 1
       if (this.#behind.has(id)) first = Math.min(first, needed)
     }

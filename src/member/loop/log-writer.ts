@@ -2,34 +2,34 @@ import { assert, type Clock } from '../../base/index.ts'
 import type { Write } from '../../raft/core/index.ts'
 import { DISK_BUCKETS, Durations } from '../metrics/durations.ts'
 
-/** Merged into one batch at most; what waits beyond goes into the next. */
+/** The size at which a batch is closed. Further writes go into the next batch. */
 export const BATCH_BYTES_MAX = 8 * 1024 * 1024
 
-/** What the writer needs of its member. */
+/** The writer's dependencies. */
 export interface LogWriterHost {
   /** One synced batch. A rejection is fatal: the disk's content is then unknown. */
   append(writes: readonly Write[]): Promise<void>
-  /** Swaps in a received state; before its write reaches the log. */
+  /** Installs a received snapshot. Called before its write reaches the log. */
   installSnapshot(write: Write): Promise<void>
-  /** The writes are durable: their promises may be kept. */
+  /** The writes are durable, so their replies may be sent. */
   persisted(writes: readonly Write[]): void
   fatal(error: unknown): void
 }
 
 /**
- * Takes raft's writes to the log, one batch in flight; all that arrive meanwhile join the next
- * (group commit).
+ * Appends Raft's writes to the log with one batch in flight. Writes that arrive meanwhile join the
+ * next batch (group commit).
  */
 export class LogWriter {
-  /** Of batches that brought entries or a snapshot: what else there is may need no sync. */
+  /** Durations of batches with entries or a snapshot. Other batches may not need a sync. */
   readonly syncs = new Durations(DISK_BUCKETS)
-  /** The batch that the disk has not answered yet. */
+  /** The batch that is being written. */
   inFlight: Promise<void> | undefined
   readonly #clock: Clock
   readonly #host: LogWriterHost
   #waiting: Write[] = []
   #busy: Promise<void> | undefined
-  /** When the batch in flight was begun. */
+  /** When the batch in flight started. */
   #since = Infinity
   #stopped = false
 
@@ -38,24 +38,24 @@ export class LogWriter {
     this.#host = host
   }
 
-  /** So long the batch in flight has taken; 0 without one. */
+  /** The age of the batch in flight; 0 if there is none. */
   get stalledMs(): number {
     return Math.max(this.#clock.now() - this.#since, 0)
   }
 
-  /** It takes no more writes: one has failed, or it was told to. */
+  /** Whether the writer refuses writes, after a failure or after `stop`. */
   get stopped(): boolean {
     return this.#stopped
   }
 
-  /** Queues one write; its turn comes in the order of the calls. */
+  /** Queues one write. Writes reach the log in call order. */
   enqueue(write: Write): void {
     if (this.#stopped) return
     this.#waiting.push(write)
     this.#busy ??= this.#drain()
   }
 
-  /** Takes no more; resolves when the batch in flight is through. */
+  /** Drops queued writes, and resolves when the batch in flight has finished. */
   async stop(): Promise<void> {
     this.#stopped = true
     this.#waiting = []
@@ -64,7 +64,7 @@ export class LogWriter {
 
   async #drain(): Promise<void> {
     try {
-      // Lets everything else of this turn of the event loop join the first batch.
+      // Let the other writes of this event-loop turn join the first batch.
       await Promise.resolve()
       while (this.#waiting.length > 0) {
         const batch = this.#takeBatch()
@@ -95,7 +95,7 @@ export class LogWriter {
     if (syncs) this.syncs.note(this.#clock.now() - started)
   }
 
-  /** A write with a snapshot goes alone: it replaces the log that later ones extend. */
+  /** A write with a snapshot gets its own batch: it replaces the log that later writes extend. */
   #takeBatch(): Write[] {
     let bytes = 0
     let count = 0

@@ -6,7 +6,7 @@ import type { Replication } from './replication.ts'
 import { answerRebuild, type RebuildSource } from '../repair/rebuild-member.ts'
 import type { Upkeep } from '../upkeep/upkeep.ts'
 
-/** The parts of a member that hear of its peers. */
+/** The parts of a member that handle peer traffic. */
 export interface PeerEventParts {
   readonly raft: Pick<Raft, 'hears'>
   readonly replication: Replication
@@ -16,7 +16,7 @@ export interface PeerEventParts {
   readonly source: RebuildSource
 }
 
-/** What a member does with what its peers say, and with what becomes of them. */
+/** Routes messages, calls and connection events from peers to the member's parts. */
 export function peerEvents(parts: PeerEventParts): PeerHandlers {
   const { raft, replication, leaderCalls, membership, upkeep, source } = parts
   const { handover, loop, snapshots } = replication

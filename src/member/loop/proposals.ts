@@ -3,10 +3,10 @@ import { Fifo, Later, type Clock, type Random, type Timer } from '../../base/ind
 import { MemberError, type Caller } from '../api.ts'
 import { Congestion } from './congestion.ts'
 
-/** So many requests that are over may stay behind others that are not. */
+/** How many finished requests may stay queued behind unfinished ones. */
 const OVER_MAX = 1024
 
-/** One each for all: in a flood, errors with a stack of their own cost more than all else. */
+/** Shared instances: under overload, capturing a stack trace per error would dominate the CPU. */
 export const TOO_MANY_REQUESTS = new MemberError('tooManyRequests', 'too many requests wait here')
 const TOO_LATE = new MemberError('timeout', 'the request was not applied in time')
 
@@ -15,24 +15,24 @@ export interface ProposalLimits {
    * How long a caller waits for its request to be applied (etcd: 5 s and two election timeouts).
    */
   readonly timeoutMs: number
-  /** Bytes of requests that may wait for a leader; more is refused as too many requests. */
+  /** The bytes of requests that may wait for a leader. More are refused with `tooManyRequests`. */
   readonly queueBytesMax: number
-  /** It is {@link Proposals.crowded} where one would wait much longer than this. */
+  /** The target queueing time; see {@link Proposals.crowded}. */
   readonly waitMs: number
 }
 
-/** One request: what raft is given, and what its caller waits for. */
+/** One request: both the proposal for Raft and the result that its caller waits for. */
 class Request extends Later<ApplyReply> {
   readonly type = 'normal'
-  /** Its place among all requests of this life. */
+  /** Its position among all requests since the member started. */
   readonly sequence: number
   readonly caller: Caller
-  /** When its time is over, by the clock. */
+  /** Its deadline on the monotonic clock. */
   readonly due: number
   readonly data: Uint8Array
   /** The term in which it was handed to raft; undefined while it is queued. */
   proposedTerm: number | undefined = undefined
-  /** It was answered. */
+  /** Whether it has been answered. */
   over = false
 
   constructor(sequence: number, data: Uint8Array, caller: Caller, due: number) {
@@ -49,15 +49,15 @@ class Request extends Later<ApplyReply> {
 }
 
 /**
- * The requests of this member's callers between the call and its entry being applied here.
+ * Tracks this member's requests from the call until their entries are applied here.
  *
- * A request is queued until raft takes it; while no leader is known it stays queued. It ends when
- * its entry is applied, when its time is over, or when it was handed to raft in an earlier term
- * than the one whose first entry is now applied: then it was lost with the old leader (it may still
- * turn up later, if that leader comes back and forwards it).
+ * A request stays queued until Raft accepts it, which needs a known leader. It ends when its entry
+ * is applied, when it times out, or when an entry of a later term than its own is applied. In the
+ * last case it was lost with the old leader, but may still be applied if that member returns and
+ * forwards it.
  *
- * Ids are a random number and what is counted up from it, so the requests that wait are in the
- * order of their ids, and nearly always end in it: the next to end is the first, or not far away.
+ * Ids count up from a random base, so pending requests are sorted by id. They nearly always finish
+ * in that order, so the next one to finish is at or near the front.
  */
 export class Proposals {
   failed = 0
@@ -65,15 +65,15 @@ export class Proposals {
   readonly #limits: ProposalLimits
   readonly #idBefore: bigint
   #sequence = 0
-  /** In the order of their sequence; those that are over leave when they are the first. */
+  /** Sorted by sequence. A finished request is removed when it reaches the front. */
   readonly #waiting = new Fifo<Request>()
   #pending = 0
-  /** Not with raft yet, in the order they came; those that are over leave likewise. */
+  /** Requests not yet handed to Raft, in arrival order. Finished ones are removed likewise. */
   readonly #queue = new Fifo<Request>()
   #queued = 0
   #queueBytes = 0
   readonly #congestion: Congestion
-  /** One timer for all: a timer for each would cost more than what it guards. */
+  /** One timer for all requests: a timer each would cost more than the request. */
   #expiry: Timer | undefined
 
   constructor(clock: Clock, random: Random, limits: ProposalLimits) {
@@ -83,7 +83,7 @@ export class Proposals {
     this.#idBefore = random.next64() >> 1n
   }
 
-  /** An id that no other request of this member has, random between members and restarts. */
+  /** Returns an id that is unique on this member. Its base is random per member and start. */
   newId(): bigint {
     this.#sequence += 1
     return this.#idBefore + BigInt(this.#sequence)
@@ -97,7 +97,7 @@ export class Proposals {
     return this.#queued
   }
 
-  /** Whether another request would wait much longer than it should: it is to be refused. */
+  /** Whether a new request would wait far longer than the target, and should be refused. */
   get crowded(): boolean {
     const now = this.#clock.now()
     const { timeoutMs } = this.#limits
@@ -105,7 +105,7 @@ export class Proposals {
     return this.#congestion.refuses(now, this.#pending, oldest)
   }
 
-  /** Queues an encoded request that has the newest id; settles with what applying it came to. */
+  /** Queues an encoded request, which must carry the newest id. Settles with its apply result. */
   add(data: Uint8Array, caller: Caller): Later<ApplyReply> {
     if (caller.aborted) return Later.failed(cancelled())
     if (this.#queueBytes > 0 && this.#queueBytes + data.length > this.#limits.queueBytesMax) {
@@ -116,14 +116,14 @@ export class Proposals {
     return request
   }
 
-  /** One that has the newest id and that a leader gave to raft by itself, in `term`. */
+  /** Tracks a request with the newest id that the leader gave to Raft directly, in `term`. */
   handed(data: Uint8Array, term: number): Later<ApplyReply> {
     const request = this.#wait(data, { aborted: false })
     request.proposedTerm = term
     return request
   }
 
-  /** Drops what is queued and whose caller is gone. */
+  /** Drops queued requests whose callers have cancelled. */
   dropAborted(): void {
     const gone: Request[] = []
     for (let at = 0; at < this.#queue.length; at++) {
@@ -133,7 +133,7 @@ export class Proposals {
     for (const request of gone) this.#fail(request, cancelled())
   }
 
-  /** The first of the queued requests, in the order they came: at least one, within `bytesMax`. */
+  /** The oldest queued requests that fit in `bytesMax`, and at least one. */
   first(bytesMax: number): Request[] {
     const found: Request[] = []
     let bytes = 0
@@ -147,7 +147,7 @@ export class Proposals {
     return found
   }
 
-  /** The first `count` of the queued requests were handed to raft in `term`. */
+  /** Records that the first `count` queued requests were handed to Raft in `term`. */
   taken(count: number, term: number): void {
     for (let left = count; left > 0;) {
       const request = this.#queue.shift()
@@ -159,7 +159,7 @@ export class Proposals {
     }
   }
 
-  /** Requests that surely reached no leader: they are queued again, within their time. */
+  /** Requeues requests that certainly reached no leader. They keep their deadlines. */
   giveBack(undelivered: ReadonlySet<Uint8Array>): void {
     for (const request of this.#waiting) {
       const { data, over, proposedTerm } = request
@@ -169,12 +169,12 @@ export class Proposals {
     }
   }
 
-  /** Refuses all that is queued. */
+  /** Fails all queued requests. */
   refuseQueued(error: MemberError): void {
     for (const request of [...this.#queue]) this.#fail(request, error)
   }
 
-  /** The request's entry was applied here. Answers since when its caller waits, if he does. */
+  /** Answers a request whose entry was applied. Returns its arrival time, if it was pending. */
   settle(id: bigint, outcome: ApplyOutcome): number | undefined {
     const request = this.#find(Number(id - this.#idBefore))
     if (request === undefined || request.over) return undefined
@@ -185,7 +185,7 @@ export class Proposals {
     return request.due - this.#limits.timeoutMs
   }
 
-  /** The first entry of `term` is applied: what an earlier term's leader took is lost. */
+  /** The first entry of `term` is applied: fails the requests proposed in earlier terms. */
   termApplied(term: number): void {
     const lost = [...this.#waiting].filter(({ proposedTerm = term }) => proposedTerm < term)
     for (const request of lost) {
@@ -194,14 +194,14 @@ export class Proposals {
     }
   }
 
-  /** Ends every waiting request. */
+  /** Fails every pending request. */
   failAll(error: MemberError): void {
     this.#expiry?.cancel()
     this.#expiry = undefined
     for (const request of [...this.#waiting]) this.#fail(request, error)
   }
 
-  /** The request of that sequence: nearly always the first, else by halves. */
+  /** Tries the front first, which nearly always matches, then does a binary search. */
   #find(sequence: number): Request | undefined {
     let low = 0
     let high = this.#waiting.length
@@ -250,7 +250,7 @@ export class Proposals {
     tidy(this.#queue, this.#queued)
   }
 
-  /** All have the same time, so they are over in the order they came. */
+  /** All requests have the same timeout, so they expire in arrival order. */
   #expire(): void {
     this.#expiry = undefined
     const now = this.#clock.now()
@@ -264,7 +264,7 @@ export class Proposals {
   }
 }
 
-/** Lets go of requests that are over, in front at once and behind others before they are many. */
+/** Removes finished requests: at once from the front, and from the middle when they pile up. */
 function tidy(requests: Fifo<Request>, live: number): void {
   while (requests.at(0)?.over === true) requests.shift()
   if (requests.length > 2 * live + OVER_MAX) requests.filter(({ over }) => !over)

@@ -37,24 +37,23 @@ export interface RaftLoopParts extends MemberContext {
   readonly snapshots: Pick<SnapshotTransfer, 'install' | 'send' | 'wanted'>
 }
 
-/** What the loop tells its member, and asks of it. */
+/** What the loop reports to the rest of the member. */
 export interface RaftLoopEvents {
   membersChanged(): void
-  /** This member does not lead, or no longer in the same term. */
+  /** This member is not the leader, or its term has changed. */
   follows(): void
   /** This member leads, and has applied all that was committed before its term. */
   leads(): void
   /** A slice of entries was applied. */
   applied(): void
-  /** A heartbeat interval is over. */
+  /** Called once per heartbeat interval. */
   ticked(): void
   fatal(error: unknown): void
 }
 
 /**
- * Raft's Ready loop. Whatever happens (a tick, a message, a call, a finished write) changes raft
- * and schedules one turn; a turn hands all waiting proposals and reads to raft and performs its
- * effects.
+ * Raft's Ready loop. Each event (a tick, a message, a call, a finished write) updates Raft and
+ * schedules one turn. A turn hands all queued proposals and reads to Raft and performs its effects.
  */
 export class RaftLoop {
   readonly writer: LogWriter
@@ -65,13 +64,13 @@ export class RaftLoop {
   #status: RaftStatus
   #appliedTerm: number
   #lateHeartbeats = 0
-  /** When the first tick began to run. */
+  /** When the loop started. */
   #begun = 0
   #turnDue = false
   #turning = false
-  /** What was forwarded to the leader came back: nothing more is, until the next tick. */
+  /** Set when a forwarded proposal came back undelivered. Forwarding resumes on the next tick. */
   #forwardingPaused = false
-  /** Before its start and after its end nothing happens, whoever asks. */
+  /** False before `start` and after `halt`, when all events are ignored. */
   #runs = false
 
   constructor(parts: RaftLoopParts, events: RaftLoopEvents) {
@@ -97,7 +96,7 @@ export class RaftLoop {
     })
   }
 
-  /** As of the last turn. */
+  /** Raft's status as of the last turn. */
   get status(): RaftStatus {
     return this.#status
   }
@@ -107,7 +106,7 @@ export class RaftLoop {
     return this.applier.backlog
   }
 
-  /** What the loop counts, for `Member.figures`. */
+  /** The loop's share of `Member.figures`. */
   figures(): LoopFigures {
     const { slow, times } = this.applier
     return {
@@ -127,19 +126,19 @@ export class RaftLoop {
     this.schedule()
   }
 
-  /** Nothing happens any more, once the write in flight is through. */
+  /** Halts, and resolves when the write in flight has finished. */
   async stop(): Promise<void> {
     this.halt()
     await this.writer.stop()
   }
 
-  /** Nothing more is begun. */
+  /** Starts no further work. */
   halt(): void {
     this.#runs = false
     this.applier.stop()
   }
 
-  /** Asks for a turn, soon. */
+  /** Schedules a turn, unless one is already scheduled. */
   schedule(): void {
     if (this.#turnDue || !this.#runs) return
     this.#turnDue = true
@@ -152,7 +151,7 @@ export class RaftLoop {
   step(messages: readonly Message[]): void {
     this.#guard(() => {
       for (const message of messages) {
-        // One that comes without its state is a mistake of the peer's.
+        // A snapshot message is valid only together with its data; see `stepNow`.
         if (message.type !== 'snapshot') this.#parts.raft.step(message)
       }
       this.schedule()
@@ -160,8 +159,8 @@ export class RaftLoop {
   }
 
   /**
-   * Messages that no peer will see. What this member's callers asked of the leader in them is asked
-   * again with the next tick: not at once, since the way to the leader is closed.
+   * Handles messages that certainly reached no peer. This member's own proposals in them are
+   * retried on the next tick rather than at once, because the link to the leader is down.
    */
   undelivered(messages: readonly Message[]): void {
     const self = this.#status.id
@@ -175,7 +174,7 @@ export class RaftLoop {
     this.#parts.proposals.giveBack(new Set(lost))
   }
 
-  /** A message that comes with a received state: raft looks at it before this returns. */
+  /** Steps the message of a received snapshot, and runs a turn before returning. */
   stepNow(message: Message): void {
     this.#guard(() => {
       this.#parts.raft.step(message)
@@ -183,7 +182,7 @@ export class RaftLoop {
     })
   }
 
-  /** Something only raft needs to know. */
+  /** Calls into Raft, then schedules a turn. */
   tell(report: (raft: Raft) => void): void {
     this.#guard(() => {
       report(this.#parts.raft)
@@ -191,13 +190,13 @@ export class RaftLoop {
     })
   }
 
-  /** A received state holds everything up to `index`. */
+  /** A received snapshot now covers everything up to `index`. */
   stateReplaced(index: number): void {
     this.applier.dropTo(index)
     this.#parts.reads.applied()
   }
 
-  /** The disk caught up with what was applied. */
+  /** Continues applying after a flush of the state. */
   resumeApplying(): void {
     this.applier.resume()
   }
@@ -207,7 +206,7 @@ export class RaftLoop {
     return () => this.#leaderListeners.delete(listener)
   }
 
-  /** Resolves once a leader is known that is `wanted`; rejects with `timeout` when aborted. */
+  /** Resolves on a change to a `wanted` leader. Rejects with `timeout` when aborted. */
   leaderIs(wanted: (leader: bigint) => boolean, signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
       const end = (): void => {
@@ -232,7 +231,7 @@ export class RaftLoop {
     const { heartbeatMs } = this.#parts.options
     const due = clock.now() + heartbeatMs
     const tick = (): void => {
-      // etcd's bound too: two intervals after the last one.
+      // Late means two intervals after the previous tick, as in etcd.
       const late = clock.now() - due > heartbeatMs
       if (late && this.#status.role === 'leader') this.#lateHeartbeats += 1
       this.#forwardingPaused = false
@@ -244,7 +243,7 @@ export class RaftLoop {
     clock.after(heartbeatMs, () => this.#guard(tick))
   }
 
-  /** What raft throws is a broken invariant: the member must not go on. */
+  /** An exception from Raft is a broken invariant, so the member must stop. */
   #guard(act: () => void): void {
     if (!this.#runs) return
     try {
@@ -267,7 +266,7 @@ export class RaftLoop {
     })
   }
 
-  /** A lease is of time; who was held up, or stopped, has ticked less than that. */
+  /** The read lease is measured in real time: a delayed or paused process has missed ticks. */
   #tellTime(): void {
     const { options, raft, world } = this.#parts
     if (options.readMode !== 'lease') return
@@ -277,12 +276,12 @@ export class RaftLoop {
   #propose(): void {
     const { proposals, raft } = this.#parts
     if (proposals.queued === 0) return
-    // A leader that was deposed just now must not forward what it wanted as the leader.
+    // A leader that was just deposed must not forward proposals that it made as leader.
     this.#noteStatus()
     if (this.#forwardingPaused) return
     proposals.dropAborted()
     while (proposals.queued > 0) {
-      // What a follower forwards in one piece is one message.
+      // A follower forwards each batch as one message, so the message limit applies.
       const queued = proposals.first(LIMITS.messageBytes)
       const refusal = raft.propose(queued)
       if (refusal !== undefined) return this.#proposalRefused(refusal)
@@ -296,7 +295,8 @@ export class RaftLoop {
       case 'noLeader':
       case 'notMember':
       case 'confPending':
-        // They wait for a leader, or for this member to learn that it is one, within their time.
+        // The requests stay queued until there is a leader or this member has joined, or they time
+        // out.
         return
       case 'tooMuch':
         return proposals.refuseQueued(
@@ -324,13 +324,13 @@ export class RaftLoop {
   }
 
   #noteStatus(): void {
-    // Applying may just have ended the member, which must not begin to lead now.
+    // Applying may just have stopped the member, which then must not start leading.
     if (!this.#runs) return
     const before = this.#status
     this.#status = this.#parts.raft.status()
     const { leader, role, term } = this.#status
     if (role !== 'leader' || term !== before.term) this.#events.follows()
-    // The entry of its term may have been applied within the very turn that made it the leader.
+    // The term's first entry may have been applied in the same turn as the election.
     if (role === 'leader' && term === this.#appliedTerm) this.#events.leads()
     if (leader === NOBODY && isOnlyVoter(this.#status)) this.tell((raft) => raft.campaign())
     if (leader === before.leader) return
@@ -376,12 +376,12 @@ export class RaftLoop {
     }
     reads.applied()
     this.#events.applied()
-    // A turn goes on until raft has nothing more to do.
+    // A running turn continues until Raft has nothing left to do.
     if (!this.#turning) this.schedule()
   }
 }
 
-/** Nobody else could lead, so nobody is waited for. */
+/** A sole voter need not wait for an election timeout. */
 function isOnlyVoter({ conf, id, role }: RaftStatus): boolean {
   const others = [...conf.voters, ...conf.votersOutgoing].some((voter) => voter !== id)
   return role === 'follower' && conf.voters.length === 1 && !others

@@ -3,15 +3,15 @@ import type { ReadState, Refusal } from '../../raft/core/index.ts'
 import { MemberError } from '../api.ts'
 import { LIMITS } from '../limits.ts'
 
-/** The readers of about one moment, who share all that becomes of them. */
+/** Reads that arrived at about the same time, and share a deadline and an outcome. */
 interface Batch {
-  /** When they began, and when their time is over, by the clock. */
+  /** The arrival time and the deadline, on the monotonic clock. */
   readonly since: number
   readonly due: number
   readonly readers: Later<void>[]
 }
 
-/** Batches that wait for one answer. */
+/** Batches that wait for the same ReadIndex reply. */
 interface Round {
   readonly readId: number
   readonly batches: readonly Batch[]
@@ -19,38 +19,38 @@ interface Round {
 }
 
 export interface ReadQueueHost {
-  /** Asks raft for a read point. */
+  /** Asks Raft for a read index. */
   readIndex(readId: number): Refusal | undefined
-  /** Has `ask` called soon. */
+  /** Schedules a call of `ask`. */
   askSoon(): void
   applied(): number
 }
 
-/** After this long without an answer a batch asks again (etcd: 500 ms). */
+/** An unanswered round is retried after this long (etcd: 500 ms). */
 const RETRY_MS = 500
 
-/** Readers that wait for a leader share their end with those who came so little before. */
+/** A read joins a batch that is at most this old, and takes over its deadline. */
 const BATCH_MS = 10
 
 /**
- * Linearizable reads: all that wait in one turn share one ReadIndex round, then wait until the
- * index it answers is applied here. An unanswered round is asked again under a new id, so a late
- * answer to the old id is never mistaken for one.
+ * Linearizable reads. All reads that wait in one turn share a ReadIndex round, then wait until its
+ * index is applied here. An unanswered round is retried under a new id, so that a late reply to the
+ * old id is ignored.
  */
 export class ReadQueue {
-  /** Readers that got no read point in time. */
+  /** Reads that timed out. */
   failed = 0
-  /** Rounds that were not answered in time and asked again. */
+  /** Rounds that were retried because no reply came in time. */
   slow = 0
   readonly #clock: Clock
   readonly #host: ReadQueueHost
   readonly #timeoutMs: number
-  /** Not asked for yet, the latest last. */
+  /** Batches that are not in a round yet, oldest first. */
   #fresh: Batch[] = []
-  /** The latest last. */
+  /** Rounds in flight, oldest first. */
   #asked: Round[] = []
   #placed: { readonly index: number; readonly batches: readonly Batch[] }[] = []
-  /** Whose index is applied, and who were not answered within a slice. */
+  /** Reads whose index is applied, and that wait for a slice to be released in. */
   readonly #reached = new Fifo<Later<void>>()
   #nextReadId: number
   #expiry: Timer | undefined
@@ -59,16 +59,16 @@ export class ReadQueue {
     this.#clock = clock
     this.#host = host
     this.#timeoutMs = timeoutMs
-    // A restarted member must not take answers to its former life's reads for its own.
+    // A random base keeps a restarted member from accepting replies to its earlier reads.
     this.#nextReadId = random.below(2 ** 20) * 2 ** 31
   }
 
-  /** Whether `ask` has something to do. */
+  /** Whether `ask` has work to do. */
   get waiting(): boolean {
     return this.#fresh.length > 0
   }
 
-  /** Settles at a point where local reads see all that was acknowledged before this call. */
+  /** Settles once local reads see every write that was acknowledged before this call. */
   add(): Later<void> {
     const now = this.#clock.now()
     let batch = this.#fresh.at(-1)
@@ -82,7 +82,7 @@ export class ReadQueue {
     return reader
   }
 
-  /** Asks raft once for all readers that wait. While no leader is known they keep waiting. */
+  /** Starts one round for all waiting reads. They keep waiting while no leader is known. */
   ask(): void {
     if (this.#fresh.length === 0) return
     const readId = this.#nextReadId
@@ -93,7 +93,7 @@ export class ReadQueue {
     const retry = this.#clock.after(RETRY_MS, () => {
       this.slow += 1
       this.#takeBack(readId)
-      // Not here: all rounds that come back within a turn go into one.
+      // Deferred, so that all rounds that time out in one turn are merged.
       this.#host.askSoon()
     })
     this.#asked.push({ readId, batches, retry })
@@ -107,13 +107,13 @@ export class ReadQueue {
     if (reads.length > 0) this.applied()
   }
 
-  /** These rounds will not be answered: their readers ask again. */
+  /** Retries rounds that Raft will not answer. */
   dropped(readIds: readonly number[]): void {
     for (const readId of readIds) this.#takeBack(readId)
     if (readIds.length > 0) this.ask()
   }
 
-  /** More was applied: lets go the readers whose index it reached. */
+  /** Releases the reads whose index is now applied. */
   applied(): void {
     if (this.#placed.length === 0) return
     const applied = this.#host.applied()
@@ -127,7 +127,7 @@ export class ReadQueue {
     if (!waits) this.#letGo()
   }
 
-  /** In slices: each of them reads at once, and many lists together take long. */
+  /** Works in slices: each released read runs synchronously, and many large ranges take long. */
   #letGo(): void {
     const end = this.#clock.now() + LIMITS.sliceMs
     while (this.#reached.length > 0) {
@@ -148,7 +148,7 @@ export class ReadQueue {
   }
 
   #takeBack(readId: number): void {
-    // In front: whoever came later must not join them.
+    // Put them in front, so that later reads do not join these batches.
     this.#fresh.unshift(...(this.#takeRound(readId)?.batches ?? []))
   }
 
@@ -175,7 +175,7 @@ export class ReadQueue {
     return [...this.#fresh, ...asked]
   }
 
-  /** Forgets all but those, and answers whom it forgot. */
+  /** Removes the batches that fail `keeps`, and returns them. */
   #keep(keeps: (batch: Batch) => boolean): readonly Batch[] {
     const gone = this.#all().filter((batch) => !keeps(batch))
     this.#fresh = this.#fresh.filter(keeps)

@@ -5,8 +5,8 @@ import type { ProposedRequest } from '../api.ts'
 const requestCodec = codec('etcdserverpb.InternalRaftRequest')
 
 /**
- * Encodes requests, each with its id, by way of one object of the whole shape: an encoder asks for
- * forty fields, and a new object with all of them a request would be the largest one of a put.
+ * Encodes requests through one reused object that has every field. The encoder reads forty fields,
+ * and a new object of that shape would be the largest allocation of a put.
  */
 export class RequestEncoder {
   readonly #header = { ...zeros['etcdserverpb.RequestHeader']() }

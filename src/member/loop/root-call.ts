@@ -1,7 +1,7 @@
 import { ROOT, type Auth, type Author } from '../../state/auth/index.ts'
 import type { Caller } from '../api.ts'
 
-/** A call that the member makes of itself: it may do everything. */
+/** The caller of a request that the member itself makes with root permissions. */
 export class RootCall implements Caller {
   readonly author: Author
   readonly #signal: AbortSignal

@@ -4,15 +4,15 @@ const FIRST_MS = 100
 const LONGEST_MS = 10_000
 
 /**
- * How long a leader waits before it sends its state again to a peer whose disk did not take it.
- * Raft would with the next heartbeat, and each time costs a reading of the state.
+ * Backoff for resending a snapshot to a peer whose disk rejected it. Raft would retry on the next
+ * heartbeat, and each attempt reads the whole state.
  */
 export class SnapshotBackoff {
   readonly #lastMs = new Map<bigint, number>()
 
   /**
-   * The pause after a send that took so long and failed so: as long as the send, and twice the
-   * last one, up to 10 s. 0 where it was not the peer's disk.
+   * Returns the pause after a failed send: the send's duration or twice the last pause, whichever
+   * is longer, up to 10 s. Returns 0 if the peer's disk was not the cause.
    */
   after(peer: bigint, error: unknown, tookMs: number): number {
     const code = error instanceof NetworkError ? error.peerCode : undefined
@@ -23,7 +23,7 @@ export class SnapshotBackoff {
     return pauseMs
   }
 
-  /** The peer has taken a state. */
+  /** Resets the backoff after a successful send. */
   reset(peer: bigint): void {
     this.#lastMs.delete(peer)
   }

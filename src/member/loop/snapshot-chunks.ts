@@ -2,10 +2,10 @@ import { concatBytes, KeelsonError, type DiskSnapshot, type DiskWrite } from '..
 
 /** A chunk is sent once it holds this much. */
 const CHUNK_BYTES = 256 * 1024
-/** Before a record: the lengths of its key and value. */
+/** The header of a record: the lengths of its key and value. */
 const HEAD_BYTES = 8
 
-/** A chunk does not read as records. */
+/** A chunk cannot be parsed into records. */
 export class SnapshotChunkError extends KeelsonError<'malformed'> {}
 
 /** All records of a pinned store, packed into chunks of whole records. */
@@ -25,7 +25,7 @@ export async function* packRecords(snapshot: DiskSnapshot): AsyncGenerator<Uint8
   if (bytes > 0) yield concatBytes(parts)
 }
 
-/** A record in the parts that {@link unpackRecords} takes. */
+/** Encodes one record, as parts to concatenate; see {@link unpackRecords}. */
 export function packRecord(key: Uint8Array, value: Uint8Array): readonly Uint8Array[] {
   const head = new Uint8Array(HEAD_BYTES)
   const view = new DataView(head.buffer)
@@ -34,7 +34,7 @@ export function packRecord(key: Uint8Array, value: Uint8Array): readonly Uint8Ar
   return [head, key, value]
 }
 
-/** The writes that bring one chunk's records into another store. */
+/** Decodes a chunk into the writes that store its records. */
 export function unpackRecords(chunk: Uint8Array): DiskWrite[] {
   const view = new DataView(chunk.buffer, chunk.byteOffset, chunk.byteLength)
   const writes: DiskWrite[] = []

@@ -16,23 +16,23 @@ import { discardState, SnapshotRefused, receiveState } from '../disk/receive-sta
 type SnapshotMessage = Extract<Message, { type: 'snapshot' }>
 
 export interface SnapshotTransferHost {
-  /** Gives raft the message that a received state came with, and performs what follows. */
+  /** Steps the message of a received snapshot into Raft, and performs the effects. */
   step(message: Message): void
   report(id: bigint, ok: boolean): void
-  /** The member's state is now this one. */
+  /** The member must switch to this state. */
   swapped(next: State): void
-  /** The state does not read, or the disk has failed. */
+  /** A send failed because of this member's own disk or state. */
   sendFailed(fault: DiskError): void
 }
 
 /**
- * Brings a follower whose entries are truncated away up to date: the leader streams its pinned
- * state, the follower writes it to a store of its own, and swaps it in once raft says so.
+ * Catches up a follower whose entries have been truncated. The leader streams its pinned state. The
+ * follower writes it to a new store, and switches to it once Raft accepts the snapshot.
  *
- * Writes go on at both ends meanwhile. The state that is sent may be newer than the one raft named.
+ * Writes continue at both ends meanwhile. The state sent may be newer than the one Raft named.
  */
 export class SnapshotTransfer {
-  /** From the begin of each received state until it was stored and read. */
+  /** The time to receive, store and load each snapshot. */
   readonly received = new Durations(SNAPSHOT_BUCKETS)
   readonly #world: World
   readonly #storage: MemberStorage
@@ -46,9 +46,9 @@ export class SnapshotTransfer {
   #receiving: Promise<void> | undefined
   #received: State | undefined
   #installing = false
-  /** The index of the newest state that the disk had no room for. */
+  /** The index of the newest snapshot that did not fit on the disk. */
   #unstored = 0
-  /** Settles when `CURRENT` is not being written anew for the state that is in use. */
+  /** Settles when the latest rewrite of `CURRENT` has finished. */
   #rewritten: Promise<unknown> = Promise.resolve()
 
   constructor(context: MemberContext, counts: PeerCounts, host: SnapshotTransferHost) {
@@ -59,24 +59,24 @@ export class SnapshotTransfer {
     this.#host = host
   }
 
-  /** Whether a received state is being swapped in. */
+  /** Whether a received snapshot is being installed. */
   get applying(): boolean {
     return this.#installing
   }
 
-  /** Whether there is no room for the state that this member needs: callers would wait in vain. */
+  /** Whether the snapshot that this member needs does not fit on its disk, so it cannot serve. */
   get lacksSpace(): boolean {
     return this.#unstored > 0 && this.#unstored > this.#storage.machine.appliedIndex
   }
 
-  /** Whether this member applies nothing until it has another state. */
+  /** Whether this member applies nothing until it has installed a snapshot. */
   get awaited(): boolean {
     return this.#receiving !== undefined || this.#installing || this.lacksSpace
   }
 
-  /** Starts to stream the state to the follower that raft names; tells raft how it ended. */
+  /** Starts streaming the state to a follower, and reports the outcome to Raft. */
   send(message: SnapshotMessage): void {
-    // Raft sends nothing else before it hears of this: it is to try again.
+    // Raft sends this follower nothing until it gets a report, so make it retry.
     if (this.#sending.has(message.to)) return this.#host.report(message.to, false)
     const sent = this.#sendCounted(message, this.#sends.signal)
     this.#sending.set(
@@ -85,10 +85,7 @@ export class SnapshotTransfer {
     )
   }
 
-  /**
-   * Streams the state to a peer that asked for it itself, past raft; rejects where the peer does
-   * not take it.
-   */
+  /** Streams the state to a peer that asked for it outside Raft. Rejects if the peer refuses. */
   async give(message: SnapshotMessage): Promise<void> {
     while (this.#sending.has(message.to)) await this.#sending.get(message.to)
     const given = this.#stream(message, this.#sends.signal)
@@ -105,7 +102,7 @@ export class SnapshotTransfer {
     return given
   }
 
-  /** Takes a state that the leader streams; rejects when it is not wanted or not whole. */
+  /** Receives a snapshot from the leader. Rejects if it is not needed or is incomplete. */
   async receive(message: SnapshotMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const free = this.#receiving === undefined && this.#received === undefined
     if (!free || this.#stopped) throw busy()
@@ -115,7 +112,7 @@ export class SnapshotTransfer {
     return this.#receiving
   }
 
-  /** Raft takes the received state: it becomes current before the log forgets what it covers. */
+  /** Makes the received state current. This must happen before the log drops what it covers. */
   async install(write: Write): Promise<void> {
     const next = this.#received
     assert(next !== undefined, 'a state was received before raft takes it')
@@ -128,14 +125,14 @@ export class SnapshotTransfer {
     this.#received = undefined
     this.#installing = false
     this.#world.log.info('applied snapshot', { 'snapshot-index': next.machine.appliedIndex })
-    // From here on this member leads no one, and what it still sends is read from the old state.
+    // This member is a follower now, and any send in progress still reads the old state.
     await this.#endSends()
     await this.#discard(old)
   }
 
   /**
-   * Writes `CURRENT` anew, unless an install is about to. The two never overlap: a copy that named
-   * the old state after the new one would name what is removed.
+   * Rewrites `CURRENT`, unless an install is pending. The two must not overlap: a late rewrite
+   * would name the old state, which the install removes.
    */
   async rewriteCurrent(): Promise<void> {
     if (this.#installing) return
@@ -144,25 +141,25 @@ export class SnapshotTransfer {
     await written
   }
 
-  /** Called while raft's write with the snapshot is queued: the state will be wanted. */
+  /** Called when Raft has queued the write that installs the received snapshot. */
   wanted(): void {
     this.#installing = true
   }
 
-  /** Begins nothing more, and ends what is being sent. */
+  /** Refuses new snapshots and aborts the sends in progress. */
   stop(): void {
     this.#stopped = true
     this.#sends.abort()
   }
 
-  /** Resolves when nothing is under way and no state but the member's own is open. */
+  /** Resolves when no transfer is running and only the current state is still open. */
   async close(): Promise<void> {
     this.stop()
     await this.#endSends()
     await this.#receiving?.catch(() => {
-      // The peer that sends it hears of it.
+      // The sending peer gets this error.
     })
-    // It is not removed: after a fault it may be the one that the next start takes for current.
+    // Do not remove it: after a fault, `CURRENT` may already name it.
     await this.#received?.backend.close()
     this.#received = undefined
   }
@@ -199,10 +196,10 @@ export class SnapshotTransfer {
       counts.failed += 1
       log.warn('failed to send a snapshot', { to: to.toString(16), error: errorText(error) })
       const pauseMs = this.#pauses.after(to, error, clock.now() - begun)
-      // Raft waits for the report; the end of all sending cuts the pause short.
+      // Raft waits for the report, so delaying it is the backoff. Aborting the sends ends it.
       if (pauseMs > 0) await Promise.allSettled([sleep(clock, pauseMs, signal)])
       this.#host.report(to, false)
-      // A peer's failure is none of this disk's.
+      // A peer's failure says nothing about this disk.
       if (error instanceof DiskError) this.#host.sendFailed(error)
     }
   }

@@ -8,18 +8,18 @@ import {
   type DurationFigures,
 } from './durations.ts'
 
-/** How long requests of one kind took. */
+/** The durations of one kind of request. */
 export interface OperationFigures {
   /** As etcd names it: `Put`, `LeaseGrant`. */
   readonly operation: string
   readonly success: boolean
-  /** To apply, on this member, whoever has proposed them. */
+  /** The time to apply on this member, whichever member proposed the request. */
   readonly applying: DurationFigures
-  /** From this member's callers to their answers. */
+  /** The time from arrival to answer, for requests made on this member. */
   readonly answering: DurationFigures
 }
 
-/** Where times of one kind are noted. */
+/** The histograms for one kind of request. */
 export class OperationTimes {
   readonly operation: string
   readonly success: boolean
@@ -32,15 +32,15 @@ export class OperationTimes {
   }
 }
 
-/** Times of what is applied, by kind; the kinds that are frequent are found without a search. */
+/** Apply durations by kind of request. Successful puts and transactions skip the map lookup. */
 export class ApplyTimes {
-  /** TTLs that leases were granted, in seconds. */
+  /** The TTLs of granted leases, in seconds. */
   readonly ttls = new Durations(TTL_BUCKETS)
   readonly #puts = new OperationTimes('Put', true)
   readonly #txns = new OperationTimes('Txn', true)
   readonly #others = new Map<string, OperationTimes>()
 
-  /** Where to note what came to `outcome`. */
+  /** The histograms for this request and outcome. */
   of(request: InternalRaftRequest, outcome: ApplyOutcome): OperationTimes {
     const success = 'reply' in outcome
     if (success && request.put !== undefined) return this.#puts

@@ -1,19 +1,19 @@
 import type { Clock } from '../../base/index.ts'
 import { doubling, Durations, type DurationFigures } from './durations.ts'
 
-/** What compactions have cost, as plain data. */
+/** The durations of compactions, as plain data. */
 export interface CompactionFigures {
-  /** Of one slice, in which nothing else is done. */
+  /** Each slice, during which the event loop does nothing else. */
   readonly slices: DurationFigures
-  /** Of those slices that began with the key index, which comes before history. */
+  /** The slices that began in the key index, which is compacted before the history. */
   readonly indexSlices: DurationFigures
-  /** Of a whole one, from its first slice to its last. */
+  /** Each whole compaction, from its first slice to its last. */
   readonly whole: DurationFigures
-  /** When the last one was done, in seconds of the wall clock; 0 before the first. */
+  /** When the last compaction finished, in Unix seconds; 0 before the first. */
   readonly lastAt: number
 }
 
-/** Notes how long the removal of compacted history takes, in etcd's buckets. */
+/** Records how long removing compacted history takes, in etcd's buckets. */
 export class CompactionTimes {
   readonly #clock: Clock
   readonly #slices = new Durations(doubling(0.001, 13))
@@ -27,8 +27,8 @@ export class CompactionTimes {
   }
 
   /**
-   * A slice that began at `since`, perhaps with the key index, is over, and the compaction with it
-   * if it has `finished`.
+   * Records a slice that began at `since` and ends now. `ofIndex`: it began in the key index.
+   * `finished`: it completed the compaction.
    */
   note(since: number, ofIndex: boolean, finished: boolean): void {
     const now = this.#clock.now()

@@ -1,13 +1,13 @@
-/** How often something took how long; plain data. */
+/** A histogram of durations, as plain data. */
 export interface DurationFigures {
   /** Upper bounds of the buckets in seconds, rising. */
   readonly bounds: readonly number[]
-  /** Of each bucket alone; the last one is beyond all bounds. */
+  /** Per bucket, not cumulative. The last count is for values above all bounds. */
   readonly counts: readonly number[]
   readonly sumSeconds: number
 }
 
-/** etcd's buckets for what a disk does: 1 ms, doubling up to 8.192 s. */
+/** etcd's buckets for disk operations: 1 ms, doubling up to 8.192 s. */
 export const DISK_BUCKETS = doubling(0.001, 14)
 /** etcd's buckets for a round trip to a peer: 0.1 ms, doubling up to 3.2768 s. */
 export const ROUND_TRIP_BUCKETS = doubling(0.0001, 16)
@@ -19,7 +19,7 @@ export const APPLY_BUCKETS = doubling(0.0001, 20)
 /** etcd's buckets for the TTL of a lease: 1 s, doubling up to 97 days. */
 export const TTL_BUCKETS = doubling(1, 24)
 
-/** Counts durations by bucket; noting one allocates nothing. */
+/** A histogram of durations. Recording a value allocates nothing. */
 export class Durations {
   readonly #bounds: readonly number[]
   readonly #counts: number[]
@@ -30,7 +30,7 @@ export class Durations {
     this.#counts = Array.from({ length: bounds.length + 1 }, () => 0)
   }
 
-  /** Notes one, in milliseconds. A bound belongs to its bucket (Prometheus: `le`). */
+  /** Records one duration. Upper bounds are inclusive, as with Prometheus' `le`. */
   note(milliseconds: number): void {
     const seconds = milliseconds / 1000
     let at = 0

@@ -7,10 +7,7 @@ import type { CompactionFigures } from './compaction-times.ts'
 import type { DurationFigures } from './durations.ts'
 import type { PeerFigures } from './peer-counts.ts'
 
-/**
- * All that can be measured of a member, as plain data read at one moment. What counts events has
- * done so since this process started.
- */
+/** All metrics of a member, as plain data read at one moment. Counters start with the process. */
 export interface MemberFigures {
   readonly status: MemberStatus
   readonly store: StoreFigures
@@ -20,30 +17,30 @@ export interface MemberFigures {
   readonly logBytes: number
   /** Synced batches of the log. */
   readonly logSyncs: DurationFigures
-  /** Batches of state to its store; most are not synced, since the log has it all. */
+  /** Flushes of the state. Most are not synced, because the log holds the same data. */
   readonly stateCommits: DurationFigures
-  /** Those that made the state durable as a whole, so that the log could be cut behind it. */
+  /** The synced flushes that precede a log truncation. */
   readonly snapshots: DurationFigures
-  /** The taking of states from peers, whoever they were. */
+  /** Snapshots received from any peer. */
   readonly receivedStates: DurationFigures
   readonly compactions: CompactionFigures
-  /** What was applied, by kind. */
+  /** Applied requests, by kind. */
   readonly operations: readonly OperationFigures[]
-  /** TTLs that leases were granted. */
+  /** The TTLs of granted leases. */
   readonly leaseTtls: DurationFigures
-  /** Entries that took longer than etcd's 100 ms to apply. */
+  /** Entries that took longer than `warningApplyMs` to apply. */
   readonly slowApplies: number
-  /** A write to the log that the disk has not answered yet. */
+  /** The log write in flight, if any. */
   readonly logWrite: Promise<void> | undefined
   readonly reads: ReadFigures
   /** Times that the leader's heartbeat came later than one interval after it was due. */
   readonly lateHeartbeats: number
-  /** Whether a received state is being swapped in. */
+  /** Whether a received snapshot is being installed. */
   readonly snapshotApplying: boolean
   readonly peers: readonly PeerFigures[]
-  /** What was not taken from peers. */
+  /** Peer traffic that the transport refused. */
   readonly refused: RefusedCounts
-  /** What keys cost, by the prefixes that are measured. */
+  /** Quota usage of each measured key prefix. */
   readonly prefixes: readonly PrefixUsage[]
 }
 
@@ -60,11 +57,11 @@ export interface StoreFigures {
   readonly putBytes: number
   /** Writes that compactions have removed. */
   readonly compacted: number
-  /** Long reads under way, which keep what they need from being compacted. */
+  /** Long reads in progress, which hold back the compaction of their revisions. */
   readonly pins: number
 }
 
-/** The key space now, and what it was asked for so far. */
+/** Reads the store's current size and operation counters. */
 export function storeFigures(store: Store): StoreFigures {
   const { compactRevision, keyCount: keys, pins, revision } = store
   const { compacted, deletes, putBytes, puts, ranges, txns } = store.counts
@@ -72,22 +69,22 @@ export function storeFigures(store: Store): StoreFigures {
   return { compactRevision, keys, pins, revision, ...counts }
 }
 
-/** Leases: how many there are, and what became of them as far as this member took part. */
+/** The number of leases, and the lease operations that this member has seen. */
 export interface LeaseFigures {
   readonly count: number
   readonly granted: number
   readonly revoked: number
-  /** By this member as the leader, as are those below. */
+  /** Counted only while this member leads, as is `expired`. */
   readonly renewed: number
-  /** Revoked since their time was over. */
+  /** Revoked because their TTL ran out. */
   readonly expired: number
 }
 
 /** Linearizable reads. */
 export interface ReadFigures {
-  /** Those that got no read point in time. */
+  /** Reads that timed out. */
   readonly failed: number
-  /** Rounds of ReadIndex that were not answered in time and asked again. */
+  /** ReadIndex rounds that were retried because no reply came in time. */
   readonly slow: number
 }
 

@@ -9,23 +9,22 @@ import {
 
 /** Snapshots to or from one peer. */
 export interface SnapshotCounts {
-  /** Under way now. */
   inFlight: number
   succeeded: number
   failed: number
-  /** Of those that succeeded. */
+  /** The durations of the successful transfers. */
   readonly times: Durations
 }
 
-/** The same as plain data. */
+/** {@link SnapshotCounts} as plain data. */
 export type SnapshotFigures = Omit<Readonly<SnapshotCounts>, 'times'> & {
   readonly times: DurationFigures
 }
 
-/** What this member has seen of one peer since it knows it; plain data. */
+/** The metrics of one peer since this member learned of it, as plain data. */
 export interface PeerFigures {
   readonly id: MemberId
-  /** Whether the link to it holds. */
+  /** Whether the link to the peer is up. */
   readonly active: boolean
   readonly disconnects: number
   readonly framesDropped: number
@@ -48,14 +47,14 @@ class PeerCount {
     const up = upSince !== undefined
     if (this.#wasUp && !up) this.disconnects += 1
     this.#wasUp = up
-    // The transport tells of its last probe only; a time that has not changed is the same probe.
+    // The transport reports only its last probe, so an unchanged value is the same probe.
     if (roundTripMs === undefined || roundTripMs === this.#lastRoundTripMs) return
     this.#lastRoundTripMs = roundTripMs
     this.roundTrips.note(roundTripMs)
   }
 }
 
-/** Counts by peer what the transport shows at a glance and what becomes of snapshots. */
+/** Per-peer counters, from samples of the transport's status and from snapshot transfers. */
 export class PeerCounts {
   readonly #transport: Pick<PeerTransport, 'peers'>
   readonly #counts = new Map<MemberId, PeerCount>()
@@ -64,7 +63,9 @@ export class PeerCounts {
     this.#transport = transport
   }
 
-  /** Looks at all peers: to be called a few times between two probes. Forgets who is gone. */
+  /**
+   * Samples all peers and forgets removed ones. Must be called several times per probe interval.
+   */
   sample(): void {
     const peers = this.#transport.peers()
     for (const peer of peers) this.#of(peer.id).sample(peer)
@@ -74,12 +75,12 @@ export class PeerCounts {
     }
   }
 
-  /** Where snapshots to a peer are counted. */
+  /** The counters for snapshots sent to a peer. */
   sent(to: MemberId): SnapshotCounts {
     return this.#of(to).sent
   }
 
-  /** Where snapshots from a peer are counted. */
+  /** The counters for snapshots received from a peer. */
   received(from: MemberId): SnapshotCounts {
     return this.#of(from).received
   }

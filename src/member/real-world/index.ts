@@ -1,8 +1,8 @@
 /**
- * member/real-world: Node's own time and randomness, by themselves.
+ * member/real-world: Node's clock, randomness and SHA-1.
  *
- * For those who talk to a member and are none: the room's other door loads all that a member is
- * made of, which costs a command more than what it does.
+ * A separate entry point for code that talks to a member but does not run one. Importing
+ * member/index.ts loads the whole member, which takes longer than a typical CLI command.
  */
 import { createHash, randomFillSync } from 'node:crypto'
 import { randomFrom, TIMER_MS_MAX } from '../../base/index.ts'
@@ -10,7 +10,7 @@ import type { Clock, Random } from '../../base/index.ts'
 
 export { createFile, makeFolder, replaceFile, syncFolder } from '../disk/level/files.ts'
 
-/** Node's own time. */
+/** The clock of Node's timers. */
 export const realClock: Clock = {
   now: () => performance.now(),
   wallTime: () => Date.now(),

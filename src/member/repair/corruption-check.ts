@@ -3,10 +3,10 @@ import type { HistoryHash } from '../../state/mvcc/index.ts'
 import { AlarmAction, AlarmType, codec, type HashKVResponse } from '../../proto/index.ts'
 import { MemberError, type ProposedRequest } from '../api.ts'
 
-/** What a member asks another: the hash of its history, once it has caught up or as it is. */
+/** Peer methods that return the history hash: after catching up, or immediately. */
 const SETTLED = 'hash/settled'
 const PRESENT = 'hash/present'
-/** At start, peers are given so long to be reached. */
+/** How long the initial check tries to reach each peer. */
 const REACH_MS = 2_000
 const REACH_RETRY_MS = 100
 
@@ -26,12 +26,12 @@ export interface CorruptionCheckHost {
   propose(request: ProposedRequest): PromiseLike<unknown>
 }
 
-/** What a member has at the compared revision: its hash, or that it cannot be there by rights. */
+/** A member's hash at the compared revision, or an impossible revision count. */
 export type Finding = number | 'too few revisions' | 'too many revisions'
 
 /**
- * Compares the members' history by its hash at one revision. Who differs from the majority gets the
- * alarm CORRUPT, which ends all writing until somebody has looked.
+ * Compares the members' history hashes at one revision. A member that differs from the majority
+ * gets the CORRUPT alarm, which blocks all writes until an operator clears it.
  */
 export class CorruptionCheck {
   readonly #clock: Clock
@@ -45,8 +45,8 @@ export class CorruptionCheck {
   }
 
   /**
-   * The leader compares all members at `revision`, 0 for the newest. Answers how many peers could
-   * be compared: who is down is not, nor who has compacted more or less by now.
+   * Compares all members at `revision` (0 for the newest), on the leader. Returns how many peers
+   * were compared. Peers that are down or have another compaction revision are skipped.
    */
   async run(revision: number): Promise<number> {
     const own = await this.#host.hash(revision)
@@ -64,8 +64,8 @@ export class CorruptionCheck {
   }
 
   /**
-   * Compares what this member was left with before it takes part. Throws `corrupt` when a peer that
-   * has compacted alike has another hash (etcd).
+   * Compares this member's stored history with its peers' before it starts. As in etcd, throws
+   * `corrupt` if a peer with the same compaction revision has another hash.
    */
   async atStart(): Promise<void> {
     const own = await this.#host.hash(0)
@@ -83,7 +83,7 @@ export class CorruptionCheck {
     this.#log.info('initial corruption checking passed; no corruption', { revision: own.revision })
   }
 
-  /** Answers a peer; undefined when it asks for something else. */
+  /** Answers a peer's hash request; undefined for any other method. */
   answer(method: string, body: Uint8Array): Promise<Uint8Array> | undefined {
     if (method !== SETTLED && method !== PRESENT) return undefined
     return this.#answer(hashRequest.decode(body).revision, method === SETTLED)
@@ -96,16 +96,16 @@ export class CorruptionCheck {
     return hashReply.encode({ header, hash, compactRevision, hashRevision })
   }
 
-  /** Undefined for who cannot be compared. */
+  /** Returns undefined if the peer cannot be compared. */
   async #lookAt(peer: bigint, own: HistoryHash): Promise<Finding | undefined> {
     try {
       const reply = await this.#ask(peer, SETTLED, own.revision)
-      // Whatever the peer had applied when it answered is applied here then.
+      // After this, everything that the peer had applied when it answered is applied here too.
       await this.#host.caughtUp()
       if ((reply.header?.revision ?? 0) > this.#host.revision()) return 'too many revisions'
       return reply.compactRevision === own.compactRevision ? reply.hash : undefined
     } catch (error) {
-      // It has applied all that made the revision here, and still does not know it.
+      // The peer has applied the entries that produced this revision, yet does not have it.
       if (peerCode(error) === 'futureRevision') return 'too few revisions'
       const fields = { peer: peer.toString(16), error: errorText(error) }
       this.#log.warn("skipped a peer's hash", fields)
@@ -113,7 +113,7 @@ export class CorruptionCheck {
     }
   }
 
-  /** Raises the alarm for those members, 0 for the whole cluster. */
+  /** Raises the alarm for these members; id 0 stands for the whole cluster. */
   async raise(
     odd: readonly bigint[],
     { compactRevision, revision }: Pick<HistoryHash, 'compactRevision' | 'revision'>,
@@ -126,7 +126,7 @@ export class CorruptionCheck {
     }
   }
 
-  /** Undefined for who does not answer in time, or not at that revision. */
+  /** Returns undefined if the peer does not answer in time, or refuses the revision. */
   async #reach(peer: bigint, revision: number, end: number): Promise<HashKVResponse | undefined> {
     for (;;) {
       try {
@@ -144,8 +144,8 @@ export class CorruptionCheck {
 }
 
 /**
- * Who has something else than the majority of all members; 0, which stands for the whole cluster,
- * where there is no such majority (etcd).
+ * The members whose finding differs from the majority of all members. Without such a majority it
+ * returns id 0, which stands for the whole cluster, as in etcd.
  */
 export function divergentMembers(
   findings: ReadonlyMap<bigint, Finding>,

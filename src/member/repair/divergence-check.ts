@@ -4,23 +4,23 @@ import type { TrailMark } from '../../state/mvcc/index.ts'
 import { MemberError } from '../api.ts'
 import { divergentMembers } from './corruption-check.ts'
 
-/** What the leader asks the others, and what it tells one that differs. */
+/** Peer methods: fetch a member's checksums, and tell a divergent member to rebuild. */
 const MARKS = 'trail/marks'
 const DOUBT = 'trail/doubt'
 const WHY = 'its state differs from that of the majority'
 
-/** What a member's history came to at some revisions, the last of them with this index applied. */
+/** A member's running history checksums at recent revisions, and its applied index. */
 export interface Trail {
   readonly applied: number
   readonly marks: readonly TrailMark[]
   /**
-   * The same for all other records; none from an earlier version. A version that
-   * sums them in another way must send them by another name, or it is taken to differ.
+   * Checksums of all other records; empty from an older version. A version that computes them
+   * differently must send them under another name, or it will appear to diverge.
    */
   readonly records: readonly RecordMark[]
 }
 
-/** What members have at one point, where it must be equal. */
+/** The members' checksums at one point, where they must be equal. */
 interface Comparison {
   readonly what: string
   readonly at: { readonly revision: number } | { readonly index: number }
@@ -37,19 +37,20 @@ export interface DivergenceCheckHost {
   ask(peer: bigint, method: string, body: Uint8Array): Promise<Uint8Array>
   /** Raises the alarm CORRUPT. */
   raise(odd: readonly bigint[]): Promise<void>
-  /** Who has the alarm CORRUPT while it rebuilds itself, which ends nobody's writing. */
+  /** The members that are rebuilding. Their CORRUPT alarm does not block writes. */
   aside(): readonly bigint[]
   setAside(member: bigint, isAside: boolean): PromiseLike<unknown>
-  /** Has this member taken the state of its peers; undefined where it must not. */
+  /** Makes this member rebuild from its peers; undefined if automatic repair is off. */
   readonly doubt: ((why: string) => Promise<void>) | undefined
 }
 
 /**
- * Compares what the members have ever written to history, and all their other records, by sums
- * that each keeps as it writes: always on, since it costs a message every few seconds. Who differs
- * from a majority steps aside and takes the state of the others, and has the alarm CORRUPT until it
- * agrees with them again. They go on meanwhile: the alarm ends all writing only where there is no
- * majority, or the odd one does not mend itself.
+ * Compares the members' history and other records, using checksums that each member updates as it
+ * writes. It is always on, since it costs one message every few seconds.
+ *
+ * A member that differs from the majority rebuilds from its peers, and has the CORRUPT alarm until
+ * it agrees again. The others keep serving: the alarm blocks writes only if there is no majority,
+ * or if the divergent member does not repair itself.
  */
 export class DivergenceCheck {
   readonly #log: Log
@@ -60,7 +61,7 @@ export class DivergenceCheck {
     this.#host = host
   }
 
-  /** The leader compares all whom it reaches. */
+  /** Compares all reachable members, on the leader. */
   async run(): Promise<void> {
     const { self } = this.#host
     const peers = this.#host.peers()
@@ -70,7 +71,7 @@ export class DivergenceCheck {
         try {
           trails.set(peer, decodeTrail(await this.#host.ask(peer, MARKS, EMPTY_BYTES)))
         } catch {
-          // Who is down is compared when it is back.
+          // A peer that is down is compared when it returns.
         }
       }),
     )
@@ -82,7 +83,7 @@ export class DivergenceCheck {
       const odd = divergentMembers(comparison.sums, peers.length + 1)
       if (odd.length === 0) continue
       isEqual = false
-      // Two that differ do not say who is right: the others are waited for.
+      // Without a majority it is unknown which member is right, so wait until all have answered.
       if (odd[0] !== 0n || comparison.sums.size > peers.length)
         return this.#quarantine(odd, comparison)
     }
@@ -92,7 +93,7 @@ export class DivergenceCheck {
     await this.#clearAlarms([self, ...peers], equal, isCleared)
   }
 
-  /** Answers a leader that compares; undefined when it asks for something else. */
+  /** Answers the leader's requests; undefined for any other method. */
   answer(method: string): Promise<Uint8Array> | undefined {
     if (method === MARKS) return this.#answerMarks()
     return method === DOUBT ? this.#answerDoubt() : undefined
@@ -107,7 +108,7 @@ export class DivergenceCheck {
     for (const id of odd) if (!left.includes(id)) await this.#host.setAside(id, true)
   }
 
-  /** Ends the alarm of who has the same as a majority again, or is a member no more. */
+  /** Clears the alarm of members that agree with a majority again, or have been removed. */
   async #clearAlarms(
     members: readonly bigint[],
     equal: readonly bigint[],
@@ -134,7 +135,7 @@ export class DivergenceCheck {
     return EMPTY_BYTES
   }
 
-  /** Whether the member that differs will mend itself. */
+  /** Tells a divergent member to rebuild. Returns whether it will. */
   async #tell(id: bigint): Promise<boolean> {
     if (id === 0n) return false
     try {
@@ -160,7 +161,7 @@ function compareHistories(trails: ReadonlyMap<bigint, Trail>): Comparison {
   return { what: 'histories', at: { revision }, sums }
 }
 
-/** Only at one index of the log: these records change without a revision. */
+/** Compared by log index, because these records change without a new revision. */
 function compareRecords(trails: ReadonlyMap<bigint, Trail>): Comparison {
   const marks = [...trails].map(
     ([id, { records }]) =>
@@ -171,8 +172,9 @@ function compareRecords(trails: ReadonlyMap<bigint, Trail>): Comparison {
 }
 
 /**
- * Sums that must be equal. Where all have applied the same, those are their last ones: who has
- * skipped an entry, or applied it twice, stands at a revision that nobody else has a sum for.
+ * Picks the checksums to compare. If all members have the same applied index, these are their
+ * latest ones: a member that skipped or repeated an entry is at a revision that no other member has
+ * a checksum for.
  */
 function comparable(trails: ReadonlyMap<bigint, Trail>): ReturnType<typeof newestCommon> {
   const known = [...trails].filter(([, { marks }]) => marks.length > 0)
@@ -183,7 +185,7 @@ function comparable(trails: ReadonlyMap<bigint, Trail>): ReturnType<typeof newes
   return { revision, sums: new Map(ends.map(({ id, sum }) => [id, sum])) }
 }
 
-/** The newest revision that most of the members know, and what each of those has there. */
+/** The newest of the revisions known to the most members, and their checksums at it. */
 export function newestCommon(trails: ReadonlyMap<bigint, readonly TrailMark[]>): {
   readonly revision: number
   readonly sums: ReadonlyMap<bigint, number>
@@ -203,7 +205,7 @@ function decodeTrail(bytes: Uint8Array): Trail {
   const { allRecords, applied, marks } = decodeJson(bytes) ?? {}
   return {
     applied: Number(applied),
-    // An earlier version does not say how far it is, and is left out.
+    // An older version does not report its applied index, and is left out.
     marks: applied === undefined ? [] : decodeMarks(marks),
     records: decodeMarks(allRecords).map(({ revision: index, sum }) => ({ index, sum })),
   }

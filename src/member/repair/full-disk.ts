@@ -6,24 +6,24 @@ import type { World } from '../options.ts'
 import type { Proposals } from '../loop/proposals.ts'
 import type { RaftLoop } from '../loop/raft-loop.ts'
 
-/** With less room a start is not even tried: it is the least that a reserve gives back. */
+/** A restart needs at least this much free space, the size of the smallest reserve file. */
 const START_BYTES = 1024 * 1024
 
 export interface FullDiskHost {
   readonly loop: Pick<RaftLoop, 'status' | 'writer'>
   readonly proposals: Pick<Proposals, 'failAll'>
-  /** Ends the member, whose next start opens its stores anew. */
+  /** Stops the member. Its next start reopens the stores. */
   end(error: DiskError): void
 }
 
 /**
- * A store that has failed to write takes no more until it is opened anew, and that takes room. So
- * the member lives on as on a disk that hangs, and answers reads. It ends when room has come and
- * stayed, which it does not beside a program that takes all there is; or when the others have gone
- * on without it, and serve its clients better.
+ * Keeps a member serving reads after its disk has filled up. A store that failed a write accepts no
+ * more until it is reopened, and reopening needs space. The member stops for a restart in two
+ * cases: space is free on two consecutive checks (another program may take it again at once), or
+ * the cluster has moved on without it, so that other members serve its clients better.
  */
 export class FullDisk {
-  /** Of the first write that failed. */
+  /** The error of the first failed write. */
   error: DiskError | undefined
   readonly #world: World
   readonly #host: FullDiskHost
@@ -34,10 +34,10 @@ export class FullDisk {
     this.#host = host
   }
 
-  /** A write has failed so. */
+  /** Handles a write that failed for lack of space. */
   met(error: DiskError): void {
     const { loop, proposals } = this.#host
-    // Their outcome is not known: the entries may be on this disk, or come to those of others.
+    // Their outcome is unknown: the entries may be on this disk, or may reach other members.
     if (loop.writer.stopped) proposals.failAll(new MemberError('timeout', error.message))
     if (this.error !== undefined) return
     this.error = error
@@ -46,7 +46,7 @@ export class FullDisk {
     void this.#outlast().then(() => this.#host.end(error))
   }
 
-  /** The member has ended. */
+  /** Stops checking for space. */
   halt(): void {
     this.#isHalted = true
   }

@@ -3,14 +3,14 @@ import { HistoryHasher, type HistoryHash, type Store } from '../../state/mvcc/in
 import { MemberError, type Caller } from '../api.ts'
 import type { State } from '../disk/state.ts'
 
-/** Of work, and of a pause behind it: nobody waits for a hash as one waits for a put. */
+/** Hashing works in short slices with pauses, because it is less urgent than a put. */
 const SLICE_MS = 1
 const PAUSE_MS = 2
 
 /**
- * Hashes history up to `revision`, 0 for all, as etcd's HashKV does; in slices. `store` answers
- * what is open now. Throws MvccError `compacted` and `futureRevision`, and MemberError
- * `leaderChanged` when a received state takes the place of the hashed one.
+ * Hashes history up to `revision` (0 for all) in slices, as etcd's HashKV does. `store` returns the
+ * current store. Throws MvccError `compacted` or `futureRevision`, and MemberError `leaderChanged`
+ * if a snapshot replaces the store meanwhile.
  */
 export async function hashHistory(
   clock: Clock,
@@ -40,8 +40,8 @@ export async function hashHistory(
 }
 
 /**
- * Hashes all that this member's state has on the disk. Members that hold the same may answer
- * differently, as with etcd: how history is cut into pages is each one's own.
+ * Hashes every record of the state store. As with etcd, members with equal data may return
+ * different hashes, because each member splits history into pages differently.
  */
 export async function hashState({ backend }: State): Promise<number> {
   const pinned = await backend.snapshot()

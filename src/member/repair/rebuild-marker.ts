@@ -4,21 +4,21 @@ import { readChecksummed, checksummedLine } from '../disk/checksummed-file.ts'
 const MARKER_FILE = 'doubt'
 
 /**
- * What this member has is not to be trusted, though it reads: the next start takes the state of its
- * peers instead. Durable when this resolves.
+ * Durably marks this member's data as untrustworthy, although it is readable. The next start
+ * replaces it with a peer's state.
  */
 export function writeRebuildMarker(disk: Disk, why: string): Promise<void> {
   return disk.writeFile(MARKER_FILE, checksummedLine(why.replaceAll('\n', ' ')))
 }
 
-/** Why it is not to be trusted, as a `damaged` DiskError; undefined where nobody has said so. */
+/** Returns the marker's reason as a `damaged` DiskError; undefined if there is no marker. */
 export async function readRebuildMarker(disk: Disk): Promise<DiskError | undefined> {
   const found = await readChecksummed(disk, MARKER_FILE)
   if (found === undefined) return undefined
   return new DiskError('damaged', found.line ?? 'the data of this member is in doubt')
 }
 
-/** What was in doubt has been replaced. */
+/** Removes the marker after the rebuild. */
 export function removeRebuildMarker(disk: Disk): Promise<void> {
   return disk.remove(MARKER_FILE)
 }

@@ -28,7 +28,7 @@ import type { SnapshotTransfer } from '../loop/snapshot-transfer.ts'
 import { freeStatePath, makeCurrent, type State } from '../disk/state.ts'
 import { discardState, SnapshotRefused, receiveState } from '../disk/receive-state.ts'
 
-/** What a member that lost something asks a peer for: a state to come, or the one that it has. */
+/** Peer methods: send a state newer than this request, or send the current state. */
 const RENEW = 'state/renew'
 const COPY = 'state/copy'
 const ASK_MS = 5_000
@@ -38,37 +38,36 @@ const NOBODY_LEFT = 'if the others are gone for good, stop this member and use k
 /** What a member has lost. */
 export interface Loss {
   readonly fault: Error
-  /** Whether its log may stay if it reads: not where the disk may only seem to hold it. */
+  /** Whether a readable log may be kept. False if the log may be incomplete without showing it. */
   readonly keepsLog: boolean
 }
 
 type SnapshotMessage = Extract<Message, { type: 'snapshot' }>
 
-/** What will do for a member that has lost something. */
+/** Which states a rebuilding member can accept. */
 interface Wanted {
   readonly method: typeof RENEW | typeof COPY
-  /** The highest that the member knows. */
+  /** The highest term that the member knows. */
   readonly term: number
   takes(state: SnapshotMeta): boolean
-  /** What its log knows to be committed up to an index, where that log is whole. */
+  /** The last committed entry up to `index`. Present only if the member's log is intact. */
   known?(index: number): { readonly commit: number; readonly commitTerm: number }
 }
 
 /**
- * Brings back what the disk of a member has lost, from its peers. Until that is done the member is
- * silent: it gives no vote and acknowledges nothing, since it does not know what it has forgotten.
+ * Restores a member's lost data from its peers. Meanwhile the member neither votes nor acknowledges
+ * entries, because it does not know what it has forgotten.
  *
- * It takes a peer's state that has an entry in it which was proposed after the member had asked,
- * and that has come to the highest term it knew. Whatever it had acknowledged lies before that
- * entry if it is, or ever will be, committed: in the same term since one leader appended both; in a
- * later one since that leader was elected without this member's help. So it has forgotten nothing,
- * and goes on as who it was. Nothing that is left of its own is removed before.
+ * It accepts a state that includes an entry proposed after its request, and that has reached the
+ * highest term it knew. Every entry that it had acknowledged, and that is or will be committed,
+ * precedes that entry: in the same term because one leader appended both, and in a later term
+ * because that leader was elected without this member. So the member has forgotten nothing, and
+ * keeps its identity. Its remaining data is not removed until then.
  *
- * Where its log is whole it has forgotten no promise, only what all have agreed on: any state will
- * do that the log goes on from, and no quorum is needed for it. So two of three may have lost
- * theirs.
+ * If its log is intact, it has lost only committed state. Any state that the log continues from is
+ * then enough, and no quorum is needed. So two of three members may lose their state.
  *
- * Throws `fault`, which says what is lost, where there is nobody to ask.
+ * Throws `fault`, which describes the loss, if there is no peer to ask.
  */
 export async function rebuildMember(
   world: World,
@@ -115,7 +114,7 @@ export async function rebuildMember(
   }
 }
 
-/** Where peers were last known to listen, and where they were told to be at first. */
+/** The peers' last known URLs, and those of the initial cluster. */
 function peerUrlsOf(options: MemberOptions, voteRecord: VoteRecord | undefined): readonly string[] {
   const own = new Set([...options.initialAdvertisePeerUrls, ...options.listenPeerUrls])
   const initial = parseInitialCluster(options.initialCluster)
@@ -124,7 +123,7 @@ function peerUrlsOf(options: MemberOptions, voteRecord: VoteRecord | undefined):
   return [...new Set(urls)].filter((url) => !own.has(url))
 }
 
-/** Asks one peer after the other, until one has given what is wanted. */
+/** Asks the peers in turn until one sends an acceptable state. */
 async function askAll(
   world: World,
   transport: PeerTransport,
@@ -143,9 +142,9 @@ async function askAll(
       await sleep(clock, RETRY_MS)
       continue
     }
-    // Another cluster may have come to where the peers were at first.
+    // Another cluster may be listening at the initial URLs by now.
     const isOwn = found.header?.clusterId === clusterId
-    // One that is behind may not have heard of this member yet.
+    // Only a linearizable list proves removal: a lagging peer may not know this member yet.
     if (needsQuorum && isOwn && !found.members.some(({ ID }) => ID === self)) inbox.onRemoved()
     const others = found.members.filter(({ ID }) => ID !== self)
     transport.setPeers(others.map(({ ID, peerURLs }): PeerAddress => ({ id: ID, urls: peerURLs })))
@@ -162,7 +161,7 @@ async function askAll(
   }
 }
 
-/** The log, if it holds all that this member has ever promised. */
+/** Opens the log if it holds everything that this member has acknowledged. */
 async function openWholeLog(
   disk: Disk,
   voteRecord: VoteRecord | undefined,
@@ -171,7 +170,7 @@ async function openWholeLog(
   try {
     store = await disk.open('log')
     const raftLog = await openRaftLog(store, { path: LOG_PATH, snapshot: () => undefined })
-    // One that is gone reads well, too. Who joined, and has seen no election, knows of no end.
+    // A missing log opens as empty, and the vote file of a new member may not reveal the loss.
     if (raftLog.hardState().term > 0) {
       await reconcileWithVoteFile(raftLog, voteRecord)
       return raftLog
@@ -183,14 +182,14 @@ async function openWholeLog(
   return undefined
 }
 
-/** A state that has come to the term that was known here, some time after the question. */
+/** Accepts a state that is newer than the request and has reached the term known here. */
 function stateToCome(voteRecord: VoteRecord | undefined): Wanted | undefined {
   if (voteRecord === undefined) return undefined
   const { term } = voteRecord
   return { method: RENEW, term, takes: (state) => state.term >= term }
 }
 
-/** A state that the log goes on from, or that is newer than all of it. */
+/** Accepts a state that the log continues from, or that is newer than the whole log. */
 function stateBefore(raftLog: RaftLog): Wanted {
   const { term } = raftLog.hardState()
   const committed = Math.max(raftLog.hardState().commit, raftLog.firstIndex() - 1)
@@ -203,7 +202,7 @@ function stateBefore(raftLog: RaftLog): Wanted {
   return { method: COPY, term, takes, known }
 }
 
-/** Whether the log is good enough beside the new state. */
+/** Whether the log can be used with the new state. */
 async function isLogWhole(world: World, voteRecord: VoteRecord): Promise<boolean> {
   try {
     const { raftLog, state } = await openMember(world, voteRecord, () => undefined, {
@@ -219,7 +218,7 @@ async function isLogWhole(world: World, voteRecord: VoteRecord): Promise<boolean
   }
 }
 
-/** The new log begins behind the new state, which has all that the old one had promised. */
+/** Starts a new log after the new state, which covers all that the old log had acknowledged. */
 async function replaceLog(
   disk: Disk,
   snapshot: SnapshotMeta,
@@ -235,17 +234,17 @@ async function replaceLog(
   await raftLog.close()
 }
 
-/** What a silent member does with what its peers say. */
+/** Handles peer traffic while the member is rebuilding. */
 class Inbox implements PeerHandlers {
   transport: PeerTransport | undefined
   readonly #world: World
   readonly #options: MemberOptions
   readonly #self: MemberId
   readonly #wanted: Wanted
-  /** The peer that is asked, and what it has sent. */
+  /** The peer that is being asked, and the state that it sent. */
   #asked: MemberId = NOBODY
   #received: State | undefined
-  /** One at a time, also where a peer that was given up still sends. */
+  /** Only one state is stored at a time, even if an abandoned peer is still sending. */
   #storing = false
   #removed = false
 
@@ -256,7 +255,7 @@ class Inbox implements PeerHandlers {
     this.#wanted = wanted
   }
 
-  /** Its state, if that will do. Rejects with a NetworkError when it gives none. */
+  /** Returns the peer's state if acceptable. Rejects with a NetworkError if it sends none. */
   async ask(peer: MemberId): Promise<State | undefined> {
     if (this.#removed) {
       const text = 'the member has been permanently removed from the cluster'
@@ -271,7 +270,7 @@ class Inbox implements PeerHandlers {
         new AbortController().signal,
       )
     } catch (error) {
-      // The state may have come, and the answer been lost.
+      // The state may have arrived although the reply was lost.
       if (this.#received === undefined) throw error
     } finally {
       this.#asked = NOBODY
@@ -289,15 +288,16 @@ class Inbox implements PeerHandlers {
     return false
   }
 
-  /** Whom it knows may have gone since. */
+  /** Accepts every sender, because the membership known here may be outdated. */
   hears(): boolean {
     return true
   }
 
   /**
-   * A leader of an earlier term than this member knew must hear of that, as from any member: what
-   * it commits could else never be told from what this one has forgotten. And who would lead learns
-   * from a whole log what was committed, since its state may not have come to where that begins.
+   * Rejects a leader of an older term, as any member would. Otherwise that leader's commits could
+   * not be told from the entries that this member forgot. With an intact log, it also tells a
+   * pre-candidate what is committed, since the candidate's state may be behind the start of that
+   * log.
    */
   onMessages(messages: readonly Message[]): void {
     const nothing = { index: 0, reject: false, hintIndex: 0, hintTerm: 0 }
@@ -333,7 +333,7 @@ class Inbox implements PeerHandlers {
   }
 
   async onSnapshot(message: SnapshotMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    // What raft sends by itself may be older than what this member has forgotten.
+    // A snapshot that Raft sends unasked may be older than what this member has forgotten.
     const wanted = message.term === 0 && message.from === this.#asked
     if (!wanted || this.#received !== undefined || this.#storing) throw silent()
     if (!this.#wanted.takes(message.snapshot)) {
@@ -354,7 +354,7 @@ function silent(): MemberError {
   return new MemberError('stopped', 'this member is being renewed by its peers')
 }
 
-/** The member that a peer asks. */
+/** The member that serves a rebuild request. */
 export interface RebuildSource {
   readonly identity: { readonly id: MemberId }
   readonly snapshots: Pick<SnapshotTransfer, 'give'>
@@ -363,7 +363,7 @@ export interface RebuildSource {
   propose(request: ProposedRequest, caller: Caller): PromiseLike<unknown>
 }
 
-/** Answers a peer that lost something; undefined when it asks for something else. */
+/** Answers a rebuilding peer; undefined for any other method. */
 export function answerRebuild(
   source: RebuildSource,
   to: MemberId,
@@ -377,9 +377,9 @@ async function giveState(
   to: MemberId,
   isToCome: boolean,
 ): Promise<Uint8Array> {
-  // Whatever the log holds: it only has to be proposed after the question.
+  // The entry's content is irrelevant. It only has to be proposed after the request.
   if (isToCome) await source.propose({ alarm: { action: AlarmAction.GET } }, { aborted: false })
-  // Who is still unknown then is a stranger.
+  // A peer that is still unknown at this point is not a member.
   if (!source.membership.isMember(to))
     throw new MemberError('stopped', 'only members are given the state')
   const { id: from } = source.identity

@@ -16,15 +16,15 @@ import type { SmallFile } from './small-files.ts'
 import type { State } from '../disk/state.ts'
 
 /**
- * So many records of the state, a page of history each, are read at once, or records of the log for
- * so long; and then nothing for a while: 2 MB a second, for half a hundredth of a processor.
+ * Each step reads this many state records (a page of history each), or log records for `LOOK_MS`,
+ * and then pauses. That is about 2 MB/s and 0.5% of a core.
  */
 const RECORDS_A_LOOK = 12
 const LOOK_MS = 1
 const PAUSE_MS = 100
-/** The same pace for files. */
+/** The same rate for whole files. */
 const FILE_BYTES_A_MS = 2_000
-/** Between two looks through everything. */
+/** The pause between two full passes. */
 const REST_MS = 600_000
 
 const MENDED = 'found damage in a file, and wrote it anew'
@@ -33,18 +33,18 @@ export interface ScrubberHost {
   state(): State
   readonly raftLog: RaftLog
   readonly smallFiles: readonly SmallFile[]
-  /** Whether the others have a quorum while this member is away. */
+  /** Whether the other members have a quorum without this one. */
   isSpare(): Promise<boolean>
-  /** The log is to forget everything up to this index, which is applied. */
+  /** Truncates the log up to this index, which is applied. */
   forgetLog(to: number): void
   fatal(error: unknown): void
 }
 
 /**
- * Reads all that a member has on its disk, again and again and slowly: so damage is found while the
- * others still have what it took. What is damaged in the log is let go of where the state has it,
- * and a small file is written anew; any other damage ends the member, whose next start mends it.
- * Without whom there is no quorum goes on with what is whole, and says what is not.
+ * Slowly and repeatedly reads all of a member's data, to find damage while the peers can still
+ * repair it. A damaged part of the log is dropped if the state covers it, and a damaged small file
+ * is rewritten. Any other damage stops the member, and its next start repairs it. A member that is
+ * needed for quorum logs the damage and keeps running.
  */
 export class Scrubber {
   readonly #clock: World['clock']
@@ -61,7 +61,7 @@ export class Scrubber {
     this.#host = host
   }
 
-  /** Does nothing when it has begun. */
+  /** Does nothing if already started. */
   start(): void {
     this.#work ??= this.#run().catch((error: unknown) => {
       if (!this.#stop.signal.aborted) this.#host.fatal(error)
@@ -72,13 +72,13 @@ export class Scrubber {
     this.#stop.abort()
   }
 
-  /** Resolves when nothing is being read. */
+  /** Halts, and resolves when the read in progress has finished. */
   async stop(): Promise<void> {
     this.halt()
     await this.#work
   }
 
-  /** Ends the member, whose next start mends it, where the others can do without it. */
+  /** Logs damage, and stops the member for repair if the others have a quorum without it. */
   met(error: Error): void {
     this.#log.error('found damage', { damage: damageText(error) })
     void this.#host.isSpare().then((isSpare) => {
@@ -91,7 +91,7 @@ export class Scrubber {
       await this.#lookAtLog()
       await this.#lookAtState()
       await sleep(this.#clock, REST_MS, this.#stop.signal)
-      // Last, since the start has checked them.
+      // These come last, because startup has just checked them.
       for (const file of this.#host.smallFiles) await this.#lookAtSmallFile(file)
       await this.#lookAtFiles(() => this.#host.raftLog)
       await this.#lookAtFiles(() => this.#host.state().store)
@@ -99,7 +99,7 @@ export class Scrubber {
   }
 
   async #lookAtSmallFile(small: SmallFile): Promise<void> {
-    // Asked first: one that is written meanwhile was not lost.
+    // Check this first, so that a file first written during the read is not reported missing.
     const isWritten = small.isWritten()
     try {
       const found = await flawsOf(this.#disk, small.copies)
@@ -108,7 +108,7 @@ export class Scrubber {
       await small.rewrite()
       for (const { file, isMissing } of flaws) this.#log.error(MENDED, { file, missing: isMissing })
     } catch (error) {
-      // As on a full disk. The member needs none of them before its next start.
+      // The disk may be full. The member does not need these files until its next start.
       const [file] = small.copies
       this.#log.warn('could not check a small file, or write it anew', {
         file,
@@ -128,7 +128,7 @@ export class Scrubber {
     } catch (error) {
       if (current() !== store || this.#stop.signal.aborted) return
       if (isDamage(error)) this.met(error)
-      // As when clients have taken all descriptors: no reason to end.
+      // For example, clients may hold all file descriptors. That is no reason to stop.
       else this.#log.warn('could not check the files of a store', { error: errorText(error) })
     }
   }
@@ -161,7 +161,7 @@ export class Scrubber {
     let from = EMPTY_BYTES
     for (;;) {
       await sleep(this.#clock, PAUSE_MS, this.#stop.signal)
-      // Another state has taken its place: the next look begins with that.
+      // A snapshot replaced the state. The next pass reads the new one.
       if (this.#host.state().store !== store) return
       try {
         let last: Uint8Array | undefined

@@ -6,16 +6,16 @@ import { copiesOf, flawsOf, type Flaw } from '../disk/checksummed-file.ts'
 import { endOf, VOTE_FILE } from '../disk/vote-file.ts'
 import { CURRENT, FIRST_STATE } from '../disk/state.ts'
 
-/** A small file of a member that runs, and that has in memory what it says. */
+/** A metadata file that a running member can rewrite from memory. */
 export interface SmallFile {
   readonly copies: readonly string[]
-  /** Whether it has ever been written: else it is right to be missing. */
+  /** Whether the file has ever been written. If not, it is expected to be missing. */
   isWritten(): boolean
-  /** Writes all copies as the member knows it now: what is read may be outdated when it is back. */
+  /** Writes all copies from memory. A copy read from disk could be outdated by then. */
   rewrite(): Promise<void>
 }
 
-/** Those that the next start needs. The second copy of `promises` is the log. */
+/** The metadata files that the next start needs. The log is the vote file's second copy. */
 export function smallFiles(
   { identity, storage, world }: MemberContext,
   rewriteCurrent: () => Promise<void>,
@@ -36,7 +36,7 @@ export function smallFiles(
   ]
 }
 
-/** Before a start reads them, which mends them. A file of which no copy is there may be to come. */
+/** Logs damaged copies before startup repairs them. A file with no copy may not be written yet. */
 export async function reportFlawedFiles(disk: Disk, log: Log): Promise<void> {
   for (const copies of [copiesOf(IDENTITY), copiesOf(CURRENT), [VOTE_FILE]]) {
     const flaws = await flawsOf(disk, copies)
@@ -46,8 +46,8 @@ export async function reportFlawedFiles(disk: Disk, log: Log): Promise<void> {
 }
 
 /**
- * Only the log tells whether `promises` should be there: one that was just founded or restored has
- * no entry of an elected leader, whose terms begin with 2.
+ * Logs a missing vote file if the log shows that there should be one. A newly bootstrapped or
+ * restored log has no entry from an elected leader, whose terms start at 2.
  */
 export async function reportMissingVoteFile(disk: Disk, log: Log, raftLog: RaftLog): Promise<void> {
   if (endOf(raftLog).term < 2 || (await disk.exists(VOTE_FILE))) return

@@ -5,18 +5,18 @@ import type { ProposedRequest } from '../api.ts'
 import type { AutoCompaction } from '../options.ts'
 
 const HOUR_MS = 3_600_000
-/** Revisions are noted so many times in a period, or in an hour of a longer one (etcd). */
+/** The revision is sampled this many times per period, or per hour if that is shorter (etcd). */
 const NOTES = 10
-/** Between two compactions that keep a number of revisions (etcd). */
+/** The interval between compactions in revision mode, as in etcd. */
 const REVISION_MODE_MS = 300_000
 
-/** When history is compacted, and to which revision; times are of one monotonic clock. */
+/** Decides when to compact history, and at which revision. Times are monotonic. */
 export interface CompactionPlan {
-  /** How often `next` is to be asked, from the start on. */
+  /** How often `next` must be called. */
   readonly everyMs: number
-  /** The revision to compact at now, if any, on a store that stands at `revision`. */
+  /** The revision to compact at now, if any, given the store's current `revision`. */
   next(nowMs: number, revision: number): number | undefined
-  /** That was done, or had been done already. */
+  /** Records that history is compacted at this revision, by this plan or by an earlier request. */
   done(nowMs: number, compacted: number): void
 }
 
@@ -51,7 +51,7 @@ class KeptRevisions implements CompactionPlan {
 class KeptPeriod implements CompactionPlan {
   readonly everyMs: number
   readonly #periodMs: number
-  /** The store's revisions, the first one as it was a period ago. */
+  /** Samples of the store's revision. The first is one period old. */
   readonly #noted: number[] = []
   #waitMs: number
   #doneMs: number
@@ -81,12 +81,12 @@ class KeptPeriod implements CompactionPlan {
 
 export interface AutoCompactorHost {
   revision(): number
-  /** Whether this member leads: the others only keep notes. */
+  /** Whether this member leads. Followers only sample the revision. */
   leading(): boolean
   propose(request: ProposedRequest): PromiseLike<ApplyReply>
 }
 
-/** Compacts history as it is told to, while this member leads. */
+/** Compacts history according to the auto-compaction flags while this member leads. */
 export class AutoCompactor {
   readonly #clock: Clock
   readonly #log: Log
@@ -113,7 +113,7 @@ export class AutoCompactor {
     this.#timer?.cancel()
   }
 
-  /** A failure is tried again with the next look. */
+  /** A failed compaction is retried at the next interval. */
   async #compact(revision: number): Promise<void> {
     const what = `auto ${this.#mode} compaction`
     const started = this.#clock.now()

@@ -17,26 +17,26 @@ import { Scrubber } from '../repair/scrubber.ts'
 import { smallFiles } from '../repair/small-files.ts'
 import { FLUSH_BYTES } from '../disk/state-backend.ts'
 
-/** Keys that one step of removing compacted history looks at. */
+/** The number of keys that one compaction step visits. */
 const COMPACT_STEP_KEYS = 500
 /**
- * Of so many late deletes the index hears at a time, with so long for others between; and first, so
- * that members who share a machine have all applied what brought them.
+ * Deferred deletes reach the key index `HEAR_STEP_KEYS` at a time, with a pause between steps. The
+ * initial delay lets members that share a machine all apply the deleting entry first.
  */
 const HEAR_STEP_KEYS = 100
 const HEAR_PAUSE_MS = 2
 const HEAR_AFTER_MS = 300
-/** Before much that was written goes to the store; for the same reason. */
+/** The delay before a large flush, for the same reason. */
 const FLUSH_PAUSE_MS = 60
-/** Between two slices of compaction, so that it never takes more than half of the loop. */
+/** The pause between compaction slices, so that compaction takes at most half of the event loop. */
 const COMPACT_PAUSE_MS = 10
 /**
- * So much it may write anew ahead of the disk: on a slow one, more would fill the memory, and take
- * the room without which nothing is applied. What is being written does not count, so that it gets
- * on however much is put.
+ * Compaction pauses at this much unflushed state. On a slow disk, more would use up the memory
+ * allowance that applying needs. The flush in flight does not count, so compaction advances under
+ * any write load.
  */
 const COMPACT_AHEAD_BYTES = 4 * FLUSH_BYTES
-/** A lease with so many keys may get ten times as many, and then be revoked. */
+/** Warm up once a lease has this many keys: it may grow tenfold and then be revoked. */
 const WARM_UP_FROM_KEYS = 10_000
 const SIZE_REFRESH_MS = 2_000
 
@@ -46,13 +46,13 @@ interface CompactionWaiter {
 }
 
 /**
- * The work that no caller waits for: state to its store, the log cut behind it, compacted history
- * removed, watchers that lag served; all in slices.
+ * The background work on a member's storage, done in slices: flushing the state, truncating the
+ * log, removing compacted history, and scrubbing.
  */
 export class Housekeeper {
-  /** Of batches of state to its store. */
+  /** The durations of flushes. */
   readonly #commits = new Durations(DISK_BUCKETS)
-  /** Of those synced ones behind which the log was cut: etcd saves a snapshot then. */
+  /** The durations of synced flushes before a log truncation, where etcd saves a snapshot. */
   readonly #snapshots = new Durations(DISK_BUCKETS)
   readonly #compactions: CompactionTimes
   readonly #world: World
@@ -93,7 +93,7 @@ export class Housekeeper {
     })
   }
 
-  /** More was applied. */
+  /** Called after each slice of applied entries. */
   applied(): void {
     this.#scheduleFlush()
     this.#truncateLog()
@@ -101,7 +101,7 @@ export class Housekeeper {
     this.#hearDeletes()
   }
 
-  /** A heartbeat interval is over: so is the time of some logins. */
+  /** Called once per heartbeat interval. Also expires unused auth tokens. */
   ticked(): void {
     if (this.#options.mendsDisk) this.#scrubber.start()
     const { appliedTerm, auth, lessor } = this.#storage.machine
@@ -115,12 +115,15 @@ export class Housekeeper {
     auth.logins.pass(this.#world.clock.now(), this.#options.authTokenTtlMs)
   }
 
-  /** What is applied so far becomes durable next. */
+  /** Queues a synced flush of everything applied so far. */
   syncSoon(): void {
     this.#run(() => this.#commit(true))
   }
 
-  /** Somebody met a fault: it ends the member, unless that is needed and a part of it is whole. */
+  /**
+   * Handles a fault by stopping the member. After disk damage the member keeps running if the
+   * cluster needs it for quorum.
+   */
   met(error: Error): void {
     if (isDamage(error)) this.#scrubber.met(error)
     else this.#replication.fatal(error)
@@ -132,12 +135,12 @@ export class Housekeeper {
       this.#dbSizeAt = now
       this.#run(() => this.measure())
     }
-    // Never 0, as in etcd: the gateway would leave it out, and whoever divides by it is surprised.
+    // Never 0, as in etcd: the JSON gateway would omit the field, and clients divide by it.
     const dbSizeInUse = Math.max(this.#storage.machine.store.historyBytes, 1)
     return { dbSize: Math.max(this.#dbSize, dbSizeInUse), dbSizeInUse }
   }
 
-  /** What this work has cost. */
+  /** The housekeeper's share of `Member.figures`. */
   figures(): Pick<MemberFigures, 'compactions' | 'snapshots' | 'stateCommits'> {
     return {
       stateCommits: this.#commits.figures(),
@@ -146,12 +149,12 @@ export class Housekeeper {
     }
   }
 
-  /** Finds out what the state's store takes on the disk now. */
+  /** Refreshes the size of the state store on disk. */
   async measure(): Promise<void> {
     this.#dbSize = await this.#storage.state.store.size()
   }
 
-  /** Resolves when nothing below `revision` is left to remove and that is durable. */
+  /** Resolves when the compaction at `revision` has finished and is durable. */
   async compacted(revision: number, signal: AbortSignal): Promise<void> {
     const { store } = this.#storage.machine
     if (!(store.compactRevision >= revision && store.compactFinished)) {
@@ -160,21 +163,21 @@ export class Housekeeper {
     await this.#commit(true)
   }
 
-  /** Nothing more is begun. */
+  /** Starts no further work. */
   halt(): void {
     this.#stopped = true
     this.#scrubber.halt()
     this.#flushTimer?.cancel()
   }
 
-  /** Resolves when nothing is under way. */
+  /** Halts, and resolves when the work in progress has finished. */
   async stop(): Promise<void> {
     this.halt()
     await this.#scrubber.stop()
     await this.#work
   }
 
-  /** Writes out what is left, synced. */
+  /** Flushes and syncs the remaining state. */
   async writeOut(): Promise<void> {
     await this.#commit(true)
   }
@@ -201,7 +204,7 @@ export class Housekeeper {
     })
   }
 
-  /** Adds disk work behind what is under way; a failure of the disk ends the member. */
+  /** Queues disk work behind the work in progress. A failure is fatal. */
   #run(work: () => Promise<void>): void {
     if (this.#stopped) return
     this.#work = this.#work.then(work).catch((error: unknown) => {
@@ -209,7 +212,7 @@ export class Housekeeper {
     })
   }
 
-  /** Damage that is found on the way ends the member, as it does while applying. */
+  /** Damage found by `act` is fatal, as it is while applying. */
   #guard(act: () => void): void {
     if (this.#stopped) return
     try {
@@ -229,7 +232,7 @@ export class Housekeeper {
     })
   }
 
-  /** Not at once: who waits for the entry that has written so much would wait for this as well. */
+  /** Delayed, so that the reply to the large write is not held up by the flush. */
   #flushSoon(): void {
     if (this.#flushingSoon) return
     this.#flushingSoon = true
@@ -251,15 +254,15 @@ export class Housekeeper {
       if (await backend.flush(sync)) this.#commits.note(clock.now() - started)
       this.#replication.loop.resumeApplying()
     } catch (error) {
-      // Whoever waits for it, the member ends.
+      // A failed flush is fatal, whichever caller requested it.
       this.#replication.fatal(error)
       throw error
     }
   }
 
   /**
-   * Cuts the log behind the state once that is durable, and keeps some entries for followers that
-   * lag a little, and what they need who are sent the state, unless that is too much.
+   * Truncates the log after a synced flush. Within the size limit, it keeps some entries for
+   * followers that lag a little, and the entries that followers need after a snapshot.
    */
   #truncateLog(): void {
     const { raftLog } = this.#storage
@@ -269,9 +272,9 @@ export class Housekeeper {
     const { bytes, firstIndex, lastIndex } = raftLog.stats()
     const kept = index - firstIndex + 1
     const bytesMax = Math.max(LIMITS.logBytes, machine.store.historyBytes * LIMITS.logShare)
-    // Where most is not applied yet, little can go.
+    // Truncating frees little while most of the log is unapplied.
     const isLarge = bytes > bytesMax && kept > (lastIndex - firstIndex) / 2
-    // Asked each time: it must see who has caught up.
+    // Called every time, so that it notices the followers that have caught up.
     const neededFrom = this.#retention.first(this.#replication.loop.status, snapshotCatchupEntries)
     if (this.#truncating || (kept < snapshotCount + snapshotCatchupEntries && !isLarge)) return
     const spare = Math.min(index - snapshotCatchupEntries, neededFrom - 1)
@@ -283,7 +286,7 @@ export class Housekeeper {
       try {
         await this.#commit(true)
         this.#snapshots.note(clock.now() - began)
-        // Half of it stays, so that this is not due again at once.
+        // Go down to half the limit, so that the next truncation is not due at once.
         const last = isLarge ? Math.max(spare, raftLog.firstWithin(bytesMax / 2) - 1) : spare
         const to = Math.min(last, index, raftLog.hardState().commit)
         if (to >= raftLog.firstIndex()) raftLog.truncate(to, index)
@@ -297,13 +300,13 @@ export class Housekeeper {
     })
   }
 
-  /** Truncates the log through `last`, which is applied: that part of it is damaged. */
+  /** Truncates a damaged part of the log, up to the applied entry `last`. */
   #forgetLog(last: number): void {
     this.#run(async () => {
       const { appliedIndex } = this.#storage.machine
       await this.#commit(true)
       const { raftLog } = this.#storage
-      // What the log does not know to be committed goes when the damage is found again.
+      // Entries beyond the log's own commit index are dropped when the damage is found again.
       const to = Math.min(last, raftLog.hardState().commit)
       if (to >= raftLog.firstIndex()) raftLog.truncate(to, appliedIndex)
     })

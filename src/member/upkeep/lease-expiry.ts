@@ -7,34 +7,34 @@ import { LIMITS } from '../limits.ts'
 
 export interface LeaseExpiryHost {
   lessor(): Lessor
-  /** Revokes through the log, unless aborted before raft has it. */
+  /** Proposes a revocation. An abort withdraws it if Raft does not have it yet. */
   revoke(id: bigint, signal: AbortSignal): Promise<void>
   /**
-   * Tells the other members what is left of leases, unless aborted before raft has it; undefined
-   * where they need not know.
+   * Proposes a checkpoint of remaining TTLs, which an abort withdraws in the same way. Undefined if
+   * checkpoints are off.
    */
   readonly checkpoint:
     ((due: readonly Init<LeaseCheckpoint>[], caller: Caller) => unknown) | undefined
 }
 
 /**
- * The leader's duty over leases: it alone decides that one has expired, and revokes it through the
- * log. Runs between `lead` and `follow`.
+ * Expires leases on the leader. Only the leader decides that a lease has expired, and it revokes
+ * the lease through the log. Active between `lead` and `follow`.
  */
 export class LeaseExpiry {
-  /** Leases that this member, as the leader, revoked since their time was over. */
+  /** The number of expired leases that this member revoked as leader. */
   expired = 0
   readonly #clock: Clock
   readonly #log: Log
   readonly #host: LeaseExpiryHost
-  /** Each with its own way to take it back. */
+  /** Revocations in flight, each with the controller that withdraws it. */
   readonly #revoking = new Map<bigint, AbortController>()
   #timer: Timer | undefined
-  /** Aborted when this leadership is over. */
+  /** Aborted when this member loses leadership. */
   #leadership = new AbortController()
-  /** When deadlines are looked at next for the other members' sake. */
+  /** When the next scan for checkpoints is due. */
   #checkpointMs = 0
-  /** Until then no lease is revoked: one was refused, as where too much waits. */
+  /** Revocations pause until this time after one was refused, for example under overload. */
   #refusedUntilMs = 0
 
   constructor(clock: Clock, log: Log, host: LeaseExpiryHost) {
@@ -48,8 +48,8 @@ export class LeaseExpiry {
   }
 
   /**
-   * Starts to count. Every lease gets its whole TTL and `extendMs` beyond: nobody could renew while
-   * there was no leader (etcd).
+   * Starts tracking deadlines. As in etcd, every lease gets its full TTL plus `extendMs`, because
+   * clients could not renew while there was no leader.
    */
   lead(extendMs: number): void {
     if (this.#timer !== undefined) return
@@ -58,9 +58,9 @@ export class LeaseExpiry {
   }
 
   /**
-   * Stops to count. Revokes that raft does not have yet are taken back: forwarded to the next
-   * leader, they would end leases that were renewed there meanwhile (etcd #15247). So are
-   * checkpoints, by which the leader after that one would.
+   * Stops tracking deadlines, and withdraws the revocations and checkpoints that Raft does not have
+   * yet. Forwarded to the next leader, a revocation would end a lease that was renewed there (etcd
+   * #15247), and a checkpoint would make the leader after that one end it.
    */
   follow(): void {
     if (this.#timer === undefined) return
@@ -72,7 +72,7 @@ export class LeaseExpiry {
     this.#host.lessor().demote()
   }
 
-  /** Something was applied: time runs for leases that it granted or told of. */
+  /** Starts the timers of leases that the applied entries granted or checkpointed. */
   applied(): void {
     this.#host.lessor().arm(this.#clock.now())
   }
@@ -107,13 +107,13 @@ export class LeaseExpiry {
     for (const id of due) this.#revoke(id, rest)
   }
 
-  /** This member cannot do it now: to ask for all others would be in vain, too. */
+  /** Backs off after a refusal, since the remaining revocations would be refused too. */
   #refused(rest: bigint[]): void {
     rest.length = 0
     this.#refusedUntilMs = this.#clock.now() + LIMITS.leaseScanMaxMs
   }
 
-  /** Revokes one and, when it is through, the next of the scan: so many are in flight, no more. */
+  /** Revokes one lease, then the next of `rest`, which bounds the revocations in flight. */
   #revoke(id: bigint, rest: bigint[]): void {
     const abort = new AbortController()
     this.#revoking.set(id, abort)
@@ -123,7 +123,7 @@ export class LeaseExpiry {
         this.expired += 1
       })
       .catch((error: unknown) => {
-        // It stays expired: a later scan finds it again, or the next leader does.
+        // The lease stays expired, so a later scan or the next leader finds it again.
         if (error instanceof MemberError) this.#refused(rest)
         this.#log.debug('failed to revoke an expired lease', { error: errorText(error) })
       })

@@ -5,10 +5,11 @@ import type { ProposedRequest } from '../api.ts'
 import type { PrefixQuota } from '../options.ts'
 
 /**
- * The quota that the request may be too much for: of the keys with one of the prefixes, such as
- * those of a tenant; for what exists, not for its history. `store` measures the same prefixes.
+ * Returns the prefix quota that the request may exceed, if any. A prefix quota limits the live keys
+ * under a prefix, such as a tenant's, and not their history. `store` must measure the same prefixes
+ * in the same order.
  *
- * The quotas are this member's: to hold for all callers, all members must be told the same.
+ * Each member enforces its own quotas, so all members must be configured alike.
  */
 export function exceededQuota(
   quotas: readonly PrefixQuota[],

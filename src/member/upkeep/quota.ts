@@ -6,11 +6,14 @@ import { LIMITS } from '../limits.ts'
 import type { MemberOptions, World } from '../options.ts'
 import { exceededQuota } from './prefix-quotas.ts'
 
-/** The alarm ends once so much of what was in use when it was raised is left. */
+/**
+ * The alarm is cleared when usage falls to this fraction of its value when the alarm was raised.
+ */
 const SPACE_IS_BACK = 0.9
 /**
- * History is compacted where so much of the quota is in use, and the second part has come since the
- * last time: what a compaction could not free is no reason for another.
+ * History is compacted when `NEARLY_FULL` of the quota is used and usage has grown by
+ * `WORTH_COMPACTING` of it since the last compaction. Data that a compaction cannot free thus does
+ * not trigger another.
  */
 const NEARLY_FULL = 0.8
 const WORTH_COMPACTING = 0.1
@@ -18,25 +21,26 @@ const WORTH_COMPACTING = 0.1
 export interface QuotaHost {
   machine(): StateMachine
   leading(): boolean
-  /** Whether the disk has only left what deletes and compactions may need. */
+  /** Whether the disk has only the space left that deletes and compactions need. */
   diskIsLow(): boolean
-  /** So many bytes are to be freed on it then. */
+  /** How many bytes must be freed before the disk is no longer low. */
   diskLacks(): number
-  /** Whether a state is on its way to this member, or is needed and has no room. */
+  /** Whether this member is receiving a snapshot, or needs one that does not fit. */
   awaitsState(): boolean
-  /** Whether a member does not answer this one. */
+  /** Whether the link to a member is down. */
   isDown(member: bigint): boolean
-  /** Proposes what the member wants for itself. */
+  /** Proposes a request on the member's own behalf. */
   propose(request: ProposedRequest): PromiseLike<unknown>
 }
 
 /**
- * The quota on history: refuses what does not fit and raises the alarm NOSPACE, by which all
- * members refuse it. What is on its way meanwhile may go beyond. The alarm that it raised ends by
- * itself when space is back (etcd leaves that to people); the one that a client raised does not.
+ * The backend quota. Refuses requests that do not fit and raises the NOSPACE alarm, which makes all
+ * members refuse them. Requests already in flight may exceed the quota. An alarm raised here is
+ * cleared automatically when space is free again (etcd needs an operator). An alarm raised by a
+ * client is not.
  */
 export class Quota {
-  /** Negative is none. */
+  /** The quota; negative means unlimited. */
   readonly bytes: number
   readonly #host: QuotaHost
   readonly #self: bigint
@@ -44,14 +48,16 @@ export class Quota {
   readonly #refusals: ThrottledLog
   readonly #options: MemberOptions
   readonly #limit: number
-  /** While less is in use, no single request is too much; never, where prefixes have quotas. */
+  /** Below this usage no single request can exceed the quota. -Infinity with prefix quotas. */
   readonly #looseBytes: number
-  /** What was in use when this member raised the alarm that is on. */
+  /** The usage at which this member raised the active alarm. */
   #raisedAt: number | undefined
-  /** It was raised and is not seen yet: one that lags sees it long after its request has ended. */
+  /**
+   * The alarm is proposed but not applied here. A lagging member sees it long after the timeout.
+   */
   #mayCome = false
   #changing: Promise<void> | undefined
-  /** The least that was in use since history was compacted near the quota. */
+  /** The lowest usage since the last compaction near the quota. */
   #leastBytes = 0
 
   constructor(options: MemberOptions, self: bigint, { clock, log }: World, host: QuotaHost) {
@@ -67,19 +73,19 @@ export class Quota {
     this.#host = host
   }
 
-  /** Undefined for what fits; else it fails with `noSpace`, once the alarm is on. */
+  /** Returns undefined if the request fits. Otherwise raises the alarm and fails with `noSpace`. */
   refuse(request: ProposedRequest): Later<ApplyReply> | undefined {
     const isLoose = this.#host.machine().store.historyBytes < this.#looseBytes
     if (isLoose && !this.#host.diskIsLow()) return undefined
     return this.#refuse(request)
   }
 
-  /** The member has caught up: from now on it is looked after. */
+  /** Called once the member has caught up. Takes over its own alarm from before a restart. */
   start(): void {
     if (this.#isOn()) this.#raisedAt = this.#limit
   }
 
-  /** To be called now and then: raises the alarm, ends it, or asks for a compaction. */
+  /** Called periodically. Raises or clears the alarm, and proposes a compaction if one is due. */
   look(): void {
     const { alarms, store } = this.#host.machine()
     const used = store.historyBytes
@@ -120,10 +126,10 @@ export class Quota {
   }
 
   #raise(): Promise<void> {
-    // Two states fill its disk for a while only, and it could neither see its alarm nor end it.
+    // Two states fill the disk only briefly, and the member could neither see nor clear its alarm.
     if (this.#host.awaitsState()) return Promise.resolve()
     this.#mayCome = true
-    // What is in use has no part in it where the disk is full of other things.
+    // The history size is irrelevant when other files fill the disk.
     this.#raisedAt = this.#host.diskIsLow() ? Infinity : this.#host.machine().store.historyBytes
     return this.#change(AlarmAction.ACTIVATE)
   }
@@ -135,8 +141,8 @@ export class Quota {
   }
 
   /**
-   * A member that was removed, or is down, cannot end its alarm: the leader does. Who has no space
-   * either raises another.
+   * The leader clears the alarm of a member that is removed or down, which cannot do so itself. Any
+   * other member that is out of space raises its own.
    */
   #endAbsentMembersAlarm(): void {
     const { alarms, cluster } = this.#host.machine()
@@ -148,7 +154,7 @@ export class Quota {
     void this.#change(AlarmAction.DEACTIVATE, left.memberID)
   }
 
-  /** One change of an alarm at a time; never rejects. */
+  /** Proposes one alarm change at a time. Never rejects. */
   #change(action: number, memberID = this.#self): Promise<void> {
     this.#changing ??= this.#propose(action, memberID).finally(() => {
       this.#changing = undefined

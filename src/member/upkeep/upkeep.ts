@@ -24,9 +24,9 @@ import { Quota } from './quota.ts'
 import type { SnapshotTransfer } from '../loop/snapshot-transfer.ts'
 import { DivergenceCheck } from '../repair/divergence-check.ts'
 
-/** The member that is looked after, as it looks after itself. */
+/** What upkeep needs from its member. */
 export interface UpkeepMember {
-  /** Whether it keeps the deadlines of leases now. */
+  /** Whether the member is the leader and tracks lease deadlines. */
   readonly leading: boolean
   readonly snapshots: Pick<SnapshotTransfer, 'awaited'>
   linearizable(): Later<void>
@@ -35,15 +35,15 @@ export interface UpkeepMember {
   fail(error: Error): void
 }
 
-/** A member whose data is in doubt goes on for so long. */
+/** How long a member keeps running after it was marked for a rebuild. */
 const STEP_ASIDE_MS = 100
 
-/** Less than this LevelDB keeps in its write-ahead file anyway. */
+/** LevelDB keeps up to this much in its write-ahead file anyway. */
 const WORTH_FREEING_BYTES = 4 * 1024 * 1024
 
 /**
- * What a member does by itself for the good order of the cluster: it tells of itself, keeps to the
- * quota, compacts history, compares the members' data, and has the version that all agree on.
+ * A member's periodic duties to the cluster. It publishes the member's attributes, enforces the
+ * quota, compacts history, compares the members' data and maintains the cluster version.
  */
 export class Upkeep implements MemberMaintenance {
   readonly quota: Quota
@@ -56,11 +56,11 @@ export class Upkeep implements MemberMaintenance {
   readonly #check: CorruptionCheck
   readonly #divergence: DivergenceCheck
   readonly #spaces: readonly DiskSpace[]
-  /** By what they are for. */
+  /** The timers of the periodic tasks, by task. */
   readonly #timers = new Map<() => void, Timer>()
-  /** What the last compaction left was equal on all members at this revision. */
+  /** The last compaction revision at which all members had the same hash. */
   #checkedRevision = 0
-  /** What the compaction at this revision took away was given back to a disk that is low. */
+  /** The last compaction revision whose space was returned to a low disk. */
   #freedRevision = 0
   #defragmenting: Promise<void> | undefined
   #stopped = false
@@ -124,9 +124,9 @@ export class Upkeep implements MemberMaintenance {
   }
 
   /**
-   * Tells the cluster this member's name and client URLs, trying again until that is applied, and
-   * sets the cluster's version where there is none; from then on the member is looked after.
-   * Resolves with false when it stops first.
+   * Publishes this member's name and client URLs, retrying until they are applied, and sets the
+   * cluster version if there is none. Then starts the periodic tasks. Resolves with false if the
+   * member stops first.
    */
   async publish(): Promise<boolean> {
     const { advertiseClientUrls: clientUrls, clusterVersion, heartbeatMs, name } = this.#options
@@ -152,35 +152,32 @@ export class Upkeep implements MemberMaintenance {
     return false
   }
 
-  /** Nothing more is begun. */
+  /** Starts no further work. */
   stop(): void {
     this.#stopped = true
     this.#compactor?.stop()
     for (const timer of this.#timers.values()) timer.cancel()
   }
 
-  /** Throws `corrupt` when the other members have something else than this one was left with. */
+  /** Runs the initial corruption check, if enabled. Throws `corrupt` if a peer's hash differs. */
   async checkAtStart(): Promise<void> {
     if (this.#options.initialCorruptCheck) await this.#check.atStart()
   }
 
-  /** Answers a peer that compares; undefined when it asks for something else. */
+  /** Answers a peer's consistency check; undefined for any other method. */
   answer(method: string, body: Uint8Array): Promise<Uint8Array> | undefined {
     return this.#check.answer(method, body) ?? this.#divergence.answer(method)
   }
 
-  /** Hashes history up to `revision`, 0 for all: equal on all members. */
   hashHistory(revision: number, caller: Caller): Promise<HistoryHash> {
     const store = () => (this.#stopped ? undefined : this.#machine.store)
     return hashHistory(this.#world.clock, store, revision, caller)
   }
 
-  /** Hashes what is on this member's disk. */
   hashState(): Promise<number> {
     return hashState(this.#context.storage.state)
   }
 
-  /** Gives free space of the state's store back to the disk. Calls under way share one turn. */
   defragment(): Promise<void> {
     this.#defragmenting ??= this.#defragment().finally(() => {
       this.#defragmenting = undefined
@@ -211,7 +208,7 @@ export class Upkeep implements MemberMaintenance {
     void this.#attempt(() => this.#defragmentAtStart())
   }
 
-  /** Does `work` again and again, each time so long after the last one; 0 is never. */
+  /** Repeats `work` with this pause between runs; 0 disables it. */
   #every(milliseconds: number, work: () => Promise<void>): void {
     if (milliseconds === 0) return
     const turn = (): void => void this.#attempt(work).finally(schedule)
@@ -221,7 +218,7 @@ export class Upkeep implements MemberMaintenance {
     schedule()
   }
 
-  /** What fails is tried again in its time, or not: the member goes on. */
+  /** A failed task is logged and does not stop the member. */
   async #attempt(work: () => Promise<void>): Promise<void> {
     try {
       await work()
@@ -230,7 +227,7 @@ export class Upkeep implements MemberMaintenance {
     }
   }
 
-  /** All members of a cluster serve the same version, but while it is being downgraded. */
+  /** Sets the cluster version to this member's, or to the target of a downgrade. */
   async #agreeOnVersion(): Promise<void> {
     const { cluster } = this.#machine
     const ver = cluster.downgrade ?? this.#options.clusterVersion
@@ -257,23 +254,23 @@ export class Upkeep implements MemberMaintenance {
     this.#world.log.info('finished compaction hash check', fields)
   }
 
-  /** Has the next start take the state of the peers, and that be soon. */
+  /** Marks the data for a rebuild from the peers, then stops the member so that it restarts. */
   async #requestRebuild(why: string): Promise<void> {
     const { clock, disk } = this.#world
     await writeRebuildMarker(disk, why)
-    // Whoever found out is answered first.
+    // The delay lets the reply reach the member that found the divergence.
     clock.after(STEP_ASIDE_MS, () => {
       const error = new DiskError('damaged', why)
       void this.#member.resign().then(() => this.#member.fail(error))
     })
   }
 
-  /** The leader compares, until something was found. */
+  /** Only the leader compares, and only while there is no CORRUPT alarm. */
   #mayCompare(): boolean {
     return this.#member.leading && !this.#machine.alarms.has(AlarmType.CORRUPT)
   }
 
-  /** LevelDB gives room back as more is written, and on a disk that is low nothing is. */
+  /** LevelDB frees space only as more is written, and a low disk accepts no writes. */
   async #freeCompacted(): Promise<void> {
     const { compactFinished, compactRevision } = this.#machine.store
     const isLow = this.#spaces[0]?.isLow === true
@@ -282,18 +279,18 @@ export class Upkeep implements MemberMaintenance {
     await this.#defragmentFrom(WORTH_FREEING_BYTES)
   }
 
-  /** Where it was asked for, and is worth it. Calls are served meanwhile. */
+  /** Runs if configured and if enough space can be freed. Requests are served meanwhile. */
   async #defragmentAtStart(): Promise<void> {
     const { defragmentAtStartBytes: threshold } = this.#options
     if (threshold > 0) await this.#defragmentFrom(threshold)
   }
 
-  /** Where at least so many bytes are to be gained. */
+  /** Defragments if that would free at least `threshold` bytes. */
   async #defragmentFrom(threshold: number): Promise<void> {
     await this.#keeper.measure()
     const { dbSize, dbSizeInUse } = this.#keeper.sizes()
     if (dbSize - dbSizeInUse >= threshold) return this.defragment()
-    // Etcd's words, which are looked for.
+    // etcd's exact message, which tools search for.
     this.#world.log.info('Skipping defragmentation', { dbSize, dbSizeInUse, threshold })
   }
 
@@ -302,7 +299,7 @@ export class Upkeep implements MemberMaintenance {
     const started = clock.now()
     log.info('starting defragment')
     await this.#context.storage.state.backend.compact()
-    // Whoever asked for it looks at the size next.
+    // Callers usually check the size next.
     if (!this.#stopped) await this.#keeper.measure()
     log.info('finished defragment', { 'took-ms': Math.round(clock.now() - started) })
   }

@@ -7,14 +7,14 @@ const requestCodec = codec('etcdserverpb.InternalRaftRequest')
 
 const ROUNDS = 20
 const KEYS = 1000
-/** Between two turns. */
+/** Puts per event-loop turn. */
 const PUTS = 16
 const ID = 1n
 
 /**
- * Has a state that nobody sees write many keys and lose them at once, again and again, in short
- * slices. The engine compiles what runs often, and a lease with a hundred thousand keys is revoked
- * so seldom that all others waited twice as long for the first as for the next.
+ * Warms up the JIT for revoking a large lease: repeatedly attaches many keys to a lease in a
+ * scratch state machine and revokes it, in short slices. A lease with 100,000 keys is revoked so
+ * rarely that the first revocation blocked other requests twice as long as later ones.
  */
 export async function warmUp(clock: Pick<Clock, 'defer' | 'now'>): Promise<void> {
   const turns = new Turns(clock)
