@@ -13,15 +13,9 @@ import type { ObjectCache } from '../storage/object-cache.ts'
 import { StoredObject, textToStore, unshared } from '../storage/stored-object.ts'
 import { ApiError } from '../api-error.ts'
 import type { Call } from '../http/request.ts'
-import { ConvertingStore } from './converting-store.ts'
+import { ConvertingStore, type Convert } from './converting-store.ts'
 import { newUid } from '../verbs/generate-name.ts'
 import type { World } from '../context.ts'
-
-/** Converts stored objects of any version to the version of `kind`. Rejects with `ApiError`. */
-export type Convert = (
-  objects: readonly StoredObject[],
-  kind: Kind,
-) => Promise<readonly StoredObject[]>
 
 /** The size at which a batch for the webhook is closed. */
 const QUESTION_BYTES = 1 << 20

@@ -1,7 +1,12 @@
 import type { Kind } from '../../api/kinds.ts'
 import type { ObjectAccess, WriteResult } from '../storage/object-store.ts'
 import { StoredObject } from '../storage/stored-object.ts'
-import type { Convert } from './conversions.ts'
+
+/** Converts stored objects of any version to the version of `kind`. Rejects with `ApiError`. */
+export type Convert = (
+  objects: readonly StoredObject[],
+  kind: Kind,
+) => Promise<readonly StoredObject[]>
 
 /**
  * Reads and writes objects in the requested version, converting from and to the storage version.

@@ -1,4 +1,4 @@
-import type { Indexed } from './object-index.ts'
+import type { Indexed } from './indexed.ts'
 
 /** One change of one object. `now` is undefined when it was deleted, `before` when it is new. */
 export interface ObjectEvent {

@@ -1,5 +1,6 @@
 import { EventLogs } from './event-logs.ts'
-import { ObjectIndex, type Indexed } from './object-index.ts'
+import type { Indexed } from './indexed.ts'
+import { ObjectIndex } from './object-index.ts'
 
 const HISTORY_BYTES = 64 << 20
 const LOOK_BACK_MAX = 1000

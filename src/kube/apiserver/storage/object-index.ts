@@ -1,17 +1,10 @@
 import { BTree, roomsForKeys } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { objectsOf, partOf, textOf, valueAt } from '../../api/json.ts'
+import type { Indexed } from './indexed.ts'
 import { isSelected, type Selection } from './selection.ts'
 import type { Requirement } from '../../api/selector.ts'
 import type { StoredObject } from './stored-object.ts'
-
-/** A stored object with its index keys. */
-export interface Indexed {
-  readonly stored: StoredObject
-  readonly labels: Readonly<Record<string, string>>
-  /** The other index terms, each followed by a NUL. An array would take five times the memory. */
-  readonly terms: string
-}
 
 /** Terminates a term; no label, name or path contains it. */
 const END = '\u0000'

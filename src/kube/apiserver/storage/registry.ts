@@ -9,7 +9,8 @@ import {
   type Watch,
 } from '../../../client/index.ts'
 import { ObjectCache } from './object-cache.ts'
-import { ObjectIndex, type Indexed } from './object-index.ts'
+import type { Indexed } from './indexed.ts'
+import { ObjectIndex } from './object-index.ts'
 import { MARK, progressOf } from './store-progress.ts'
 import { indexedObject } from './stored-value.ts'
 

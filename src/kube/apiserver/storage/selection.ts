@@ -1,6 +1,6 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import type { ObjectEvent } from './event-log.ts'
-import type { Indexed } from './object-index.ts'
+import type { Indexed } from './indexed.ts'
 import { selects, type Requirement } from '../../api/selector.ts'
 import { StoredObject } from './stored-object.ts'
 import { entryOf, textOf, valueAt } from '../../api/json.ts'

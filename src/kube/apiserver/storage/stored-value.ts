@@ -3,7 +3,8 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { canonicalObject } from '../../api/canonical.ts'
 import { kindSchema } from '../../api/kind-schema.ts'
 import { decodeObject, openEnvelope } from '../../api/protobuf/protobuf.ts'
-import { indexed, type Indexed } from './object-index.ts'
+import type { Indexed } from './indexed.ts'
+import { indexed } from './object-index.ts'
 import { StoredObject, textToStore } from './stored-object.ts'
 
 /** The prefix of the values that this server writes. */

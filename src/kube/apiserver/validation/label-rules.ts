@@ -1,8 +1,14 @@
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { isObject, partOf, textOf } from '../../api/json.ts'
 import { labelKeyProblem, labelValueProblem } from './names.ts'
-import { forbidden, invalidValue, required, tooLong, type Problem } from './problem.ts'
-import type { TypeRule } from './type-rules.ts'
+import {
+  forbidden,
+  invalidValue,
+  required,
+  tooLong,
+  type Problem,
+  type TypeRule,
+} from './problem.ts'
 
 /** The total size of an object's annotation keys and values. */
 const ANNOTATION_BYTES_MAX = 256 << 10

@@ -1,4 +1,4 @@
-import type { JsonValue } from '../../../proto/index.ts'
+import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 
 /** A validation error for one field, with Kubernetes' reason and message. */
 export interface Problem {
@@ -6,6 +6,9 @@ export interface Problem {
   readonly message: string
   readonly field: string
 }
+
+/** The cross-field validation of an object at the path `at`. */
+export type TypeRule = (object: JsonObject, at: string) => readonly Problem[]
 
 export function required(field: string, why = ''): Problem {
   return problem('FieldValueRequired', field, 'Required value', why)

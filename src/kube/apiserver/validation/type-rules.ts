@@ -1,4 +1,3 @@
-import type { JsonObject } from '../../../proto/index.ts'
 import { definitionProblems } from '../crd/definition-rules.ts'
 import { accessRules } from './kinds/rbac.ts'
 import { apiServiceRules } from './kinds/api-services.ts'
@@ -12,15 +11,12 @@ import { limitRules } from './kinds/limit-ranges.ts'
 import { networkRules } from './kinds/networking.ts'
 import { nodeRules } from './kinds/nodes.ts'
 import { podRules } from './kinds/pods.ts'
-import type { Problem } from './problem.ts'
+import type { TypeRule } from './problem.ts'
 import { quotaRules } from './kinds/quotas.ts'
 import { scalerRules } from './kinds/autoscaling.ts'
 import { volumeRules } from './kinds/volumes.ts'
 import { webhookRules } from './kinds/webhooks.ts'
 import { workloadRules } from './kinds/workloads.ts'
-
-/** The cross-field validation of an object at the path `at`. */
-export type TypeRule = (object: JsonObject, at: string) => readonly Problem[]
 
 /** By `package.Type`. */
 export const typeRules: Readonly<Record<string, TypeRule>> = {

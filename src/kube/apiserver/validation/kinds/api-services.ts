@@ -3,8 +3,7 @@ import { isObject, partOf, textIn } from '../../../api/json.ts'
 import { builtInKinds } from '../../../api/kinds.ts'
 import { nameOf } from '../../../api/metadata.ts'
 import { subdomainProblem } from '../names.ts'
-import { invalidValue, required, type Problem } from '../problem.ts'
-import type { TypeRule } from '../type-rules.ts'
+import { invalidValue, required, type Problem, type TypeRule } from '../problem.ts'
 import { portNumber } from '../value-rules.ts'
 
 const VERSION = /^[a-z]([-a-z0-9]*[a-z0-9])?$/

@@ -1,7 +1,6 @@
 import type { JsonObject } from '../../../../proto/index.ts'
 import { isObject, partOf, textIn } from '../../../api/json.ts'
-import { invalidValue, required, type Problem } from '../problem.ts'
-import type { TypeRule } from '../type-rules.ts'
+import { invalidValue, required, type Problem, type TypeRule } from '../problem.ts'
 
 /** A metric needs the source that its type names, and a resource metric needs a target. */
 function metricProblems(metric: JsonObject, at: string): readonly Problem[] {

@@ -8,9 +8,9 @@ import {
   invalidValue,
   unsupported,
   type Problem,
+  type TypeRule,
 } from '../problem.ts'
 import { repeats } from '../repeated-names.ts'
-import type { TypeRule } from '../type-rules.ts'
 
 const USAGES = [
   'any',

@@ -1,10 +1,9 @@
 import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
 import { isObject, objectsOf, partOf, textOf } from '../../../api/json.ts'
 import { NANO, nanoOf } from '../../../api/quantity.ts'
-import { forbidden, invalidValue, required, type Problem } from '../problem.ts'
+import { forbidden, invalidValue, required, type Problem, type TypeRule } from '../problem.ts'
 import { repeatedNames } from '../repeated-names.ts'
 import { isOfContainers, isWhole, resourceNameProblems } from '../resource-names.ts'
-import type { TypeRule } from '../type-rules.ts'
 
 const HANDLERS = ['exec', 'httpGet', 'tcpSocket', 'grpc', 'sleep']
 

@@ -1,8 +1,7 @@
 import type { JsonObject } from '../../../../proto/index.ts'
 import { partOf, textIn } from '../../../api/json.ts'
 import { metadataOf } from '../../../api/metadata.ts'
-import { invalidValue, type Problem } from '../problem.ts'
-import type { TypeRule } from '../type-rules.ts'
+import { invalidValue, type Problem, type TypeRule } from '../problem.ts'
 
 /** An old-style event (without `eventTime`) must be in the namespace of its involved object. */
 function eventProblems(event: JsonObject): readonly Problem[] {

@@ -1,8 +1,7 @@
 import type { JsonObject } from '../../../../proto/index.ts'
 import { isObject, partOf, textIn } from '../../../api/json.ts'
 import { failureProblems, successProblems } from './job-policies.ts'
-import { invalidValue, required, type Problem } from '../problem.ts'
-import type { TypeRule } from '../type-rules.ts'
+import { invalidValue, required, type Problem, type TypeRule } from '../problem.ts'
 
 /** The status lists indexes, and must fit into one object. */
 const INDEXES_MAX = 100_000

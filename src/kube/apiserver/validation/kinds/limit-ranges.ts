@@ -1,9 +1,15 @@
 import type { JsonObject } from '../../../../proto/index.ts'
 import { objectsOf, partOf, textIn, textOf } from '../../../api/json.ts'
 import { NANO, nanoOf } from '../../../api/quantity.ts'
-import { duplicate, forbidden, invalidValue, required, type Problem } from '../problem.ts'
+import {
+  duplicate,
+  forbidden,
+  invalidValue,
+  required,
+  type Problem,
+  type TypeRule,
+} from '../problem.ts'
 import { resourceNameProblems } from '../resource-names.ts'
-import type { TypeRule } from '../type-rules.ts'
 
 const DEFAULTS = ['default', 'defaultRequest']
 const AMOUNTS = ['max', 'min', ...DEFAULTS, 'maxLimitRequestRatio']

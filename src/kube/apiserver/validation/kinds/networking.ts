@@ -3,10 +3,16 @@ import { isObject, objectsOf, textOf } from '../../../api/json.ts'
 import { boundsOf, parseNetwork, type Network } from '../../../api/addresses.ts'
 import { endpointAddress, networkProblem } from './addresses.ts'
 import { labelProblem, subdomainProblem } from '../names.ts'
-import { duplicate, forbidden, invalidValue, required, type Problem } from '../problem.ts'
+import {
+  duplicate,
+  forbidden,
+  invalidValue,
+  required,
+  type Problem,
+  type TypeRule,
+} from '../problem.ts'
 import { repeats } from '../repeated-names.ts'
 import { serviceProblems } from './services.ts'
-import type { TypeRule } from '../type-rules.ts'
 
 function hostProblems({ host }: JsonObject, at: string): readonly Problem[] {
   const name = textOf(host)

@@ -3,8 +3,7 @@ import type { JsonObject } from '../../../../proto/index.ts'
 import { objectsOf, partOf, textIn, textsOf } from '../../../api/json.ts'
 import { familyProblems } from './addresses.ts'
 import { labelValueProblem } from '../names.ts'
-import { duplicate, forbidden, invalidValue, type Problem } from '../problem.ts'
-import type { TypeRule } from '../type-rules.ts'
+import { duplicate, forbidden, invalidValue, type Problem, type TypeRule } from '../problem.ts'
 
 /** Kubernetes reports taint errors under `metadata.taints`. */
 function taintProblems(node: JsonObject): readonly Problem[] {

@@ -9,9 +9,9 @@ import {
   required,
   unknownName,
   type Problem,
+  type TypeRule,
 } from '../problem.ts'
 import { repeatedNames, repeats } from '../repeated-names.ts'
-import type { TypeRule } from '../type-rules.ts'
 
 type Placed = readonly [item: JsonObject, at: string]
 

@@ -1,9 +1,8 @@
 import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
 import { objectsOf, partOf, textIn, textOf } from '../../../api/json.ts'
 import { NANO, nanoOf } from '../../../api/quantity.ts'
-import { invalidValue, required, type Problem } from '../problem.ts'
+import { invalidValue, required, type Problem, type TypeRule } from '../problem.ts'
 import { isInQuotas, isWhole, resourceNameProblems } from '../resource-names.ts'
-import type { TypeRule } from '../type-rules.ts'
 
 const OF_PODS = /^(pods|((limits|requests)\.)?(cpu|memory))$/
 /** The standard resources that a quota may limit in each scope. */

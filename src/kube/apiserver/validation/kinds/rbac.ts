@@ -1,7 +1,13 @@
 import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
 import { objectsOf, partOf, textIn } from '../../../api/json.ts'
-import { forbidden, invalidValue, required, unsupported, type Problem } from '../problem.ts'
-import type { TypeRule } from '../type-rules.ts'
+import {
+  forbidden,
+  invalidValue,
+  required,
+  unsupported,
+  type Problem,
+  type TypeRule,
+} from '../problem.ts'
 
 const GROUP = 'rbac.authorization.k8s.io'
 /** The highest user-defined priority. */

@@ -9,8 +9,8 @@ import {
   tooLong,
   unsupported,
   type Problem,
+  type TypeRule,
 } from '../problem.ts'
-import type { TypeRule } from '../type-rules.ts'
 import { dataKeyProblem } from '../value-rules.ts'
 
 /** The data limit of a ConfigMap or Secret, a little below the store's request limit. */

@@ -2,9 +2,15 @@ import type { JsonObject } from '../../../../proto/index.ts'
 import { clientProblems, REVIEW_VERSIONS } from '../../crd/conversion-rules.ts'
 import { objectsOf, textIn, textsOf } from '../../../api/json.ts'
 import { subdomainProblem } from '../names.ts'
-import { invalidIf, invalidValue, required, unsupported, type Problem } from '../problem.ts'
+import {
+  invalidIf,
+  invalidValue,
+  required,
+  unsupported,
+  type Problem,
+  type TypeRule,
+} from '../problem.ts'
 import { repeatedNames, repeats } from '../repeated-names.ts'
-import type { TypeRule } from '../type-rules.ts'
 
 /** The lists of a rule: field name, wildcard, and the noun for error texts. */
 const LISTS = [

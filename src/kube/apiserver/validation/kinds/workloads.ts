@@ -2,8 +2,14 @@ import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
 import { isObject, objectsOf, partOf, textIn, textOf } from '../../../api/json.ts'
 import { labelsMatch } from '../../../api/label-selector.ts'
 import { nameOf } from '../../../api/metadata.ts'
-import { forbidden, invalidValue, required, unsupported, type Problem } from '../problem.ts'
-import type { TypeRule } from '../type-rules.ts'
+import {
+  forbidden,
+  invalidValue,
+  required,
+  unsupported,
+  type Problem,
+  type TypeRule,
+} from '../problem.ts'
 
 /** A workload's selector must match its own pod template. */
 function ownPods(kind: string): TypeRule {
