@@ -2,8 +2,8 @@ import { errorText, type Log } from '../base/index.ts'
 import { MemberError, type Member } from '../member/index.ts'
 import type { Method, RangeRequest } from '../proto/index.ts'
 import { RpcError, type ServiceTable } from '../rpc/index.ts'
-import { aroundCalls } from './interceptors.ts'
-import { asksForLeader } from './require-leader.ts'
+import { intercept } from './interceptors.ts'
+import { requiresLeader } from './require-leader.ts'
 import { toRpcError } from './status.ts'
 
 /**
@@ -16,25 +16,25 @@ export function admitted(
   member: Pick<Member, 'leader' | 'learner'>,
   log: Log,
 ): ServiceTable {
-  return aroundCalls(services, (method) => ({
+  return intercept(services, (method) => ({
     begin: (context, request) => {
       if (member.learner() && !servedByLearner(method, request)) {
         throw new MemberError('learner', `a learner does not serve ${method.name}`)
       }
       // Handlers of request streams check for a leader themselves, for the stream's lifetime.
-      if (!method.requestStream && member.leader() === 0n && asksForLeader(context)) {
+      if (!method.requestStream && member.leader() === 0n && requiresLeader(context)) {
         throw new MemberError('noLeader', 'no leader is known')
       }
     },
     refuse: (error) => {
-      const told = toRpcError(error)
-      if (!(told instanceof RpcError)) {
-        log.error('a call failed for an unforeseen reason', {
+      const mapped = toRpcError(error)
+      if (!(mapped instanceof RpcError)) {
+        log.error('a call failed with an unexpected error', {
           method: method.path,
-          error: errorText(told),
+          error: errorText(mapped),
         })
       }
-      return told
+      return mapped
     },
   }))
 }

@@ -16,7 +16,7 @@ import { createLockService } from './services/lock.ts'
 import { createMaintenanceService } from './services/maintenance.ts'
 import type { ServiceOptions } from './options.ts'
 import { PasswordChecks } from './auth/password-checks.ts'
-import { tellSlowCalls } from './slow-calls.ts'
+import { logSlowCalls } from './slow-calls.ts'
 import { watchRefusal } from './services/watch/permission.ts'
 import { createWatchService } from './services/watch/watch.ts'
 
@@ -59,6 +59,6 @@ export function createServices(member: Member, options: ServiceOptions): Service
     'v3electionpb.Election': createElectionService(calls, queues, member),
   }
   const all = { ...guarded, ...recipes }
-  const told = tellSlowCalls(admitted(all, member, log), options.slowCallMs, clock, log)
-  return watchInvariants(told, options.onFatal)
+  const logged = logSlowCalls(admitted(all, member, log), options.slowCallMs, clock, log)
+  return watchInvariants(logged, options.onFatal)
 }

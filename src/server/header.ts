@@ -23,7 +23,10 @@ export function withHeader<Reply extends { header?: Init<ResponseHeader> | undef
   reply: Reply | undefined,
 ): Reply {
   const revision = reply?.header?.revision
-  assert(reply !== undefined && revision !== undefined, 'the state answers with its revision')
+  assert(
+    reply !== undefined && revision !== undefined,
+    'a state machine reply carries its revision',
+  )
   reply.header = headerOf(member, revision)
   return reply
 }

@@ -18,7 +18,7 @@ export interface CallHooks {
   /** Runs before the handler, and may throw to refuse. A request stream passes no `request`. */
   readonly begin?: (context: CallContext, request: unknown) => void
   /** Runs after every `begin`. May return a replacement context for the handler. */
-  readonly enter?: Entrance | undefined
+  readonly enter?: EnterHook | undefined
   /** Maps an error from the handler or a `begin` to the error for the client. */
   readonly refuse?: (error: unknown) => unknown
   /**
@@ -29,7 +29,7 @@ export interface CallHooks {
   readonly clock?: Clock | undefined
 }
 
-type Entrance = (
+type EnterHook = (
   context: CallContext,
   request: unknown,
 ) => CallContext | Promise<CallContext> | undefined
@@ -47,7 +47,7 @@ interface Wrapping {
 const wrappings = new WeakMap<Handler, Wrapping>()
 
 /** Wraps every method of the services with the hooks that `hooksOf` returns for it. */
-export function aroundCalls(
+export function intercept(
   services: ServiceTable,
   hooksOf: (method: Method) => CallHooks,
 ): ServiceTable {
@@ -73,7 +73,7 @@ export function watchInvariants(
   services: ServiceTable,
   onFatal: (error: Error) => void,
 ): ServiceTable {
-  return aroundCalls(services, () => ({
+  return intercept(services, () => ({
     refuse: (error) => {
       const isDamage = error instanceof DiskError && error.code === 'damaged'
       if (isDamage || error instanceof InvariantError) onFatal(error)
@@ -113,9 +113,9 @@ function failed(
   error: unknown,
   waitedMs?: number,
 ): unknown {
-  const told = refused(hooks, error)
-  hooks.end?.(context, told, waitedMs)
-  return told
+  const mapped = refused(hooks, error)
+  hooks.end?.(context, mapped, waitedMs)
+  return mapped
 }
 
 function isUnary({ requestStream, responseStream }: Method): boolean {

@@ -7,7 +7,7 @@ import { toRpcError } from './status.ts'
 const ELECTION_TIMEOUTS = 3
 
 /** Whether the call has the metadata `hasleader: true`. The first value counts. */
-export function asksForLeader(call: CallContext): boolean {
+export function requiresLeader(call: CallContext): boolean {
   return call.metadata.get('hasleader')?.split(',')[0] === 'true'
 }
 
@@ -29,7 +29,7 @@ export function requireLeader(
   electionMs: number,
   call: CallContext,
 ): LeaderGuard | undefined {
-  if (!asksForLeader(call)) return undefined
+  if (!requiresLeader(call)) return undefined
   if (member.leader() === 0n) throw noLeader()
   let timer: Timer | undefined
   let forget = (): void => {}

@@ -1,9 +1,9 @@
 import { durationText, ThrottledLog, type Clock, type Log, type LogFields } from '../base/index.ts'
 import type { ServiceTable } from '../rpc/index.ts'
-import { aroundCalls } from './interceptors.ts'
+import { intercept } from './interceptors.ts'
 
 /** These methods block by design. */
-const MADE_TO_WAIT: ReadonlySet<string> = new Set([
+const BLOCKING_METHODS: ReadonlySet<string> = new Set([
   '/v3lockpb.Lock/Lock',
   '/v3electionpb.Election/Campaign',
 ])
@@ -12,15 +12,15 @@ const MADE_TO_WAIT: ReadonlySet<string> = new Set([
  * Wraps services to log unary calls slower than `limitMs`, with etcd's message but without keys.
  * Under load all calls are slow, so the log is throttled per method, and counts what it omits.
  */
-export function tellSlowCalls(
+export function logSlowCalls(
   services: ServiceTable,
   limitMs: number,
   clock: Clock,
   log: Log,
 ): ServiceTable {
   const throttled = new ThrottledLog(clock, log)
-  return aroundCalls(services, ({ path }) => {
-    if (MADE_TO_WAIT.has(path)) return {}
+  return intercept(services, ({ path }) => {
+    if (BLOCKING_METHODS.has(path)) return {}
     return {
       clock,
       end: ({ peer }, _, waitedMs = 0) => {

@@ -16,7 +16,7 @@ import {
 import { admitted } from '../../src/server/admission.ts'
 import { ManualClock } from '../base/manual-clock.ts'
 import { countCalls, newCallCounts } from '../../src/server/http/observe.ts'
-import { tellSlowCalls } from '../../src/server/slow-calls.ts'
+import { logSlowCalls } from '../../src/server/slow-calls.ts'
 import { toRpcError } from '../../src/server/status.ts'
 
 const statuses = JSON.parse(readFileSync('test/golden/statuses.json', 'utf8')) as {
@@ -308,7 +308,7 @@ t.test('a slow call is told, without what it says, and one for many', async (t) 
     return answer
   }
   const waiting = { 'etcdserverpb.KV': { Put: wait }, 'v3lockpb.Lock': { Lock: wait } }
-  const services = tellSlowCalls(waiting, 300, clock, log)
+  const services = logSlowCalls(waiting, 300, clock, log)
   const put = services['etcdserverpb.KV']?.Put
   const lock = services['v3lockpb.Lock']?.Lock
   for (const waitMs of [300, 301, 302]) {

@@ -216,14 +216,14 @@ t.test('keys that do not fit are refused at the start', async (t) => {
   const stranger = pem(generateKeyPairSync('rsa', { modulusLength: 2048 }).publicKey)
   const weak = generateKeyPairSync('rsa', { modulusLength: 1024 }).privateKey
   for (const [options, message] of [
-    [jwt(''), /^sign-method is one of HS256/],
-    [jwt('none'), /^sign-method is one of HS256/],
-    [jwt('RS256', { publicKey: stranger }), /no pair/],
+    [jwt(''), /^sign-method must be one of HS256/],
+    [jwt('none'), /^sign-method must be one of HS256/],
+    [jwt('RS256', { publicKey: stranger }), /does not match/],
     [jwt('RS256', { privateKey: undefined }), /needs priv-key, or pub-key/],
     [jwt('HS256', { privateKey: undefined }), /needs priv-key/],
     [jwt('HS256', { privateKey: Buffer.of() }), /needs priv-key/],
     [jwt('RS256', { privateKey: pem(weak) }), /needs a key of 2048 bits/],
-    [jwt('ES256'), /needs a key of the kind prime256v1/],
+    [jwt('ES256'), /needs a key of type prime256v1/],
     [jwt('ES256', { privateKey: pem(ec('P-384').privateKey) }), /prime256v1/],
   ] as const) {
     await t.rejects(jwtTokens(options), { message })

@@ -45,7 +45,7 @@ t.test('what is wrong in a large text costs little more than reading it', (t) =>
   t.throws(cut, { message: /the text is not JSON/ })
   const many = Buffer.from(`{"compare":[${'{},'.repeat(100_000)}{}]}`)
   const full = () => readRequest(codec('etcdserverpb.TxnRequest'), many, 2 ** 21)
-  t.throws(full, { code: 'InvalidArgument', message: /too many messages/ })
+  t.throws(full, { code: 'InvalidArgument', message: /too many nested messages/ })
   t.end()
 })
 

@@ -395,7 +395,7 @@ t.test('who looks into the process', async (t) => {
   t.match(await get('/debug/pprof/allocs?seconds=0.1'), /another profile/)
   t.match(JSON.parse(await profile), { nodes: Array, samples: Array })
   t.match(JSON.parse(await get('/debug/pprof/allocs?seconds=0.01')), { head: Object })
-  t.match(await get('/debug/pprof/profile?seconds=many'), /seconds is a number/)
+  t.match(await get('/debug/pprof/profile?seconds=many'), /seconds must be a positive number/)
   const refused = await fetch(`${server.url}/debug/pprof/heap`)
   t.match(`${refused.status} ${await refused.text()}`, /^403 The heap holds private keys/)
   t.equal((await fetch(`${server.url}/debug/vars`, { method: 'POST' })).status, 405)

@@ -68,11 +68,11 @@ class Reader {
       const kept = Object.entries(given).filter(([name]) => name in out || !type.byName.has(name))
       return { ...Object.fromEntries(kept), ...out }
     }
-    if (this.#unknown !== undefined) this.#tell(type, given)
+    if (this.#unknown !== undefined) this.#reportUnknown(type, given)
     return out
   }
 
-  #tell(type: TypeSchema, given: JsonObject): void {
+  #reportUnknown(type: TypeSchema, given: JsonObject): void {
     for (const name of Object.keys(given)) {
       const isMeta = type.isKind && (name === 'kind' || name === 'apiVersion')
       if (!isMeta && !type.byName.has(name)) this.#unknown?.(pathText([...this.#path, name]))

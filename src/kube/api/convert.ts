@@ -72,7 +72,7 @@ function readMetrics(text: string): readonly JsonValue[] {
   } catch (error) {
     throw new MalformedObjectError(`the annotation ${METRICS}: ${errorText(error)}`)
   }
-  throw new MalformedObjectError(`the annotation ${METRICS} is no list`)
+  throw new MalformedObjectError(`the annotation ${METRICS} is not a JSON array`)
 }
 
 function renamed(

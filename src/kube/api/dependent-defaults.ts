@@ -27,7 +27,7 @@ export const dependentDefaults: Readonly<Record<string, Derive>> = {
     ...absent('singular', ({ kind }) => textOf(kind).toLowerCase())(names),
     ...absent('listKind', ({ kind }) => `${textOf(kind)}List`)(names),
   }),
-  'autoscaling.v2.HorizontalPodAutoscalerBehavior': scalingPace,
+  'autoscaling.v2.HorizontalPodAutoscalerBehavior': scalingBehavior,
   'batch.v1.JobSpec': (job) => ({
     ...absent('parallelism', () => 1)(job),
     ...(job['parallelism'] === undefined ? absent('completions', () => 1)(job) : {}),
@@ -124,7 +124,7 @@ function hostPorts({ ports }: JsonObject): JsonObject {
 }
 
 /** The default HPA behavior per 15 s: up by 100% or four pods, down by 100%. */
-function scalingPace(behavior: JsonObject): JsonObject {
+function scalingBehavior(behavior: JsonObject): JsonObject {
   const periodSeconds = 15
   const percent = { type: 'Percent', value: 100, periodSeconds }
   const policies = [{ type: 'Pods', value: 4, periodSeconds }, percent]

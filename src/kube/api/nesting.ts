@@ -38,5 +38,6 @@ function isEscaped(text: string, at: number): boolean {
 }
 
 function checkDepth(depth: number): void {
-  if (depth > NESTING_MAX) throw new MalformedObjectError('it is nested too deeply')
+  if (depth > NESTING_MAX)
+    throw new MalformedObjectError(`the document is nested more than ${NESTING_MAX} levels deep`)
 }

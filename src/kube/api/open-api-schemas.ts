@@ -33,14 +33,15 @@ const NAMED: { readonly [S in Scalar]?: readonly [name: string, schema: JsonObje
   quantity: [
     'io.k8s.apimachinery.pkg.api.resource.Quantity',
     {
-      description: 'An amount, as 2, 500m (thousandths), 1.5Gi (of 1024) or 3M (of 1000).',
+      description:
+        'A number with an optional suffix: 2, 500m (milli), 3M (decimal), 1.5Gi (binary).',
       oneOf: [{ type: 'string' }, { type: 'number' }],
     },
   ],
   intOrString: [
     'io.k8s.apimachinery.pkg.util.intstr.IntOrString',
     {
-      description: 'A number, or a text such as a name or 25%.',
+      description: 'An integer, or a string such as a port name or 25%.',
       format: 'int-or-string',
       oneOf: [{ type: 'integer' }, { type: 'string' }],
     },

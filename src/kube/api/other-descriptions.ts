@@ -1,190 +1,190 @@
 /** Descriptions of all types other than pods, in the format that `descriptions.ts` reads. */
-export const wordsOfOthers = `
-meta.ObjectMeta What all objects have: who they are, and what is noted on them.
-  annotations Notes for programs and people, which select nothing.
-  creationTimestamp When it was made.
-  deletionGracePeriodSeconds How long it has from deletionTimestamp on.
-  deletionTimestamp Since when it is on its way out.
-  finalizers Who has something to do before it goes. It stays until they have taken themselves off.
-  generateName What its name begins with, where the server makes the rest.
-  generation Counts the changes to what is wanted of it.
-  labels Marks by which it is selected.
-  managedFields Who wrote which of its fields last.
-  name Its name, which no other of its kind in its namespace has, and which stays.
-  namespace Where it is, and where its name counts.
-  ownerReferences Whom it belongs to. It goes when all of them are gone.
-  resourceVersion Which version this is. A write that names another is refused.
-  selfLink Nobody fills it in any more.
-  uid Who it is, once and for all: no other object has had it.
-meta.LabelSelector Objects with certain labels. An empty one selects all, none at all selects none.
-  matchExpressions Conditions on labels; all must hold.
-  matchLabels Labels with their values; all must be there.
-meta.LabelSelectorRequirement A condition on a label.
-  key The label.
+export const otherDescriptions = `
+meta.ObjectMeta Identity and bookkeeping fields that every stored object has.
+  annotations Free-form key-value data for tools and people. Selectors cannot match on it.
+  creationTimestamp Time of creation, set by the server.
+  deletionGracePeriodSeconds Grace period of a deletion in progress, in seconds.
+  deletionTimestamp Set by the server once deletion is requested; marks the end of the grace period.
+  finalizers Cleanup tasks that block deletion. Each controller removes its entry when done.
+  generateName Prefix to which the server appends a random suffix when name is empty.
+  generation Counter that rises with each change of the desired state.
+  labels Key-value pairs that selectors match on.
+  managedFields Which field manager owns which fields; used by server-side apply.
+  name Unique among objects of this kind in the namespace. Immutable.
+  namespace Namespace of the object; empty if it is cluster-scoped.
+  ownerReferences Owners of the object. It is garbage collected when all of them are deleted.
+  resourceVersion Version of the stored object. An update with a stale value fails with a conflict.
+  selfLink No longer set.
+  uid Server-assigned ID that is never reused, even for an object of the same name.
+meta.LabelSelector Selects objects by label. An empty selector matches all; a null one, none.
+  matchExpressions Label requirements, all of which must hold.
+  matchLabels Labels that must all be present with these values.
+meta.LabelSelectorRequirement A condition on one label.
+  key Key of the label.
   operator In, NotIn, Exists or DoesNotExist.
-  values For In and NotIn: the values.
-meta.OwnerReference An object that another one belongs to.
-  blockOwnerDeletion Whether the owner waits for it when it is deleted in the foreground.
-  controller Whether the owner manages it. Only one can.
-meta.ListMeta What all lists have.
-  continue What to ask for the rest with, where there is more.
-  remainingItemCount How many there still are.
-  resourceVersion The version from which a watch goes on where the list ends.
-core.Service One address and name for pods that are selected by labels.
-core.ServiceSpec Which pods it stands for, and how they are reached.
-  allocateLoadBalancerNodePorts Whether a LoadBalancer gets ports on nodes, too.
-  clusterIP Its address in the cluster. None gives it a name alone.
-  clusterIPs All its addresses, one a family.
-  externalIPs Addresses that nodes take its traffic at, besides.
-  externalName The name that an ExternalName leads to.
-  externalTrafficPolicy Local leaves traffic from outside on the node that it came to.
-  healthCheckNodePort Where a balancer asks a node whether it has such pods.
-  internalTrafficPolicy Local leaves traffic from inside on its node.
-  ipFamilies IPv4, IPv6 or both, the main one first.
-  ipFamilyPolicy Whether it has one family or two.
-  loadBalancerClass Who provides the load balancer.
-  loadBalancerSourceRanges From where the load balancer takes traffic.
-  ports The ports that it has.
-  publishNotReadyAddresses Whether pods count that are not ready.
-  selector Labels of its pods. Without it somebody else says where it leads.
-  sessionAffinity ClientIP leads a client to the same pod each time.
+  values Values to compare with, for In and NotIn.
+meta.OwnerReference Reference to an object that owns this one.
+  blockOwnerDeletion Whether a foreground deletion of the owner waits for this object.
+  controller Whether this owner manages the object. At most one owner can.
+meta.ListMeta Version and pagination fields of a list.
+  continue Token for the next page; empty on the last page.
+  remainingItemCount Number of items after this page.
+  resourceVersion Version of the list, from which a watch can resume.
+core.Service A stable address and DNS name for a set of pods.
+core.ServiceSpec Which pods back a Service, and how clients reach them.
+  allocateLoadBalancerNodePorts Whether a LoadBalancer Service also gets node ports.
+  clusterIP Virtual IP inside the cluster. None makes the Service headless.
+  clusterIPs All cluster IPs, one per IP family.
+  externalIPs Additional IPs on which nodes accept traffic for the Service.
+  externalName DNS name that an ExternalName Service resolves to.
+  externalTrafficPolicy Cluster, or Local to keep external traffic on the node that received it.
+  healthCheckNodePort Port on which a load balancer checks whether a node has local pods.
+  internalTrafficPolicy Cluster, or Local to keep in-cluster traffic on the client's node.
+  ipFamilies IPv4, IPv6 or both, primary family first.
+  ipFamilyPolicy SingleStack, PreferDualStack or RequireDualStack.
+  loadBalancerClass Selects the load balancer implementation.
+  loadBalancerSourceRanges Client CIDRs that the load balancer admits.
+  ports Ports that the Service exposes.
+  publishNotReadyAddresses Whether unready pods are published as endpoints too.
+  selector Labels of the backing pods. Without it, endpoints are managed separately.
+  sessionAffinity None, or ClientIP to send each client to the same pod.
   type ClusterIP, NodePort, LoadBalancer or ExternalName.
-core.ServicePort A port of a service.
-  appProtocol What is spoken there, for those who look into it.
-  name What it is called; needed where there are several.
-  nodePort The port that all nodes open for it.
-  port Its number at the service's address.
+core.ServicePort One port of a Service.
+  appProtocol Application protocol, as a hint for proxies.
+  name Name of the port; required if there are several.
+  nodePort Port that every node opens for this Service port.
+  port Port number on the Service's IP.
   protocol TCP, UDP or SCTP.
-  targetPort The port of the pods, by number or name; the same number unless said.
-core.ConfigMap Settings for programs, as keys and texts.
-  binaryData Values that are no text, in base64.
-  data The settings.
-  immutable Whether they can never change.
-core.Secret What not everybody should read: passwords, tokens, keys.
-  data The values, in base64.
-  immutable Whether they can never change.
-  stringData The same as plain text, for writing alone.
-  type What it is for, which says the keys that it must have.
-core.Namespace A place for objects, whose names count in it.
+  targetPort Port on the pods, by number or name. Defaults to port.
+core.ConfigMap Configuration for pods, as key-value pairs.
+  binaryData Binary values, in base64.
+  data Text values.
+  immutable If true, the data can no longer be changed.
+core.Secret Sensitive values such as passwords, tokens and keys.
+  data Values, in base64.
+  immutable If true, the data can no longer be changed.
+  stringData Values as plain text. Write-only: merged into data.
+  type Purpose of the Secret, which determines its required keys.
+core.Namespace A group of objects, within which names are unique.
 core.Node A machine that runs pods.
-core.NodeSpec What is wanted of a node.
-  podCIDR The network that its pods have addresses of.
-  providerID Who it is to whoever provides the machine.
-  taints What keeps pods away that do not tolerate it.
-  unschedulable Whether it takes no new pods; see kubectl cordon.
-core.Taint A mark on a node that keeps pods away.
-  effect NoSchedule, PreferNoSchedule or NoExecute, which drives off those that run.
-core.PersistentVolumeClaim A wish for storage, and then the volume that fulfils it.
-core.PersistentVolumeClaimSpec What storage is wanted.
-  accessModes By how many it is read and written.
-  resources How much of it.
+core.NodeSpec The desired state of a node.
+  podCIDR IP range from which the node's pods get addresses.
+  providerID ID of the machine at its cloud provider.
+  taints Taints, which repel pods that do not tolerate them.
+  unschedulable If true, no new pods are scheduled here; see kubectl cordon.
+core.Taint A mark on a node that repels pods.
+  effect NoSchedule, PreferNoSchedule, or NoExecute, which also evicts running pods.
+core.PersistentVolumeClaim A request for storage, which gets bound to a volume.
+core.PersistentVolumeClaimSpec The storage that a claim requests.
+  accessModes Required access, such as ReadWriteOnce or ReadOnlyMany.
+  resources Requested size.
   selector Labels that the volume must have.
-  storageClassName Who makes the volume; the default class unless said.
+  storageClassName StorageClass of the volume. Unset means the default class.
   volumeMode Filesystem or Block.
-  volumeName The volume that it has.
+  volumeName PersistentVolume that the claim is bound to.
 core.PersistentVolume Storage that outlives pods.
-core.ServiceAccount Whom programs in pods act as.
-  automountServiceAccountToken Whether pods find its token by themselves.
-  imagePullSecrets With what its pods fetch their images.
-  secrets Secrets that its pods may use.
-core.Event Something that happened to an object. It is forgotten after an hour.
-  count How often it happened.
-  involvedObject The object.
+core.ServiceAccount An identity for processes in pods.
+  automountServiceAccountToken Whether pods get a token of this account mounted by default.
+  imagePullSecrets Registry credentials that the account's pods pull images with.
+  secrets Secrets that the account's pods may use.
+core.Event A record of something that happened to an object. Kept for an hour by default.
+  count Number of occurrences.
+  involvedObject Object that the event is about.
   type Normal or Warning.
-core.ResourceQuota How much a namespace may use.
-core.LimitRange What each pod or container of a namespace may use, and uses unless it says so.
-apps.Deployment Pods that are alike, replaced step by step when their template changes.
-apps.DeploymentSpec What pods there should be, and how they are replaced.
-  minReadySeconds How long a pod must have been ready before it counts.
-  paused Whether changes of the template wait.
-  progressDeadlineSeconds After so long without progress it counts as stuck.
-  replicas How many pods there should be.
-  revisionHistoryLimit How many older versions can be gone back to.
-  selector The pods that are its own. It cannot change.
-  strategy How old pods give way to new ones.
-  template What its pods are.
-apps.DeploymentStrategy How old pods give way to new ones.
-  rollingUpdate How many at a time.
-  type RollingUpdate, or Recreate, which ends all old ones first.
-apps.RollingUpdateDeployment How many pods change at a time, as a number or in percent.
-  maxSurge How many there may be too many.
-  maxUnavailable How many may be missing.
-apps.ReplicaSet A number of pods that are alike. Deployments make them.
-apps.StatefulSet Pods that are alike but for a name and storage of their own, which they keep.
-apps.StatefulSetSpec What pods there should be, and what each has.
-  podManagementPolicy Whether they come and go one after another, or all at once.
-  serviceName The headless service that gives them their names.
-  updateStrategy How they are replaced.
-  volumeClaimTemplates Claims that each of them gets.
-apps.DaemonSet A pod on each node, or on some of them.
-batch.Job Pods that work until enough of them have succeeded.
-batch.JobSpec What is to be done, and when that is enough.
-  activeDeadlineSeconds After so long it has failed.
-  backoffLimit How often pods may fail before it has failed.
-  completionMode Indexed gives each pod a number of its own.
-  completions How many pods must succeed.
-  manualSelector Whether its writer sees to it that its selector selects no other pods.
-  parallelism How many may run at a time.
-  podFailurePolicy Which failures count, and which end it at once.
-  suspend Whether it waits.
-  ttlSecondsAfterFinished How long after its end it is deleted; never unless said.
-batch.CronJob A job that begins at set times.
-batch.CronJobSpec When, and what.
-  concurrencyPolicy Whether a job may begin while the last one runs, waits for it, or replaces it.
-  failedJobsHistoryLimit How many failed jobs are kept.
-  jobTemplate What the jobs are.
-  schedule When, as cron has it: minute, hour, day, month and weekday.
-  startingDeadlineSeconds How late a job may still begin.
-  successfulJobsHistoryLimit How many jobs that succeeded are kept.
-  suspend Whether no more begin.
-  timeZone Whose clock the schedule goes by.
-networking.Ingress Which services are reached from outside over HTTP, by host and path.
-networking.IngressSpec Where requests go.
-  defaultBackend Where those go that no rule is for.
-  ingressClassName Who serves it.
-  rules Hosts and paths, and where they lead.
-  tls Certificates for hosts.
-networking.IngressRule What becomes of requests for a host.
-  host The host; *.example.com stands for one more word. All unless said.
-networking.HTTPIngressPath A path, and where it leads.
-  backend Where it leads.
-  path What requests begin with, or are.
+core.ResourceQuota Limits on the total resource use of a namespace.
+core.LimitRange Resource limits and defaults for each pod or container in a namespace.
+apps.Deployment A set of identical pods, replaced gradually when their template changes.
+apps.DeploymentSpec The desired pods of a Deployment, and how they are rolled out.
+  minReadySeconds Seconds that a pod must stay ready to count as available.
+  paused If true, template changes are not rolled out.
+  progressDeadlineSeconds Seconds without progress after which a rollout is reported as failed.
+  replicas Desired number of pods.
+  revisionHistoryLimit Number of old revisions kept for rollback.
+  selector Selects the Deployment's pods. Immutable.
+  strategy How new pods replace old ones.
+  template Template from which the pods are created.
+apps.DeploymentStrategy How new pods replace old ones.
+  rollingUpdate Limits on how many pods are replaced at a time.
+  type RollingUpdate, or Recreate, which stops all old pods first.
+apps.RollingUpdateDeployment The pace of a rolling update, in pods or as a percentage.
+  maxSurge How many pods may exist above the desired number.
+  maxUnavailable How many of the desired pods may be unavailable.
+apps.ReplicaSet Keeps a number of identical pods running. Usually created by a Deployment.
+apps.StatefulSet A set of pods that each keep a stable name and their own storage.
+apps.StatefulSetSpec The desired pods and volumes of a StatefulSet.
+  podManagementPolicy OrderedReady to start and stop pods one at a time, or Parallel.
+  serviceName Headless Service that gives the pods their DNS names.
+  updateStrategy How pods are replaced when the template changes.
+  volumeClaimTemplates PersistentVolumeClaims to create for each pod.
+apps.DaemonSet Runs one pod on every node, or on selected nodes.
+batch.Job Runs pods until a given number of them succeed.
+batch.JobSpec The pods of a Job, and when it counts as complete or failed.
+  activeDeadlineSeconds Seconds after which an unfinished Job fails.
+  backoffLimit Number of pod failures tolerated before the Job fails.
+  completionMode NonIndexed, or Indexed to give each pod its own index.
+  completions Number of pods that must succeed.
+  manualSelector If true, the selector is not generated, and must not match other pods.
+  parallelism Maximum number of pods that run at once.
+  podFailurePolicy Which pod failures are counted, ignored, or fail the Job at once.
+  suspend If true, the Job runs no pods.
+  ttlSecondsAfterFinished Seconds after which a finished Job is deleted. Unset means never.
+batch.CronJob Creates Jobs on a schedule.
+batch.CronJobSpec The schedule and Job template of a CronJob.
+  concurrencyPolicy What happens if the previous Job still runs: Allow, Forbid or Replace.
+  failedJobsHistoryLimit Number of failed Jobs to keep.
+  jobTemplate Template from which the Jobs are created.
+  schedule Cron expression: minute, hour, day of month, month and weekday.
+  startingDeadlineSeconds How many seconds late a Job may still start.
+  successfulJobsHistoryLimit Number of successful Jobs to keep.
+  suspend If true, no new Jobs start.
+  timeZone IANA time zone of the schedule.
+networking.Ingress Routes external HTTP requests to Services, by host and path.
+networking.IngressSpec The routing rules of an Ingress.
+  defaultBackend Backend for requests that match no rule.
+  ingressClassName IngressClass of the controller that implements it.
+  rules Hosts and paths, with their backends.
+  tls TLS certificates, by host.
+networking.IngressRule The routing for one host.
+  host Host name to match; a leading * matches one DNS label. Unset matches all.
+networking.HTTPIngressPath A path and its backend.
+  backend Where matching requests are sent.
+  path URL path to match, as pathType specifies.
   pathType Exact, Prefix, or ImplementationSpecific.
-networking.NetworkPolicy Who may talk to some pods, and to whom they may.
-networking.NetworkPolicySpec Which pods it is about, and what they may.
-  egress Whom they may talk to.
-  ingress Who may talk to them.
-  podSelector The pods that it is about.
-  policyTypes Whether it is about Ingress, Egress or both.
-autoscaling.HorizontalPodAutoscaler Scales something by how busy its pods are.
-autoscaling.HorizontalPodAutoscalerSpec What is scaled, by what, and how far.
-  behavior How fast it goes up and down.
-  maxReplicas The most pods.
-  metrics What is measured, and what it should be.
-  minReplicas The fewest pods.
-  scaleTargetRef What is scaled.
-policy.PodDisruptionBudget How many of some pods may be sent away at a time.
-policy.PodDisruptionBudgetSpec Which pods, and how many.
-  maxUnavailable How many may be missing, as a number or in percent.
-  minAvailable How many must stay.
-  selector The pods that it is about.
-rbac.Role What may be done in a namespace.
-rbac.ClusterRole What may be done everywhere, or in whichever namespace it is bound.
-rbac.RoleBinding Who has a role in a namespace.
-rbac.ClusterRoleBinding Who has a role everywhere.
-rbac.PolicyRule What may be done to what.
-  apiGroups The groups that the resources are of; an empty text is the core group.
-  nonResourceURLs Paths that are no objects, as /metrics.
-  resourceNames Single objects; all unless said.
-  resources Resources, as pods or pods/log.
-  verbs What may be done, as get or create.
-rbac.Subject Somebody who has a role.
-storage.StorageClass A way in which volumes are made.
-  allowVolumeExpansion Whether claims may grow.
-  parameters What whoever makes them is told.
-  provisioner Who makes them.
-  reclaimPolicy What becomes of a volume when its claim goes.
-  volumeBindingMode Whether a volume is made at once, or for the first pod that needs it.
-apiextensions.CustomResourceDefinition A kind of objects that is added to this API.
-apiregistration.APIService A part of this API that another server serves.
+networking.NetworkPolicy Restricts the network traffic to and from a set of pods.
+networking.NetworkPolicySpec The pods that a policy covers, and the traffic that it allows.
+  egress Allowed outgoing traffic.
+  ingress Allowed incoming traffic.
+  podSelector Pods that the policy applies to.
+  policyTypes Directions that are restricted: Ingress, Egress or both.
+autoscaling.HorizontalPodAutoscaler Adjusts a workload's replica count to its load.
+autoscaling.HorizontalPodAutoscalerSpec The target, metrics and bounds of an autoscaler.
+  behavior Limits on the rate of scaling up and down.
+  maxReplicas Highest replica count.
+  metrics Metrics to track, with their target values.
+  minReplicas Lowest replica count.
+  scaleTargetRef Workload to scale.
+policy.PodDisruptionBudget Limits how many pods of a set may be evicted at once.
+policy.PodDisruptionBudgetSpec The pods that a budget protects, and its limit.
+  maxUnavailable How many pods may be unavailable, as a number or a percentage.
+  minAvailable How many pods must stay available, as a number or a percentage.
+  selector Pods that the budget applies to.
+rbac.Role A set of permissions within one namespace.
+rbac.ClusterRole A set of permissions that can be granted cluster-wide or in any namespace.
+rbac.RoleBinding Grants a role to subjects within one namespace.
+rbac.ClusterRoleBinding Grants a ClusterRole to subjects cluster-wide.
+rbac.PolicyRule Allows some verbs on some resources.
+  apiGroups API groups of the resources. The empty string is the core group.
+  nonResourceURLs URL paths that are not resources, such as /metrics.
+  resourceNames Restricts the rule to objects with these names. Unset means all.
+  resources Resources, such as pods or pods/log.
+  verbs Allowed verbs, such as get or create.
+rbac.Subject A user, group or service account that a role is granted to.
+storage.StorageClass A named way of provisioning volumes.
+  allowVolumeExpansion Whether claims of this class can be enlarged.
+  parameters Options passed to the provisioner.
+  provisioner Driver that creates the volumes.
+  reclaimPolicy What happens to a volume when its claim is deleted: Delete or Retain.
+  volumeBindingMode Immediate, or WaitForFirstConsumer to provision when a pod needs it.
+apiextensions.CustomResourceDefinition Adds a new kind of object to the API.
+apiregistration.APIService Registers an API group version that another server serves.
 `

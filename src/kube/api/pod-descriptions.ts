@@ -1,204 +1,204 @@
 /** Descriptions of pods and their parts, in the format that `descriptions.ts` reads. */
-export const wordsOfPods = `
+export const podDescriptions = `
 core.Pod Containers that run together on one node, and share its network address and volumes.
-core.PodSpec What a pod is made of, and where and how it runs.
-  activeDeadlineSeconds After so many seconds it is stopped and has failed.
-  affinity Rules by which a node is chosen or avoided.
-  automountServiceAccountToken Whether its containers find a token of its service account.
-  containers What runs in it: at least one. None can be added later.
-  dnsConfig What its containers' resolver is told beside what dnsPolicy says.
-  dnsPolicy Whom its containers ask for names.
-  enableServiceLinks Whether variables tell its containers of the namespace's services.
-  ephemeralContainers Containers for a look into a running pod; see kubectl debug.
-  hostAliases Lines that are added to its hosts file.
-  hostIPC Whether it shares the node's means of communication between processes.
-  hostNetwork Whether it has the node's network, and none of its own.
-  hostPID Whether it sees the node's processes.
-  hostUsers Whether a user in it is the same one on the node.
-  hostname What it calls itself; its own name unless said.
-  imagePullSecrets Secrets of the namespace with which its images are fetched.
-  initContainers Containers that run one after another, each to its end, before the others begin.
-  nodeName The node that it runs on; the scheduler writes it.
-  nodeSelector Labels that its node must have.
-  os The operating system that its containers are for.
-  overhead What it takes beside what its containers ask for.
-  preemptionPolicy Whether pods of lower priority may have to go for it.
-  priority How much it matters, as a number; it comes from priorityClassName.
-  priorityClassName The class that says how much it matters.
-  readinessGates More conditions that must hold before it counts as ready.
-  resourceClaims Devices that its containers may ask for.
-  restartPolicy Whether containers that have ended are started again.
-  runtimeClassName The kind of runtime that runs it.
-  schedulerName Who chooses its node.
-  schedulingGates While there are any, no node is chosen.
-  securityContext What its containers may do, where they do not say it themselves.
-  serviceAccount The older name of serviceAccountName.
-  serviceAccountName Whom it acts as when it asks this API.
-  setHostnameAsFQDN Whether its hostname is its full name in DNS.
-  shareProcessNamespace Whether its containers see each other's processes.
-  subdomain What its name in DNS continues with: the name of a headless service.
-  terminationGracePeriodSeconds How long its containers have to end by themselves.
-  tolerations Taints of nodes that do not keep it away.
-  topologySpreadConstraints How pods like it are spread over zones, nodes and the like.
-  volumes Folders and files that its containers may mount.
-core.PodStatus How a pod stands, as its node tells.
-  conditions Whether it is scheduled, initialized, ready and so on.
-  containerStatuses How each container stands.
-  ephemeralContainerStatuses How each ephemeral container stands.
-  hostIP The address of its node.
-  hostIPs All addresses of its node.
-  initContainerStatuses How each init container stands.
-  message Why it is in this phase, in a sentence.
-  nominatedNodeName The node where others have to go for it.
+core.PodSpec The containers and volumes of a pod, and where and how it runs.
+  activeDeadlineSeconds Seconds after which the pod is stopped and marked as failed.
+  affinity Rules that attract the pod to some nodes or keep it off others.
+  automountServiceAccountToken Whether a service account token is mounted in the containers.
+  containers Main containers; at least one. None can be added later.
+  dnsConfig Resolver settings, added to those from dnsPolicy.
+  dnsPolicy Which DNS servers the containers use.
+  enableServiceLinks Whether the namespace's Services appear as environment variables.
+  ephemeralContainers Temporary containers for inspecting a running pod; see kubectl debug.
+  hostAliases Extra entries for the pod's hosts file.
+  hostIPC Whether the pod shares the node's IPC namespace.
+  hostNetwork Whether the pod uses the node's network instead of its own.
+  hostPID Whether the pod can see the node's processes.
+  hostUsers Whether user IDs in the pod are the same as on the node.
+  hostname Host name inside the pod. Defaults to the pod's name.
+  imagePullSecrets Secrets in the same namespace with registry credentials.
+  initContainers Containers that run to completion, one by one, before the main ones start.
+  nodeName Node that the pod runs on; normally set by the scheduler.
+  nodeSelector Labels that the node must have.
+  os Operating system that the containers need.
+  overhead Resources that the pod uses beyond its containers' requests.
+  preemptionPolicy Whether lower-priority pods may be evicted to fit this one.
+  priority Numeric priority, derived from priorityClassName.
+  priorityClassName PriorityClass that sets the pod's priority.
+  readinessGates Extra conditions that must be true for the pod to be ready.
+  resourceClaims Device claims that the containers can use.
+  restartPolicy When exited containers are restarted: Always, OnFailure or Never.
+  runtimeClassName RuntimeClass that selects the container runtime.
+  schedulerName Scheduler that places the pod.
+  schedulingGates The pod is not scheduled until this list is empty.
+  securityContext Security settings for all containers; each can override them.
+  serviceAccount Deprecated alias of serviceAccountName.
+  serviceAccountName ServiceAccount that the pod calls the API as.
+  setHostnameAsFQDN Whether the host name is the pod's fully qualified DNS name.
+  shareProcessNamespace Whether the containers can see each other's processes.
+  subdomain Headless Service under which the pod gets its DNS name.
+  terminationGracePeriodSeconds Seconds that containers get to exit before they are killed.
+  tolerations Node taints that the pod accepts.
+  topologySpreadConstraints How related pods are spread over zones, nodes or other domains.
+  volumes Volumes that the containers can mount.
+core.PodStatus The current state of a pod, as its node reports it.
+  conditions Whether the pod is scheduled, initialized, ready and so on.
+  containerStatuses Status of each main container.
+  ephemeralContainerStatuses Status of each ephemeral container.
+  hostIP IP address of the node.
+  hostIPs All IP addresses of the node.
+  initContainerStatuses Status of each init container.
+  message Why the pod is in this phase, as a sentence.
+  nominatedNodeName Node on which other pods are being preempted for this one.
   phase Pending, Running, Succeeded, Failed or Unknown.
-  podIP Its address in the cluster.
-  podIPs All of its addresses, at most one a family.
-  qosClass How it fares when its node runs out of something.
-  reason Why it is in this phase, in a word.
-  startTime When its node took it.
-core.PodTemplateSpec The pod that is made of it, as often as it takes.
-core.Container A program in an image, and how it runs.
-  args Arguments of its command; those of the image unless said. $(NAME) stands for a variable.
-  command What is run in place of the image's entry point, without a shell.
-  env Variables of its environment.
-  envFrom ConfigMaps and Secrets whose keys become variables.
-  image The image that it runs.
-  imagePullPolicy When the image is fetched anew.
-  lifecycle What is done right after it has started and right before it ends.
-  livenessProbe While this fails, it is started again.
-  name What it is called in its pod.
-  ports Ports that it listens on; others can be reached as well.
-  readinessProbe While this fails, services send it nothing.
-  resizePolicy Whether it starts again when its resources change.
-  resources What it needs of processors, memory and the like, and what it may use at most.
-  restartPolicy Of an init container: Always lets it run on beside the others.
-  securityContext What it may do; it outdoes that of the pod.
-  startupProbe Until this succeeds, the other probes wait.
-  stdin Whether it has an input that somebody can attach to.
-  stdinOnce Whether its input ends with the first who attaches to it.
-  terminationMessagePath The file in which it may leave its last words.
-  terminationMessagePolicy Whether the end of its log stands in for last words.
-  tty Whether it has a terminal.
-  volumeDevices Volumes that it sees as block devices.
-  volumeMounts Where it finds the pod's volumes.
-  workingDir The folder that it starts in; that of the image unless said.
-core.ContainerPort A port of a container.
-  containerPort Its number.
-  hostIP The node's address at which hostPort is open.
-  hostPort The port of the node that leads to it. Most need none.
-  name What services and probes may call it.
+  podIP IP address of the pod.
+  podIPs All IP addresses of the pod, at most one per family.
+  qosClass Guaranteed, Burstable or BestEffort; affects eviction when resources run short.
+  reason Why the pod is in this phase, as one word.
+  startTime When the node accepted the pod.
+core.PodTemplateSpec A template from which a controller creates pods.
+core.Container One container of a pod: its image, and how it runs.
+  args Arguments of the command. Defaults to the image's. $(NAME) expands a variable.
+  command Replaces the image's entry point. It is not run in a shell.
+  env Environment variables.
+  envFrom ConfigMaps and Secrets whose keys become environment variables.
+  image Image to run.
+  imagePullPolicy When the image is pulled: Always, IfNotPresent or Never.
+  lifecycle Hooks that run right after the start and right before termination.
+  livenessProbe Check whose failure restarts the container.
+  name Name of the container, unique within the pod.
+  ports Ports that the container listens on. Unlisted ports are reachable too.
+  readinessProbe Check whose failure stops Services from sending traffic to the pod.
+  resizePolicy Whether a change of resources restarts the container.
+  resources Requests and limits for CPU, memory and other resources.
+  restartPolicy Always makes an init container a sidecar, which keeps running.
+  securityContext Security settings, which override the pod's.
+  startupProbe Check that must succeed before the other probes start.
+  stdin Whether standard input is kept open for attaching.
+  stdinOnce Whether standard input closes when the first client detaches.
+  terminationMessagePath File to which the container can write why it exited.
+  terminationMessagePolicy Whether the end of the log is used if that file is empty.
+  tty Whether the container gets a terminal.
+  volumeDevices Volumes exposed as raw block devices.
+  volumeMounts Where the pod's volumes are mounted.
+  workingDir Working directory. Defaults to the image's.
+core.ContainerPort One port of a container.
+  containerPort Port number on the pod's IP.
+  hostIP Node address to which hostPort is bound.
+  hostPort Port on the node that forwards to this one. Rarely needed.
+  name Name by which Services and probes can refer to the port.
   protocol TCP, UDP or SCTP.
-core.ContainerStatus How a container stands.
-  containerID Who it is to the runtime.
-  imageID Which image runs, exactly.
-  lastState How it ended the last time.
-  ready Whether its readiness probe succeeds.
-  restartCount How often it has been started again.
-  started Whether its startup probe has succeeded.
-  state Whether it waits, runs or has ended.
-core.EnvVar A variable of a container's environment.
-  name What it is called.
-  value Its value, in which $(NAME) stands for an earlier variable.
-  valueFrom Where its value is taken from.
-core.EnvVarSource Where a variable gets its value.
+core.ContainerStatus The current state of a container.
+  containerID ID of the container in the runtime.
+  imageID Exact ID of the running image.
+  lastState How the previous run ended.
+  ready Whether the readiness probe succeeds.
+  restartCount Number of restarts.
+  started Whether the startup probe has succeeded.
+  state Whether the container is waiting, running or terminated.
+core.EnvVar An environment variable of a container.
+  name Name of the variable.
+  value Literal value, in which $(NAME) expands an earlier variable.
+  valueFrom Source of the value, instead of a literal.
+core.EnvVarSource The source of a variable's value.
   configMapKeyRef A key of a ConfigMap.
-  fieldRef A field of the pod, as metadata.name or status.podIP.
+  fieldRef A field of the pod, such as metadata.name or status.podIP.
   resourceFieldRef A limit or request of a container.
   secretKeyRef A key of a Secret.
-core.EnvFromSource An object whose keys become variables.
-  configMapRef The ConfigMap.
-  prefix What their names begin with.
-  secretRef The Secret.
-core.ResourceRequirements What something needs, and what it may use at most.
-  claims Which of the pod's resourceClaims it uses.
-  limits The most that it may use.
-  requests What is kept free for it; the limits unless said.
-core.Probe A question that is asked of a container again and again.
-  exec A command in the container, which must end with 0.
-  failureThreshold So many failures one after another count.
-  grpc A service that answers gRPC's health check.
-  httpGet A request that must be answered with 200 to 399.
-  initialDelaySeconds How long after its start it is first asked.
-  periodSeconds How often it is asked.
-  successThreshold So many successes one after another count.
-  tcpSocket A port that must accept a connection.
-  timeoutSeconds How long an answer may take.
-core.HTTPGetAction A request over HTTP.
-  host Who is asked; the pod's address unless said.
-  httpHeaders Headers that are sent with it.
-  path The path that is asked for.
-  port The port, by number or by name.
+core.EnvFromSource A ConfigMap or Secret whose keys become environment variables.
+  configMapRef ConfigMap to read.
+  prefix Text prepended to each variable name.
+  secretRef Secret to read.
+core.ResourceRequirements Resource requests and limits.
+  claims Entries of the pod's resourceClaims that are used.
+  limits Maximum amounts that may be used.
+  requests Amounts reserved on the node. Default to the limits.
+core.Probe A periodic health check of a container.
+  exec Command to run in the container; exit status 0 is success.
+  failureThreshold Consecutive failures after which the probe counts as failed.
+  grpc gRPC health check to call.
+  httpGet HTTP request to send; status 200 to 399 is success.
+  initialDelaySeconds Seconds from the container's start to the first check.
+  periodSeconds Seconds between checks.
+  successThreshold Consecutive successes needed to recover from a failure.
+  tcpSocket Port that must accept a TCP connection.
+  timeoutSeconds Seconds after which a check fails.
+core.HTTPGetAction An HTTP GET request.
+  host Host to connect to. Defaults to the pod's IP.
+  httpHeaders Extra request headers.
+  path URL path to request.
+  port Container port, by number or name.
   scheme HTTP or HTTPS.
-core.Lifecycle What is done at the turns of a container's life.
-  postStart Right after it has started.
-  preStop Before it is told to end.
-core.VolumeMount Where a container finds a volume.
-  mountPath The path in the container.
-  mountPropagation Whether what is mounted below it is seen on both sides.
-  name The volume, as the pod calls it.
-  readOnly Whether it can only be read.
-  subPath The part of the volume that is mounted; all of it unless said.
-  subPathExpr The same, with $(NAME) for variables.
-core.Volume Something that containers can mount.
-  configMap Files made of a ConfigMap.
-  csi A volume of a CSI driver that lives with the pod.
-  downwardAPI Files that tell of the pod itself.
-  emptyDir An empty folder that lives as long as the pod.
-  ephemeral A claim that is made for the pod, and goes with it.
-  hostPath A file or folder of the node.
-  name What volumeMounts call it.
-  nfs A share of an NFS server.
-  persistentVolumeClaim A claim of the namespace.
-  projected Files from several sources in one folder.
-  secret Files made of a Secret.
-core.ConfigMapVolumeSource Files made of a ConfigMap: one a key, unless items choose.
-core.SecretVolumeSource Files made of a Secret: one a key, unless items choose.
-  secretName The Secret.
-core.EmptyDirVolumeSource An empty folder.
-  medium Memory keeps it in memory; nothing, on the node's disk.
-  sizeLimit The most that it may hold.
-core.HostPathVolumeSource A file or folder of the node.
-  path Where it is there.
-  type What must be there before, or is made.
-core.KeyToPath A key, and the file that it becomes.
-  key The key.
-  mode The file's permissions.
-  path The file's path in the volume.
-core.SecurityContext What a container may do.
-  allowPrivilegeEscalation Whether its processes may come to more rights than their parents have.
-  appArmorProfile The AppArmor profile that it is held to.
-  capabilities Linux capabilities that are added and taken away.
-  privileged Whether it may do all that root may do on the node.
-  readOnlyRootFilesystem Whether it can write to volumes alone.
-  runAsGroup The group that it runs as.
-  runAsNonRoot Whether it is refused where it would run as root.
-  runAsUser The user that it runs as; that of the image unless said.
-  seccompProfile The system calls that it may use.
-core.PodSecurityContext What the containers of a pod may do, unless they say it themselves.
-  fsGroup The group that owns the pod's volumes.
-  fsGroupChangePolicy Whether all files of a volume are given to that group each time.
-  runAsGroup The group that they run as.
-  runAsNonRoot Whether they are refused where they would run as root.
-  runAsUser The user that they run as.
-  seccompProfile The system calls that they may use.
-  supplementalGroups More groups that they belong to.
-  sysctls Settings of the kernel.
-core.Toleration Taints that do not keep a pod away.
-  effect The effect of those taints; all unless said.
-  key Their key; all unless said.
-  operator Equal asks for the value too, Exists for the key alone.
-  tolerationSeconds How long the pod stays on a node that such a taint drives it from.
-  value Their value.
-core.Affinity Rules by which a node is chosen.
-  nodeAffinity By the node's labels.
-  podAffinity Near other pods.
-  podAntiAffinity Away from other pods.
-core.PodAffinityTerm Pods near which, or away from which, a pod wants to be.
-  namespaces Where they are; in its own namespace unless said.
-  topologyKey The label that tells what is near: nodes that have the same value.
-core.TopologySpreadConstraint How evenly pods are spread.
-  labelSelector The pods that are counted.
-  maxSkew By how many the fullest place may be ahead of the emptiest.
-  topologyKey The label of nodes whose values are the places.
-  whenUnsatisfiable Whether a pod waits, or goes where it does least harm.
+core.Lifecycle Hooks that run when a container starts and stops.
+  postStart Runs right after the container starts.
+  preStop Runs before the container gets its termination signal.
+core.VolumeMount Where a volume is mounted in a container.
+  mountPath Path inside the container.
+  mountPropagation Whether mounts below the path are shared between node and container.
+  name Name of a volume of the pod.
+  readOnly Whether the mount is read-only.
+  subPath Path within the volume to mount. Defaults to its root.
+  subPathExpr Like subPath, but $(NAME) expands a variable.
+core.Volume A volume that the containers of a pod can mount.
+  configMap Files from a ConfigMap.
+  csi A volume from a CSI driver that exists as long as the pod.
+  downwardAPI Files with fields of the pod itself.
+  emptyDir An initially empty directory that exists as long as the pod.
+  ephemeral A PersistentVolumeClaim that is created and deleted with the pod.
+  hostPath A file or directory on the node.
+  name Name by which volumeMounts refer to the volume.
+  nfs An export of an NFS server.
+  persistentVolumeClaim A PersistentVolumeClaim in the same namespace.
+  projected Files from several sources in one directory.
+  secret Files from a Secret.
+core.ConfigMapVolumeSource Files from a ConfigMap: one per key, or those listed in items.
+core.SecretVolumeSource Files from a Secret: one per key, or those listed in items.
+  secretName Name of the Secret.
+core.EmptyDirVolumeSource An initially empty directory.
+  medium Memory for a tmpfs; unset for the node's disk.
+  sizeLimit Maximum size of its content.
+core.HostPathVolumeSource A file or directory on the node.
+  path Path on the node.
+  type What must exist at the path, or is created there.
+core.KeyToPath Maps a key to a file.
+  key Key whose value the file holds.
+  mode Permission bits of the file.
+  path Path of the file within the volume.
+core.SecurityContext The security settings of a container.
+  allowPrivilegeEscalation Whether a process may gain privileges that its parent lacks.
+  appArmorProfile AppArmor profile to apply.
+  capabilities Linux capabilities to add or drop.
+  privileged Whether the container has the privileges of root on the node.
+  readOnlyRootFilesystem If true, only volumes are writable.
+  runAsGroup Group ID of the process.
+  runAsNonRoot If true, the container is not started if it would run as root.
+  runAsUser User ID of the process. Defaults to the image's.
+  seccompProfile Seccomp profile that restricts system calls.
+core.PodSecurityContext Security settings for all containers of a pod; each can override them.
+  fsGroup Group ID that owns the pod's volumes.
+  fsGroupChangePolicy Whether file ownership is changed on every mount, or only if it differs.
+  runAsGroup Group ID of the processes.
+  runAsNonRoot If true, a container is not started if it would run as root.
+  runAsUser User ID of the processes.
+  seccompProfile Seccomp profile that restricts system calls.
+  supplementalGroups Additional group IDs of the processes.
+  sysctls Kernel parameters for the pod.
+core.Toleration Lets a pod run on nodes with matching taints.
+  effect Taint effect to match. Unset matches all.
+  key Taint key to match. Unset matches all.
+  operator Equal matches key and value; Exists matches the key alone.
+  tolerationSeconds Seconds that the pod stays on a node with a matching NoExecute taint.
+  value Taint value to match.
+core.Affinity Rules for choosing a pod's node.
+  nodeAffinity Rules based on node labels.
+  podAffinity Rules that place the pod near other pods.
+  podAntiAffinity Rules that keep the pod away from other pods.
+core.PodAffinityTerm A set of pods that this pod should run near, or away from.
+  namespaces Namespaces of those pods. Defaults to this pod's.
+  topologyKey Node label that defines nearness: nodes with the same value are near.
+core.TopologySpreadConstraint How evenly pods are spread over topology domains.
+  labelSelector Pods that are counted.
+  maxSkew Largest allowed difference in pod count between domains.
+  topologyKey Node label whose values are the domains.
+  whenUnsatisfiable DoNotSchedule to wait, or ScheduleAnyway to minimize the skew.
 `

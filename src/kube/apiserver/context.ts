@@ -4,7 +4,7 @@ import type { FrontProxy } from './aggregation/remote-user.ts'
 import { ServiceAllocator } from './allocation/service-allocator.ts'
 import type { ServiceRanges } from './allocation/service-ranges.ts'
 import type { ServiceAccountTokens } from './authn/tokens.ts'
-import type { Birth } from './registry/prepare.ts'
+import type { CreateInfo } from './registry/prepare.ts'
 import { viewOf } from './registry/subresources.ts'
 import type { Kind } from '../api/kinds.ts'
 import { timeText } from '../api/times.ts'
@@ -18,7 +18,7 @@ import { listObjects, type Listed, type ListOptions } from './verbs/list-objects
 import type { WriteTarget } from './verbs/write-object.ts'
 
 /** What the verb handlers work with: the storage of the requested resource, and shared services. */
-export interface World extends ObjectPlace {
+export interface ApiContext extends ObjectPlace {
   /** The storage of all resources that `--etcd-servers-overrides` does not name. */
   readonly main: ObjectPlace
   readonly clock: Clock
@@ -38,13 +38,13 @@ export interface Outcome {
 }
 
 /** A response without warnings. */
-export function answered(answer: Answer): Outcome {
+export function withoutWarnings(answer: Answer): Outcome {
   return { answer, warnings: [] }
 }
 
 /** Builds the response for one object, in the requested subresource and format. */
-export function writtenAnswer(
-  world: World,
+export function objectResponse(
+  world: ApiContext,
   call: Call,
   object: JsonObject,
   isNew: boolean,
@@ -57,7 +57,7 @@ export function writtenAnswer(
 
 /** Lists objects, calling the conversion webhook if there is one. Throws `ApiError`. */
 export async function listConverted(
-  world: World,
+  world: ApiContext,
   kind: Kind,
   options: ListOptions,
 ): Promise<Listed> {
@@ -67,7 +67,7 @@ export async function listConverted(
 }
 
 /** The object that a request writes, and its field manager. */
-export function writeTarget(world: World, call: Call): WriteTarget {
+export function writeTarget(world: ApiContext, call: Call): WriteTarget {
   const { kind, target } = call
   const { name, subresource } = target
   const { apiVersion } = kind
@@ -86,17 +86,17 @@ export function writeTarget(world: World, call: Call): WriteTarget {
 }
 
 /** The allocator of a kind; only Services have one. */
-export function allocatorOf(world: World, kind: Kind): Allocator | undefined {
+export function allocatorOf(world: ApiContext, kind: Kind): Allocator | undefined {
   const isService = kind.apiVersion === 'v1' && kind.kind === 'Service'
   return isService ? new ServiceAllocator(kind, world) : undefined
 }
 
 /** Generates the UID and creation timestamp of a new object. */
-export function birth(world: World): Birth {
+export function newIdentity(world: ApiContext): CreateInfo {
   return { uid: newUid(world.random), time: timeIn(world, 0) }
 }
 
 /** The RFC 3339 timestamp `seconds` from now. */
-export function timeIn({ clock }: World, seconds: number): string {
+export function timeIn({ clock }: ApiContext, seconds: number): string {
   return timeText(clock.wallTime() + seconds * 1000)
 }

@@ -23,7 +23,7 @@ import { SelfDescription } from './openapi/self-description.ts'
 import { send } from './http/send.ts'
 import { isWatch, serveWatch } from './verbs/watch/serve-watch.ts'
 import { storeRefusal } from './store-errors.ts'
-import type { World } from './context.ts'
+import type { ApiContext } from './context.ts'
 
 const JSON_FORM: Form = { encoding: 'json', as: 'object', version: '' }
 
@@ -35,7 +35,7 @@ type Prepare = (request: IncomingMessage) => Promise<void>
 
 /** The API server's HTTP handler: authenticates, authorizes and routes each request. */
 export class ObjectApi {
-  readonly #world: World
+  readonly #world: ApiContext
   readonly #elsewhere: ReadonlyMap<string, ObjectPlace>
   readonly #log: Log
   readonly #prepare: Prepare
@@ -48,7 +48,7 @@ export class ObjectApi {
 
   /** `elsewhere` holds the resources with a store of their own, by storage path. */
   constructor(
-    world: World,
+    world: ApiContext,
     elsewhere: ReadonlyMap<string, ObjectPlace>,
     log: Log,
     prepare: Prepare,
@@ -149,8 +149,8 @@ export class ObjectApi {
   #unexpected({ url = '' }: IncomingMessage, error: unknown): ApiError {
     if (error instanceof MalformedObjectError) return new ApiError('BadRequest', error.message)
     const [path = ''] = url.split('?', 1)
-    this.#log.error('a request for objects failed', { path, error: errorText(error) })
-    return new ApiError('InternalError', 'Internal error occurred: see the log of the server')
+    this.#log.error('a Kubernetes API request failed', { path, error: errorText(error) })
+    return new ApiError('InternalError', 'Internal error occurred: see the server log')
   }
 }
 
@@ -158,7 +158,7 @@ export class ObjectApi {
 async function loaded({ registry }: ObjectPlace): Promise<void> {
   if (await registry.reachedWithin(1, LOADING_MS)) return
   const details = { retryAfterSeconds: 1 }
-  throw new ApiError('ServiceUnavailable', 'the objects are not loaded yet', details)
+  throw new ApiError('ServiceUnavailable', 'the watch cache is not loaded yet', details)
 }
 
 function permit(user: User, action: Action): void {
@@ -171,7 +171,7 @@ function permit(user: User, action: Action): void {
 function urlOf({ url = '/' }: IncomingMessage): URL {
   const parsed = URL.canParse(url, 'http://here') ? new URL(url, 'http://here') : undefined
   if (parsed !== undefined) return parsed
-  throw new ApiError('BadRequest', 'the address of the request is malformed')
+  throw new ApiError('BadRequest', 'the request URL is malformed')
 }
 
 /** Errors use the encoding of the Accept header, or JSON if that is unsupported. */

@@ -7,9 +7,9 @@ export function storeRefusal(error: unknown): ApiError | undefined {
   const { code, message } = error
   const details = { retryAfterSeconds: 1 }
   // No Retry-After here: clients retry on it automatically, and the write may have been applied.
-  if (code === 'unknownOutcome') return new ApiError('Timeout', `the store: ${message}`)
+  if (code === 'unknownOutcome') return new ApiError('Timeout', `storage error: ${message}`)
   if (code !== 'refused')
-    return new ApiError('ServiceUnavailable', `the store: ${message}`, details)
+    return new ApiError('ServiceUnavailable', `storage error: ${message}`, details)
   const isTooLarge = /request is too large|message larger than max/.test(message)
   return new ApiError(isTooLarge ? 'RequestEntityTooLarge' : 'InternalError', message)
 }

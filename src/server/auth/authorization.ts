@@ -2,7 +2,7 @@ import { AuthError, NOBODY, permitRoot, type Author } from '../../state/auth/ind
 import type { Caller, Member } from '../../member/index.ts'
 import { AlarmAction, type AlarmRequest, type Method } from '../../proto/index.ts'
 import type { CallContext, ServiceTable } from '../../rpc/index.ts'
-import { aroundCalls } from '../interceptors.ts'
+import { intercept } from '../interceptors.ts'
 import type { Callers } from './callers.ts'
 
 /**
@@ -52,7 +52,7 @@ export function authorized(
   member: Pick<Member, 'auth'>,
   callers: Callers,
 ): ServiceTable {
-  return aroundCalls(services, (method) => {
+  return intercept(services, (method) => {
     const rule = ruleOf(method)
     if (rule === 'open') return {}
     return {

@@ -90,7 +90,7 @@ function readKeys({ method, privateKey, publicKey }: JwtOptions): {
   const publicPem = keyIn(publicKey)
   const wanted = KEY_OF[method]
   if (wanted === undefined) {
-    throw new Error(`sign-method is one of ${Object.keys(KEY_OF).join(', ')}`)
+    throw new Error(`sign-method must be one of ${Object.keys(KEY_OF).join(', ')}`)
   }
   if (wanted.type === 'secret') {
     if (privatePem === undefined) throw new Error(`${method} needs priv-key`)
@@ -103,12 +103,12 @@ function readKeys({ method, privateKey, publicKey }: JwtOptions): {
   if (verifyKey === undefined)
     throw new Error(`${method} needs priv-key, or pub-key to verify only`)
   if (given !== undefined && !given.equals(verifyKey)) {
-    throw new Error('pub-key and priv-key are no pair')
+    throw new Error('pub-key does not match priv-key')
   }
   const { asymmetricKeyType, asymmetricKeyDetails } = verifyKey
   const fits = wanted.curve === undefined || asymmetricKeyDetails?.namedCurve === wanted.curve
   if (asymmetricKeyType !== wanted.type || !fits) {
-    throw new Error(`${method} needs a key of the kind ${wanted.curve ?? wanted.type}`)
+    throw new Error(`${method} needs a key of type ${wanted.curve ?? wanted.type}`)
   }
   if ((asymmetricKeyDetails?.modulusLength ?? RSA_BITS_MIN) < RSA_BITS_MIN) {
     throw new Error(`${method} needs a key of ${RSA_BITS_MIN} bits or more`)

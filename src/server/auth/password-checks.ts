@@ -53,7 +53,7 @@ export class PasswordChecks {
   /** Returns the hash in base64, as proposals carry it. */
   async hash(password: string, caller: PasswordCaller): Promise<string> {
     const hash = await this.#inTurn(caller, () => this.#hasher.hash(password))
-    if (hash === undefined) throw new MemberError('cancelled', 'the caller went away')
+    if (hash === undefined) throw new MemberError('cancelled', 'the client cancelled the call')
     return Buffer.from(hash).toString('base64')
   }
 
@@ -148,5 +148,5 @@ function addressOf({ peer }: PasswordCaller): string {
 }
 
 function tooMany(): MemberError {
-  return new MemberError('tooManyRequests', 'too many passwords wait to be looked at')
+  return new MemberError('tooManyRequests', 'too many password checks are queued')
 }

@@ -75,7 +75,7 @@ export class Gateway {
     call: HttpCall,
     carrier: Carrier,
   ): Promise<void> {
-    const text = 'too many requests wait here, and this one has stood still the longest'
+    const text = 'the gateway is out of buffer space, and this request was stalled the longest'
     const holding = this.#held.open(() => call.abort(new RpcError('ResourceExhausted', text)))
     call.signal.addEventListener('abort', () => holding.close())
     const options = { messageBytesMax: this.#messageBytesMax, holding }

@@ -26,7 +26,7 @@ export function readRequest<Req>(codec: Codec<Req>, bytes: Buffer, bytesMax: num
   if (!isUtf8(bytes)) throw new RpcError('InvalidArgument', `${PREFIX}invalid UTF-8`)
   const text = bytes.toString().trim()
   if (text.split('{', requestPartsMax + 2).length > requestPartsMax + 1) {
-    throw new RpcError('InvalidArgument', `${PREFIX}too many messages in one`)
+    throw new RpcError('InvalidArgument', `${PREFIX}too many nested messages`)
   }
   const request = parse(codec, text)
   const size = codec.size(request as object)

@@ -66,8 +66,8 @@ function takes(list: readonly string[], item: string): boolean {
 }
 
 function unknownHost(host: string): string {
-  return `This member is not known as ${JSON.stringify(host)}, so the request may come from a page that only
-pretends to be its own (DNS rebinding, CVE-2018-5702). Use TLS, where any name is fine, or allow it:
+  return `The Host header ${JSON.stringify(host)} is not allowed. This check protects against DNS rebinding
+(CVE-2018-5702). Connect over TLS, which accepts any host name, or allow this one with:
 --host-whitelist ${JSON.stringify(host)}
 `
 }

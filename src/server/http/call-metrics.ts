@@ -17,25 +17,25 @@ const WORK: readonly {
   {
     path: '/etcdserverpb.Maintenance/Defragment',
     name: 'etcd_disk_backend_defrag_duration_seconds',
-    help: 'Calls of Defragment.',
+    help: 'Duration of Defragment calls.',
     bounds: doubling(0.1, 13),
   },
   {
     path: '/etcdserverpb.Maintenance/Snapshot',
     name: 'etcd_disk_backend_snapshot_duration_seconds',
-    help: 'Snapshots streamed to clients.',
+    help: 'Time taken to stream a snapshot to a client.',
     bounds: doubling(0.01, 17),
   },
   {
     path: '/etcdserverpb.Maintenance/Hash',
     name: 'etcd_mvcc_hash_duration_seconds',
-    help: 'Calls of Hash.',
+    help: 'Duration of Hash calls.',
     bounds: doubling(0.01, 15),
   },
   {
     path: '/etcdserverpb.Maintenance/HashKV',
     name: 'etcd_mvcc_hash_rev_duration_seconds',
-    help: 'Calls of HashKV.',
+    help: 'Duration of HashKV calls.',
     bounds: doubling(0.01, 15),
   },
 ]
@@ -57,7 +57,7 @@ export function addCalls(extensive: boolean, registry: Registry): CallCounts {
   if (extensive) {
     addDurations(registry, {
       name: 'grpc_server_handling_seconds',
-      help: 'Calls from their begin to their status.',
+      help: 'Duration of gRPC calls, from start to final status.',
       labelNames: LABELS,
       read: () =>
         [...calls.values()]
@@ -87,19 +87,21 @@ function addCounts(calls: readonly MethodCounts[], registry: Registry): void {
       },
     })
   }
-  all('grpc_server_started_total', 'Calls that have begun.', (counts) =>
+  all('grpc_server_started_total', 'Number of gRPC calls started.', (counts) =>
     isShown(counts) ? counts.started : undefined,
   )
   // The messages of streams are not counted.
-  all('grpc_server_msg_received_total', 'Requests of calls with one.', (counts) =>
-    counts.method.requestStream || !isUsual(counts) ? undefined : counts.started,
+  all(
+    'grpc_server_msg_received_total',
+    'Number of gRPC requests received, excluding request streams.',
+    (counts) => (counts.method.requestStream || !isUsual(counts) ? undefined : counts.started),
   )
-  all('grpc_server_msg_sent_total', 'Replies of calls with one.', (counts) =>
+  all('grpc_server_msg_sent_total', 'Number of responses sent for unary gRPC calls.', (counts) =>
     isUnary(counts.method) && isUsual(counts) ? (counts.handled.get('OK') ?? 0) : undefined,
   )
   const handled: Counter = new Counter({
     name: 'grpc_server_handled_total',
-    help: 'Calls that have ended, by their status.',
+    help: 'Number of gRPC calls completed, by status code.',
     labelNames: ['grpc_code', ...LABELS],
     registers,
     collect: () => {
@@ -115,7 +117,7 @@ function addCounts(calls: readonly MethodCounts[], registry: Registry): void {
   })
   const clients: Counter = new Counter({
     name: 'etcd_server_client_requests_total',
-    help: 'Calls by their kind; the version that a client may tell is not looked at.',
+    help: 'Number of client calls, unary or stream. The client API version is not recorded.',
     labelNames: ['client_api_version', 'type'],
     registers,
     collect: () => {
@@ -153,8 +155,16 @@ function addWork(calls: readonly MethodCounts[], registry: Registry): void {
       collect: () => gauge.set(underWay(of(path))),
     })
   }
-  open('etcd_disk_defrag_inflight', 'Calls of Defragment under way.', `${MAINTENANCE}/Defragment`)
-  open('etcd_debugging_mvcc_watch_stream_total', 'Watch streams.', '/etcdserverpb.Watch/Watch')
+  open(
+    'etcd_disk_defrag_inflight',
+    'Number of Defragment calls in progress.',
+    `${MAINTENANCE}/Defragment`,
+  )
+  open(
+    'etcd_debugging_mvcc_watch_stream_total',
+    'Number of open watch streams.',
+    '/etcdserverpb.Watch/Watch',
+  )
   addPromotions(of('/etcdserverpb.Cluster/MemberPromote'), registry)
 }
 
@@ -171,7 +181,7 @@ function addPromotions(calls: MethodCounts | undefined, registry: Registry): voi
   })
   const failures: Counter = new Counter({
     name: 'etcd_server_learner_promote_failures',
-    help: 'Promotions that this member was asked for in vain, by the status of the call.',
+    help: 'Number of failed learner promotions through this member, by status code.',
     labelNames: ['Reason'],
     registers: [registry],
     collect: () => {

@@ -1,6 +1,6 @@
 import type { Method } from '../../proto/index.ts'
 import { RpcError, type CallContext, type ServiceTable } from '../../rpc/index.ts'
-import { aroundCalls } from '../interceptors.ts'
+import { intercept } from '../interceptors.ts'
 import { html, type Answer } from './answer.ts'
 
 /** How many of the newest and of the slowest calls are kept per method. */
@@ -26,7 +26,7 @@ export class CallTraces {
 
   /** Wraps services to trace their calls. This has a small cost per call, so it is opt-in. */
   watch(services: ServiceTable): ServiceTable {
-    return aroundCalls(services, (method) => {
+    return intercept(services, (method) => {
       const traces: MethodTraces = { running: new Map(), newest: [], slowest: [] }
       this.#methods.set(method, traces)
       return {

@@ -45,16 +45,16 @@ do (Performance and Memory, "Load profile"), and so does speedscope.app.</p>
 <ul>
 <li><a href="profile?seconds=30">profile?seconds=30</a>: where the main thread spends its time
 (.cpuprofile)</li>
-<li><a href="allocs?seconds=30">allocs?seconds=30</a>: who allocates, by samples (.heapprofile)</li>
-<li><a href="cmdline">cmdline</a>: how the process was started</li>
+<li><a href="allocs?seconds=30">allocs?seconds=30</a>: sampled allocations (.heapprofile)</li>
+<li><a href="cmdline">cmdline</a>: the command line of the process</li>
 </ul>
-<p>All that lives in memory is told to the owner of the data directory alone, since private keys are
-in it: <code>keelson debug heap --data-dir DIR</code>.</p>
+<p>A heap snapshot contains private keys, so only the owner of the data directory can take
+one: <code>keelson debug heap --data-dir DIR</code>.</p>
 `
 
-const HEAP_REFUSED = `The heap holds private keys, tokens and data, and anybody may ask here. The owner of the data
-directory gets it by: keelson debug heap --data-dir DIR > member.heapsnapshot
-/debug/pprof/allocs tells who allocates, without any data.
+const HEAP_REFUSED = `The heap holds private keys, tokens and data, and this endpoint is not authenticated. The owner of the data
+directory can take a heap snapshot with: keelson debug heap --data-dir DIR > member.heapsnapshot
+/debug/pprof/allocs shows allocation sites without exposing data.
 `
 
 const PROFILES: readonly (readonly [string, DebugPage])[] = [
@@ -83,7 +83,7 @@ async function profile(
 ): Promise<Answer> {
   const seconds = Number(url.searchParams.get('seconds') ?? SECONDS_DEFAULT)
   if (!(seconds > 0 && seconds <= SECONDS_MAX)) {
-    return text(400, `seconds is a number up to ${SECONDS_MAX}\n`)
+    return text(400, `seconds must be a positive number up to ${SECONDS_MAX}\n`)
   }
   const taken = await take(seconds * 1000, signal)
   if (taken === undefined) return text(500, 'another profile is being taken: try again later\n')

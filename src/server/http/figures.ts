@@ -20,7 +20,7 @@ export const FIGURES: readonly Figure[] = [
   {
     name: 'etcd_server_is_leader',
     type: 'gauge',
-    help: 'Whether this member leads.',
+    help: 'Whether this member is the leader.',
     read: ({ status: { raft } }) => flag(raft.leader === raft.id),
   },
   {
@@ -32,55 +32,55 @@ export const FIGURES: readonly Figure[] = [
   {
     name: 'etcd_server_proposals_committed_total',
     type: 'gauge',
-    help: 'The index up to which the log is committed.',
+    help: 'The Raft commit index.',
     read: ({ status }) => status.raft.commit,
   },
   {
     name: 'etcd_server_proposals_applied_total',
     type: 'gauge',
-    help: 'The index up to which the log is applied.',
+    help: 'The Raft applied index.',
     read: ({ status }) => status.raft.applied,
   },
   {
     name: 'etcd_server_proposals_pending',
     type: 'gauge',
-    help: 'Requests of this member that are not applied yet.',
+    help: 'Number of proposals from this member that are not applied yet.',
     read: ({ status }) => status.proposalsPending,
   },
   {
     name: 'etcd_server_proposals_failed_total',
     type: 'counter',
-    help: 'Requests of this member that failed.',
+    help: 'Number of proposals from this member that failed.',
     read: ({ status }) => status.proposalsFailed,
   },
   {
     name: 'etcd_server_quota_backend_bytes',
     type: 'gauge',
-    help: 'The quota on history that is kept; negative is none.',
+    help: 'The quota on retained key history, in bytes; negative if disabled.',
     read: ({ status }) => status.quotaBytes,
   },
   {
     name: 'etcd_mvcc_db_total_size_in_bytes',
     type: 'gauge',
-    help: 'Bytes of the state on the disk.',
+    help: 'Size of the state database on disk, in bytes.',
     read: ({ status }) => status.dbSize,
   },
   {
     name: 'etcd_mvcc_db_total_size_in_use_in_bytes',
     type: 'gauge',
-    help: 'Bytes of history that is kept.',
+    help: 'Size of the retained key history, in bytes.',
     read: ({ status }) => status.dbSizeInUse,
   },
   {
     name: 'etcd_debugging_mvcc_keys_total',
     type: 'gauge',
-    help: 'Keys that exist.',
+    help: 'Number of keys.',
     read: ({ store }) => store.keys,
   },
   {
     name: 'etcd_debugging_mvcc_current_revision',
     type: 'gauge',
-    help: 'The newest revision.',
+    help: 'The current revision of the store.',
     read: ({ store }) => store.revision,
   },
   {
@@ -92,49 +92,49 @@ export const FIGURES: readonly Figure[] = [
   {
     name: 'etcd_debugging_mvcc_db_compaction_last',
     type: 'gauge',
-    help: 'When the last compaction was done, in seconds since 1970.',
+    help: 'Unix time of the last compaction, in seconds.',
     read: ({ compactions }) => compactions.lastAt,
   },
   {
     name: 'etcd_debugging_mvcc_db_compaction_keys_total',
     type: 'counter',
-    help: 'Writes that compactions have removed.',
+    help: 'Number of key revisions removed by compaction.',
     read: ({ store }) => store.compacted,
   },
   {
     name: 'etcd_mvcc_db_open_read_transactions',
     type: 'gauge',
-    help: 'Long reads under way, which keep what they need from being compacted.',
+    help: 'Number of long reads in progress, which delay compaction of their revision.',
     read: ({ store }) => store.pins,
   },
   {
     name: 'etcd_disk_wal_write_bytes_total',
     type: 'gauge',
-    help: 'Bytes of entries that were written to the log.',
+    help: 'Bytes of entries written to the Raft log.',
     read: ({ logBytes }) => logBytes,
   },
   {
     name: 'etcd_debugging_mvcc_watcher_total',
     type: 'gauge',
-    help: 'Watchers.',
+    help: 'Number of watchers.',
     read: ({ watch }) => watch.watchers,
   },
   {
     name: 'etcd_debugging_mvcc_slow_watcher_total',
     type: 'gauge',
-    help: 'Watchers that are behind.',
+    help: 'Number of unsynced watchers.',
     read: ({ watch }) => watch.slowWatchers,
   },
   {
     name: 'etcd_debugging_mvcc_pending_events_total',
     type: 'gauge',
-    help: 'Events kept for watchers that do not take them: none, since they stay in history.',
+    help: 'Events buffered for slow watchers. Always 0: they read from history instead.',
     read: () => 0,
   },
   {
     name: 'etcd_debugging_mvcc_events_total',
     type: 'counter',
-    help: 'Events handed to watchers.',
+    help: 'Number of events delivered to watchers.',
     read: ({ watch }) => watch.events,
   },
   {
@@ -146,19 +146,19 @@ export const FIGURES: readonly Figure[] = [
   {
     name: 'etcd_server_read_indexes_failed_total',
     type: 'counter',
-    help: 'Linearizable reads that got no read point in time.',
+    help: 'Number of linearizable reads that got no read index in time.',
     read: ({ reads }) => reads.failed,
   },
   {
     name: 'etcd_server_slow_read_indexes_total',
     type: 'counter',
-    help: 'Rounds of ReadIndex that had to be asked again.',
+    help: 'Number of ReadIndex requests that had to be retried.',
     read: ({ reads }) => reads.slow,
   },
   {
     name: 'etcd_server_heartbeat_send_failures_total',
     type: 'counter',
-    help: 'Heartbeats that this member sent late, as an overloaded leader does.',
+    help: 'Number of heartbeats sent late, a sign of an overloaded leader.',
     read: ({ lateHeartbeats }) => lateHeartbeats,
   },
   {
@@ -170,13 +170,13 @@ export const FIGURES: readonly Figure[] = [
   {
     name: 'etcd_mvcc_range_total',
     type: 'counter',
-    help: 'Ranges, those before a write and of compares too.',
+    help: 'Number of range reads, including those made for writes and compares.',
     read: ({ store }) => store.ranges,
   },
   {
     name: 'etcd_mvcc_put_total',
     type: 'counter',
-    help: 'Puts that were applied.',
+    help: 'Number of puts applied.',
     read: ({ store }) => store.puts,
   },
   {
@@ -188,13 +188,13 @@ export const FIGURES: readonly Figure[] = [
   {
     name: 'etcd_mvcc_delete_total',
     type: 'counter',
-    help: 'Deletes that were applied, however many keys each found.',
+    help: 'Number of delete operations applied, regardless of how many keys each matched.',
     read: ({ store }) => store.deletes,
   },
   {
     name: 'etcd_mvcc_txn_total',
     type: 'counter',
-    help: 'Requests of more than one operation.',
+    help: 'Number of transactions with more than one operation.',
     read: ({ store }) => store.txns,
   },
   {
@@ -212,25 +212,25 @@ export const FIGURES: readonly Figure[] = [
   {
     name: 'etcd_debugging_lease_renewed_total',
     type: 'counter',
-    help: 'Renewals by this member as the leader.',
+    help: 'Number of lease renewals that this member served as leader.',
     read: ({ leases }) => leases.renewed,
   },
   {
     name: 'etcd_debugging_server_lease_expired_total',
     type: 'counter',
-    help: 'Leases that this member, as the leader, revoked since their time was over.',
+    help: 'Number of expired leases that this member revoked as leader.',
     read: ({ leases }) => leases.expired,
   },
   {
     name: 'keelson_leases',
     type: 'gauge',
-    help: 'Leases that exist.',
+    help: 'Number of active leases.',
     read: ({ leases }) => leases.count,
   },
   {
     name: 'keelson_raft_term',
     type: 'gauge',
-    help: 'The current term.',
+    help: 'The current Raft term.',
     read: ({ status }) => status.raft.term,
   },
 ]

@@ -45,7 +45,7 @@ async function readAndWrite(member: HealthMember): Promise<void> {
 /** Rejects when `signal` aborts. The signal belongs to one request, so the listener cannot leak. */
 function aborted(signal: AbortSignal): Promise<never> {
   return new Promise((_, reject) => {
-    const end = (): void => reject(new MemberError('cancelled', 'the check took too long'))
+    const end = (): void => reject(new MemberError('cancelled', 'the health check timed out'))
     if (signal.aborted) end()
     else signal.addEventListener('abort', end, { once: true })
   })

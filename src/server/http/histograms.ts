@@ -17,54 +17,54 @@ interface MemberHistogram {
 const HISTOGRAMS: readonly MemberHistogram[] = [
   {
     name: 'etcd_disk_wal_fsync_duration_seconds',
-    help: 'Synced writes of entries to the log.',
+    help: 'Duration of synced writes to the Raft log.',
     labelNames: [],
     read: ({ logSyncs: durations }) => [{ labels: {}, durations }],
   },
   {
     name: 'etcd_disk_wal_write_duration_seconds',
-    help: 'The same: a write and its sync are one.',
+    help: 'Duration of Raft log writes, including their fsync.',
     isDetail: true,
     labelNames: [],
     read: ({ logSyncs: durations }) => [{ labels: {}, durations }],
   },
   {
     name: 'etcd_disk_backend_commit_duration_seconds',
-    help: 'Writes of state to its store.',
+    help: 'Duration of commits to the state database.',
     labelNames: [],
     read: ({ stateCommits: durations }) => [{ labels: {}, durations }],
   },
   {
     name: 'etcd_debugging_disk_backend_commit_write_duration_seconds',
-    help: 'The same: a commit is one write.',
+    help: 'Duration of state database writes; each commit is one write.',
     isDetail: true,
     labelNames: [],
     read: ({ stateCommits: durations }) => [{ labels: {}, durations }],
   },
   {
     name: 'etcd_snap_fsync_duration_seconds',
-    help: 'Synced writes of state, behind which the log was cut.',
+    help: 'Duration of the synced state writes that precede Raft log truncation.',
     isDetail: true,
     labelNames: [],
     read: ({ snapshots: durations }) => [{ labels: {}, durations }],
   },
   {
     name: 'etcd_debugging_snap_save_total_duration_seconds',
-    help: 'The same: nothing else is saved then.',
+    help: 'Duration of saving a snapshot, which is one synced state write.',
     isDetail: true,
     labelNames: [],
     read: ({ snapshots: durations }) => [{ labels: {}, durations }],
   },
   {
     name: 'etcd_snap_db_save_total_duration_seconds',
-    help: 'Snapshots of peers that were stored.',
+    help: 'Time taken to store a snapshot received from a peer.',
     isDetail: true,
     labelNames: [],
     read: ({ receivedStates: durations }) => [{ labels: {}, durations }],
   },
   {
     name: 'etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds',
-    help: 'Those of these slices that began with the index of keys.',
+    help: 'Duration of the compaction slices that started in the key index.',
     isDetail: true,
     labelNames: [],
     inMilliseconds: true,
@@ -72,21 +72,21 @@ const HISTOGRAMS: readonly MemberHistogram[] = [
   },
   {
     name: 'etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds',
-    help: 'Slices of compactions, in which nothing else is done.',
+    help: 'Duration of compaction slices, during which other work is paused.',
     labelNames: [],
     inMilliseconds: true,
     read: ({ compactions }) => [{ labels: {}, durations: compactions.slices }],
   },
   {
     name: 'etcd_debugging_mvcc_db_compaction_total_duration_milliseconds',
-    help: 'Compactions, with what was done between their slices.',
+    help: 'Total duration of compactions, including the time between slices.',
     labelNames: [],
     inMilliseconds: true,
     read: ({ compactions }) => [{ labels: {}, durations: compactions.whole }],
   },
   {
     name: 'etcd_server_apply_duration_seconds',
-    help: 'Entries that were applied, by what they ask for.',
+    help: 'Time taken to apply an entry, by operation.',
     labelNames: ['version', 'op', 'success'],
     read: ({ operations }) =>
       operations.map(({ operation: op, success, applying: durations }) => {
@@ -95,7 +95,7 @@ const HISTOGRAMS: readonly MemberHistogram[] = [
   },
   {
     name: 'etcd_server_request_duration_seconds',
-    help: 'Changes that this member was asked for, until they were applied.',
+    help: 'Time from receiving a write request to applying it.',
     labelNames: ['type', 'success'],
     read: ({ operations }) =>
       operations.map(({ operation: type, success, answering: durations }) => {
@@ -104,27 +104,27 @@ const HISTOGRAMS: readonly MemberHistogram[] = [
   },
   {
     name: 'etcd_debugging_lease_ttl_total',
-    help: 'TTLs that leases were granted.',
+    help: 'TTLs of granted leases, in seconds.',
     labelNames: [],
     read: ({ leaseTtls: durations }) => [{ labels: {}, durations }],
   },
   {
     name: 'etcd_network_peer_round_trip_time_seconds',
-    help: 'Round trips of the probes of a peer.',
+    help: 'Round-trip time of probes to a peer.',
     labelNames: ['To'],
     read: ({ peers }) =>
       peers.map(({ id, roundTrips: durations }) => ({ labels: { To: hex(id) }, durations })),
   },
   {
     name: 'etcd_network_snapshot_send_total_duration_seconds',
-    help: 'Snapshots that a peer has taken.',
+    help: 'Time taken to send a snapshot to a peer.',
     labelNames: ['To'],
     read: ({ peers }) =>
       peers.map(({ id, sent }) => ({ labels: { To: hex(id) }, durations: sent.times })),
   },
   {
     name: 'etcd_network_snapshot_receive_total_duration_seconds',
-    help: 'Snapshots that were received from a peer.',
+    help: 'Time taken to receive a snapshot from a peer.',
     labelNames: ['From'],
     read: ({ peers }) =>
       peers.map(({ id, received }) => ({ labels: { From: hex(id) }, durations: received.times })),

@@ -20,7 +20,7 @@ const FORMER_GATEWAY = '/v3beta/'
 
 const ORIGIN_REFUSED =
   'HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-type: text/plain\r\n\r\n' +
-  'Pages of this origin may not ask here: --cors names those that may.\n'
+  'This origin is not allowed. List allowed origins with --cors.\n'
 
 /** What an `HttpSite` serves. */
 export interface HttpTarget extends RouteTarget {
@@ -67,7 +67,7 @@ export class HttpSite {
     response.once('close', () => idle?.end())
     this.#answer(request, response).catch((error: unknown) => {
       const fields = { error: errorText(error) }
-      this.#target.log.error('an HTTP request failed for an unforeseen reason', fields)
+      this.#target.log.error('an HTTP request failed with an unexpected error', fields)
       response.destroy()
     })
   }
@@ -89,11 +89,11 @@ export class HttpSite {
     response.once('close', () => gone.abort())
     const page = debug?.get(url.pathname)
     if (page !== undefined && request.method !== 'GET') return send(response, onlyGet())
-    const told =
+    const result =
       page === undefined
         ? await answer(this.#target, request.method ?? '', url, gone.signal)
         : await page(url, response, gone.signal)
-    if (told !== undefined) send(response, told)
+    if (result !== undefined) send(response, result)
   }
 
   /**

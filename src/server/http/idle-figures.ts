@@ -5,14 +5,26 @@ import type { Figure } from './figures.ts'
  * exist for dashboards that query them.
  */
 export const IDLE_FIGURES: readonly Figure[] = [
-  idle('etcd_debugging_store_expires_total', 'counter', 'Keys of the v2 store that expired.'),
-  idle('etcd_debugging_store_watch_requests_total', 'counter', 'Watches of the v2 store.'),
-  idle('etcd_debugging_store_watchers', 'gauge', 'Watchers of the v2 store.'),
-  idle('etcd_grpc_proxy_cache_keys_total', 'gauge', 'Keys that a proxy caches; this is none.'),
-  idle('etcd_grpc_proxy_cache_hits_total', 'gauge', 'Hits of its cache.'),
-  idle('etcd_grpc_proxy_cache_misses_total', 'gauge', 'Misses of its cache.'),
-  idle('etcd_grpc_proxy_events_coalescing_total', 'counter', 'Events that it joined.'),
-  idle('etcd_grpc_proxy_watchers_coalescing_total', 'gauge', 'Watchers that it joined.'),
+  idle('etcd_debugging_store_expires_total', 'counter', 'Expired v2 store keys. Always 0.'),
+  idle(
+    'etcd_debugging_store_watch_requests_total',
+    'counter',
+    'Watch requests to the v2 store. Always 0.',
+  ),
+  idle('etcd_debugging_store_watchers', 'gauge', 'Watchers of the v2 store. Always 0.'),
+  idle('etcd_grpc_proxy_cache_keys_total', 'gauge', 'Keys cached by the gRPC proxy. Always 0.'),
+  idle('etcd_grpc_proxy_cache_hits_total', 'gauge', 'gRPC proxy cache hits. Always 0.'),
+  idle('etcd_grpc_proxy_cache_misses_total', 'gauge', 'gRPC proxy cache misses. Always 0.'),
+  idle(
+    'etcd_grpc_proxy_events_coalescing_total',
+    'counter',
+    'Events coalesced by the proxy. Always 0.',
+  ),
+  idle(
+    'etcd_grpc_proxy_watchers_coalescing_total',
+    'gauge',
+    'Watchers coalesced by the proxy. Always 0.',
+  ),
 ]
 
 function idle(name: string, type: Figure['type'], help: string): Figure {

@@ -149,7 +149,7 @@ function addTraffic(read: () => Traffic, registry: Registry): void {
   }
   const prefix = 'etcd_network_client_grpc'
   add(`${prefix}_sent_bytes_total`, 'Bytes sent to gRPC clients.', () => read().sent)
-  add(`${prefix}_received_bytes_total`, 'Bytes received from them.', () => read().received)
+  add(`${prefix}_received_bytes_total`, 'Bytes received from gRPC clients.', () => read().received)
 }
 
 /**
@@ -158,7 +158,7 @@ function addTraffic(read: () => Traffic, registry: Registry): void {
 function addRefused(read: () => MemberFigures, registry: Registry): void {
   const counter: Counter = new Counter({
     name: 'keelson_peer_refused_total',
-    help: 'What peers sent and this member did not take, by reason.',
+    help: 'Number of peer messages and requests that this member refused, by reason.',
     labelNames: ['reason'],
     registers: [registry],
     collect: () => {
@@ -171,7 +171,7 @@ function addRefused(read: () => MemberFigures, registry: Registry): void {
 function addPrefixes(read: () => MemberFigures, registry: Registry): void {
   const gauge: Gauge = new Gauge({
     name: 'keelson_prefix_bytes',
-    help: 'What the keys with a prefix cost by the rules of the quota.',
+    help: 'Bytes that the keys under a prefix count against its quota.',
     labelNames: ['prefix'],
     registers: [registry],
     collect: () => {
@@ -183,7 +183,7 @@ function addPrefixes(read: () => MemberFigures, registry: Registry): void {
 function addAlarms(read: () => MemberFigures, registry: Registry): void {
   const gauge: Gauge = new Gauge({
     name: 'etcd_debugging_server_alarms',
-    help: 'Alarms that are on, by type and by the member that each is of.',
+    help: 'Active alarms, by member and type.',
     labelNames: ['server_id', 'alarm_type'],
     registers: [registry],
     collect: () => {
@@ -211,15 +211,22 @@ function addFacts(member: MeasuredMember, registry: Registry): void {
   }
   const { id } = member.identity
   add('etcd_server_version', 'The API version served.', 'server_version', () => [API_VERSION])
-  add('etcd_cluster_version', 'What all members speak.', 'cluster_version', () => {
-    const version = member.clusterVersion()
-    // etcd reports only major and minor here.
-    return version === undefined ? [] : [version.split('.').slice(0, 2).join('.')]
-  })
-  add('etcd_server_id', 'This member.', 'server_id', () => [id.toString(16)])
+  add(
+    'etcd_cluster_version',
+    'The cluster version that all members support.',
+    'cluster_version',
+    () => {
+      const version = member.clusterVersion()
+      // etcd reports only major and minor here.
+      return version === undefined ? [] : [version.split('.').slice(0, 2).join('.')]
+    },
+  )
+  add('etcd_server_id', 'The ID of this member, in hexadecimal.', 'server_id', () => [
+    id.toString(16),
+  ])
   const peers: Gauge = new Gauge({
     name: 'etcd_network_known_peers',
-    help: 'All members, this one among them.',
+    help: 'The members of the cluster, including this one.',
     labelNames: ['Local', 'Remote'],
     registers: [registry],
     collect: () => {
@@ -241,14 +248,14 @@ function addFiles(registry: Registry): void {
       collect: () => gauge.set(read() ?? Number.NaN),
     })
   }
-  add('os_fd_used', 'Files that are open.', () => fileDescriptors().used)
-  add('os_fd_limit', 'Files that may be open.', () => fileDescriptors().limit)
+  add('os_fd_used', 'Number of open file descriptors.', () => fileDescriptors().used)
+  add('os_fd_limit', 'Limit on open file descriptors.', () => fileDescriptors().limit)
 }
 
 function addFeatures(features: readonly Feature[], registry: Registry): void {
   const gauge = new Gauge({
     name: 'etcd_server_feature_enabled',
-    help: 'Whether a feature is on.',
+    help: 'Whether a feature gate is enabled.',
     labelNames: ['name', 'stage'],
     registers: [registry],
   })
@@ -260,7 +267,7 @@ function addFeatures(features: readonly Feature[], registry: Registry): void {
 function addAuth(member: MeasuredMember, registry: Registry): void {
   const gauge: Gauge = new Gauge({
     name: 'etcd_debugging_auth_revision',
-    help: 'Changes of users, roles and of whether they count, from 1 on.',
+    help: 'The auth revision. It starts at 1 and rises with each change to auth.',
     registers: [registry],
     collect: () => gauge.set(member.auth.revision),
   })
@@ -269,7 +276,7 @@ function addAuth(member: MeasuredMember, registry: Registry): void {
 function addLeaderChanges(member: MeasuredMember, registry: Registry): void {
   const changes = new Counter({
     name: 'etcd_server_leader_changes_seen_total',
-    help: 'Leaders that this member has seen take over.',
+    help: 'Number of leader changes that this member has seen.',
     registers: [registry],
   })
   const note = (leader: bigint): void => {
@@ -289,23 +296,23 @@ function addHealth(registry: Registry): Pick<Metrics, 'noteCheck' | 'noteHealth'
   const registers = [registry]
   const success = new Counter({
     name: 'etcd_server_health_success',
-    help: 'Answers of /health that were good.',
+    help: 'Number of successful /health checks.',
     registers,
   })
   const failures = new Counter({
     name: 'etcd_server_health_failures',
-    help: 'Answers of /health that were bad.',
+    help: 'Number of failed /health checks.',
     registers,
   })
   const last = new Gauge({
     name: 'etcd_server_healthcheck',
-    help: 'Whether a check passed when it was run last.',
+    help: 'Whether a health check passed on its last run.',
     labelNames: ['name', 'type'],
     registers,
   })
   const checks = new Counter({
     name: 'etcd_server_healthchecks_total',
-    help: 'Checks that were run, by what came of them.',
+    help: 'Number of health checks run, by result.',
     labelNames: ['name', 'status', 'type'],
     registers,
   })

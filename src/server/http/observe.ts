@@ -1,7 +1,7 @@
 import { Durations } from '../../member/index.ts'
 import { methods, type Method } from '../../proto/index.ts'
 import { RpcError, type CallContext, type ServiceTable } from '../../rpc/index.ts'
-import { aroundCalls } from '../interceptors.ts'
+import { intercept } from '../interceptors.ts'
 
 /** The call statistics of one method, since the process started. */
 export interface MethodCounts {
@@ -30,7 +30,7 @@ export function newCallCounts(
 
 /** Wraps services to count each call when it starts, and by status when it ends. */
 export function countCalls(services: ServiceTable, counts: CallCounts): ServiceTable {
-  return aroundCalls(services, (method) => {
+  return intercept(services, (method) => {
     const own = counts.get(method)
     const began = new WeakMap<CallContext, number>()
     const isTimed = own !== undefined && own.times.length > 0

@@ -16,21 +16,21 @@ const PEER_FIGURES: readonly PeerFigure[] = [
   {
     name: 'etcd_network_active_peers',
     type: 'gauge',
-    help: 'Whether the link to a peer holds.',
+    help: 'Whether the connection to a peer is up.',
     label: 'Remote',
     read: ({ active }) => (active ? 1 : 0),
   },
   {
     name: 'etcd_network_disconnected_peers_total',
     type: 'counter',
-    help: 'Times that the link to a peer was lost.',
+    help: 'Number of times that the connection to a peer was lost.',
     label: 'Remote',
     read: ({ disconnects }) => disconnects,
   },
   {
     name: 'etcd_network_peer_sent_failures_total',
     type: 'counter',
-    help: 'Frames for a peer that were dropped since the link was down or full.',
+    help: 'Frames to a peer that were dropped because the connection was down or full.',
     label: 'To',
     read: ({ framesDropped }) => framesDropped,
   },
@@ -58,7 +58,7 @@ const PEER_FIGURES: readonly PeerFigure[] = [
   {
     name: 'etcd_network_snapshot_send_success',
     type: 'counter',
-    help: 'Snapshots that a peer has taken.',
+    help: 'Snapshots that were sent to a peer successfully.',
     label: 'To',
     read: ({ sent }) => sent.succeeded,
   },
@@ -86,7 +86,7 @@ const PEER_FIGURES: readonly PeerFigure[] = [
   {
     name: 'etcd_network_snapshot_receive_failures',
     type: 'counter',
-    help: 'Snapshots of a peer that broke off or were not whole.',
+    help: 'Snapshots from a peer that were interrupted or incomplete.',
     label: 'From',
     read: ({ received }) => received.failed,
   },

@@ -12,22 +12,22 @@ const SENT: readonly {
 }[] = [
   {
     name: `${SEND_LOOP}_watch_stream_duration_seconds`,
-    help: 'Sending of events to one watch.',
+    help: 'Time taken to send a batch of events to one watch.',
     read: ({ events }) => events,
   },
   {
     name: `${SEND_LOOP}_watch_stream_duration_per_event_seconds`,
-    help: 'The same, divided by the number of events.',
+    help: 'Time taken to send a batch of events, divided by its number of events.',
     read: ({ perEvent }) => perEvent,
   },
   {
     name: `${SEND_LOOP}_control_stream_duration_seconds`,
-    help: 'Sending that a watch has begun or ended.',
+    help: 'Time taken to send a watch created or canceled response.',
     read: ({ control }) => control,
   },
   {
     name: `${SEND_LOOP}_progress_duration_seconds`,
-    help: 'Sending of progress notifications.',
+    help: 'Time taken to send a progress notification.',
     read: ({ progress }) => progress,
   },
 ]
@@ -36,7 +36,7 @@ const SENT: readonly {
 export function addWork(times: WorkTimes, registry: Registry): void {
   addDurations(registry, {
     name: 'etcd_server_range_duration_seconds',
-    help: 'Ranges, without the wait for their read point.',
+    help: 'Duration of range reads, excluding the wait for a read index.',
     labelNames: ['success'],
     read: () =>
       Object.entries(times.ranges).map(([success, durations]) => {

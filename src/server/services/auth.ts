@@ -158,7 +158,7 @@ async function authenticate(
     // The identical login whose check this one shared was aborted, so check again.
     if (isRight === undefined) continue
     if (!isRight) {
-      log.warn('a login was refused', { user: name.slice(0, NAME_LOGGED_MAX) })
+      log.warn('authentication failed', { user: name.slice(0, NAME_LOGGED_MAX) })
       throw new AuthError('authenticationFailed')
     }
     // If users or roles changed during the check, the password is checked again.
@@ -172,5 +172,5 @@ async function authenticate(
     const { authenticate } = await member.propose({ authenticate: { name, simpleToken } }, call)
     if (member.auth.revision === revision) return withHeader(member, authenticate)
   }
-  throw new MemberError('cancelled', 'the caller went away')
+  throw new MemberError('cancelled', 'the client cancelled the call')
 }

@@ -40,7 +40,7 @@ export function prefixOf(name: Uint8Array): Uint8Array {
 }
 
 /** Creates the lease's key under `name`, unless it exists. */
-export async function standInLine(
+export async function enqueue(
   calls: LocalCalls,
   asked: { readonly name: Uint8Array; readonly lease: bigint; readonly value: Uint8Array },
   call: CallContext,
@@ -89,7 +89,7 @@ export async function awaitTurn(
     const turn = queues.with(prefix, (queue) => queue.turn(key, createRevision, call.signal))
     return await turn
   } catch (error) {
-    if (isNew) await leaveLine(calls, candidacy, call)
+    if (isNew) await dequeue(calls, candidacy, call)
     throw error
   }
 }
@@ -119,7 +119,7 @@ export async function newSession(calls: LocalCalls, call: CallContext): Promise<
 }
 
 /** Deletes an aborted caller's key, so that other waiters need not wait for its lease to expire. */
-async function leaveLine(
+async function dequeue(
   calls: LocalCalls,
   { key, createRevision }: Candidacy,
   { commonName, metadata, peer }: CallContext,

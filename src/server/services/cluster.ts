@@ -22,7 +22,7 @@ export function createClusterService(member: Member): Implementation<'etcdserver
     MemberAdd: async ({ isLearner, peerURLs: given }, { signal }) => {
       const peerURLs = readUrls(given)
       if (peerURLs.length === 0)
-        throw new MembershipError('recordMissing', 'no URL of a peer is given')
+        throw new MembershipError('recordMissing', 'no valid peer URL was given')
       const wish = { type: 'add', isLearner, peerURLs } as const
       const { id: ID, members } = await member.changeMembers(wish, signal)
       return { header: headerWithoutRevision(member), member: { ID, peerURLs, isLearner }, members }

@@ -24,7 +24,7 @@ import {
 const PIECE_KEYS = 250
 const SLICE_MS = 1
 /** The number of deleted entries tolerated in the queue before it is filtered. */
-const GONE_MAX = 1024
+const DELETED_MAX = 1024
 
 /** What a queue needs of its member. */
 export type QueueMember = Pick<Member, 'store' | 'watchHub'>
@@ -35,14 +35,14 @@ export type QueueMember = Pick<Member, 'store' | 'watchHub'>
 export type FirstListener = (kv: EncodableMessage<KeyValue>, revision: number) => void
 
 /** One generation of a key. */
-interface Place {
+interface Entry {
   readonly key: string
   readonly createRevision: number
 }
 
 /** A caller that waits for its key to become the oldest. */
-interface Waiter extends Place {
-  readonly tell: (first: boolean) => void
+interface Waiter extends Entry {
+  readonly settle: (first: boolean) => void
 }
 
 /**
@@ -56,7 +56,7 @@ export class CreationQueue implements WatchSink {
   readonly #clock: Clock
   readonly #prefix: Uint8Array
   /** Oldest first. Deleted keys are dropped when they reach the front, or when they become many. */
-  #places = new Fifo<Place>()
+  #entries = new Fifo<Entry>()
   /** The create revision of each existing key. */
   #created = new Map<string, number>()
   readonly #waiters = new Map<string, Set<Waiter>>()
@@ -76,7 +76,7 @@ export class CreationQueue implements WatchSink {
    */
   async start(): Promise<number> {
     for (;;) {
-      const revision = await this.#look()
+      const revision = await this.#scan()
       if (this.#closed) return 0
       // A snapshot replaced the store during the scan, so scan again.
       if (revision === undefined) continue
@@ -104,12 +104,12 @@ export class CreationQueue implements WatchSink {
         this.#forget(waiter)
         reject(signal.reason as Error)
       }
-      const tell = (first: boolean): void => {
+      const settle = (first: boolean): void => {
         signal.removeEventListener('abort', abort)
         this.#forget(waiter)
         resolve(first)
       }
-      const waiter: Waiter = { key: name, createRevision, tell }
+      const waiter: Waiter = { key: name, createRevision, settle }
       const others = this.#waiters.get(name)
       if (others === undefined) this.#waiters.set(name, new Set([waiter]))
       else others.add(waiter)
@@ -122,12 +122,15 @@ export class CreationQueue implements WatchSink {
    */
   follow(listener: FirstListener): () => void {
     this.#listeners.add(listener)
-    this.#tellFirst([listener])
+    this.#reportFirst([listener])
     return () => void this.#listeners.delete(listener)
   }
 
   close(): void {
-    assert(this.#waiters.size + this.#listeners.size === 0, 'nobody waits in a queue that ends')
+    assert(
+      this.#waiters.size + this.#listeners.size === 0,
+      'a closing queue has no waiters or listeners',
+    )
     this.#closed = true
     if (this.#watcher !== undefined) this.#member.watchHub.cancel(this.#watcher)
   }
@@ -143,28 +146,28 @@ export class CreationQueue implements WatchSink {
       if (first !== before) this.#wakeFirst()
       if (event.type === EventType.PUT && key === first.key) {
         for (const listener of this.#listeners) listener(event.kv, modRevision)
-      } else if (first !== before) this.#tellFirst(this.#listeners)
+      } else if (first !== before) this.#reportFirst(this.#listeners)
     }
   }
 
   /** The watch fell behind a compaction, so the prefix is scanned again. */
   compacted(): void {
-    void this.start().then((revision) => this.#tellAll(revision))
+    void this.start().then((revision) => this.#notifyAll(revision))
   }
 
-  #tellAll(revision: number): void {
+  #notifyAll(revision: number): void {
     for (const waiters of [...this.#waiters.values()]) {
-      for (const { key, createRevision, tell } of waiters) {
+      for (const { key, createRevision, settle } of waiters) {
         // Keys created after the scan are left to the watch.
-        if (createRevision <= revision && this.#created.get(key) !== createRevision) tell(false)
+        if (createRevision <= revision && this.#created.get(key) !== createRevision) settle(false)
       }
     }
     this.#wakeFirst()
-    this.#tellFirst(this.#listeners)
+    this.#reportFirst(this.#listeners)
   }
 
   /** Scans the prefix. Returns the revision read, or undefined if the store was replaced. */
-  async #look(): Promise<number | undefined> {
+  async #scan(): Promise<number | undefined> {
     const { store } = this.#member
     const order = { sortTarget: SortTarget.CREATE, sortOrder: SortOrder.ASCEND }
     const range = { key: this.#prefix, rangeEnd: prefixEnd(this.#prefix), ...order }
@@ -184,7 +187,7 @@ export class CreationQueue implements WatchSink {
     } finally {
       pin.release()
     }
-    this.#places = new Fifo()
+    this.#entries = new Fifo()
     this.#created = new Map()
     for (const { key, createRevision } of kvs as readonly KeyValue[]) {
       this.#add(bytesToLatin1(key), createRevision)
@@ -197,43 +200,43 @@ export class CreationQueue implements WatchSink {
     return range(this.#member.store, keysOnly(request))
   }
 
-  get #first(): Place | undefined {
+  get #first(): Entry | undefined {
     for (;;) {
-      const place = this.#places.at(0)
-      if (place === undefined || this.#exists(place)) return place
-      this.#places.shift()
+      const entry = this.#entries.at(0)
+      if (entry === undefined || this.#exists(entry)) return entry
+      this.#entries.shift()
     }
   }
 
-  #exists({ key, createRevision }: Place): boolean {
+  #exists({ key, createRevision }: Entry): boolean {
     return this.#created.get(key) === createRevision
   }
 
   #add(key: string, createRevision: number): void {
     this.#created.set(key, createRevision)
-    this.#places.push({ key, createRevision })
+    this.#entries.push({ key, createRevision })
   }
 
   #deleted(key: string, modRevision: number): void {
     this.#created.delete(key)
-    if (this.#places.length > 2 * this.#created.size + GONE_MAX) {
-      this.#places.filter((place) => this.#exists(place))
+    if (this.#entries.length > 2 * this.#created.size + DELETED_MAX) {
+      this.#entries.filter((entry) => this.#exists(entry))
     }
-    for (const { createRevision, tell } of this.#waiters.get(key) ?? []) {
+    for (const { createRevision, settle } of this.#waiters.get(key) ?? []) {
       // Skip the waiters of a key that was created again after this deletion.
-      if (createRevision < modRevision) tell(false)
+      if (createRevision < modRevision) settle(false)
     }
   }
 
   #wakeFirst(): void {
     const first = this.#first
     if (first === undefined) return
-    for (const { createRevision, tell } of this.#waiters.get(first.key) ?? []) {
-      if (createRevision === first.createRevision) tell(true)
+    for (const { createRevision, settle } of this.#waiters.get(first.key) ?? []) {
+      if (createRevision === first.createRevision) settle(true)
     }
   }
 
-  #tellFirst(listeners: Iterable<FirstListener>): void {
+  #reportFirst(listeners: Iterable<FirstListener>): void {
     const first = this.#first
     if (first === undefined) return
     const { store } = this.#member

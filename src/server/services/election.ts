@@ -8,7 +8,7 @@ import {
 } from '../../proto/index.ts'
 import type { EncodableMessage, KeyValue, ResponseHeader } from '../../proto/index.ts'
 import { RpcError, type CallContext, type Implementation, type ReplySink } from '../../rpc/index.ts'
-import { awaitTurn, ifStillThere, newSession, prefixOf, standInLine } from './candidacy.ts'
+import { awaitTurn, ifStillThere, newSession, prefixOf, enqueue } from './candidacy.ts'
 import { prefixEnd, type CreationQueues } from './creation-queue.ts'
 import { headerOf, type HeaderMember } from '../header.ts'
 import type { LocalCalls } from './local-calls.ts'
@@ -26,7 +26,7 @@ export function createElectionService(
 ): Implementation<'v3electionpb.Election'> {
   return {
     Campaign: async ({ name, lease, value }, call) => {
-      const candidacy = await standInLine(calls, { name, lease, value }, call)
+      const candidacy = await enqueue(calls, { name, lease, value }, call)
       const { key, createRevision: rev, header } = candidacy
       const leader = { name, key, rev, lease: candidacy.lease }
       if (!equalBytes(candidacy.value, value)) await proclaim(calls, leader, value, call)
@@ -54,7 +54,7 @@ export function createElectionService(
       await calls.unary(RANGE, { key, rangeEnd: prefixEnd(key), countOnly: true }, call)
       await queues.with(key, async (queue) => {
         const observer = new Observer(member, replies)
-        const stop = queue.follow((kv, revision) => observer.tell(kv, revision))
+        const stop = queue.follow((kv, revision) => observer.report(kv, revision))
         await aborted(call.signal).finally(stop)
       })
     },
@@ -101,9 +101,9 @@ class Observer {
     this.#replies = replies
   }
 
-  tell(kv: EncodableMessage<KeyValue>, revision: number): void {
+  report(kv: EncodableMessage<KeyValue>, revision: number): void {
     if (this.#draining) {
-      this.#missed = () => this.tell(kv, revision)
+      this.#missed = () => this.report(kv, revision)
       return
     }
     if (this.#replies.send({ header: headerOf(this.#member, revision), kv })) return

@@ -69,15 +69,15 @@ export function createLeaseService(
     },
 
     LeaseTimeToLive: async ({ ID, keys }, call) => {
-      const { keys: told = [], ...reply } = await member.leaseTimeToLive(ID, keys, call.signal)
+      const { keys: attached = [], ...reply } = await member.leaseTimeToLive(ID, keys, call.signal)
       // The keys come from the leader. Catch up before authorizing, since this member may not have
       // applied permission changes, or even the enabling of auth.
-      if (told.length > 0) await member.linearizable()
+      if (attached.length > 0) await member.linearizable()
       const { auth } = member
       const pieces: Uint8Array[] = []
-      for (let at = 0; at < told.length; at += KEYS_AT_ONCE) {
+      for (let at = 0; at < attached.length; at += KEYS_AT_ONCE) {
         if (at > 0) await turns.next()
-        const some = told.slice(at, at + KEYS_AT_ONCE)
+        const some = attached.slice(at, at + KEYS_AT_ONCE)
         const names = some.map((key) => bytesToLatin1(key))
         if (auth.enabled) permitReads(auth, authorOf(call), names)
         pieces.push(timeReply.encode({ keys: some }))

@@ -1,7 +1,7 @@
 import { EMPTY_BYTES } from '../../base/index.ts'
 import { method } from '../../proto/index.ts'
 import { RpcError, type Implementation } from '../../rpc/index.ts'
-import { awaitTurn, readKey, standInLine } from './candidacy.ts'
+import { awaitTurn, readKey, enqueue } from './candidacy.ts'
 import type { CreationQueues } from './creation-queue.ts'
 import type { LocalCalls } from './local-calls.ts'
 
@@ -17,7 +17,7 @@ export function createLockService(
 ): Implementation<'v3lockpb.Lock'> {
   return {
     Lock: async ({ name, lease }, call) => {
-      const candidacy = await standInLine(calls, { name, lease, value: EMPTY_BYTES }, call)
+      const candidacy = await enqueue(calls, { name, lease, value: EMPTY_BYTES }, call)
       const { key, createRevision, header, isAlone } = candidacy
       const held = await awaitTurn(calls, queues, candidacy, call)
       if (isAlone) return { header, key }

@@ -78,7 +78,7 @@ export async function longRange(
   const release = releaseInTime(pin, call, time.clock)
   const nextTurn = async (): Promise<number> => {
     const end = await time.turns.next()
-    if (call.aborted) throw new MemberError('cancelled', 'the caller went away')
+    if (call.aborted) throw new MemberError('cancelled', 'the client cancelled the call')
     checkSame(member, store)
     if (!pin.held && pin.revision < store.compactRevision) throw new MvccError('compacted')
     return end
@@ -140,19 +140,19 @@ async function* keyPieces(
   while (range.left > 0) {
     const end = await nextTurn()
     const kvs: AnsweredKey[] = []
-    let room = PIECE_BYTES
-    do room -= range.next(kvs, ANSWERED_KEYS, room)
-    while (range.left > 0 && room > 0 && kvs.length < PIECE_KEYS && clock.now() < end)
+    let bytesLeft = PIECE_BYTES
+    do bytesLeft -= range.next(kvs, ANSWERED_KEYS, bytesLeft)
+    while (range.left > 0 && bytesLeft > 0 && kvs.length < PIECE_KEYS && clock.now() < end)
     const piece = reply.encode({ kvs })
     length += piece.length
     yield piece
   }
-  assert(length === range.bytes, 'an answer is as long as it was said')
+  assert(length === range.bytes, 'a range reply has its measured length')
 }
 
 /** Refuses a reply above the buffer limit for all clients, which it could exhaust by itself. */
 function tooLong(): RpcError {
-  const text = 'the reply is longer than 512 MiB: ask with a limit, or by RangeStream'
+  const text = 'the response is larger than 512 MiB: set a limit, or use RangeStream'
   return new RpcError('ResourceExhausted', text)
 }
 

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { durationText } from '../../../src/kube/apiserver/tables/cells.ts'
 import { columnsOf } from '../../../src/kube/apiserver/tables/kind-columns.ts'
-import { lookAt } from '../../../src/kube/apiserver/tables/pod-cells.ts'
+import { summarizePod } from '../../../src/kube/apiserver/tables/pod-cells.ts'
 import { builtInKinds } from '../../../src/kube/api/kinds.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
 
@@ -42,7 +42,7 @@ function pod(status: JsonObject, more: JsonObject = {}): JsonObject {
 }
 
 function look(...args: Parameters<typeof pod>): string {
-  const { ready, status, restarts } = lookAt(pod(...args), NOW)
+  const { ready, status, restarts } = summarizePod(pod(...args), NOW)
   return `${ready} ${status} ${restarts}`
 }
 

@@ -1,14 +1,14 @@
 import { parse } from 'yaml'
 import {
   applyConfig,
-  noteUpdate,
-  type Writer,
+  recordUpdate,
+  type FieldManager,
 } from '../../../src/kube/apiserver/merge/apply/apply.ts'
 import { conflictText } from '../../../src/kube/apiserver/merge/apply/conflicts.ts'
 import { canonicalObject } from '../../../src/kube/api/canonical.ts'
 import { strategicMerge } from '../../../src/kube/apiserver/merge/patch/strategic-merge.ts'
 import { metadataOf, withMetadata } from '../../../src/kube/api/metadata.ts'
-import { prepareNew, prepareNext } from '../../../src/kube/apiserver/registry/prepare.ts'
+import { prepareForCreate, prepareForUpdate } from '../../../src/kube/apiserver/registry/prepare.ts'
 import { validate } from '../../../src/kube/apiserver/validation/validate.ts'
 import { builtInKinds, type Kind } from '../../../src/kube/api/kinds.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
@@ -55,13 +55,13 @@ export class ObjectScript {
     const type = this.#of.schema()
     switch (command) {
       case 'new':
-        this.#live = prepareNew(this.#of, named(object), { uid: 'u', time: TIME })
+        this.#live = prepareForCreate(this.#of, named(object), { uid: 'u', time: TIME })
         return this.#problems(this.#live, undefined)
       case 'change':
-        return this.#problems(prepareNext(this.#of, this.#live, named(object), ''), this.#live)
+        return this.#problems(prepareForUpdate(this.#of, this.#live, named(object), ''), this.#live)
       case 'status': {
         const before = this.#live
-        const next = prepareNext(this.#of, before, named({ status: object }), 'status')
+        const next = prepareForUpdate(this.#of, before, named({ status: object }), 'status')
         const problems = this.#problems(next, before)
         if (problems.length === 0) this.#live = next
         return problems
@@ -74,7 +74,7 @@ export class ObjectScript {
       case 'update': {
         const { managedFields } = metadataOf(this.#live)
         const next = withMetadata(this.#whole(object), { managedFields })
-        this.#live = noteUpdate(type, this.#live, next, this.#writer(who))
+        this.#live = recordUpdate(type, this.#live, next, this.#writer(who))
         this.#isNew = false
         return this.#shown()
       }
@@ -94,7 +94,7 @@ export class ObjectScript {
     return this.#shown()
   }
 
-  #writer(name: string): Writer {
+  #writer(name: string): FieldManager {
     return { name, apiVersion: this.#of.apiVersion, subresource: '', time: TIME }
   }
 

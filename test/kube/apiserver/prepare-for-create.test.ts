@@ -1,6 +1,6 @@
 import t from 'tap'
-import type { Origin } from '../../../src/kube/apiserver/registry/prepare-for-create.ts'
-import { prepareNew } from '../../../src/kube/apiserver/registry/prepare.ts'
+import type { AdmissionInfo } from '../../../src/kube/apiserver/registry/prepare-for-create.ts'
+import { prepareForCreate } from '../../../src/kube/apiserver/registry/prepare.ts'
 import { validate } from '../../../src/kube/apiserver/validation/validate.ts'
 import { objectsOf, partOf } from '../../../src/kube/api/json.ts'
 import { builtInKinds } from '../../../src/kube/api/kinds.ts'
@@ -9,11 +9,11 @@ import { startApi } from './api-rig.ts'
 import { SIGNING_REQUEST } from '../api/sample-object.ts'
 
 /** A new object's spec, and the fields that are wrong. */
-function born(name: string, given: JsonObject, origin: Origin = {}) {
+function born(name: string, given: JsonObject, origin: AdmissionInfo = {}) {
   const kind = builtInKinds().find((one) => one.kind === name)
   if (kind === undefined) throw new Error(`no kind is called ${name}`)
   const birth = { uid: '12345678', time: '2026-01-02T03:04:05Z', ...origin }
-  const object = prepareNew(kind, { metadata: { name: 'a' }, ...given }, birth)
+  const object = prepareForCreate(kind, { metadata: { name: 'a' }, ...given }, birth)
   const wrong = validate(kind, object, undefined).map(({ field }) => field)
   return { spec: partOf(object, 'spec'), wrong }
 }

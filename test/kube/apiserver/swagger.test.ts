@@ -10,7 +10,7 @@ import {
 import { packDocuments } from '../../../src/kube/apiserver/openapi/built-in-documents.ts'
 import { packedDocuments } from '../../../src/kube/apiserver/openapi/packed-documents.ts'
 import { swaggerProtobuf } from '../../../src/kube/apiserver/openapi/swagger-protobuf.ts'
-import { allWords } from '../../../src/kube/api/descriptions.ts'
+import { allDescriptions } from '../../../src/kube/api/descriptions.ts'
 import { builtInKinds } from '../../../src/kube/api/kinds.ts'
 import { typeSchema } from '../../../src/kube/api/types.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
@@ -108,7 +108,7 @@ t.test('what is explained is there', (t) => {
     for (const { object } of type.byName.values()) if (object !== undefined) waiting.push(object())
   }
   let about = ''
-  for (const line of allWords.split('\n').filter((one) => one !== '')) {
+  for (const line of allDescriptions.split('\n').filter((one) => one !== '')) {
     const [, indent, name = '', words] = /^( *)(\S+) (\S.*\.)$/.exec(line) ?? []
     t.ok(words, `a sentence: ${line}`)
     if (indent === '') about = name

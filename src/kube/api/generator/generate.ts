@@ -11,7 +11,7 @@ import { typesText } from './types-text.ts'
 
 const folder = new URL('../../../../../src/kube/api/generated/', import.meta.url)
 const [path] = process.argv.slice(2)
-if (path === undefined) throw new Error('say which file holds the facts')
+if (path === undefined) throw new Error('usage: generate.js FACTS.json')
 const facts = JSON.parse(readFileSync(path, 'utf8')) as Facts
 
 write('types-table.ts', 'typesTable', 'Every type and its fields; `readTypes` reads it.', typesText)

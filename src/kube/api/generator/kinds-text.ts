@@ -23,7 +23,8 @@ export function kindsText({ resources, groups }: Facts): string {
 
 function resourceText(resource: ResourceFacts): string {
   const { kind, plural, shortNames, categories, storageVersionHash } = resource
-  if (resource.singular !== kind.toLowerCase()) throw new Error(`${kind} has another singular`)
+  if (resource.singular !== kind.toLowerCase())
+    throw new Error(`${kind} has a singular that is not its lower-case name`)
   const words = [kind, plural]
   if (resource.namespaced) words.push('namespaced')
   if (shortNames !== undefined) words.push(`short=${shortNames.join()}`)

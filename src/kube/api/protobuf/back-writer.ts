@@ -36,7 +36,7 @@ export class BackWriter {
     if (value < 0 || value > 0x7fff_ffff) return this.#longVarint(BigInt(value))
     let size = 1
     for (let rest = value >>> 7; rest > 0; rest >>>= 7) size++
-    let at = this.#room(size)
+    let at = this.#reserve(size)
     let rest = value
     for (; size > 1; size--) {
       this.#bytes[at++] = (rest & 0x7f) | 0x80
@@ -46,21 +46,21 @@ export class BackWriter {
   }
 
   float64(value: number): void {
-    const at = this.#room(8)
+    const at = this.#reserve(8)
     this.#bytes.writeDoubleLE(value, at)
   }
 
   /** Writes a length-prefixed string. */
   text(value: string): void {
     const size = Buffer.byteLength(value)
-    const at = this.#room(size)
+    const at = this.#reserve(size)
     this.#bytes.write(value, at, size, 'utf8')
     this.varint(size)
   }
 
   /** Writes length-prefixed bytes. */
   bytes(value: Uint8Array): void {
-    const at = this.#room(value.length)
+    const at = this.#reserve(value.length)
     this.#bytes.set(value, at)
     this.varint(value.length)
   }
@@ -75,12 +75,12 @@ export class BackWriter {
       }
       bytes.push(low | 0x80)
     }
-    const at = this.#room(bytes.length)
+    const at = this.#reserve(bytes.length)
     this.#bytes.set(bytes, at)
   }
 
   /** Reserves space before the output and returns its offset. May replace the buffer. */
-  #room(size: number): number {
+  #reserve(size: number): number {
     if (size > this.#at) this.#grow(size)
     this.#at -= size
     return this.#at

@@ -7,11 +7,11 @@ import type { ObjectPlace } from '../storage/object-place.ts'
 import type { StoredObject } from '../storage/stored-object.ts'
 
 /** Clients assume that these namespaces exist. */
-const LASTING = new Set(['default', 'kube-system', 'kube-public'])
+const SYSTEM_NAMESPACES = new Set(['default', 'kube-system', 'kube-public'])
 
 /** Throws `ApiError` for the deletion of a system namespace. */
 export function admitDeletion({ kind, target: { name } }: Call): void {
-  if (kind.kind !== 'Namespace' || kind.group !== '' || !LASTING.has(name)) return
+  if (kind.kind !== 'Namespace' || kind.group !== '' || !SYSTEM_NAMESPACES.has(name)) return
   const why = `namespaces "${name}" is forbidden: this namespace may not be deleted`
   throw new ApiError('Forbidden', why, { name, kind: 'namespaces' })
 }
@@ -20,7 +20,7 @@ export function admitDeletion({ kind, target: { name } }: Call): void {
  * Refuses a create whose namespace or CRD is missing or terminating (`ApiError`). Returns the
  * namespace and CRD that were checked: cached copies, which may be stale, unless `latest` is set.
  */
-export async function admitNew(
+export async function admitCreate(
   place: ObjectPlace,
   { kind, target }: Call,
   latest: boolean,
@@ -33,7 +33,7 @@ export async function admitNew(
       const details = { name: namespace, kind: 'namespaces' }
       throw new ApiError('NotFound', `namespaces "${namespace}" not found`, details)
     }
-    if (isGoing(stored)) {
+    if (isTerminating(stored)) {
       const what = `${resourceName(kind)} "${name}" is forbidden`
       const why = `unable to create new content in namespace ${namespace} because it is being terminated`
       throw new ApiError('Forbidden', `${what}: ${why}`)
@@ -44,7 +44,7 @@ export async function admitNew(
   if (definition !== undefined) {
     const stored = await find(place, DEFINITIONS + definition, latest)
     if (stored === undefined) throw nothingHere()
-    if (isGoing(stored)) {
+    if (isTerminating(stored)) {
       const why = 'create not allowed while custom resource definition is terminating'
       throw new ApiError('MethodNotAllowed', why)
     }
@@ -66,7 +66,7 @@ async function find(
 /** Memoized: CRDs are large, and every create of a custom resource checks its CRD. */
 const known = new WeakMap<StoredObject, boolean>()
 
-function isGoing(stored: StoredObject): boolean {
+function isTerminating(stored: StoredObject): boolean {
   const answer = known.get(stored) ?? metadataOf(stored.read())['deletionTimestamp'] !== undefined
   known.set(stored, answer)
   return answer

@@ -5,7 +5,7 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { MASTERS, type User } from '../authn/user.ts'
 import { ApiError } from '../api-error.ts'
 import { BodyReader } from '../http/body-reader.ts'
-import type { World } from '../context.ts'
+import type { ApiContext } from '../context.ts'
 import { parseJson } from '../../api/nesting.ts'
 import { ForeignVersions, type ForeignVersion } from './api-services.ts'
 import { passedThrough, relay } from './relay.ts'
@@ -31,12 +31,12 @@ interface Forwarded {
 /** Calls extension API servers, on behalf of a client or of the aggregator itself. */
 export class ForeignServers {
   readonly versions: ForeignVersions
-  readonly #world: Pick<World, 'main' | 'random' | 'frontProxy'>
+  readonly #world: Pick<ApiContext, 'main' | 'random' | 'frontProxy'>
   /** No keep-alive: a reused connection may close just as a request is sent. */
   readonly #agent = new Agent()
   readonly #bodies: BodyReader
 
-  constructor(world: Pick<World, 'clock' | 'main' | 'random' | 'frontProxy'>) {
+  constructor(world: Pick<ApiContext, 'clock' | 'main' | 'random' | 'frontProxy'>) {
     this.#world = world
     this.#bodies = new BodyReader(world.clock)
     this.versions = new ForeignVersions(world.main.registry)

@@ -14,7 +14,7 @@ import type { ServiceRanges } from './service-ranges.ts'
 let kinds: ReadonlyMap<string, Kind> | undefined
 
 /** What the allocation of Service IPs and node ports depends on. */
-export interface ServiceWorld {
+export interface AllocationContext {
   readonly main: ObjectPlace
   readonly clock: Clock
   readonly random: Random
@@ -23,18 +23,18 @@ export interface ServiceWorld {
 
 /** Creates the claims of one Service, and records them for a rollback. */
 export class Claimant {
-  readonly #world: ServiceWorld
+  readonly #context: AllocationContext
   readonly #isDryRun: boolean
   readonly #taken: Claim[] = []
 
-  constructor(world: ServiceWorld, isDryRun: boolean) {
-    this.#world = world
+  constructor(context: AllocationContext, isDryRun: boolean) {
+    this.#context = context
     this.#isDryRun = isDryRun
   }
 
   /** Returns false if the claim already exists. */
   async take(claim: Claim): Promise<boolean> {
-    const { main, clock, random } = this.#world
+    const { main, clock, random } = this.#context
     const time = timeText(clock.wallTime())
     const kind = kindOf(claim.object)
     const writer = { name: 'keelson', apiVersion: kind.apiVersion, subresource: '', time }
@@ -49,8 +49,8 @@ export class Claimant {
     }
     try {
       const object = canonicalObject(kind.schema(), claim.object)
-      const birth = { uid: newUid(random), time, within: [] }
-      await createObject(main.store, target, object, async () => birth)
+      const info = { uid: newUid(random), time, within: [] }
+      await createObject(main.store, target, object, async () => info)
       if (!this.#isDryRun) this.#taken.push(claim)
       return true
     } catch (error) {
@@ -61,12 +61,12 @@ export class Claimant {
 
   /** Like `take`, but skips the write if the cache already has the claim. */
   async takeIfFree(claim: Claim): Promise<boolean> {
-    const { registry } = this.#world.main
+    const { registry } = this.#context.main
     await registry.turn()
     return registry.index.get(claim.path) === undefined && this.take(claim)
   }
 
-  giveBack(): Promise<void> {
+  rollBack(): Promise<void> {
     return this.release(this.#taken.splice(0))
   }
 
@@ -77,7 +77,7 @@ export class Claimant {
 
   /** Keeps a claim that another Service holds by now. */
   async #release({ path, object }: Claim): Promise<void> {
-    const { store } = this.#world.main
+    const { store } = this.#context.main
     const stored = await store.read(path)
     const isOurs = stored !== undefined && holderOf(stored.read()) === holderOf(object)
     if (isOurs) await store.remove(path, stored)
@@ -87,6 +87,6 @@ export class Claimant {
 function kindOf({ kind, apiVersion }: JsonObject): Kind {
   kinds ??= new Map(builtInKinds().map((one) => [`${one.apiVersion}/${one.kind}`, one]))
   const found = kinds.get(`${textOf(apiVersion)}/${textOf(kind)}`)
-  if (found === undefined) throw new Error(`there is a kind for claims: ${textOf(kind)}`)
+  if (found === undefined) throw new Error(`no built-in kind for the claim ${textOf(kind)}`)
   return found
 }

@@ -1,30 +1,30 @@
 import type { Random } from '../../../base/index.ts'
 
 /**
- * A range of numbers to allocate. The lowest `kept` are picked last, leaving them for explicit
+ * A range of numbers to allocate. The lowest `staticBand` are picked last, leaving them for explicit
  * requests.
  */
 export interface Pool {
   readonly first: bigint
   readonly last: bigint
-  readonly kept: bigint
+  readonly staticBand: bigint
 }
 
 /** The size of the static band: `size / share`, between 16 and `most`; 0 for pools of up to 16. */
-export function keptOf(size: bigint, share: bigint, most: bigint): bigint {
+export function staticBandOf(size: bigint, share: bigint, most: bigint): bigint {
   const LEAST = 16n
   if (size <= LEAST) return 0n
-  const kept = size / share
-  return kept < LEAST ? LEAST : kept > most ? most : kept
+  const staticBand = size / share
+  return staticBand < LEAST ? LEAST : staticBand > most ? most : staticBand
 }
 
 /**
  * Yields a pool in allocation order: the dynamic band, then the static one, each from a random
  * start.
  */
-export function* numbersOf({ first, last, kept }: Pool, random: Random): Generator<bigint> {
-  yield* around(first + kept, last, random)
-  yield* around(first, first + kept - 1n, random)
+export function* numbersOf({ first, last, staticBand }: Pool, random: Random): Generator<bigint> {
+  yield* around(first + staticBand, last, random)
+  yield* around(first, first + staticBand - 1n, random)
 }
 
 function* around(first: bigint, last: bigint, random: Random): Generator<bigint> {

@@ -28,13 +28,13 @@ export class ServiceClaims {
   /** By API path. */
   readonly #claims = new Map<string, JsonObject>()
   readonly #incomplete: WorkQueue
-  readonly #doubtful: WorkQueue
+  readonly #maybeLeaked: WorkQueue
   #synced: Promise<unknown> = Promise.resolve()
 
   constructor(world: InformerWorld) {
     this.#world = world
     this.#incomplete = new WorkQueue((key) => this.#complete(key), world)
-    this.#doubtful = new WorkQueue((place) => this.#release(place), world)
+    this.#maybeLeaked = new WorkQueue((place) => this.#release(place), world)
   }
 
   /** Runs until the signal aborts. */
@@ -56,7 +56,7 @@ export class ServiceClaims {
       const place = `${url}/${nameOf(now ?? before ?? {})}`
       if (now === undefined) this.#claims.delete(place)
       else this.#claims.set(place, now)
-      this.#doubtful.add(place)
+      this.#maybeLeaked.add(place)
       // Recreate the claim if its Service still needs it.
       if (now === undefined && before !== undefined) this.#incomplete.add(holderOf(before))
     }
@@ -68,7 +68,7 @@ export class ServiceClaims {
     if (now === undefined) this.#services.delete(key)
     else this.#services.set(key, now)
     this.#incomplete.add(key)
-    for (const { url, name } of claimsOf(before ?? {})) this.#doubtful.add(`${url}/${name}`)
+    for (const { url, name } of claimsOf(before ?? {})) this.#maybeLeaked.add(`${url}/${name}`)
   }
 
   /** Creates the missing claims of a Service. */
@@ -99,8 +99,11 @@ export class ServiceClaims {
     if (claimsOf(service).some(({ url, name }) => `${url}/${name}` === place)) return
     const { creationTimestamp, resourceVersion = '' } = metadataOf(claim)
     const age = clock.wallTime() - Date.parse(textOf(creationTimestamp))
-    if (age < GRACE_MS) throw new Error('its service may be about to come')
-    log.warn('a claim without a service is given back', { place, service: holderOf(claim) })
+    if (age < GRACE_MS) throw new Error('the claim is recent, and its Service may still be created')
+    log.warn('releasing an IP or node port claim that no Service uses', {
+      place,
+      service: holderOf(claim),
+    })
     await api.call('DELETE', place, { preconditions: { uid: uidOf(claim), resourceVersion } })
   }
 }

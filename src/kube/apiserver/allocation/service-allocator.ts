@@ -8,7 +8,7 @@ import { ApiError, invalid } from '../api-error.ts'
 import { addressText, parseAddress, parseNetwork, type Family } from '../../api/addresses.ts'
 import { objectsOf, partOf, textOf } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
-import { Claimant, type ServiceWorld } from './claimant.ts'
+import { Claimant, type AllocationContext } from './claimant.ts'
 import { addressClaim, addressesOf, claimsOf, nodePortsOf, portClaim } from './claims.ts'
 import { numbersOf } from './pool.ts'
 import { isWithin, serviceNetwork, type ServiceNetwork } from './service-ranges.ts'
@@ -18,16 +18,16 @@ const FULL = 'range is full'
 /** Allocates the cluster IPs and node ports of Services. */
 export class ServiceAllocator implements Allocator {
   readonly #kind: Kind
-  readonly #world: ServiceWorld
+  readonly #context: AllocationContext
 
-  constructor(kind: Kind, world: ServiceWorld) {
+  constructor(kind: Kind, context: AllocationContext) {
     this.#kind = kind
-    this.#world = world
+    this.#context = context
   }
 
   plan(service: JsonObject, live: JsonObject | undefined): JsonObject {
     const before = live === undefined ? undefined : partOf(live, 'spec')
-    const families = this.#world.ranges.networks.map(({ family }) => family)
+    const families = this.#context.ranges.networks.map(({ family }) => family)
     const { spec, problems } = withFamilies(partOf(service, 'spec'), before, families)
     if (problems.length > 0) throw invalid(this.#kind, nameIn(service), problems)
     return { ...service, spec }
@@ -38,12 +38,12 @@ export class ServiceAllocator implements Allocator {
     live: JsonObject | undefined,
     isDryRun: boolean,
   ): Promise<JsonObject> {
-    const claimant = new Claimant(this.#world, isDryRun)
+    const claimant = new Claimant(this.#context, isDryRun)
     try {
       const addressed = await this.#withAddresses(service, live, claimant)
       return await this.#withPorts(addressed, live, claimant)
     } catch (error) {
-      await claimant.giveBack()
+      await claimant.rollBack()
       throw error
     }
   }
@@ -51,7 +51,7 @@ export class ServiceAllocator implements Allocator {
   async release(before: JsonObject | undefined, now: JsonObject | undefined): Promise<void> {
     const kept = new Set(now === undefined ? [] : claimsOf(now).map(({ path }) => path))
     const left = before === undefined ? [] : claimsOf(before)
-    await new Claimant(this.#world, false).release(left.filter(({ path }) => !kept.has(path)))
+    await new Claimant(this.#context, false).release(left.filter(({ path }) => !kept.has(path)))
   }
 
   async #withAddresses(
@@ -68,12 +68,12 @@ export class ServiceAllocator implements Allocator {
       const address = asked[at]
       if (address === undefined) addresses.push(await this.#anyAddress(service, family, claimant))
       else if (had.has(address)) addresses.push(address)
-      else addresses.push(await this.#thatAddress(service, address, claimant))
+      else addresses.push(await this.#requestedAddress(service, address, claimant))
     }
     return { ...service, spec: { ...spec, clusterIP: addresses[0] ?? '', clusterIPs: addresses } }
   }
 
-  async #thatAddress(service: JsonObject, text: string, claimant: Claimant): Promise<string> {
+  async #requestedAddress(service: JsonObject, text: string, claimant: Claimant): Promise<string> {
     const address = parseAddress(text)
     const isKnown = address !== undefined && this.#networks().some((one) => isWithin(one, address))
     const taken = 'provided IP is already allocated'
@@ -87,7 +87,7 @@ export class ServiceAllocator implements Allocator {
 
   async #anyAddress(service: JsonObject, family: Family, claimant: Claimant): Promise<string> {
     for (const network of this.#networks().filter((one) => one.family === family)) {
-      for (const value of numbersOf(network, this.#world.random)) {
+      for (const value of numbersOf(network, this.#context.random)) {
         const address = addressText({ family, value })
         if (await claimant.takeIfFree(addressClaim(address, service))) return address
       }
@@ -97,7 +97,7 @@ export class ServiceAllocator implements Allocator {
 
   /** The ranges from the server's flags, then those of the usable ServiceCIDR objects. */
   #networks(): readonly ServiceNetwork[] {
-    const { main, ranges } = this.#world
+    const { main, ranges } = this.#context
     const added: ServiceNetwork[] = []
     main.registry.index.visit({ prefix: 'servicecidrs/' }, ({ stored }) => {
       const object = stored.read()
@@ -169,7 +169,7 @@ export class ServiceAllocator implements Allocator {
     port: number,
     claimant: Claimant,
   ): Promise<string | undefined> {
-    const { first, last } = this.#world.ranges.nodePorts
+    const { first, last } = this.#context.ranges.nodePorts
     if (port < first || port > last) {
       return `provided port is not in the valid range. The range of valid ports is ${first}-${last}`
     }
@@ -178,7 +178,7 @@ export class ServiceAllocator implements Allocator {
   }
 
   async #anyPort(service: JsonObject, claimant: Claimant): Promise<number> {
-    const { ranges, random } = this.#world
+    const { ranges, random } = this.#context
     for (const port of numbersOf(ranges.nodePorts, random)) {
       if (await claimant.takeIfFree(portClaim(Number(port), service))) return Number(port)
     }

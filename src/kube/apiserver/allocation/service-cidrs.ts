@@ -11,7 +11,7 @@ import { WorkQueue } from '../../client/work-queue.ts'
 const NETWORKS = '/apis/networking.k8s.io/v1/servicecidrs'
 const ADDRESSES = '/apis/networking.k8s.io/v1/ipaddresses'
 /** Kubernetes' finalizer, so that either implementation can take over from the other. */
-const HOLD = 'networking.k8s.io/service-cidr-finalizer'
+const FINALIZER = 'networking.k8s.io/service-cidr-finalizer'
 /** An API server that has not seen the deletion yet may still allocate from the range. */
 const GRACE_MS = 10_000
 const MERGE = 'merge-patch+json'
@@ -52,20 +52,21 @@ export class ServiceNetworks {
     if (network === undefined) return
     const { resourceVersion = '', deletionTimestamp } = metadataOf(network)
     const finalizers = finalizersOf(network)
-    const isHeld = finalizers.includes(HOLD)
+    const isHeld = finalizers.includes(FINALIZER)
     const place = `${NETWORKS}/${nameOf(network)}`
     const hold = (next: readonly string[]): Promise<unknown> => {
       const metadata = { resourceVersion, finalizers: [...next] }
       return this.#world.api.call('PATCH', place, { metadata }, MERGE)
     }
-    if (deletionTimestamp === undefined) return void (isHeld || (await hold([...finalizers, HOLD])))
+    if (deletionTimestamp === undefined)
+      return void (isHeld || (await hold([...finalizers, FINALIZER])))
     if (!isHeld) return
-    if (this.#isUsed(network)) return this.#tellUsed(network)
+    if (this.#isUsed(network)) return this.#reportInUse(network)
     const { clock } = this.#world
     const leftMs = Date.parse(textIn(metadataOf(network), 'deletionTimestamp')) + GRACE_MS
     const waitMs = leftMs - clock.wallTime()
     if (waitMs > 0) clock.after(waitMs, () => this.#queue.add(uid))
-    else await hold(finalizers.filter((one) => one !== HOLD))
+    else await hold(finalizers.filter((one) => one !== FINALIZER))
   }
 
   /** Whether an allocated IP lies in this ServiceCIDR and in no other that remains. */
@@ -81,7 +82,7 @@ export class ServiceNetworks {
     return false
   }
 
-  async #tellUsed(network: JsonObject): Promise<void> {
+  async #reportInUse(network: JsonObject): Promise<void> {
     const conditions = objectsOf(partOf(network, 'status')['conditions'])
     if (conditions.some(({ reason }) => reason === 'Terminating')) return
     const { api, clock } = this.#world

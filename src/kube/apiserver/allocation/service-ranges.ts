@@ -6,7 +6,7 @@ import {
   type Family,
   type Network,
 } from '../../api/addresses.ts'
-import { keptOf, type Pool } from './pool.ts'
+import { staticBandOf, type Pool } from './pool.ts'
 
 /** The ranges from which Services get cluster IPs and node ports. */
 export interface ServiceRanges {
@@ -37,11 +37,12 @@ export function readRanges(
     if (network !== undefined && network.length >= SHORTEST[network.address.family]) {
       return serviceNetwork(network)
     }
-    const why = network === undefined ? 'is no network' : 'is too large: the mask must be >= 64'
+    const why =
+      network === undefined ? 'is not a valid CIDR' : 'is too large: the mask must be >= 64'
     throw new Error(`--service-cluster-ip-range: ${text} ${why}`)
   })
   if (read.length > 2 || (read.length === 2 && read[0]?.family === read[1]?.family)) {
-    throw new Error('--service-cluster-ip-range takes one network of each family')
+    throw new Error('--service-cluster-ip-range takes at most one CIDR per IP family')
   }
   return { networks: read, nodePorts: readPorts(nodePorts) }
 }
@@ -53,7 +54,7 @@ export function serviceNetwork(network: Network): ServiceNetwork {
   const first = lowest + 1n
   const last = family === 'IPv4' ? highest - 1n : highest
   const text = `${addressText({ family, value: lowest })}/${network.length}`
-  return { family, text, first, last, kept: keptOf(highest - lowest + 1n, 16n, 256n) }
+  return { family, text, first, last, staticBand: staticBandOf(highest - lowest + 1n, 16n, 256n) }
 }
 
 export function isWithin({ family, first, last }: ServiceNetwork, address: Address): boolean {
@@ -65,7 +66,7 @@ function readPorts(text: string): Pool {
   const first = BigInt(from ?? 0)
   const last = BigInt(to ?? 0)
   if (first < 1n || last < first || last > 65_535n) {
-    throw new Error(`--service-node-port-range: ${text} is no range of ports, as 30000-32767`)
+    throw new Error(`--service-node-port-range: ${text} is not a port range such as 30000-32767`)
   }
-  return { first, last, kept: keptOf(last - first + 1n, 32n, 128n) }
+  return { first, last, staticBand: staticBandOf(last - first + 1n, 32n, 128n) }
 }

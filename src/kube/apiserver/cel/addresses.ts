@@ -83,7 +83,7 @@ function containsNetwork(outer: Cidr, inner: Cidr): boolean {
 /** Kubernetes' IP and CIDR libraries. */
 export const addresses: CelLibrary = {
   types: { Ip, Cidr },
-  spaces: ['ip'],
+  namespaces: ['ip'],
   functions: {
     'ip(string): Ip': ip,
     'isIP(string): bool': (text: string) => readIp(text) !== undefined,

@@ -6,9 +6,9 @@ import { register } from './library.ts'
 import { lists } from './lists.ts'
 import { pairs } from './pairs.ts'
 import { quantities } from './quantities.ts'
-import { texts } from './strings.ts'
+import { strings } from './strings.ts'
 import { urls } from './urls.ts'
-import { versions } from './semver.ts'
+import { semver } from './semver.ts'
 import { compiledOnce } from './compiled.ts'
 import { metered } from './metered-rule.ts'
 import { withPlainLoops } from './paired-loops.ts'
@@ -31,7 +31,7 @@ for (const type of ['Duration', 'Timestamp']) {
   const name = `google.protobuf.${type}`
   environment.registerFunction(`${type.toLowerCase()}(${name}): ${name}`, (value: unknown) => value)
 }
-for (const library of [addresses, formats, lists, pairs, quantities, texts, urls, versions]) {
+for (const library of [addresses, formats, lists, pairs, quantities, strings, urls, semver]) {
   register(environment, library)
 }
 
@@ -40,7 +40,7 @@ export const celRule = compiledOnce((text): CelRule => {
   const plain = withPlainLoops(text, environment.parse(text).ast)
   const rule = environment.parse(metered(plain, environment.parse(plain).ast))
   const { valid, error } = rule.check()
-  if (!valid) throw error ?? new Error('it does not hold together')
+  if (!valid) throw error ?? new Error('the expression failed type checking')
   return rule
 })
 

@@ -7,8 +7,8 @@ import {
   subdomainProblem,
 } from '../validation/names.ts'
 import { entryOf } from '../../api/json.ts'
-import { spaceType, type CelLibrary } from './library.ts'
-import { readLink } from './urls.ts'
+import { namespaceType, type CelLibrary } from './library.ts'
+import { parseUrl } from './urls.ts'
 
 /** CEL's named format type. */
 class Format {
@@ -56,7 +56,7 @@ function isDateTime(text: string): boolean {
 
 function linkProblem(text: string): string | undefined {
   try {
-    readLink(text)
+    parseUrl(text)
     return undefined
   } catch (error) {
     return errorText(error)
@@ -80,12 +80,12 @@ const FORMATS: Readonly<Record<string, Format>> = {
   datetime: matching(isDateTime, 'invalid datetime'),
 }
 
-const SPACE = spaceType('format')
+const SPACE = namespaceType('format')
 
 /** Kubernetes' format library. */
 export const formats: CelLibrary = {
   types: { Format },
-  spaces: ['format'],
+  namespaces: ['format'],
   functions: {
     ...Object.fromEntries(
       Object.entries(FORMATS).map(([name, format]) => [`${SPACE}.${name}(): Format`, () => format]),

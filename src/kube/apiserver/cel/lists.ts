@@ -55,7 +55,8 @@ function isWithin(all: readonly unknown[], some: readonly unknown[]): boolean {
 export function sorted<T>(list: readonly T[], by: (item: T) => Comparable): readonly T[] {
   const keyed = list.map((item) => ({ item, key: by(item) }))
   const types = new Set(keyed.map(({ key }) => (key instanceof Date ? 'date' : typeof key)))
-  if (types.size > 1 || types.has('object')) throw new Error('list elements must have one order')
+  if (types.size > 1 || types.has('object'))
+    throw new Error('list elements must be of one comparable type')
   keyed.sort((a, b) => (a.key < b.key ? -1 : Number(a.key > b.key)))
   return keyed.map(({ item }) => item)
 }
@@ -92,7 +93,7 @@ function range(_: object, end: bigint): readonly bigint[] {
 
 /** Kubernetes' list library, and CEL's list and set extensions. */
 export const lists: CelLibrary = {
-  spaces: ['sets', 'lists'],
+  namespaces: ['sets', 'lists'],
   functions: {
     'list<V>.isSorted(): bool': isSorted,
     'list<V>.sum(): V': sum,

@@ -6,7 +6,7 @@ type Pair = readonly [key: unknown, value: unknown]
 function pairsOf(all: unknown): readonly Pair[] {
   if (Array.isArray(all)) return all.map((value: unknown, at) => [BigInt(at), value])
   if (typeof all === 'object' && all !== null) return Object.entries(all)
-  throw new Error('only lists and maps have keys and values')
+  throw new Error('a two-variable comprehension requires a list or a map')
 }
 
 function mapOf(found: readonly Pair[]): object {

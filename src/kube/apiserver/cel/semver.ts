@@ -40,7 +40,7 @@ function whole(text: string): string {
 
 function version(text: string, isLoose = false): Version {
   const found = readVersion(text, isLoose)
-  if (found === undefined) throw new Error(`${JSON.stringify(text)} is no semantic version`)
+  if (found === undefined) throw new Error(`${JSON.stringify(text)} is not a semantic version`)
   return found
 }
 
@@ -71,7 +71,7 @@ function compareParts(a: string, b: string): bigint {
 }
 
 /** Kubernetes' semver library. */
-export const versions: CelLibrary = {
+export const semver: CelLibrary = {
   types: { Semver: Version },
   functions: {
     'semver(string): Semver': version,

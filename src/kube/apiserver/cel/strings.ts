@@ -3,13 +3,13 @@ import { spend } from './budget.ts'
 import { linearPattern, type LinearPattern } from './linear-pattern.ts'
 
 /** Compiles a pattern and charges the worst case of a match: pattern length times text length. */
-function paidPattern(text: string, pattern: string): LinearPattern {
+function meteredPattern(text: string, pattern: string): LinearPattern {
   spend(1 + (text.length * pattern.length) / 4000)
   return linearPattern(pattern)
 }
 
 function findAll(text: string, pattern: string, most = -1n): readonly string[] {
-  return paidPattern(text, pattern).findAll(text, most < 0n ? Infinity : Number(most))
+  return meteredPattern(text, pattern).findAll(text, most < 0n ? Infinity : Number(most))
 }
 
 function replace(text: string, from: string, to: string, most = -1n): string {
@@ -35,7 +35,7 @@ function format(text: string, values: readonly unknown[]): string {
     if (next >= values.length) throw new Error(`index ${next} out of range`)
     return written(values[next++], letter, Number(precision ?? 6), verb)
   })
-  if (next < values.length) throw new Error('there are more values than places for them')
+  if (next < values.length) throw new Error('the format string has fewer verbs than arguments')
   return whole
 }
 
@@ -52,7 +52,7 @@ function written(value: unknown, letter: string, precision: number, verb: string
     const hex = Buffer.from(value).toString('hex')
     return letter === 'X' ? hex.toUpperCase() : hex
   }
-  if (typeof value !== 'bigint') throw new Error(`${verb} wants a whole number`)
+  if (typeof value !== 'bigint') throw new Error(`${verb} requires an integer`)
   const digits = value.toString(radix)
   return letter === 'X' ? digits.toUpperCase() : digits
 }
@@ -68,10 +68,10 @@ function plain(value: unknown): string {
 }
 
 /** Kubernetes' regex library, and the CEL string extensions that the engine lacks. */
-export const texts: CelLibrary = {
+export const strings: CelLibrary = {
   functions: {
     'string.matchesInTime(string): bool': (text: string, pattern: string) =>
-      paidPattern(text, pattern).test(text),
+      meteredPattern(text, pattern).test(text),
     'string.find(string): string': (text: string, pattern: string) =>
       findAll(text, pattern, 1n)[0] ?? '',
     'string.findAll(string): list<string>': findAll,

@@ -2,7 +2,7 @@ import type { CelLibrary } from './library.ts'
 import { parseAddress } from '../../api/addresses.ts'
 
 /** CEL's URL type. */
-class Link {
+class Url {
   readonly scheme: string
   /** Includes the port. */
   readonly host: string
@@ -28,7 +28,7 @@ const PLAIN_PATH = /^[\w\-.~!$&'()*+,;=:@/%[\]]*$/
  * Parses an absolute URL or absolute path like Go's `ParseRequestURI`, which defines validity in
  * Kubernetes. Throws if invalid.
  */
-export function readLink(text: string): Link {
+export function parseUrl(text: string): Url {
   const fail = (why: string): never => {
     throw new Error(`parse ${JSON.stringify(text)}: ${why}`)
   }
@@ -40,7 +40,7 @@ export function readLink(text: string): Link {
   const [, scheme = '', rest = '', query = ''] = WHOLE.exec(text) ?? []
   if (!rest.startsWith('/')) {
     if (scheme === '' && text !== '*') fail('invalid URI for request')
-    return new Link(scheme.toLowerCase(), '', '', query)
+    return new Url(scheme.toLowerCase(), '', '', query)
   }
   const [, authority = '', path = rest] = scheme === '' ? [] : (AUTHORITY.exec(rest) ?? [])
   const user = authority.slice(0, Math.max(0, authority.lastIndexOf('@')))
@@ -51,7 +51,7 @@ export function readLink(text: string): Link {
   if (escape !== null) {
     fail(`invalid URL escape ${JSON.stringify(path.slice(escape.index, escape.index + 3))}`)
   }
-  return new Link(scheme.toLowerCase(), host, path, query)
+  return new Url(scheme.toLowerCase(), host, path, query)
 }
 
 /** For http and https only a port may follow a colon. Other schemes may list several hosts. */
@@ -66,24 +66,24 @@ function isHost(text: string, isWeb: boolean): boolean {
 }
 
 /** Drops the fragment; the URL must be valid both with and without it. */
-function url(text: string): Link {
-  readLink(text)
-  return readLink(text.split('#', 1)[0] ?? '')
+function url(text: string): Url {
+  parseUrl(text)
+  return parseUrl(text.split('#', 1)[0] ?? '')
 }
 
 function isUrl(text: string): boolean {
   try {
-    return readLink(text) !== undefined
+    return parseUrl(text) !== undefined
   } catch {
     return false
   }
 }
 
-function hostname({ host }: Link): string {
+function hostname({ host }: Url): string {
   return host.replace(/:\d*$/, '').replace(/^\[(.*)\]$/, '$1')
 }
 
-function escapedPath({ path }: Link): string {
+function escapedPath({ path }: Url): string {
   if (PLAIN_PATH.test(path)) return path
   return encodeURIComponent(unescaped(path) ?? path)
     .replace(/%(?:24|26|2B|2C|2F|3A|3B|3D|40)/g, decodeURIComponent)
@@ -99,7 +99,7 @@ function unescaped(text: string): string | undefined {
   }
 }
 
-function queryOf({ query }: Link): ReadonlyMap<string, readonly string[]> {
+function queryOf({ query }: Url): ReadonlyMap<string, readonly string[]> {
   const found = new Map<string, string[]>()
   for (const pair of query.split('&')) {
     if (pair === '' || pair.includes(';')) continue
@@ -112,18 +112,18 @@ function queryOf({ query }: Link): ReadonlyMap<string, readonly string[]> {
 
 /** Kubernetes' URL library. */
 export const urls: CelLibrary = {
-  types: { URL: Link },
+  types: { URL: Url },
   functions: {
     'url(string): URL': url,
     'isURL(string): bool': isUrl,
-    'URL.getScheme(): string': ({ scheme }: Link) => scheme,
-    'URL.getHost(): string': ({ host }: Link) => host,
+    'URL.getScheme(): string': ({ scheme }: Url) => scheme,
+    'URL.getHost(): string': ({ host }: Url) => host,
     'URL.getHostname(): string': hostname,
-    'URL.getPort(): string': ({ host }: Link) => /:(\d*)$/.exec(host)?.[1] ?? '',
+    'URL.getPort(): string': ({ host }: Url) => /:(\d*)$/.exec(host)?.[1] ?? '',
     'URL.getEscapedPath(): string': escapedPath,
     'URL.getQuery(): map<string, list<string>>': queryOf,
   },
   operators: {
-    'URL == URL': (a: Link, b: Link) => Object.values(a).join('\n') === Object.values(b).join('\n'),
+    'URL == URL': (a: Url, b: Url) => Object.values(a).join('\n') === Object.values(b).join('\n'),
   },
 }

@@ -3,7 +3,7 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { serviceEndpoint } from '../aggregation/service-endpoints.ts'
 import { convertByWebhook } from './convert-custom.ts'
 import type { CustomKind } from './custom-kinds.ts'
-import { askWebhook, type WebhookPlace } from './webhook.ts'
+import { callWebhook, type WebhookTarget } from './webhook.ts'
 import { withMetadata } from '../../api/metadata.ts'
 import { canonicalObject } from '../../api/canonical.ts'
 import { withDefaults } from '../../api/defaults.ts'
@@ -15,10 +15,10 @@ import { ApiError } from '../api-error.ts'
 import type { Call } from '../http/request.ts'
 import { ConvertingStore, type Convert } from './converting-store.ts'
 import { newUid } from '../verbs/generate-name.ts'
-import type { World } from '../context.ts'
+import type { ApiContext } from '../context.ts'
 
 /** The size at which a batch for the webhook is closed. */
-const QUESTION_BYTES = 1 << 20
+const BATCH_BYTES = 1 << 20
 
 /**
  * Converts custom resources through their webhooks. An object is sent once per target version. The
@@ -36,7 +36,7 @@ export class Conversions {
   }
 
   /** Wraps a request's storage so that handlers see objects in the requested version. */
-  seen(world: World, call: Call): { readonly world: World; readonly call: Call } {
+  seen(world: ApiContext, call: Call): { readonly world: ApiContext; readonly call: Call } {
     const { kind, storedAs } = call
     const convert = this.of(kind)
     if (convert === undefined) return { world, call }
@@ -50,7 +50,7 @@ export class Conversions {
     if (webhook === undefined) return undefined
     return async (objects, wanted) => {
       const left = objects.filter((one) => this.#find(one, wanted) === undefined)
-      for (const some of portions(left)) await this.#ask(webhook, some, wanted)
+      for (const some of batches(left)) await this.#ask(webhook, some, wanted)
       return objects.map((one) => {
         const text = this.#find(one, wanted) ?? one.text
         const isSame = text.buffer === one.text.buffer
@@ -73,7 +73,7 @@ export class Conversions {
     )
     const uid = newUid(this.#random)
     const ask = async (review: JsonObject): Promise<JsonObject> =>
-      askWebhook(this.#placeOf(partOf(webhook, 'clientConfig')), review)
+      callWebhook(this.#placeOf(partOf(webhook, 'clientConfig')), review)
     const made = await convertByWebhook(
       ask,
       spoken as readonly string[],
@@ -93,7 +93,7 @@ export class Conversions {
   }
 
   /** Resolves a `clientConfig`. Throws if its Service has no endpoint. */
-  #placeOf(config: JsonObject): WebhookPlace {
+  #placeOf(config: JsonObject): WebhookTarget {
     const ca = Buffer.from(textIn(config, 'caBundle'), 'base64').toString().trim()
     const { url, service } = config
     if (service === undefined) return { url: new URL(textOf(url)), ca }
@@ -105,13 +105,13 @@ export class Conversions {
   }
 }
 
-function* portions(objects: readonly StoredObject[]): Generator<readonly StoredObject[]> {
+function* batches(objects: readonly StoredObject[]): Generator<readonly StoredObject[]> {
   let some: StoredObject[] = []
   let size = 0
   for (const one of objects) {
     some.push(one)
     size += one.text.length
-    if (size < QUESTION_BYTES) continue
+    if (size < BATCH_BYTES) continue
     yield some
     ;[some, size] = [[], 0]
   }

@@ -25,7 +25,7 @@ export class ConvertingStore implements ObjectAccess {
   }
 
   async read(path: string): Promise<StoredObject | undefined> {
-    return this.#seen(await this.#store.read(path))
+    return this.#convertStored(await this.#store.read(path))
   }
 
   async write(
@@ -35,21 +35,21 @@ export class ConvertingStore implements ObjectAccess {
     within?: readonly StoredObject[],
   ): Promise<WriteResult> {
     const [kept] = await this.#convert([new StoredObject(path, 0, text)], this.#storedAs)
-    return this.#told(await this.#store.write(path, seen, kept?.text ?? text, within))
+    return this.#convertResult(await this.#store.write(path, seen, kept?.text ?? text, within))
   }
 
   async remove(path: string, seen: StoredObject): Promise<WriteResult> {
-    return this.#told(await this.#store.remove(path, seen))
+    return this.#convertResult(await this.#store.remove(path, seen))
   }
 
-  async #told(result: WriteResult): Promise<WriteResult> {
-    const stored = await this.#seen(result.stored)
+  async #convertResult(result: WriteResult): Promise<WriteResult> {
+    const stored = await this.#convertStored(result.stored)
     return result.type === 'done'
       ? { type: 'done', stored: stored ?? result.stored }
       : { ...result, stored }
   }
 
-  async #seen(stored: StoredObject | undefined): Promise<StoredObject | undefined> {
+  async #convertStored(stored: StoredObject | undefined): Promise<StoredObject | undefined> {
     return stored === undefined ? undefined : (await this.#convert([stored], this.#kind))[0]
   }
 }

@@ -80,7 +80,7 @@ function schemaProblems(schema: JsonObject, at: string): readonly Problem[] {
   ]
   return [
     ...found,
-    ...wordProblems(schema, at),
+    ...keywordProblems(schema, at),
     ...textProblems(schema, at),
     ...inner.flatMap(([step, one, what]) => partProblems(one, `${at}.${step}`, what)),
   ]
@@ -97,7 +97,7 @@ function partProblems(schema: JsonValue, at: string, what: string): readonly Pro
 }
 
 /** Refuses schema keywords that are unsupported or too slow to check. */
-function wordProblems(schema: JsonObject, at: string): readonly Problem[] {
+function keywordProblems(schema: JsonObject, at: string): readonly Problem[] {
   const type = textIn(schema, 'type')
   const slow = 'uniqueItems cannot be set to true since the runtime complexity becomes quadratic'
   return [

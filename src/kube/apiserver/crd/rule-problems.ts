@@ -14,7 +14,7 @@ import { celRule, optional } from '../cel/cel.ts'
 import { celValue, schemaOf } from '../cel/values.ts'
 import { formerItems } from './unchanged.ts'
 
-const BROKE =
+const BUDGET_EXCEEDED =
   'validation failed due to running out of cost budget, no further validation rules will be run'
 
 /** Evaluates a CRD's `x-kubernetes-validations` on an object; `live` supplies `oldSelf`. */
@@ -35,7 +35,7 @@ function within(
 ): readonly Problem[] {
   if (value === null || isOverBudget()) return []
   const own = objectsOf(schema['x-kubernetes-validations']).flatMap((rule) => {
-    return isOverBudget() ? [] : judged(rule, schema, value, live, at)
+    return isOverBudget() ? [] : evaluate(rule, schema, value, live, at)
   })
   return [...own, ...inside(schema, value, live, at)]
 }
@@ -62,7 +62,7 @@ function inside(
   })
 }
 
-function judged(
+function evaluate(
   rule: JsonObject,
   schema: JsonObject,
   value: JsonValue,
@@ -83,12 +83,12 @@ function judged(
   const shown = typeof value === 'object' ? textIn(schema, 'type') || 'object' : value
   try {
     const holds = celRule(text)(variables)
-    if (isOverBudget()) return [invalidValue(at, shown, BROKE)]
+    if (isOverBudget()) return [invalidValue(at, shown, BUDGET_EXCEEDED)]
     return holds === true ? [] : [broken(rule, shown, at, messageOf(rule, variables))]
   } catch (error) {
     const said = textIn(rule, 'message') || text
     const why = `${errorText(error).split('\n', 1)[0] ?? ''} evaluating rule: ${said.trim()}`
-    return [invalidValue(at, shown, isOverBudget() ? BROKE : why)]
+    return [invalidValue(at, shown, isOverBudget() ? BUDGET_EXCEEDED : why)]
   }
 }
 

@@ -55,7 +55,7 @@ const compiled = new WeakMap<JsonObject, ValidateFunction>()
 /**
  * Errors after which CEL rules are skipped, because the object lacks the shape that they assume.
  */
-const FORMLESS = new Set([
+const BLOCKING_REASONS = new Set([
   'FieldValueNotSupported',
   'FieldValueRequired',
   'FieldValueTooLong',
@@ -92,7 +92,7 @@ export function customProblems(
   // Ratcheting: an object that already had duplicates can still be updated.
   const wasRepeated = live !== undefined && repeatedValues(openApi, live).length > 0
   const found = [...wrong, ...(wasRepeated ? [] : repeatedValues(openApi, object))]
-  if (!found.some(({ reason }) => FORMLESS.has(reason))) {
+  if (!found.some(({ reason }) => BLOCKING_REASONS.has(reason))) {
     return [...found, ...ruleProblems(openApi, object, live)]
   }
   return hasRules(openApi) ? [...found, UNCHECKED] : found
@@ -208,7 +208,7 @@ function problemOf({ keyword, instancePath, params, data }: ErrorObject): readon
     case 'if':
       return []
     default:
-      return [invalidValue(field, value, `${body} must fulfil ${keyword}`)]
+      return [invalidValue(field, value, `${body} must satisfy ${keyword}`)]
   }
 }
 

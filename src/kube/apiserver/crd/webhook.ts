@@ -5,7 +5,7 @@ import { isObject } from '../../api/json.ts'
 import { parseJson } from '../../api/nesting.ts'
 
 /** How to reach a webhook. */
-export interface WebhookPlace {
+export interface WebhookTarget {
   /** Gives the path, the Host header and the TLS server name. */
   readonly url: URL
   /** The address to connect to, if not the URL's host. */
@@ -20,17 +20,17 @@ const TIMEOUT_S = 30
 const ANSWER_BYTES_MAX = 16 << 20
 
 /** Calls a webhook, with limits on time and response size. Rejects with the cause of a failure. */
-export async function askWebhook(place: WebhookPlace, question: JsonObject): Promise<JsonObject> {
+export async function callWebhook(target: WebhookTarget, review: JsonObject): Promise<JsonObject> {
   try {
-    return await ask(place, Buffer.from(JSON.stringify(question)))
+    return await ask(target, Buffer.from(JSON.stringify(review)))
   } catch (error) {
     const isLate = error instanceof Error && error.name === 'TimeoutError'
     const why = isLate ? 'context deadline exceeded' : errorText(error)
-    throw new Error(`Post "${place.url.href}?timeout=${TIMEOUT_S}s": ${why}`, { cause: error })
+    throw new Error(`Post "${target.url.href}?timeout=${TIMEOUT_S}s": ${why}`, { cause: error })
   }
 }
 
-function ask({ url, host, port, ca }: WebhookPlace, body: Buffer): Promise<JsonObject> {
+function ask({ url, host, port, ca }: WebhookTarget, body: Buffer): Promise<JsonObject> {
   const signal = AbortSignal.timeout(TIMEOUT_S * 1000)
   const address = {
     host: host ?? url.hostname.replace(/^\[|\]$/g, ''),
@@ -53,7 +53,7 @@ function ask({ url, host, port, ca }: WebhookPlace, body: Buffer): Promise<JsonO
         pieces.push(piece)
         size += piece.length
         if (size > ANSWER_BYTES_MAX) {
-          response.destroy(new Error(`the answer is longer than ${ANSWER_BYTES_MAX} bytes`))
+          response.destroy(new Error(`the response is larger than ${ANSWER_BYTES_MAX} bytes`))
         }
       })
       response.once('error', reject)
@@ -76,5 +76,5 @@ function answerIn(status: number, text: string): JsonObject {
   }
   const answer = parseJson(text)
   if (isObject(answer)) return answer
-  throw new Error('the answer is no object')
+  throw new Error('the response is not a JSON object')
 }

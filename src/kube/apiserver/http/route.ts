@@ -5,12 +5,12 @@ import type { Call } from './request.ts'
 import { remove, removeMany } from '../verbs/delete-verbs.ts'
 import type { Target } from './request-path.ts'
 import { create, get, list, patch, update } from '../verbs/verbs.ts'
-import type { Outcome, World } from '../context.ts'
+import type { Outcome, ApiContext } from '../context.ts'
 
 /** A handler, with the verb under which discovery and authorization know it. */
 interface Route {
   readonly verb: string
-  readonly run: (world: World, call: Call) => Promise<Outcome>
+  readonly run: (world: ApiContext, call: Call) => Promise<Outcome>
 }
 
 const ROUTES: Readonly<Record<string, Route>> = {

@@ -2,7 +2,7 @@ import { promisify } from 'node:util'
 import { gunzip, gzipSync } from 'node:zlib'
 import type { ForeignTypes } from '../aggregation/remote-openapi.ts'
 import { builtInKinds, type Kind } from '../../api/kinds.ts'
-import { byVersion, markOf } from './kind-hashes.ts'
+import { byVersion, kindsHash } from './kind-hashes.ts'
 import { swaggerNames, swaggerProtobufPieces, versionPieces } from './open-api-pieces.ts'
 
 const unpack = promisify(gunzip)
@@ -55,5 +55,5 @@ async function unpacked(form: Form, kinds: readonly Kind[]): Promise<Buffer | un
 }
 
 function placeOf(form: Form, kinds: readonly Kind[]): string {
-  return `${form} ${markOf(kinds)}`
+  return `${form} ${kindsHash(kinds)}`
 }

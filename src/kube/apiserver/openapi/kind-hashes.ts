@@ -1,26 +1,26 @@
 import { createHash } from 'node:crypto'
 import type { Kind } from '../../api/kinds.ts'
-import { allWords } from '../../api/descriptions.ts'
+import { allDescriptions } from '../../api/descriptions.ts'
 import { typesTable } from '../../api/generated/types-table.ts'
 
-const marks = new WeakMap<Kind, string>()
-let tableMark: string | undefined
+const hashes = new WeakMap<Kind, string>()
+let tableHash: string | undefined
 
 /**
  * A hash that changes whenever the OpenAPI document of these kinds does. It is computed without
  * building the document, because a client that reads the index fetches only one or two.
  */
-export function markOf(kinds: readonly Kind[]): string {
-  return hashOf(kinds.map(markOfOne).join(''))
+export function kindsHash(kinds: readonly Kind[]): string {
+  return hashOf(kinds.map(kindHash).join(''))
 }
 
-function markOfOne(kind: Kind): string {
-  const known = marks.get(kind)
+function kindHash(kind: Kind): string {
+  const known = hashes.get(kind)
   if (known !== undefined) return known
-  tableMark ??= hashOf(typesTable + allWords)
-  const mark = hashOf(tableMark + JSON.stringify(kind))
-  marks.set(kind, mark)
-  return mark
+  tableHash ??= hashOf(typesTable + allDescriptions)
+  const hash = hashOf(tableHash + JSON.stringify(kind))
+  hashes.set(kind, hash)
+  return hash
 }
 
 /** SHA-256 in upper-case hex, for ETags and `hash` parameters. */

@@ -8,7 +8,7 @@ import type { TypeSchema } from '../../api/schema.ts'
 import { openApiName } from '../../api/type-names.ts'
 import { typeSchema } from '../../api/types.ts'
 import { definedSchema } from './defined-schema.ts'
-import { isGivenBack } from '../verbs/returns-deleted.ts'
+import { returnsDeletedObject } from '../verbs/returns-deleted.ts'
 import { swaggerProtobuf } from './swagger-protobuf.ts'
 
 const INFO = { title: 'Kubernetes', version: 'v1.37.2' } as const
@@ -50,18 +50,18 @@ export function swaggerNames(kinds: readonly Kind[]): readonly string[] {
 
 /**
  * Yields the Swagger document in protobuf. Concatenated messages merge, so the output can follow an
- * earlier document; `told` names the definitions which that one has.
+ * earlier document; `existing` names the definitions which that one has.
  */
 export function* swaggerProtobufPieces(
   kinds: readonly Kind[],
   others: readonly ForeignTypes[] = [],
-  told: readonly string[] = [],
+  existing: readonly string[] = [],
 ): Generator<Uint8Array, void, void> {
   yield swaggerProtobuf({ swagger: '2.0', info: INFO })
   for (const [path, item] of joined(pathsOf(kinds, 'v2'), others, 'paths')) {
     yield swaggerProtobuf({ paths: { [path]: item } })
   }
-  for (const [name, schema] of joined(schemasOf(kinds, 'v2'), others, 'definitions', told)) {
+  for (const [name, schema] of joined(schemasOf(kinds, 'v2'), others, 'definitions', existing)) {
     yield swaggerProtobuf({ definitions: { [name]: schema } })
   }
 }
@@ -71,9 +71,9 @@ function* joined(
   own: Iterable<Entry>,
   others: readonly ForeignTypes[],
   part: keyof ForeignTypes,
-  told: readonly string[] = [],
+  existing: readonly string[] = [],
 ): Generator<Entry, void, void> {
-  const names = new Set(told)
+  const names = new Set(existing)
   for (const entry of own) {
     if (names.has(entry[0])) continue
     names.add(entry[0])
@@ -153,7 +153,9 @@ function* pathsOf(kinds: readonly Kind[], version: OpenApiVersion): Generator<En
       get: call('get', false),
       ...has('update', { put: call('put', true) }),
       ...has('patch', { patch: call('patch', true) }),
-      ...has('delete', { delete: call('delete', false, isGivenBack(kind) ? own : STATUS) }),
+      ...has('delete', {
+        delete: call('delete', false, returnsDeletedObject(kind) ? own : STATUS),
+      }),
     }
     yield [`${home}/${plural}/{name}`, one]
   }

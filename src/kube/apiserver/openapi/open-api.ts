@@ -2,7 +2,7 @@ import type { JsonObject } from '../../../proto/index.ts'
 import type { ForeignDescription } from '../aggregation/remote-discovery.ts'
 import type { ForeignTypes } from '../aggregation/remote-openapi.ts'
 import { versionPath, type Kind } from '../../api/kinds.ts'
-import { byVersion, hashOf, markOf } from './kind-hashes.ts'
+import { byVersion, hashOf, kindsHash } from './kind-hashes.ts'
 import { swaggerPieces } from './open-api-pieces.ts'
 import { swaggerProtobufDocument, versionDocument } from './built-in-documents.ts'
 
@@ -51,7 +51,7 @@ export class OpenApi {
     const paths: Record<string, JsonObject> = {}
     for (const [apiVersion, kinds] of byVersion(this.#kinds())) {
       const place = versionPath(apiVersion).slice(1)
-      paths[place] = { serverRelativeURL: `/openapi/v3/${place}?hash=${markOf(kinds)}` }
+      paths[place] = { serverRelativeURL: `/openapi/v3/${place}?hash=${kindsHash(kinds)}` }
     }
     for (const { version, openApi } of others) {
       if (openApi !== '') paths[`apis/${version.apiVersion}`] = { serverRelativeURL: openApi }

@@ -10,7 +10,7 @@ import { aggregated, coreVersions, groupInfo, groupList, resourceList } from './
 import type { KindTable } from '../kind-table.ts'
 import { readParameters } from '../http/negotiate.ts'
 import { documentOf, OpenApi, type Document } from './open-api.ts'
-import type { World } from '../context.ts'
+import type { ApiContext } from '../context.ts'
 
 /** The Kubernetes version that this server implements. */
 const VERSION: JsonObject = {
@@ -35,26 +35,26 @@ export class SelfDescription {
   readonly #others: ForeignServers
   readonly #described: ForeignAnswers<ForeignDescription>
   readonly #types: ForeignAnswers<ForeignTypes>
-  readonly #world: Pick<World, 'tokens' | 'main'>
+  readonly #context: Pick<ApiContext, 'tokens' | 'main'>
   readonly #openApi: OpenApi
 
   constructor(
     kinds: KindTable,
     others: ForeignServers,
-    world: Pick<World, 'tokens' | 'main' | 'clock'>,
+    context: Pick<ApiContext, 'tokens' | 'main' | 'clock'>,
   ) {
     this.#kinds = kinds
     this.#others = others
-    this.#described = new ForeignAnswers(others, world.clock, (version, before) => {
+    this.#described = new ForeignAnswers(others, context.clock, (version, before) => {
       return describe(others, version, before)
     })
-    this.#types = new ForeignAnswers(others, world.clock, (version, before) => {
+    this.#types = new ForeignAnswers(others, context.clock, (version, before) => {
       return typesOf(others, version, before)
     })
-    this.#world = world
+    this.#context = context
     this.#openApi = new OpenApi(
       () => kinds.all,
-      () => world.main.registry.turn(),
+      () => context.main.registry.turn(),
     )
   }
 
@@ -64,7 +64,7 @@ export class SelfDescription {
     const accept = headers.accept ?? ''
     if (place.startsWith('/openapi/')) return this.#document(place, accept)
     if (place === KEYS) {
-      const pieces = [jsonBytes(await this.#world.tokens.keySet())]
+      const pieces = [jsonBytes(await this.#context.tokens.keySet())]
       return { status: 200, type: 'application/jwk-set+json', pieces }
     }
     const version = place === '/api' || place === '/apis' ? discoveryVersion(accept) : undefined

@@ -15,7 +15,10 @@ const SOURCES: readonly JsonObject[] = [
 ]
 
 /** Returns a new pod's spec with its service account's token volume and image pull secrets. */
-export function equippedSpec(pod: JsonObject, account: JsonObject | undefined): JsonObject {
+export function specWithServiceAccount(
+  pod: JsonObject,
+  account: JsonObject | undefined,
+): JsonObject {
   const own = partOf(pod, 'spec')
   // A mirror pod only reflects a static pod of its node.
   const isMirror = 'kubernetes.io/config.mirror' in partOf(metadataOf(pod), 'annotations')

@@ -8,14 +8,14 @@ import {
   nameOf,
   withMetadata,
 } from '../../api/metadata.ts'
-import { equippedSpec } from './pod-service-account.ts'
-import { withAddressList, withGivenValues } from './service-values.ts'
+import { specWithServiceAccount } from './pod-service-account.ts'
+import { withAddressList, withAllocatedValues } from './service-values.ts'
 
 /** Sets the derived fields of an object. */
 type Complete = (object: JsonObject) => JsonObject
 
 /** What admission determined about a new object. */
-export interface Origin {
+export interface AdmissionInfo {
   /** The requesting user. */
   readonly user?: User
   /** The service account of a pod. */
@@ -28,28 +28,29 @@ export const DEFAULT_ACCOUNT = 'default'
 const NAMESPACE_LABEL = 'kubernetes.io/metadata.name'
 
 /** Sets the server-owned fields of a new object, by `apiVersion/Kind`. */
-export const newborn: Readonly<Record<string, (draft: JsonObject, origin: Origin) => JsonObject>> =
-  {
-    'v1/Namespace': (namespace) => {
-      // This finalizer blocks deletion until the namespace controller has emptied the namespace.
-      const finalizers = [...new Set([...contentFinalizersOf(namespace), 'kubernetes'])]
-      return { ...namespace, spec: { finalizers }, status: { phase: 'Active' } }
-    },
-    'apiextensions.k8s.io/v1/CustomResourceDefinition': established,
-    'apiregistration.k8s.io/v1/APIService': available,
-    'batch/v1/Job': withOwnSelector,
-    'certificates.k8s.io/v1/CertificateSigningRequest': withRequestor,
-    'networking.k8s.io/v1/ServiceCIDR': readyNetwork,
-    'v1/Pod': (pod, { account }) => {
-      const conditions = heldBack(pod)
-      const spec = withAccount(equippedSpec(pod, account), DEFAULT_ACCOUNT)
-      return { ...pod, spec, status: { phase: 'Pending', conditions, qosClass: qosClass(pod) } }
-    },
-    'v1/Service': (service) => ({ ...service, spec: withAddressList(partOf(service, 'spec')) }),
-  }
+export const onCreate: Readonly<
+  Record<string, (draft: JsonObject, origin: AdmissionInfo) => JsonObject>
+> = {
+  'v1/Namespace': (namespace) => {
+    // This finalizer blocks deletion until the namespace controller has emptied the namespace.
+    const finalizers = [...new Set([...contentFinalizersOf(namespace), 'kubernetes'])]
+    return { ...namespace, spec: { finalizers }, status: { phase: 'Active' } }
+  },
+  'apiextensions.k8s.io/v1/CustomResourceDefinition': established,
+  'apiregistration.k8s.io/v1/APIService': available,
+  'batch/v1/Job': withOwnSelector,
+  'certificates.k8s.io/v1/CertificateSigningRequest': withRequestor,
+  'networking.k8s.io/v1/ServiceCIDR': readyNetwork,
+  'v1/Pod': (pod, { account }) => {
+    const conditions = initialConditions(pod)
+    const spec = withAccount(specWithServiceAccount(pod, account), DEFAULT_ACCOUNT)
+    return { ...pod, spec, status: { phase: 'Pending', conditions, qosClass: qosClass(pod) } }
+  },
+  'v1/Service': (service) => ({ ...service, spec: withAddressList(partOf(service, 'spec')) }),
+}
 
 /** Carries over the fields that an update omits or may not change, by `apiVersion/Kind`. */
-export const continued: Readonly<
+export const onUpdate: Readonly<
   Record<string, (next: JsonObject, live: JsonObject) => JsonObject>
 > = {
   'certificates.k8s.io/v1/CertificateSigningRequest': withLastSpec,
@@ -59,7 +60,7 @@ export const continued: Readonly<
     const account = partOf(live, 'spec')['serviceAccountName']
     return { ...pod, spec: withAccount(partOf(pod, 'spec'), account) }
   },
-  'v1/Service': withGivenValues,
+  'v1/Service': withAllocatedValues,
 }
 
 function withLastSpec(next: JsonObject, live: JsonObject): JsonObject {
@@ -73,7 +74,7 @@ function withAccount(spec: JsonObject, account: JsonValue | undefined): JsonObje
 }
 
 /** Approvers rely on the requestor's identity, so the server sets it. */
-function withRequestor(request: JsonObject, { user }: Origin): JsonObject {
+function withRequestor(request: JsonObject, { user }: AdmissionInfo): JsonObject {
   const who = { username: user?.name, uid: user?.uid, groups: user?.groups, extra: user?.extra }
   return { ...request, spec: withFields(partOf(request, 'spec'), who) }
 }
@@ -114,7 +115,7 @@ function available(apiService: JsonObject): JsonObject {
 }
 
 /** The initial conditions of a pod: `SchedulingGated` if it has scheduling gates. */
-function heldBack(pod: JsonObject): readonly JsonObject[] {
+function initialConditions(pod: JsonObject): readonly JsonObject[] {
   if (objectsOf(partOf(pod, 'spec')['schedulingGates']).length === 0) return []
   const { creationTimestamp: lastTransitionTime = null } = metadataOf(pod)
   const message = 'Scheduling is blocked due to non-empty scheduling gates'
@@ -165,7 +166,7 @@ function withStoredVersions(definition: JsonObject): JsonObject {
 }
 
 /** Normalizes an object on every write, by `apiVersion/Kind`. */
-export const written: Readonly<Record<string, Complete>> = {
+export const onWrite: Readonly<Record<string, Complete>> = {
   'apiextensions.k8s.io/v1/CustomResourceDefinition': withStoredVersions,
   'v1/Namespace': (namespace) => {
     const labels = partOf(metadataOf(namespace), 'labels')
@@ -173,13 +174,13 @@ export const written: Readonly<Record<string, Complete>> = {
   },
   'v1/Node': (node) => {
     const spec = partOf(node, 'spec')
-    const podCIDRs = ledBy(textIn(spec, 'podCIDR'), textsOf(spec['podCIDRs']))
+    const podCIDRs = withPrimary(textIn(spec, 'podCIDR'), textsOf(spec['podCIDRs']))
     return { ...node, spec: withFields(spec, { podCIDR: podCIDRs[0], podCIDRs }) }
   },
   'v1/Pod': (pod) => {
     const status = partOf(pod, 'status')
     const listed = objectsOf(status['podIPs']).map((one) => textIn(one, 'ip'))
-    const podIPs = ledBy(textIn(status, 'podIP'), listed).map((ip) => ({ ip }))
+    const podIPs = withPrimary(textIn(status, 'podIP'), listed).map((ip) => ({ ip }))
     return { ...pod, status: withFields(status, { podIP: podIPs[0]?.ip, podIPs }) }
   },
   // `stringData` is write-only: it is merged into `data`.
@@ -194,7 +195,7 @@ export const written: Readonly<Record<string, Complete>> = {
 }
 
 /** Reconciles a plural field with its older singular form, which wins if they differ. */
-function ledBy(first: string, all: readonly string[]): readonly string[] {
+function withPrimary(first: string, all: readonly string[]): readonly string[] {
   return first === '' || first === all[0] ? all : [first]
 }
 

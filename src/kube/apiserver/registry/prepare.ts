@@ -5,10 +5,10 @@ import { withDefaults } from '../../api/defaults.ts'
 import { partOf } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { metadataOf, withMetadata } from '../../api/metadata.ts'
-import { continued, newborn, written, type Origin } from './prepare-for-create.ts'
+import { onCreate, onUpdate, onWrite, type AdmissionInfo } from './prepare-for-create.ts'
 
 /** The built-in kinds that have `metadata.generation`. */
-const COUNTED: ReadonlySet<string> = new Set([
+const WITH_GENERATION: ReadonlySet<string> = new Set([
   'CronJob',
   'CustomResourceDefinition',
   'DaemonSet',
@@ -42,19 +42,23 @@ const COUNTED: ReadonlySet<string> = new Set([
 ])
 
 /** The server-assigned data of a new object. */
-export interface Birth extends Origin {
+export interface CreateInfo extends AdmissionInfo {
   readonly uid: string
   /** RFC 3339, in seconds. */
   readonly time: string
 }
 
 /** Prepares a new object for storage. */
-export function prepareNew(kind: Kind, object: JsonObject, birth: Birth): JsonObject {
-  return finishNew(kind, draftNew(kind, object, birth), birth)
+export function prepareForCreate(kind: Kind, object: JsonObject, info: CreateInfo): JsonObject {
+  return finishCreate(kind, draftForCreate(kind, object, info), info)
 }
 
 /** The client's part of a new object: defaulted, with the fields that clients cannot set reset. */
-export function draftNew(kind: Kind, object: JsonObject, { uid, time }: Birth): JsonObject {
+export function draftForCreate(
+  kind: Kind,
+  object: JsonObject,
+  { uid, time }: CreateInfo,
+): JsonObject {
   const named = withMetadata(object, {
     uid,
     creationTimestamp: time,
@@ -70,16 +74,16 @@ export function draftNew(kind: Kind, object: JsonObject, { uid, time }: Birth): 
 }
 
 /** Adds the server-set fields to a draft. No field manager owns them. */
-export function finishNew(kind: Kind, draft: JsonObject, origin: Origin): JsonObject {
-  const finish = newborn[nameOf(kind)]
-  return finish === undefined ? draft : complete(kind, finish(draft, origin))
+export function finishCreate(kind: Kind, draft: JsonObject, admission: AdmissionInfo): JsonObject {
+  const finish = onCreate[nameOf(kind)]
+  return finish === undefined ? draft : complete(kind, finish(draft, admission))
 }
 
 /**
  * Prepares an update for storage. A write to the main resource keeps the status, and a write to
  * `status` keeps the spec. Server-owned metadata is always kept.
  */
-export function prepareNext(
+export function prepareForUpdate(
   kind: Kind,
   live: JsonObject,
   next: JsonObject,
@@ -97,17 +101,23 @@ export function prepareNext(
     resourceVersion: kept['resourceVersion'],
     selfLink: undefined,
   })
-  const part = complete(kind, parted(kind, live, named, subresource))
-  const continues = subresource === '' ? continued[nameOf(kind)] : undefined
+  const part = complete(kind, writablePart(kind, live, named, subresource))
+  const continues = subresource === '' ? onUpdate[nameOf(kind)] : undefined
   const whole =
     continues === undefined ? part : canonicalObject(kind.schema(), continues(part, live))
   const generation = Number(kept['generation'] ?? 0)
-  if (generation === 0 || isDeepStrictEqual(wanted(kind, live), wanted(kind, whole))) return whole
+  if (generation === 0 || isDeepStrictEqual(desiredState(kind, live), desiredState(kind, whole)))
+    return whole
   return withMetadata(whole, { generation: generation + 1 })
 }
 
 /** Takes from `next` what the subresource may change, and the rest from `live`. */
-function parted(kind: Kind, live: JsonObject, next: JsonObject, subresource: string): JsonObject {
+function writablePart(
+  kind: Kind,
+  live: JsonObject,
+  next: JsonObject,
+  subresource: string,
+): JsonObject {
   if (subresource === 'status') {
     return withPart({ ...live, metadata: metadataOf(next) }, 'status', next)
   }
@@ -124,7 +134,7 @@ function parted(kind: Kind, live: JsonObject, next: JsonObject, subresource: str
  * Drops the parts of an applied configuration that the endpoint ignores. Otherwise a client that
  * applies an object it has read would own its status.
  */
-export function heardPart(kind: Kind, config: JsonObject, subresource: string): JsonObject {
+export function applicablePart(kind: Kind, config: JsonObject, subresource: string): JsonObject {
   if (subresource === 'status' || subresource === 'approval') return without(config, 'spec')
   return hasStatus(kind) ? without(config, 'status') : config
 }
@@ -136,14 +146,14 @@ function withPart(object: JsonObject, name: string, from: JsonObject): JsonObjec
 }
 
 /** The desired state, whose changes raise `generation`: the object without metadata and status. */
-function wanted(kind: Kind, object: JsonObject): JsonObject {
+function desiredState(kind: Kind, object: JsonObject): JsonObject {
   const { metadata: _, ...rest } = object
   return isCustom(kind) && !hasStatus(kind) ? rest : without(rest, 'status')
 }
 
 function complete(kind: Kind, object: JsonObject): JsonObject {
   const type = kind.schema()
-  const whole = written[nameOf(kind)]?.(object) ?? object
+  const whole = onWrite[nameOf(kind)]?.(object) ?? object
   return canonicalObject(type, withDefaults(type, canonicalObject(type, whole)))
 }
 
@@ -156,7 +166,7 @@ function hasStatus({ subresources }: Kind): boolean {
 }
 
 function hasGeneration(kind: Kind): boolean {
-  return isCustom(kind) || COUNTED.has(kind.kind)
+  return isCustom(kind) || WITH_GENERATION.has(kind.kind)
 }
 
 function isCustom(kind: Kind): boolean {

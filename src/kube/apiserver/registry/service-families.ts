@@ -8,7 +8,7 @@ import { addressProblems } from '../validation/kinds/services.ts'
 const POLICY = 'spec.ipFamilyPolicy'
 
 /** A Service spec with its IP families resolved, or the errors that prevented that. */
-export interface Familied {
+export interface ResolvedFamilies {
   readonly spec: JsonObject
   readonly problems: readonly Problem[]
 }
@@ -21,7 +21,7 @@ export function withFamilies(
   spec: JsonObject,
   before: JsonObject | undefined,
   configured: readonly Family[],
-): Familied {
+): ResolvedFamilies {
   if (spec['type'] === 'ExternalName' || staysAsItIs(spec, before)) return { spec, problems: [] }
   const isBare = spec['clusterIP'] === 'None' && spec['selector'] === undefined
   const policy =

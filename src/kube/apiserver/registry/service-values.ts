@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { objectsOf, partOf, textIn, textOf, withFields } from '../../api/json.ts'
 
-const OUTSIDE = new Set(['NodePort', 'LoadBalancer'])
+const NODE_PORT_TYPES = new Set(['NodePort', 'LoadBalancer'])
 
 /** Fills `clusterIPs` from `clusterIP`, the only field that old clients know. */
 export function withAddressList(spec: JsonObject): JsonObject {
@@ -16,7 +16,7 @@ export function withAddressList(spec: JsonObject): JsonObject {
  * Prepares a Service update: keeps allocated values that the client omitted, and drops unchanged
  * values that the new type does not use.
  */
-export function withGivenValues(service: JsonObject, live: JsonObject): JsonObject {
+export function withAllocatedValues(service: JsonObject, live: JsonObject): JsonObject {
   const spec = partOf(service, 'spec')
   const before = partOf(live, 'spec')
   const kept = withoutUseless(withAddresses(withPorts(spec, before), before), before)
@@ -41,7 +41,8 @@ function withAddresses(spec: JsonObject, before: JsonObject): JsonObject {
 
 /** Carries node ports over, matching Service ports by name. */
 function withPorts(spec: JsonObject, before: JsonObject): JsonObject {
-  if (!OUTSIDE.has(textIn(spec, 'type')) || !OUTSIDE.has(textIn(before, 'type'))) return spec
+  if (!NODE_PORT_TYPES.has(textIn(spec, 'type')) || !NODE_PORT_TYPES.has(textIn(before, 'type')))
+    return spec
   const ports = objectsOf(spec['ports'])
   const used = new Set(ports.map(({ nodePort }) => nodePort))
   const known = new Map(objectsOf(before['ports']).map((port) => [port['name'], port['nodePort']]))
@@ -65,7 +66,7 @@ const USES: Readonly<Record<string, (spec: JsonObject) => boolean>> = {
   healthCheckNodePort: isHealthChecked,
   allocateLoadBalancerNodePorts: ({ type }) => type === 'LoadBalancer',
   loadBalancerClass: ({ type }) => type === 'LoadBalancer',
-  externalTrafficPolicy: isReachable,
+  externalTrafficPolicy: isExternallyAccessible,
 }
 
 function withoutUseless(spec: JsonObject, before: JsonObject): JsonObject {
@@ -79,7 +80,8 @@ function withoutUseless(spec: JsonObject, before: JsonObject): JsonObject {
   const had = new Set(objectsOf(before['ports']).map(({ nodePort }) => nodePort))
   const ports = objectsOf(spec['ports'])
   const isRepeated = ports.every(({ nodePort }) => nodePort === undefined || had.has(nodePort))
-  const isInside = !OUTSIDE.has(textIn(spec, 'type')) && OUTSIDE.has(textIn(before, 'type'))
+  const isInside =
+    !NODE_PORT_TYPES.has(textIn(spec, 'type')) && NODE_PORT_TYPES.has(textIn(before, 'type'))
   if (!isInside || !isRepeated) return left
   return withFields(left, { ports: ports.map((port) => withFields(port, { nodePort: undefined })) })
 }
@@ -94,9 +96,9 @@ export function isHealthChecked({ type, externalTrafficPolicy }: JsonObject): bo
 }
 
 /** Whether the Service is reachable from outside the cluster. */
-export function isReachable({ type, externalIPs }: JsonObject): boolean {
+export function isExternallyAccessible({ type, externalIPs }: JsonObject): boolean {
   const isNamed = type === 'ClusterIP' && Array.isArray(externalIPs) && externalIPs.length > 0
-  return isNamed || OUTSIDE.has(textOf(type))
+  return isNamed || NODE_PORT_TYPES.has(textOf(type))
 }
 
 /** Whether node ports are allocated for the Service automatically. */

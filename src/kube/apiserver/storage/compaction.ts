@@ -4,7 +4,7 @@ import { compare, op, type Client } from '../../../client/index.ts'
 /** The key that kube-apiserver uses, so that both kinds of server coordinate. */
 const KEY = 'compact_rev_key'
 
-export interface CompactionWorld {
+export interface CompactionOptions {
   readonly clock: Clock
   readonly log: Log
   readonly signal: AbortSignal
@@ -23,12 +23,12 @@ interface Seen {
 export async function compactHistory(
   client: Client,
   intervalMs: number,
-  { clock, log, signal }: CompactionWorld,
+  { clock, log, signal }: CompactionOptions,
 ): Promise<void> {
   let seen: Seen = { turns: 0, revision: 0 }
   while (!signal.aborted) {
     seen = await takeTurn(client, seen).catch((error: unknown) => {
-      log.debug('the history of a store is compacted later', { error: errorText(error) })
+      log.debug('compaction failed; retrying at the next interval', { error: errorText(error) })
       return seen
     })
     await sleep(clock, intervalMs, signal).catch(() => undefined)

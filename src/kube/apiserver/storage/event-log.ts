@@ -53,18 +53,18 @@ export class EventLog {
   }
 
   /** The event at a position; undefined if it was dropped. */
-  at(place: number): ObjectEvent | undefined {
-    return this.#events[place - this.#first]
+  at(position: number): ObjectEvent | undefined {
+    return this.#events[position - this.#first]
   }
 
   /**
    * The encodings of an event by format, shared by all watchers. Undefined for an older event,
    * which a lagging watcher encodes for itself.
    */
-  encodedAt(place: number): Map<string, Uint8Array> | undefined {
-    if (place < this.end - FRESH) return undefined
-    if (!this.#encoded.has(place)) this.#encoded.set(place, new Map())
-    return this.#encoded.get(place)
+  encodedAt(position: number): Map<string, Uint8Array> | undefined {
+    if (position < this.end - FRESH) return undefined
+    if (!this.#encoded.has(position)) this.#encoded.set(position, new Map())
+    return this.#encoded.get(position)
   }
 
   /** The position of the first change after `revision`; undefined if it may have been dropped. */

@@ -52,9 +52,9 @@ export class ObjectCache {
   /** Whether nothing below `path` has changed since `revision`; false if that is unknown. */
   isUnchanged(path: string, revision: number): boolean {
     const log = this.#logs.of(path)
-    const place = log.after(revision)
-    if (place === undefined || log.end - place > LOOK_BACK_MAX) return false
-    for (let at = place; at < log.end; at++) {
+    const position = log.after(revision)
+    if (position === undefined || log.end - position > LOOK_BACK_MAX) return false
+    for (let at = position; at < log.end; at++) {
       if (log.at(at)?.path.startsWith(path) === true) return false
     }
     return true
@@ -96,15 +96,15 @@ export class ObjectCache {
 
   /** Applies all changes of one revision. */
   change(revision: number, changes: readonly Change[]): void {
-    const told = new Set<() => void>()
+    const notified = new Set<() => void>()
     for (const { path, now } of changes) {
       const before = now === undefined ? this.#index.delete(path) : this.#index.set(now)
       if (now === undefined && before === undefined) continue
       this.#logs.add({ revision, path, now, before })
-      for (const listener of this.#listenersOf(path)) told.add(listener)
+      for (const listener of this.#listenersOf(path)) notified.add(listener)
     }
     this.advance(revision)
-    for (const listener of told) listener()
+    for (const listener of notified) listener()
   }
 
   /** Records that nothing else has changed up to `revision`. */

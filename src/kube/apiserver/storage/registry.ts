@@ -75,7 +75,7 @@ export class Registry extends ObjectCache {
     const seen = this.revision
     const { revision } = await client.range(root, { countOnly: true })
     if (revision < seen) {
-      log.warn('the store has gone back, as one that was restored: all is read anew')
+      log.warn('the store revision decreased, as after a restore; reloading the watch cache')
       // New requests wait for the reload; those in progress still see the old objects.
       this.restart(this.index, 0)
       this.#watch?.close()
@@ -148,7 +148,7 @@ export class Registry extends ObjectCache {
         }
       } catch (error) {
         if (signal.aborted) return
-        log.warn('the watch of all objects ended', { error: errorText(error) })
+        log.warn('the watch cache lost its watch; restarting it', { error: errorText(error) })
         // The missed events are compacted, so reload the current state.
         if (error instanceof CompactedError) await this.#load().catch(() => undefined)
       }
@@ -185,7 +185,10 @@ export class Registry extends ObjectCache {
     try {
       return indexedObject(path, kv)
     } catch (error) {
-      this.#options.log.warn('a key holds no object', { key: kv.keyText, error: errorText(error) })
+      this.#options.log.warn('ignoring a key whose value is not a Kubernetes object', {
+        key: kv.keyText,
+        error: errorText(error),
+      })
       return undefined
     }
   }

@@ -34,6 +34,6 @@ function readForeign(bytes: Buffer): JsonObject {
   const envelope = openEnvelope(bytes)
   const { apiVersion, kind } = envelope
   const type = kindSchema(apiVersion, kind)
-  if (type === undefined) throw new Error(`${apiVersion} ${kind} is no kind that is known here`)
+  if (type === undefined) throw new Error(`${apiVersion} ${kind} is not a known kind`)
   return canonicalObject(type, { ...decodeObject(type, envelope), apiVersion, kind })
 }

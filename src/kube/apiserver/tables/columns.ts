@@ -31,12 +31,12 @@ export function column(name: string, cell: Cell, priority = 0): Column {
   return { name, type: 'string', priority, cell }
 }
 
-export function whole(name: string, cell: Cell | string, priority = 0): Column {
+export function integerColumn(name: string, cell: Cell | string, priority = 0): Column {
   const counted: Cell = typeof cell === 'string' ? (object) => Number(at(object, cell) ?? 0) : cell
   return { name, type: 'integer', priority, cell: counted }
 }
 
-export function choice(name: string, cell: Cell, priority = 0): Column {
+export function booleanColumn(name: string, cell: Cell, priority = 0): Column {
   return { name, type: 'boolean', priority, cell }
 }
 

@@ -2,8 +2,8 @@ import { hostAndPort } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { isObject, textIn, textOf } from '../../api/json.ts'
 import { at, isTrue, labels, listAt, objectsAt, size, someOf, text } from './cells.ts'
-import { AGE, column, NAME, whole, type Column, type Columns } from './columns.ts'
-import { lookAt, readinessGates } from './pod-cells.ts'
+import { AGE, column, NAME, integerColumn, type Column, type Columns } from './columns.ts'
+import { summarizePod, readinessGates } from './pod-cells.ts'
 
 const NONE = '<none>'
 const MODES = { ReadWriteOnce: 'RWO', ReadOnlyMany: 'ROX', ReadWriteMany: 'RWX' }
@@ -92,8 +92,8 @@ function accessModes(path: string): (object: JsonObject) => string {
 }
 
 function volumePhase(object: JsonObject): string {
-  const isGoing = at(object, 'metadata.deletionTimestamp') !== undefined
-  return isGoing ? 'Terminating' : textOf(at(object, 'status.phase'))
+  const isTerminating = at(object, 'metadata.deletionTimestamp') !== undefined
+  return isTerminating ? 'Terminating' : textOf(at(object, 'status.phase'))
 }
 
 function storageClass(object: JsonObject): string {
@@ -187,9 +187,9 @@ export const coreColumns: Columns = {
   ],
   '/Pod': [
     NAME,
-    column('Ready', (pod, now) => lookAt(pod, now).ready),
-    column('Status', (pod, now) => lookAt(pod, now).status),
-    column('Restarts', (pod, now) => lookAt(pod, now).restarts),
+    column('Ready', (pod, now) => summarizePod(pod, now).ready),
+    column('Status', (pod, now) => summarizePod(pod, now).status),
+    column('Restarts', (pod, now) => summarizePod(pod, now).restarts),
     AGE,
     column('IP', (pod) => textOf(objectsAt(pod, 'status.podIPs')[0]?.['ip']) || NONE, 1),
     column('Node', text('spec.nodeName', NONE), 1),
@@ -203,9 +203,9 @@ export const coreColumns: Columns = {
   ],
   '/ReplicationController': [
     NAME,
-    whole('Desired', 'spec.replicas'),
-    whole('Current', 'status.replicas'),
-    whole('Ready', 'status.readyReplicas'),
+    integerColumn('Desired', 'spec.replicas'),
+    integerColumn('Current', 'status.replicas'),
+    integerColumn('Ready', 'status.readyReplicas'),
     AGE,
     ...containers('spec.template.spec.containers'),
     column('Selector', labels('spec.selector'), 1),

@@ -3,7 +3,7 @@ import { isObject, textOf } from '../../api/json.ts'
 import { ageOf, at, isTrue, listAt, objectsAt } from './cells.ts'
 
 /** The STATUS, READY and RESTARTS cells of a pod. */
-export interface PodLook {
+export interface PodSummary {
   readonly status: string
   readonly ready: string
   readonly restarts: string
@@ -18,17 +18,17 @@ interface Counted {
 }
 
 /** Summarizes a pod's container statuses, in start order. */
-export function lookAt(pod: JsonObject, now: number): PodLook {
+export function summarizePod(pod: JsonObject, now: number): PodSummary {
   const inits = objectsAt(pod, 'spec.initContainers')
-  const lasting = new Set(inits.filter(isLasting).map(({ name }) => name))
+  const sidecarNames = new Set(inits.filter(isSidecar).map(({ name }) => name))
   const first: Counted = { restarts: 0, lastEnd: '', ready: 0 }
   const sidecars: Counted = { restarts: 0, lastEnd: '', ready: 0 }
   let waiting: string | undefined
   for (const [index, one] of objectsAt(pod, 'status.initContainerStatuses').entries()) {
     count(first, one)
-    if (lasting.has(one['name'] ?? '')) count(sidecars, one)
+    if (sidecarNames.has(one['name'] ?? '')) count(sidecars, one)
     if (at(one, 'state.terminated.exitCode') === 0) continue
-    if (lasting.has(one['name'] ?? '') && one['started'] === true) {
+    if (sidecarNames.has(one['name'] ?? '') && one['started'] === true) {
       if (one['ready'] === true) sidecars.ready++
       continue
     }
@@ -39,7 +39,7 @@ export function lookAt(pod: JsonObject, now: number): PodLook {
   const counted = isInitializing ? first : sidecars
   counted.ready = sidecars.ready
   const status = isInitializing ? (waiting ?? '') : mainReason(pod, counted, waiting)
-  const total = listAt(pod, 'spec.containers').length + lasting.size
+  const total = listAt(pod, 'spec.containers').length + sidecarNames.size
   const since = counted.lastEnd === '' ? '' : ` (${ageOf(counted.lastEnd, now)} ago)`
   return {
     status: endReason(pod) ?? status,
@@ -49,7 +49,7 @@ export function lookAt(pod: JsonObject, now: number): PodLook {
 }
 
 /** Whether an init container is a sidecar. */
-function isLasting(container: JsonObject): boolean {
+function isSidecar(container: JsonObject): boolean {
   return container['restartPolicy'] === 'Always'
 }
 

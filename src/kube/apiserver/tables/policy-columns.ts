@@ -2,7 +2,16 @@ import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { selectorText } from '../registry/subresources.ts'
 import { isObject, textIn, textOf } from '../../api/json.ts'
 import { at, durationText, flag, isTrue, listAt, objectsAt, size, someOf, text } from './cells.ts'
-import { AGE, choice, column, CREATED, NAME, whole, type Column, type Columns } from './columns.ts'
+import {
+  AGE,
+  booleanColumn,
+  column,
+  CREATED,
+  NAME,
+  integerColumn,
+  type Column,
+  type Columns,
+} from './columns.ts'
 
 function paramKind(policy: JsonObject): string {
   const kind = at(policy, 'spec.paramKind')
@@ -41,7 +50,7 @@ const BINDING: readonly Column[] = [
   column('ServiceAccounts', subjects('ServiceAccount'), 1),
 ]
 
-const WEBHOOKS = [NAME, whole('Webhooks', size('webhooks')), AGE]
+const WEBHOOKS = [NAME, integerColumn('Webhooks', size('webhooks')), AGE]
 
 const POLICY_BINDING = [
   NAME,
@@ -95,7 +104,7 @@ function storageVersions(object: JsonObject): string {
 export const policyColumns: Columns = {
   'admissionregistration.k8s.io/MutatingAdmissionPolicy': [
     NAME,
-    whole('Mutations', size('spec.mutations')),
+    integerColumn('Mutations', size('spec.mutations')),
     column('ParamKind', paramKind),
     AGE,
   ],
@@ -103,7 +112,7 @@ export const policyColumns: Columns = {
   'admissionregistration.k8s.io/MutatingWebhookConfiguration': WEBHOOKS,
   'admissionregistration.k8s.io/ValidatingAdmissionPolicy': [
     NAME,
-    whole('Validations', size('spec.validations')),
+    integerColumn('Validations', size('spec.validations')),
     column('ParamKind', paramKind),
     AGE,
   ],
@@ -117,7 +126,7 @@ export const policyColumns: Columns = {
     column('Group', text('spec.group'), 1),
     column('Kind', text('spec.names.kind'), 1),
     column('ShortNames', (one) => listAt(one, 'spec.names.shortNames').map(textOf).join(), 1),
-    choice('Established', (definition) => isTrue(definition, 'Established'), 1),
+    booleanColumn('Established', (definition) => isTrue(definition, 'Established'), 1),
   ],
   'apiregistration.k8s.io/APIService': [
     NAME,

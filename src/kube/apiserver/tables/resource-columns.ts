@@ -13,13 +13,21 @@ import {
   someOf,
   text,
 } from './cells.ts'
-import { AGE, choice, column, NAME, whole, type Column, type Columns } from './columns.ts'
+import {
+  AGE,
+  booleanColumn,
+  column,
+  NAME,
+  integerColumn,
+  type Column,
+  type Columns,
+} from './columns.ts'
 
 function claimState(claim: JsonObject): string {
-  const isGoing = at(claim, 'metadata.deletionTimestamp') !== undefined
+  const isTerminating = at(claim, 'metadata.deletionTimestamp') !== undefined
   const isAllocated = isObject(at(claim, 'status.allocation'))
   const isReserved = isAllocated && listAt(claim, 'status.reservedFor').length > 0
-  const first = isGoing ? ['deleted'] : isAllocated ? [] : ['pending']
+  const first = isTerminating ? ['deleted'] : isAllocated ? [] : ['pending']
   const rest = [...(isAllocated ? ['allocated'] : []), ...(isReserved ? ['reserved'] : [])]
   return [...first, ...rest].join()
 }
@@ -194,7 +202,7 @@ export const resourceColumns: Columns = {
     column('Allocated', pooled('allocatedDevices')),
     column('Unavailable', pooled('unavailableDevices')),
     column('Errors', pooled('validationError')),
-    whole('Pools', 'status.poolCount'),
+    integerColumn('Pools', 'status.poolCount'),
     column('Status', poolStatus),
     column('Completed', completed),
   ],
@@ -209,8 +217,8 @@ export const resourceColumns: Columns = {
   'scheduling.k8s.io/PodGroup': [...GROUP, column('Status', groupStatus), AGE],
   'scheduling.k8s.io/PriorityClass': [
     NAME,
-    whole('Value', 'value'),
-    choice('Global-Default', flag('globalDefault')),
+    integerColumn('Value', 'value'),
+    booleanColumn('Global-Default', flag('globalDefault')),
     AGE,
     column('PreemptionPolicy', text('preemptionPolicy')),
   ],

@@ -2,7 +2,16 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { selectorText } from '../registry/subresources.ts'
 import { isObject, textIn, textOf } from '../../api/json.ts'
 import { at, flag, listAt, objectsAt, size, someOf, text } from './cells.ts'
-import { AGE, choice, column, NAME, named, whole, type Column, type Columns } from './columns.ts'
+import {
+  AGE,
+  booleanColumn,
+  column,
+  NAME,
+  named,
+  integerColumn,
+  type Column,
+  type Columns,
+} from './columns.ts'
 import { balancerAddress } from './core-columns.ts'
 
 function hosts(ingress: JsonObject): string {
@@ -92,15 +101,15 @@ export const serviceColumns: Columns = {
   'networking.k8s.io/ServiceCIDR': [NAME, column('CIDRs', joined('spec.cidrs', '')), AGE],
   'storage.k8s.io/CSIDriver': [
     NAME,
-    choice('AttachRequired', flag('spec.attachRequired', true)),
-    choice('PodInfoOnMount', flag('spec.podInfoOnMount')),
-    choice('StorageCapacity', flag('spec.storageCapacity')),
+    booleanColumn('AttachRequired', flag('spec.attachRequired', true)),
+    booleanColumn('PodInfoOnMount', flag('spec.podInfoOnMount')),
+    booleanColumn('StorageCapacity', flag('spec.storageCapacity')),
     column('TokenRequests', audiences),
-    choice('RequiresRepublish', flag('spec.requiresRepublish')),
+    booleanColumn('RequiresRepublish', flag('spec.requiresRepublish')),
     column('Modes', joined('spec.volumeLifecycleModes', '<none>')),
     AGE,
   ],
-  'storage.k8s.io/CSINode': [NAME, whole('Drivers', size('spec.drivers')), AGE],
+  'storage.k8s.io/CSINode': [NAME, integerColumn('Drivers', size('spec.drivers')), AGE],
   'storage.k8s.io/CSIStorageCapacity': [
     NAME,
     column('StorageClassName', text('storageClassName')),
@@ -119,7 +128,7 @@ export const serviceColumns: Columns = {
     column('Attacher', text('spec.attacher')),
     column('PV', text('spec.source.persistentVolumeName')),
     column('Node', text('spec.nodeName')),
-    choice('Attached', flag('status.attached')),
+    booleanColumn('Attached', flag('status.attached')),
     AGE,
   ],
   'storage.k8s.io/VolumeAttributesClass': [NAME, column('DriverName', text('driverName')), AGE],

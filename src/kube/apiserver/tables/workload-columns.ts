@@ -2,7 +2,7 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { selectorText } from '../registry/subresources.ts'
 import { isObject, textIn, textOf } from '../../api/json.ts'
 import { age, at, durationText, isTrue, labels, objectsAt, size, someOf, text } from './cells.ts'
-import { AGE, column, NAME, whole, type Columns } from './columns.ts'
+import { AGE, column, NAME, integerColumn, type Columns } from './columns.ts'
 import { containers } from './core-columns.ts'
 
 function selector(path: string): (object: JsonObject) => string {
@@ -28,8 +28,8 @@ const JOB_STATES = [
 ]
 
 function jobStatus(job: JsonObject): string {
-  const isGoing = at(job, 'metadata.deletionTimestamp') !== undefined
-  const found = JOB_STATES.find((one) => (one === 'Terminating' ? isGoing : isTrue(job, one)))
+  const isTerminating = at(job, 'metadata.deletionTimestamp') !== undefined
+  const found = JOB_STATES.find((one) => (one === 'Terminating' ? isTerminating : isTrue(job, one)))
   return found ?? 'Running'
 }
 
@@ -102,11 +102,11 @@ export const workloadColumns: Columns = {
   ],
   'apps/DaemonSet': [
     NAME,
-    whole('Desired', 'status.desiredNumberScheduled'),
-    whole('Current', 'status.currentNumberScheduled'),
-    whole('Ready', 'status.numberReady'),
-    whole('Up-to-date', 'status.updatedNumberScheduled'),
-    whole('Available', 'status.numberAvailable'),
+    integerColumn('Desired', 'status.desiredNumberScheduled'),
+    integerColumn('Current', 'status.currentNumberScheduled'),
+    integerColumn('Ready', 'status.numberReady'),
+    integerColumn('Up-to-date', 'status.updatedNumberScheduled'),
+    integerColumn('Available', 'status.numberAvailable'),
     column('Node Selector', labels('spec.template.spec.nodeSelector')),
     AGE,
     ...WORKLOAD,
@@ -121,9 +121,9 @@ export const workloadColumns: Columns = {
   ],
   'apps/ReplicaSet': [
     NAME,
-    whole('Desired', 'spec.replicas'),
-    whole('Current', 'status.replicas'),
-    whole('Ready', 'status.readyReplicas'),
+    integerColumn('Desired', 'spec.replicas'),
+    integerColumn('Current', 'status.replicas'),
+    integerColumn('Ready', 'status.readyReplicas'),
     AGE,
     ...WORKLOAD,
   ],
@@ -142,8 +142,8 @@ export const workloadColumns: Columns = {
   ],
   'autoscaling/Scale': [
     NAME,
-    whole('Desired', 'spec.replicas'),
-    whole('Available', 'status.replicas'),
+    integerColumn('Desired', 'spec.replicas'),
+    integerColumn('Available', 'status.replicas'),
     AGE,
   ],
   'batch/CronJob': [
@@ -151,7 +151,7 @@ export const workloadColumns: Columns = {
     column('Schedule', text('spec.schedule')),
     column('Timezone', text('spec.timeZone', '<none>')),
     { ...column('Suspend', suspended), type: 'boolean' },
-    whole('Active', size('status.active')),
+    integerColumn('Active', size('status.active')),
     column('Last Schedule', age('status.lastScheduleTime', '<none>')),
     AGE,
     ...containers('spec.jobTemplate.spec.template.spec.containers'),
@@ -169,7 +169,7 @@ export const workloadColumns: Columns = {
     NAME,
     column('Min Available', text('spec.minAvailable', 'N/A')),
     column('Max Unavailable', text('spec.maxUnavailable', 'N/A')),
-    whole('Allowed Disruptions', 'status.disruptionsAllowed'),
+    integerColumn('Allowed Disruptions', 'status.disruptionsAllowed'),
     AGE,
   ],
 }

@@ -3,7 +3,7 @@ import { labelKeyProblem, labelProblem, labelValueProblem, subdomainProblem } fr
 import { scheduleProblem } from './cron-schedule.ts'
 import { signingRequestProblem } from './kinds/signing-request.ts'
 import {
-  amount,
+  nonNegativeQuantity,
   apiVersionProblem,
   atLeast,
   between,
@@ -68,8 +68,8 @@ export const fieldRules: Readonly<Record<string, ValueRule>> = {
   'core.Probe.periodSeconds': count,
   'core.Probe.successThreshold': count,
   'core.Probe.failureThreshold': count,
-  'core.ResourceRequirements.limits': amount,
-  'core.ResourceRequirements.requests': amount,
+  'core.ResourceRequirements.limits': nonNegativeQuantity,
+  'core.ResourceRequirements.requests': nonNegativeQuantity,
   'core.PodSpec.activeDeadlineSeconds': positiveInt,
   'core.PodSecurityContext.fsGroup': userId,
   'core.PodSecurityContext.runAsGroup': userId,
@@ -116,7 +116,7 @@ export const fieldRules: Readonly<Record<string, ValueRule>> = {
   'core.ServicePort.nodePort': portNumber,
   'core.ServicePort.appProtocol': text(labelKeyProblem),
   'core.LimitRangeItem.type': text(limitTypeProblem),
-  'core.ResourceQuotaSpec.hard': amount,
+  'core.ResourceQuotaSpec.hard': nonNegativeQuantity,
   'meta.LabelSelectorRequirement.key': text(labelKeyProblem),
   'meta.LabelSelectorRequirement.values': text(labelValueProblem),
   'meta.OwnerReference.apiVersion': text(apiVersionProblem),
@@ -155,7 +155,7 @@ export const fieldRules: Readonly<Record<string, ValueRule>> = {
   'autoscaling.HPAScalingPolicy.periodSeconds': seconds(1, 1800),
   'autoscaling.HPAScalingPolicy.value': aboveZero,
   'autoscaling.HPAScalingRules.stabilizationWindowSeconds': seconds(0, 3600),
-  'autoscaling.HPAScalingRules.tolerance': amount,
+  'autoscaling.HPAScalingRules.tolerance': nonNegativeQuantity,
   'autoscaling.ScaleSpec.replicas': count,
   'networking.IngressClassSpec.controller': text(domainPathProblem),
   'networking.IngressSpec.ingressClassName': text(subdomainProblem),

@@ -51,17 +51,17 @@ const FEATURES: Readonly<Record<string, (object: JsonObject) => readonly string[
 }
 
 /** Warns when an object first uses an unimplemented feature, so that users do not rely on it. */
-export function withoutEffect(
+export function noEffectWarnings(
   { apiVersion, group, kind }: Kind,
   object: JsonObject,
   before: JsonObject | undefined,
 ): readonly string[] {
-  const idle = (one: JsonObject): readonly string[] =>
+  const unimplemented = (one: JsonObject): readonly string[] =>
     KINDS[group]?.includes(kind) === true
       ? [kind]
       : (FEATURES[`${apiVersion}/${kind}`]?.(one) ?? [])
-  const told = before === undefined ? [] : idle(before)
-  return idle(object)
-    .filter((what) => !told.includes(what))
-    .map((what) => `${what} has no effect yet, unless something of yours acts on it`)
+  const warned = before === undefined ? [] : unimplemented(before)
+  return unimplemented(object)
+    .filter((what) => !warned.includes(what))
+    .map((what) => `${what} has no effect yet, unless an external controller acts on it`)
 }

@@ -24,18 +24,18 @@ const COUNTED = new Set([
   'services.nodeports',
 ])
 
-export function isOfContainers(name: string): boolean {
+export function isContainerResource(name: string): boolean {
   return OF_CONTAINERS.test(name)
 }
 
 /** Whether it is a standard quota resource. */
-export function isInQuotas(name: string): boolean {
+export function isQuotaResource(name: string): boolean {
   const isPages = name.startsWith('requests.hugepages-')
-  return isOfContainers(name) || isPages || IN_QUOTAS.has(name) || COUNTED.has(name)
+  return isContainerResource(name) || isPages || IN_QUOTAS.has(name) || COUNTED.has(name)
 }
 
 /** Whether quantities must be integers, as for object counts and extended resources. */
-export function isWhole(name: string): boolean {
+export function isIntegerResource(name: string): boolean {
   const isAdded = name.includes('/') && !/kubernetes\.io\/|^requests\./.test(name)
   return COUNTED.has(name) || isAdded
 }
@@ -46,11 +46,12 @@ export function resourceNameProblems(
   place: 'containers' | 'quota' | 'anywhere',
 ): readonly string[] {
   const isOwn = !name.includes('/')
-  const isKnown = isInQuotas(name) || name === 'storage'
+  const isKnown = isQuotaResource(name) || name === 'storage'
   const why =
     labelKeyProblem(name) ??
     (isOwn && !isKnown ? 'must be a standard resource type or fully qualified' : undefined)
-  const isHere = place === 'anywhere' || (place === 'quota' ? isInQuotas : isOfContainers)(name)
+  const isHere =
+    place === 'anywhere' || (place === 'quota' ? isQuotaResource : isContainerResource)(name)
   return [
     ...(why === undefined ? [] : [why]),
     ...(isOwn && !isHere ? [`must be a standard resource for ${place}`] : []),

@@ -4,22 +4,22 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { objectsOf, partOf, textIn } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { addressProblem, familyProblems } from './kinds/addresses.ts'
-import { verdictProblems } from './kinds/certificates.ts'
+import { csrStatusProblems } from './kinds/certificates.ts'
 import { metadataOf } from '../../api/metadata.ts'
 import { labelKeyProblem, subdomainProblem } from './names.ts'
 import { forbidden, invalidIf, invalidValue, type Problem } from './problem.ts'
-import { amount, atLeast, text } from './value-rules.ts'
+import { nonNegativeQuantity, atLeast, text } from './value-rules.ts'
 
 type StatusRule = (status: JsonObject, before: JsonObject, whole: JsonObject) => readonly Problem[]
 
 /** By `group/Kind`. Enums and required fields are not checked in a status, as in Kubernetes. */
 const RULES: Readonly<Record<string, readonly StatusRule[]>> = {
   '/Namespace': [phaseProblems],
-  '/Node': [amounts('capacity', 'allocatable')],
-  '/PersistentVolumeClaim': [amounts('capacity')],
+  '/Node': [quantities('capacity', 'allocatable')],
+  '/PersistentVolumeClaim': [quantities('capacity')],
   '/Pod': [podProblems],
   '/ReplicationController': [counts(), replicaProblems],
-  '/ResourceQuota': [amounts('hard', 'used')],
+  '/ResourceQuota': [quantities('hard', 'used')],
   '/Service': [serviceProblems, balancerProblems],
   'apps/DaemonSet': [counts()],
   'apps/Deployment': [counts(), replicaProblems],
@@ -27,7 +27,7 @@ const RULES: Readonly<Record<string, readonly StatusRule[]>> = {
   'apps/StatefulSet': [counts(), replicaProblems],
   'autoscaling/HorizontalPodAutoscaler': [counts(/Replicas$/)],
   'batch/Job': [counts()],
-  'certificates.k8s.io/CertificateSigningRequest': [verdictProblems],
+  'certificates.k8s.io/CertificateSigningRequest': [csrStatusProblems],
   'networking.k8s.io/Ingress': [balancerProblems],
   'policy/PodDisruptionBudget': [counts(/(Allowed|Healthy|Pods)$/)],
 }
@@ -53,11 +53,11 @@ function counts(names = /./): StatusRule {
       .flatMap(([name, value]) => invalidIf(`status.${name}`, value, atLeast(0)(value)))
 }
 
-function amounts(...lists: readonly string[]): StatusRule {
+function quantities(...lists: readonly string[]): StatusRule {
   return (status) =>
     lists.flatMap((list) =>
       Object.entries(partOf(status, list)).flatMap(([name, value]) => {
-        return invalidIf(`status.${list}[${name}]`, value, amount(value))
+        return invalidIf(`status.${list}[${name}]`, value, nonNegativeQuantity(value))
       }),
     )
 }
@@ -79,8 +79,8 @@ function phaseProblems(
   _: JsonObject,
   whole: JsonObject,
 ): readonly Problem[] {
-  const isGoing = metadataOf(whole)['deletionTimestamp'] !== undefined
-  const [due, when] = isGoing ? ['Terminating', 'not empty'] : ['Active', 'empty']
+  const isTerminating = metadataOf(whole)['deletionTimestamp'] !== undefined
+  const [due, when] = isTerminating ? ['Terminating', 'not empty'] : ['Active', 'empty']
   const why = `may only be '${due}' if \`deletionTimestamp\` is ${when}`
   return (phase ?? 'Active') === due ? [] : [invalidValue('status.Phase', phase, why)]
 }
@@ -101,7 +101,7 @@ function podProblems(status: JsonObject): readonly Problem[] {
 }
 
 function serviceProblems(status: JsonObject, _: JsonObject, whole: JsonObject): readonly Problem[] {
-  if (partOf(whole, 'spec')['type'] === 'LoadBalancer' || entrances(status).length === 0) return []
+  if (partOf(whole, 'spec')['type'] === 'LoadBalancer' || ingressOf(status).length === 0) return []
   const why = "may only be used when `spec.type` is 'LoadBalancer'"
   return [forbidden('status.loadBalancer.ingress', why)]
 }
@@ -110,12 +110,12 @@ function balancerProblems(status: JsonObject): readonly Problem[] {
   const hostProblem = text((name) => {
     return isIP(name) === 0 ? subdomainProblem(name) : 'must be a DNS name, not an IP address'
   })
-  return entrances(status).flatMap(({ ip = '', hostname = '' }, at) => [
+  return ingressOf(status).flatMap(({ ip = '', hostname = '' }, at) => [
     ...invalidIf(`status.loadBalancer.ingress[${at}].ip`, ip, text(addressProblem)(ip)),
     ...invalidIf(`status.loadBalancer.ingress[${at}].hostname`, hostname, hostProblem(hostname)),
   ])
 }
 
-function entrances(status: JsonObject): readonly JsonObject[] {
+function ingressOf(status: JsonObject): readonly JsonObject[] {
   return objectsOf(partOf(status, 'loadBalancer')['ingress'])
 }

@@ -5,10 +5,10 @@ import type { FieldSchema, TypeSchema } from '../../api/schema.ts'
 import { alsoRequired, fieldRules, mayBeEmpty } from './field-rules.ts'
 import { invalidValue, required, unsupported, type Problem } from './problem.ts'
 import { typeRules } from './type-rules.ts'
-import { withMadePods } from './kinds/workloads.ts'
+import { withEffectiveTemplate } from './kinds/workloads.ts'
 
 /** Top-level fields that are validated separately. */
-const NOT_HERE = new Set(['metadata', 'status'])
+const VALIDATED_SEPARATELY = new Set(['metadata', 'status'])
 
 /**
  * Validates an object at the path `at`, recursively. Rules belong to types, so a PodSpec is checked
@@ -16,10 +16,10 @@ const NOT_HERE = new Set(['metadata', 'status'])
  */
 export function typeProblems(type: TypeSchema, given: JsonObject, at = ''): readonly Problem[] {
   const name = rulesOf(type)
-  const object = name === 'apps.StatefulSetSpec' ? withMadePods(given) : given
+  const object = name === 'apps.StatefulSetSpec' ? withEffectiveTemplate(given) : given
   const found: Problem[] = []
   for (const field of type.byName.values()) {
-    if (type.isKind && NOT_HERE.has(field.name)) continue
+    if (type.isKind && VALIDATED_SEPARATELY.has(field.name)) continue
     const place = at === '' ? field.name : `${at}.${field.name}`
     found.push(...fieldProblems(`${name}.${field.name}`, field, object[field.name], place))
   }

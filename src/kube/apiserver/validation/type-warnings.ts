@@ -3,7 +3,7 @@ import { entryOf, isObject, objectsOf, partOf, textIn, textOf } from '../../api/
 import { NANO, nanoOf } from '../../api/quantity.ts'
 
 /** Returns warnings about valid but probably unintended values in an object at the path `at`. */
-type Doubts = (object: JsonObject, at: string) => readonly string[]
+type WarningRule = (object: JsonObject, at: string) => readonly string[]
 
 const OLD_LABELS: Readonly<Record<string, string>> = {
   'app.kubernetes.io/created-by': 'deprecated since v1.9',
@@ -30,7 +30,7 @@ const OLD_VOLUMES: Readonly<Record<string, string>> = {
   storageos: 'deprecated in v1.22, non-functional in v1.25+',
 }
 
-function podDoubts(spec: JsonObject, at: string): readonly string[] {
+function podWarnings(spec: JsonObject, at: string): readonly string[] {
   const labels = Object.keys(partOf(spec, 'nodeSelector')).flatMap((key) => {
     const why = entryOf(OLD_LABELS, key)
     return why === undefined ? [] : [`${at}.nodeSelector[${key}]: ${why}`]
@@ -41,7 +41,7 @@ function podDoubts(spec: JsonObject, at: string): readonly string[] {
     ...labels,
     ...repeated(spec['hostAliases'], 'ip', `${at}.hostAliases`),
     ...repeated(spec['imagePullSecrets'], 'name', `${at}.imagePullSecrets`),
-    ...portDoubts(spec, at),
+    ...portWarnings(spec, at),
     ...(isNegative ? [`${grace}; negative values are invalid and will be treated as 1`] : []),
   ]
 }
@@ -57,7 +57,7 @@ function repeated(list: JsonValue | undefined, field: string, at: string): reado
 }
 
 /** Port numbers and names are shared by all containers of a pod. */
-function portDoubts(spec: JsonObject, at: string): readonly string[] {
+function portWarnings(spec: JsonObject, at: string): readonly string[] {
   const ports = ['initContainers', 'containers'].flatMap((list) =>
     objectsOf(spec[list]).flatMap((container, index) =>
       objectsOf(container['ports']).map((port, which) => {
@@ -93,7 +93,7 @@ function overlap(port: JsonObject, other: JsonObject): string | undefined {
 }
 
 /** A repeated variable hides the earlier one, unless its value builds on it. */
-function containerDoubts(container: JsonObject, at: string): readonly string[] {
+function containerWarnings(container: JsonObject, at: string): readonly string[] {
   const seen = new Set<string>()
   return objectsOf(container['env']).flatMap((variable, index) => {
     const name = textIn(variable, 'name')
@@ -107,7 +107,7 @@ function containerDoubts(container: JsonObject, at: string): readonly string[] {
   })
 }
 
-function amountDoubts(resources: JsonObject, at: string): readonly string[] {
+function quantityWarnings(resources: JsonObject, at: string): readonly string[] {
   return ['limits', 'requests'].flatMap((list) =>
     Object.entries(partOf(resources, list)).flatMap(([name, value]) => {
       const isBytes = ['ephemeral-storage', 'memory', 'storage'].includes(name)
@@ -118,19 +118,19 @@ function amountDoubts(resources: JsonObject, at: string): readonly string[] {
   )
 }
 
-function volumeDoubts(volume: JsonObject, at: string): readonly string[] {
+function volumeWarnings(volume: JsonObject, at: string): readonly string[] {
   return Object.entries(OLD_VOLUMES).flatMap(([name, why]) => {
     return isObject(volume[name]) ? [`${at}.${name}: ${why}`] : []
   })
 }
 
 /** A null selector matches no pod. */
-function selectorDoubts(object: JsonObject, at: string): readonly string[] {
+function selectorWarnings(object: JsonObject, at: string): readonly string[] {
   if (isObject(object['labelSelector'])) return []
   return [`${at}.labelSelector: a null labelSelector results in matching no pod`]
 }
 
-function serviceDoubts(spec: JsonObject): readonly string[] {
+function serviceWarnings(spec: JsonObject): readonly string[] {
   const { type, clusterIP, sessionAffinity = 'None' } = spec
   const isHeadless = type === 'ClusterIP' && clusterIP === 'None'
   const hasExternal = Array.isArray(spec['externalIPs']) && spec['externalIPs'].length > 0
@@ -159,14 +159,14 @@ function serviceDoubts(spec: JsonObject): readonly string[] {
 }
 
 /** By `package.Type`. */
-export const typeDoubts: Readonly<Record<string, Doubts>> = {
-  'core.Container': containerDoubts,
-  'core.EphemeralContainer': containerDoubts,
-  'core.PodAffinityTerm': selectorDoubts,
-  'core.PodSpec': podDoubts,
-  'core.ResourceRequirements': amountDoubts,
-  'core.ServiceSpec': serviceDoubts,
-  'core.TopologySpreadConstraint': selectorDoubts,
-  'core.Volume': volumeDoubts,
-  'core.VolumeResourceRequirements': amountDoubts,
+export const typeWarnings: Readonly<Record<string, WarningRule>> = {
+  'core.Container': containerWarnings,
+  'core.EphemeralContainer': containerWarnings,
+  'core.PodAffinityTerm': selectorWarnings,
+  'core.PodSpec': podWarnings,
+  'core.ResourceRequirements': quantityWarnings,
+  'core.ServiceSpec': serviceWarnings,
+  'core.TopologySpreadConstraint': selectorWarnings,
+  'core.Volume': volumeWarnings,
+  'core.VolumeResourceRequirements': quantityWarnings,
 }

@@ -2,17 +2,17 @@ import { isDeepStrictEqual } from 'node:util'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { isObject, partOf } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
-import { nodeIsKept } from './kinds/nodes.ts'
-import { podIsKept } from './kinds/pod-updates.ts'
+import { nodeUpdateProblems } from './kinds/nodes.ts'
+import { podUpdateProblems } from './kinds/pod-updates.ts'
 import { forbidden, invalidValue, type Problem } from './problem.ts'
-import { serviceChangeProblems } from './kinds/services.ts'
-import { claimIsKept, volumeIsKept } from './kinds/volume-updates.ts'
+import { serviceUpdateProblems } from './kinds/services.ts'
+import { claimUpdateProblems, volumeUpdateProblems } from './kinds/volume-updates.ts'
 
 /** Validates an update of one kind. */
-type ChangeRule = (object: JsonObject, live: JsonObject) => readonly Problem[]
+type UpdateRule = (object: JsonObject, live: JsonObject) => readonly Problem[]
 
 /** The immutable fields, by `group/Kind`. */
-const KEPT: Readonly<Record<string, readonly string[]>> = {
+const IMMUTABLE: Readonly<Record<string, readonly string[]>> = {
   '/ResourceQuota': ['spec.scopes'],
   '/Secret': ['type'],
   'apps/ControllerRevision': ['data'],
@@ -57,15 +57,15 @@ const KEPT: Readonly<Record<string, readonly string[]>> = {
   'storage.k8s.io/VolumeAttachment': ['spec'],
 }
 
-const RULES: Readonly<Record<string, ChangeRule>> = {
-  '/ConfigMap': dataIsKept,
-  '/Secret': dataIsKept,
-  '/Node': nodeIsKept,
-  '/PersistentVolume': volumeIsKept,
-  '/PersistentVolumeClaim': claimIsKept,
-  '/Pod': podIsKept,
-  '/Service': serviceChangeProblems,
-  'batch/Job': completionsAreKept,
+const RULES: Readonly<Record<string, UpdateRule>> = {
+  '/ConfigMap': immutableDataProblems,
+  '/Secret': immutableDataProblems,
+  '/Node': nodeUpdateProblems,
+  '/PersistentVolume': volumeUpdateProblems,
+  '/PersistentVolumeClaim': claimUpdateProblems,
+  '/Pod': podUpdateProblems,
+  '/Service': serviceUpdateProblems,
+  'batch/Job': completionsProblems,
   'scheduling.k8s.io/PriorityClass': (object, live) =>
     object['value'] === live['value']
       ? []
@@ -73,13 +73,13 @@ const RULES: Readonly<Record<string, ChangeRule>> = {
 }
 
 /** Validates the change from `live` to `object`. */
-export function changeProblems(
+export function updateProblems(
   { group, kind }: Kind,
   object: JsonObject,
   live: JsonObject,
 ): readonly Problem[] {
   const name = `${group}/${kind}`
-  const kept = (KEPT[name] ?? []).flatMap((path) => {
+  const kept = (IMMUTABLE[name] ?? []).flatMap((path) => {
     const value = valueAt(object, path)
     if (isDeepStrictEqual(value, valueAt(live, path))) return []
     return [invalidValue(path, value, 'field is immutable')]
@@ -94,7 +94,7 @@ function valueAt(object: JsonObject, path: string): JsonValue | undefined {
 }
 
 /** With `immutable: true`, neither the data nor that flag can change. */
-function dataIsKept(object: JsonObject, live: JsonObject): readonly Problem[] {
+function immutableDataProblems(object: JsonObject, live: JsonObject): readonly Problem[] {
   if (live['immutable'] !== true) return []
   return ['immutable', 'data', 'binaryData']
     .filter((name) => !isDeepStrictEqual(object[name], live[name]))
@@ -102,7 +102,7 @@ function dataIsKept(object: JsonObject, live: JsonObject): readonly Problem[] {
 }
 
 /** `completions` may change only in an indexed Job, and only to equal `parallelism`. */
-function completionsAreKept(job: JsonObject, live: JsonObject): readonly Problem[] {
+function completionsProblems(job: JsonObject, live: JsonObject): readonly Problem[] {
   const { completions, parallelism, completionMode } = partOf(job, 'spec')
   if (isDeepStrictEqual(completions, partOf(live, 'spec')['completions'])) return []
   if (completionMode === 'Indexed' && completions === parallelism) return []

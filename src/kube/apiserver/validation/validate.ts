@@ -2,7 +2,7 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { objectsOf, textIn } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { typeSchema } from '../../api/types.ts'
-import { changeProblems } from './update-rules.ts'
+import { updateProblems } from './update-rules.ts'
 import { annotationProblems, labelProblems } from './label-rules.ts'
 import { finalizersOf, metadataOf } from '../../api/metadata.ts'
 import { labelKeyProblem, nameProblem } from './names.ts'
@@ -22,7 +22,7 @@ export function validate(
     ...metadataProblems(kind, object),
     ...typeProblems(kind.schema(), object),
     ...statusProblems(kind, object, live),
-    ...(live === undefined ? [] : changeProblems(kind, object, live)),
+    ...(live === undefined ? [] : updateProblems(kind, object, live)),
     ...(live === undefined ? [] : lateFinalizerProblems(object, live)),
   ]
 }

@@ -101,7 +101,7 @@ export const countOrPercent: ValueRule = (value) => {
 }
 
 /** Validates a non-negative quantity. */
-export const amount: ValueRule = (value) => {
+export const nonNegativeQuantity: ValueRule = (value) => {
   const quantity = parseQuantity(textOf(value))
   return quantity !== undefined && quantity.nano < 0n
     ? 'must be greater than or equal to 0'

@@ -2,14 +2,14 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { entryOf, isObject } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import type { TypeSchema } from '../../api/schema.ts'
-import { typeDoubts } from './type-warnings.ts'
+import { typeWarnings } from './type-warnings.ts'
 import { metadataOf, nameOf } from '../../api/metadata.ts'
 import { labelProblem } from './names.ts'
 import { rulesOf, valuesOf } from './type-problems.ts'
-import { withoutEffect } from './no-effect-warnings.ts'
+import { noEffectWarnings } from './no-effect-warnings.ts'
 
 /** Deprecated kinds, by `apiVersion Kind`. */
-const OUTLIVED: Readonly<Record<string, string>> = {
+const DEPRECATED_KINDS: Readonly<Record<string, string>> = {
   'v1 ComponentStatus': 'deprecated in v1.19+',
   'v1 Endpoints': 'deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice',
 }
@@ -17,7 +17,7 @@ const OUTLIVED: Readonly<Record<string, string>> = {
 /** The deprecation warning for any request for a kind. */
 export function kindWarnings({ apiVersion, kind }: Kind): readonly string[] {
   const name = `${apiVersion} ${kind}`
-  const why = entryOf(OUTLIVED, name)
+  const why = entryOf(DEPRECATED_KINDS, name)
   return why === undefined ? [] : [`${name} is ${why}`]
 }
 
@@ -30,13 +30,13 @@ export function warningsOf(
   object: JsonObject,
   before: JsonObject | undefined,
 ): readonly string[] {
-  const doubts = (): readonly string[] => typeWarnings(kind.schema(), object)
-  const idle = withoutEffect(kind, object, before)
-  if (before === undefined) return [...nameWarnings(kind, object), ...doubts(), ...idle]
+  const fieldWarnings = (): readonly string[] => nestedWarnings(kind.schema(), object)
+  const noEffect = noEffectWarnings(kind, object, before)
+  if (before === undefined) return [...nameWarnings(kind, object), ...fieldWarnings(), ...noEffect]
   // Updates warn only if the generation changes, and not for pods, which controllers write often.
   const { generation } = metadataOf(object)
   const isAsked = generation === undefined || generation !== metadataOf(before)['generation']
-  return isAsked && kind.kind !== 'Pod' ? [...doubts(), ...idle] : idle
+  return isAsked && kind.kind !== 'Pod' ? [...fieldWarnings(), ...noEffect] : noEffect
 }
 
 function nameWarnings({ kind }: Kind, object: JsonObject): readonly string[] {
@@ -48,15 +48,15 @@ function nameWarnings({ kind }: Kind, object: JsonObject): readonly string[] {
   return [`metadata.name: ${what}; a DNS label is recommended: [${why}]`]
 }
 
-function typeWarnings(type: TypeSchema, object: JsonObject, at = ''): readonly string[] {
-  const own = typeDoubts[rulesOf(type)]?.(object, at) ?? []
+function nestedWarnings(type: TypeSchema, object: JsonObject, at = ''): readonly string[] {
+  const own = typeWarnings[rulesOf(type)]?.(object, at) ?? []
   const parts = [...type.byName.values()].flatMap((field) => {
     const value = object[field.name]
     const { object: partType } = field
     if (value === undefined || partType === undefined) return []
     const place = at === '' ? field.name : `${at}.${field.name}`
     return valuesOf(field, value, place).flatMap(([where, one]) => {
-      return isObject(one) ? typeWarnings(partType(), one, where) : []
+      return isObject(one) ? nestedWarnings(partType(), one, where) : []
     })
   })
   return [...own, ...parts]

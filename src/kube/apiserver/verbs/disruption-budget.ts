@@ -5,7 +5,7 @@ import { partOf, textIn, textOf } from '../../api/json.ts'
 import { builtInKinds, type Kind } from '../../api/kinds.ts'
 import { ApiError } from '../api-error.ts'
 import { isTrue } from '../tables/cells.ts'
-import { timeIn, type World } from '../context.ts'
+import { timeIn, type ApiContext } from '../context.ts'
 import { changeObject, type WriteTarget } from './write-object.ts'
 
 const RETRY_SECONDS = 10
@@ -19,15 +19,15 @@ let kind: Kind | undefined
  * Throws `ApiError` if the budget forbids the eviction.
  */
 export async function spendBudget(
-  world: World,
+  context: ApiContext,
   pod: JsonObject,
   { writer, isDryRun }: Pick<WriteTarget, 'writer' | 'isDryRun'>,
 ): Promise<boolean> {
-  const isGoing = metadataOf(pod)['deletionTimestamp'] !== undefined
-  if (isGoing || IDLE.has(textIn(partOf(pod, 'status'), 'phase'))) return false
+  const isTerminating = metadataOf(pod)['deletionTimestamp'] !== undefined
+  if (isTerminating || IDLE.has(textIn(partOf(pod, 'status'), 'phase'))) return false
   // A budget that was just created must already protect its pods.
-  await world.main.registry.latest()
-  const [found, another] = budgetsOf(world, pod)
+  await context.main.registry.latest()
+  const [found, another] = budgetsOf(context, pod)
   if (found === undefined) return false
   if (another !== undefined) {
     const why = 'which the eviction subresource does not support.'
@@ -35,17 +35,17 @@ export async function spendBudget(
   }
   if (isSpare(pod, found.budget)) return false
   kind ??= builtInKinds().find((one) => one.kind === 'PodDisruptionBudget')
-  if (kind === undefined) throw new Error('there is a kind for budgets')
+  if (kind === undefined) throw new Error('PodDisruptionBudget is not a built-in kind')
   const name = nameOf(found.budget)
   const target = { kind, storedAs: kind, path: found.path, name, subresource: 'status' }
-  const time = timeIn(world, 0)
+  const time = timeIn(context, 0)
   const next = (budget: JsonObject): JsonObject => spent(budget, nameOf(pod), time)
-  await changeObject(world.main.store, { ...target, writer, isDryRun }, undefined, next)
+  await changeObject(context.main.store, { ...target, writer, isDryRun }, undefined, next)
   return true
 }
 
 function budgetsOf(
-  { main }: World,
+  { main }: ApiContext,
   pod: JsonObject,
 ): readonly { readonly path: string; readonly budget: JsonObject }[] {
   const { labels, namespace } = metadataOf(pod)

@@ -25,7 +25,7 @@ export type Turn = () => Promise<void>
  * Encodes a list in the requested format. It is streamed in time slices, because encoding 10,000
  * objects at once would block the thread for about an election timeout.
  */
-export async function listAnswer(
+export async function listResponse(
   kind: Kind,
   listed: Listed,
   form: Form,

@@ -4,13 +4,17 @@ import type { Answer } from '../http/response.ts'
 import { ApiError } from '../api-error.ts'
 import type { Call } from '../http/request.ts'
 import { listAt, objectsAt } from '../tables/cells.ts'
-import type { World } from '../context.ts'
+import type { ApiContext } from '../context.ts'
 
 /**
  * Serves the subresources that need a kubelet: log, exec, attach, portforward and proxy. Kubelets
  * are not contacted yet, so this responds as if the node were unreachable. Throws `ApiError`.
  */
-export async function askNode(world: World, call: Call, object: JsonObject): Promise<Answer> {
+export async function callKubelet(
+  context: ApiContext,
+  call: Call,
+  object: JsonObject,
+): Promise<Answer> {
   const { target, kind } = call
   if (kind.kind === 'Service') {
     const message = `no endpoints available for service "${target.name}"`
@@ -20,7 +24,7 @@ export async function askNode(world: World, call: Call, object: JsonObject): Pro
   if (target.subresource === 'proxy') throw new ApiError('BadRequest', 'address not allowed')
   if (target.subresource !== 'portforward') checkContainer(call, object)
   const node = textIn(partOf(object, 'spec'), 'nodeName')
-  if (node !== '') return unreachable(node, (await world.store.read(`minions/${node}`))?.read())
+  if (node !== '') return unreachable(node, (await context.store.read(`minions/${node}`))?.read())
   // An unscheduled pod has an empty log.
   if (target.subresource === 'log') return { status: 200, type: 'text/plain', pieces: [] }
   throw new ApiError('BadRequest', `pod ${target.name} does not have a host assigned`)

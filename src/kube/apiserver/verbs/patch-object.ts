@@ -44,7 +44,7 @@ export function readPatch(
 ): (live: JsonObject) => JsonObject {
   const patch = parse(body)
   if (type === 'json') return (live) => patched(() => applyOperations(live, patch))
-  if (!isObject(patch)) throw new ApiError('BadRequest', 'the patch is no object')
+  if (!isObject(patch)) throw new ApiError('BadRequest', 'the patch must be a JSON object')
   if (type === 'merge') return (live) => mergePatch(live, patch) as JsonObject
   return (live) => patched(() => strategicMerge(kind.schema(), live, patch))
 }
@@ -58,7 +58,8 @@ function parse(body: Buffer): JsonValue {
 }
 
 function applyOperations(live: JsonObject, patch: JsonValue): JsonObject {
-  if (!Array.isArray(patch)) throw new PatchError('malformed', 'a JSON patch is a list')
+  if (!Array.isArray(patch))
+    throw new PatchError('malformed', 'a JSON patch must be an array of operations')
   if (patch.length > OPERATIONS_MAX) {
     const what = `The allowed maximum operations in a JSON patch is ${OPERATIONS_MAX}`
     throw new PatchError('tooLarge', `${what}, got ${patch.length}`)
@@ -91,7 +92,7 @@ function checkCopies(live: JsonObject, operations: readonly Operation[]): void {
       const value = jsonPatch.getValueByPointer(document, operation.from) as JsonValue | undefined
       copied += JSON.stringify(value ?? null).length
       if (copied > COPIED_BYTES_MAX) {
-        const why = `a JSON patch may copy and move ${COPIED_BYTES_MAX} bytes`
+        const why = `a JSON patch may copy and move at most ${COPIED_BYTES_MAX} bytes`
         throw new PatchError('tooLarge', why)
       }
     }

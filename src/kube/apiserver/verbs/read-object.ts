@@ -84,7 +84,7 @@ function parseBody(
     const { value, doubles } = isStrict
       ? parse(body)
       : { value: PARSERS[encoding](body), doubles: [] }
-    if (!isObject(value)) throw new MalformedObjectError('the body holds no object')
+    if (!isObject(value)) throw new MalformedObjectError('the request body is not an object')
     return { value, doubles }
   } catch (error) {
     throw unreadable(expected, error)

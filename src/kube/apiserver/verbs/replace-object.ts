@@ -13,7 +13,7 @@ import {
 } from './write-object.ts'
 
 /** Built-in kinds that allow create on update. */
-const MADE = new Set([
+const CREATE_ON_UPDATE = new Set([
   'ClusterRole',
   'ClusterRoleBinding',
   'Endpoints',
@@ -28,7 +28,7 @@ const MADE = new Set([
 ])
 
 /** Built-in kinds that, like custom resources, require a `resourceVersion` in an update. */
-const GUARDED = new Set([
+const REQUIRES_VERSION = new Set([
   'ClusterTrustBundle',
   'CompositePodGroup',
   'CSIDriver',
@@ -67,7 +67,8 @@ export async function replaceObject(
   const isCustom = 'definition' in kind
   const stored = await store.read(path)
   if (stored === undefined) {
-    if (isCustom || subresource !== '' || !MADE.has(kind.kind)) throw notFound(kind, name)
+    if (isCustom || subresource !== '' || !CREATE_ON_UPDATE.has(kind.kind))
+      throw notFound(kind, name)
     // A UID in the request refers to an object that was deleted.
     checkIdentity(kind, name, {}, given)
     try {
@@ -77,7 +78,10 @@ export async function replaceObject(
       if (!(error instanceof ApiError) || error.code !== 'AlreadyExists') throw error
     }
   }
-  if ((isCustom || GUARDED.has(kind.kind)) && metadataOf(given)['resourceVersion'] === undefined) {
+  if (
+    (isCustom || REQUIRES_VERSION.has(kind.kind)) &&
+    metadataOf(given)['resourceVersion'] === undefined
+  ) {
     const why = 'must be specified for an update'
     throw invalid(kind, name, [invalidValue('metadata.resourceVersion', 0, why)])
   }

@@ -8,7 +8,7 @@ import { readContentType } from '../http/negotiate.ts'
 import { readObject, type Expected, type ReadObject } from './read-object.ts'
 
 /** Decodes the object in a request's body. Throws `ApiError`. */
-export async function givenObject(call: Call): Promise<ReadObject> {
+export async function requestObject(call: Call): Promise<ReadObject> {
   const body = await call.body()
   const encoding = readContentType(call.request.headers['content-type'])
   return readObject(body, encoding, expected(call), validationOf(call))

@@ -1,7 +1,7 @@
 import type { Kind } from '../../api/kinds.ts'
 
 /** As `group/resource`. */
-const GIVEN_BACK = new Set([
+const RETURNS_DELETED = new Set([
   '/pods',
   '/podtemplates',
   '/resourcequotas',
@@ -25,6 +25,6 @@ const GIVEN_BACK = new Set([
  * Whether a delete returns the object rather than a `Status`. Typed clients decode only the one
  * that Kubernetes returns.
  */
-export function isGivenBack({ group, plural }: Kind): boolean {
-  return GIVEN_BACK.has(`${group}/${plural}`)
+export function returnsDeletedObject({ group, plural }: Kind): boolean {
+  return RETURNS_DELETED.has(`${group}/${plural}`)
 }

@@ -5,14 +5,14 @@ import type { User } from '../authn/user.ts'
 import { isObject, partOf, textIn, textsOf } from '../../api/json.ts'
 
 /** The requesting user, and the services that a review consults. */
-export interface Asker {
+export interface ReviewContext {
   readonly user: User
   readonly allows: Authorizer
   readonly tokens: ServiceAccountTokens
 }
 
 /** Fills in the status of a review object, which is never stored. */
-type Review = (asked: JsonObject, asker: Asker) => JsonObject | Promise<JsonObject>
+type Review = (asked: JsonObject, requester: ReviewContext) => JsonObject | Promise<JsonObject>
 
 const ALL = { apiGroups: ['*'], resources: ['*'], verbs: ['*'] }
 const ANY: Action = {
@@ -60,7 +60,12 @@ function deedIn(spec: JsonObject): Action {
 }
 
 function access(allowed: boolean): JsonObject {
-  return allowed ? { allowed } : { allowed, reason: 'only system:masters are let in yet' }
+  return allowed
+    ? { allowed }
+    : {
+        allowed,
+        reason: 'only the group system:masters is authorized; RBAC is not implemented yet',
+      }
 }
 
 const another: Review = (asked, { allows }) => {

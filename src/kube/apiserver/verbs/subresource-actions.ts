@@ -9,21 +9,21 @@ import { pathOf, type Call } from '../http/request.ts'
 import { deleteObject } from './delete-object.ts'
 import { readDeleteOptions } from './delete-verbs.ts'
 import { spendBudget } from './disruption-budget.ts'
-import { givenObject, inNamespace } from './request-object.ts'
-import { askNode } from './node-calls.ts'
+import { requestObject, inNamespace } from './request-object.ts'
+import { callKubelet } from './node-calls.ts'
 import { reviews } from './reviews.ts'
 import { requestToken } from './token-request.ts'
 import {
-  answered,
+  withoutWarnings,
   timeIn,
   writeTarget,
-  writtenAnswer,
+  objectResponse,
   type Outcome,
-  type World,
+  type ApiContext,
 } from '../context.ts'
 import { changeObject } from './write-object.ts'
 
-type Act = (world: World, call: Call) => Promise<Outcome>
+type Action = (context: ApiContext, call: Call) => Promise<Outcome>
 
 const DONE: JsonObject = {
   kind: 'Status',
@@ -34,17 +34,17 @@ const DONE: JsonObject = {
 }
 
 /** By subresource. */
-const ACTS: Readonly<Record<string, Act>> = { binding: bind, eviction: evict, token }
+const ACTIONS: Readonly<Record<string, Action>> = { binding: bind, eviction: evict, token }
 
 /** Handles an action subresource, such as `binding`, `eviction`, `token` or `exec`. */
-export async function act(world: World, call: Call): Promise<Outcome> {
-  const known = ACTS[call.target.subresource]
-  if (known !== undefined) return known(world, call)
-  return answered(await askNode(world, call, await existing(world, call)))
+export async function act(context: ApiContext, call: Call): Promise<Outcome> {
+  const known = ACTIONS[call.target.subresource]
+  if (known !== undefined) return known(context, call)
+  return withoutWarnings(await callKubelet(context, call, await existing(context, call)))
 }
 
-async function bind(world: World, asked: Call): Promise<Outcome> {
-  const { object } = await givenObject(asked)
+async function bind(context: ApiContext, asked: Call): Promise<Outcome> {
+  const { object } = await requestObject(asked)
   const binding = inNamespace(asked, object)
   const name = asked.target.name || nameOf(binding)
   if (name === '') throw new ApiError('BadRequest', 'Name parameter required.')
@@ -52,24 +52,24 @@ async function bind(world: World, asked: Call): Promise<Outcome> {
   checkName(call, binding)
   const problems = bindingProblems(binding)
   if (problems.length > 0) throw invalid({ group: '', kind: 'Binding' }, name, problems)
-  const time = timeIn(world, 0)
+  const time = timeIn(context, 0)
   const next = (pod: JsonObject): JsonObject => bound(pod, binding, time)
-  await changeObject(world.store, writeTarget(world, call), undefined, next)
-  return answered(metaAnswer(201, DONE, call.form))
+  await changeObject(context.store, writeTarget(context, call), undefined, next)
+  return withoutWarnings(metaAnswer(201, DONE, call.form))
 }
 
-async function evict(world: World, call: Call): Promise<Outcome> {
-  const { object } = await givenObject(call)
+async function evict(context: ApiContext, call: Call): Promise<Outcome> {
+  const { object } = await requestObject(call)
   checkName(call, object)
-  const options = readDeleteOptions(world, call, partOf(object, 'deleteOptions'))
-  const target = { ...writeTarget(world, call), isDryRun: options.isDryRun }
+  const options = readDeleteOptions(context, call, partOf(object, 'deleteOptions'))
+  const target = { ...writeTarget(context, call), isDryRun: options.isDryRun }
   let counted = ''
   const admit = async (pod: JsonObject): Promise<void> => {
     // On a retry the pod may have become subject to a budget, or been replaced under the same name.
-    if (counted !== uidOf(pod) && (await spendBudget(world, pod, target))) counted = uidOf(pod)
+    if (counted !== uidOf(pod) && (await spendBudget(context, pod, target))) counted = uidOf(pod)
   }
-  await deleteObject(world.store, target, options, admit)
-  return answered(metaAnswer(201, DONE, call.form))
+  await deleteObject(context.store, target, options, admit)
+  return withoutWarnings(metaAnswer(201, DONE, call.form))
 }
 
 function checkName({ target, kind }: Call, object: JsonObject): void {
@@ -80,23 +80,24 @@ function checkName({ target, kind }: Call, object: JsonObject): void {
   throw new ApiError('BadRequest', message)
 }
 
-async function token(world: World, call: Call): Promise<Outcome> {
-  const { object } = await givenObject(call)
-  const answer = await requestToken(world, await existing(world, call), object)
-  return answered(writtenAnswer(world, call, answer, true))
+async function token(context: ApiContext, call: Call): Promise<Outcome> {
+  const { object } = await requestObject(call)
+  const answer = await requestToken(context, await existing(context, call), object)
+  return withoutWarnings(objectResponse(context, call, answer, true))
 }
 
-async function existing({ store }: World, call: Call): Promise<JsonObject> {
+async function existing({ store }: ApiContext, call: Call): Promise<JsonObject> {
   const stored = await store.read(pathOf(call))
   if (stored === undefined) throw notFound(call.kind, call.target.name)
   return stored.read()
 }
 
 /** Handles the creation of a review, such as a TokenReview. Nothing is stored. */
-export async function review(world: World, call: Call): Promise<Outcome> {
-  const { object } = await givenObject(call)
-  const asker = { user: call.user, allows: onlyMasters, tokens: world.tokens }
-  const answer = await reviews[call.kind.kind]?.(object, asker)
-  if (answer === undefined) throw new ApiError('MethodNotAllowed', 'nobody answers this yet')
-  return answered(writtenAnswer(world, call, answer, true))
+export async function review(context: ApiContext, call: Call): Promise<Outcome> {
+  const { object } = await requestObject(call)
+  const requester = { user: call.user, allows: onlyMasters, tokens: context.tokens }
+  const answer = await reviews[call.kind.kind]?.(object, requester)
+  if (answer === undefined)
+    throw new ApiError('MethodNotAllowed', 'this kind of review is not implemented yet')
+  return withoutWarnings(objectResponse(context, call, answer, true))
 }

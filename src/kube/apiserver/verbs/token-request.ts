@@ -5,7 +5,7 @@ import { invalidValue, type Problem } from '../validation/problem.ts'
 import { isObject, partOf, textIn } from '../../api/json.ts'
 import { ApiError } from '../api-error.ts'
 import { newUid } from './generate-name.ts'
-import { timeIn, type World } from '../context.ts'
+import { timeIn, type ApiContext } from '../context.ts'
 
 const SECONDS_MIN = 600
 const SECONDS_MAX = 2 ** 32
@@ -13,7 +13,7 @@ const KINDS = ['Pod', 'Secret', 'Node'] as const
 
 /** Issues a service account token for a TokenRequest. Throws `ApiError`. */
 export async function requestToken(
-  world: World,
+  context: ApiContext,
   account: JsonObject,
   request: JsonObject,
 ): Promise<JsonObject> {
@@ -21,29 +21,29 @@ export async function requestToken(
   const asked = spec['audiences']
   const audiences = Array.isArray(asked) && asked.length > 0 ? (asked as string[]) : [ISSUER]
   const seconds = Number(spec['expirationSeconds'] ?? 3600)
-  const problem = lifeProblem(seconds)
+  const problem = expirationProblem(seconds)
   if (problem !== undefined) throw refused(problem)
   const namespace = textIn(metadataOf(account), 'namespace')
-  const boundTo = await boundObject(world, namespace, spec['boundObjectRef'])
-  const token = await world.tokens.issue({
+  const boundTo = await boundObject(context, namespace, spec['boundObjectRef'])
+  const token = await context.tokens.issue({
     namespace,
     name: nameOf(account),
     uid: uidOf(account),
     audiences,
     seconds,
-    id: newUid(world.random),
+    id: newUid(context.random),
     bound: boundTo,
   })
   return {
     kind: 'TokenRequest',
     apiVersion: 'authentication.k8s.io/v1',
-    metadata: { name: nameOf(account), namespace, creationTimestamp: timeIn(world, 0) },
+    metadata: { name: nameOf(account), namespace, creationTimestamp: timeIn(context, 0) },
     spec: { ...spec, audiences, expirationSeconds: seconds },
-    status: { token, expirationTimestamp: timeIn(world, seconds) },
+    status: { token, expirationTimestamp: timeIn(context, seconds) },
   }
 }
 
-function lifeProblem(seconds: number): Problem | undefined {
+function expirationProblem(seconds: number): Problem | undefined {
   const field = 'spec.expirationSeconds'
   if (seconds < SECONDS_MIN) {
     return invalidValue(field, seconds, 'may not specify a duration less than 10 minutes')
@@ -63,7 +63,7 @@ function refused({ field, message, reason }: Problem): ApiError {
 
 /** Resolves `boundObjectRef`. The object must exist, and match the UID if one is given. */
 async function boundObject(
-  { store }: World,
+  { store }: ApiContext,
   namespace: string,
   reference: JsonValue | undefined,
 ): Promise<BoundObject | undefined> {

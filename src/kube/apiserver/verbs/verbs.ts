@@ -1,30 +1,30 @@
 import type { JsonObject } from '../../../proto/index.ts'
-import { admitNew } from '../admission/lifecycle.ts'
+import { admitCreate } from '../admission/lifecycle.ts'
 import { admitServiceAccount } from '../admission/service-account.ts'
 import { metadataOf, nameOf, withMetadata } from '../../api/metadata.ts'
 import { viewOf } from '../registry/subresources.ts'
 import { warningsOf } from '../validation/warnings.ts'
 import { convertObject } from '../../api/convert.ts'
 import { partOf } from '../../api/json.ts'
-import { roundedNumbers } from '../../api/rounded-numbers.ts'
+import { precisionWarnings } from '../../api/rounded-numbers.ts'
 import { objectAnswer, type Answer } from '../http/response.ts'
 import { ApiError, notFound } from '../api-error.ts'
 import { numberIn, pathOf, selectionOf, validationOf, type Call } from '../http/request.ts'
-import { checkName, expected, givenObject, inNamespace } from './request-object.ts'
+import { checkName, expected, requestObject, inNamespace } from './request-object.ts'
 import { generatedName } from './generate-name.ts'
-import { listAnswer } from './list-response.ts'
+import { listResponse } from './list-response.ts'
 import { readVersion, waitFor } from './list-objects.ts'
 import { readPatch, readPatchType } from './patch-object.ts'
 import { checkFields, readObject } from './read-object.ts'
 import { replaceObject } from './replace-object.ts'
 import {
-  answered,
-  birth,
+  withoutWarnings,
+  newIdentity,
   listConverted,
   writeTarget,
-  writtenAnswer,
+  objectResponse,
   type Outcome,
-  type World,
+  type ApiContext,
 } from '../context.ts'
 import {
   applyObject,
@@ -35,101 +35,101 @@ import {
 } from './write-object.ts'
 
 /** The `get` verb. */
-export async function get(world: World, call: Call): Promise<Outcome> {
+export async function get(context: ApiContext, call: Call): Promise<Outcome> {
   const { kind, target, query } = call
   const version = query.get('resourceVersion') ?? ''
   const path = pathOf(call)
-  if (version !== '') await waitFor(world.registry, readVersion(version))
-  const isAtHand = version === '0' && world.convert === undefined
-  const known = isAtHand ? world.registry.index.get(path)?.stored : undefined
-  const stored = known ?? (await world.store.read(path))
+  if (version !== '') await waitFor(context.registry, readVersion(version))
+  const isAtHand = version === '0' && context.convert === undefined
+  const known = isAtHand ? context.registry.index.get(path)?.stored : undefined
+  const stored = known ?? (await context.store.read(path))
   if (stored === undefined) throw notFound(kind, target.name)
-  return answered(writtenAnswer(world, call, convertObject(stored.read(), kind), false))
+  return withoutWarnings(objectResponse(context, call, convertObject(stored.read(), kind), false))
 }
 
 /** The `list` verb. */
-export async function list(world: World, call: Call): Promise<Outcome> {
+export async function list(context: ApiContext, call: Call): Promise<Outcome> {
   const { kind, query, form } = call
-  const listed = await listConverted(world, kind, {
+  const listed = await listConverted(context, kind, {
     selection: selectionOf(call),
     limit: numberIn(query, 'limit', 0),
     continued: query.get('continue') ?? '',
     resourceVersion: query.get('resourceVersion') ?? '',
     match: query.get('resourceVersionMatch') ?? '',
   })
-  return answered(
-    await listAnswer(kind, listed, form, world.clock.wallTime(), () => world.registry.turn()),
+  return withoutWarnings(
+    await listResponse(kind, listed, form, context.clock.wallTime(), () => context.registry.turn()),
   )
 }
 
 /** The `create` verb, with support for `generateName`. */
-export async function create(world: World, call: Call): Promise<Outcome> {
+export async function create(context: ApiContext, call: Call): Promise<Outcome> {
   const { kind } = call
-  const { object, warnings } = await givenObject(call)
+  const { object, warnings } = await requestObject(call)
   const { generateName } = metadataOf(object)
   const given = nameOf(object)
   const isNamed = given !== '' || typeof generateName !== 'string'
-  const name = isNamed ? given : generatedName(world.random, generateName)
+  const name = isNamed ? given : generatedName(context.random, generateName)
   const named = inNamespace(call, withMetadata(object, { name }))
   const written = await createObject(
-    world.store,
-    { ...writeTarget(world, call), name, path: pathOf(call, name) },
+    context.store,
+    { ...writeTarget(context, call), name, path: pathOf(call, name) },
     named,
-    admission(world, call),
+    admission(context, call),
   )
-  const answer = objectAnswer(201, kind, written.object, call.form, world.clock.wallTime())
-  return told(call, answer, written, warnings)
+  const answer = objectAnswer(201, kind, written.object, call.form, context.clock.wallTime())
+  return withWarnings(call, answer, written, warnings)
 }
 
 /** Adds the warnings about the written object to those from decoding the request. */
-function told(
+function withWarnings(
   { kind, target }: Call,
   answer: Answer,
   { object, before }: Written,
   warnings: readonly string[],
 ): Outcome {
   const own = target.subresource === '' ? warningsOf(kind, object, before) : []
-  return { answer, warnings: [...warnings, ...own, ...roundedNumbers(object)] }
+  return { answer, warnings: [...warnings, ...own, ...precisionWarnings(object)] }
 }
 
 /**
  * Builds the admission step of a create. Its first call checks the namespace and CRD in the cache,
  * and retries read them from the store. Rejects with `ApiError`.
  */
-function admission(world: World, call: Call): (object: JsonObject) => Promise<Admitted> {
+function admission(context: ApiContext, call: Call): (object: JsonObject) => Promise<Admitted> {
   let isOutdated = false
   return async (object) => {
-    const admitting = await admitNew(world.main, call, isOutdated)
-    const account = await admitServiceAccount(world.main, call, object)
+    const admitting = await admitCreate(context.main, call, isOutdated)
+    const account = await admitServiceAccount(context.main, call, object)
     isOutdated = true
     // A transaction cannot compare keys in another store.
-    const within = world.client === world.main.client ? admitting : []
-    return { ...birth(world), within, account, user: call.user }
+    const within = context.client === context.main.client ? admitting : []
+    return { ...newIdentity(context), within, account, user: call.user }
   }
 }
 
 /** The `update` verb. */
-export async function update(world: World, call: Call): Promise<Outcome> {
-  const { object, warnings } = await givenObject(call)
+export async function update(context: ApiContext, call: Call): Promise<Outcome> {
+  const { object, warnings } = await requestObject(call)
   checkName(call, nameOf(object))
-  const target = writeTarget(world, call)
+  const target = writeTarget(context, call)
   const whole = inNamespace(call, object)
   const view = viewOf(call.kind, call.target.subresource)
   const written =
     view === undefined
-      ? await replaceObject(world.store, target, whole, admission(world, call))
-      : await changeObject(world.store, target, undefined, (live) => view.write(live, whole))
-  const answer = writtenAnswer(world, call, written.object, written.before === undefined)
-  return told(call, answer, written, warnings)
+      ? await replaceObject(context.store, target, whole, admission(context, call))
+      : await changeObject(context.store, target, undefined, (live) => view.write(live, whole))
+  const answer = objectResponse(context, call, written.object, written.before === undefined)
+  return withWarnings(call, answer, written, warnings)
 }
 
 /** The `patch` verb: JSON patch, merge patch, strategic merge patch or server-side apply. */
-export async function patch(world: World, call: Call): Promise<Outcome> {
+export async function patch(context: ApiContext, call: Call): Promise<Outcome> {
   const { kind, query, request } = call
   const type = readPatchType(kind, request.headers['content-type'])
   const body = await call.body()
-  const target = writeTarget(world, call)
-  if (type !== 'apply') return change(world, call, readPatch(kind, type, body))
+  const target = writeTarget(context, call)
+  if (type !== 'apply') return change(context, call, readPatch(kind, type, body))
   if (query.get('fieldManager') === null) {
     throw new ApiError('BadRequest', 'fieldManager is required for apply patch')
   }
@@ -141,9 +141,9 @@ export async function patch(world: World, call: Call): Promise<Outcome> {
   checkName(call, nameOf(object) || call.target.name)
   const stated = ofWhole(call, object)
   const config = inNamespace(call, withMetadata(stated, { name: call.target.name }))
-  const written = await applyObject(world.store, target, config, force, admission(world, call))
-  const answer = writtenAnswer(world, call, written.object, written.before === undefined)
-  return told(call, answer, written, warnings)
+  const written = await applyObject(context.store, target, config, force, admission(context, call))
+  const answer = objectResponse(context, call, written.object, written.before === undefined)
+  return withWarnings(call, answer, written, warnings)
 }
 
 /** Translates a configuration applied to `scale` into one for the object itself. */
@@ -156,7 +156,7 @@ function ofWhole({ kind, target }: Call, config: JsonObject): JsonObject {
 
 /** Patches an object, or the view of it that the subresource presents. */
 async function change(
-  world: World,
+  context: ApiContext,
   call: Call,
   patch: (live: JsonObject) => JsonObject,
 ): Promise<Outcome> {
@@ -171,6 +171,6 @@ async function change(
   }
   const next = (live: JsonObject): JsonObject =>
     view === undefined ? changed(live) : view.write(live, changed(view.read(live)))
-  const written = await changeObject(world.store, writeTarget(world, call), undefined, next)
-  return told(call, writtenAnswer(world, call, written.object, false), written, warnings)
+  const written = await changeObject(context.store, writeTarget(context, call), undefined, next)
+  return withWarnings(call, objectResponse(context, call, written.object, false), written, warnings)
 }

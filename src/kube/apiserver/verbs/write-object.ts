@@ -1,7 +1,12 @@
 import type { JsonObject } from '../../../proto/index.ts'
-import { applyConfig, noteUpdate, saysTheSame, type Writer } from '../merge/apply/apply.ts'
+import {
+  applyConfig,
+  recordUpdate,
+  equalIgnoringTimestamps,
+  type FieldManager,
+} from '../merge/apply/apply.ts'
 import { conflictCauses, conflictText } from '../merge/apply/conflicts.ts'
-import { rootPlace } from '../merge/apply/place.ts'
+import { rootTopology } from '../merge/apply/topology.ts'
 import { repeatedItems } from '../merge/apply/repeated-items.ts'
 import {
   contentFinalizersOf,
@@ -11,12 +16,12 @@ import {
   withMetadata,
 } from '../../api/metadata.ts'
 import {
-  draftNew,
-  finishNew,
-  heardPart,
-  prepareNew,
-  prepareNext,
-  type Birth,
+  draftForCreate,
+  finishCreate,
+  applicablePart,
+  prepareForCreate,
+  prepareForUpdate,
+  type CreateInfo,
 } from '../registry/prepare.ts'
 import { validate } from '../validation/validate.ts'
 import { canonicalObject } from '../../api/canonical.ts'
@@ -38,7 +43,7 @@ export interface WriteTarget {
   readonly path: string
   readonly name: string
   readonly subresource: string
-  readonly writer: Writer
+  readonly writer: FieldManager
   readonly isDryRun: boolean
   readonly allocator?: Allocator | undefined
   /** The namespace and CRD as admission saw them. A create requires them to be unchanged. */
@@ -48,7 +53,7 @@ export interface WriteTarget {
 }
 
 /** The result of admitting a create, with the namespace and CRD that were checked. */
-export interface Admitted extends Birth {
+export interface Admitted extends CreateInfo {
   readonly within: readonly StoredObject[]
 }
 
@@ -60,7 +65,7 @@ export interface Written {
 }
 
 /** Pod subresources that may change otherwise immutable fields. */
-const OF_PODS = new Set(['binding', 'ephemeralcontainers', 'resize'])
+const POD_SUBRESOURCES = new Set(['binding', 'ephemeralcontainers', 'resize'])
 
 /** The attempts on a contended object, which add up to about Kubernetes' one-minute timeout. */
 const ATTEMPTS_MAX = 60
@@ -81,10 +86,16 @@ export async function createObject(
   const { kind, name, writer } = target
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
     const admitted = await admit(given)
-    const draft = draftNew(kind, given, admitted)
-    const noted = noteUpdate(kind.schema(), emptyObject(kind), draft, writer)
+    const draft = draftForCreate(kind, given, admitted)
+    const noted = recordUpdate(kind.schema(), emptyObject(kind), draft, writer)
     const place = { ...target, within: admitted.within }
-    const result = await put(store, place, undefined, undefined, finishNew(kind, noted, admitted))
+    const result = await put(
+      store,
+      place,
+      undefined,
+      undefined,
+      finishCreate(kind, noted, admitted),
+    )
     if (result.type === 'done') return { object: result.object, before: undefined }
     if (result.stored !== undefined) throw alreadyExists(kind, name)
   }
@@ -111,8 +122,8 @@ export async function changeObject(
     const live = convertObject(stored.read(), kind)
     const given = next(live)
     checkIdentity(kind, name, live, given)
-    const made = prepareNext(kind, live, given, subresource)
-    const noted = noteUpdate(kind.schema(), live, made, writer)
+    const made = prepareForUpdate(kind, live, given, subresource)
+    const noted = recordUpdate(kind.schema(), live, made, writer)
     const result = await put(store, target, stored, live, noted)
     if (result.type === 'done') return { object: result.object, before: live }
     stored = await nextSeen(store, target, attempt, result.stored)
@@ -130,16 +141,16 @@ export async function applyObject(
 ): Promise<Written> {
   const { kind, name, subresource, writer } = target
   const type = kind.schema()
-  const heard = heardPart(kind, config, subresource)
-  const repeated = repeatedItems(rootPlace(type), heard)
-  if (repeated.length > 0) throw unclear(kind, config, repeated)
+  const applicable = applicablePart(kind, config, subresource)
+  const repeated = repeatedItems(rootTopology(type), applicable)
+  if (repeated.length > 0) throw duplicateEntries(kind, config, repeated)
   let stored = await store.read(target.path)
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
     const isNew = stored === undefined
     if (isNew && subresource !== '') throw notFound(kind, name)
     const live = stored === undefined ? emptyObject(kind) : convertObject(stored.read(), kind)
     checkIdentity(kind, name, live, config)
-    const result = applyConfig(type, live, heard, writer, { force, isNew })
+    const result = applyConfig(type, live, applicable, writer, { force, isNew })
     if (result.type === 'conflicts') {
       const causes = conflictCauses(result.conflicts).map((cause) => ({ ...cause }))
       throw new ApiError('Conflict', conflictText(result.conflicts), { causes })
@@ -147,8 +158,8 @@ export async function applyObject(
     const { managedFields } = metadataOf(result.object)
     const admitted = isNew ? await admit(result.object) : undefined
     const made = admitted
-      ? prepareNew(kind, result.object, admitted)
-      : prepareNext(kind, live, result.object, subresource)
+      ? prepareForCreate(kind, result.object, admitted)
+      : prepareForUpdate(kind, live, result.object, subresource)
     const noted = withMetadata(made, { managedFields })
     const before = isNew ? undefined : live
     const place = { ...target, within: admitted?.within }
@@ -173,7 +184,7 @@ async function nextSeen(
   return store.read(path)
 }
 
-function unclear(
+function duplicateEntries(
   { kind, apiVersion }: Kind,
   config: JsonObject,
   what: readonly string[],
@@ -200,7 +211,7 @@ async function put(
   const { kind, name, subresource, allocator, isDryRun } = target
   const planned = allocator?.plan(next, live) ?? next
   // These pod subresources bypass update validation.
-  check(kind, name, planned, OF_PODS.has(subresource) ? undefined : live)
+  check(kind, name, planned, POD_SUBRESOURCES.has(subresource) ? undefined : live)
   if (allocator === undefined) return replace(store, target, seen, live, planned)
   const given = await allocator.allocate(planned, live, isDryRun)
   const object = canonicalObject(kind.schema(), given)
@@ -208,7 +219,7 @@ async function put(
   const result = await replace(store, target, seen, live, object)
   if (isDryRun) return result
   if (result.type === 'changed') await allocator.release(object, live)
-  else await allocator.release(live, isOver(object) ? undefined : object)
+  else await allocator.release(live, isFinalized(object) ? undefined : object)
   return result
 }
 
@@ -220,12 +231,13 @@ async function replace(
   object: JsonObject,
 ): Promise<Replaced> {
   const { path, kind, isDryRun, within } = target
-  if (live !== undefined && saysTheSame(live, object)) return { type: 'done', object: live }
+  if (live !== undefined && equalIgnoringTimestamps(live, object))
+    return { type: 'done', object: live }
   if (isDryRun) {
     const stored = seen === undefined ? await store.read(path) : undefined
     return stored === undefined ? { type: 'done', object } : { type: 'changed', stored }
   }
-  const isGone = seen !== undefined && isOver(object)
+  const isGone = seen !== undefined && isFinalized(object)
   const result = isGone
     ? await store.remove(path, seen)
     : await store.write(path, seen, textOf(target, object), within)
@@ -235,7 +247,7 @@ async function replace(
 }
 
 /** Whether an object is marked for deletion and nothing delays its removal any longer. */
-function isOver(object: JsonObject): boolean {
+function isFinalized(object: JsonObject): boolean {
   return metadataOf(object)['deletionTimestamp'] !== undefined && isFree(object)
 }
 

@@ -8,7 +8,7 @@ const PIECE_EVENTS = 1000
 /**
  * Large batches share buffers of this size: one allocation per event costs more than encoding it.
  */
-const ROOM_BYTES = 64 * 1024
+const BUFFER_BYTES = 64 * 1024
 /** The protobuf tag of `WatchResponse.events`. */
 const EVENTS_TAG = (11 << 3) | 2
 
@@ -21,19 +21,19 @@ const encodeAlone: Encode = (event) => new EncodedMessage(eventCodec.encode(even
 
 /** Encodes events back to back in shared buffers, each preceded by its tag and length. */
 function encodeTogether(): Encode {
-  let room = new Uint8Array(ROOM_BYTES)
+  let buffer = new Uint8Array(BUFFER_BYTES)
   let used = 0
   return (event) => {
     const size = eventCodec.size(event)
     const bytes = headBytes(size) + size
-    if (used + bytes > room.length) {
-      room = new Uint8Array(Math.max(bytes, ROOM_BYTES))
+    if (used + bytes > buffer.length) {
+      buffer = new Uint8Array(Math.max(bytes, BUFFER_BYTES))
       used = 0
     }
-    room[used] = EVENTS_TAG
-    const start = writeVarint(room, used + 1, size)
-    used = eventCodec.encodeInto(event, room, start)
-    return new EncodedMessage(room, start, used)
+    buffer[used] = EVENTS_TAG
+    const start = writeVarint(buffer, used + 1, size)
+    used = eventCodec.encodeInto(event, buffer, start)
+    return new EncodedMessage(buffer, start, used)
   }
 }
 
@@ -52,19 +52,19 @@ export function areMany(events: readonly unknown[]): boolean {
  */
 export function joinReply(reply: EventsReply): Uint8Array {
   const parts = [replyCodec.encode({ ...reply, events: [] })]
-  let room: Uint8Array | undefined
+  let buffer: Uint8Array | undefined
   let from = 0
   let to = 0
   for (const { bytes, end, start } of reply.events) {
     const begin = start - headBytes(end - start)
-    if (bytes !== room || begin !== to) {
-      if (room !== undefined) parts.push(room.subarray(from, to))
-      room = bytes
+    if (bytes !== buffer || begin !== to) {
+      if (buffer !== undefined) parts.push(buffer.subarray(from, to))
+      buffer = bytes
       from = begin
     }
     to = end
   }
-  if (room !== undefined) parts.push(room.subarray(from, to))
+  if (buffer !== undefined) parts.push(buffer.subarray(from, to))
   return concatBytes(parts)
 }
 

@@ -23,8 +23,8 @@ export async function watchRefusal(
     permitRange(member.auth, author, { key: key.length > 0 ? key : FIRST_KEY, rangeEnd })
     return undefined
   } catch (error) {
-    const told = error instanceof AuthError ? toRpcError(error) : error
-    if (!(told instanceof RpcError)) throw error
-    return `rpc error: code = ${told.code} desc = ${told.message}`
+    const mapped = error instanceof AuthError ? toRpcError(error) : error
+    if (!(mapped instanceof RpcError)) throw error
+    return `rpc error: code = ${mapped.code} desc = ${mapped.message}`
   }
 }

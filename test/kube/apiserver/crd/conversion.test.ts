@@ -170,7 +170,7 @@ void t.test('why it cannot be converted is said', async (t) => {
   await refused(old, 'returned invalid object at index 0: invalid groupVersion (expected')
   await refused(
     () => 'x'.repeat(17 << 20),
-    `failed: Post "${url}?timeout=30s": the answer is longer`,
+    `failed: Post "${url}?timeout=30s": the response is larger`,
   )
 
   const patch = { spec: { conversion: { webhook: { clientConfig: { caBundle: null } } } } }

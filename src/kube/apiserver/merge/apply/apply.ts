@@ -7,11 +7,11 @@ import type { Conflict } from './conflicts.ts'
 import { difference, intersection, isEmptyTree, NO_FIELDS, sameTree, union } from './field-tree.ts'
 import { managersToJson, ownable, readManagers, statedManagers, type Manager } from './managers.ts'
 import { mergeValues, removeFields } from './merge-values.ts'
-import { rootPlace } from './place.ts'
+import { rootTopology } from './topology.ts'
 import { isObject } from '../../../api/json.ts'
 
 /** The field manager of a write. */
-export interface Writer {
+export interface FieldManager {
   readonly name: string
   readonly apiVersion: string
   readonly subresource: string
@@ -35,20 +35,20 @@ export function applyConfig(
   type: TypeSchema,
   live: JsonObject,
   config: JsonObject,
-  writer: Writer,
+  writer: FieldManager,
   { force, isNew }: { readonly force: boolean; readonly isNew: boolean },
 ): ApplyResult {
-  const place = rootPlace(type)
+  const topology = rootTopology(type)
   const managers = isNew ? [] : knownManagers(type, live, writer)
   const own = managers.find((manager) => isSame(manager, writer, 'Apply'))
   const others = managers.filter((manager) => manager !== own)
-  const stated = ownable(statedFields(place, withoutManagers(config)))
+  const stated = ownable(statedFields(topology, withoutManagers(config)))
   const dropped = difference(own?.fields ?? NO_FIELDS, stated)
   const owned = others.reduce((all, { fields }) => union(all, fields), stated)
-  const merged = mergeValues(place, withoutManagers(live), withoutManagers(config))
-  const object = removeFields(place, merged, dropped, owned) as JsonObject
+  const merged = mergeValues(topology, withoutManagers(live), withoutManagers(config))
+  const object = removeFields(topology, merged, dropped, owned) as JsonObject
 
-  const changes = compareValues(place, withoutManagers(live), object)
+  const changes = compareValues(topology, withoutManagers(live), object)
   const conflicts = others
     .map((manager) => ({ manager, fields: intersection(manager.fields, changes.written) }))
     .filter(({ fields }) => !isEmptyTree(fields))
@@ -64,13 +64,13 @@ export function applyConfig(
 }
 
 /** Updates `managedFields` for a write other than an apply. */
-export function noteUpdate(
+export function recordUpdate(
   type: TypeSchema,
   live: JsonObject,
   object: JsonObject,
-  writer: Writer,
+  writer: FieldManager,
 ): JsonObject {
-  const changes = compareValues(rootPlace(type), withoutManagers(live), withoutManagers(object))
+  const changes = compareValues(rootTopology(type), withoutManagers(live), withoutManagers(object))
   const written = ownable(changes.written)
   // A subresource write cannot set `managedFields`.
   const stated = writer.subresource === '' ? statedManagers(object) : undefined
@@ -90,7 +90,7 @@ export function noteUpdate(
 
 /** Builds an entry, keeping its timestamp if its fields and API version are unchanged. */
 function entry(
-  writer: Writer,
+  writer: FieldManager,
   operation: Manager['operation'],
   fields: Manager['fields'],
   before: Manager | undefined,
@@ -102,7 +102,7 @@ function entry(
   return { ...writer, operation, fields, time: isUnchanged ? before.time : writer.time }
 }
 
-function isSame(manager: Manager, writer: Writer, operation: Manager['operation']): boolean {
+function isSame(manager: Manager, writer: FieldManager, operation: Manager['operation']): boolean {
   const { name, subresource } = manager
   return (
     manager.operation === operation && name === writer.name && subresource === writer.subresource
@@ -110,12 +110,16 @@ function isSame(manager: Manager, writer: Writer, operation: Manager['operation'
 }
 
 /** If an object has no managers, `before-first-apply` owns all its fields. */
-function knownManagers(type: TypeSchema, live: JsonObject, writer: Writer): readonly Manager[] {
+function knownManagers(
+  type: TypeSchema,
+  live: JsonObject,
+  writer: FieldManager,
+): readonly Manager[] {
   const managers = readManagers(live)
   if (managers.length > 0) return managers
   // Fields that even an empty object has get no owner.
   const nothing = canonicalObject(type, {})
-  const fields = ownable(compareValues(rootPlace(type), nothing, withoutManagers(live)).written)
+  const fields = ownable(compareValues(rootTopology(type), nothing, withoutManagers(live)).written)
   return [{ ...writer, name: BEFORE, subresource: '', operation: 'Update', fields }]
 }
 
@@ -135,7 +139,7 @@ function withManagers(object: JsonObject, managers: readonly Manager[]): JsonObj
 }
 
 /** Whether two objects are equal, ignoring the timestamps in `managedFields`. */
-export function saysTheSame(a: JsonObject, b: JsonObject): boolean {
+export function equalIgnoringTimestamps(a: JsonObject, b: JsonObject): boolean {
   return isDeepStrictEqual(timeless(a), timeless(b))
 }
 

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { JsonValue } from '../../../../proto/index.ts'
 import { isObject } from '../../../api/json.ts'
 import { NO_FIELDS, treeOf, union, WHOLE, type FieldTree } from './field-tree.ts'
-import { partsOf, type Place } from './place.ts'
+import { partsOf, type Topology } from './topology.ts'
 
 /** The fields in which two versions of an object differ. */
 export interface Changes {
@@ -13,15 +13,15 @@ export interface Changes {
 
 const NO_CHANGE: Changes = { written: NO_FIELDS, removed: NO_FIELDS }
 
-/** The fields in which two versions of the value at `place` differ; absent is undefined. */
+/** The fields in which two versions of the value at `topology` differ; absent is undefined. */
 export function compareValues(
-  place: Place,
+  topology: Topology,
   before: JsonValue | undefined,
   after: JsonValue | undefined,
 ): Changes {
   if (before === after) return NO_CHANGE
-  const old = partsOf(place, before)
-  const now = partsOf(place, after)
+  const old = partsOf(topology, before)
+  const now = partsOf(topology, after)
   // Two empty values have no parts to compare, but one may be null or absent.
   if (old === undefined || now === undefined || (old.size === 0 && now.size === 0)) {
     if (before !== undefined && after !== undefined && isDeepStrictEqual(before, after)) {
@@ -36,7 +36,7 @@ export function compareValues(
   for (const step of new Set([...old.keys(), ...now.keys()])) {
     const left = old.get(step)
     const right = now.get(step)
-    const inner = (right ?? left)?.place ?? place
+    const inner = (right ?? left)?.topology ?? topology
     const changes = compareValues(inner, left?.value, right?.value)
     written.push([step, changes.written])
     removed.push([step, changes.removed])
@@ -53,13 +53,13 @@ function saysNothing(value: JsonValue): boolean {
 }
 
 /** The fields that a configuration specifies, which its manager will own. */
-export function statedFields(place: Place, value: JsonValue): FieldTree {
-  const parts = partsOf(place, value)
+export function statedFields(topology: Topology, value: JsonValue): FieldTree {
+  const parts = partsOf(topology, value)
   if (parts === undefined) return WHOLE
   // List items and map keys are owned by their presence, struct fields only through their values.
-  const isOpen = place.type !== 'fields'
+  const isOpen = topology.type !== 'fields'
   const inner = [...parts].map(([step, part]): [string, FieldTree] => {
-    const stated = statedFields(part.place, part.value)
+    const stated = statedFields(part.topology, part.value)
     return [step, isOpen || saysNothing(part.value) ? union(stated, WHOLE) : stated]
   })
   return treeOf(false, inner)

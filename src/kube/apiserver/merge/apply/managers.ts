@@ -25,7 +25,7 @@ const UPDATERS_MAX = 10
 const ANCIENT = 'ancient-changes'
 
 /** Server-set and identifying fields, which no manager owns. */
-const NOBODYS = treeFromJson({
+const UNOWNED = treeFromJson({
   'f:apiVersion': {},
   'f:kind': {},
   'f:metadata': Object.fromEntries(
@@ -44,7 +44,7 @@ const NOBODYS = treeFromJson({
 
 /** Removes the fields that no manager can own. */
 export function ownable(fields: FieldTree): FieldTree {
-  return withoutBareMetadata(outside(fields, NOBODYS))
+  return withoutBareMetadata(outside(fields, UNOWNED))
 }
 
 /** `metadata` itself is never owned, since every object has it. */

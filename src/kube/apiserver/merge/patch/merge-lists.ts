@@ -20,7 +20,7 @@ export function mergeItems(
   const isReplaced = patch.some((item) => isObject(item) && isReplace(item, mergeKey))
   const merged = isReplaced ? [] : [...target]
   for (const item of patch) {
-    if (!isObject(item)) throw new PatchError('malformed', `an item of ${name} is no object`)
+    if (!isObject(item)) throw new PatchError('malformed', `an item of ${name} is not an object`)
     if (isReplace(item, mergeKey)) continue
     const key = item[mergeKey]
     if (key === undefined) {

@@ -22,7 +22,7 @@ export function strategicMerge(
   if (directive === 'replace') return withoutDirectives(patch)
   if (directive === 'delete') return {}
   if (directive !== undefined && directive !== 'merge') {
-    throw new PatchError('malformed', `${DIRECTIVE} is replace, merge or delete`)
+    throw new PatchError('malformed', `${DIRECTIVE} must be replace, merge or delete`)
   }
   const merged: { [name: string]: JsonValue } = { ...retained(target, patch) }
   for (const [name, value] of Object.entries(patch)) {

@@ -77,7 +77,13 @@ function remoteProblems(spec: JsonObject, service: JsonObject): readonly Problem
       ? [invalidValue('spec.insecureSkipTLSVerify', true, 'may not be true if caBundle is present')]
       : []),
     ...(isOurs
-      ? [invalidValue('spec.group', group, 'this server serves that version itself')]
+      ? [
+          invalidValue(
+            'spec.group',
+            group,
+            'this group version is built in and cannot be aggregated',
+          ),
+        ]
       : []),
   ]
 }

@@ -25,13 +25,13 @@ function scalerProblems({ minReplicas, maxReplicas }: JsonObject, at: string): r
 }
 
 /** Omitted policies have been defaulted by now, so an empty list was explicit. */
-function paceProblems({ policies }: JsonObject, at: string): readonly Problem[] {
+function scalingPolicyProblems({ policies }: JsonObject, at: string): readonly Problem[] {
   const isSome = Array.isArray(policies) && policies.length > 0
   return isSome ? [] : [required(`${at}.policies`, 'must specify at least one Policy')]
 }
 
-export const scalerRules: Readonly<Record<string, TypeRule>> = {
-  'autoscaling.HPAScalingRules': paceProblems,
+export const autoscalingRules: Readonly<Record<string, TypeRule>> = {
+  'autoscaling.HPAScalingRules': scalingPolicyProblems,
   'autoscaling.HorizontalPodAutoscalerSpec': scalerProblems,
   'autoscaling.MetricSpec': metricProblems,
 }

@@ -68,7 +68,7 @@ function signerProblem(name: string): string | undefined {
 }
 
 /** Validates a CSR status update: neither the decision nor the certificate can change once set. */
-export function verdictProblems(status: JsonObject, before: JsonObject): readonly Problem[] {
+export function csrStatusProblems(status: JsonObject, before: JsonObject): readonly Problem[] {
   const at = 'status.conditions'
   const typesOf = ({ conditions }: JsonObject): readonly string[] =>
     objectsOf(conditions).map((one) => textIn(one, 'type'))

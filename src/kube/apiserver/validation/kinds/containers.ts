@@ -3,7 +3,7 @@ import { isObject, objectsOf, partOf, textOf } from '../../../api/json.ts'
 import { NANO, nanoOf } from '../../../api/quantity.ts'
 import { forbidden, invalidValue, required, type Problem, type TypeRule } from '../problem.ts'
 import { repeatedNames } from '../repeated-names.ts'
-import { isOfContainers, isWhole, resourceNameProblems } from '../resource-names.ts'
+import { isContainerResource, isIntegerResource, resourceNameProblems } from '../resource-names.ts'
 
 const HANDLERS = ['exec', 'httpGet', 'tcpSocket', 'grpc', 'sleep']
 
@@ -50,13 +50,13 @@ function variableProblems(variable: JsonObject, at: string): readonly Problem[] 
   return why === undefined ? [] : [invalidValue(`${at}.valueFrom`, '', why)]
 }
 
-function manyVariablesProblems(source: JsonObject, at: string): readonly Problem[] {
+function envFromProblems(source: JsonObject, at: string): readonly Problem[] {
   if (isObject(source['configMapRef']) || isObject(source['secretRef'])) return []
   return [invalidValue(at, '', 'must specify one of: `configMapRef` or `secretRef`')]
 }
 
 /** Requests may not exceed limits, and extended resources must be integers. */
-function amountProblems(resources: JsonObject, at: string): readonly Problem[] {
+function requirementsProblems(resources: JsonObject, at: string): readonly Problem[] {
   const limits = partOf(resources, 'limits')
   const requests = partOf(resources, 'requests')
   return [
@@ -73,7 +73,7 @@ function amountProblems(resources: JsonObject, at: string): readonly Problem[] {
 function resourceProblems(name: string, value: JsonValue, at: string): readonly Problem[] {
   const wrong = resourceNameProblems(name, 'containers')
   if (wrong.length > 0) return wrong.map((why) => invalidValue(at, name, why))
-  const isPart = isWhole(name) && nanoOf(value) % NANO !== 0n
+  const isPart = isIntegerResource(name) && nanoOf(value) % NANO !== 0n
   return isPart ? [invalidValue(at, value, 'must be an integer')] : []
 }
 
@@ -83,7 +83,7 @@ function requestProblems(
   limit: JsonValue | undefined,
   at: string,
 ): readonly Problem[] {
-  const isCommon = isOfContainers(name) && !name.startsWith('hugepages-')
+  const isCommon = isContainerResource(name) && !name.startsWith('hugepages-')
   if (limit === undefined) {
     const why = 'Limit must be set for non overcommitable resources'
     return isCommon ? [] : [required(`${at}.limits`, why)]
@@ -96,7 +96,7 @@ function requestProblems(
   return [invalidValue(`${at}.requests`, asked, why)]
 }
 
-function rightsProblems(context: JsonObject, at: string): readonly Problem[] {
+function securityContextProblems(context: JsonObject, at: string): readonly Problem[] {
   const { privileged, allowPrivilegeEscalation } = context
   if (privileged !== true || allowPrivilegeEscalation !== false) return []
   const why = 'cannot set `allowPrivilegeEscalation` to false and `privileged` to true'
@@ -105,10 +105,10 @@ function rightsProblems(context: JsonObject, at: string): readonly Problem[] {
 
 export const containerRules: Readonly<Record<string, TypeRule>> = {
   'core.Container': containerProblems,
-  'core.EnvFromSource': manyVariablesProblems,
+  'core.EnvFromSource': envFromProblems,
   'core.EnvVar': variableProblems,
   'core.LifecycleHandler': handlerProblems,
   'core.Probe': handlerProblems,
-  'core.ResourceRequirements': amountProblems,
-  'core.SecurityContext': rightsProblems,
+  'core.ResourceRequirements': requirementsProblems,
+  'core.SecurityContext': securityContextProblems,
 }

@@ -42,7 +42,7 @@ function variableProblems(source: JsonObject, at: string): readonly Problem[] {
   return [
     ...(isObject(fieldRef) ? fieldProblems(fieldRef, `${at}.fieldRef`, IN_VARIABLES) : []),
     ...(isObject(resourceFieldRef)
-      ? amountProblems(resourceFieldRef, `${at}.resourceFieldRef`)
+      ? resourceFieldProblems(resourceFieldRef, `${at}.resourceFieldRef`)
       : []),
   ]
 }
@@ -64,7 +64,7 @@ function fileProblems(file: JsonObject, at: string): readonly Problem[] {
   const isNameless = textIn(resourceFieldRef, 'containerName') === ''
   return [
     ...(isNameless ? [required(`${place}.containerName`)] : []),
-    ...amountProblems(resourceFieldRef, place),
+    ...resourceFieldProblems(resourceFieldRef, place),
   ]
 }
 
@@ -98,7 +98,7 @@ function fieldProblems(
 }
 
 /** Validates the resource and divisor of a `resourceFieldRef`. */
-function amountProblems(selector: JsonObject, at: string): readonly Problem[] {
+function resourceFieldProblems(selector: JsonObject, at: string): readonly Problem[] {
   const name = textIn(selector, 'resource')
   const divisor = textIn(selector, 'divisor')
   if (name === '') return []
@@ -112,7 +112,7 @@ function amountProblems(selector: JsonObject, at: string): readonly Problem[] {
   return [invalidValue(`${at}.divisor`, name, why)]
 }
 
-export const downwardRules: Readonly<Record<string, TypeRule>> = {
+export const downwardApiRules: Readonly<Record<string, TypeRule>> = {
   'core.DownwardAPIVolumeFile': fileProblems,
   'core.EnvVarSource': variableProblems,
 }

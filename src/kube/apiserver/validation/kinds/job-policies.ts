@@ -80,12 +80,16 @@ export function successProblems(job: JsonObject, at: string): readonly Problem[]
   return [
     ...(rules.length > RULES_MAX ? [tooMany(place, rules.length, RULES_MAX)] : []),
     ...rules.flatMap((rule, index) => {
-      return enoughProblems(rule, Number(job['completions'] ?? 0), `${place}[${index}]`)
+      return successRuleProblems(rule, Number(job['completions'] ?? 0), `${place}[${index}]`)
     }),
   ]
 }
 
-function enoughProblems(rule: JsonObject, completions: number, at: string): readonly Problem[] {
+function successRuleProblems(
+  rule: JsonObject,
+  completions: number,
+  at: string,
+): readonly Problem[] {
   const { succeededIndexes: indexes, succeededCount: count } = rule
   if (indexes === undefined && count === undefined) {
     const why = 'at least one of succeededCount or succeededIndexes must be specified'

@@ -117,7 +117,7 @@ function ratioProblems(item: JsonObject, name: string, at: string): readonly Pro
   ]
 }
 
-export const limitRules: Readonly<Record<string, TypeRule>> = {
+export const limitRangeRules: Readonly<Record<string, TypeRule>> = {
   'core.LimitRangeItem': itemProblems,
   'core.LimitRangeSpec': rangeProblems,
 }

@@ -145,7 +145,7 @@ function zoneProblems({ name }: JsonObject, at: string): readonly Problem[] {
   return why === undefined ? [] : [invalidValue(`${at}.name`, name, why)]
 }
 
-export const networkRules: Readonly<Record<string, TypeRule>> = {
+export const networkingRules: Readonly<Record<string, TypeRule>> = {
   'core.EndpointSubset': subsetProblems,
   'core.ServiceSpec': serviceProblems,
   'discovery.Endpoint': endpointProblems,

@@ -23,7 +23,7 @@ function taintProblems(node: JsonObject): readonly Problem[] {
 }
 
 /** `podCIDRs` and `providerID` may be set after creation, but only once. */
-export function nodeIsKept(node: JsonObject, live: JsonObject): readonly Problem[] {
+export function nodeUpdateProblems(node: JsonObject, live: JsonObject): readonly Problem[] {
   const now = partOf(node, 'spec')
   const before = partOf(live, 'spec')
   const isKept = (name: string): boolean =>

@@ -4,7 +4,7 @@ import { objectsOf, partOf, textIn, withFields } from '../../../api/json.ts'
 import { forbidden, invalidValue, type Problem } from '../problem.ts'
 
 /** Validates a pod update. Most of the spec is immutable. */
-export function podIsKept(pod: JsonObject, live: JsonObject): readonly Problem[] {
+export function podUpdateProblems(pod: JsonObject, live: JsonObject): readonly Problem[] {
   const now = partOf(pod, 'spec')
   const before = partOf(live, 'spec')
   for (const list of ['containers', 'initContainers']) {
@@ -17,7 +17,7 @@ export function podIsKept(pod: JsonObject, live: JsonObject): readonly Problem[]
     ...deadlineProblems(now['activeDeadlineSeconds'], before['activeDeadlineSeconds']),
     ...tolerationProblems(now, before),
     ...gateProblems(now, before),
-    ...(isGated ? placeProblems(now, before) : []),
+    ...(isGated ? placementProblems(now, before) : []),
     ...restProblems(now, before, isGated),
   ]
 }
@@ -55,7 +55,7 @@ function gateProblems(now: JsonObject, before: JsonObject): readonly Problem[] {
 }
 
 /** The node selector and node affinity may only become stricter. */
-function placeProblems(now: JsonObject, before: JsonObject): readonly Problem[] {
+function placementProblems(now: JsonObject, before: JsonObject): readonly Problem[] {
   const selector = partOf(now, 'nodeSelector')
   const isKept = Object.entries(partOf(before, 'nodeSelector')).every(([key, value]) => {
     return selector[key] === value

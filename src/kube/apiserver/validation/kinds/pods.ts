@@ -30,7 +30,7 @@ function imageProblems(pod: JsonObject): readonly Problem[] {
 }
 
 /** Refuses fields that cannot be set when a pod is created. */
-function earlyProblems(pod: JsonObject): readonly Problem[] {
+function createProblems(pod: JsonObject): readonly Problem[] {
   if ('resourceVersion' in metadataOf(pod)) return []
   const spec = partOf(pod, 'spec')
   const why = 'cannot be set until all schedulingGates have been cleared'
@@ -61,7 +61,7 @@ function podProblems(spec: JsonObject, at: string): readonly Problem[] {
     ...first.flatMap((one) => takenPortProblems([one])),
     ...takenPortProblems(main),
     ...repeatedNames(objectsOf(spec['schedulingGates']), `${at}.schedulingGates`),
-    ...beginningProblems(spec, at),
+    ...initContainerProblems(spec, at),
     ...hostProblems(spec, at),
     ...labelProblems(`${at}.nodeSelector`, spec['nodeSelector']),
   ]
@@ -116,7 +116,7 @@ function resolverProblems({ nameservers }: JsonObject, at: string): readonly Pro
 }
 
 /** Among init containers, only sidecars may have probes and lifecycle hooks. */
-function beginningProblems(spec: JsonObject, at: string): readonly Problem[] {
+function initContainerProblems(spec: JsonObject, at: string): readonly Problem[] {
   const why = 'may not be set for init containers without restartPolicy=Always'
   return objectsOf(spec['initContainers']).flatMap((container, index) => {
     if (container['restartPolicy'] === 'Always') return []
@@ -196,7 +196,7 @@ function seccompProblems({ type, localhostProfile }: JsonObject, at: string): re
 }
 
 export const podRules: Readonly<Record<string, TypeRule>> = {
-  'core.Pod': (pod) => [...imageProblems(pod), ...earlyProblems(pod)],
+  'core.Pod': (pod) => [...imageProblems(pod), ...createProblems(pod)],
   'core.PodDNSConfig': resolverProblems,
   'core.PodSpec': podProblems,
   'core.SeccompProfile': seccompProblems,

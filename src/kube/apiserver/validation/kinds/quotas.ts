@@ -2,7 +2,7 @@ import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
 import { objectsOf, partOf, textIn, textOf } from '../../../api/json.ts'
 import { NANO, nanoOf } from '../../../api/quantity.ts'
 import { invalidValue, required, type Problem, type TypeRule } from '../problem.ts'
-import { isInQuotas, isWhole, resourceNameProblems } from '../resource-names.ts'
+import { isQuotaResource, isIntegerResource, resourceNameProblems } from '../resource-names.ts'
 
 const OF_PODS = /^(pods|((limits|requests)\.)?(cpu|memory))$/
 /** The standard resources that a quota may limit in each scope. */
@@ -34,7 +34,7 @@ function quotaProblems(spec: JsonObject, at: string): readonly Problem[] {
 
 function hardProblems(name: string, value: JsonValue, at: string): readonly Problem[] {
   const place = `${at}[${name}]`
-  const isPart = isWhole(name) && nanoOf(value) % NANO !== 0n
+  const isPart = isIntegerResource(name) && nanoOf(value) % NANO !== 0n
   return [
     ...resourceNameProblems(name, 'quota').map((why) => invalidValue(place, name, why)),
     ...(isPart ? [invalidValue(place, value, 'must be an integer')] : []),
@@ -44,14 +44,14 @@ function hardProblems(name: string, value: JsonValue, at: string): readonly Prob
 /** Checks that scopes do not conflict, and that they support the limited resources. */
 function scopeProblems(names: readonly string[], hard: JsonObject): readonly string[] {
   const scopes = new Set(names)
-  const limited = Object.keys(hard).filter(isInQuotas)
+  const limited = Object.keys(hard).filter(isQuotaResource)
   const foreign = Object.entries(IN_SCOPE).filter(([scope, known]) => {
     return scopes.has(scope) && !limited.every((name) => known.test(name))
   })
-  const isNobody = OPPOSITES.some((pair) => pair.every((scope) => scopes.has(scope)))
+  const isConflicting = OPPOSITES.some((pair) => pair.every((scope) => scopes.has(scope)))
   return [
     ...foreign.map(() => 'unsupported scope applied to resource'),
-    ...(isNobody ? ['conflicting scopes'] : []),
+    ...(isConflicting ? ['conflicting scopes'] : []),
   ]
 }
 

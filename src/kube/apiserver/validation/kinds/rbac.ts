@@ -49,10 +49,11 @@ function subjectProblems(subject: JsonObject, at: string): readonly Problem[] {
 }
 
 /** Only a RoleBinding can default the namespace of a ServiceAccount subject. */
-function everywhereProblems({ subjects }: JsonObject): readonly Problem[] {
+function clusterBindingProblems({ subjects }: JsonObject): readonly Problem[] {
   return objectsOf(subjects).flatMap((subject, at) => {
-    const isHomeless = subject['kind'] === 'ServiceAccount' && textIn(subject, 'namespace') === ''
-    return isHomeless ? [required(`subjects[${at}].namespace`)] : []
+    const lacksNamespace =
+      subject['kind'] === 'ServiceAccount' && textIn(subject, 'namespace') === ''
+    return lacksNamespace ? [required(`subjects[${at}].namespace`)] : []
   })
 }
 
@@ -77,8 +78,8 @@ function roleProblems({ rules }: JsonObject): readonly Problem[] {
   })
 }
 
-export const accessRules: Readonly<Record<string, TypeRule>> = {
-  'rbac.ClusterRoleBinding': everywhereProblems,
+export const rbacRules: Readonly<Record<string, TypeRule>> = {
+  'rbac.ClusterRoleBinding': clusterBindingProblems,
   'rbac.PolicyRule': permissionProblems,
   'rbac.Role': roleProblems,
   'rbac.RoleRef': roleRefProblems,

@@ -13,7 +13,7 @@ import {
   unsupported,
   type Problem,
 } from '../problem.ts'
-import { isHealthChecked, isReachable } from '../../registry/service-values.ts'
+import { isHealthChecked, isExternallyAccessible } from '../../registry/service-values.ts'
 
 const AFFINITY_SECONDS_MAX = 86_400
 const DISTRIBUTIONS = ['PreferClose', 'PreferSameZone', 'PreferSameNode']
@@ -170,7 +170,7 @@ function balancerProblems(spec: JsonObject, at: string): readonly Problem[] {
 function trafficProblems(spec: JsonObject, at: string): readonly Problem[] {
   const { externalTrafficPolicy, healthCheckNodePort, trafficDistribution } = spec
   const found: Problem[] = []
-  if (externalTrafficPolicy !== undefined && !isReachable(spec)) {
+  if (externalTrafficPolicy !== undefined && !isExternallyAccessible(spec)) {
     const why = 'may only be set for externally-accessible services'
     found.push(invalidValue(`${at}.externalTrafficPolicy`, externalTrafficPolicy, why))
   }
@@ -187,7 +187,7 @@ function trafficProblems(spec: JsonObject, at: string): readonly Problem[] {
 }
 
 /** Validates a Service update. IPs and families are immutable, except through type ExternalName. */
-export function serviceChangeProblems(service: JsonObject, live: JsonObject): readonly Problem[] {
+export function serviceUpdateProblems(service: JsonObject, live: JsonObject): readonly Problem[] {
   const spec = partOf(service, 'spec')
   const before = partOf(live, 'spec')
   const found: Problem[] = []

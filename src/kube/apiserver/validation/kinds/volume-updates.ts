@@ -14,7 +14,7 @@ const RENAMED: Readonly<Record<string, string>> = {
 }
 
 /** Validates a PersistentVolume update: source, mode and node affinity are immutable. */
-export function volumeIsKept(volume: JsonObject, live: JsonObject): readonly Problem[] {
+export function volumeUpdateProblems(volume: JsonObject, live: JsonObject): readonly Problem[] {
   const now = partOf(volume, 'spec')
   const before = partOf(live, 'spec')
   const { volumeMode: mode, nodeAffinity: place } = now
@@ -49,7 +49,7 @@ function renamed(affinity: JsonValue): JsonValue {
 }
 
 /** Validates a claim update: `volumeName` may be set once, and a bound claim may be resized. */
-export function claimIsKept(claim: JsonObject, live: JsonObject): readonly Problem[] {
+export function claimUpdateProblems(claim: JsonObject, live: JsonObject): readonly Problem[] {
   const isBound = partOf(live, 'status')['phase'] === 'Bound'
   const fixed = (object: JsonObject): JsonObject => {
     const { volumeName, resources, volumeAttributesClassName, ...spec } = partOf(object, 'spec')

@@ -56,7 +56,7 @@ function versionProblems(versions: readonly string[], at: string): readonly Prob
 }
 
 /** Validated like a conversion webhook, except for `caBundle`, which may be injected later. */
-function reachProblems(config: JsonObject, at: string): readonly Problem[] {
+function clientConfigProblems(config: JsonObject, at: string): readonly Problem[] {
   const { caBundle: _, ...clientConfig } = config
   return clientProblems(clientConfig, at)
 }
@@ -80,5 +80,5 @@ export const webhookRules: Readonly<Record<string, TypeRule>> = {
   'admissionregistration.RuleWithOperations': ruleProblems,
   'admissionregistration.ValidatingWebhook': webhookProblems,
   'admissionregistration.ValidatingWebhookConfiguration': configurationProblems,
-  'admissionregistration.WebhookClientConfig': reachProblems,
+  'admissionregistration.WebhookClientConfig': clientConfigProblems,
 }

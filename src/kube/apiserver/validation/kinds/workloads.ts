@@ -12,7 +12,7 @@ import {
 } from '../problem.ts'
 
 /** A workload's selector must match its own pod template. */
-function ownPods(kind: string): TypeRule {
+function workloadRule(kind: string): TypeRule {
   return (spec, at) => {
     const { selector } = spec
     const template = partOf(spec, 'template')
@@ -38,7 +38,12 @@ function alwaysProblems(pod: JsonObject, at: string): readonly Problem[] {
     ...(isForEver ? [] : [unsupported(`${at}.restartPolicy`, policy, ['Always'])]),
     ...(pod['activeDeadlineSeconds'] === undefined
       ? []
-      : [forbidden(`${at}.activeDeadlineSeconds`, 'may not be set where pods are kept up')]),
+      : [
+          forbidden(
+            `${at}.activeDeadlineSeconds`,
+            'may not be set in the pod template of a long-running workload',
+          ),
+        ]),
   ]
 }
 
@@ -50,7 +55,7 @@ function isEmptySelector(selector: JsonValue | undefined): boolean {
 }
 
 /** A StatefulSet spec as its pods get it: without hostname and subdomain, with claim volumes. */
-export function withMadePods(spec: JsonObject): JsonObject {
+export function withEffectiveTemplate(spec: JsonObject): JsonObject {
   const template = partOf(spec, 'template')
   const { hostname: _, subdomain: __, ...pod } = partOf(template, 'spec')
   const claims = new Set(objectsOf(spec['volumeClaimTemplates']).map(nameOf))
@@ -85,11 +90,11 @@ function strategyProblems({ type, rollingUpdate }: JsonObject, at: string): read
 }
 
 /** A rollout could never succeed if its deadline passed before `minReadySeconds`. */
-function patienceProblems(spec: JsonObject, at: string): readonly Problem[] {
-  const { progressDeadlineSeconds: patience, minReadySeconds: least = 0 } = spec
-  if (patience === undefined || Number(patience) > Number(least)) return []
+function progressDeadlineProblems(spec: JsonObject, at: string): readonly Problem[] {
+  const { progressDeadlineSeconds: deadline, minReadySeconds: least = 0 } = spec
+  if (deadline === undefined || Number(deadline) > Number(least)) return []
   const why = 'must be greater than minReadySeconds'
-  return [invalidValue(`${at}.progressDeadlineSeconds`, patience, why)]
+  return [invalidValue(`${at}.progressDeadlineSeconds`, deadline, why)]
 }
 
 /** `rollingUpdate` is not allowed with the strategy `OnDelete`. */
@@ -115,13 +120,13 @@ function budgetProblems(spec: JsonObject, at: string): readonly Problem[] {
 }
 
 export const workloadRules: Readonly<Record<string, TypeRule>> = {
-  'apps.DaemonSetSpec': ownPods('daemonset'),
+  'apps.DaemonSetSpec': workloadRule('daemonset'),
   'apps.DeploymentSpec': (spec, at) => [
-    ...ownPods('deployment')(spec, at),
-    ...patienceProblems(spec, at),
+    ...workloadRule('deployment')(spec, at),
+    ...progressDeadlineProblems(spec, at),
   ],
-  'apps.ReplicaSetSpec': ownPods('deployment'),
-  'apps.StatefulSetSpec': ownPods('statefulset'),
+  'apps.ReplicaSetSpec': workloadRule('deployment'),
+  'apps.StatefulSetSpec': workloadRule('statefulset'),
   'apps.DeploymentStrategy': strategyProblems,
   'apps.RollingUpdateDaemonSet': surgeProblems,
   'apps.RollingUpdateDeployment': rolloutProblems,

@@ -7,7 +7,7 @@ import { frame, watchMediaType, watchSink } from './watch-response.ts'
 import { readWatchOptions } from './watch-options.ts'
 import { watchObjects } from './watch-objects.ts'
 import { WatchStream } from './watch-stream.ts'
-import type { World } from '../../context.ts'
+import type { ApiContext } from '../../context.ts'
 
 const WATCH_MS = 1800_000
 
@@ -17,7 +17,7 @@ export function isWatch(method: string, query: URLSearchParams): boolean {
 
 /** Streams a watch until it ends. Throws `ApiError` for invalid options. */
 export async function serveWatch(
-  { clock, registry, convert }: World,
+  { clock, registry, convert }: ApiContext,
   call: Call,
   response: ServerResponse,
 ): Promise<void> {

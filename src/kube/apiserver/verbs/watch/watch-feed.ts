@@ -7,7 +7,7 @@ import { ApiError } from '../../api-error.ts'
 import type { WatchOptions } from './watch-options.ts'
 
 /** An event for a watcher. */
-export type Told =
+export type WatchEvent =
   | {
       readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
       readonly stored: StoredObject
@@ -28,10 +28,10 @@ export class WatchFeed {
   readonly #log: EventLog
   /** The initial objects still to send, in reverse order so that sent ones are released. */
   readonly #state: StoredObject[]
-  #place: number
+  #position: number
   /** The revision up to which events were delivered. */
-  #told: number
-  #owesMark: boolean
+  #revision: number
+  #owesBookmark: boolean
 
   /** The cache must have reached the start revision. Throws `ApiError` if that has expired. */
   constructor(cache: ObjectCache, { selection, from, sendsState, marksState }: WatchOptions) {
@@ -39,42 +39,42 @@ export class WatchFeed {
     this.#selection = selection
     this.#logs = cache.logs
     this.#log = this.#logs.of(selection.prefix)
-    this.#told = sendsState ? cache.revision : from || cache.revision
-    this.#place = this.#log.after(this.#told) ?? this.#sendAway()
+    this.#revision = sendsState ? cache.revision : from || cache.revision
+    this.#position = this.#log.after(this.#revision) ?? this.#expire()
     this.#state = sendsState ? stateOf(cache, selection) : []
-    this.#owesMark = marksState
+    this.#owesBookmark = marksState
   }
 
   /** The next event, or undefined if there is none yet. Throws `ApiError` if the watch expired. */
-  next(): Told | undefined {
+  next(): WatchEvent | undefined {
     const stored = this.#state.pop()
     if (stored !== undefined) return { type: 'ADDED', stored, encoded: undefined }
-    if (this.#owesMark) {
-      this.#owesMark = false
-      return { type: 'BOOKMARK', revision: this.#told, endsInitial: true }
+    if (this.#owesBookmark) {
+      this.#owesBookmark = false
+      return { type: 'BOOKMARK', revision: this.#revision, endsInitial: true }
     }
-    if (this.#cache.logs !== this.#logs) this.#sendAway()
-    while (this.#place < this.#log.end) {
-      const place = this.#place++
-      const event = this.#log.at(place) ?? this.#sendAway()
-      this.#told = event.revision
+    if (this.#cache.logs !== this.#logs) this.#expire()
+    while (this.#position < this.#log.end) {
+      const position = this.#position++
+      const event = this.#log.at(position) ?? this.#expire()
+      this.#revision = event.revision
       if (!event.path.startsWith(this.#selection.prefix)) continue
       const change = seenChange(this.#selection, event)
       if (change === undefined) continue
       // Not a spread: Node 20 creates a hidden class each time a field is added to a copy.
-      return { type: change.type, stored: change.stored, encoded: this.#log.encodedAt(place) }
+      return { type: change.type, stored: change.stored, encoded: this.#log.encodedAt(position) }
     }
     return undefined
   }
 
   /** A bookmark at the cache's revision. Valid only right after `next` returned undefined. */
-  bookmark(): Told {
+  bookmark(): WatchEvent {
     return { type: 'BOOKMARK', revision: this.#cache.revision, endsInitial: false }
   }
 
-  #sendAway(): never {
+  #expire(): never {
     const { forgotten } = this.#cache.logs.of(this.#selection.prefix)
-    throw new ApiError('Expired', `too old resource version: ${this.#told} (${forgotten})`)
+    throw new ApiError('Expired', `too old resource version: ${this.#revision} (${forgotten})`)
   }
 }
 

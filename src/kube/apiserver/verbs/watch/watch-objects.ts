@@ -3,12 +3,12 @@ import type { Registry } from '../../storage/registry.ts'
 import type { StoredObject } from '../../storage/stored-object.ts'
 import { waitFor } from '../list-objects.ts'
 import { Waker } from './waker.ts'
-import { stateOf, WatchFeed, type Told } from './watch-feed.ts'
+import { stateOf, WatchFeed, type WatchEvent } from './watch-feed.ts'
 import type { WatchOptions } from './watch-options.ts'
 
 /** Where a watcher's events go. */
 export interface WatchSink {
-  readonly tell: (told: Told) => void
+  readonly send: (event: WatchEvent) => void
   /** Whether the client is applying backpressure. */
   readonly isFull: () => boolean
   readonly onDrain: (listener: () => void) => void
@@ -53,18 +53,18 @@ export async function watchObjects(
     }
     const feed = new WatchFeed(registry, options)
     forget = registry.listen(selection.prefix, () => waker.wake())
-    const next = (): Told | undefined => {
+    const next = (): WatchEvent | undefined => {
       if (sink.isFull()) return undefined
-      const told = feed.next()
-      if (told !== undefined || !isBookmarkDue) return told
+      const event = feed.next()
+      if (event !== undefined || !isBookmarkDue) return event
       isBookmarkDue = false
       if (end - clock.now() > LAST_BOOKMARK_MS) bookmarking = nextBookmark()
       return feed.bookmark()
     }
     await waker.run(() => {
-      for (let told = next(); told !== undefined; told = next()) {
-        if (inVersion !== undefined) return converted(told, inVersion).then(sink.tell)
-        sink.tell(told)
+      for (let event = next(); event !== undefined; event = next()) {
+        if (inVersion !== undefined) return converted(event, inVersion).then(sink.send)
+        sink.send(event)
       }
       return undefined
     })
@@ -75,8 +75,8 @@ export async function watchObjects(
   }
 }
 
-async function converted(told: Told, inVersion: InVersion): Promise<Told> {
-  if (told.type === 'BOOKMARK') return told
-  const [stored = told.stored] = await inVersion([told.stored])
-  return { ...told, stored }
+async function converted(event: WatchEvent, inVersion: InVersion): Promise<WatchEvent> {
+  if (event.type === 'BOOKMARK') return event
+  const [stored = event.stored] = await inVersion([event.stored])
+  return { ...event, stored }
 }

@@ -5,11 +5,11 @@ import type { Kind } from '../../../api/kinds.ts'
 import { encodeWatchEvent } from '../../../api/protobuf/protobuf.ts'
 import { encoded, formed } from '../../http/response.ts'
 import { MEDIA_TYPES, type Form } from '../../http/negotiate.ts'
-import type { Told } from './watch-feed.ts'
+import type { WatchEvent } from './watch-feed.ts'
 import type { WatchSink } from './watch-objects.ts'
 import { chunkOf, type WatchStream } from './watch-stream.ts'
 
-type Change = Exclude<Told, { readonly type: 'BOOKMARK' }>
+type Change = Exclude<WatchEvent, { readonly type: 'BOOKMARK' }>
 
 /** Encodes a watcher's events and writes them to its stream. */
 export function watchSink(stream: WatchStream, kind: Kind, form: Form, clock: Clock): WatchSink {
@@ -19,8 +19,8 @@ export function watchSink(stream: WatchStream, kind: Kind, form: Form, clock: Cl
   // Cache keys, built once because every watcher looks one up per event.
   const names = { ADDED: `ADDED${key}`, MODIFIED: `MODIFIED${key}`, DELETED: `DELETED${key}` }
   return {
-    tell: (told) => {
-      stream.write(eventChunk(told, kind, form, names, clock, isFirst))
+    send: (event) => {
+      stream.write(eventChunk(event, kind, form, names, clock, isFirst))
       isFirst = false
     },
     isFull: () => stream.isFull,
@@ -35,29 +35,29 @@ export function watchMediaType({ encoding }: Form): string {
 }
 
 function eventChunk(
-  told: Told,
+  event: WatchEvent,
   kind: Kind,
   form: Form,
   names: Readonly<Record<Change['type'], string>>,
   clock: Clock,
   isFirst: boolean,
 ): Uint8Array {
-  if (told.type === 'BOOKMARK') {
+  if (event.type === 'BOOKMARK') {
     // A bookmark has the same format as other events: clients decode only one kind per stream.
     return frame(
       'BOOKMARK',
-      formed(kind, bookmark(told, kind), form, clock.wallTime(), isFirst),
+      formed(kind, bookmark(event, kind), form, clock.wallTime(), isFirst),
       form,
     )
   }
   // The key includes the event type, since one change can be ADDED or MODIFIED, by selector.
-  const shared = isFirst && form.as === 'table' ? undefined : told.encoded
-  const name = names[told.type]
+  const shared = isFirst && form.as === 'table' ? undefined : event.encoded
+  const name = names[event.type]
   const known = shared?.get(name)
   if (known !== undefined) return known
   const bytes = frame(
-    told.type,
-    formed(kind, convertObject(told.stored.read(), kind), form, clock.wallTime(), isFirst),
+    event.type,
+    formed(kind, convertObject(event.stored.read(), kind), form, clock.wallTime(), isFirst),
     form,
   )
   shared?.set(name, bytes)
@@ -65,7 +65,7 @@ function eventChunk(
 }
 
 function bookmark(
-  { revision, endsInitial }: Extract<Told, { type: 'BOOKMARK' }>,
+  { revision, endsInitial }: Extract<WatchEvent, { type: 'BOOKMARK' }>,
   { kind, apiVersion }: Kind,
 ): JsonObject {
   const annotations = endsInitial ? { annotations: { 'k8s.io/initial-events-end': 'true' } } : {}
