@@ -203,7 +203,10 @@ t.test('keys that did not exist then are passed in slices as well', async (t) =>
 t.test('it ends when its caller goes, and when the state is replaced under it', async (t) => {
   const gone = new Rig()
   gone.clock.meanwhile = () => gone.goAway()
-  await t.rejects(gone.answer(allKeys()), new MemberError('cancelled', 'the client cancelled the call'))
+  await t.rejects(
+    gone.answer(allKeys()),
+    new MemberError('cancelled', 'the client cancelled the call'),
+  )
   const left = new Rig()
   await left.begin(allKeys())
   left.put('new', 'one')

@@ -78,7 +78,7 @@ export function notFound(kind: Kind, name: string): ApiError {
 }
 
 /** The 404 for a path that is not served. */
-export function nothingHere(): ApiError {
+export function pathNotFound(): ApiError {
   return new ApiError('NotFound', 'the server could not find the requested resource')
 }
 

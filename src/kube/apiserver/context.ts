@@ -8,7 +8,7 @@ import type { CreateInfo } from './registry/prepare.ts'
 import { viewOf } from './registry/subresources.ts'
 import type { Kind } from '../api/kinds.ts'
 import { timeText } from '../api/times.ts'
-import type { ObjectPlace } from './storage/object-place.ts'
+import type { ObjectStorage } from './storage/object-storage.ts'
 import type { Allocator } from './allocation/allocator.ts'
 import { objectAnswer, type Answer } from './http/response.ts'
 import { isDryRun, managerOf, pathOf, type Call } from './http/request.ts'
@@ -18,9 +18,9 @@ import { listObjects, type Listed, type ListOptions } from './verbs/list-objects
 import type { WriteTarget } from './verbs/write-object.ts'
 
 /** What the verb handlers work with: the storage of the requested resource, and shared services. */
-export interface ApiContext extends ObjectPlace {
+export interface ApiContext extends ObjectStorage {
   /** The storage of all resources that `--etcd-servers-overrides` does not name. */
-  readonly main: ObjectPlace
+  readonly main: ObjectStorage
   readonly clock: Clock
   readonly random: Random
   readonly tokens: ServiceAccountTokens
@@ -44,7 +44,7 @@ export function withoutWarnings(answer: Answer): Outcome {
 
 /** Builds the response for one object, in the requested subresource and format. */
 export function objectResponse(
-  world: ApiContext,
+  context: ApiContext,
   call: Call,
   object: JsonObject,
   isNew: boolean,
@@ -52,26 +52,26 @@ export function objectResponse(
   const view = viewOf(call.kind, call.target.subresource)
   const shown = view?.read(object) ?? object
   const kind = view?.shown ?? call.kind
-  return objectAnswer(isNew ? 201 : 200, kind, shown, call.form, world.clock.wallTime())
+  return objectAnswer(isNew ? 201 : 200, kind, shown, call.form, context.clock.wallTime())
 }
 
 /** Lists objects, calling the conversion webhook if there is one. Throws `ApiError`. */
 export async function listConverted(
-  world: ApiContext,
+  context: ApiContext,
   kind: Kind,
   options: ListOptions,
 ): Promise<Listed> {
-  const listed = await listObjects(world, options)
-  if (world.convert === undefined) return listed
-  return { ...listed, objects: await world.convert(listed.objects, kind) }
+  const listed = await listObjects(context, options)
+  if (context.convert === undefined) return listed
+  return { ...listed, objects: await context.convert(listed.objects, kind) }
 }
 
 /** The object that a request writes, and its field manager. */
-export function writeTarget(world: ApiContext, call: Call): WriteTarget {
+export function writeTarget(context: ApiContext, call: Call): WriteTarget {
   const { kind, target } = call
   const { name, subresource } = target
   const { apiVersion } = kind
-  const writer = { name: managerOf(call), apiVersion, subresource, time: timeIn(world, 0) }
+  const writer = { name: managerOf(call), apiVersion, subresource, time: timeIn(context, 0) }
   return {
     kind,
     storedAs: call.storedAs,
@@ -80,20 +80,20 @@ export function writeTarget(world: ApiContext, call: Call): WriteTarget {
     subresource,
     writer,
     isDryRun: isDryRun(call),
-    pause: (msMax) => sleep(world.clock, world.random.below(msMax)),
-    allocator: subresource === '' ? allocatorOf(world, kind) : undefined,
+    pause: (msMax) => sleep(context.clock, context.random.below(msMax)),
+    allocator: subresource === '' ? allocatorOf(context, kind) : undefined,
   }
 }
 
 /** The allocator of a kind; only Services have one. */
-export function allocatorOf(world: ApiContext, kind: Kind): Allocator | undefined {
+export function allocatorOf(context: ApiContext, kind: Kind): Allocator | undefined {
   const isService = kind.apiVersion === 'v1' && kind.kind === 'Service'
-  return isService ? new ServiceAllocator(kind, world) : undefined
+  return isService ? new ServiceAllocator(kind, context) : undefined
 }
 
 /** Generates the UID and creation timestamp of a new object. */
-export function newIdentity(world: ApiContext): CreateInfo {
-  return { uid: newUid(world.random), time: timeIn(world, 0) }
+export function newIdentity(context: ApiContext): CreateInfo {
+  return { uid: newUid(context.random), time: timeIn(context, 0) }
 }
 
 /** The RFC 3339 timestamp `seconds` from now. */

@@ -7,9 +7,9 @@ import { ISSUER } from './authn/tokens.ts'
 import type { User } from './authn/user.ts'
 import { kindWarnings } from './validation/warnings.ts'
 import { MalformedObjectError } from '../api/errors.ts'
-import type { ObjectPlace } from './storage/object-place.ts'
+import type { ObjectStorage } from './storage/object-storage.ts'
 import { metaAnswer } from './http/response.ts'
-import { ApiError, nothingHere } from './api-error.ts'
+import { ApiError, pathNotFound } from './api-error.ts'
 import { BodyReader } from './http/body-reader.ts'
 import { queryOf, timeoutIn } from './http/request.ts'
 import { Conversions } from './crd/conversions.ts'
@@ -22,7 +22,7 @@ import { checkScope, CONNECTS, routeOf } from './http/route.ts'
 import { SelfDescription } from './openapi/self-description.ts'
 import { send } from './http/send.ts'
 import { isWatch, serveWatch } from './verbs/watch/serve-watch.ts'
-import { storeRefusal } from './store-errors.ts'
+import { storeApiError } from './store-errors.ts'
 import type { ApiContext } from './context.ts'
 
 const JSON_FORM: Form = { encoding: 'json', as: 'object', version: '' }
@@ -35,8 +35,8 @@ type Prepare = (request: IncomingMessage) => Promise<void>
 
 /** The API server's HTTP handler: authenticates, authorizes and routes each request. */
 export class ObjectApi {
-  readonly #world: ApiContext
-  readonly #elsewhere: ReadonlyMap<string, ObjectPlace>
+  readonly #context: ApiContext
+  readonly #elsewhere: ReadonlyMap<string, ObjectStorage>
   readonly #log: Log
   readonly #prepare: Prepare
   readonly #kinds: KindTable
@@ -48,21 +48,21 @@ export class ObjectApi {
 
   /** `elsewhere` holds the resources with a store of their own, by storage path. */
   constructor(
-    world: ApiContext,
-    elsewhere: ReadonlyMap<string, ObjectPlace>,
+    context: ApiContext,
+    elsewhere: ReadonlyMap<string, ObjectStorage>,
     log: Log,
     prepare: Prepare,
   ) {
-    this.#world = world
+    this.#context = context
     this.#elsewhere = elsewhere
     this.#log = log
     this.#prepare = prepare
-    this.#bodies = new BodyReader(world.clock)
-    this.#kinds = new KindTable(world.main.registry)
-    this.#others = new ForeignServers(world)
-    this.#self = new SelfDescription(this.#kinds, this.#others, world)
-    this.#conversions = new Conversions(world.main.registry, world.random)
-    this.#health = new Health([world, ...elsewhere.values()], world.clock)
+    this.#bodies = new BodyReader(context.clock)
+    this.#kinds = new KindTable(context.main.registry)
+    this.#others = new ForeignServers(context)
+    this.#self = new SelfDescription(this.#kinds, this.#others, context)
+    this.#conversions = new Conversions(context.main.registry, context.random)
+    this.#health = new Health([context, ...elsewhere.values()], context.clock)
   }
 
   /** Serves a request. Every error becomes a `Status` response. */
@@ -71,7 +71,7 @@ export class ObjectApi {
       if (await this.#health.answer(response, request.url ?? '/')) return
       await this.#answer(request, response)
     } catch (error) {
-      const refusal = error instanceof ApiError ? error : storeRefusal(error)
+      const refusal = error instanceof ApiError ? error : storeApiError(error)
       const known = refusal ?? this.#unexpected(request, error)
       if (response.headersSent) return void response.end()
       if (known.code === 'Timeout' && !request.complete) response.setHeader('connection', 'close')
@@ -93,11 +93,11 @@ export class ObjectApi {
     const user = await this.#userOf(request)
     permit(user, actionOf(method, pathname, named, watches))
     if (pathname === '/metrics') {
-      return send(request, response, metricsAnswer([this.#world, ...this.#elsewhere.values()]))
+      return send(request, response, metricsAnswer([this.#context, ...this.#elsewhere.values()]))
     }
     const target = named && bindingOf(named, method)
     if (target !== undefined) await this.#prepare(request)
-    await loaded(this.#world)
+    await loaded(this.#context)
     const other = this.#others.versionAt(pathname)
     if (other !== undefined) {
       const isUpgraded = request.headers.upgrade !== undefined
@@ -107,18 +107,18 @@ export class ObjectApi {
     const self = await this.#self.answer(pathname, request)
     if (self !== undefined) return send(request, response, self)
     const served = target === undefined ? undefined : await this.#served(target)
-    if (target === undefined || served === undefined) throw nothingHere()
+    if (target === undefined || served === undefined) throw pathNotFound()
     checkScope(served.kind, target, method)
     const includes = readIncludes(query.get('includeObject') ?? '')
     const isPretty = !watches && /^(1|t|true)$/i.test(query.get('pretty') ?? '')
     const form = { ...readAccept(request.headers.accept), includes, isPretty }
-    const place = { ...this.#world, ...this.#elsewhere.get(served.home) }
+    const place = { ...this.#context, ...this.#elsewhere.get(served.home) }
     await loaded(place)
     const body = (): Promise<Buffer> => this.#bodies.read(request, timeoutIn(query))
     const asked = { ...served, target, query, form, request, user, body }
-    const { world, call } = this.#conversions.seen(place, asked)
-    if (watches) return serveWatch(world, call, response)
-    const { answer, warnings } = await routeOf(call)(world, call)
+    const { context, call } = this.#conversions.seen(place, asked)
+    if (watches) return serveWatch(context, call, response)
+    const { answer, warnings } = await routeOf(call)(context, call)
     return send(request, response, answer, [...kindWarnings(call.kind), ...warnings])
   }
 
@@ -128,13 +128,13 @@ export class ObjectApi {
   async #served(target: Target): Promise<Served | undefined> {
     const known = this.#kinds.find(target)
     if (known !== undefined) return known
-    await this.#world.registry.latest()
+    await this.#context.registry.latest()
     return this.#kinds.find(target)
   }
 
   /** Authenticates the request, and applies impersonation if the user is allowed to. */
   async #userOf(request: IncomingMessage): Promise<User> {
-    const { tokens } = this.#world
+    const { tokens } = this.#context
     const user = await authenticate(request, async (token) => {
       return (await tokens.read(token, [ISSUER]))?.user
     })
@@ -155,7 +155,7 @@ export class ObjectApi {
 }
 
 /** Rejects with a 503 until the cache is loaded: clients would take missing objects as deleted. */
-async function loaded({ registry }: ObjectPlace): Promise<void> {
+async function loaded({ registry }: ObjectStorage): Promise<void> {
   if (await registry.reachedWithin(1, LOADING_MS)) return
   const details = { retryAfterSeconds: 1 }
   throw new ApiError('ServiceUnavailable', 'the watch cache is not loaded yet', details)

@@ -2,7 +2,7 @@ import { ClientError } from '../../client/index.ts'
 import { ApiError } from './api-error.ts'
 
 /** Maps an etcd client error to an API error. Returns undefined for any other error. */
-export function storeRefusal(error: unknown): ApiError | undefined {
+export function storeApiError(error: unknown): ApiError | undefined {
   if (!(error instanceof ClientError)) return undefined
   const { code, message } = error
   const details = { retryAfterSeconds: 1 }

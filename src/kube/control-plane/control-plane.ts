@@ -6,10 +6,10 @@ import {
   compactHistory,
   homeOf,
   ObjectApi,
-  objectPlace,
+  objectStorage,
   serveObjects,
   ServiceAccountTokens,
-  type ObjectPlace,
+  type ObjectStorage,
   type ObjectServer,
   type ServiceRanges,
 } from '../apiserver/index.ts'
@@ -67,8 +67,8 @@ export async function startControlPlane(
   let identities = await issueIdentities(keysDir, hosts)
   const tokenKey = await ObjectAuthority.tokenKey(keysDir)
 
-  const placeOf = (client: Client): ObjectPlace =>
-    objectPlace(client, options.root ?? ROOT, { clock, log, eventTtlMs })
+  const placeOf = (client: Client): ObjectStorage =>
+    objectStorage(client, options.root ?? ROOT, { clock, log, eventTtlMs })
   const main = placeOf(options.main)
   const overrides = [...(options.overrides ?? [])]
   const elsewhere = new Map(overrides.map(([name, store]) => [homeOf(name), placeOf(store)]))
@@ -136,7 +136,7 @@ export async function startControlPlane(
 }
 
 /** Retries until the store answers: a member that has just started has no leader yet. */
-async function loadObjects({ registry }: ObjectPlace, world: QueueWorld): Promise<void> {
+async function loadObjects({ registry }: ObjectStorage, world: QueueWorld): Promise<void> {
   const { clock, log, signal } = world
   const warnings = new ThrottledLog(clock, log)
   while (!signal.aborted) {

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { hostname } from 'node:os'
 import { sleep } from '../../base/index.ts'
-import { ApiError, type ObjectPlace } from '../apiserver/index.ts'
+import { ApiError, type ObjectStorage } from '../apiserver/index.ts'
 import type { ApiAccess } from '../client/access.ts'
 import { ApiClient } from '../client/api-client.ts'
 import type { QueueWorld } from '../client/work-queue.ts'
@@ -22,7 +22,7 @@ export interface ControllerManagerOptions {
   readonly addresses: ClusterAddresses
   readonly authorities: Authorities
   /** The API server's cache of the main store. */
-  readonly registry: ObjectPlace['registry']
+  readonly registry: ObjectStorage['registry']
 }
 
 /**

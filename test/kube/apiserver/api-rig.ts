@@ -6,7 +6,7 @@ import { MEMBER_DEFAULTS, realClock, realRandom, startMember } from '../../../sr
 import { sha1 } from '../../../src/member/real-world/index.ts'
 import {
   ObjectApi,
-  objectPlace,
+  objectStorage,
   readRanges,
   serveObjects,
   ServiceAccountTokens,
@@ -99,7 +99,7 @@ export async function startUnloaded(
     }
   }
   const client = connect({ endpoints: ['127.0.0.1:1'], openChannel, clock, random, log })
-  const here = objectPlace(client, ROOT, { clock, log })
+  const here = objectStorage(client, ROOT, { clock, log })
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
   const tokens = new ServiceAccountTokens(key, clock, here.store)

@@ -549,7 +549,7 @@ const OBJECTS: readonly Mutant[] = [
   },
   {
     name: 'lists the latest objects before its cache has them',
-    patch: patch('kube/apiserver/storage/registry', 'await this.reached(revision)', 'void 0'),
+    patch: patch('kube/apiserver/storage/watch-cache', 'await this.reached(revision)', 'void 0'),
     world: members(['objects']),
     seedsMax: 5,
   },

@@ -1,9 +1,9 @@
 import type { CustomKind } from '../crd/custom-kinds.ts'
 import { metadataOf } from '../../api/metadata.ts'
-import { ApiError, nothingHere, resourceName } from '../api-error.ts'
+import { ApiError, pathNotFound, resourceName } from '../api-error.ts'
 import type { Call } from '../http/request.ts'
 import { DEFINITIONS } from '../kind-table.ts'
-import type { ObjectPlace } from '../storage/object-place.ts'
+import type { ObjectStorage } from '../storage/object-storage.ts'
 import type { StoredObject } from '../storage/stored-object.ts'
 
 /** Clients assume that these namespaces exist. */
@@ -21,7 +21,7 @@ export function admitDeletion({ kind, target: { name } }: Call): void {
  * namespace and CRD that were checked: cached copies, which may be stale, unless `latest` is set.
  */
 export async function admitCreate(
-  place: ObjectPlace,
+  place: ObjectStorage,
   { kind, target }: Call,
   latest: boolean,
 ): Promise<readonly StoredObject[]> {
@@ -43,7 +43,7 @@ export async function admitCreate(
   const { definition } = kind as Partial<CustomKind>
   if (definition !== undefined) {
     const stored = await find(place, DEFINITIONS + definition, latest)
-    if (stored === undefined) throw nothingHere()
+    if (stored === undefined) throw pathNotFound()
     if (isTerminating(stored)) {
       const why = 'create not allowed while custom resource definition is terminating'
       throw new ApiError('MethodNotAllowed', why)
@@ -55,7 +55,7 @@ export async function admitCreate(
 
 /** Falls back to the store on a cache miss: the object may be newer than the cache. */
 async function find(
-  { registry, store }: ObjectPlace,
+  { registry, store }: ObjectStorage,
   path: string,
   latest: boolean,
 ): Promise<StoredObject | undefined> {

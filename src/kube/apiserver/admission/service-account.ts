@@ -4,11 +4,11 @@ import { DEFAULT_ACCOUNT } from '../registry/prepare-for-create.ts'
 import { ApiError } from '../api-error.ts'
 import type { Call } from '../http/request.ts'
 import { partOf, textIn } from '../../api/json.ts'
-import type { ObjectPlace } from '../storage/object-place.ts'
+import type { ObjectStorage } from '../storage/object-storage.ts'
 
 /** Returns the service account of a new pod. Throws `ApiError` if it does not exist. */
 export async function admitServiceAccount(
-  { registry, store }: ObjectPlace,
+  { registry, store }: ObjectStorage,
   { kind, target: { namespace } }: Call,
   object: JsonObject,
 ): Promise<JsonObject | undefined> {

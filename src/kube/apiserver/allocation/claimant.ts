@@ -8,14 +8,14 @@ import { textOf } from '../../api/json.ts'
 import { builtInKinds, type Kind } from '../../api/kinds.ts'
 import { timeText } from '../../api/times.ts'
 import { holderOf, type Claim } from './claims.ts'
-import type { ObjectPlace } from '../storage/object-place.ts'
+import type { ObjectStorage } from '../storage/object-storage.ts'
 import type { ServiceRanges } from './service-ranges.ts'
 
 let kinds: ReadonlyMap<string, Kind> | undefined
 
 /** What the allocation of Service IPs and node ports depends on. */
 export interface AllocationContext {
-  readonly main: ObjectPlace
+  readonly main: ObjectStorage
   readonly clock: Clock
   readonly random: Random
   readonly ranges: ServiceRanges

@@ -36,12 +36,12 @@ export class Conversions {
   }
 
   /** Wraps a request's storage so that handlers see objects in the requested version. */
-  seen(world: ApiContext, call: Call): { readonly world: ApiContext; readonly call: Call } {
+  seen(context: ApiContext, call: Call): { readonly context: ApiContext; readonly call: Call } {
     const { kind, storedAs } = call
     const convert = this.of(kind)
-    if (convert === undefined) return { world, call }
-    const store = new ConvertingStore(world.store, convert, kind, storedAs)
-    return { world: { ...world, store, convert }, call: { ...call, storedAs: kind } }
+    if (convert === undefined) return { context, call }
+    const store = new ConvertingStore(context.store, convert, kind, storedAs)
+    return { context: { ...context, store, convert }, call: { ...call, storedAs: kind } }
   }
 
   /** Returns undefined for a kind without a conversion webhook. */

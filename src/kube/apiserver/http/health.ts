@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http'
 import { sleep, type Clock } from '../../../base/index.ts'
-import type { ObjectPlace } from '../storage/object-place.ts'
+import type { ObjectStorage } from '../storage/object-storage.ts'
 
 /** The timeout of kube-apiserver's etcd health check. */
 const PATIENCE_MS = 2000
@@ -17,8 +17,8 @@ type Checks = Readonly<Record<string, () => Promise<boolean>>>
 export class Health {
   readonly #kinds: ReadonlyMap<string, Checks>
 
-  constructor(places: readonly ObjectPlace[], clock: Clock) {
-    const every = (look: (place: ObjectPlace) => Promise<unknown>): (() => Promise<boolean>) =>
+  constructor(places: readonly ObjectStorage[], clock: Clock) {
+    const every = (look: (place: ObjectStorage) => Promise<unknown>): (() => Promise<boolean>) =>
       once(clock, () => Promise.all(places.map(look)))
     const etcd = every(({ client, root }) => {
       return client.get(`${root}health`, { timeoutMs: PATIENCE_MS })

@@ -1,8 +1,8 @@
-import type { ObjectPlace } from '../storage/object-place.ts'
+import type { ObjectStorage } from '../storage/object-storage.ts'
 import type { Answer } from './response.ts'
 
 /** Prometheus metrics, under kube-apiserver's names. */
-export function metricsAnswer(places: readonly ObjectPlace[]): Answer {
+export function metricsAnswer(places: readonly ObjectStorage[]): Answer {
   const sum = (name: 'visited' | 'returned'): number =>
     places.reduce((total, { registry }) => total + registry.counts[name], 0)
   const text = [

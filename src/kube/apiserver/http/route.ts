@@ -1,6 +1,6 @@
 import { act, review } from '../verbs/subresource-actions.ts'
 import type { Kind } from '../../api/kinds.ts'
-import { ApiError, nothingHere } from '../api-error.ts'
+import { ApiError, pathNotFound } from '../api-error.ts'
 import type { Call } from './request.ts'
 import { remove, removeMany } from '../verbs/delete-verbs.ts'
 import type { Target } from './request-path.ts'
@@ -37,7 +37,7 @@ export function routeOf(call: Call): Route['run'] {
   const { kind, target } = call
   const asked = target.subresource
   const served = asked === '' ? kind : kind.subresources.find(({ name }) => name === asked)
-  if (served === undefined) throw nothingHere()
+  if (served === undefined) throw pathNotFound()
   const found = findRoute(call)
   if (found !== undefined && served.verbs.includes(found.verb)) return found.run
   throw notAllowed()
@@ -48,11 +48,11 @@ export function routeOf(call: Call): Route['run'] {
  * or watched without a namespace, and a `/watch/` path allows only GET.
  */
 export function checkScope({ isNamespaced }: Kind, target: Target, method: string): void {
-  if (target.isWatched && target.subresource !== '') throw nothingHere()
+  if (target.isWatched && target.subresource !== '') throw pathNotFound()
   if (target.isWatched && method !== 'GET') throw notAllowed()
   const isInNamespace = target.namespace !== ''
   if (isInNamespace === isNamespaced) return
-  if (isInNamespace || target.name !== '') throw nothingHere()
+  if (isInNamespace || target.name !== '') throw pathNotFound()
   if (method !== 'GET') throw notAllowed()
 }
 

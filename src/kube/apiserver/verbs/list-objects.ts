@@ -5,8 +5,8 @@ import {
   prefix,
   type RangeResult,
 } from '../../../client/index.ts'
-import type { ObjectPlace } from '../storage/object-place.ts'
-import type { Registry } from '../storage/registry.ts'
+import type { ObjectStorage } from '../storage/object-storage.ts'
+import type { WatchCache } from '../storage/watch-cache.ts'
 import { isSelected, isUnconditional, type Selection } from '../storage/selection.ts'
 import type { StoredObject } from '../storage/stored-object.ts'
 import { indexedObject } from '../storage/stored-value.ts'
@@ -41,7 +41,7 @@ const PAGE = 500
 const MATCHES = ['Exact', 'NotOlderThan']
 
 /** Lists objects from the cache, or from the store for an older revision. Throws `ApiError`. */
-export async function listObjects(source: ObjectPlace, options: ListOptions): Promise<Listed> {
+export async function listObjects(source: ObjectStorage, options: ListOptions): Promise<Listed> {
   const { selection, limit, continued, resourceVersion, match } = options
   checkVersionMatch(options)
   const { registry } = source
@@ -90,7 +90,7 @@ function checkVersionMatch({ match, continued, resourceVersion }: ListOptions): 
 }
 
 /** Waits for a revision, which may come from another API server. Throws `ApiError` on timeout. */
-export async function waitFor(registry: Registry, revision: number): Promise<void> {
+export async function waitFor(registry: WatchCache, revision: number): Promise<void> {
   // Even revision 0 requires a loaded cache.
   if (await registry.reachedWithin(Math.max(revision, 1), FUTURE_MS)) return
   const message = `Too large resource version: ${revision}, current: ${registry.revision}`
@@ -99,7 +99,7 @@ export async function waitFor(registry: Registry, revision: number): Promise<voi
 }
 
 function listNow(
-  { index, counts }: Registry,
+  { index, counts }: WatchCache,
   { selection, limit }: ListOptions,
   revision: number,
   from = selection.prefix,
@@ -119,7 +119,7 @@ function listNow(
 
 /** Lists at a past revision, from the store's history. */
 async function listAt(
-  { client, root }: ObjectPlace,
+  { client, root }: ObjectStorage,
   { selection, limit }: ListOptions,
   revision: number,
   from: string,

@@ -13,11 +13,11 @@ import type {
 } from '../../judge/index.ts'
 import {
   ApiError,
-  objectPlace,
+  objectStorage,
   readWatchOptions,
   textToStore,
   WatchFeed,
-  type ObjectPlace,
+  type ObjectStorage,
   type StoredObject,
 } from '../../../kube/apiserver/index.ts'
 import { ignoreFaults } from '../lease-load.ts'
@@ -36,7 +36,7 @@ const RETRY_MS = 100
 
 /** Writes, lists and watches objects through the storage layer of several API servers. */
 export class ObjectLoad {
-  readonly #places: readonly ObjectPlace[]
+  readonly #places: readonly ObjectStorage[]
   readonly #random: Random
   readonly #context: WorkloadContext
   readonly #writes: OperationRecord[] = []
@@ -50,7 +50,7 @@ export class ObjectLoad {
   /** Creates one server's storage and cache for each client. */
   constructor(clients: readonly Client[], log: Log, random: Random, context: WorkloadContext) {
     const { clock } = context
-    this.#places = clients.map((client) => objectPlace(client, ROOT, { clock, log }))
+    this.#places = clients.map((client) => objectStorage(client, ROOT, { clock, log }))
     this.#random = random
     this.#context = context
   }
@@ -95,7 +95,7 @@ export class ObjectLoad {
   }
 
   /** Creates, updates or deletes an object based on an earlier read of the cache or store. */
-  async #write({ registry, store }: ObjectPlace): Promise<void> {
+  async #write({ registry, store }: ObjectStorage): Promise<void> {
     const { clock, nextId, thinkMs, zero } = this.#context
     const random = this.#random
     const path = pick(random, PATHS)
@@ -122,7 +122,7 @@ export class ObjectLoad {
   }
 
   /** Makes a consistent list and returns its revision. */
-  async #list({ registry }: ObjectPlace): Promise<number> {
+  async #list({ registry }: ObjectStorage): Promise<number> {
     const notBefore = this.#known
     await registry.latest()
     const { index, revision } = registry
@@ -137,7 +137,7 @@ export class ObjectLoad {
   }
 
   /** Acts as an informer: lists, then watches at random servers until it gets 410 Gone. */
-  async #inform(place: ObjectPlace, signal: AbortSignal): Promise<void> {
+  async #inform(place: ObjectStorage, signal: AbortSignal): Promise<void> {
     let from = await this.#list(place)
     try {
       while (!signal.aborted) {
@@ -150,7 +150,7 @@ export class ObjectLoad {
   }
 
   /** Watches for a while and returns the revision reached. Throws `ApiError`. */
-  async #watch({ registry }: ObjectPlace, from: number): Promise<number> {
+  async #watch({ registry }: ObjectStorage, from: number): Promise<number> {
     const { clock, thinkMs } = this.#context
     await registry.reached(from)
     const query = new URLSearchParams({ resourceVersion: String(from) })

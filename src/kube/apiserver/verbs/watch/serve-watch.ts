@@ -2,7 +2,7 @@ import type { ServerResponse } from 'node:http'
 import type { StoredObject } from '../../storage/stored-object.ts'
 import { ApiError } from '../../api-error.ts'
 import { numberIn, selectionOf, type Call } from '../../http/request.ts'
-import { storeRefusal } from '../../store-errors.ts'
+import { storeApiError } from '../../store-errors.ts'
 import { frame, watchMediaType, watchSink } from './watch-response.ts'
 import { readWatchOptions } from './watch-options.ts'
 import { watchObjects } from './watch-objects.ts'
@@ -30,7 +30,7 @@ export async function serveWatch(
   try {
     await watchObjects(registry, clock, options, sink, inVersion)
   } catch (error) {
-    const refusal = error instanceof ApiError ? error : storeRefusal(error)
+    const refusal = error instanceof ApiError ? error : storeApiError(error)
     if (refusal === undefined) throw error
     stream.write(frame('ERROR', refusal.toStatus(), form))
   } finally {

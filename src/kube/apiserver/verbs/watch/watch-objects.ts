@@ -1,5 +1,5 @@
 import type { Clock } from '../../../../base/index.ts'
-import type { Registry } from '../../storage/registry.ts'
+import type { WatchCache } from '../../storage/watch-cache.ts'
 import type { StoredObject } from '../../storage/stored-object.ts'
 import { waitFor } from '../list-objects.ts'
 import { Waker } from './waker.ts'
@@ -24,7 +24,7 @@ const LAST_BOOKMARK_MS = 2000
 
 /** Sends events until the timeout or until the client disconnects. Throws `ApiError`. */
 export async function watchObjects(
-  registry: Registry,
+  registry: WatchCache,
   clock: Clock,
   options: WatchOptions,
   sink: WatchSink,

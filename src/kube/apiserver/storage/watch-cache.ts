@@ -14,7 +14,7 @@ import { ObjectIndex } from './object-index.ts'
 import { MARK, progressOf } from './store-progress.ts'
 import { indexedObject } from './stored-value.ts'
 
-export interface RegistryOptions {
+export interface WatchCacheOptions {
   readonly client: Client
   readonly clock: Clock
   readonly log: Log
@@ -29,8 +29,8 @@ const ASK_AGAIN_MS = 100
  * The watch cache: a copy of all objects, kept current by one etcd watch. It serves lists and
  * watches, while writes go to the store. It may lag; a consistent read awaits `latest()` first.
  */
-export class Registry extends ObjectCache {
-  readonly #options: RegistryOptions
+export class WatchCache extends ObjectCache {
+  readonly #options: WatchCacheOptions
   readonly #turns: Turns
   readonly #closing = new AbortController()
   /** When the current time slice ends. */
@@ -42,7 +42,7 @@ export class Registry extends ObjectCache {
   #round: Promise<unknown> = Promise.resolve()
   #nextRound: Promise<number> | undefined
 
-  constructor(options: RegistryOptions) {
+  constructor(options: WatchCacheOptions) {
     super()
     this.#options = options
     this.#turns = new Turns(options.clock)
