@@ -12,6 +12,7 @@ export const QUICK = [
   'kube/apiserver/writes',
   'kube/apiserver/reads',
   'kube/controllers/controllers',
+  'kube/client/',
   'state/',
   'server/',
   'client/',
@@ -27,7 +28,12 @@ export const QUICK = [
 ]
 
 /** `npm test -- --smoke`, which CI runs on a second version of Node. */
-export const SMOKE = ['cluster/kube/up-objects', 'client/connect', 'cli/bundle']
+export const SMOKE = [
+  'kube/client/client',
+  'cluster/kube/up-objects',
+  'client/connect',
+  'cli/bundle',
+]
 
 /** These need a program that takes minutes to build. `npm run nightly` builds and runs them. */
 export const NIGHTLY = ['cluster/kube/sample-apiserver', 'conformance/beside-etcd']
