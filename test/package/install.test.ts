@@ -53,10 +53,13 @@ old.close()
 export const wrong = () => connect({ endpoints: 2379 })
 `
 
+/** What npm needs. git's own shell scripts need those after `git`. */
+const PROGRAMS = ['node', 'npm', 'sh', 'rm', 'git', 'basename', 'dirname', 'sed', 'uname']
+
 const dir = temporaryDir(t)
 const project = join(dir, 'project')
 const installed = join(project, 'node_modules/keelson')
-const env = { ...withoutNpmRun(process.env), PATH: pathOf(['node', 'npm', 'sh', 'rm', 'git']) }
+const env = { ...withoutNpmRun(process.env), PATH: pathOf(PROGRAMS) }
 /** The `keelson` that the tests start. */
 let keelson = ''
 
