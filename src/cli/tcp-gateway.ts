@@ -1,5 +1,6 @@
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { pipeline } from 'node:stream'
+import { bindTcp } from '../rpc/index.ts'
 import { errorText, type Clock, type Log } from '../base/index.ts'
 
 /** A TCP address. */
@@ -44,14 +45,7 @@ export class TcpGateway {
 
   /** Resolves with the port. */
   listen({ host, port }: Place): Promise<number> {
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', reject)
-      this.#server.listen(port, host, () => {
-        this.#server.off('error', reject)
-        const address = this.#server.address()
-        resolve(typeof address === 'object' && address !== null ? address.port : port)
-      })
-    })
+    return bindTcp(this.#server, host, port)
   }
 
   /** Stops accepting connections. Open connections continue. */

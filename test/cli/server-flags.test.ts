@@ -1,9 +1,13 @@
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { SILENT_LOG } from '../../src/base/index.ts'
 import { authOptions } from '../../src/cli/flags/auth-flags.ts'
+import { opensslCiphers, refuseSuites } from '../../src/cli/flags/cipher-suites.ts'
+import { notifyReady } from '../../src/cli/server/notify-ready.ts'
 import { portsCanBeShared } from '../../src/cli/server/client-engine.ts'
 import { parseServerFlags } from '../../src/cli/flags/parse-server-flags.ts'
 import { refuseFlags } from '../../src/cli/flags/validate-flags.ts'
@@ -60,7 +64,8 @@ t.test('what is refused, and in which words', async (t) => {
     [['--config-file=/none'], /^--config-file \/none: ENOENT/],
     [['--tls-min-version=TLS1.1'], /^--tls-min-version is TLS1\.2 or TLS1\.3$/],
     [['--tls-min-version=TLS1.3', '--tls-max-version=TLS1.2'], /is above --tls-max-version$/],
-    [['--cipher-suites=TLS_ROT13'], /^--cipher-suites: there is no TLS_ROT13 here$/],
+    [['--cipher-suites=TLS_ROT13'], /^--cipher-suites: unknown cipher suite TLS_ROT13$/],
+    [['--cipher-suites=TLS_RSA_WITH_RC4_128_SHA'], /lacks \S+RC4_128_SHA; add another/],
     [['--peer-key-file=x'], /^--peer-cert-file and --peer-key-file go together$/],
     [['--listen-peer-urls=https://127.0.0.1:1'], /^--peer-cert-file and .* to listen on https:/],
     [['--peer-cert-allowed-cn=m1'], /^--peer-cert-allowed-cn needs --peer-client-cert-auth or/],
@@ -282,4 +287,27 @@ initial-cluster-token: 12345678901234567890
   ] as const) {
     t.match(await refusal(args(text)), why)
   }
+})
+
+t.test('a cipher suite that Node.js lacks is left out when others remain', (t) => {
+  const suites = ['TLS_RSA_WITH_3DES_EDE_CBC_SHA', 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256']
+  t.equal(refuseSuites(suites), undefined)
+  t.equal(opensslCiphers(suites), 'ECDHE-RSA-AES128-GCM-SHA256')
+  t.end()
+})
+
+void t.test('readiness reaches an abstract NOTIFY_SOCKET', async (t) => {
+  const missing = ['python3', 'systemd-notify'].find((name) => spawnSync(name, ['--version']).error)
+  if (missing !== undefined) return void t.pass('READY=1', { skip: `NOT TESTED: no ${missing}` })
+  const name = `keelson-test-${process.pid}`
+  const script = `import socket
+s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+s.bind("\\0${name}")
+s.settimeout(20)
+print(end="bound", flush=True)
+print(end=s.recv(99).decode())`
+  const { stdout } = spawn('python3', ['-c', script])
+  await once(stdout, 'data')
+  const [[message]] = await Promise.all([once(stdout, 'data'), notifyReady(`@${name}`, SILENT_LOG)])
+  t.equal(String(message), 'READY=1')
 })

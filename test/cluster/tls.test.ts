@@ -89,14 +89,17 @@ t.test('a member over TLS, with certificates of its clients', async (t) => {
   const flags = [...forClients, ...forPeers(server)]
   const missing = start(t, place, [place], [...flags, `--key-file=${place.dir}/none.key`])
   t.equal((await missing.exited).code, 1)
-  t.match(missing.stderr, /the certificate or its key is of no use: ENOENT.*none\.key/)
+  t.match(missing.stderr, /cannot load the TLS files: ENOENT.*none\.key/)
 
   const list = join(place.dir, 'revoked.pem')
   writeFileSync(list, 'no such list')
   const withList = [`--trusted-ca-file=${caFile}`, `--client-crl-file=${list}`]
   const damaged = start(t, place, [place], [...flags, ...withList])
   t.equal((await damaged.exited).code, 1)
-  t.match(damaged.stderr, /revoked certificates is of no use: .*revoked\.pem does not read: /)
+  t.match(
+    damaged.stderr,
+    /load the list of revoked certificates: .*revoked\.pem is not a valid CRL: /,
+  )
 
   const [free] = await freePorts(1)
   const metrics = `https://127.0.0.1:${free}`

@@ -161,16 +161,15 @@ for (const engine of [http2Engine, grpcJsEngine]) {
 
 void t.test('a certificate that is none is said at the start', (t) => {
   const { certFile, keyFile } = serverPair
-  for (const tls of [
-    { certFile: keyFile, keyFile },
-    { certFile: `${certFile}.none`, keyFile },
-    { certFile, keyFile: stranger.server.keyFile },
-  ]) {
+  for (const [tls, message] of [
+    [{ certFile: keyFile, keyFile }, /\.key: want a certificate in PEM form, found PRIVATE/],
+    [{ certFile, keyFile: certFile }, /\.pem: want an unencrypted private key .* CERTIFICATE$/],
+    [{ certFile, keyFile, clientCaFile: keyFile }, /\.key: want CA certificates/],
+    [{ certFile: `${certFile}.none`, keyFile }, /ENOENT.*\.none/],
+    [{ certFile, keyFile: stranger.server.keyFile }, /\.key does not match the certificate in/],
+  ] as const) {
     const create = () => http2Engine.createServer({}, { ...plainOptions, tls })
-    t.throws(create, {
-      code: 'InvalidArgument',
-      message: /the certificate or its key is of no use/,
-    })
+    t.throws(create, { code: 'InvalidArgument', message })
   }
   t.end()
 })
@@ -215,7 +214,7 @@ for (const engine of [http2Engine, grpcJsEngine, threaded()]) {
     await call(http2Engine, url.replace('https:', 'http:'))
     t.same(await refusals(events, 6), [
       'its certificate is refused: cert has expired',
-      'its certificate is refused: unable to verify leaf signature',
+      'its certificate is refused: unable to get issuer cert locally',
       'its certificate is revoked',
       'client certificate authentication failed, its common name is not allowed',
       'its certificate is for another address',

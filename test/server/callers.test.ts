@@ -141,6 +141,9 @@ t.test("bcrypt's hashes are those of etcd", async (t) => {
   // Made by golang.org/x/crypto/bcrypt.
   const goHash = '$2a$10$XajjQvNhvvRt5GSeFk1xFeyqRrsxkhBkUiQeg0dt.wU1qD4aFDcga'
   t.equal(await hasher.matches('allmine', goHash), true)
+  const htpasswdHash = `$2y${goHash.slice(3)}`
+  t.equal(await hasher.matches('allmine', htpasswdHash), true)
+  t.equal(await hasher.matches('other', htpasswdHash), false)
   for (const none of ['', 'x', `${goHash}x`]) t.equal(await hasher.matches('allmine', none), false)
   await t.rejects(hasher.hash('x'.repeat(73)), {
     code: 'Unknown',

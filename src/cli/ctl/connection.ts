@@ -1,7 +1,6 @@
 import { X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { resolveSrv } from 'node:dns/promises'
-import { createSecureContext } from 'node:tls'
 import {
   endpointUrl,
   errorText,
@@ -11,7 +10,7 @@ import {
   type Random,
 } from '../../base/index.ts'
 import { connect, type Client, type Login } from '../../client/index.ts'
-import type { ClientTls } from '../../rpc/index.ts'
+import { checkKeyPair, type ClientTls } from '../../rpc/index.ts'
 import { http2Engine } from '../../rpc/http2/index.ts'
 import { CtlError } from './ctl-error.ts'
 import { faultText } from './failure.ts'
@@ -89,8 +88,10 @@ async function readTls(target: Target): Promise<ClientTls | undefined> {
     const texts = named.map(async ([name, path]) => [name, await readFile(path, 'utf8')])
     const read = Object.fromEntries(await Promise.all(texts)) as Partial<typeof files>
     // Validate now: a bad key pair would otherwise look like an unresponsive cluster.
-    createSecureContext(read)
-    // oxlint-disable-next-line no-new -- it throws for what is none, which the line above does not
+    if (read.cert !== undefined && read.key !== undefined) {
+      checkKeyPair({ certFile: cert, keyFile: key }, { cert: read.cert, key: read.key })
+    }
+    // oxlint-disable-next-line no-new -- it throws for a file without a certificate
     if (read.ca !== undefined) new X509Certificate(read.ca)
     return { ...read, ...(insecureSkipTlsVerify && { trustsAnybody: true }) }
   } catch (error) {

@@ -1,6 +1,6 @@
 import { get } from 'node:http'
 import { get as getSecure } from 'node:https'
-import type { ClientTls } from '../../rpc/index.ts'
+import { tlsClientOptions, type ClientTls } from '../../rpc/index.ts'
 
 /** Fetches a member's metrics from its client URL, in the Prometheus text format. */
 export function readMetrics(
@@ -9,8 +9,7 @@ export function readMetrics(
   timeoutMs = 5000,
 ): Promise<string> {
   return new Promise((resolve, reject) => {
-    const { trustsAnybody, ...trust } = tls ?? {}
-    const options = { ...trust, rejectUnauthorized: trustsAnybody !== true, timeout: timeoutMs }
+    const options = { ...tlsClientOptions(tls ?? {}), timeout: timeoutMs }
     const ask = url.startsWith('https:') ? getSecure : get
     const request = ask(`${url}/metrics`, { ...options, agent: false }, (response) => {
       let text = ''

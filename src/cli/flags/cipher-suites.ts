@@ -28,19 +28,30 @@ const SUITES: Readonly<Record<string, string>> = {
   TLS_RSA_WITH_RC4_128_SHA: 'RC4-SHA',
 }
 
-/** Of TLS 1.3: Go takes their names, and uses all of them whatever is said. */
+/** The suites of TLS 1.3. Go accepts their names, and always enables all of them. */
 const ALWAYS_ON = /^TLS_(AES|CHACHA20)_/
 
-/** Go's names as a list for OpenSSL; undefined leaves the choice to Node. */
+/** Turns Go's names into a list for OpenSSL. Undefined leaves the choice to Node. */
 export function opensslCiphers(names: readonly string[]): string | undefined {
-  const older = names.filter((name) => !ALWAYS_ON.test(name))
-  return older.length === 0 ? undefined : older.map((name) => SUITES[name] ?? name).join(':')
+  const usable = names.filter(isAvailable).map((name) => SUITES[name])
+  return usable.length === 0 ? undefined : usable.join(':')
 }
 
-/** The first name that means nothing here; undefined: all do. */
-export function unknownSuite(names: readonly string[]): string | undefined {
-  const known = new Set(getCiphers())
-  return names.find(
-    (name) => !ALWAYS_ON.test(name) && !known.has(SUITES[name]?.toLowerCase() ?? ''),
-  )
+/** The named suites that Go knows and this build of OpenSSL lacks, such as 3DES and RC4. */
+export function unavailableSuites(names: readonly string[]): readonly string[] {
+  return names.filter((name) => Object.hasOwn(SUITES, name) && !isAvailable(name))
+}
+
+/** Why the list cannot be used, or undefined if it can. */
+export function refuseSuites(names: readonly string[]): string | undefined {
+  const unknown = names.find((name) => !ALWAYS_ON.test(name) && !Object.hasOwn(SUITES, name))
+  if (unknown !== undefined) return `--cipher-suites: unknown cipher suite ${unknown}`
+  const missing = unavailableSuites(names)
+  if (missing.length === 0 || names.some(isAvailable)) return undefined
+  // Node would fall back to its defaults, which the list does not allow.
+  return `--cipher-suites: Node.js lacks ${missing.join(', ')}; add another TLS 1.2 suite`
+}
+
+function isAvailable(name: string): boolean {
+  return Object.hasOwn(SUITES, name) && getCiphers().includes(SUITES[name]?.toLowerCase() ?? '')
 }

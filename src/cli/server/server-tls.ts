@@ -1,8 +1,14 @@
 import { join } from 'node:path'
 import type { Log } from '../../base/index.ts'
-import { FreshFiles, type ClientRules, type ClientTls } from '../../rpc/index.ts'
+import {
+  checkCaFile,
+  checkKeyPair,
+  FreshFiles,
+  type ClientRules,
+  type ClientTls,
+} from '../../rpc/index.ts'
 import type { ServerTls, TlsRange } from '../../rpc/index.ts'
-import { opensslCiphers, unknownSuite } from '../flags/cipher-suites.ts'
+import { opensslCiphers, refuseSuites, unavailableSuites } from '../flags/cipher-suites.ts'
 import type { ServerFlags } from '../flags/server-flags.ts'
 
 /** The flags of an address that may be served over TLS. */
@@ -57,8 +63,7 @@ function refuseRange(flags: ServerFlags): string | undefined {
   if (suites.length > 0 && min === 'TLS1.3') {
     return '--cipher-suites is for TLS 1.2, which --tls-min-version leaves out'
   }
-  const unknown = unknownSuite(suites)
-  return unknown && `--cipher-suites: there is no ${unknown} here`
+  return refuseSuites(suites)
 }
 
 function refusePeerClient(flags: ServerFlags): string | undefined {
@@ -116,6 +121,8 @@ export async function serverTls(
     log.warn(`--${cert} is given, and some addresses are served without TLS`, { urls: plain })
   }
   if (secure.length === 0) return undefined
+  const suites = unavailableSuites(flags.list('cipher-suites'))
+  if (suites.length > 0) log.warn('ignoring cipher suites that Node.js lacks', { suites })
   const caFile = flags.text(ca)
   const required = caFile !== '' || flags.bool(certAuth)
   const rules = required ? clientRules(flags, side) : undefined
@@ -190,14 +197,24 @@ export async function peerClientTls(
   if (given.length === 0 && serverName === '') return undefined
   const fresh = new FreshFiles(
     given.map(([, path]) => path),
-    (contents): ClientTls => ({
-      ...range,
-      ...(rules.names.length + rules.hosts.length === 0 ? {} : { serverRules: rules }),
-      ...Object.fromEntries(given.map(([name], at) => [name, String(contents[at])])),
-      // As in etcd: who makes its own certificate is known to nobody.
-      ...(isAuto ? { trustsAnybody: true } : {}),
-      ...(serverName === '' ? {} : { serverName }),
-    }),
+    (contents): ClientTls => {
+      const pem: Partial<typeof files> = Object.fromEntries(
+        given.map(([name], at) => [name, String(contents[at])]),
+      )
+      const { cert, key, ca } = pem
+      if (cert !== undefined && key !== undefined) {
+        checkKeyPair({ certFile: files.cert, keyFile: files.key }, { cert, key })
+      }
+      if (ca !== undefined) checkCaFile(files.ca, ca)
+      return {
+        ...range,
+        ...(rules.names.length + rules.hosts.length === 0 ? {} : { serverRules: rules }),
+        ...pem,
+        // As in etcd: self-signed peers have no CA to verify each other with.
+        ...(isAuto ? { trustsAnybody: true } : {}),
+        ...(serverName === '' ? {} : { serverName }),
+      }
+    },
     () => {},
   )
   return () => fresh.get()

@@ -1,10 +1,9 @@
 import { request as plainRequest, type IncomingMessage } from 'node:http'
 import { Agent, request, type RequestOptions } from 'node:https'
-import { isIP } from 'node:net'
 import { text as readText } from 'node:stream/consumers'
-import { checkServerIdentity } from 'node:tls'
 import { KeelsonError, splitLines } from '../../base/index.ts'
 import type { JsonObject } from '../../proto/index.ts'
+import { tlsClientOptions } from '../../rpc/index.ts'
 import { partOf, textIn } from '../api/json.ts'
 import type { ApiAccess } from './access.ts'
 
@@ -124,11 +123,11 @@ export class ApiClient {
 }
 
 function trustOptions({ ca, serverName, skipsVerification = false }: ApiAccess): RequestOptions {
-  const trust = { ca, rejectUnauthorized: !skipsVerification }
-  if (serverName === undefined) return trust
-  if (isIP(serverName) === 0) return { ...trust, servername: serverName }
-  // SNI cannot carry an IP address, so only the check of the certificate changes.
-  return { ...trust, checkServerIdentity: (_, peer) => checkServerIdentity(serverName, peer) }
+  return tlsClientOptions({
+    ...(ca === undefined ? {} : { ca }),
+    ...(serverName === undefined ? {} : { serverName }),
+    trustsAnybody: skipsVerification,
+  })
 }
 
 /** A proxy in front of the server may answer with something other than a Status. */

@@ -1,6 +1,6 @@
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { deferred, endpointUrl } from '../../base/index.ts'
-import { parseEndpoint } from '../../rpc/index.ts'
+import { bindTcp, parseEndpoint } from '../../rpc/index.ts'
 import type { ObjectServer } from '../apiserver/index.ts'
 
 /** A port of the Kubernetes API. It holds early connections until the API server is loaded. */
@@ -40,12 +40,12 @@ export class ApiListener {
       socket.on('error', () => {}).once('close', () => waiting.delete(socket))
       connected.resolve()
     })
-    const listening = deferred<void>()
-    server.once('error', listening.reject).listen(port, host, listening.resolve)
-    await listening.promise
+    await bindTcp(server, host, port)
     const bound = server.address() as AddressInfo
     const urlAt = (name: string): string => endpointUrl(name, bound.port, secure)
-    return new ApiListener(urlAt(host), urlAt(bound.address), server, waiting, connected.promise)
+    // 0.0.0.0 is bound as `::`, but a host may have no IPv6 route to itself.
+    const address = host === '0.0.0.0' ? host : bound.address
+    return new ApiListener(urlAt(host), urlAt(address), server, waiting, connected.promise)
   }
 
   /** Passes the waiting connections to the API server, which has taken over the port. */

@@ -19,7 +19,7 @@ import {
   resolveAgainMs,
   streamWindowBytes,
 } from '../limits.ts'
-import { identityCheck } from '../tls/server-identity.ts'
+import { tlsClientOptions } from '../tls/trust.ts'
 import { RpcError } from '../status.ts'
 import type { ClientTls } from '../tls/options.ts'
 import { asBuffer, sameBytes } from './bytes.ts'
@@ -113,11 +113,10 @@ function target(endpoint: Endpoint): string {
 }
 
 function tlsCredentials(tls: ClientTls = {}): ChannelCredentials {
-  const { serverName: _, trustsAnybody, serverRules, ...trust } = tls
-  return credentials.createFromSecureContext(createSecureContext(trust), {
-    ...(serverRules === undefined ? {} : { checkServerIdentity: identityCheck(serverRules) }),
-    rejectUnauthorized: trustsAnybody !== true,
-  })
+  const options = tlsClientOptions(tls)
+  const { checkServerIdentity, rejectUnauthorized } = options
+  const context = createSecureContext(options)
+  return credentials.createFromSecureContext(context, { checkServerIdentity, rejectUnauthorized })
 }
 
 function clientOptions(options: ConnectOptions): ClientOptions {

@@ -1,4 +1,5 @@
 import type { EncodedPieces } from '../encoded-pieces.ts'
+import { RpcError } from '../status.ts'
 import type { Connection } from './connection.ts'
 import type { ServerCall } from './server/server-call.ts'
 
@@ -10,15 +11,20 @@ export async function sendPieces(
 ): Promise<void> {
   const { flow } = connection
   flow.beginMessage(call, length)
+  let unsent = length
+  call.inMessage = unsent > 0
   try {
     for await (const piece of pieces) {
       flow.bytes(call, piece)
+      unsent -= piece.length
+      call.inMessage = unsent > 0
       await call.drained()
       if (call.ended || call.closed) return
     }
   } catch (error) {
-    // Nothing but its break says of a message that has begun that it does not go on.
-    connection.reset(call, 'internalError')
+    // Trailers cannot follow part of a message. Go reads CANCEL as its own deadline.
+    const isLate = error instanceof RpcError && error.code === 'DeadlineExceeded'
+    connection.reset(call, isLate ? 'cancel' : 'internalError')
     throw error
   }
 }

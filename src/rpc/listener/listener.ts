@@ -29,13 +29,35 @@ export async function listenAt(
       return { url, close: () => void server.close() }
     }
     const { address } = await lookup(endpoint.host, { verbatim: false })
-    await bind(server, { host: address, port: endpoint.port, reusePort: sharesPort })
-    const bound = endpointUrl(address, boundPort(server), endpoint.secure)
+    const port = await bindTcp(server, address, endpoint.port, sharesPort)
+    const bound = endpointUrl(address, port, endpoint.secure)
     return { url: bound, close: () => void server.close() }
   } catch (error) {
     throw listenError(url, error)
   }
 }
+
+/**
+ * Binds a TCP address and returns the port. As in Go, `0.0.0.0` and `::` both mean every address of
+ * both families, or of IPv4 alone on a host without IPv6.
+ */
+export async function bindTcp(
+  server: Server,
+  host: string,
+  port: number,
+  reusePort = false,
+): Promise<number> {
+  const isWildcard = host === '0.0.0.0' || /^[0:]*:[0:]*$/.test(host)
+  try {
+    await bind(server, { host: isWildcard ? '::' : host, port, reusePort })
+  } catch (error) {
+    if (!isWildcard || !NO_IPV6.has(codeOf(error))) throw error
+    await bind(server, { host: '0.0.0.0', port, reusePort })
+  }
+  return boundPort(server)
+}
+
+const NO_IPV6 = new Set<unknown>(['EAFNOSUPPORT', 'EPROTONOSUPPORT', 'EADDRNOTAVAIL'])
 
 type Place = { host: string; port: number; reusePort: boolean } | { path: string }
 

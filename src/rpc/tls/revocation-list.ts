@@ -26,6 +26,6 @@ function parse(file: string, bytes: Buffer): X509Crl {
   try {
     return new X509Crl(isText ? bytes.toString('latin1') : new Uint8Array(bytes))
   } catch (cause) {
-    throw new Error(`${file} does not read: ${errorText(cause)}`, { cause })
+    throw new Error(`${file} is not a valid CRL: ${errorText(cause)}`, { cause })
   }
 }

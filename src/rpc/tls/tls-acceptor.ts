@@ -2,10 +2,12 @@ import type { Socket } from 'node:net'
 import { createServer, type Server, type TLSSocket } from 'node:tls'
 import { errorText } from '../../base/index.ts'
 import { checkClients, type ClientCheck, type ClientRefusal } from './client-check.ts'
+import { checkCaFile, checkKeyPair } from './pem-files.ts'
 import { FreshFiles } from './reloading-files.ts'
 import { handshakeMs, handshakesMax } from '../limits.ts'
 import { RpcError } from '../status.ts'
 import { PERHAPS_DISTRUST, type DoorEvent, type ServerTls } from './options.ts'
+import { VERIFY_CLIENTS_OPTIONS, verifyClients } from './trust.ts'
 
 /** HTTP/2 over TLS asks for no less (RFC 9113, 9.2). */
 const VERSION_MIN = 'TLSv1.2'
@@ -19,6 +21,7 @@ export class TlsDoor {
   readonly #underWay = new Map<string, Socket>()
   readonly #enter: (socket: TLSSocket) => void
   readonly #tell: (event: DoorEvent) => void
+  readonly #requiresCertificate: boolean
   #closed = false
 
   /**
@@ -34,6 +37,7 @@ export class TlsDoor {
   ) {
     this.#enter = enter
     this.#tell = tell
+    this.#requiresCertificate = tls.clientCertRequired === true
     const onChange = (failure: unknown): void => {
       if (failure === undefined) tell({ type: 'reloaded' })
       else tell({ type: 'notReloaded', reason: errorText(failure) })
@@ -49,7 +53,7 @@ export class TlsDoor {
    */
   async ready(): Promise<void> {
     await this.#check?.catch((error: unknown) => {
-      throw ofNoUse('the list of revoked certificates', error)
+      throw loadError('the list of revoked certificates', error)
     })
   }
 
@@ -86,7 +90,11 @@ export class TlsDoor {
     this.#underWay.delete(addressOf(socket))
     socket.on('error', () => {})
     if (this.#closed) socket.destroy()
-    else if (this.#check === undefined) this.#enter(socket)
+    else if (this.#requiresCertificate && !socket.authorized) {
+      const reason = `its certificate is refused: ${String(socket.authorizationError)}`
+      this.#tell({ type: 'refused', peer: addressOf(socket), reason, silent: false })
+      socket.destroy()
+    } else if (this.#check === undefined) this.#enter(socket)
     else void this.#judge(socket, this.#check)
   }
 
@@ -133,33 +141,39 @@ function openTls(
   try {
     return new FreshFiles(files, make, onChange)
   } catch (error) {
-    throw ofNoUse('the certificate or its key', error)
+    throw loadError('the TLS files', error)
   }
 }
 
-function ofNoUse(what: string, cause: unknown): RpcError {
-  const text = `${what} is of no use: ${errorText(cause)}`
+function loadError(what: string, cause: unknown): RpcError {
+  const text = `cannot load ${what}: ${errorText(cause)}`
   return new RpcError('InvalidArgument', text, { cause })
 }
 
 function createTlsServer(
   tls: ServerTls,
-  [cert, key, ca]: readonly Buffer[],
+  [cert = Buffer.alloc(0), key = Buffer.alloc(0), ca]: readonly Buffer[],
   protocols: readonly string[],
 ): Server {
   const { clientCertRequired = false, minVersion = VERSION_MIN, maxVersion, ciphers } = tls
-  return createServer({
+  checkKeyPair(tls, { cert, key })
+  if (tls.clientCaFile !== undefined) checkCaFile(tls.clientCaFile, String(ca))
+  const server = createServer({
     cert,
     key,
     ...(ca === undefined ? {} : { ca }),
     requestCert: clientCertRequired,
     rejectUnauthorized: clientCertRequired,
+    ...(clientCertRequired ? { secureOptions: VERIFY_CLIENTS_OPTIONS } : {}),
     ALPNProtocols: [...protocols],
     handshakeTimeout: handshakeMs,
     minVersion,
     ...(maxVersion === undefined ? {} : { maxVersion }),
     ...(ciphers === undefined ? {} : { ciphers }),
   })
+  const caText = ca?.toString()
+  if (clientCertRequired) verifyClients(server, () => caText)
+  return server
 }
 
 /** OpenSSL's errors for bytes that are no handshake. */
@@ -169,12 +183,6 @@ function refusalOf(error: NodeJS.ErrnoException, socket: TLSSocket): DoorEvent {
   // A closed one has forgotten its address, but not the socket below, which Node shows to nobody.
   const below = (socket as { readonly _parent?: Socket })._parent ?? socket
   const common = { type: 'refused', peer: addressOf(below) } as const
-  // Node gives the code of OpenSSL's verdict, whatever the type says.
-  const verdict = socket.authorizationError as unknown
-  if (typeof verdict === 'string') {
-    const words = verdict.toLowerCase().replaceAll('_', ' ')
-    return { ...common, reason: `its certificate is refused: ${words}`, silent: false }
-  }
   const { code = '' } = error
   if (NO_TLS.test(code)) {
     return { ...common, reason: 'it does not speak TLS, as this address does', silent: false }

@@ -21,9 +21,10 @@ export function bcryptHasher(cost: number): PasswordHasher {
     },
     matches: async (password, stored) => {
       const { hash } = await load()
-      const known = isHash(stored) ? stored : decoy
+      // Go ignores the variant letter. The library knows `$2y$` (htpasswd, PHP) only as `$2b$`.
+      const known = isHash(stored) ? stored.replace(/^\$2[xy]/, () => '$2b') : decoy
       const made = await hash(password, known.slice(0, SALT_LENGTH))
-      return timingSafeEqual(Buffer.from(made), Buffer.from(known)) && known === stored
+      return timingSafeEqual(Buffer.from(made), Buffer.from(known)) && isHash(stored)
     },
   }
 }
@@ -33,5 +34,5 @@ async function load() {
 }
 
 function isHash(text: string): boolean {
-  return /^\$2[ab]\$\d\d\$[./A-Za-z0-9]{53}$/.test(text)
+  return /^\$2[abxy]\$\d\d\$[./A-Za-z0-9]{53}$/.test(text)
 }

@@ -123,14 +123,22 @@ export function hasRun({ clientURLs }: Member): boolean {
   return clientURLs.length > 0
 }
 
-/** Compares URL lists. `localhost` equals 127.0.0.1; no other name is resolved. */
+/** `localhost` equals 127.0.0.1, and all spellings of an IPv6 address are equal. No DNS is used. */
 function isSamePlace(one: readonly string[], other: readonly string[]): boolean {
   const comparable = (urls: readonly string[]): string =>
     urls
+      .map((url) => url.replace(/(?<=\[)[\da-f:]+(?=\])/i, expandIpv6))
       .map((url) => url.replace('://localhost:', '://127.0.0.1:'))
       .toSorted()
       .join(',')
   return comparable(one) === comparable(other)
+}
+
+/** Writes all eight groups of an IPv6 address, each with four lower-case digits. */
+function expandIpv6(address: string): string {
+  const [head = [], tail = []] = address.split('::').map((part) => part.split(':').filter(Boolean))
+  const zeros = Array.from({ length: 8 - head.length - tail.length }, () => '0')
+  return [...head, ...zeros, ...tail].map((group) => group.toLowerCase().padStart(4, '0')).join(':')
 }
 
 /**

@@ -425,3 +425,21 @@ void t.test('a deadline ends a reply that waits for its caller', async (t) => {
   t.equal(await peer.resetCode(1), 8)
   peer.socket.destroy()
 })
+
+void t.test('a deadline between two pieces of a reply resets the stream', async (t) => {
+  const piece = response.encode({ kvs: [{ value: Buffer.alloc(100) }] })
+  async function* pieces(): AsyncGenerator<Uint8Array, void, void> {
+    yield piece
+    await new Promise(() => {})
+  }
+  const Range = () => new EncodedPieces<never>(2 * piece.length, pieces())
+  for (const engine of [http2Engine, threaded()]) {
+    const server = engine.createServer({ 'etcdserverpb.KV': { Range } }, large)
+    const peer = await RawPeer.connect(await server.listen('http://127.0.0.1:0'))
+    peer.send(callHeaders(1, 'KV/Range', ['grpc-timeout', '1S']))
+    peer.send(frame(0, 1, 1, message(range('k'))))
+    t.equal(await peer.resetCode(1), 8, 'CANCEL, and no trailers')
+    peer.socket.destroy()
+    await server.close(0)
+  }
+})

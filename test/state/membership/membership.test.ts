@@ -139,6 +139,8 @@ t.test('a bad initial cluster is refused with the culprit named', (t) => {
 t.test("a member finds itself in the initial cluster, or is told what doesn't match", (t) => {
   const initial = parseInitialCluster('a=http://127.0.0.1:1,a=http://h:2,b=http://h:3')
   t.equal(checkOwnMember(initial, 'a', ['http://h:2', 'http://localhost:1']), initial[0])
+  const long = parseInitialCluster('a=http://[0:0:0:0:0:0:0:1]:1')
+  t.equal(checkOwnMember(long, 'a', ['http://[::1]:1']), long[0])
   t.throws(() => checkOwnMember(initial, 'c', ['http://h:3']), {
     code: 'nameMissing',
     message: /called c, .* only a, b/,

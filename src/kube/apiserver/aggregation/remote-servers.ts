@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { Agent, request as open, type RequestOptions } from 'node:https'
+import { tlsClientOptions } from '../../../rpc/index.ts'
 import { errorText } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { MASTERS, type User } from '../authn/user.ts'
@@ -104,9 +105,11 @@ export class ForeignServers {
         path,
         agent: this.#agent,
         ...this.#world.frontProxy(),
-        ...(ca === undefined ? {} : { ca }),
-        servername: `${service.name}.${service.namespace}.svc`,
-        rejectUnauthorized: !isUnverified,
+        ...tlsClientOptions({
+          ...(ca === undefined ? {} : { ca }),
+          serverName: `${service.name}.${service.namespace}.svc`,
+          trustsAnybody: isUnverified,
+        }),
       })
     } catch (error) {
       const place = `https://${host}:${port}${path}`

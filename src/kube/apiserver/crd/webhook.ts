@@ -1,4 +1,5 @@
 import { request } from 'node:https'
+import { tlsClientOptions } from '../../../rpc/index.ts'
 import { errorText } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { isObject } from '../../api/json.ts'
@@ -37,7 +38,7 @@ function ask({ url, host, port, ca }: WebhookTarget, body: Buffer): Promise<Json
     port: port ?? Number(url.port || 443),
     path: `${url.pathname}?timeout=${TIMEOUT_S}s`,
     ...(host === undefined ? {} : { servername: url.hostname }),
-    ...(ca === '' ? {} : { ca }),
+    ...tlsClientOptions(ca === '' ? {} : { ca }),
   }
   const headers = {
     host: url.host,

@@ -2,6 +2,7 @@ import { createServer, ServerResponse, type IncomingMessage } from 'node:http'
 import { Server as SecureServer } from 'node:https'
 import type { AddressInfo, Server, Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
+import { VERIFY_CLIENTS_OPTIONS, verifyClients } from '../../../rpc/index.ts'
 import { deferred, endpointUrl, errorText, type Log } from '../../../base/index.ts'
 import type { ObjectApi } from '../object-api.ts'
 
@@ -50,13 +51,16 @@ export async function serveObjects(
     })
   }
   const limits = { maxHeaderSize: HEADER_BYTES_MAX }
+  const secureOptions = VERIFY_CLIENTS_OPTIONS
+  let ca = tls?.ca
   const server =
     tls === undefined
       ? createServer(limits, onRequest)
       : new SecureServer(
-          { ...limits, ...tls, requestCert: true, rejectUnauthorized: false },
+          { ...limits, ...tls, secureOptions, requestCert: true, rejectUnauthorized: false },
           onRequest,
         )
+  if (server instanceof SecureServer) verifyClients(server, () => ca)
   // Without a data listener, Node's parser reads TLS sockets directly. It then drops a request
   // whose body arrives while the previous response still counts as unsent.
   server.on('secureConnection', (socket: TLSSocket) => socket.on('data', () => {}))
@@ -77,7 +81,8 @@ export async function serveObjects(
     url: endpointUrl(address, port, tls !== undefined),
     accept: (socket) => void server.emit('connection', socket),
     replaceTls: (next) => {
-      if (server instanceof SecureServer) server.setSecureContext(next)
+      if (server instanceof SecureServer) server.setSecureContext({ ...next, secureOptions })
+      ca = next.ca
     },
     close: () => {
       const closed = deferred<void>()

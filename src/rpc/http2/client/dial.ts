@@ -2,7 +2,7 @@ import { connect, type Socket } from 'node:net'
 import { connect as connectTls, type TLSSocket } from 'node:tls'
 import type { Endpoint } from '../../endpoint-url.ts'
 import type { ConnectOptions } from '../../engine.ts'
-import { identityCheck } from '../../tls/server-identity.ts'
+import { tlsClientOptions } from '../../tls/trust.ts'
 import { openSocketPath } from '../../listener/socket-path.ts'
 import type { ClientTls } from '../../tls/options.ts'
 
@@ -41,15 +41,7 @@ function open(
 }
 
 function openTls(place: Place, tls: ClientTls, ready: () => void): TLSSocket {
-  const { serverName, trustsAnybody, serverRules, ...trust } = tls
-  const options = {
-    ...place,
-    ...trust,
-    ...(serverName === undefined ? {} : { servername: serverName }),
-    ...(serverRules === undefined ? {} : { checkServerIdentity: identityCheck(serverRules) }),
-    rejectUnauthorized: trustsAnybody !== true,
-    ALPNProtocols: ['h2'],
-  }
+  const options = { ...place, ...tlsClientOptions(tls), ALPNProtocols: ['h2'] }
   const socket = connectTls(options, () => {
     // RFC 9113, 3.2: a server that agrees on nothing may speak anything.
     if (socket.alpnProtocol === 'h2') ready()

@@ -45,6 +45,8 @@ export class ServerCall
   headed = false
   /** The status has been decided, whether it has left or not. */
   ended = false
+  /** A reply in pieces has begun, and its last piece has not been queued. */
+  inMessage = false
   /** Bytes that the peer may send again once less waits here. */
   withheld = 0
   /** Of a request that is no call: who answers it. */

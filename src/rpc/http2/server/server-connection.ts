@@ -348,7 +348,9 @@ export class ServerConnection
     this.#ended(call)
     call.wake()
     if (call.closed) return clearTimeout(call.deadline)
-    if (call.queuedBytes === 0) this.#sayStatus(call, error)
+    // Go's client would report trailers inside a message as `Internal: unexpected EOF`.
+    if (call.inMessage) this.#connection.reset(call, 'cancel')
+    else if (call.queuedBytes === 0) this.#sayStatus(call, error)
     else this.#connection.flow.endAfterQueue(call, () => this.#sayStatus(call, error))
   }
 

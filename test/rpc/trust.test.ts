@@ -1,0 +1,108 @@
+import { execFileSync, spawnSync } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { networkInterfaces, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import t from 'tap'
+import { method } from '../../src/proto/index.ts'
+import { grpcJsEngine } from '../../src/rpc/grpc-js/index.ts'
+import { http2Engine } from '../../src/rpc/http2/index.ts'
+import type { ClientTls, RpcEngine } from '../../src/rpc/index.ts'
+import { connectOptions, plainOptions, testServices } from './test-services.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'keelson-trust-'))
+t.teardown(() => rmSync(folder, { recursive: true, force: true }))
+const skip = spawnSync('openssl', ['version']).error !== undefined && 'NOT TESTED: no openssl'
+
+const CA = 'basicConstraints=critical,CA:TRUE'
+const HOST = 'subjectAltName=IP:127.0.0.1'
+const ENCIPHER = `${HOST}\nkeyUsage=critical,keyEncipherment`
+/** Otherwise OpenSSL would not even load the SHA-1 certificate. */
+const LAX = { ciphers: 'DEFAULT@SECLEVEL=0' }
+
+const path = (name: string): string => join(folder, name)
+const text = (name: string): string => readFileSync(path(name), 'utf8')
+const openssl = (args: string): Buffer =>
+  execFileSync('openssl', args.split(' '), { cwd: folder, stdio: 'pipe' })
+
+/** Writes NAME.key, NAME.crt, and NAME.pem, which is the chain without its root. */
+function issue(name: string, issuer: string, extensions: string, digest = 'sha256'): void {
+  writeFileSync(path('ext'), `${extensions}\n`)
+  openssl(`ecparam -name prime256v1 -genkey -noout -out ${name}.key`)
+  const signer = issuer === name ? `-key ${name}.key` : `-CA ${issuer}.crt -CAkey ${issuer}.key`
+  openssl(`req -new -key ${name}.key -subj /CN=${name} -out request`)
+  openssl(`x509 -req -in request ${signer} -${digest} -extfile ext -out ${name}.crt`)
+  writeFileSync(
+    path(`${name}.pem`),
+    issuer === name ? '' : text(`${name}.crt`) + text(`${issuer}.pem`),
+  )
+}
+
+async function answers(engine: RpcEngine, url: string, tls: ClientTls = {}): Promise<boolean> {
+  const channel = engine.connect(url, { ...connectOptions, tls })
+  const reply = channel.unary(method('etcdserverpb.KV', 'Range'), {}, { deadlineMs: 20_000 })
+  return reply.then(Boolean, () => false).finally(() => channel.close())
+}
+
+/** Whether `peer` is accepted in that role by a side whose CA file holds `anchor` alone. */
+async function accepts(engine: RpcEngine, role: string, anchor: string, peer: string) {
+  const own = role === 'server' ? peer : 'leaf'
+  const mutual = { clientCertRequired: true, clientCaFile: path(`${anchor}.crt`) }
+  const files = { ...LAX, certFile: path(`${own}.pem`), keyFile: path(`${own}.key`) }
+  const tls = role === 'server' ? files : { ...files, ...mutual }
+  const server = engine.createServer(testServices().services, { ...plainOptions, tls })
+  const url = await server.listen('https://127.0.0.1:0')
+  const clientTls =
+    role === 'server'
+      ? { ca: text(`${anchor}.crt`) }
+      : { ca: text('root.crt'), cert: text(`${peer}.pem`), key: text(`${peer}.key`) }
+  return answers(engine, url, { ...LAX, ...clientTls }).finally(() => server.close(0))
+}
+
+void t.test('certificates are trusted as in Go', { skip }, async (t) => {
+  writeFileSync(path('empty.crt'), '')
+  issue('root', 'root', CA)
+  issue('mid', 'root', CA)
+  issue('branch', 'root', CA)
+  issue('fenced', 'root', `${CA}\nnameConstraints=permitted;DNS:a.test`)
+  issue('leaf', 'mid', HOST)
+  issue('cousin', 'branch', HOST)
+  issue('encipher', 'mid', ENCIPHER)
+  issue('encipher-cousin', 'branch', ENCIPHER)
+  issue('outside', 'fenced', `${HOST},DNS:b.test\nkeyUsage=keyEncipherment`)
+  issue('forged', 'leaf', ENCIPHER)
+  issue('server-only', 'mid', `${HOST}\nextendedKeyUsage=serverAuth`)
+  issue('sha1', 'mid', HOST, 'sha1')
+  const cases = [
+    // The CA file, the peer, and whether it is accepted as a server and as a client.
+    ['root', 'leaf', true, true],
+    ['mid', 'leaf', true, true],
+    ['leaf', 'leaf', true, true],
+    ['mid', 'encipher', true, true],
+    ['mid', 'server-only', true, false],
+    ['mid', 'cousin', false, false],
+    ['mid', 'encipher-cousin', false, false],
+    ['root', 'outside', false, false],
+    ['leaf', 'forged', false, false],
+    ['mid', 'sha1', false, false],
+    ['empty', 'leaf', false, false],
+  ] as const
+  for (const engine of [http2Engine, grpcJsEngine]) {
+    for (const [anchor, peer, ...expected] of cases) {
+      const found = ['server', 'client'].map((role) => accepts(engine, role, anchor, peer))
+      t.same(await Promise.all(found), expected, `${engine.name}: ${peer} under ${anchor}`)
+    }
+  }
+})
+
+const addresses = Object.values(networkInterfaces()).flat()
+const noIpv6 = !addresses.some((each) => each?.address === '::1') && 'NOT TESTED: no IPv6'
+
+void t.test('0.0.0.0 serves both address families, as in Go', { skip: noIpv6 }, async (t) => {
+  const server = http2Engine.createServer(testServices().services, plainOptions)
+  t.teardown(() => server.close(0))
+  const { hostname, port } = new URL(await server.listen('http://0.0.0.0:0'))
+  t.equal(hostname, '0.0.0.0')
+  for (const host of ['127.0.0.1', '[::1]']) {
+    t.ok(await answers(http2Engine, `http://${host}:${port}`), host)
+  }
+})
