@@ -1,11 +1,14 @@
 /**
- * base: what every room stands on, and nothing that knows of etcd or Raft.
+ * base: shared building blocks that know nothing of etcd or Raft.
  *
- * Holds assertions, typed errors, byte strings, ordered containers, seeded randomness, and the
- * interfaces of the outside world (Clock, Disk, Network, Random, Log) that all of a member but its
- * outer edge runs on. Invariants owned: the containers' own, and the contracts written at the
- * interfaces. It must never import another room, read a clock or a random source, or do I/O:
- * implementations of the interfaces live in member/ (the real ones) and sim/ (the simulated ones).
+ * It holds assertions, typed errors, byte strings, base64, seeded randomness, and the interfaces
+ * through which a member reaches the outside world (Clock, Disk, Network, Random, Log). The real
+ * implementations are in member/ and the simulated ones in verify/sim/.
+ *
+ * - collections/: ordered containers, queues and heaps.
+ * - yaml/: the YAML reader, which has its own entry point.
+ *
+ * base must not import another top-level folder, read a clock or a random source, or do I/O.
  */
 export * from './aborted.ts'
 export * from './assert.ts'

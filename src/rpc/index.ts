@@ -1,10 +1,14 @@
 /**
  * rpc: gRPC engines behind one interface of plain data, iterables and AbortSignals.
  *
- * Handlers and clients see only what this door shows; the library that speaks HTTP/2 appears in its
- * own adapter folder (`grpc-js/`) and nowhere else. Invariants owned: every call ends exactly once
- * with one status; what waits for a slow peer is bounded in bytes or told to the sender. It must
- * never know what the messages mean.
+ * - http2/: Keelson's own HTTP/2 and gRPC, the default engine.
+ * - threads/: the same server with its connections in worker threads.
+ * - grpc-js/: the reference engine, on @grpc/grpc-js.
+ * - listener/: binding addresses and detecting each connection's protocol.
+ * - tls/: handshakes, certificate trust and reloading.
+ *
+ * Every call ends exactly once, with one status. Data queued for a slow peer is bounded in bytes,
+ * or the sender gets backpressure. rpc must not interpret messages.
  */
 export { canceled, deadlineExceeded, encodeReply, unknownMethod, wholeReply } from './answers.ts'
 export { drained } from './drained.ts'

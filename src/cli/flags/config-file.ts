@@ -6,7 +6,7 @@ import type { FlagKind } from './flag-value.ts'
 import { OLD_FLAGS } from './old-flags.ts'
 import { SERVER_FLAGS, type FlagName } from './server-flags.ts'
 
-/** What etcd's file says in sections; all its other keys are named as their flags are. */
+/** The flag of each key inside a section. Top-level keys have the names of their flags. */
 const NESTED: Readonly<Record<string, FlagName>> = {
   ...section('client-transport-security', {
     'cert-file': 'cert-file',
@@ -52,7 +52,7 @@ const NESTED: Readonly<Record<string, FlagName>> = {
   }),
 }
 
-/** Flags that etcd does not look for in its file: a value there has never had an effect. */
+/** Flags that etcd does not read from its config file. */
 const NOT_IN_FILE = new Set<string>(['config-file', 'discovery-fallback'])
 
 function section(name: string, keys: Readonly<Record<string, FlagName>>) {
@@ -125,7 +125,7 @@ function flagOf(key: string): string {
   return (Object.hasOwn(NESTED, key) ? NESTED[key] : undefined) ?? key
 }
 
-/** Undefined: there is no such flag, or not in a file. */
+/** The kind of a flag, or undefined if a config file cannot set it. */
 function kindOf(name: string): FlagKind | undefined {
   const old = Object.hasOwn(OLD_FLAGS, name) ? OLD_FLAGS[name] : undefined
   if (old !== undefined && old.type !== 'renamed') return 'text'

@@ -10,7 +10,7 @@ export type ServerAsk =
   | {
       readonly type: 'run'
       readonly flags: ServerFlags
-      /** What was given and does not do what it says, a line each. */
+      /** One line for each setting that is ignored or has no effect. */
       readonly warnings: readonly string[]
     }
   | { readonly type: 'version' }
@@ -19,10 +19,10 @@ export type ServerAsk =
 
 type Environment = Readonly<Record<string, string | undefined>>
 
-/** The texts that one source gives, by the flag that they are for. */
+/** The raw values from one source, by flag. */
 type Texts = ReadonlyMap<FlagName, string>
 
-/** What was said, and what of it is to be told. */
+/** Raw values, and the warnings that reading them produced. */
 interface Told {
   readonly texts: Texts
   readonly warnings: readonly string[]
@@ -30,13 +30,13 @@ interface Told {
 
 const rows = Object.entries(SERVER_FLAGS) as readonly (readonly [FlagName, FlagRow])[]
 
-/** Variables that etcd takes and that are no flags. */
+/** Variables that etcd accepts and that match no flag. */
 const OTHER_VARIABLES = new Set(['ETCD_UNSUPPORTED_ARCH', 'ETCD_VERIFY', 'ETCD_VERSION'])
 
 /**
- * Reads etcd's flags (`--a=b`, `--a b`, `-a=b`; a bare boolean is true) and, for those not given,
- * their `ETCD_` variables; or neither, but the file that `--config-file` names. An unknown variable
- * is told, an unknown flag is refused.
+ * Reads etcd's flags (`--a=b`, `--a b`, `-a=b`; a bare boolean is true), and the `ETCD_` variables
+ * of flags not given. With `--config-file`, only that file counts. An unknown variable is a
+ * warning, and an unknown flag is an error.
  */
 export async function parseServerFlags(
   args: readonly string[],
@@ -51,7 +51,7 @@ export async function parseServerFlags(
     if (path === undefined) {
       return ask(told, [...beatenVariables(command, environment), ...unknownVariables(environment)])
     }
-    // Loaded by who has such a file only: YAML would cost every start some milliseconds.
+    // Loaded on demand: the YAML library adds milliseconds to the start.
     const { readConfigFile } = await import('./config-file.ts')
     const { texts, unknown } = readConfigFile(path)
     const others =
@@ -69,7 +69,7 @@ export async function parseServerFlags(
   }
 }
 
-/** What holds when nobody says anything. */
+/** The default of every flag. */
 export function serverDefaults(): ServerFlags {
   const values = rows.map(
     ([name, [kind, text]]) => [name, parseFlagValue(name, kind, text)] as const,
@@ -112,7 +112,7 @@ function buildCommand(): Command {
   for (const [name, row] of rows) {
     const form = row[0] === 'bool' ? '[value]' : '<value>'
     const option = new Option(`--${name} ${form}`, describe(row))
-    // Etcd's own flags start anew when repeated, but no quota may be lost without a word.
+    // A repeated flag replaces its earlier value in etcd, but that would silently drop a quota.
     command.addOption(name === 'prefix-quota' ? option.argParser(joined) : option)
   }
   for (const name of Object.keys(OLD_FLAGS)) {
@@ -133,12 +133,12 @@ function describe([, fallback, standing, why]: FlagRow): string {
   return parts.filter(Boolean).join('; ')
 }
 
-/** Go's flag package takes one dash for two. */
+/** Go's flag package treats `-name` as `--name`. */
 function doubleDash(arg: string): string {
   return /^-[a-z]{2}/.test(arg) ? `-${arg}` : arg
 }
 
-/** What a source says, of which `textOf` knows one flag; also under the names of older etcds. */
+/** Collects each flag's value through `textOf`, also under the names of older etcd versions. */
 function readTexts(textOf: (name: string) => string | undefined): Told {
   const texts = new Map<FlagName, string>()
   const warnings: string[] = []
@@ -158,12 +158,15 @@ function readTexts(textOf: (name: string) => string | undefined): Told {
     else if (old.type === 'gate') gates.unshift(`${old.to}=${text}`)
     else if (!texts.has(old.to)) texts.set(old.to, text)
   }
-  // The last of two counts: what is said in the new way.
+  // The last value of a gate wins, so `--feature-gates` overrides an old flag.
   if (gates.length > 1) texts.set('feature-gates', gates.join(','))
   return { texts, warnings }
 }
 
-/** By its flag, or by its variable. An empty variable is none; an empty flag is what it says. */
+/**
+ * A flag's value, or else its variable's. An empty variable counts as unset; an empty flag does
+ * not.
+ */
 function givenText(command: Command, name: string, environment: Environment): string | undefined {
   const key = name.replace(/-([a-z])/g, (_, letter: string) => letter.toUpperCase())
   const option = command.getOptionValue(key) as string | true | undefined
@@ -174,7 +177,7 @@ function variableOf(name: string): string {
   return `ETCD_${name.toUpperCase().replaceAll('-', '_')}`
 }
 
-/** Etcd does not start with them; here the flag counts, and it is said. */
+/** Warns of variables whose flag is also given. etcd refuses to start then; here the flag wins. */
 function beatenVariables(command: Command, environment: Environment): readonly string[] {
   const beaten = Object.keys(SERVER_FLAGS).filter(
     (name) => environment[variableOf(name)] && givenText(command, name, {}) !== undefined,

@@ -1,6 +1,11 @@
-import { rpcThreadsDefault } from '../server/client-engine.ts'
+import { availableParallelism } from 'node:os'
 import type { FeatureGate, FeatureGates } from './feature-gates.ts'
 import type { FlagKind, FlagValue } from './flag-value.ts'
+
+/** A connection thread pays off only with a third processor, beside the member's and the disk's. */
+function rpcThreadsDefault(): number {
+  return availableParallelism() > 2 ? 1 : 0
+}
 
 /**
  * - `used`: does what etcd's does.

@@ -1,17 +1,8 @@
-import { availableParallelism } from 'node:os'
 import type { RpcEngine, RpcError } from '../../rpc/index.ts'
 import type { ServerFlags } from '../flags/server-flags.ts'
 
 /** More would only wait for the member's one thread. */
 const THREADS_MAX = 64
-
-/**
- * How many threads hold client connections unless told: none where the member and its disk have no
- * third processor to spare for one.
- */
-export function rpcThreadsDefault(): number {
-  return availableParallelism() > 2 ? 1 : 0
-}
 
 /** What is wrong with the flags that choose an engine; undefined: nothing. */
 export function refuseEngine(flags: ServerFlags): string | undefined {

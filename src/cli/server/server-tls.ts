@@ -11,7 +11,7 @@ import type { ServerTls, TlsRange } from '../../rpc/index.ts'
 import { opensslCiphers, refuseSuites, unavailableSuites } from '../flags/cipher-suites.ts'
 import type { ServerFlags } from '../flags/server-flags.ts'
 
-/** The flags of an address that may be served over TLS. */
+/** The TLS flags of the client side and of the peer side. */
 const SIDES = {
   client: {
     urls: ['listen-client-urls', 'listen-client-http-urls', 'listen-metrics-urls'],
@@ -41,7 +41,7 @@ type Side = keyof typeof SIDES
 
 const VERSIONS = { 'TLS1.2': 'TLSv1.2', 'TLS1.3': 'TLSv1.3' } as const
 
-/** What is wrong or missing of the flags of TLS, in one sentence; undefined: nothing. */
+/** The first error in the TLS flags, or undefined if there is none. */
 export function refuseTlsFlags(flags: ServerFlags): string | undefined {
   return (
     refuseRange(flags) ??
@@ -78,7 +78,7 @@ function refuseSide(flags: ServerFlags, side: Side): string | undefined {
   if (given !== (flags.text(key) !== '')) return `--${cert} and --${key} go together`
   const secure = secureUrls(flags, side)[0]
   if (!given && !flags.bool(auto) && secure !== undefined) {
-    // Etcd's words, which are looked for.
+    // etcd's exact text, which tools match on.
     if (flags.list('listen-metrics-urls').includes(secure)) {
       return 'client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url'
     }
@@ -88,7 +88,7 @@ function refuseSide(flags: ServerFlags, side: Side): string | undefined {
     return `--${names} and --${hosts} exclude each other`
   }
   if (flags.text(ca) !== '' || flags.bool(certAuth)) return undefined
-  // Whoever shows no certificate would come in all the same.
+  // These rules would have no effect on a client without a certificate.
   const rule = ([names, hosts] as const).find((name) => flags.list(name).length > 0)
   const idle = rule ?? (flags.text(crl) === '' ? undefined : crl)
   return idle && `--${idle} needs --${certAuth} or --${ca}`
@@ -98,15 +98,15 @@ function allUrls(flags: ServerFlags, side: Side): readonly string[] {
   return SIDES[side].urls.flatMap((name) => flags.list(name))
 }
 
-/** Those that the member listens on over TLS. */
+/** The TLS URLs that the member listens on. */
 function secureUrls(flags: ServerFlags, side: Side): readonly string[] {
   return allUrls(flags, side).filter((url) => /^(https|unixs):/i.test(url))
 }
 
 /**
- * What one side is served with over TLS; undefined where no URL asks for that, as in etcd. A CA, or
- * `--client-cert-auth`, demands certificates of those who call. Certificates that nobody gave are
- * made, with `--auto-tls`, and kept in the data directory.
+ * The TLS settings of one side, or undefined if none of its URLs uses TLS, as in etcd. A CA file or
+ * `--client-cert-auth` makes client certificates mandatory. With `--auto-tls`, a missing
+ * certificate is generated and kept in the data directory.
  */
 export async function serverTls(
   flags: ServerFlags,
@@ -135,7 +135,7 @@ export async function serverTls(
   }
 }
 
-/** Undefined where a good signature is enough. */
+/** Returns undefined if a trusted certificate is enough. */
 function clientRules(flags: ServerFlags, side: Side): ClientRules | undefined {
   const names = flags.list(SIDES[side].names)
   const hosts = flags.list(SIDES[side].hosts)
@@ -166,15 +166,15 @@ async function ownFiles(
   const { cert, key, auto } = SIDES[side]
   const given = { certFile: flags.text(cert), keyFile: flags.text(key) }
   if (given.certFile !== '' || !flags.bool(auto)) return given
-  // Loaded by who asks for it only: the library would cost every start a tenth of a second.
+  // Loaded on demand: the library adds a tenth of a second to the start.
   const { selfSigned } = await import('./self-signed.ts')
   const years = flags.number('self-signed-cert-validity')
   return selfSigned(join(dataDir, 'fixtures', side), allUrls(flags, side), years, log)
 }
 
 /**
- * What a member shows its peers, and whom it trusts, as the files are at that moment; undefined
- * where the flags say nothing of it.
+ * Returns a function that gives the current TLS settings for dialing peers, or undefined if no flag
+ * sets any.
  */
 export async function peerClientTls(
   flags: ServerFlags,
@@ -189,10 +189,10 @@ export async function peerClientTls(
     key: flags.text('peer-client-key-file') || own.keyFile,
     ca: flags.text('peer-trusted-ca-file'),
   }
-  // As in etcd: who may not call may not answer either.
+  // As in etcd, the name rules apply to outgoing peer connections too.
   const rules = { names: flags.list(SIDES.peer.names), hosts: flags.list(SIDES.peer.hosts) }
   const given = Object.entries(files).filter(([, path]) => path !== '')
-  // As in etcd: without a CA of its own, a cluster that DNS names is known by its domain.
+  // As in etcd, without a CA file a peer found by DNS must be valid for the discovery domain.
   const serverName = files.ca === '' ? flags.text('discovery-srv') : ''
   if (given.length === 0 && serverName === '') return undefined
   const fresh = new FreshFiles(

@@ -1,10 +1,10 @@
 /**
- * rpc/grpc-js: the reference engine, and the only place that knows @grpc/grpc-js.
+ * rpc/grpc-js: the reference engine, and the only folder that imports @grpc/grpc-js.
  *
- * Raw bytes go in and out of the library; our codecs decode and encode. Invariants owned: whatever
- * a client sends or a handler throws, the process goes on and the call ends once, with the code and
- * text that grpc-go gives (Go clients match by text); what waits for a stream's reader is counted
- * and told to its writer; sockets are ours, so that listening and closing have clear ends. It must
- * never leak a type of the library through this door, or know a service by name.
+ * The library carries raw bytes, and Keelson's codecs decode and encode them. Whatever a client
+ * sends or a handler throws, the process survives and the call ends once, with grpc-go's code and
+ * text (Go clients match on the text). Bytes queued for a stream's reader are counted and apply
+ * backpressure to its writer. Keelson owns the sockets, so that listening and closing complete at a
+ * known point. The folder must not export a type of the library or name a service.
  */
 export { grpcJsEngine } from './engine.ts'

@@ -1,9 +1,13 @@
 /**
- * rpc/http2: HTTP/2, HPACK and gRPC of our own over plain sockets, server and client.
+ * rpc/http2: Keelson's own HTTP/2 and gRPC over plain sockets.
  *
- * Invariants owned: whatever a peer sends, the process goes on, and the stream or the connection
- * ends with the code that RFC 9113 gives; windows are kept both ways; what waits for a slow side is
- * counted and bounded; a call ends once, with the texts that grpc-go has. It must never know what a
- * message means, or make anything for a call that the call may not need.
+ * - frames/: reading, checking and writing frames.
+ * - hpack/: header compression.
+ * - server/ and client/: the two ends of a connection.
+ *
+ * Whatever a peer sends, the process survives, and the stream or connection ends with the code of
+ * RFC 9113. Flow control holds in both directions, and data queued for a slow side is counted and
+ * bounded. A call ends once, with grpc-go's texts. The engine must not interpret messages, or
+ * allocate for a call what the call may not need.
  */
 export { http2Engine } from './engine.ts'

@@ -1,9 +1,10 @@
 import { gunzipSync, inflateSync } from 'node:zlib'
 import { messageTooLarge } from '../answers.ts'
 import { RpcError } from '../status.ts'
-import type { HeldBytes, Holding } from '../held-bytes.ts'
+import type { HeldBytes } from '../held-bytes.ts'
 import type { ReceiveBudget } from './receive-budget.ts'
 import { MESSAGE_HEAD_BYTES } from './send-flow.ts'
+import type { KeptMessage, MessagePart } from './stream.ts'
 
 /** A message that spans frames gets so much at first, and twice as much as more of it arrives. */
 const BODY_BYTES_FIRST = 64 * 1024
@@ -21,22 +22,6 @@ export interface MessageSource {
   part: MessagePart | undefined
   /** A message that is whole, and waits for the end of its stream. */
   kept: KeptMessage | undefined
-}
-
-/** As it came: decoded, one of nothing but empty parts takes fifty times as much. */
-export interface KeptMessage {
-  readonly message: Uint8Array
-  readonly holding: Holding
-}
-
-/** The beginning of a message: it grows with what comes, not with what its head promises. */
-export interface MessagePart {
-  readonly head: Buffer
-  headLength: number
-  length: number
-  body: Buffer
-  bodyLength: number
-  readonly holding: Holding
 }
 
 /** Whose messages are read. */

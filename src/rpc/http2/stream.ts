@@ -1,6 +1,22 @@
 import { Fifo } from '../../base/index.ts'
 import { streamWindowBytes } from '../limits.ts'
-import type { KeptMessage, MessagePart } from './message-reader.ts'
+import type { Holding } from '../held-bytes.ts'
+
+/** A message kept in wire form. Decoded, one made of empty fields takes fifty times the memory. */
+export interface KeptMessage {
+  readonly message: Uint8Array
+  readonly holding: Holding
+}
+
+/** A partly received message. Its buffer grows with the data, not with the declared length. */
+export interface MessagePart {
+  readonly head: Buffer
+  headLength: number
+  length: number
+  body: Buffer
+  bodyLength: number
+  readonly holding: Holding
+}
 
 /** Bytes that wait for the other side's windows. */
 interface Pending {

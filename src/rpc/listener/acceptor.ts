@@ -7,34 +7,34 @@ import { sniff } from './sniff.ts'
 import { addressOf, TlsDoor } from '../tls/tls-acceptor.ts'
 import { servedEndpoint } from '../tls/options.ts'
 
-/** Of a server's options, those that are about coming in. */
+/** The server options that concern accepting connections. */
 export type DoorOptions = Pick<ServerOptions, 'onHttp1' | 'onDoor' | 'sharesPorts' | 'tls'>
 
-/** What one address takes. */
+/** The transports that one address accepts. */
 interface Way {
   plain: boolean
   secure: boolean
 }
 
 /**
- * Where a server's connections come in, on any number of addresses, plain or over TLS: each is told
- * apart by what it speaks, so that all may share a port.
+ * Accepts a server's connections on any number of addresses. It detects each connection's protocol,
+ * so that plain, TLS, HTTP/1 and HTTP/2 clients can share a port.
  */
 export class FrontDoor {
   readonly #options: DoorOptions
   readonly #accept: ((socket: Socket) => void) | undefined
   readonly #tls: TlsDoor | undefined
   readonly #listeners = new Set<Listener>()
-  /** By the address as it was asked for, and as it was bound. */
+  /** Keyed both by the requested address and by the bound one. */
   readonly #ways = new Map<string, Way & { readonly url: string }>()
-  /** Those that have not said what they speak. */
+  /** Sockets whose protocol is not known yet. */
   readonly #unknown = new Set<Socket>()
   #closed = false
 
   /**
-   * `accept` gets each HTTP/2 connection, as `onHttp1` gets its own: paused, with its first bytes
-   * put back. Where one of them is left out, the other tells its clients so in its own way. Throws
-   * RpcError `InvalidArgument` where the certificate or its key is of no use.
+   * `accept` receives HTTP/2 connections and `onHttp1` the others, paused and with their first
+   * bytes put back. If one of the two is absent, the other receives all connections and reports the
+   * mismatch. Throws RpcError `InvalidArgument` for an invalid certificate or key.
    */
   constructor(options: DoorOptions, accept?: (socket: Socket) => void) {
     const { onHttp1, tls } = options
@@ -49,14 +49,14 @@ export class FrontDoor {
     this.#tls = new TlsDoor(tls, protocols, enter, (event) => options.onDoor?.(event))
   }
 
-  /** As `RpcServer.listen` says. */
+  /** See `RpcServer.listen`. */
   async listen(url: string): Promise<string> {
     const { tls, sharesPorts } = this.#options
     const { secure, ...place } = servedEndpoint(url, tls)
     if (secure) await this.#tls?.ready()
     const key = JSON.stringify(place)
     const known = this.#ways.get(key)
-    // Both on one address; the same twice is refused by the system.
+    // Plain and TLS may share an address. Binding the same kind twice fails in the kernel.
     if (known !== undefined && !(secure ? known.secure : known.plain)) {
       known[secure ? 'secure' : 'plain'] = true
       return known.url.replace(/^(http|unix)s?:/, secure ? '$1s:' : '$1:')
@@ -71,7 +71,7 @@ export class FrontDoor {
     return listener.url
   }
 
-  /** Nobody comes in any more; who is in is not touched. */
+  /** Stops accepting. Connections that were handed over stay open. */
   close(): void {
     this.#closed = true
     for (const listener of this.#listeners) listener.close()
@@ -81,7 +81,7 @@ export class FrontDoor {
 
   #enter(socket: Socket, { plain, secure }: Way): void {
     if (this.#closed) return void socket.destroy()
-    // OpenSSL tells by itself what is no handshake.
+    // OpenSSL itself refuses bytes that are not a handshake.
     if (!plain) return this.#tls?.enter(socket)
     this.#unknown.add(socket)
     socket.once('close', () => this.#unknown.delete(socket))
@@ -94,8 +94,8 @@ export class FrontDoor {
   }
 
   /**
-   * What a client speaks has been agreed on in the handshake. HTTP/2 must be (RFC 9113, 3.2); who
-   * says nothing there can only mean HTTP/1.1, as many a health check does.
+   * ALPN decides the protocol. HTTP/2 requires it (RFC 9113, 3.2), so a client without ALPN, such
+   * as many health checks, speaks HTTP/1.1.
    */
   #enterSecure(socket: TLSSocket): void {
     if (socket.alpnProtocol === 'h2' || this.#options.onHttp1 !== undefined) {

@@ -7,14 +7,13 @@ import { parseEndpoint } from '../endpoint-url.ts'
 /** One bound address. */
 export interface Listener {
   readonly url: string
-  /** Accepts no more; sockets that it has handed over are not touched. */
+  /** Stops accepting. Sockets that were handed over stay open. */
   close(): void
 }
 
 /**
- * Binds the address of `url` and hands every connection to `accept`. A name is resolved first, an
- * IPv4 address is preferred. `sharesPort`: others may bind the same one, in the same way. Rejects
- * as {@link RpcServer.listen} says.
+ * Binds the address of `url` and passes every connection to `accept`. A name is resolved first,
+ * with IPv4 preferred. `sharesPort` sets SO_REUSEPORT. Rejects as {@link RpcServer.listen} does.
  */
 export async function listenAt(
   url: string,
@@ -66,14 +65,14 @@ function bind(server: Server, where: Place) {
     server.once('error', reject)
     server.listen(where, () => {
       server.off('error', reject)
-      // Such as too many open files while accepting: the connection is lost, the server is not.
+      // An accept error, such as EMFILE, loses one connection and must not end the server.
       server.on('error', () => {})
       resolve()
     })
   })
 }
 
-// A process that was killed leaves its socket file behind, which nobody answers at.
+// A killed process leaves its socket file behind. It is removed if nothing listens on it.
 async function bindUnix(server: Server, path: string): Promise<void> {
   try {
     await bind(server, { path })

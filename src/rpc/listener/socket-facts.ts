@@ -2,22 +2,22 @@ import type { Duplex } from 'node:stream'
 import { TLSSocket } from 'node:tls'
 import { commonNameOf } from '../tls/common-name.ts'
 
-/** What is asked of a connection's socket beside its bytes. */
+/** A connection's peer address and TLS identity. */
 export interface SocketFacts {
   readonly remoteAddress?: string | undefined
   readonly remotePort?: number | undefined
   /** Whether it is TLS. */
   readonly encrypted?: boolean | undefined
-  /** Whom the client's certificate names. */
+  /** The common name of the client's certificate. */
   readonly commonName?: string | undefined
 }
 
-/** Has `socket`, which stands for another one, tell the facts of that one. */
+/** Gives a proxy stream the facts of the socket that it stands for. */
 export function describeSocket(socket: Duplex, facts: SocketFacts): void {
   Object.assign(socket, facts)
 }
 
-/** The facts of a socket, or of the one that it stands for. */
+/** The facts of a socket or of a proxy stream. */
 export function factsOf(socket: Duplex): SocketFacts {
   const { commonName, encrypted, remoteAddress, remotePort } = socket as SocketFacts
   const name = socket instanceof TLSSocket ? commonNameOf(socket) : commonName

@@ -1,10 +1,10 @@
 /**
- * rpc/threads: the server of `http2/` with its connections in threads of their own.
+ * rpc/threads: the server of `http2/` with its connections in worker threads.
  *
- * Such a thread reads and writes HTTP/2, gRPC and HPACK, keeps deadlines and windows, and hands the
- * bytes of each message to the member's thread, which decodes, calls the handlers and encodes. All
- * that a turn of either event loop has to say goes as one message. Invariants owned: a call that
- * was handed over ends once on both sides; no stream is ahead of its reader by more than a window;
- * a thread that dies is told. It must never know what a message means.
+ * A worker handles HTTP/2, HPACK, gRPC framing, deadlines and flow control. It passes each
+ * message's bytes to the member's thread, which decodes, runs the handler and encodes. Each side
+ * sends one batch per turn of its event loop. A forwarded call ends once on both sides, no stream
+ * runs more than one window ahead of its reader, and a worker's death is reported. The folder must
+ * not interpret messages.
  */
 export { threadedEngine } from './engine.ts'

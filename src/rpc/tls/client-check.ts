@@ -5,21 +5,21 @@ import type { TLSSocket } from 'node:tls'
 import { commonNameIn } from './common-name.ts'
 import type { ClientRules, NameRules } from './options.ts'
 
-/** Etcd's words for who shows a certificate that is good, but not for this. */
+/** etcd's text for a trusted certificate with the wrong name. */
 const FAILED = 'client certificate authentication failed'
 
-/** Why a client is refused: in words of ours, and in its own. */
+/** Why a client is refused. Only `detail` may hold input from the client. */
 export interface ClientRefusal {
   readonly reason: string
   readonly detail?: string
 }
 
-/** Judges a client whose handshake is done; undefined: it may come in. */
+/** Checks a client after its handshake. Resolves with undefined if it is accepted. */
 export type ClientCheck = (socket: TLSSocket) => Promise<ClientRefusal | undefined>
 
 /**
- * Checks clients by what their certificates say. `onChange` hears of changes of the revocation
- * list, as `FreshFiles` tells them; rejects when that does not read.
+ * Builds the check for `rules`. `onChange` is called when the CRL changes, as for `FreshFiles`.
+ * Rejects if the CRL cannot be read.
  */
 export async function checkClients(
   rules: ClientRules,
@@ -40,13 +40,13 @@ export async function checkClients(
   }
 }
 
-// Loaded by who has such a list only: the library would cost every start a tenth of a second.
+// Loaded only with a CRL: the library adds a tenth of a second to the start.
 async function openRevoked(file: string | undefined, onChange: (failure?: unknown) => void) {
   if (file === undefined) return undefined
   return (await import('./revocation-list.ts')).openRevocationList(file, onChange)
 }
 
-/** Of the client's certificate and those that it has sent with it. */
+/** The serial numbers of the client's certificate chain. */
 function serialsOf(socket: TLSSocket): readonly string[] {
   const serials: string[] = []
   let certificate = socket.getPeerCertificate(true)
@@ -58,7 +58,7 @@ function serialsOf(socket: TLSSocket): readonly string[] {
   return serials
 }
 
-/** Judges a certificate by whom it names; undefined: he is allowed. */
+/** Checks a certificate's names against the rules. Returns undefined if it is allowed. */
 export function refusedByName(
   certificate: X509Certificate,
   name: string,
@@ -73,14 +73,14 @@ export function refusedByName(
   return { reason: `${FAILED}, it is for no host that is allowed`, detail }
 }
 
-/** By its alternative names alone, as Go judges. */
+/** Matches the alternative names only, as Go does. */
 function isFor(certificate: X509Certificate, host: string): boolean {
-  // Either throws for what the other is for.
+  // `checkIP` throws for a host name.
   if (isIP(host) !== 0) return certificate.checkIP(host) !== undefined
   return certificate.checkHost(host, { subject: 'never' }) !== undefined
 }
 
-/** Etcd's rule for peers: a stolen certificate is of use at its own address only. */
+/** etcd's rule for peers: a certificate works only from an address that it names. */
 async function refusedByAddress(
   certificate: X509Certificate,
   { atItsAddress = false }: ClientRules,
@@ -99,7 +99,7 @@ async function refusedByAddress(
   return { reason: 'its certificate is for another address', detail }
 }
 
-/** Of one kind, as OpenSSL writes them. */
+/** The alternative names of one kind, parsed from OpenSSL's text form. */
 function namesOf({ subjectAltName = '' }: X509Certificate, kind: string): readonly string[] {
   const named = subjectAltName.matchAll(new RegExp(`${kind}:([^\\s,"]+)`, 'g'))
   return Array.from(named, ([, name = '']) => name)

@@ -1,15 +1,15 @@
 import type { Socket } from 'node:net'
 import { TLSSocket, type PeerCertificate } from 'node:tls'
 
-/** What the certificate of a client calls him, if somebody who is trusted has signed it. */
+/** The common name of the client's certificate, if that certificate is trusted. */
 export function commonNameOf(socket: Socket): string | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined
   return commonNameIn(socket.getPeerCertificate())
 }
 
-/** Of several names the last counts, as for Go. */
+/** The certificate's common name. Of several the last counts, as in Go. */
 export function commonNameIn(certificate: PeerCertificate): string | undefined {
-  // Node answers with an empty object where there is none, and with a list where there are several.
+  // Node returns an empty object without a certificate, and a list for several names.
   const { subject }: Partial<PeerCertificate> = certificate
   return [subject?.CN].flat().at(-1)
 }

@@ -2,74 +2,74 @@ import { parseEndpoint, type Endpoint } from '../endpoint-url.ts'
 import { RpcError } from '../status.ts'
 
 /**
- * Said of a connection that the other side has ended in the midst of TLS: Node lets go where others
- * say why. Etcd's words, which are looked for.
+ * Added to the log when the peer closes during the handshake: Node closes without sending an alert.
+ * Tools search logs for this text of etcd's.
  */
 export const PERHAPS_DISTRUST = 'which may mean: remote error: tls: bad certificate'
 
 export type TlsVersion = 'TLSv1.2' | 'TLSv1.3'
 
-/** How TLS is spoken; without these, as Node does, but never less than TLS 1.2. */
+/** TLS versions and ciphers. The defaults are Node's, with TLS 1.2 as the minimum. */
 export interface TlsRange {
   readonly minVersion?: TlsVersion
   readonly maxVersion?: TlsVersion
-  /** Of TLS 1.2, by OpenSSL's names, separated by colons. */
+  /** OpenSSL's names of TLS 1.2 suites, separated by colons. */
   readonly ciphers?: string
 }
 
 /**
- * What a server shows its clients, and asks of them. Files are PEM; they are read anew for the next
- * connection once they have changed.
+ * A server's certificate and its requirements for clients. Files are PEM; a changed file is
+ * reloaded for the next connection.
  */
 export interface ServerTls extends TlsRange {
-  /** The certificate, followed by those between it and the root. */
+  /** The certificate, followed by its intermediate CAs. */
   readonly certFile: string
   readonly keyFile: string
   /**
-   * Each client must show a certificate that one of `clientCaFile` has signed; one that any client
-   * trusts, where that is absent.
+   * Each client must present a certificate that chains to `clientCaFile`, or to the system's CAs if
+   * that is absent.
    */
   readonly clientCertRequired?: boolean
   readonly clientCaFile?: string
-  /** What else that certificate must say. */
+  /** Further requirements for the client's certificate. */
   readonly clientRules?: ClientRules
 }
 
-/** Whom a certificate that is signed well must name. */
+/** The names that a trusted certificate must have. */
 export interface NameRules {
   /** The common name is one of these. */
   readonly names?: readonly string[]
-  /** The certificate is good for one of these hosts. */
+  /** The certificate is valid for one of these hosts. */
   readonly hosts?: readonly string[]
 }
 
-/** Who may come in, of those whose certificates are signed well. */
+/** Further requirements for a client with a trusted certificate. */
 export interface ClientRules extends NameRules {
-  /** A certificate that names hosts or addresses names the one that the client calls from. */
+  /** If the certificate names hosts or addresses, the client must connect from one of them. */
   readonly atItsAddress?: boolean
-  /** Revoked certificates (a CRL, PEM or DER), known by their serial numbers as in etcd. */
+  /** A CRL, PEM or DER. As in etcd, certificates are matched by serial number. */
   readonly crlFile?: string
 }
 
-/** What becomes of a server's connections before they speak, for its log. */
+/** A refused connection or a certificate reload, for the server's log. */
 export type DoorEvent =
   | {
       readonly type: 'refused'
-      /** Its address. */
+      /** The client's address. */
       readonly peer: string
-      /** One of few texts: nothing in it is the client's. */
+      /** One of a few fixed texts, never input from the client. */
       readonly reason: string
-      /** What the client said, where that tells more. */
+      /** Details, which may hold input from the client. */
       readonly detail?: string
-      /** It only went away, as those do that look whether a port is open. */
+      /** The client closed without sending anything, as a port probe does. */
       readonly silent: boolean
     }
   | { readonly type: 'reloaded' }
-  /** New files are of no use: those of before are. */
+  /** The changed files are invalid, and the previous ones stay in use. */
   | { readonly type: 'notReloaded'; readonly reason: string }
 
 /**
- * Where to serve. Throws RpcError `InvalidArgument`, as for any bad URL, where TLS lacks its keys.
+ * Parses a listen URL. Throws RpcError `InvalidArgument` for a bad URL, or a TLS URL without `tls`.
  */
 export function servedEndpoint(url: string, tls: ServerTls | undefined): Endpoint {
   const endpoint = parseEndpoint(url)
@@ -77,16 +77,16 @@ export function servedEndpoint(url: string, tls: ServerTls | undefined): Endpoin
   throw new RpcError('InvalidArgument', `${url}: TLS needs a certificate and its key`)
 }
 
-/** What a client shows, and whom it trusts. All texts are PEM. */
+/** A client's certificate and trust settings. Certificates and keys are PEM texts. */
 export interface ClientTls extends TlsRange {
-  /** Who must have signed the server's certificate; without it, whom Node trusts. */
+  /** The trusted certificates; Node's CAs by default. */
   readonly ca?: string
   readonly cert?: string
   readonly key?: string
-  /** What the server's certificate must be for, if not the host of the URL. */
+  /** The name that the server's certificate must have; the URL's host by default. */
   readonly serverName?: string
-  /** Any certificate will do: whoever answers is believed. */
+  /** Skip verification of the server's certificate. */
   readonly trustsAnybody?: boolean
-  /** What else the server's certificate must say. */
+  /** Further requirements for the server's certificate. */
   readonly serverRules?: NameRules
 }

@@ -1,8 +1,8 @@
 import { readFileSync, statSync } from 'node:fs'
 
 /**
- * What is made of files, and made anew once one of them has changed. The files are looked at
- * whenever it is asked for: a watcher could miss a change, and this costs microseconds.
+ * A value built from files, and rebuilt when one of them changes. `get` checks the files on every
+ * call: that costs microseconds, and a file watcher could miss a change.
  */
 export class FreshFiles<T> {
   readonly #paths: readonly string[]
@@ -12,9 +12,9 @@ export class FreshFiles<T> {
   #made: T
 
   /**
-   * Throws what reading or `make` throws. Later they may fail, as when a certificate was replaced
-   * and its key not yet: then what there was is kept. `onChange` hears of each change, and of why
-   * it was of no use.
+   * Throws if the first read or `make` fails. A later failure, such as a certificate replaced
+   * before its key, keeps the previous value. `onChange` is called for each change, with the error
+   * if it failed.
    */
   constructor(
     paths: readonly string[],
@@ -24,7 +24,7 @@ export class FreshFiles<T> {
     this.#paths = paths
     this.#make = make
     this.#onChange = onChange
-    // Before they are read: what changes meanwhile is seen the next time.
+    // Taken before the read, so that a change during the read is seen by the next call.
     this.#stamp = paths.map(stampOf).join()
     this.#made = this.#read()
   }
@@ -47,7 +47,7 @@ export class FreshFiles<T> {
   }
 }
 
-/** Differs once the file, or a link on the way to it, leads to other contents. */
+/** Changes when the file changes, or when a symbolic link on its path does. */
 function stampOf(path: string): string {
   const found = statSync(path, { bigint: true, throwIfNoEntry: false })
   return found === undefined ? '' : `${found.ino} ${found.size} ${found.mtimeNs} ${found.ctimeNs}`

@@ -20,7 +20,7 @@ function readList(file: string, bytes: Buffer): X509Crl {
   return list
 }
 
-/** The library's errors do not say what it could not read. */
+/** Adds the file name, which the library's errors lack. */
 function parse(file: string, bytes: Buffer): X509Crl {
   const isText = bytes.subarray(0, 5).toString('latin1') === '-----'
   try {

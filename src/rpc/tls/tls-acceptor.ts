@@ -9,15 +9,15 @@ import { RpcError } from '../status.ts'
 import { PERHAPS_DISTRUST, type DoorEvent, type ServerTls } from './options.ts'
 import { VERIFY_CLIENTS_OPTIONS, verifyClients } from './trust.ts'
 
-/** HTTP/2 over TLS asks for no less (RFC 9113, 9.2). */
+/** The minimum for HTTP/2 (RFC 9113, 9.2). */
 const VERSION_MIN = 'TLSv1.2'
 
-/** Where plain sockets become TLS ones: a bounded number of handshakes of bounded time. */
+/** Runs the server side of TLS handshakes, bounded in number and in time. */
 export class TlsDoor {
-  /** Made anew with new files; a handshake ends where it began. */
+  /** Replaced when the files change. A handshake finishes on the server that started it. */
   readonly #server: FreshFiles<Server>
   readonly #check: Promise<ClientCheck> | undefined
-  /** Whose handshake is under way, by their address: the oldest first. */
+  /** Sockets in a handshake, by peer address, oldest first. */
   readonly #underWay = new Map<string, Socket>()
   readonly #enter: (socket: TLSSocket) => void
   readonly #tell: (event: DoorEvent) => void
@@ -25,9 +25,9 @@ export class TlsDoor {
   #closed = false
 
   /**
-   * `enter` gets each connection whose handshake is done and whose certificate will do. Who offers
-   * only other protocols than `protocols` is refused in it; who offers none is for `enter` to
-   * judge. Throws RpcError `InvalidArgument` for files that are of no use.
+   * `enter` receives each connection that completed its handshake with an acceptable certificate. A
+   * client whose ALPN list has none of `protocols` is refused; `enter` decides about one without
+   * ALPN. Throws RpcError `InvalidArgument` for invalid files.
    */
   constructor(
     tls: ServerTls,
@@ -44,13 +44,11 @@ export class TlsDoor {
     }
     this.#server = openTls(tls, protocols, (server) => this.#listen(server), onChange)
     this.#check = tls.clientRules && checkClients(tls.clientRules, onChange)
-    // Told by `ready`.
+    // `ready` reports the failure.
     this.#check?.catch(() => {})
   }
 
-  /**
-   * Rejects with an RpcError `InvalidArgument` when the list of revoked certificates does not read.
-   */
+  /** Rejects with RpcError `InvalidArgument` if the CRL cannot be read. */
   async ready(): Promise<void> {
     await this.#check?.catch((error: unknown) => {
       throw loadError('the list of revoked certificates', error)
@@ -67,12 +65,12 @@ export class TlsDoor {
     })
     this.#server.get().emit('connection', socket)
     if (this.#underWay.size <= handshakesMax) return
-    // Honest handshakes are short: who has begun first is the least likely to come to an end.
+    // A real handshake is short, so the oldest is the least likely to finish.
     const [oldest] = this.#underWay.values()
     oldest?.destroy()
   }
 
-  /** Ends those that are under way. */
+  /** Aborts the handshakes in progress. */
   close(): void {
     this.#closed = true
     for (const socket of this.#underWay.values()) socket.destroy()
@@ -109,12 +107,12 @@ export class TlsDoor {
   }
 }
 
-/** What cannot be judged stays out, and harms nobody else. */
+/** A check that throws refuses this client only. */
 function unjudged(error: unknown): ClientRefusal {
   return { reason: 'its certificate cannot be judged', detail: errorText(error) }
 }
 
-/** Throws RpcError `InvalidArgument` where the certificate, its key or the CA is of no use. */
+/** Throws RpcError `InvalidArgument` if the certificate, key or CA file is invalid. */
 export function checkTls(tls: ServerTls): void {
   openTls(
     tls,
@@ -124,7 +122,7 @@ export function checkTls(tls: ServerTls): void {
   )
 }
 
-/** Node's server of the files as they are; each new one is handed to `onMade` first. */
+/** A TLS server for the current files. `onMade` is called with each new one before it is used. */
 function openTls(
   tls: ServerTls,
   protocols: readonly string[],
@@ -180,7 +178,7 @@ function createTlsServer(
 const NO_TLS = /HTTP_REQUEST|WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|BAD_RECORD_TYPE/
 
 function refusalOf(error: NodeJS.ErrnoException, socket: TLSSocket): DoorEvent {
-  // A closed one has forgotten its address, but not the socket below, which Node shows to nobody.
+  // A closed TLS socket has lost its address. The private TCP socket below still has it.
   const below = (socket as { readonly _parent?: Socket })._parent ?? socket
   const common = { type: 'refused', peer: addressOf(below) } as const
   const { code = '' } = error
@@ -189,14 +187,14 @@ function refusalOf(error: NodeJS.ErrnoException, socket: TLSSocket): DoorEvent {
   }
   if ('reason' in error) return { ...common, reason: String(error.reason), silent: false }
   const gone = 'it went away before TLS was agreed on'
-  // Who only looks whether a port is open says nothing.
+  // A port probe sends nothing.
   if (below.bytesRead === 0) return { ...common, reason: gone, silent: true }
   return { ...common, reason: `${gone}, ${PERHAPS_DISTRUST}`, silent: false }
 }
 
 /**
- * The same for a socket and for the TLS on it, which Node does not link openly. Clients on unix
- * sockets have none, and are no strangers.
+ * The peer's address, which links a TCP socket to the TLS socket on it; Node has no public link.
+ * All Unix socket clients share one value, which is harmless because they are local.
  */
 export function addressOf({ remoteAddress = '', remotePort = 0 }: Socket): string {
   return `${remoteAddress}:${remotePort}`

@@ -7,8 +7,7 @@ import type { Connection } from '../connection.ts'
 import { StreamError } from '../errors.ts'
 import type { RequestHead } from '../frames/header-block.ts'
 import { FieldKind, isPseudo, type Field } from '../hpack/field.ts'
-import type { PlainExchange } from './plain-exchange.ts'
-import type { ServerCall } from './server-call.ts'
+import type { PlainExchange, ServerCall } from './server-call.ts'
 
 /** What is of one hop only, and of HTTP/1. */
 const HOP_FIELDS = new Set(['connection', 'keep-alive', 'transfer-encoding', 'upgrade'])

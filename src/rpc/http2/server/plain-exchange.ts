@@ -2,19 +2,7 @@ import type { ServerOptions } from '../../engine.ts'
 import type { Connection } from '../connection.ts'
 import type { RequestHead } from '../frames/header-block.ts'
 import { Http1Relay } from './http1-relay.ts'
-import type { ServerCall } from './server-call.ts'
-
-/** A request that does not speak gRPC, as whoever answers it hears of it. */
-export interface PlainExchange {
-  /** Bytes of its body; they are gone after the call. */
-  onData(bytes: Buffer): void
-  /** It is whole. */
-  onWhole(): void
-  /** Some of what waited for its caller has left. */
-  onRoom(): void
-  /** Its caller is gone. */
-  onGone(): void
-}
+import type { PlainExchange, ServerCall } from './server-call.ts'
 
 /** What is served at an address: calls by their paths, and perhaps HTTP/1. */
 interface Served {

@@ -6,9 +6,20 @@ import type { HeaderBlock } from '../frames/header-block.ts'
 import type { Field } from '../hpack/field.ts'
 import { metadataOf } from '../metadata.ts'
 import type { MessageQueue } from '../message-queue.ts'
-import type { PlainExchange } from './plain-exchange.ts'
 import type { Route } from '../../route.ts'
 import { Stream } from '../stream.ts'
+
+/** Receives the events of a request that is not gRPC. */
+export interface PlainExchange {
+  /** Part of the body. The bytes are valid only during the call. */
+  onData(bytes: Buffer): void
+  /** The body is complete. */
+  onWhole(): void
+  /** Some of the queued response has been sent. */
+  onRoom(): void
+  /** The client has reset the stream or disconnected. */
+  onGone(): void
+}
 
 /** What becomes of a call: it is served, or refused before any message. */
 export type CallRoute = Route | { readonly type: 'refused'; readonly error: RpcError }
