@@ -112,7 +112,7 @@ for (const engine of [http2Engine, grpcJsEngine]) {
     for (const [tls, wanted] of [
       [undefined, /certificate/],
       [{ ca: stranger.ca }, /certificate/],
-      [{ ca, serverName: 'nobody.test' }, /nobody\.test|altnames/],
+      [{ ca, serverName: 'nobody.test' }, /not valid for nobody\.test/],
       [{ ca, serverRules: { names: ['nobody'] } }, /common name is not allowed/],
       [{ ca, serverRules: { hosts: ['nobody.test'] } }, /for no host that is allowed/],
     ] as const) {

@@ -172,7 +172,7 @@ void t.test('kubeconfigs', async (t) => {
     await t.resolves(seen(single({ server, 'certificate-authority-data': base64(authority.cert) })))
     const named = (name: string) => seen(single({ ...trusted, 'tls-server-name': name }))
     for (const name of ['api', '10.0.0.1']) await t.resolves(named(name), name)
-    for (const name of ['other', '10.0.0.2']) await t.rejects(named(name), /altnames/, name)
+    for (const name of ['other', '10.0.0.2']) await t.rejects(named(name), /not valid for/, name)
   })
 
   await t.test('credentials', async (t) => {

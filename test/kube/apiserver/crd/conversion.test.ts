@@ -176,7 +176,7 @@ void t.test('why it cannot be converted is said', async (t) => {
   const patch = { spec: { conversion: { webhook: { clientConfig: { caBundle: null } } } } }
   const type = 'application/merge-patch+json'
   await api.call('PATCH', `${DEFINITIONS}/shops.example.com`, patch, type)
-  await refused((answer) => answer, `failed: Post "${url}?timeout=30s": unable to verify`)
+  await refused((answer) => answer, `failed: Post "${url}?timeout=30s": unable to get local issuer`)
   t.match(await api.call('GET', place('v1', 'a')), { spec: { size: 3 } }, 'the rest is served')
 })
 
