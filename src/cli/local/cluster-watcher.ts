@@ -1,10 +1,11 @@
 import { method } from '../../proto/index.ts'
 import { http2Engine } from '../../rpc/http2/index.ts'
-import type { Channel } from '../../rpc/index.ts'
+import { RpcError, type Channel } from '../../rpc/index.ts'
 import type { LocalCluster } from '../../member/supervisor/index.ts'
 import type { MemberView } from './up-screen.ts'
 
 const STATUS_TIMEOUT_MS = 400
+const NO_ANSWER = new Set(['Unavailable', 'DeadlineExceeded'])
 
 const statusMethod = method('etcdserverpb.Maintenance', 'Status')
 const rangeMethod = method('etcdserverpb.KV', 'Range')
@@ -59,8 +60,24 @@ export class ClusterWatcher {
       const state = status.leader === 0n ? 'no leader' : 'serves'
       const { raftTerm: term, raftIndex: index } = status
       return { name, client, metrics, leads, term, revision, index, state }
-    } catch {
-      return { ...unknown, state: 'silent' }
+    } catch (error) {
+      // With authentication enabled, Status needs a login. The metrics do not.
+      const isRefused = error instanceof RpcError && !NO_ANSWER.has(error.code)
+      const figures = isRefused ? await viewOfMetrics(metrics).catch(() => undefined) : undefined
+      return { ...unknown, state: 'silent', ...figures }
     }
+  }
+}
+
+async function viewOfMetrics(url: string): Promise<Partial<MemberView>> {
+  const { metricValue, readMetrics } = await import('../ctl/index.ts')
+  const text = await readMetrics(url, undefined)
+  const value = (name: string): number => metricValue(text, name) ?? 0
+  return {
+    leads: value('etcd_server_is_leader') === 1,
+    term: value('keelson_raft_term'),
+    revision: value('etcd_debugging_mvcc_current_revision'),
+    index: value('etcd_server_proposals_committed_total'),
+    state: value('etcd_server_has_leader') === 1 ? 'serves' : 'no leader',
   }
 }
