@@ -324,7 +324,7 @@ t.test('data directories that cannot be used are refused, and left as they are',
   write(good.slice(0, 20))
   t.match(
     await reasonOf(t, startLone(t, place)),
-    /member\.json in the data directory does not read/,
+    /member\.json in the data directory is unreadable/,
   )
 
   const etcd = await newPlace(t)

@@ -101,7 +101,7 @@ t.test('a lone member goes on without what it has lost only when it is told to',
   const folder = join(dataDir, 'member')
   const identity = ['member.json', 'member.json.copy']
   for (const name of identity) renameSync(join(folder, name), join(dataDir, name))
-  await isRefused(/member.json in the data directory does not read/)
+  await isRefused(/member.json in the data directory is unreadable/)
   for (const name of identity) renameSync(join(dataDir, name), join(folder, name))
 
   rmSync(join(folder, 'log', 'CURRENT'))

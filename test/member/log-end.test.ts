@@ -31,7 +31,10 @@ t.test('a log that lost its end, and reads well, is found out by the leader', as
     await rig.world.runFor(5_000)
     await rig.led()
     t.strictSame(await rig.faults(name), [], `seed ${seed}`)
-    t.match(rig.world.trace.recent(1000).join(), new RegExp(`${name} info: renewed by the peers`))
+    t.match(
+      rig.world.trace.recent(1000).join(),
+      new RegExp(`${name} info: rebuilt from a peer's snapshot`),
+    )
   }
 })
 
@@ -138,7 +141,7 @@ t.test('who lost the end of the log and the copy of its vote does not start', as
   const { rig, disk, cut } = await withLostKey(1)
   await rig.world.settle(disk.remove('promises'))
   rig.restart(cut)
-  await t.rejects(rig.up(cut), /the copy of its vote does not read/)
+  await t.rejects(rig.up(cut), /its vote file is unreadable/)
 })
 
 t.test('who was alone, and lost from the log that others vote, elects nobody alone', async (t) => {

@@ -180,7 +180,7 @@ t.test('who reads a state that another replaces is refused, and ends no member',
     }
   }
   await rig.world.runFor(1000)
-  const text = 'the state was let go of'
+  const text = 'the state was replaced or closed'
   t.strictSame([...refused].toSorted(), [`backup: ${text}`, `defragment: ${text}`, `hash: ${text}`])
 })
 

@@ -135,7 +135,7 @@ t.test('a prefix has a quota of its own, on the keys that exist', async (t) => {
   await t.rejects(run({ txn: { failure: [{ requestPut }] } }), { code: 'noSpace' })
   await run(put('b/4', 5000))
   t.same(alarmsOf(leader), [], 'the others are not concerned')
-  t.match(world.trace.recent(1000).join('\n'), /a prefix reach their quota.*a\//)
+  t.match(world.trace.recent(1000).join('\n'), /a prefix quota is exceeded.*a\//)
   await run({ deleteRange: { key: text('a/1'), rangeEnd: text('a/3') } })
   await run(put('a/4'))
   await run(put('a/4', 1))

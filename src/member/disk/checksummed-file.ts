@@ -14,16 +14,16 @@ function verifiedLine(bytes: Uint8Array): string | undefined {
 }
 
 /**
- * Reads a small file without which nothing can start. It lies there twice, so that no single block
- * of the disk can take it along: what one copy has lost the other gives back. Undefined when there
- * is none; throws a `damaged` DiskError when no copy reads.
+ * Reads a small file that startup needs. It is stored twice, so that one bad block cannot destroy
+ * it, and a damaged copy is restored from the other. Returns undefined if neither exists; throws a
+ * `damaged` DiskError if neither is valid.
  */
 export async function readMirrored(disk: Disk, name: string): Promise<string | undefined> {
   const copies = [await readChecksummed(disk, name), await readChecksummed(disk, name + COPY)]
   const line = copies[0]?.line ?? copies[1]?.line
   if (line === undefined) {
     if (copies.every((copy) => copy === undefined)) return undefined
-    throw new DiskError('damaged', `neither ${name} nor its copy reads`)
+    throw new DiskError('damaged', `neither ${name} nor its copy is readable`)
   }
   // The first is written first: where they differ, a crash has come in between.
   if (copies.some((copy) => copy?.line !== line)) await writeMirrored(disk, name, line)
@@ -35,13 +35,13 @@ export function copiesOf(name: string): readonly string[] {
   return [name, name + COPY]
 }
 
-/** A small file that does not check, or is not there. */
+/** A small file that is corrupt or missing. */
 export interface Flaw {
   readonly file: string
   readonly isMissing: boolean
 }
 
-/** Those of these sealed files that do not read. */
+/** Returns those of the checksummed files that are corrupt or missing. */
 export async function flawsOf(disk: Disk, files: readonly string[]): Promise<Flaw[]> {
   const flaws: Flaw[] = []
   for (const file of files) {
@@ -57,8 +57,8 @@ export async function writeMirrored(disk: Disk, name: string, line: string): Pro
 }
 
 /**
- * One copy of a sealed line; undefined when there is none. A file that the device cannot read any
- * more is as good as one with a wrong sum: its line is undefined.
+ * Reads one checksummed file; undefined if it is missing. Its `line` is undefined after a checksum
+ * mismatch or an I/O error.
  */
 export async function readChecksummed(
   disk: Disk,

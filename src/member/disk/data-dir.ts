@@ -5,28 +5,30 @@ import { copiesOf, readMirrored, writeMirrored } from './checksummed-file.ts'
 import { VOTE_FILE } from './vote-file.ts'
 
 /**
- * Of what the directory holds as a whole; raised when an older Keelson could not read it. Format 1
- * had a record for each write of history instead of pages; format 2 no sums in the state; format 3
- * some records of the state behind history.
+ * The data directory's format, raised when an older Keelson could not read it. Format 1 stored
+ * history as one record per write instead of pages, format 2 had no checksums in the state, and
+ * format 3 kept some state records after the history.
  */
 const FORMAT = 4
-/** The oldest that `upgradeData` brings to the present one. */
+/** The oldest format that `readMember` upgrades. */
 const FORMAT_READ = 2
-/** The file that says who lives there. */
+/** The file that identifies the member. */
 export const IDENTITY = 'member.json'
 const OWN_FOLDER = /^(forced|log|state-\d+)$/
 
-/** Who lives in a data directory, written once when all else in it is ready. */
+/** The ids of a data directory's member, written once everything else in it is ready. */
 export interface DataDirIdentity {
   readonly memberId: bigint
   readonly clusterId: bigint
 }
 
 /**
- * - `newerFormat`, `olderFormat`: written by another Keelson, and not read by this one. -
- * `foreign`: another program's data, such as etcd's. - `damaged`: the identity file does not read.
- * - `noMember`: there is none, for who looks for one.
- * - `logElsewhere`: the log is not where it was said to be.
+ * Why a data directory was refused:
+ * - `newerFormat`, `olderFormat`: this version of Keelson cannot read it.
+ * - `foreign`: it holds another program's data.
+ * - `damaged`: the identity file is unreadable.
+ * - `noMember`: a member was expected, but there is none.
+ * - `logElsewhere`: the log is not where the flags say.
  */
 export type DataDirErrorCode =
   'newerFormat' | 'olderFormat' | 'foreign' | 'damaged' | 'noMember' | 'logElsewhere'
@@ -34,12 +36,12 @@ export type DataDirErrorCode =
 /** The data directory cannot be used as it was asked for; nothing in it was changed. */
 export class DataDirError extends KeelsonError<DataDirErrorCode> {}
 
-/** Who lives there, and the format where it is that of an earlier Keelson. */
+/** An identity, and its format if that is older than the current one. */
 export interface FoundIdentity extends DataDirIdentity {
   readonly oldFormat: number | undefined
 }
 
-/** Reads who lives here; undefined in a directory that was never, or not wholly, initialised. */
+/** Reads the identity; undefined if the directory was never fully initialised. */
 export async function readIdentity(disk: Disk): Promise<FoundIdentity | undefined> {
   const line = await readLine(disk)
   if (line === undefined) return undefined
@@ -55,14 +57,14 @@ export async function readIdentity(disk: Disk): Promise<FoundIdentity | undefine
     throw new DataDirError(
       'olderFormat',
       `the data directory has format ${record.format}, of a Keelson before its first release: ` +
-        'remove the directory and let the member join anew, or start it with that Keelson',
+        'remove the directory and let the member join again, or start it with that Keelson',
     )
   }
   const { clusterId, format, memberId } = record
   return { memberId, clusterId, oldFormat: format < FORMAT ? format : undefined }
 }
 
-/** Whether a member lives here, so that it need not be told of its cluster. */
+/** Whether the directory holds a member, which then needs no initial cluster flags. */
 export async function isInitialised(disk: Disk): Promise<boolean> {
   for (const copy of copiesOf(IDENTITY)) if (await disk.exists(copy)) return true
   return false
@@ -79,8 +81,8 @@ export async function writeIdentity(disk: Disk, identity: DataDirIdentity): Prom
 }
 
 /**
- * Empties a directory that was never wholly initialised: what is in it was promised to nobody.
- * Throws `foreign` for what no Keelson has written, and `damaged` where a member has run.
+ * Empties a directory that was never fully initialised, and so holds no acknowledged data. Throws
+ * `foreign` for another program's data, and `damaged` if a member has run there.
  */
 export async function clearUnfinished(disk: Disk): Promise<void> {
   const foreign = (await disk.list('')).find((name) => !OWN_FOLDER.test(name))
@@ -106,7 +108,7 @@ async function readLine(disk: Disk): Promise<string | undefined> {
     return await readMirrored(disk, IDENTITY)
   } catch (cause) {
     if (!(cause instanceof DiskError) || cause.code !== 'damaged') throw cause
-    // Another format may be sealed in another way: its number is all that is asked for then.
+    // Another format may use another checksum, so read only its format number.
     const [line = ''] = bytesToLatin1((await disk.readFile(IDENTITY)) ?? EMPTY_BYTES).split('\n')
     if (parseRecord(line).format !== FORMAT) return line
     throw damaged(cause)
@@ -118,7 +120,7 @@ function parseRecord(text: string): { format: number; memberId: bigint; clusterI
     const record = JSON.parse(text) as Record<string, unknown>
     const format = Number(record['format'])
     if (!Number.isSafeInteger(format)) throw new Error('no format')
-    // A newer format may say who lives here in another way: it is refused by its number alone.
+    // A newer format may store the ids differently. It is refused by its number alone.
     if (format > FORMAT) return { format, memberId: 0n, clusterId: 0n }
     return {
       format,
@@ -133,7 +135,7 @@ function parseRecord(text: string): { format: number; memberId: bigint; clusterI
 function damaged(cause?: unknown): DataDirError {
   return new DataDirError(
     'damaged',
-    `${IDENTITY} in the data directory does not read, nor does its copy; ${DAMAGE_ADVICE}`,
+    `${IDENTITY} in the data directory is unreadable, and so is its copy; ${DAMAGE_ADVICE}`,
     { cause },
   )
 }

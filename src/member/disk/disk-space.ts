@@ -2,29 +2,29 @@ import { DiskError, type Disk } from '../../base/index.ts'
 import type { World } from '../options.ts'
 
 const MIB = 1024 * 1024
-/** The reserve: files of 16 MiB in all, so that a disk with little room can at least keep some. */
+/** The reserve: 16 MiB in three files, so that a nearly full disk can still keep a part. */
 const PIECES = [
   { path: 'reserve', bytes: 12 * MIB },
   { path: 'reserve-2', bytes: 3 * MIB },
   { path: 'reserve-3', bytes: MIB },
 ] as const
 const RESERVE_BYTES = 16 * MIB
-/** A piece is kept back where there is so many times as much room. */
+/** A reserve file is created only if this many times its size is free. */
 const AMPLE = 4
-/** With less room than this nothing grows any more, until there is so much more again. */
+/** The disk is low below `LOW_BYTES`, and stays low until `BACK_BYTES` are free. */
 const LOW_BYTES = 64 * MIB + RESERVE_BYTES
 const BACK_BYTES = LOW_BYTES + 8 * MIB
-/** A member that lives for moments is not worth a reserve, unless the disk may be full by then. */
+/** Short-lived members skip the reserve, unless the disk may fill up within that time. */
 const SETTLED_LOOKS = 20
 const PLENTY_BYTES = 2 * 1024 * MIB
 
 /**
- * How much room the disk has. The last of it is for what makes room: deletes, compactions, and the
- * log that they go through. Since other programs do not keep to that, files hold some of it: who
- * finds the disk full at a start removes them, and can serve again.
+ * Tracks a disk's free space. The last of it is kept for work that frees space: deletes,
+ * compactions and their log entries. Other programs ignore that limit, so reserve files hold a part
+ * of it. A start on a full disk removes them, and can serve again.
  */
 export class DiskSpace {
-  /** So much more room it takes not to be low any more. */
+  /** How many bytes must be freed before the disk is no longer low. */
   lacksBytes = 0
   readonly #disk: Disk
   readonly #kept = new Set<(typeof PIECES)[number]>()
@@ -46,7 +46,7 @@ export class DiskSpace {
     this.lacksBytes = room < (this.isLow ? BACK_BYTES : LOW_BYTES) ? BACK_BYTES - room : 0
   }
 
-  /** Answers the room with the reserve in it: so it is the same before and after that is taken. */
+  /** Creates the reserve files. Returns the free space including them, which they do not change. */
   async #keepBack(freeBytes: number): Promise<number> {
     let free = freeBytes
     let kept = 0
@@ -69,7 +69,7 @@ export function devicesOf({ disk, logDevice }: Pick<World, 'disk' | 'logDevice'>
   return logDevice === undefined ? [disk] : [disk, logDevice]
 }
 
-/** Before anything is opened: gives the reserve back where it is needed. */
+/** Removes the reserve files if the disk is full. Called before any store is opened. */
 export async function useReserve(disk: Disk): Promise<void> {
   if ((await disk.freeBytes()) >= RESERVE_BYTES) return
   for (const { path } of PIECES) await disk.remove(path)

@@ -8,7 +8,7 @@ export async function isMemberLocked(folder: string): Promise<boolean> {
     await store.close()
     return false
   } catch (error) {
-    // Damaged data is nobody's to lose.
+    // Only a lock counts: damaged data is not in use.
     return error instanceof DiskError && error.code === 'locked'
   }
 }

@@ -19,7 +19,9 @@ import {
 import { PAGE_KEY_BYTES, RECORD_PREFIX } from '../../state/mvcc/index.ts'
 import { packRecord, unpackRecords } from '../loop/snapshot-chunks.ts'
 
-/** What is above history would lie behind it: it is stored with this byte before its key. */
+/**
+ * Keys that would sort after the history are stored with this prefix, which moves them before it.
+ */
 const MOVED = Uint8Array.of(1)
 const FRONT: DiskSpan = { lt: MOVED }
 const MIDDLE: DiskSpan = { gte: Uint8Array.of(2), lt: Uint8Array.of(RECORD_PREFIX + 1) }
@@ -38,13 +40,13 @@ type Record = readonly [Uint8Array, Uint8Array]
 type Marks = ReadonlyMap<string, Uint8Array>
 
 /**
- * Opens the store of a state so that LevelDB writes history once. It merges tables whose keys
- * overlap, which cost as much as all else that it does, and does not touch those that lie behind
- * one another. Pages of history come in the order of their keys; so nothing else is stored behind
- * them, and the few small records that change with each batch, the _marks_, go with the last page
- * of the batch (a _rider_) as long as only pages come.
+ * Opens a state store so that LevelDB writes history only once. LevelDB merges tables with
+ * overlapping keys, which cost as much as all its other work, and leaves disjoint tables alone.
+ * History pages arrive in key order, so nothing else is stored after them. The few small records
+ * that change with every batch (the _marks_) are stored right after the batch's last page (as a
+ * _rider_) as long as only pages are written.
  *
- * `visit` is shown all records, those of history in the order of their keys.
+ * `visit` sees all records, and those of the history in key order.
  */
 export async function openOrdered(
   disk: Disk,
@@ -82,7 +84,7 @@ export async function openOrdered(
   }
 }
 
-/** Does for a store what was not done while it was written, by an earlier Keelson. */
+/** Moves the records that an older format stored after the history. */
 export async function bringInOrder(disk: Disk, path: string): Promise<void> {
   const store = await disk.open(path)
   try {
@@ -273,7 +275,7 @@ function unpackMarks(path: string, packed: Uint8Array): Map<string, Uint8Array> 
     }
     return marks
   } catch (cause) {
-    const text = `the state in member/${path} is damaged: its place in the log does not read`
+    const text = `the state in member/${path} is damaged: its applied index is unreadable`
     throw new DiskError('damaged', text, { cause })
   }
 }

@@ -8,9 +8,8 @@ import { openStateStore } from './summed-store.ts'
 export class SnapshotRefused extends KeelsonError<'busy' | 'stale' | 'mismatch'> {}
 
 /**
- * Writes a state that a peer streams to a store of its own at `path`, and loads it; all of it is
- * durable then. Throws `mismatch` when it is not what `meta` says, and what `chunks` throws;
- * nothing is left there then.
+ * Writes a peer's streamed state durably to a new store at `path`, and loads it. Throws `mismatch`
+ * if it does not match `meta`, and whatever `chunks` throws; the store is then removed.
  */
 export async function receiveState(
   disk: Disk,
@@ -32,7 +31,7 @@ export async function receiveState(
     return state
   }
   await discardState(disk, state)
-  throw new SnapshotRefused('mismatch', 'the snapshot is not of the index that it was sent for')
+  throw new SnapshotRefused('mismatch', 'the snapshot does not match its announced index and term')
 }
 
 /** Closes a state that is not wanted, and removes it. */

@@ -9,12 +9,11 @@ export const FLUSH_BYTES = 1024 * 1024
 type Overlay = Map<string, Uint8Array | null>
 
 /**
- * The state machine's map over one store: writes gather in memory and go to the store in one batch
- * a flush, so that an entry's data and the applied index beside it are there together or not at
- * all.
+ * The state machine's backend over one store. Writes gather in memory and each flush is one batch,
+ * so an entry's data and the applied index are stored atomically.
  *
- * One flush is in flight at a time. Batches are not synced (the raft log has it all) unless asked,
- * which is what log truncation and snapshots wait for.
+ * One flush is in flight at a time. Batches are not synced by default, because the Raft log holds
+ * the same data. Log truncation and snapshots ask for a sync.
  */
 export class StateBackend implements Backend {
   #opened: DiskStore | undefined
@@ -23,16 +22,18 @@ export class StateBackend implements Backend {
   #freshBytes = 0
   #busy: Promise<void> | undefined
   #closed = false
-  /** Whoever asked for the flush that failed was told, and may not be who can end the member. */
+  /** Remembered, because the caller of the failed flush may not be able to stop the member. */
   #failure: { readonly error: unknown } | undefined
   readonly #saves: (() => void)[] = []
 
-  /** Without a store `open` brings it. */
+  /** Without a store, call `open` before use. */
   constructor(store?: DiskStore) {
     this.#opened = store
   }
 
-  /** Before the first read or flush: a machine is shown what is in the store while that opens. */
+  /**
+   * Attaches the store. It comes late because the state machine is loaded while the store opens.
+   */
   open(store: DiskStore): void {
     this.#opened = store
   }
@@ -73,9 +74,8 @@ export class StateBackend implements Backend {
   }
 
   /**
-   * Hands everything written so far to the store; with `sync` it is durable when this resolves.
-   * Calls queue up behind the one in flight. Does nothing once closed: of a state that another has
-   * replaced nothing is wanted any more. Answers whether there was something to do.
+   * Writes everything so far to the store, durably with `sync`, and returns whether there was work.
+   * Calls queue behind the flush in flight. Does nothing once closed, as for a replaced state.
    */
   async flush(sync: boolean): Promise<boolean> {
     while (this.#busy !== undefined) await this.#busy
@@ -90,8 +90,8 @@ export class StateBackend implements Backend {
   }
 
   /**
-   * Hands over what was written so far and saves nothing before: a part of a state that is whole
-   * only with the next `flush`, and begun anew when that does not come.
+   * Writes out part of a state, without running the `beforeFlush` hooks. The state is valid only
+   * after the next `flush`, and must be rebuilt if that never happens.
    */
   async flushPart(): Promise<void> {
     while (this.#busy !== undefined) await this.#busy
@@ -109,7 +109,7 @@ export class StateBackend implements Backend {
     return this.#store.snapshot()
   }
 
-  /** Gives room back to the disk, once all written so far is durable; throws as `snapshot`. */
+  /** Syncs, then returns free space to the file system. Throws as `snapshot` does. */
   async compact(): Promise<void> {
     await this.flush(true)
     this.#refuseClosed()
@@ -120,13 +120,13 @@ export class StateBackend implements Backend {
   async close(): Promise<void> {
     this.#closed = true
     await this.#busy?.catch(() => {
-      // Whoever asked for the flush hears of it.
+      // The caller of the flush gets this error.
     })
     await this.#store.close()
   }
 
   #refuseClosed(): void {
-    if (this.#closed) throw new MemberError('leaderChanged', 'the state was let go of')
+    if (this.#closed) throw new MemberError('leaderChanged', 'the state was replaced or closed')
   }
 
   get #store(): DiskStore {

@@ -9,10 +9,10 @@ import { StateBackend } from './state-backend.ts'
 
 /** Names the store of the state. */
 export const CURRENT = 'CURRENT'
-/** The store of a state that no peer has sent. */
+/** The store of a state that was not received from a peer. */
 export const FIRST_STATE = 'state-1'
 
-/** The state machine and the store it lives in. */
+/** The state machine and its store. */
 export interface State {
   /** Of the store, under the member's disk. */
   readonly path: string
@@ -24,9 +24,9 @@ export interface State {
 }
 
 /**
- * Opens the state that is current, reading all of its records into the machine's indexes; what keys
- * with each of `prefixes` cost is counted on the way. Makes it where there is none, unless the
- * member `hasRun`: then it is lost, and a `damaged` DiskError says so.
+ * Opens the current state and loads all records into the state machine's indexes, measuring the
+ * usage of `prefixes`. A missing state is created, unless the member `hasRun`: then it throws a
+ * `damaged` DiskError.
  */
 export async function openState(
   disk: Disk,
@@ -61,7 +61,7 @@ export async function loadState(
   const backend = new StateBackend()
   const machine = createStateMachine({ backend, store: { prefixes } })
   const store = await openStateStore(disk, path, (key, value) => {
-    // Of history the machine keeps places alone; some of the rest it may keep as it is.
+    // The state machine keeps only the locations of history pages, but may retain other values.
     machine.restore(key, key[0] === RECORD_PREFIX ? value : value.slice())
   })
   try {
@@ -74,7 +74,7 @@ export async function loadState(
   return { path, receivedAt, store, backend, machine }
 }
 
-/** Names the state as it is now: what raft starts from, and what a snapshot of it stands at. */
+/** The index, term and configuration of the state, as Raft names a snapshot. */
 export function stateMeta({ machine }: State): SnapshotMeta {
   return { index: machine.appliedIndex, term: machine.appliedTerm, conf: machine.confState }
 }
@@ -85,8 +85,8 @@ export function nextStatePath(path: string): string {
 }
 
 /**
- * A path behind those of all states that are there, and of the current one if that is gone: what is
- * written there would else count before it is said to.
+ * A path numbered above all existing states and the current one. Reusing the path of a missing
+ * current state would make a half-written store current.
  */
 export async function freeStatePath(disk: Disk): Promise<string> {
   const names = (await disk.list('')).filter((name) => name.startsWith('state-'))
@@ -108,7 +108,7 @@ export async function makeCurrent(
   await writeMirrored(disk, CURRENT, `${path} ${receivedAt}`)
 }
 
-/** What a crash left of a state that was received or replaced. */
+/** Removes the state stores that a crash left behind. */
 async function removeOthers(disk: Disk, path: string): Promise<void> {
   for (const name of await disk.list('')) {
     if (name.startsWith('state-') && name !== path) await disk.remove(name)

@@ -12,17 +12,17 @@ import type {
 import { openOrdered } from './ordered-store.ts'
 
 const SUM_BYTES = 4
-/** Before the keys of all records; for this file only. */
+/** The key of the total checksum. It sorts first, and is hidden from callers. */
 const TOTAL_KEY = Uint8Array.of(0)
 
 type Slices = ReturnType<DiskStore['scan']>
 
 /**
- * Opens the store of a state. LevelDB looks at its own sums only when it reads a log: a block that
- * is damaged may hide records from it, and gets a new sum when a compaction copies it. So each
- * value has a CRC-32C of itself and its key behind it, and each batch brings a sum of all records
- * there are: what a disk has changed is a `damaged` DiskError here, and never an answer. All
- * records are read for it, and shown to `visit` on the way, as {@link Disk.open} does.
+ * Opens a state store with end-to-end checksums. LevelDB verifies its own only when it reads a
+ * write-ahead file: a damaged block can hide records, and gets a new checksum when it is compacted.
+ * So each value ends in a CRC-32C of its key and itself, and each batch updates a total over all
+ * records. Corruption thus becomes a `damaged` DiskError, never an answer. Opening reads all
+ * records, and passes them to `visit` as {@link Disk.open} does.
  */
 export async function openStateStore(
   disk: Disk,
@@ -41,7 +41,7 @@ export async function openStateStore(
     visit?.(key, value)
   })
   if (sums.total === expected) return new SummedStore(store, path, sums)
-  // Who opens it again, or removes it, would find it locked.
+  // Close it, or reopening or removing it would find it locked.
   await store.close()
   throw damaged(path, 'records are missing')
 }
@@ -65,7 +65,7 @@ class RecordSums {
   }
 }
 
-/** A {@link DiskStore} that knows what it holds. */
+/** A {@link DiskStore} that detects corrupt and missing records. */
 export class SummedStore implements DiskStore {
   readonly #store: DiskStore
   readonly #path: string
@@ -113,7 +113,7 @@ export class SummedStore implements DiskStore {
     const pinned = this.#store.snapshot()
     return {
       get: (key) => getFrom(pinned, this.#path, key),
-      // Who takes all for another member must not pass on that something is missing.
+      // A full scan feeds another member, so it must also detect missing records.
       scan: (range) =>
         isAll(range) ? scanAll(pinned, this.#path) : scanFrom(pinned, this.#path, range),
       close: () => pinned.close(),

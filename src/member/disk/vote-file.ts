@@ -4,25 +4,25 @@ import type { Position, RaftLog } from '../../raft/log/index.ts'
 import { writeRebuildMarker } from '../repair/rebuild-marker.ts'
 import { readChecksummed, checksummedLine } from './checksummed-file.ts'
 
-/** The file that has them. */
+/** The vote file's name on disk. */
 export const VOTE_FILE = 'promises'
 
-/** What a member must not forget, whatever becomes of its log. */
+/** What a member must remember even if it loses its log. */
 export interface VoteRecord {
   readonly term: number
   readonly vote: bigint
   /** The log has held an entry at least as new. */
   readonly end: Position
   /**
-   * An entry that is committed, with all changes of the members that were applied here before it.
-   * Who forgot one could be elected by the voters of before, as by itself alone.
+   * A committed entry at or after the last membership change applied here. A member that forgot
+   * such a change could be elected by the old voters, or by itself alone.
    */
   readonly committed: Position
-  /** Where the others listen, who can bring back what this member has lost. */
+  /** The URLs of the peers, from which this member can rebuild. */
   readonly peerUrls: readonly string[]
 }
 
-/** Undefined when there are none, or they do not read. */
+/** Reads the vote file; undefined if it is missing or corrupt. */
 export async function readVoteFile(disk: Disk): Promise<VoteRecord | undefined> {
   const line = (await readChecksummed(disk, VOTE_FILE))?.line
   const record = line === undefined ? undefined : decodeJson(latin1ToBytes(line))
@@ -44,15 +44,15 @@ function decodePosition(pair: unknown): Position {
   return { index, term }
 }
 
-/** Whether a log that ends at `one` has been promised more than one that ends at `other`. */
+/** Whether a log that ends at `one` is more up to date than one that ends at `other`. */
 export function isNewer(one: Position, other: Position): boolean {
   return one.term > other.term || (one.term === other.term && one.index > other.index)
 }
 
 /**
- * Keeps term and vote a second time, in a file beside the log: a member that forgot them could vote
- * twice in one term. With them it can have everything else from its peers. They change once an
- * election, so that costs a put nothing.
+ * Keeps a second copy of the term and vote beside the log, because a member that forgot them could
+ * vote twice in one term. Everything else can be rebuilt from peers. They change once per election,
+ * so puts are not slowed.
  */
 export class VoteFile {
   readonly #disk: Disk
@@ -60,7 +60,7 @@ export class VoteFile {
   #record: VoteRecord
   #isBegun = false
 
-  /** What is in the log counts: whoever opened it has brought both together. */
+  /** Starts from the log, which `openMember` has already reconciled with the file. */
   constructor(disk: Disk, raftLog: RaftLog) {
     this.#disk = disk
     this.#raftLog = raftLog
@@ -69,12 +69,12 @@ export class VoteFile {
     this.#record = { term, vote, end: endOf(raftLog), committed, peerUrls: [] }
   }
 
-  /** Makes writes durable in the log, and what they promise here. */
+  /** Appends writes to the log, and saves any new term or vote in the file. */
   async append(writes: readonly Write[]): Promise<void> {
     const hardState = writes.findLast((write) => write.hardState !== undefined)?.hardState
     const snapshot = writes.findLast((write) => write.snapshot !== undefined)?.snapshot
     const end = snapshot ?? this.#endWith(writes)
-    // Else a crash behind the write would leave a log that seems to have lost its end.
+    // Save the lower end first, or a crash would leave a log that seems to have lost its tail.
     if (isNewer(this.#record.end, end)) {
       this.#record = { ...this.#record, end }
       await this.save()
@@ -86,7 +86,7 @@ export class VoteFile {
     for (const each of done) if (each.status === 'rejected') throw each.reason
   }
 
-  /** The members have changed by the entry `applied`, and this is where the others listen now. */
+  /** Records a membership change at the entry `applied`, and the peers' current URLs. */
   async setMembers(applied: Position, peerUrls: readonly string[]): Promise<void> {
     const known = this.#record
     const committed = applied.index > known.committed.index ? applied : known.committed
@@ -95,15 +95,15 @@ export class VoteFile {
     if (isNews && this.#isBegun) await this.save()
   }
 
-  /** Makes what is known so far durable, before the first promise of this life. */
+  /** Saves the record before the member first votes or acknowledges an entry. */
   async begin(): Promise<void> {
     this.#isBegun = true
     await this.save()
   }
 
   /**
-   * The log ends here, as its next life must find it. One that reads, but was once longer, is in
-   * doubt, since that life could not tell.
+   * Records the end of the log for the next start. If a leader proved that the log has lost
+   * entries, writes the rebuild marker, because the next start could not detect that.
    */
   async close(failure: Error | undefined): Promise<void> {
     if (failure instanceof LostLogError) await writeRebuildMarker(this.#disk, failure.message)
@@ -126,8 +126,8 @@ export class VoteFile {
   }
 
   /**
-   * What the log will not fall behind with these writes: its end, unless a leader replaces that by
-   * entries of an earlier term, and so the newer by the older.
+   * A position that the log reaches both before and after these writes: its current end, unless a
+   * leader replaces that with entries of an earlier term.
    */
   #endWith(writes: readonly Write[]): Position {
     const end = endOf(this.#raftLog)

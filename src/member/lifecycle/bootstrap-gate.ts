@@ -15,23 +15,23 @@ import { writeIdentity, type DataDirIdentity } from '../disk/data-dir.ts'
 import { findCluster } from './join-cluster.ts'
 import type { World } from '../options.ts'
 
-/** What a founding member asks the others. */
+/** The peer method by which a bootstrapping member asks whether the others are new too. */
 const ASK = 'member/new'
-/** Who answers later is asked again, and not waited for. */
+/** A peer that answers later than this is asked again in the next round. */
 const ANSWER_MS = 1_000
 const QUORUM_MS = 5_000
 const RETRY_MS = 200
-/** Founding members seldom start at the same moment: sooner it is nothing to speak of. */
+/** Initial members rarely start at the same moment, so a shorter wait is not logged. */
 const PATIENCE_MS = 3_000
 
 /**
- * What a peer is to the founding member that asks: as `new` as that; one that has `founded` the
- * cluster with it, or with one whose data is `lost` since; or one that `runs`, and does not know.
+ * A peer's answer: it is `new` too; it `founded` the cluster with the asker; it did so with an
+ * earlier instance of the asker, whose data is `lost`; or it `runs` and has no record of the asker.
  */
 const STANDINGS = ['new', 'founded', 'lost', 'runs'] as const
 type Standing = (typeof STANDINGS)[number]
 
-/** Those who found a cluster: this member, and the others. */
+/** The initial members of a cluster. */
 export interface Founders {
   readonly own: MemberRecord
   readonly others: readonly MemberRecord[]
@@ -40,25 +40,25 @@ export interface Founders {
 export interface BootstrapGateParts {
   readonly world: World
   readonly identity: DataDirIdentity
-  /** Undefined where this member founds nothing, or was admitted in an earlier life. */
+  /** Undefined if this member is not bootstrapping, or passed the gate on an earlier start. */
   readonly founders: Founders | undefined
   readonly birth: BootstrapRecord
   readonly transport: PeerTransport
 }
 
 /**
- * Keeps a member that founds its cluster from taking part before it is sure to be new. Its disk may
- * be empty since it was lost: then its vote could bring down what it has acknowledged.
+ * Keeps a bootstrapping member out of Raft until it is certain to be new. Its disk may be empty
+ * because it was lost, and then its vote could undo entries that it had acknowledged.
  *
- * It is new if a quorum is, itself included, and nobody who answers has data: no cluster has begun
- * then, or a majority has no data. Or if the others have a quorum without it, and do not
- * know that it has run. Until then its directory is nobody's, and the next start begins anew.
+ * It is new if a quorum, itself included, is new and no peer that answers has data. It is also new
+ * if the others have a quorum without it and no record that it has run. Until then its directory
+ * has no identity, and the next start begins from scratch.
  */
 export class BootstrapGate {
   readonly #parts: BootstrapGateParts
   #isOpen: boolean
   #birth: BootstrapRecord
-  /** Ends the pause between two rounds of questions. */
+  /** Ends the pause between two rounds of questions early. */
   #news = new AbortController()
 
   constructor(parts: BootstrapGateParts) {
@@ -67,12 +67,12 @@ export class BootstrapGate {
     this.#birth = parts.birth
   }
 
-  /** The same handlers, but no state is taken until this member takes part. */
+  /** Wraps the handlers to answer the gate's question, and to refuse snapshots until it opens. */
   guard(handlers: PeerHandlers): PeerHandlers {
     return {
       ...handlers,
       onSnapshot: async (message, chunks, signal) => {
-        if (!this.#isOpen) throw new MemberError('stopped', 'this member takes no part yet')
+        if (!this.#isOpen) throw new MemberError('stopped', 'this member is still bootstrapping')
         await handlers.onSnapshot(message, chunks, signal)
       },
       onCall: async (from, method, body, signal) =>
@@ -83,8 +83,8 @@ export class BootstrapGate {
   }
 
   /**
-   * Resolves once this member may take part, and its directory says who it is; with false if it
-   * `isOver` before. Throws `startedBefore` if it has lost its data.
+   * Resolves with true once this member may take part and its identity is stored, or with false if
+   * `isOver` comes first. Throws `startedBefore` if the member has lost its data.
    */
   async admit(isOver: () => boolean): Promise<boolean> {
     const { founders, transport, world } = this.#parts
@@ -111,7 +111,7 @@ export class BootstrapGate {
     return false
   }
 
-  /** Who hears until the end that this member is new counts on being remembered. */
+  /** Repeats until the record is stable: every peer that was told "new" must be remembered. */
   async #open(): Promise<void> {
     const { disk } = this.#parts.world
     let written: BootstrapRecord | undefined
@@ -136,7 +136,7 @@ export class BootstrapGate {
     return found !== undefined
   }
 
-  /** Undefined for who does not answer, or is of another cluster. */
+  /** Returns undefined if the peer does not answer or belongs to another cluster. */
   async #ask(peer: MemberId): Promise<Standing | undefined> {
     const { transport, world } = this.#parts
     const limit = new AbortController()
@@ -149,7 +149,7 @@ export class BootstrapGate {
       return STANDINGS.find((each) => each === standing)
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
-      // Who refuses, for whatever other reason, is there and not new.
+      // A peer that refuses for any other reason is running, and is not new.
       const isThere = error.code === 'refused' && error.peerCode !== 'clusterMismatch'
       return isThere ? 'runs' : undefined
     } finally {
@@ -167,7 +167,7 @@ export class BootstrapGate {
     return latin1ToBytes(known === undefined ? 'runs' : founded)
   }
 
-  /** Another is new, too. */
+  /** Records that a peer is new too. */
   #note(peer: MemberId, birth: string): void {
     const { others, own } = this.#birth
     if (others.get(peer) === birth) return

@@ -4,15 +4,15 @@ import { readChecksummed, checksummedLine } from '../disk/checksummed-file.ts'
 
 const RECORD_FILE = 'birth'
 
-/** What tells a member with an empty disk from one that has lost its own: it goes with all else. */
+/** Distinguishes a new member from one that has lost its disk, and this record with it. */
 export interface BootstrapRecord {
-  /** Drawn at random when the disk was empty. */
+  /** A random token, drawn when the disk was empty. */
   readonly own: string
-  /** Of the members that were new together with this one, by their ids. */
+  /** The tokens of the members that were new together with this one, by member id. */
   readonly others: ReadonlyMap<MemberId, string>
 }
 
-/** What lies there, or else a new one. */
+/** Reads the stored record, or creates one in memory. */
 export async function readBootstrapRecord(disk: Disk, random: Random): Promise<BootstrapRecord> {
   const line = (await readChecksummed(disk, RECORD_FILE))?.line
   const { own, others } = JSON.parse(line ?? '{}') as { own?: string; others?: [string, string][] }

@@ -16,24 +16,21 @@ import { findCluster, joinCluster } from './join-cluster.ts'
 import type { MemberOptions, World } from '../options.ts'
 
 /**
- * So long a founding member looks whether the cluster runs already, and itself has run in it. Where
- * nobody listens yet that is known at once: only silent hosts take so long.
+ * How long a bootstrapping member checks whether the cluster already runs. A refused connection is
+ * known at once; only unresponsive hosts take this long.
  */
 const ASK_MS = 2_000
 
 const memberCodec = codec('membershippb.Member')
 
-/** Who a member is whose directory was empty. */
+/** The identity of a member whose directory was empty. */
 export interface Newcomer {
   readonly identity: DataDirIdentity
-  /** Where it founds its cluster: the directory does not say yet who it is, see `BootstrapGate`. */
+  /** Set while bootstrapping, when the identity is not stored yet; see `BootstrapGate`. */
   readonly founders?: Founders
 }
 
-/**
- * Begins the log of a founding member with one entry a member, the same on all of them (as etcd's
- * do).
- */
+/** Starts an initial member's log with one entry per member, identical on all, as etcd does. */
 export async function bootstrapCluster(
   world: World,
   options: MemberOptions,
@@ -50,7 +47,7 @@ export async function bootstrapCluster(
     const { header, members } = running
     if (isSameCluster(cluster, header?.clusterId ?? 0n, members)) {
       refuseReturn(members, own)
-      // Who founded the cluster, lost everything and was added anew comes with its old flags.
+      // An initial member that lost its data and was added again still has its old flags.
       const there = findMember(members, own)
       if (there !== undefined && there.ID !== id) return joinCluster(world, options, raftLog)
     }

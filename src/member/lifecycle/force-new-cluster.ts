@@ -9,15 +9,15 @@ import { membersAtEnd } from './members-at-end.ts'
 import type { MemberOptions, World } from '../options.ts'
 import { stateMeta, type State } from '../disk/state.ts'
 
-/** So long a member that is to go on alone looks whether any other runs. */
+/** How long the member checks whether any other member is running. */
 const ASK_MS = 5_000
-/** There while the last start had the flag. */
+/** A marker file that exists if the last start had the flag. */
 const FORCED = 'forced'
 
 /**
- * etcd's --force-new-cluster, for when the others are lost. It counts at a start that follows one
- * without it: where it was left, as in a unit file, a power cut of all members would else tear the
- * cluster apart. While another member runs it is ignored too.
+ * etcd's --force-new-cluster, for when the other members are lost. It takes effect only if the
+ * previous start did not have it: left in a unit file, it would otherwise split the cluster after a
+ * power cut. It is also ignored while another member is running.
  */
 export async function forceNewCluster(
   world: World,
@@ -43,7 +43,7 @@ export async function forceNewCluster(
       })
     }
   }
-  // After it: a crash in between has it done again, which changes nothing more.
+  // Written last: a crash before this repeats the step above, which is idempotent.
   await noteForced(disk, options)
 }
 
@@ -57,15 +57,14 @@ export async function noteForced(
 }
 
 /**
- * Makes `self` the only member of its cluster, once the others are lost: its log gets an entry for
- * each of them that removes it, and all of it counts as committed. What is in the log and was never
- * committed stays too, since this member cannot tell it from what was. A state that is ahead of
- * the log is the best that is left, and takes its place. Answers who is removed.
- * Throws MembershipError `removed` when this member was, and `notFound` when it has not heard yet
- * that it was added: nothing would let it go on.
+ * Makes `self` the only member of its cluster, and returns the removed ids. It appends a removal
+ * for each other member and commits the whole log. Uncommitted entries stay, because this member
+ * cannot tell them from committed ones. A state that is ahead of the log replaces the log. Throws
+ * MembershipError `removed` if this member was removed, and `notFound` if it has not yet seen
+ * itself added.
  *
- * One synced write, so that a crash leaves the cluster as it was, or as it is to be: a log that
- * had only been brought up to the state would look whole, and vote without what it has lost.
+ * This is one synced write, so a crash leaves either the old or the new cluster. A log that had
+ * only been advanced to the state would look complete, and vote without its lost entries.
  */
 export async function makeOnlyMember(
   raftLog: RaftLog,
@@ -77,18 +76,18 @@ export async function makeOnlyMember(
   if (own === undefined) {
     const [code, what] = gone.has(self)
       ? (['removed', 'was removed from its cluster'] as const)
-      : (['notFound', 'has nothing of its cluster yet'] as const)
-    throw new MembershipError(code, `this member ${what}: go on from the data of another`)
+      : (['notFound', 'has received no data from its cluster yet'] as const)
+    throw new MembershipError(code, `this member ${what}: recover from another member's data`)
   }
   const removed = [...members.keys()].filter((id) => id !== self)
   const steps: ConfStep[] = removed.map((id) => ({ type: 'remove', id }))
-  // Before the others leave, since somebody must have a vote.
+  // Before the removals, because the cluster must keep a voter.
   if (!hasVote(own)) steps.unshift({ type: 'addVoter', id: self })
   const { commit, term: termBefore } = raftLog.hardState()
   const snapshot = isAheadOfLog(state.machine, raftLog) ? stateMeta(state) : undefined
   const last = snapshot?.index ?? raftLog.lastIndex()
   if (steps.length === 0 && snapshot === undefined && commit === last) return removed
-  // A new term: whatever the others have at these indexes is not this.
+  // A new term distinguishes these entries from the other members' entries at the same indexes.
   const term = Math.max(termBefore, state.machine.appliedTerm) + 1
   const entries = steps.map((step, at): Entry => {
     const change = { transition: 'auto', steps: [step] } as const

@@ -13,18 +13,18 @@ import { askCluster } from '../../raft/transport/index.ts'
 import { writeIdentity, type DataDirIdentity } from '../disk/data-dir.ts'
 import type { MemberOptions, World } from '../options.ts'
 
-/** So long a member that was added looks for its cluster. */
+/** How long an added member tries to reach its cluster. */
 const JOIN_MS = 30_000
 const RETRY_MS = 200
-/** Who answers later is not counted on. */
+/** A member that answers later than this does not count towards a quorum. */
 const REACH_MS = 2_000
 
 const questionCodec = codec('etcdserverpb.MemberListRequest')
 const listCodec = codec('etcdserverpb.MemberListResponse')
 
 /**
- * Makes an empty directory that of a member which was added to a running cluster: the peers say
- * which cluster it is, and which member this one. Its log and state come from the leader.
+ * Initialises an empty directory for a member that was added to a running cluster. The peers supply
+ * the cluster and member ids. The log and the state come from the leader later.
  */
 export async function joinCluster(
   world: World,
@@ -43,17 +43,14 @@ export async function joinCluster(
   const { header, members } = found
   const memberId = findAddedMember(members, own).ID
   const identity = { memberId, clusterId: header?.clusterId ?? 0n }
-  // A log that has begun has a term. This one's has its leader already, and gets no vote of ours.
+  // An initialised log needs a term. This term already has a leader, so no vote is recorded.
   const hardState = { term: header?.raftTerm ?? 1, vote: NOBODY, commit: 0 }
   await raftLog.append([{ entries: [], hardState, snapshot: undefined, replies: [] }])
   await writeIdentity(world.disk, identity)
   return { identity }
 }
 
-/**
- * Whether a cluster has a quorum while `self` is away. Who is being renewed himself does not
- * answer, and does not count.
- */
+/** Whether the cluster has a quorum without `self`. A rebuilding member does not count. */
 export async function hasQuorumWithout(
   world: World,
   { cluster, confState: { voters } }: StateMachine,
@@ -62,7 +59,7 @@ export async function hasQuorumWithout(
   const others = cluster.members().filter(({ ID }) => ID !== self && voters.includes(ID))
   const answers = await Promise.all(
     others.map(({ peerURLs }) =>
-      // Who answers nonsense is no help either.
+      // An invalid answer counts as none.
       findCluster(world, peerURLs, false, REACH_MS).catch(() => undefined),
     ),
   )
@@ -70,9 +67,8 @@ export async function hasQuorumWithout(
 }
 
 /**
- * What a member at one of `urls` says of its cluster. Undefined when nobody has said anything
- * within `limitMs`, and at once when nobody runs. With `linearizable` only a member counts whose
- * cluster has a quorum, and others are waited for.
+ * The member list from any of `urls`. Undefined if none answers within `limitMs`, and at once if
+ * none is running. With `linearizable` it retries until a member with a quorum answers.
  */
 export async function findCluster(
   { clock, network }: World,
@@ -95,7 +91,7 @@ export async function findCluster(
     }
   }
   try {
-    // All at once: one that is silent must not hide the others.
+    // In parallel, so that an unresponsive member does not hide the others.
     return await Promise.any(urls.map(ask))
   } catch (error) {
     const causes: readonly unknown[] = error instanceof AggregateError ? error.errors : [error]

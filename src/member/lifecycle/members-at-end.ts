@@ -8,7 +8,7 @@ const SCAN_BYTES = 1024 * 1024
 
 const contextCodec = codec('keelson.membership.ChangeContext')
 
-/** Who belongs to the cluster, and who no longer does, if all that is in the log counts. */
+/** The current and removed members, assuming that the whole log is committed. */
 export function membersAtEnd(raftLog: RaftLog, machine: State['machine']): MemberSet {
   const { appliedIndex, cluster } = machine
   let set: MemberSet = {

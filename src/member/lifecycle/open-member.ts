@@ -8,19 +8,19 @@ import type { MemberOptions, World } from '../options.ts'
 import { endOf, isNewer, type VoteRecord } from '../disk/vote-file.ts'
 import { freeStatePath, loadState, makeCurrent, openState, type State } from '../disk/state.ts'
 
-/** Where a person finds the log. */
+/** The log's path as shown in messages. */
 export const LOG_PATH = 'member/log'
 
-/** What a member lives on. */
+/** A member's open log and state. */
 export interface OpenedMember {
   readonly raftLog: RaftLog
   readonly state: State
 }
 
 /**
- * Opens the log and the state that a member was left with, and sees that they are whole and belong
- * together. With `mendsDisk`, damage that one can mend by the other is mended. Any other is thrown,
- * see {@link isDamage}, and nothing is left open then.
+ * Opens a member's log and state, and checks that they are intact and consistent. With `mendsDisk`,
+ * repairs one from the other where possible. Other damage is thrown (see {@link isDamage}), and
+ * nothing is left open.
  */
 export async function openMember(
   { disk, log }: Pick<World, 'disk' | 'log'>,
@@ -34,10 +34,10 @@ export async function openMember(
   try {
     state = await openState(disk, prefixes, voteRecord !== undefined).catch(async (error) => {
       if (!isDamage(error) || !mends) throw error
-      // Nothing is given up unless the log has all of it.
+      // Discard the state only if the log can rebuild all of it.
       const whole = await openRaftLog(logStore, { path: LOG_PATH, snapshot })
       if (whole.firstIndex() > 1 || whole.hardState().term === 0) throw error
-      log.warn('the state is damaged: making it anew of the log', { error: damageText(error) })
+      log.warn('the state is damaged: rebuilding it from the log', { error: damageText(error) })
       return emptyState(disk, prefixes)
     })
     const applied = state.machine.appliedIndex
@@ -47,11 +47,13 @@ export async function openMember(
       applied: mends ? applied : 0,
     })
     if (raftLog.skipped !== undefined) {
-      log.warn('the log is damaged where the state has it all', { damage: raftLog.skipped })
-      // The log will never again reach further back than the state does now.
+      log.warn('the log is damaged in entries that are already applied', {
+        damage: raftLog.skipped,
+      })
+      // Sync the state, because the log no longer covers it.
       await state.store.batch([], { sync: true })
     }
-    // A log that has begun has a term; without it a member would forget its votes.
+    // An initialised log has a term. Without one the member would forget its votes.
     if (raftLog.hardState().term === 0) {
       throw lost('is empty, but the member was initialised (is its --wal-dir mounted?)')
     }
@@ -73,10 +75,10 @@ export async function openMember(
   }
 }
 
-/** Whether reading failed since the disk no longer holds what was written to it. */
+/** Whether a read failed because the disk no longer holds what was written. */
 export function isDamage(error: unknown): error is KeelsonError {
   if (error instanceof DiskError) {
-    // A block that cannot be read is lost like one that reads as something else.
+    // An unreadable block is as lost as a corrupted one.
     return (
       error.code === 'damaged' || (error.code === 'io' && /EIO|Input\/output/.test(error.message))
     )
@@ -85,8 +87,8 @@ export function isDamage(error: unknown): error is KeelsonError {
 }
 
 /**
- * Whether another start in this process may mend what ended a member: damage, or a lack of room. A
- * device that fails to write is none of that.
+ * Whether a restart in this process may repair the fault that stopped a member: damage or a full
+ * disk, but not a failing device.
  */
 export function isMendable(error: unknown): error is KeelsonError {
   const isRead = !(error instanceof DiskError) || error.code !== 'io'
@@ -94,8 +96,8 @@ export function isMendable(error: unknown): error is KeelsonError {
 }
 
 /**
- * What is in the log and what is beside it: the more that was promised counts. Throws `damaged`
- * where the log is not all that it has been.
+ * Brings the log's hard state up to the vote file's, where that is newer. Throws `damaged` if the
+ * vote file shows that the log has lost entries.
  */
 export async function reconcileWithVoteFile(
   raftLog: RaftLog,
@@ -119,10 +121,10 @@ export async function reconcileWithVoteFile(
 }
 
 /**
- * The log reads, but may lack what this member has acknowledged. That is known from now on until
- * its peers have brought it back: a new state beside such a log would hide it. Where there are no
- * peers the log is as good as any. A single one has all that the two have ever committed, and
- * nobody is elected without its vote: but it has no quorum to bring anything back with.
+ * Marks the member for a rebuild, because its readable log may lack acknowledged entries, and a new
+ * state would hide that. Skipped with fewer than two peers. With none, no better log exists. A
+ * single peer has every committed entry and its vote is needed in each election, but it has no
+ * quorum to serve a rebuild.
  */
 async function markLogForRebuild(
   disk: Disk,

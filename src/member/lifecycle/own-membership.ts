@@ -8,7 +8,7 @@ import { stateMeta } from '../disk/state.ts'
 import { Promoter } from './promoter.ts'
 import { Reconfigurer, type ReconfigurerHost } from './reconfigurer.ts'
 
-/** A member that was removed lasts so much longer, for answers that are on their way. */
+/** How long a removed member keeps running, so that replies in flight are delivered. */
 const LEAVE_MS = 500
 
 const questionCodec = codec('etcdserverpb.MemberListRequest')
@@ -19,13 +19,13 @@ export interface OwnMembershipHost extends ReconfigurerHost {
 }
 
 /**
- * This member among the others: whom it talks to, what it tells of itself, what it changes about
- * them as the leader, and when it must go.
+ * This member's view of the cluster: it maintains the peer list, answers peers' questions, makes
+ * membership changes as leader, and stops the member when it is removed.
  */
 export class OwnMembership {
-  /** Whether it was added as a learner. A copy, since every call asks. */
+  /** Whether this member was added as a learner. Cached, because every call checks it. */
   learner = false
-  /** Whether it has ended. */
+  /** Whether the member has stopped. */
   stopped = false
   readonly #host: OwnMembershipHost
   readonly #reconfigurer: Reconfigurer
@@ -40,17 +40,17 @@ export class OwnMembership {
     )
   }
 
-  /** Changes who is a member, through the leader; see `Member.changeMembers`. */
+  /** Changes the membership through the leader; see `Member.changeMembers`. */
   change(wish: MembershipWish, signal: AbortSignal): Promise<MembersChanged> {
     return this.#reconfigurer.change(wish, signal)
   }
 
-  /** A heartbeat interval is over. */
+  /** Called once per heartbeat interval. */
   ticked(): void {
     this.#promoter.ticked()
   }
 
-  /** The state has other members than before. */
+  /** Called when the membership in the state has changed. */
   changed(): void {
     const { identity, storage, transport } = this.#host
     const self = identity.id
@@ -61,13 +61,13 @@ export class OwnMembership {
     storage.voteFile
       .setMembers(stateMeta(storage.state), urls)
       .catch((error: unknown) => this.#host.replication.fatal(error))
-    // The state knows it too, should `promises` be lost.
+    // Sync the state too, in case the vote file is lost.
     this.#host.keeper.syncSoon()
     this.learner = cluster.member(self)?.isLearner === true
     if (cluster.isRemoved(self)) this.leave()
   }
 
-  /** Where peers reach this member: as it was told at first, until its record says it. */
+  /** This member's peer URLs (from the flags until it has a record) and applied index. */
   introduction(): Introduction {
     const { identity, options, replication } = this.#host
     const record = this.#cluster.member(identity.id)
@@ -75,7 +75,7 @@ export class OwnMembership {
     return { urls, applied: replication.loop.status.applied }
   }
 
-  /** It was removed: it must not go on and disturb the others. */
+  /** Stops this member after its removal, so that it does not disturb the others. */
   leave(): void {
     if (this.#leaving) return
     this.#leaving = true
@@ -83,7 +83,7 @@ export class OwnMembership {
     const text = 'the member has been permanently removed from the cluster'
     const error = new MembershipError('removed', text)
     this.#host.world.clock.after(LEAVE_MS, () => {
-      // Where it still leads, the others would otherwise have to miss it first.
+      // A leader hands over first, which saves the others an election timeout.
       void this.#host.replication.handover.run().then(() => this.#host.replication.fatal(error))
     })
   }
@@ -98,7 +98,7 @@ export class OwnMembership {
     return this.#cluster.isRemoved(id)
   }
 
-  /** What who is no member yet needs to know; linearizable: only while there is a quorum. */
+  /** The member list for a joining member. A linearizable request needs a quorum. */
   async describe(question: Uint8Array): Promise<Uint8Array> {
     if (questionCodec.decode(question).linearizable) await this.#host.replication.linearizable()
     const { identity, replication } = this.#host
@@ -107,12 +107,12 @@ export class OwnMembership {
     return listCodec.encode({ header, members: this.#cluster.members() })
   }
 
-  /** The member ends: nothing more is told. */
+  /** Ends the wait in `joined`. */
   stop(): void {
     this.stopped = true
   }
 
-  /** Resolves once this member has the vote that it was added for; with false if it stops first. */
+  /** Resolves with true once this member has finished joining, or false if it stops first. */
   async joined(): Promise<boolean> {
     const { options, world } = this.#host
     while (!this.stopped && this.#isJoining()) await sleep(world.clock, options.heartbeatMs)

@@ -8,8 +8,8 @@ export interface PromoterHost extends MemberContext {
 }
 
 /**
- * The leader's duty over members without a vote: each gets it once it runs and has what was
- * committed an election timeout ago (thesis 4.2.1), so that its vote costs no availability.
+ * Promotes joining members on the leader. A member gets its vote once it runs and has what was
+ * committed an election timeout ago (thesis 4.2.1), so that promotion costs no availability.
  */
 export class Promoter {
   readonly #host: PromoterHost
@@ -18,13 +18,13 @@ export class Promoter {
   #mark = { term: 0, at: 0, commit: 0 }
   #busy = false
 
-  /** `give` has the change made that gives a member its vote. */
+  /** `give` proposes the change that promotes a member. */
   constructor(host: PromoterHost, give: (id: bigint) => Promise<void>) {
     this.#host = host
     this.#give = give
   }
 
-  /** A heartbeat interval is over. */
+  /** Called once per heartbeat interval. */
   ticked(): void {
     const { loop, options, world } = this.#host
     const { commit, conf, progress, role, term } = loop.status
@@ -47,7 +47,7 @@ export class Promoter {
     const member = this.#host.storage.machine.cluster.member(id)
     if (member === undefined || !isWanted(member, options.autoPromoteLearners)) return false
     const peers = this.#host.transport.peers()
-    // Once it has told that it runs, it is not taken for a newcomer should it lose its data.
+    // Wait until it has published itself, so that it is not taken for new if it loses its data.
     return hasRun(member) && peers.some((peer) => peer.id === id && peer.upSince !== undefined)
   }
 

@@ -30,8 +30,8 @@ export interface ReconfigurerHost extends MemberContext {
 }
 
 /**
- * Changes of who is a member, asked of any member. The leader makes them, one after another: it
- * alone knows who is connected and how far each is.
+ * Membership changes, which any member accepts. The leader makes them one at a time, because only
+ * it knows each member's connectivity and progress.
  */
 export class Reconfigurer {
   readonly #host: ReconfigurerHost
@@ -56,13 +56,13 @@ export class Reconfigurer {
     const change = changeOf(wish, this.#host.world)
     const { id } = change.step
     const { members } = await this.#ask(change, signal)
-    // Who was removed will not learn more. It is made, even if this member cannot see it now.
+    // A removed member learns nothing more. The change is made even if this read fails.
     if (id !== this.#host.identity.id)
       await this.#host.replication.linearizable().then(undefined, () => {})
     return { id, members }
   }
 
-  /** On the leader: gives a member its vote, without asking whether it should have it. */
+  /** Promotes a member without the usual checks. Leader only. */
   promote(id: bigint): Promise<void> {
     return this.#inTurn(() => this.#propose(changeWith('addVoter', id)))
   }
@@ -79,7 +79,7 @@ export class Reconfigurer {
     try {
       return await this.#host.leaderCalls.ask(this.#question, change, signal, onLost)
     } catch (error) {
-      // A leader that was lost had made it, and its successor refuses to do so again.
+      // A lost leader may have made the change, in which case its successor refuses to repeat it.
       if (lost && (await this.#isMade(change))) return { members: this.#cluster.members() }
       throw error
     }
@@ -87,7 +87,7 @@ export class Reconfigurer {
 
   #inTurn(make: () => Promise<void>): Promise<void> {
     const made = this.#last.then(make)
-    // Whoever asked for it hears of a failure.
+    // The caller gets the error through `made`.
     this.#last = made.catch(() => {})
     return made
   }
@@ -185,7 +185,7 @@ function decodeChange(body: Uint8Array): Change {
   return { step, context: contextCodec.decode(context) }
 }
 
-/** Of a member that does not lead, or not for long: whoever leads next is asked. */
+/** A refusal that makes the caller retry with the next leader. */
 function notNow(): MemberError {
-  return new MemberError('notLeader', 'this member makes no changes now')
+  return new MemberError('notLeader', 'this member cannot change the membership now')
 }

@@ -9,7 +9,7 @@ import {
 import type { MemberOptions } from '../options.ts'
 import { seedMember, type EmptyState } from './seed-member.ts'
 
-/** The term of a cluster that has not elected anybody yet. */
+/** The term of a cluster that has had no election yet. */
 const FIRST_TERM = 1
 
 /** The new cluster that a backup becomes: the same for all of its members but for the name. */
@@ -20,7 +20,7 @@ export type RestoredCluster = Pick<
 
 /**
  * Founds a member of a new cluster on an empty disk, with the state that `fill` brings. Its log
- * begins behind that state, so that who joins later is sent all of it. When this resolves, all is
+ * begins after that state, so a member that joins later gets a snapshot. On success, all is
  * durable. Throws InitialClusterError before it writes, DiskError, and what `fill` throws.
  *
  * `content` says what is restored, and is part of the cluster's id: members that were restored from

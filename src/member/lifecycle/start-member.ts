@@ -24,14 +24,15 @@ import { forceNewCluster, noteForced } from './force-new-cluster.ts'
 import { readMember } from './upgrade-data.ts'
 
 /**
- * Opens the member that lives on `world.disk`, founds it, or has it join its cluster, and starts
- * it. What its disk has lost comes back from its peers first, however long it takes them to have a
- * quorum. Resolves once it talks to its peers; it has no leader yet. `onFatal` is called once if it
- * cannot go on later, with a MembershipError `removed` if it must not; where `isMendable`, the next
- * start may.
+ * Opens the member on `world.disk`, or bootstraps or joins a cluster, and starts it. Lost data is
+ * first rebuilt from the peers, however long they need for a quorum. Resolves once the member is
+ * listening for peers, before it has a leader.
  *
- * Throws DataDirError, DiskError, InitialClusterError, and NetworkError when a port is taken; then
- * nothing is left open.
+ * `onFatal` is called once if the member later cannot continue, with MembershipError `removed`
+ * after its removal. If the error `isMendable`, a restart may repair it.
+ *
+ * Throws DataDirError, DiskError, InitialClusterError, or NetworkError if a port is taken, and
+ * leaves nothing open.
  */
 export async function startMember(
   world: World,
@@ -55,7 +56,7 @@ export async function startMember(
     running.member = await assemble(world, options, newcomer, opened, onFatal)
     return running.member
   } catch (error) {
-    // Either may fail like what came before it.
+    // Closing may fail for the same reason.
     await Promise.allSettled([opened.raftLog.close(), opened.state.store.close()])
     throw error
   }
@@ -64,7 +65,7 @@ export async function startMember(
 /** Begins a member in an empty directory. */
 async function initialise(world: World, options: MemberOptions): Promise<Newcomer> {
   await clearUnfinished(world.disk)
-  // Before there is anything to force: a flag that is there from the start never counts.
+  // Record the flag now, so that one given from the first start on never takes effect.
   await noteForced(world.disk, options)
   const begin = options.initialClusterState === 'existing' ? joinCluster : bootstrapCluster
   const store = await world.disk.open('log')
@@ -90,7 +91,7 @@ async function openOrRebuild(
     if (!isDamage(error) || !options.mendsDisk) throw error
     fault = error
   }
-  // It may have come up only now.
+  // `openMember` may just have written the marker.
   const keepsLog = (await readRebuildMarker(world.disk)) === undefined
   await rebuildMember(world, options, identity, voteRecord, { fault, keepsLog })
   await removeRebuildMarker(world.disk)
@@ -106,7 +107,7 @@ async function assemble(
 ): Promise<RunningMember> {
   const { appliedIndex: applied, confState: conf } = state.machine
   const config = raftConfig(world, options, identity.memberId)
-  // Who may have confirmed a lease just before it stopped must not stand while that lasts.
+  // A member that may have confirmed a read lease before it stopped must not campaign during it.
   const free = options.preVote && options.readMode !== 'lease'
   const advance = options.initialElectionTickAdvance && free
   const electionElapsed = advance ? config.electionTicks - 1 : 0
@@ -125,7 +126,7 @@ async function assemble(
     log: world.log,
     self: identity.memberId,
     clusterId: identity.clusterId,
-    // The member is made of the transport: it is there before any peer is.
+    // A getter, because the member needs the transport first. It exists before any peer connects.
     get handlers() {
       return handlers
     },
@@ -142,12 +143,12 @@ async function assemble(
   const gate = new BootstrapGate({ world, identity, founders, birth, transport })
   const handlers = gate.guard(member.peerEvents)
   try {
-    // The others will remember it: it must be the same after a crash.
+    // The peers remember this token, so it must survive a crash.
     if (founders !== undefined) await writeBootstrapRecord(world.disk, birth)
     await transport.serve(options.listenPeerUrls)
     const isOver = (): boolean => member.membership.stopped
     const started = gate.admit(isOver).then((isIn) => (isIn ? member.start() : undefined))
-    // Its clients need not wait for that, nor does who asks how it is.
+    // Clients and status requests need not wait for the bootstrap gate.
     if (founders === undefined) await started
     else started.catch((error: Error) => member.fail(error))
     return member
@@ -162,11 +163,11 @@ function isOnlyVoter(self: bigint, { raftLog, state }: OpenedMember): boolean {
   return voters.length === 1 && voters[0]?.ID === self
 }
 
-/** Term and vote may have been in the end that a log has lost: their copy is all that tells. */
+/** The lost tail of the log may have held the term and vote, so the vote file is required. */
 async function checkVoteKnown(disk: Disk, { raftLog, state }: OpenedMember): Promise<void> {
   const isAlone = membersAtEnd(raftLog, state.machine).members.size === 1
   if (isAlone || (await readVoteFile(disk)) !== undefined) return
-  const what = `the log in ${LOG_PATH} has lost its end, and the copy of its vote does not read`
+  const what = `the log in ${LOG_PATH} has lost its end, and its vote file is unreadable`
   throw new DiskError('damaged', `${what}; ${DAMAGE_ADVICE}`)
 }
 

@@ -11,15 +11,15 @@ import { makeOnlyMember } from './force-new-cluster.ts'
 import { loadState, readCurrent, type State } from '../disk/state.ts'
 import { readMember } from './upgrade-data.ts'
 
-/** What the directory of a member that does not run holds. */
+/** A summary of a stopped member's directory. */
 export interface Survivor extends DataDirIdentity {
-  /** The last entry of its log: who has the highest term, then index, has all that was promised. */
+  /** The last log entry. The member with the highest term, then index, is the most complete. */
   readonly lastTerm: number
   readonly lastIndex: number
   /** The store's revision, and the entry that it stands at: later ones may add to it. */
   readonly revision: number
   readonly applied: number
-  /** Who belongs to the cluster, and who no longer does, if all of that log counts. */
+  /** The current and removed members, assuming that the whole log is committed. */
   readonly members: readonly MemberRecord[]
   readonly removed: ReadonlySet<bigint>
   /** What its log is known to have lost, in words. */
@@ -28,7 +28,7 @@ export interface Survivor extends DataDirIdentity {
   readonly isLogEmpty: boolean
 }
 
-/** Looks into a member's disk, and changes nothing of what it says. */
+/** Inspects a stopped member's disk without changing its data. */
 export function readSurvivor(disk: Disk): Promise<Survivor> {
   return withParts(disk, async ({ identity, raftLog, state }) => {
     const { appliedIndex: applied, appliedTerm, store } = state.machine
@@ -49,11 +49,11 @@ export function readSurvivor(disk: Disk): Promise<Survivor> {
   })
 }
 
-/** Makes the member that lives there the only one of its cluster; answers who is removed. */
+/** Makes the member on this disk the only one of its cluster. Returns the removed ids. */
 export function recoverAlone(disk: Disk): Promise<readonly bigint[]> {
   return withParts(disk, async ({ identity, raftLog, state }) => {
     const removed = await makeOnlyMember(raftLog, state, identity.memberId)
-    // Its next start must not wait for the others to bring back what they alone had.
+    // Reset the vote file, or the next start would wait for the others to restore lost entries.
     await new VoteFile(disk, raftLog).begin()
     await removeRebuildMarker(disk)
     await forgetCut(disk)
@@ -72,7 +72,7 @@ async function withParts<Result>(
   use: (parts: Parts) => Promise<Result>,
 ): Promise<Result> {
   const identity = await readMember(disk)
-  if (identity === undefined) throw new DataDirError('noMember', 'no member lives there')
+  if (identity === undefined) throw new DataDirError('noMember', 'the directory holds no member')
   const raftLog = await openRaftLog(await disk.open('log'), {
     path: 'member/log',
     snapshot: () => undefined,
@@ -85,7 +85,7 @@ async function withParts<Result>(
       return await use({ identity, raftLog, state })
     } finally {
       await state.backend.close()
-      // An empty one in its place would hide from the next start that it is lost.
+      // An empty store left here would hide the loss from the next start.
       if (!isThere) await disk.remove(path)
     }
   } finally {

@@ -6,7 +6,7 @@ import { bringInOrder } from '../disk/ordered-store.ts'
 import { CURRENT, FIRST_STATE, freeStatePath, makeCurrent, readCurrent } from '../disk/state.ts'
 import { openStateStore } from '../disk/summed-store.ts'
 
-/** Reads who lives in a directory, and has it in the present format; see {@link readIdentity}. */
+/** Reads a directory's identity and upgrades its format; see {@link readIdentity}. */
 export async function readMember(disk: Disk): Promise<DataDirIdentity | undefined> {
   const found = await readIdentity(disk)
   if (found?.oldFormat === undefined) return found
@@ -15,7 +15,7 @@ export async function readMember(disk: Disk): Promise<DataDirIdentity | undefine
     await bringInOrder(disk, (await readCurrent(disk)).path)
     await writeIdentity(disk, found)
   } catch (error) {
-    // Who opens the state next meets it too, and mends it; the next start has the rest done.
+    // Opening the state finds and repairs this damage too. The next start finishes the upgrade.
     if (!isDamage(error)) throw error
   }
   return found
@@ -23,7 +23,7 @@ export async function readMember(disk: Disk): Promise<DataDirIdentity | undefine
 
 /** Format 2 had no sums. */
 async function addSums(disk: Disk): Promise<void> {
-  // Where that has a sum itself, a crash came when the state had been copied: once is enough.
+  // If `CURRENT` has a checksum, the state was already copied before a crash.
   if ((await readChecksummed(disk, CURRENT))?.line === undefined) await copyState(disk)
 }
 

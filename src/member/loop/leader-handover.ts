@@ -77,7 +77,7 @@ export class LeaderHandover {
         return
       }
     }
-    if (candidates.length > 0) world.log.warn('nobody took leadership over')
+    if (candidates.length > 0) world.log.warn('no member accepted the leadership transfer')
   }
 
   /** Transfers leadership to `to` and resolves once it leads; see `Member.moveLeader`. */

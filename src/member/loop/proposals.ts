@@ -7,7 +7,10 @@ import { Congestion } from './congestion.ts'
 const OVER_MAX = 1024
 
 /** Shared instances: under overload, capturing a stack trace per error would dominate the CPU. */
-export const TOO_MANY_REQUESTS = new MemberError('tooManyRequests', 'too many requests wait here')
+export const TOO_MANY_REQUESTS = new MemberError(
+  'tooManyRequests',
+  'too many requests are pending on this member',
+)
 const TOO_LATE = new MemberError('timeout', 'the request was not applied in time')
 
 export interface ProposalLimits {
@@ -271,5 +274,5 @@ function tidy(requests: Fifo<Request>, live: number): void {
 }
 
 function cancelled(): MemberError {
-  return new MemberError('cancelled', 'the caller went away')
+  return new MemberError('cancelled', 'the caller cancelled the request')
 }

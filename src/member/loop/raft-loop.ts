@@ -300,7 +300,7 @@ export class RaftLoop {
         return
       case 'tooMuch':
         return proposals.refuseQueued(
-          new MemberError('tooManyRequests', 'too much waits to be committed'),
+          new MemberError('tooManyRequests', 'too many entries are waiting to be committed'),
         )
     }
   }

@@ -164,7 +164,7 @@ export class ReadQueue {
     const now = this.#clock.now()
     const late = this.#keep(({ due }) => due > now)
     for (const { readers } of late) this.failed += readers.length
-    fail(late, new MemberError('timeout', 'no read point came in time'))
+    fail(late, new MemberError('timeout', 'timed out waiting for a read index'))
     const next = Math.min(...this.#all().map(({ due }) => due))
     this.#expiry =
       next === Infinity ? undefined : this.#clock.after(next - now, () => this.#expire())

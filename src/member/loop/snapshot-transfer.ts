@@ -245,7 +245,7 @@ export class SnapshotTransfer {
   }
 
   #noteUnstored(index: number, { message: error }: DiskError): void {
-    const text = "no room for the leader's state beside this member's own: free some on its disk"
+    const text = "not enough disk space for the leader's snapshot: free some on this member's disk"
     if (!this.lacksSpace) this.#world.log.error(text, { error })
     this.#unstored = Math.max(this.#unstored, index)
   }

@@ -91,19 +91,19 @@ export interface ReadFigures {
 /** Sizes and positions for Maintenance.Status and metrics. */
 export interface MemberStatus {
   readonly raft: RaftStatus
-  /** Bytes on disk of the state, and those of the history in it. */
+  /** The size of the state store on disk, and of the history in it. */
   readonly dbSize: number
   readonly dbSizeInUse: number
-  /** On history; negative is none. */
+  /** The quota on history; negative means unlimited. */
   readonly quotaBytes: number
   readonly learner: boolean
   readonly alarms: readonly AlarmMember[]
-  /** Members that differed from the majority, and rebuild themselves. */
+  /** Members that differed from the majority, and are rebuilding. */
   readonly aside: readonly bigint[]
   /** The version that the cluster is being downgraded to. */
   readonly downgrade: string | undefined
   /**
-   * This member's callers whose requests are not applied yet; and those that failed since start.
+   * This member's requests that are not applied yet, and those that have failed.
    */
   readonly proposalsPending: number
   readonly proposalsFailed: number

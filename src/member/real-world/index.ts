@@ -1,5 +1,5 @@
 /**
- * member/real-world: Node's clock, randomness and SHA-1.
+ * member/real-world: Node's clock, randomness and SHA-1, and durable file writes.
  *
  * A separate entry point for code that talks to a member but does not run one. Importing
  * member/index.ts loads the whole member, which takes longer than a typical CLI command.

@@ -144,14 +144,15 @@ export class DivergenceCheck {
       return true
     } catch (error) {
       const fields = { member: id.toString(16), error: errorText(error) }
-      this.#log.warn('a member that differs does not mend itself', fields)
+      this.#log.warn('a divergent member is not rebuilding itself', fields)
       return false
     }
   }
 
   async #doubt(): Promise<void> {
     const { doubt } = this.#host
-    if (doubt === undefined) throw new MemberError('corrupt', 'this member does not mend its disk')
+    if (doubt === undefined)
+      throw new MemberError('corrupt', 'automatic repair is disabled on this member')
     await doubt(WHY)
   }
 }

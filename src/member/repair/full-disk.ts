@@ -41,7 +41,7 @@ export class FullDisk {
     if (loop.writer.stopped) proposals.failAll(new MemberError('timeout', error.message))
     if (this.error !== undefined) return
     this.error = error
-    const text = 'the disk is full: this member only reads until there is room'
+    const text = 'the disk is full: this member is read-only until space is freed'
     this.#world.log.error(text, { error: error.message })
     void this.#outlast().then(() => this.#host.end(error))
   }
@@ -69,7 +69,7 @@ export class FullDisk {
       const rooms = await Promise.all(devicesOf(this.#world).map(roomOn))
       return rooms.every((room) => room >= START_BYTES)
     } catch (error) {
-      this.#world.log.debug('failed to make room', { error: errorText(error) })
+      this.#world.log.debug('failed to free disk space', { error: errorText(error) })
       return false
     }
   }

@@ -29,9 +29,9 @@ export async function hashHistory(
       while (more && clock.now() < end) more = hasher.step()
       if (!more) return hasher.result
       await sleep(clock, PAUSE_MS)
-      if (caller.aborted) throw new MemberError('cancelled', 'the caller went away')
+      if (caller.aborted) throw new MemberError('cancelled', 'the caller cancelled the request')
       if (store() !== hashed) {
-        throw new MemberError('leaderChanged', 'the state was let go of while it was hashed')
+        throw new MemberError('leaderChanged', 'the state was replaced or closed during hashing')
       }
     }
   } finally {

@@ -15,7 +15,7 @@ export function writeRebuildMarker(disk: Disk, why: string): Promise<void> {
 export async function readRebuildMarker(disk: Disk): Promise<DiskError | undefined> {
   const found = await readChecksummed(disk, MARKER_FILE)
   if (found === undefined) return undefined
-  return new DiskError('damaged', found.line ?? 'the data of this member is in doubt')
+  return new DiskError('damaged', found.line ?? 'this member is marked for a rebuild')
 }
 
 /** Removes the marker after the rebuild. */

@@ -85,7 +85,9 @@ export async function rebuildMember(
   const loss = urls.length === 0 ? (await readCut(disk))?.loss : undefined
   if (loss !== undefined) throw lossOfLoneMember(loss)
   if (wanted === undefined || urls.length === 0) throw fault
-  log.warn('damage that this member cannot mend: its peers are asked', { error: damageText(fault) })
+  log.warn('found damage that cannot be repaired locally: rebuilding from peers', {
+    error: damageText(fault),
+  })
   const inbox = new Inbox(world, options, self, wanted)
   const transport = createPeerTransport({
     network,
@@ -108,7 +110,7 @@ export async function rebuildMember(
         await replaceLog(disk, snapshot, voteRecord)
       await forgetCut(disk)
     }
-    log.info('renewed by the peers', { 'snapshot-index': index })
+    log.info("rebuilt from a peer's snapshot", { 'snapshot-index': index })
   } finally {
     await transport.close()
   }
@@ -154,7 +156,10 @@ async function askAll(
         if (state !== undefined) return state
       } catch (error) {
         if (!(error instanceof NetworkError)) throw error
-        log.info('a peer gives no state yet', { peer: ID.toString(16), error: errorText(error) })
+        log.info('a peer could not send a snapshot yet', {
+          peer: ID.toString(16),
+          error: errorText(error),
+        })
       }
     }
     await sleep(clock, RETRY_MS)
@@ -337,7 +342,7 @@ class Inbox implements PeerHandlers {
     const wanted = message.term === 0 && message.from === this.#asked
     if (!wanted || this.#received !== undefined || this.#storing) throw silent()
     if (!this.#wanted.takes(message.snapshot)) {
-      throw new SnapshotRefused('stale', 'the state has not come to what is known here')
+      throw new SnapshotRefused('stale', 'the snapshot is older than what this member knows')
     }
     const { disk } = this.#world
     this.#storing = true
@@ -351,7 +356,7 @@ class Inbox implements PeerHandlers {
 }
 
 function silent(): MemberError {
-  return new MemberError('stopped', 'this member is being renewed by its peers')
+  return new MemberError('stopped', 'this member is rebuilding from its peers')
 }
 
 /** The member that serves a rebuild request. */
@@ -381,7 +386,7 @@ async function giveState(
   if (isToCome) await source.propose({ alarm: { action: AlarmAction.GET } }, { aborted: false })
   // A peer that is still unknown at this point is not a member.
   if (!source.membership.isMember(to))
-    throw new MemberError('stopped', 'only members are given the state')
+    throw new MemberError('stopped', 'snapshots are sent only to members')
   const { id: from } = source.identity
   await source.snapshots.give({
     type: 'snapshot',

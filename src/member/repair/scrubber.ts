@@ -27,7 +27,7 @@ const FILE_BYTES_A_MS = 2_000
 /** The pause between two full passes. */
 const REST_MS = 600_000
 
-const MENDED = 'found damage in a file, and wrote it anew'
+const MENDED = 'found damage in a file, and rewrote it'
 
 export interface ScrubberHost {
   state(): State
@@ -110,7 +110,7 @@ export class Scrubber {
     } catch (error) {
       // The disk may be full. The member does not need these files until its next start.
       const [file] = small.copies
-      this.#log.warn('could not check a small file, or write it anew', {
+      this.#log.warn('could not check or rewrite a small file', {
         file,
         error: errorText(error),
       })
@@ -152,7 +152,7 @@ export class Scrubber {
     if (last > this.#host.state().machine.appliedIndex) {
       return this.met(new DiskError('damaged', `the raft log is damaged: ${fault}`))
     }
-    this.#log.error('found damage in the log, where the state has it all', { damage: fault })
+    this.#log.error('found damage in log entries that are already applied', { damage: fault })
     this.#host.forgetLog(last)
   }
 

@@ -56,5 +56,5 @@ export async function reportMissingVoteFile(disk: Disk, log: Log, raftLog: RaftL
 
 function reportFlaw(log: Log, { file, isMissing }: Flaw): void {
   const what = isMissing ? 'is missing' : 'does not check'
-  log.warn(`a small file ${what}: its other copy counts`, { file })
+  log.warn(`a small file ${what}: using its other copy`, { file })
 }

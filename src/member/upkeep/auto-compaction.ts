@@ -45,8 +45,8 @@ class KeptRevisions implements CompactionPlan {
 }
 
 /**
- * Keeps what was written within the period. It compacts once a period, or once an hour where that
- * is shorter, and for the first time when one whole period is over.
+ * Retains the history of one period. Compacts first after a full period, then once per period or
+ * once per hour, whichever is shorter.
  */
 class KeptPeriod implements CompactionPlan {
   readonly everyMs: number

@@ -190,7 +190,7 @@ export class Housekeeper {
       }
       const onAbort = (): void => {
         end()
-        reject(new MemberError('cancelled', 'the caller went away'))
+        reject(new MemberError('cancelled', 'the caller cancelled the request'))
       }
       const waiter: CompactionWaiter = {
         revision,

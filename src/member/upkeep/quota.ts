@@ -105,8 +105,8 @@ export class Quota {
     const exceeded = exceededQuota(this.#options.prefixQuotas, store, request)
     if (exceeded !== undefined) {
       const { bytes, prefix } = exceeded
-      this.#refusals.warn('the keys with a prefix reach their quota', { prefix, bytes }, prefix)
-      return Later.failed(new MemberError('noSpace', 'the keys with this prefix reach their quota'))
+      this.#refusals.warn('a prefix quota is exceeded', { prefix, bytes }, prefix)
+      return Later.failed(new MemberError('noSpace', 'the quota for this key prefix is exceeded'))
     }
     const isLow = this.#host.diskIsLow()
     const fits = store.historyBytes + growth < this.#limit

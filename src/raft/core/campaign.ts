@@ -13,12 +13,12 @@ import {
 import { voteResult, type Ballot } from './quorum.ts'
 import { NOBODY, type MemberId, type Message } from './types.ts'
 
-/** A candidate's question, for real or beforehand. */
+/** A vote or pre-vote request. */
 export type VoteRequest = Extract<Message, { type: 'vote' | 'preVote' }>
 
 const SCAN_BYTES = 1 << 20
 
-/** Stands for election. `transfer`: the leader asked for it, so nothing is asked beforehand. */
+/** Starts an election. With `transfer` the leader requested it, so the pre-vote is skipped. */
 export function campaign(node: RaftNode, transfer: boolean): void {
   if (node.role === 'leader' || !isPromotable(node) || confUnapplied(node)) return
   if (node.config.preVote && !transfer) becomePreCandidate(node)
@@ -26,10 +26,9 @@ export function campaign(node: RaftNode, transfer: boolean): void {
 }
 
 /**
- * The leader's process is said to have ended: it is forgotten, so that this member refuses nobody
- * for its sake, and stands at one of the next ticks. Were it alive, its next heartbeat would end
- * that, and a pre-vote in between disturbs nobody who hears it; without pre-votes, and against a
- * lease, haste could do harm.
+ * The leader's process has probably exited. Forgets the leader, so that this member can grant
+ * votes, and campaigns within a few ticks. If the leader is alive, its next heartbeat cancels that,
+ * and a pre-vote does no harm. Without pre-vote, or with lease reads, it would be unsafe.
  */
 export function handleGone(node: RaftNode, id: MemberId): void {
   const { heartbeatTicks, preVote, random, readMode } = node.config
@@ -39,8 +38,8 @@ export function handleGone(node: RaftNode, id: MemberId): void {
 }
 
 /**
- * Whether a committed membership change waits to be applied. Standing with an outdated
- * configuration could win with a majority that is none any more.
+ * Whether a committed membership change is not applied yet. A campaign under the outdated
+ * configuration could win with a majority that no longer exists.
  */
 function confUnapplied(node: RaftNode): boolean {
   const { handout, log } = node
@@ -54,12 +53,12 @@ function confUnapplied(node: RaftNode): boolean {
   return false
 }
 
-/** Asks first whether an election could be won; nobody's term moves for it (thesis 9.6). */
+/** Checks whether an election could be won, without changing any term (thesis 9.6). */
 function becomePreCandidate(node: RaftNode): void {
   node.role = 'preCandidate'
   setLeader(node, NOBODY)
   node.votes.clear()
-  // Who did not answer may just not have started yet, or not have missed the leader for as long.
+  // A silent voter may not have started yet, or may have heard the leader more recently.
   askAgainSoon(node)
   for (const to of votersOf(node.conf)) {
     if (to !== node.id) node.outbox.push(voteRequest(node, 'preVote', to, node.term + 1, false))
@@ -67,10 +66,7 @@ function becomePreCandidate(node: RaftNode): void {
   recordOwnVote(node)
 }
 
-/**
- * Campaigns anew within an election timeout, which is the shorter of two usual waits. It begins
- * with a pre-vote, and that harms nobody.
- */
+/** Retries within one election timeout, sooner than usual. It starts with a harmless pre-vote. */
 function askAgainSoon(node: RaftNode): void {
   const { electionTicks, random } = node.config
   node.electionElapsed = 0
@@ -81,8 +77,8 @@ function becomeCandidate(node: RaftNode, transfer: boolean): void {
   resetRole(node, node.term + 1)
   node.role = 'candidate'
   node.vote = node.id
-  // The requests wait for the disk: a candidate that forgot its term could stand in it again, and
-  // be elected with a shorter log by late votes for the longer one. Its own vote waits as well.
+  // The requests and the own vote wait for the disk. A candidate that forgot its term could
+  // campaign in it again, and win with a shorter log on late votes for the longer one.
   for (const to of votersOf(node.conf)) {
     if (to !== node.id) node.promises.push(voteRequest(node, 'vote', to, node.term, transfer))
   }
@@ -109,15 +105,14 @@ function recordOwnVote(node: RaftNode): void {
   recordVote(node, node.id, isUnsure(node) ? 'unsure' : 'granted')
 }
 
-/** Counts one answer, each member's first; the result may change our role. */
+/** Records a voter's first answer, and changes role if that decides the election. */
 export function recordVote(node: RaftNode, from: MemberId, ballot: Ballot): void {
   if (!node.votes.has(from)) node.votes.set(from, ballot)
   const result = voteResult(node.conf, node.votes)
   const refused = ballot === 'refused' && node.role === 'candidate' && node.config.preVote
   if (result === 'lost') becomeFollower(node, node.term, NOBODY)
   else if (result === 'won') return won(node)
-  // Somebody stands against us, so that the vote may be split. Silence is no sign of that: grants
-  // wait for the voters' disks, however slow.
+  // A refusal suggests a rival and a split vote. Silence does not: grants wait for slow disks.
   if (refused) askAgainSoon(node)
 }
 

@@ -5,7 +5,7 @@ import { stepFollower } from './follower.ts'
 import { becomeFollower, type RaftNode } from './node.ts'
 import type { Message } from './types.ts'
 
-/** One message into a candidate or pre-candidate; any difference of term is settled. */
+/** Handles a message on a candidate or pre-candidate, after the terms are reconciled. */
 export function stepCandidate(node: RaftNode, message: Message): void {
   switch (message.type) {
     case 'append':

@@ -24,12 +24,12 @@ export function isMember(conf: ConfState, id: MemberId): boolean {
   return isVoter(conf, id) || conf.learners.includes(id)
 }
 
-/** Everybody who votes in either half, in id order. */
+/** The voters of both halves, in id order. */
 export function votersOf(conf: ConfState): readonly MemberId[] {
   return isJoint(conf) ? sortedIds([...conf.voters, ...conf.votersOutgoing]) : conf.voters
 }
 
-/** Everybody who gets the log, in id order: the order in which a leader writes its messages. */
+/** All voters and learners, in id order, which is the order of a leader's messages. */
 export function membersOf(conf: ConfState): readonly MemberId[] {
   return sortedIds([...conf.voters, ...conf.votersOutgoing, ...conf.learners])
 }

@@ -7,7 +7,7 @@ import { handleReadReply, handleReadRequest } from './read-index.ts'
 import type { Entry, MemberId, Message } from './types.ts'
 import { cutInflight } from './writes.ts'
 
-/** One message into a follower; any difference of term is settled. */
+/** Handles a message on a follower, after the terms are reconciled. */
 export function stepFollower(node: RaftNode, message: Message): void {
   switch (message.type) {
     case 'append':
@@ -41,7 +41,7 @@ export function stepFollower(node: RaftNode, message: Message): void {
 }
 
 function followLeader(node: RaftNode, leader: MemberId): void {
-  // A timeout that was drawn while there was none may be too short to follow by.
+  // A new leader needs a new timeout: one drawn during an election may be too short.
   if (node.leader === leader) node.electionElapsed = 0
   else becomeFollower(node, node.term, leader)
 }
@@ -67,7 +67,7 @@ function handleAppend(node: RaftNode, message: Extract<Message, { type: 'append'
   if (!quiet) accept(node, from, matched)
 }
 
-/** Writes what our log does not hold yet; a conflicting entry takes all behind it along (3.5). */
+/** Appends the entries that the log lacks. A conflict replaces everything from there on (3.5). */
 function writeNew(node: RaftNode, entries: readonly Entry[]): void {
   const known = entries.findIndex((entry) => termAt(node.log, entry.index) !== entry.term)
   if (known < 0) return
@@ -78,12 +78,12 @@ function writeNew(node: RaftNode, entries: readonly Entry[]): void {
   writeEntries(node.log, fresh)
 }
 
-/** A promise that all up to `index` is durable and the leader's: it waits for the disk. */
+/** Queues an acknowledgement up to `accepted`, which is sent once the entries are durable. */
 function accept(node: RaftNode, to: MemberId, accepted: number): void {
   const { id: from, term } = node
   const waiting = node.promises.at(-1)
   let index = accepted
-  // A reply speaks for all before it: one is enough for the appends of one turn.
+  // Acknowledgements are cumulative, so one covers all appends of a turn.
   if (waiting?.type === 'appendReply' && waiting.to === to && waiting.term === term) {
     index = Math.max(accepted, waiting.index)
     node.promises.pop()

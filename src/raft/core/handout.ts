@@ -4,8 +4,8 @@ import { bytesOf, entriesBetween, type RaftLog } from './log.ts'
 import type { Entry } from './types.ts'
 
 /**
- * Which committed entries the host has and has applied. `applied <= handed <= committed`. The
- * batches are handed out and not yet applied.
+ * Tracks the committed entries handed to the host. `applied <= handed <= committed`. The batches
+ * are those handed out and not yet applied.
  */
 export interface Handout extends ByteBatches {
   readonly bytesMax: number

@@ -12,7 +12,7 @@ import { handleAppendReply, handleHeartbeatReply } from './replication.ts'
 import { abortTransfer, handOver, startTransfer } from './transfer.ts'
 import { NOBODY, type MemberId, type Message } from './types.ts'
 
-/** Takes office: an entry of the new term makes what is before it committable (thesis 3.6.2). */
+/** Becomes leader, and appends an entry so that earlier ones can commit (thesis 3.6.2). */
 export function becomeLeader(node: RaftNode): void {
   assert(node.role === 'candidate', 'only a candidate is elected')
   assert(node.log.snapshot === undefined, 'a leader has its whole log')
@@ -28,7 +28,7 @@ export function becomeLeader(node: RaftNode): void {
   appendOwn(node, [{ type: 'normal', data: EMPTY_BYTES }])
 }
 
-/** One message into a leader; any difference of term is settled. */
+/** Handles a message on a leader, after the terms are reconciled. */
 export function stepLeader(node: RaftNode, message: Message): void {
   switch (message.type) {
     case 'appendReply':
@@ -71,7 +71,7 @@ export function tickLeader(node: RaftNode): void {
 function checkOffice(node: RaftNode): void {
   node.electionElapsed = 0
   const voter = isVoter(node.conf, node.id)
-  // One that has left stays until somebody took over: without it the others may have no majority.
+  // A removed leader stays until a successor takes over: the others may need it for a majority.
   if (voter && node.config.checkQuorum && !quorumActive(node)) {
     return becomeFollower(node, node.term, NOBODY)
   }

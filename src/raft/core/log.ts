@@ -4,9 +4,8 @@ import type { Entry, LogReader, RaftStart, SnapshotMeta } from './types.ts'
 
 /**
  * The log as this member sees it: the durable part behind `reader`, then `tail` in memory. The tail
- * keeps entries until they are both durable and handed out, so that a healthy member never reads
- * its disk; of one that lags in applying them it would keep ever more, and keeps what is not
- * durable alone.
+ * keeps entries until they are durable and handed out, so a healthy member never reads its disk.
+ * While applying lags, it keeps only the entries that are not durable, to bound memory.
  */
 export interface RaftLog {
   readonly reader: LogReader
@@ -146,7 +145,7 @@ export function trimTail(log: RaftLog, index: number): void {
 /** Moves the commit index forward; it never falls. */
 export function commitTo(log: RaftLog, index: number): void {
   if (index <= log.committed) return
-  // Only what was acknowledged is said to be committed, so the end of this log was lost since.
+  // A leader commits only acknowledged entries here, so this log has lost its end.
   if (index > lastIndex(log)) throw new LostLogError(index, lastIndex(log))
   log.committed = index
 }

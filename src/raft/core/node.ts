@@ -19,7 +19,7 @@ import {
 } from './types.ts'
 import type { InflightWrite } from './writes.ts'
 
-/** All that one member's consensus knows. Only the functions of this room act on it. */
+/** The whole consensus state of one member. Only the functions in this folder modify it. */
 export interface RaftNode {
   readonly id: MemberId
   readonly config: RaftConfig
@@ -28,7 +28,7 @@ export interface RaftNode {
   readonly writes: InflightWrite[]
   readonly reads: Reads
   conf: ConfState
-  /** Everybody in `conf`, in id order. */
+  /** All ids in `conf`, in order. */
   members: readonly MemberId[]
 
   role: Role
@@ -39,9 +39,9 @@ export interface RaftNode {
   saved: HardState
   /** Acknowledged entries of terms up to this one may be missing in the log; 0 if none are. */
   readonly cutTerm: number
-  /** Ticks of this life. */
+  /** Ticks since the start. */
   ticks: number
-  /** The same as the host's clock has it, if it has told more: what a lease is measured by. */
+  /** Elapsed ticks by the host's clock, at least `ticks`. The read lease is measured in these. */
   time: number
   /** Ticks since the leader was last heard from; on a leader, since its last quorum check. */
   electionElapsed: number
@@ -50,7 +50,7 @@ export interface RaftNode {
   /** On a candidate: the answers so far. */
   readonly votes: Map<MemberId, Ballot>
 
-  /** On a leader: everybody else in `conf`. */
+  /** On a leader: the progress of every other member. */
   readonly progress: Map<MemberId, Progress>
   heartbeatElapsed: number
   transferee: MemberId
@@ -58,7 +58,7 @@ export interface RaftNode {
   pendingConfIndex: number
   /** A leader has committed an entry of its term, so its commit index is the cluster's (6.4). */
   termCommitted: boolean
-  /** Proposals that this leader appended and nobody committed: what the cap on bytes counts. */
+  /** This leader's uncommitted proposals, which count against `uncommittedBytesMax`. */
   readonly uncommitted: ByteBatches
 
   /** Messages for the next Ready. */
@@ -103,14 +103,14 @@ export function createNode(config: RaftConfig, reader: LogReader, start: RaftSta
     outbox: [],
     promises: [],
   }
-  // The leader of that term counts on what is missing, and would never send it again.
+  // After a cut, leave the old term: its leader would never resend the acknowledged entries.
   becomeFollower(node, node.cutTerm > 0 ? node.cutTerm + 1 : node.term, NOBODY)
   node.electionElapsed = start.electionElapsed ?? 0
   assert(node.electionElapsed < config.electionTicks, 'an election is never due at the start')
   return node
 }
 
-/** Follows `leader` in `term`, or nobody yet. */
+/** Becomes a follower of `leader`, which may be `NOBODY`, in `term`. */
 export function becomeFollower(node: RaftNode, term: number, leader: MemberId): void {
   resetRole(node, term)
   node.role = 'follower'
@@ -142,7 +142,7 @@ function restartElectionTimer(node: RaftNode): void {
   node.electionTimeout = electionTicks + random.below(electionTicks)
 }
 
-/** A read that waits for one leader is not answered by another. */
+/** Sets the leader. A change drops the reads that wait for the old one. */
 export function setLeader(node: RaftNode, leader: MemberId): void {
   if (node.leader === leader) return
   dropReads(node.reads, node.id)

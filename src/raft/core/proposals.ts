@@ -23,8 +23,8 @@ export function propose(node: RaftNode, proposals: readonly Proposal[]): Refusal
 }
 
 /**
- * Another member's host proposes. Nobody waits for a refusal here: a membership change that does
- * not fit is left out, and what the caps refuse is lost, as a message might be.
+ * Handles a forwarded proposal. There is no way to report a refusal: a membership change that does
+ * not fit is dropped, and so is a proposal over the limit, like a lost message.
  */
 export function handlePropose(
   node: RaftNode,

@@ -4,12 +4,12 @@ import type { ConfState, MemberId } from './types.ts'
 /** How an election stands: `lost` once no outstanding reply can still win it. */
 export type VoteResult = 'won' | 'lost' | 'pending'
 
-/** A voter's answer. `unsure`: granted, by who may have forgotten a reason to refuse. */
+/** A voter's answer. `unsure`: granted by a voter whose log may have lost entries. */
 export type Ballot = 'granted' | 'unsure' | 'refused'
 
 /**
  * The highest value that a majority of each half has reached: the commit index when `valueOf` is
- * the matched index (thesis 3.6, 4.3). Infinity when nobody votes.
+ * the matched index (thesis 3.6, 4.3). Infinity if there are no voters.
  */
 export function quorumValue(conf: ConfState, valueOf: (id: MemberId) => number): number {
   const incoming = majorityValue(conf.voters, valueOf)
@@ -23,8 +23,9 @@ function majorityValue(voters: readonly MemberId[], valueOf: (id: MemberId) => n
 }
 
 /**
- * Counts `votes`; a member without one has not answered yet. It takes a majority that is sure, or
- * all voters: then nobody has what the unsure may have lost. Joint: both halves must be won.
+ * Counts `votes`; a missing one is outstanding. Winning takes a majority of sure votes, or all
+ * voters, since then none has an entry that the unsure ones lost. A joint configuration needs both
+ * halves.
  */
 export function voteResult(conf: ConfState, votes: ReadonlyMap<MemberId, Ballot>): VoteResult {
   const incoming = majorityResult(conf.voters, votes)

@@ -19,7 +19,7 @@ export function requestRead(node: RaftNode, readId: number): Refusal | undefined
   return undefined
 }
 
-/** Another member asks: queued on the leader, passed on by anybody who knows a leader. */
+/** A peer's read request: the leader queues it, and a follower forwards it to its leader. */
 export function handleReadRequest(
   node: RaftNode,
   { from, readId }: Extract<Message, { type: 'readIndex' }>,
@@ -59,9 +59,9 @@ export function startReads(node: RaftNode): void {
 }
 
 /**
- * Whom to ask: the quickest of those heard since the latest heartbeat that make a majority with
- * this member, if there are so many; else all voters. Should one of them be lost, the next
- * heartbeat, which goes to all, confirms the round as well.
+ * The peers to ask: the fastest responders to the last heartbeat that form a majority with this
+ * member, or else all voters. If one is lost, the next heartbeat goes to all and confirms the
+ * round.
  */
 function quickQuorum({ conf, id: self, reads }: RaftNode): readonly MemberId[] {
   const heard = reads.heard.filter((id) => isVoter(conf, id))

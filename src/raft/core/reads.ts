@@ -29,7 +29,7 @@ export interface Reads {
   asked: ReadRound | undefined
   /** The latest heartbeat round of this leader's term. */
   round: number
-  /** On a leader: who was heard since the latest heartbeat, the quickest first. */
+  /** On a leader: the members that answered the latest heartbeat, fastest first. */
   heard: MemberId[]
   /** When rounds began that are not yet confirmed, at most one a tick, oldest first. */
   roundTicks: { readonly round: number; readonly tick: number }[]
@@ -40,8 +40,8 @@ export interface Reads {
   /** On a follower: asked of the leader, oldest first. */
   forwarded: ForwardedRead[]
   /**
-   * The next number for a forwarded read. Drawn high at start: a late answer to an earlier life of
-   * this member must not be taken for an answer to this one, whose host may count from 1 again.
+   * The next id for a forwarded read. Its base is random, so that a late reply from before a
+   * restart is not accepted, even if the host's ids start at 1 again.
    */
   nextWireId: number
   /** For the next Ready. */
@@ -68,7 +68,7 @@ export function createReads(random: Random): Reads {
   }
 }
 
-/** The leader is lost: this member's own reads are given back, those of others are forgotten. */
+/** The leader is lost: reports this member's reads as dropped, and forgets those of peers. */
 export function dropReads(reads: Reads, self: MemberId): void {
   for (const { readId } of reads.forwarded) reads.dropped.push(readId)
   dropOwn(reads, self, reads.asked?.requests ?? [])
@@ -87,7 +87,7 @@ function dropOwn(reads: Reads, self: MemberId, requests: readonly ReadRequest[])
   for (const { from, readId } of requests) if (from === self) reads.dropped.push(readId)
 }
 
-/** Gives back forwarded reads that got no answer within `ticksMax`: question or answer was lost. */
+/** Drops forwarded reads that got no reply within `ticksMax`. */
 export function expireForwarded(reads: Reads, now: number, ticksMax: number): void {
   let count = 0
   for (const { tick, readId } of reads.forwarded) {
@@ -98,7 +98,7 @@ export function expireForwarded(reads: Reads, now: number, ticksMax: number): vo
   if (count > 0) reads.forwarded.splice(0, count)
 }
 
-/** Takes the leader's answer; unknown numbers (given back, or of an earlier life) are ignored. */
+/** Records the leader's reply. Ids that were dropped or predate a restart are ignored. */
 export function takeAnswer(reads: Reads, wireId: number, index: number): void {
   const at = reads.forwarded.findIndex((read) => read.wireId === wireId)
   const read = reads.forwarded[at]

@@ -19,7 +19,7 @@ export function readyDue(node: RaftNode): boolean {
   return readsDue(node) || appendsDue(node)
 }
 
-/** Everything to do since the last call; the node takes it as done, but for what is reported. */
+/** Collects all effects since the last call. The host reports back only writes and applies. */
 export function takeReady(node: RaftNode): Ready {
   startReads(node)
   sendAppends(node)

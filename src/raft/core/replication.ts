@@ -143,9 +143,9 @@ export function handleHeartbeatReply(
   progress.recoveryDue = false
   node.reads.heard.push(message.from)
   progress.paused = false
-  // The word to stand may have been lost, or have come before the member could.
+  // The earlier `timeoutNow` may have been lost, or have arrived too early.
   continueTransfer(node, progress)
-  // All that filled the window may be lost. An empty append gets accepted or refused: both help.
+  // The whole window may be lost. An empty append recovers, whether accepted or refused.
   if (progress.matched < lastIndex(node.log) || progress.state === 'probe') progress.emptyDue = true
 }
 

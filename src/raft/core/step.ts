@@ -10,7 +10,7 @@ import { expireForwarded } from './reads.ts'
 import { NOBODY, type MemberId, type Message } from './types.ts'
 import { handleVoteRequest } from './vote.ts'
 
-/** One message into this member, whatever its role. */
+/** Handles one message in any role. */
 export function step(node: RaftNode, message: Message): void {
   if (message.to !== node.id || message.from === node.id) return
   learn(node, message)
@@ -48,7 +48,7 @@ export function tick(node: RaftNode): void {
   campaign(node, false)
 }
 
-/** Brings our term and the message's together. False when the message has no further effect. */
+/** Reconciles the message's term with this member's. Returns false if it needs no more handling. */
 function settleTerm(node: RaftNode, message: Message): boolean {
   // Only passed on, by members that need not know the term.
   if (message.type === 'propose' || message.type === 'readIndex') return true
@@ -63,7 +63,7 @@ function joinTerm(node: RaftNode, message: Message): boolean {
     case 'preVote':
       return message.transfer || !leaseGuards(node)
     case 'preVoteReply':
-      // A grant speaks for a term that may never come; a refusal tells of one that is there.
+      // A grant refers to a term that may never start; a refusal reports an existing one.
       if (message.reject) becomeFollower(node, term, NOBODY)
       return true
     case 'vote':
@@ -94,8 +94,9 @@ function hasLeader({ config, electionElapsed, leader }: RaftNode): boolean {
 }
 
 /**
- * See `Raft.hears`. Without a quorum check a leader that was replaced by a stranger would stay for
- * ever; and who is in no configuration, or not in its own, cannot tell who else is.
+ * See `Raft.hears`. Every sender is heard without the quorum check, since a leader replaced by an
+ * unknown member would stay forever, and by a member outside its own configuration, which cannot
+ * know the others.
  */
 export function hears(node: RaftNode, id: MemberId): boolean {
   const knows = node.config.checkQuorum && isActive(node) && hasLeader(node)
@@ -103,8 +104,8 @@ export function hears(node: RaftNode, id: MemberId): boolean {
 }
 
 /**
- * A sender behind our term is ignored, but for two that would otherwise never learn of it, since
- * pre-vote and lease keep us from deposing them by a vote: a leader and a pre-candidate.
+ * Ignores a message from an older term, but answers a leader or a pre-candidate. With pre-vote and
+ * the leader lease, they would otherwise never learn of the newer term.
  */
 function answerStale(node: RaftNode, message: Message): false {
   const { id: from, term } = node

@@ -22,14 +22,14 @@ export function continueTransfer(node: RaftNode, progress: Progress): void {
   if (node.transferee !== progress.id || progress.matched !== lastIndex(node.log)) return
   const { id: from, term } = node
   node.outbox.push({ type: 'timeoutNow', from, to: progress.id, term })
-  // Its election ignores leases, and may come late: ours is worth nothing for the rest of the term.
+  // Its election ignores leases and may come late, so the lease is void for the rest of the term.
   node.reads.leaseBroken = true
 }
 
 /**
- * A leader that no longer votes hands over to the voter that is furthest. To step down at once, as
- * thesis 4.2.2 has it, is not safe for liveness where a change counts from when it is applied: the
- * others may not know that it is committed, and then need the vote of one that has left.
+ * A leader that no longer votes transfers leadership to the most up-to-date voter. Stepping down at
+ * once (thesis 4.2.2) risks liveness when changes take effect on apply: the others may not know
+ * that the change is committed, and would then need the removed member's vote.
  */
 export function handOver(node: RaftNode): void {
   let successor: Progress | undefined

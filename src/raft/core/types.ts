@@ -40,7 +40,7 @@ export interface ConfChange {
   readonly steps: readonly ConfStep[]
 }
 
-/** Who votes and who listens. `votersOutgoing` is empty unless the configuration is joint. */
+/** The voters and learners. `votersOutgoing` is empty unless the configuration is joint. */
 export interface ConfState {
   readonly voters: readonly MemberId[]
   readonly learners: readonly MemberId[]
@@ -74,8 +74,8 @@ interface Envelope {
 }
 
 /**
- * The last entry that the sender knows to be committed. Told in elections: without a leader nobody
- * else can tell a candidate that a membership change is committed, and so who votes.
+ * The last entry that the sender knows to be committed. It is sent in elections, because without a
+ * leader a candidate cannot otherwise learn that a membership change is committed.
  */
 interface Known {
   readonly commit: number
@@ -104,7 +104,7 @@ export type Message = Envelope &
         readonly prevTerm: number
         readonly entries: readonly Entry[]
         readonly commit: number
-        /** It brings a commit index alone: to accept it says nothing new, so nobody does. */
+        /** The message only advances the commit index, so the follower does not acknowledge it. */
         readonly quiet: boolean
       }
     | {
@@ -128,7 +128,7 @@ export type Message = Envelope &
     | { readonly type: 'readIndexReply'; readonly readId: number; readonly index: number }
   )
 
-/** What is proposed: an entry that has no place yet. */
+/** An entry that has no index or term yet. */
 export type Proposal =
   | { readonly type: 'normal'; readonly data: Uint8Array }
   | { readonly type: 'conf'; readonly change: ConfChange; readonly data: Uint8Array }
@@ -158,7 +158,7 @@ export interface Write {
   readonly entries: readonly Entry[]
   readonly hardState: HardState | undefined
   readonly snapshot: SnapshotMeta | undefined
-  /** Messages that promise this write: sent only once it is durable. */
+  /** Messages that acknowledge this write, and may be sent only once it is durable. */
   readonly replies: readonly Message[]
 }
 
@@ -206,7 +206,7 @@ export interface RaftStatus {
   readonly commit: number
   readonly applied: number
   readonly lastIndex: number
-  /** The term that this life began with if its log was cut (`RaftStart.isCut`), else 0. */
+  /** The term at startup if the log was cut (`RaftStart.isCut`); otherwise 0. */
   readonly cutTerm: number
   readonly transferee: MemberId
   readonly conf: ConfState
@@ -224,8 +224,8 @@ export type Refusal = 'noLeader' | 'tooMuch' | 'confPending' | 'notMember'
 export interface RaftConfig {
   readonly id: MemberId
   /**
-   * Ticks without a leader before an election; each is drawn from [electionTicks, 2 *
-   * electionTicks). A campaign that found somebody silent or against it may be repeated sooner.
+   * The election timeout is drawn from [electionTicks, 2 * electionTicks) ticks. A campaign that
+   * met silence or a refusal may be retried sooner.
    */
   readonly electionTicks: number
   readonly heartbeatTicks: number
@@ -239,7 +239,7 @@ export interface RaftConfig {
   readonly inflightMessagesMax: number
   readonly inflightBytesMax: number
   readonly uncommittedBytesMax: number
-  /** Of `Ready.committed`, a Ready. */
+  /** The limit on entries that are handed out and not yet applied. */
   readonly committedBytesMax: number
   readonly random: Random
 }
@@ -251,16 +251,15 @@ export interface RaftStart {
   /** Everything up to here is in the state machine. */
   readonly applied: number
   /**
-   * Ticks of the first election timeout that count as passed, fewer than `electionTicks`; 0 unless
-   * said. A member that was down has heard no leader, so a cluster that starts need not wait it
-   * out. One that runs is safe from the haste by pre-vote only: without it, a higher term would
-   * reach its leader.
+   * Ticks of the first election timeout that count as elapsed, below `electionTicks`; 0 by default.
+   * This shortens a cluster's first election. It needs pre-vote, or a restarted member's higher
+   * term would depose a running leader.
    */
   readonly electionElapsed?: number
   /**
-   * The log may have lost entries at its end that were acknowledged; term and vote are whole. This
-   * member's votes are unsure until it has an entry of a later term, and count only in an election
-   * that is unanimous. To be said at every start until such an entry is durable.
+   * The log may have lost acknowledged entries at its end; term and vote are intact. Until this
+   * member has an entry of a later term, its votes count only in a unanimous election. The host
+   * must set this on every start until such an entry is durable.
    */
   readonly isCut?: boolean
 }
@@ -272,8 +271,8 @@ export interface RaftStart {
 export interface Raft {
   tick(): void
   /**
-   * So many ticks of time have passed in this life, however often `tick` was called: a host that
-   * was held up has called it less. To be told before each Ready where reads go by the lease.
+   * Reports the real time since the start, in ticks: a delayed host calls `tick` less often. With
+   * lease reads it must be called before each Ready.
    */
   passed(ticks: number): void
   step(message: Message): void
@@ -281,7 +280,7 @@ export interface Raft {
    * Appends here or forwards to the leader. On a follower an accepted proposal may still be lost.
    */
   propose(proposals: readonly Proposal[]): Refusal | undefined
-  /** Asks for a linearizable read point; `readId` is unique in this member's life. */
+  /** Requests a read index. `readId` must be unique since this member started. */
   readIndex(readId: number): Refusal | undefined
   /** Stands for election at once (after pre-vote, where that is on). */
   campaign(): void
@@ -297,14 +296,14 @@ export interface Raft {
   applyConf(change: ConfChange | undefined): ConfState
   reportUnreachable(id: MemberId): void
   /**
-   * A peer's process has most likely ended. Where it led, its voters need not wait for it to be
-   * silent so long as a leader may be. Harmless when it is not so.
+   * Reports that a peer's process has probably exited. If it was the leader, the election starts
+   * without the usual timeout. A false report is harmless.
    */
   reportGone(id: MemberId): void
   reportSnapshot(id: MemberId, ok: boolean): void
   /**
-   * Whether to hear somebody at all. Who is not in the configuration is no member, or was added
-   * while this one was away; the latter can wait until its leader is silent.
+   * Whether to accept messages from `id`. A sender outside the configuration is either not a member
+   * or was added while this one was away, and can wait until the known leader falls silent.
    */
   hears(id: MemberId): boolean
   status(): RaftStatus

@@ -3,7 +3,7 @@ import { isUpToDate, known } from './log.ts'
 import { isUnsure, type RaftNode } from './node.ts'
 import { NOBODY } from './types.ts'
 
-/** Answers a candidate, whoever it is: it may be a member whose admission we have not applied. */
+/** Answers any candidate: it may be a member whose addition is not applied here yet. */
 export function handleVoteRequest(node: RaftNode, message: VoteRequest): void {
   const { from, term, type } = message
   const free = node.vote === NOBODY && node.leader === NOBODY
@@ -22,7 +22,7 @@ export function handleVoteRequest(node: RaftNode, message: VoteRequest): void {
     return
   }
   node.vote = from
-  // Where all must agree only the longest log wins: those who refused this one stand first.
+  // A unanimous election needs the longest log, so let the voters that refused campaign first.
   node.electionElapsed = isUnsure(node) ? -node.config.electionTicks : 0
   node.promises.push({ type: 'voteReply', ...reply })
 }

@@ -7,7 +7,7 @@ export interface LogBefore extends LogReader {
   hardState(): HardState
 }
 
-/** Asserts what raft owes its log: a write that breaks it must not reach the disk. */
+/** Asserts the log's invariants, so that a write that breaks them never reaches the disk. */
 export function checkAppend({ snapshot, entries, hardState }: MergedWrite, log: LogBefore): void {
   const before = log.hardState()
   const { term, commit } = hardState ?? before

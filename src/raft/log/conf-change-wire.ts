@@ -34,5 +34,5 @@ export function decodeConfChange(bytes: Uint8Array): {
 
 function nameOf<Name extends string>(names: Readonly<Record<Name, number>>, value: number): Name {
   for (const name in names) if (names[name] === value) return name
-  throw new DecodeError('malformed', `a membership change of a kind that is not known: ${value}`)
+  throw new DecodeError('malformed', `unknown type of membership change: ${value}`)
 }

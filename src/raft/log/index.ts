@@ -1,12 +1,12 @@
 /**
- * raftlog: the durable Raft log and hard state of one member, on one store of a Disk.
+ * raft/log: the durable Raft log and hard state of one member, in one store of a Disk.
  *
- * Entries lie in packed records with checksums, one batch of the disk an append, and readers see
- * them once they are durable. Invariants owned: entries, hard state and the start of the log change
- * together or not at all; no index is missing between first and last; a log that lost what was
- * committed is never opened; nothing is truncated that the state has not synced. Its twin in memory
- * is the same code on sim's MemoryDisk. It must never retry a failed write, know what an entry
- * means, or touch a file: it reads bytes of LevelDB's own log only when they are handed to it.
+ * Entries are stored in packed, checksummed records, one disk batch per append, and become readable
+ * once durable. Invariants: entries, hard state and the log's start change atomically; no index is
+ * missing between first and last; a log that lost committed entries is never opened; only entries
+ * covered by synced state are truncated. The simulator runs the same code on its MemoryDisk. This
+ * module never retries a failed write, interprets an entry or opens a file. The `level-*` files
+ * parse LevelDB's formats from bytes that the caller supplies.
  */
 export { decodeConfChange, encodeConfChange } from './conf-change-wire.ts'
 export { liveFiles, type LiveFiles } from './level-manifest.ts'

@@ -17,7 +17,7 @@ const FIRST_LOG = 2
 const DELETED_FILE = 6
 const NEW_FILE = 7
 
-/** What a LevelDB directory consists of; what else lies there is left of a crash. */
+/** The live files of a LevelDB directory. Any other file is left over from a crash. */
 export interface LiveFiles {
   /** The first key of each table, by its number. */
   readonly tables: ReadonlyMap<number, Uint8Array>
@@ -28,8 +28,8 @@ export interface LiveFiles {
 }
 
 /**
- * Reads that from the bytes of its manifest, a log of edits. Undefined when it does not read, which
- * LevelDB finds out too.
+ * Reads the live files from a manifest, which is a log of edits. Undefined if it cannot be parsed,
+ * which LevelDB detects too.
  */
 export function liveFiles(manifest: Uint8Array): LiveFiles | undefined {
   const live = { tables: new Map<number, Uint8Array>(), firstLog: 0 }

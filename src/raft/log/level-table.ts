@@ -35,7 +35,7 @@ export function tableFault(bytes: Uint8Array): string | undefined {
   const [meta, index] = readFooter(bytes)
   const fault = blockFault(bytes, meta) ?? blockFault(bytes, index)
   if (fault !== undefined || index === undefined || meta === undefined) return fault
-  // Keelson never compresses; what somebody else has is LevelDB's to read.
+  // Keelson never compresses tables. A compressed one is left to LevelDB.
   if (!isPlain(bytes, index)) return undefined
   for (const handle of [...handlesIn(bytes, index), ...handlesIn(bytes, meta)]) {
     const inBlock = blockFault(bytes, handle)
@@ -79,9 +79,9 @@ function isPlain(bytes: Uint8Array, { offset, size }: Handle): boolean {
 }
 
 function blockFault(bytes: Uint8Array, handle: Handle | undefined): string | undefined {
-  if (handle === undefined) return 'a block that is nowhere'
+  if (handle === undefined) return 'an invalid block handle'
   const { offset, size } = handle
-  if (offset + size + TRAILER_BYTES > bytes.length) return 'a block behind the end'
+  if (offset + size + TRAILER_BYTES > bytes.length) return 'a block beyond the end of the file'
   const end = offset + size + 1
   const stored = new DataView(bytes.buffer, bytes.byteOffset + end, 4).getUint32(0, true)
   if (stored === maskedSum(crc32c(bytes.subarray(offset, end)))) return undefined

@@ -20,9 +20,10 @@ const FRAGMENT_TYPES: readonly (FragmentType | undefined)[] = [
 ]
 
 /**
- * - `short`: the file ends within it, as when it was being written when all stopped.
- * - `changed`: it was whole once, and may well have been reported.
- * - `zeroed`: it reads as zeros, which were never written, or are what a disk has made of it since.
+ * How the last batch is torn:
+ * - `short`: the file ends inside it, as after a crash during the write.
+ * - `changed`: it was once complete, and may have been acknowledged.
+ * - `zeroed`: it reads as zeros, which were either never written or caused by the disk.
  */
 export type TornHow = 'short' | 'zeroed' | 'changed'
 
@@ -42,7 +43,7 @@ export type WalVerdict =
     }
   | { readonly type: 'damaged'; readonly offset: number; readonly fault: string }
 
-/** Whether a file that is still being written may look so. */
+/** Whether this is normal for a file that is still being written. */
 export function isSound(verdict: WalVerdict): boolean {
   return verdict.type === 'whole' || (verdict.type === 'torn' && verdict.how === 'short')
 }
@@ -235,7 +236,7 @@ function isBegun(bytes: Uint8Array, at: number, goesOn: boolean): boolean {
   })
 }
 
-/** LevelDB turns sums before storing them, so that sums of bytes that hold sums stay strong. */
+/** LevelDB masks checksums, so that a checksum over data that contains checksums stays strong. */
 export function maskedSum(sum: number): number {
   return (((sum >>> 15) | (sum << 17)) + MASK_DELTA) >>> 0
 }

@@ -1,11 +1,11 @@
 import { DiskError } from '../../base/index.ts'
 
-/** What a person does about a store that is damaged. */
+/** The advice given to an operator about a damaged store. */
 export const DAMAGE_ADVICE =
   'with healthy peers, delete the data directory of this member and start it after keelson ' +
   'member rejoin; with none, keep it and try keelson recover, or restore a snapshot'
 
-/** What is wrong, for who needs no advice. */
+/** The error's message without the advice. */
 export function damageText({ message }: Error): string {
   return message.replace(`; ${DAMAGE_ADVICE}`, '')
 }

@@ -9,7 +9,7 @@ export const HEAD_KEY: Uint8Array = Uint8Array.of('h'.charCodeAt(0))
 /** Where the position before the first entry is. */
 export const START_KEY: Uint8Array = Uint8Array.of('m'.charCodeAt(0))
 
-/** Left to the disk, which numbers the batches there to notice when it has lost some. */
+/** Reserved for the disk layer, which numbers batches here to detect lost ones. */
 export const NOTE_KEY: Uint8Array = Uint8Array.of('i'.charCodeAt(0))
 
 /** All packed records, and nothing else. */

@@ -2,9 +2,7 @@ import { assert, crc32c, readVarint, varintBytes, writeVarint } from '../../base
 import type { Entry } from '../core/index.ts'
 import { decodeConfChange, encodeConfChange } from './conf-change-wire.ts'
 
-/**
- * Of entry data in one packed record; what has more is cut, so that reads of old ones stay short.
- */
+/** The limit on entry data in one record, which keeps reads of old entries short. */
 export const RECORD_BYTES_MAX = 1024 * 1024
 
 /** Format of a record; raised when an older Keelson could not read it. */

@@ -27,8 +27,8 @@ import type { TermRuns } from './term-runs.ts'
 /** Of the newest entries, kept in memory until they are applied, and for followers close behind. */
 export const TAIL_BYTES_MAX = 16 * 1024 * 1024
 /**
- * Applied entries that stay in memory. Few: each one that lives on is copied twice by the
- * collector, and a follower further behind is served by records of many entries.
+ * How many applied entries stay in memory. Few, because the garbage collector copies each survivor
+ * twice, and a follower further behind is served from records of many entries.
  */
 const APPLIED_KEPT = 512
 /** Old records kept decoded: as many followers may be far behind, each at its own place. */
@@ -36,14 +36,14 @@ const COLD_KEPT = 4
 /** Truncated records deleted in one batch: about a millisecond. The rest waits for the next. */
 export const DELETES_MAX = 500
 /**
- * Deleted records that may still lie in the store's files: it gives their room back when it comes
- * by, which may be never, and a start reads all that lies there.
+ * The store is compacted after this many bytes of deletions. LevelDB might otherwise never reclaim
+ * them, and startup reads them all.
  */
 const DELETED_BYTES_MAX = 32 * 1024 * 1024
 
 /** What a log needs beside its store. */
 export interface RaftLogOptions {
-  /** The store's name in messages: where a person finds it. */
+  /** The store's path as shown in messages. */
   readonly path: string
   /** The newest state that could be sent to a member that needs truncated entries. */
   readonly snapshot: () => SnapshotMeta | undefined
@@ -89,7 +89,7 @@ export async function openRaftLog(store: DiskStore, options: RaftLogOptions): Pr
  * the `append` that brought it has resolved, which is when raft hears `persisted`.
  */
 export class RaftLog implements LogReader {
-  /** Damage that was found when it was opened and that cost nothing, in words. */
+  /** Describes damage found on opening, in entries that the state already covers. */
   readonly skipped: string | undefined
   readonly #store: DiskStore
   readonly #options: RaftLogOptions
@@ -100,10 +100,10 @@ export class RaftLog implements LogReader {
   #hardState: HardState
   #lastIndex: number
   #garbage: number[]
-  /** Of truncated records since the store was last told to give room back. */
+  /** Bytes of truncated records since the store was last compacted. */
   #deletedBytes = 0
   #writtenBytes = 0
-  /** What memory knows and the store does not yet: it goes with the next batch. */
+  /** Changes that are only in memory, and go to the store with the next batch. */
   #startWaits = false
   #hardStateWaits = false
   #busy = false
@@ -177,7 +177,7 @@ export class RaftLog implements LogReader {
     return { next, fault: fault && `the record of index ${first} does not read (${fault})` }
   }
 
-  /** Of its store. */
+  /** Scrubs the files of the log's store. */
   scrubFiles(): ReturnType<DiskStore['scrubFiles']> {
     return this.#store.scrubFiles()
   }
@@ -192,9 +192,8 @@ export class RaftLog implements LogReader {
   }
 
   /**
-   * Throws a `damaged` DiskError when log and state do not join: one of them was lost in part. A
-   * state ahead of the log is one that was swapped in just before a crash: the host first appends
-   * its snapshot.
+   * Throws a `damaged` DiskError if the log and the state do not meet, so one has lost data. For a
+   * state that was installed just before a crash, the host must append its snapshot first.
    */
   checkJoins(applied: number): void {
     const { path } = this.#options
@@ -226,10 +225,10 @@ export class RaftLog implements LogReader {
   }
 
   /**
-   * Makes writes durable, in one synced batch: packed entries, hard state and start together or not
-   * at all. One call at a time; the caller merges what waits. Rejects with a {@link DiskError}, and
-   * then nothing may be appended any more. A commit index alone is no reason to write (it is
-   * learned anew after a crash, thesis 3.8): it goes with the next batch, or at `close`.
+   * Makes writes durable in one synced, atomic batch. One call at a time; the caller merges waiting
+   * writes. After a {@link DiskError} nothing more may be appended. A commit index alone causes no
+   * write, since it is relearned after a crash (thesis 3.8): it goes with the next batch, or at
+   * `close`.
    */
   async append(writes: readonly Write[]): Promise<void> {
     assert(!this.#busy, 'one append is in flight at a time')
@@ -327,7 +326,7 @@ export class RaftLog implements LogReader {
   #giveBack(): void {
     this.#deletedBytes = 0
     this.#store.compact(recordsBefore(this.firstIndex())).catch(() => {
-      // What is wrong with the disk the next write meets too.
+      // The next write reports any disk failure.
     })
   }
 

@@ -4,7 +4,7 @@ import { RECORD_RANGE, firstOfKey } from './log-key.ts'
 import { decodeRecord } from './packed-record.ts'
 import { checkRecord, readStart } from './recover-log.ts'
 
-/** All entries of a log that nobody writes, from its first; for people and judges of a run. */
+/** Yields all entries of a log that is not being written, for debugging and checkers. */
 export async function* readLog(store: DiskStore, path: string): AsyncGenerator<Entry> {
   const start = readStart(store, path)
   let held: readonly Entry[] = []

@@ -10,7 +10,7 @@ export class RecordIndex {
     return this.#firsts.length
   }
 
-  /** Of the first record; infinite without one. */
+  /** The first index of the first record; infinite if there is none. */
   get first(): number {
     return this.#firsts[0] ?? Infinity
   }

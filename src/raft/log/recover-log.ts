@@ -19,7 +19,7 @@ export interface RecoveredLog {
   readonly records: RecordIndex
   /** First indexes of records that are truncated away and not yet deleted. */
   readonly garbage: readonly number[]
-  /** Damage that cost nothing, in words: the log now starts behind it. */
+  /** Describes damage in entries that the state covers. The log now starts after them. */
   readonly skipped: string | undefined
 }
 
@@ -37,7 +37,7 @@ export async function recoverLog(
   const scan = new LogScan(path, readStart(store, path), applied)
   for await (const slice of store.scan(RECORD_RANGE)) {
     for (const [key, record] of slice) {
-      if (!isRecordKey(key)) throw damagedLog(path, 'a key in its store does not read')
+      if (!isRecordKey(key)) throw damagedLog(path, 'a key in its store is malformed')
       scan.take(firstOfKey(key), record)
     }
   }
@@ -59,7 +59,7 @@ export function readStart(store: DiskStore, path: string): Position {
   const bytes = store.get(START_KEY)
   if (bytes === undefined) return { index: 0, term: 0 }
   const start = decodeStart(bytes)
-  if (start === undefined) throw damagedLog(path, 'the mark of its start does not check')
+  if (start === undefined) throw damagedLog(path, 'its start marker has a bad checksum')
   return start
 }
 
@@ -69,7 +69,7 @@ function readHead(store: DiskStore, path: string): LogHead {
     return { hardState: { term: 0, vote: 0n, commit: 0 }, end: { index: 0, term: 0 } }
   }
   const head = decodeHead(bytes)
-  if (head === undefined) throw damagedLog(path, 'its hard state does not check')
+  if (head === undefined) throw damagedLog(path, 'its hard state has a bad checksum')
   return head
 }
 
@@ -148,8 +148,8 @@ class LogScan {
   }
 
   /**
-   * What is lost before this record is in the state: for the log it is as if it was truncated.
-   * Entries that are not applied may have been promised, so to lose one is damage.
+   * Treats the log as truncated before this record, if the state covers the lost entries. Unapplied
+   * entries may have been acknowledged, so losing one is damage.
    */
   #startAnew(first: number, termBefore: number, damage: string): void {
     if (first - 1 > this.#applied) throw damagedLog(this.#path, damage)

@@ -49,8 +49,8 @@ t.test('a bit that flips anywhere in a record is found, and the record named', a
 
 t.test('a bit that flips in the hard state or the start is found', async (t) => {
   for (const [key, name] of [
-    [HARD_STATE, /hard state does not check/],
-    [START, /mark of its start does not check/],
+    [HARD_STATE, /hard state has a bad checksum/],
+    [START, /start marker has a bad checksum/],
   ] as const) {
     const store = await filled()
     const value = store.get(key) ?? EMPTY_BYTES

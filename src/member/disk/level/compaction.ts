@@ -1,7 +1,6 @@
 /**
- * LevelDB compacts all that it is asked to at once, and removes the files that it has replaced
- * while reads and writes wait: a thousand of them took 1 to 2 s. So it is asked for little at a
- * time: so many bytes are about ten files.
+ * LevelDB compacts a whole range at once, and blocks reads and writes while it removes the replaced
+ * files: a thousand took 1 to 2 s. So ranges are split into parts of about ten files.
  */
 const PART_BYTES = 16 * 1024 * 1024
 /** Keys that begin with the same bytes stay together. */
@@ -14,10 +13,7 @@ export interface Compactable {
   compactRange(first: Uint8Array, last: Uint8Array): Promise<void>
 }
 
-/**
- * Gives back what was overwritten and deleted between two keys, part after part, until `isWanted`
- * says no. Where nothing was, LevelDB has nothing to do.
- */
+/** Compacts the range between two keys part by part, until `isWanted` returns false. */
 export async function compactParts(
   db: Compactable,
   first: Uint8Array,
@@ -29,7 +25,7 @@ export async function compactParts(
   const isSmall = (await db.approximateSize(first, last)) <= PART_BYTES
   if (isSmall || middle === undefined) return db.compactRange(first, last)
   for (const [from, to] of [[first, middle] as const, [middle, last] as const]) {
-    // Most of what keys could be is empty.
+    // Most of the key space is empty.
     if ((await db.approximateSize(from, to)) > 0) await compactParts(db, from, to, isWanted)
   }
 }

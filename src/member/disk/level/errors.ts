@@ -2,8 +2,8 @@ import { DiskError, errorText, InvariantError, KeelsonError } from '../../../bas
 import { DAMAGE_ADVICE } from '../../../raft/log/index.ts'
 
 /**
- * Any failure of LevelDB or of a file as a {@link DiskError}: what failed at `path`, and what a
- * person does about it. Fatal to the process, all of them: nothing is tried again.
+ * Converts a LevelDB or file error into a {@link DiskError} that says what failed at `path` and
+ * what to do about it. The failed operation is never retried.
  */
 export function levelError(error: unknown, path: string): DiskError {
   if (error instanceof DiskError) return error
@@ -33,7 +33,7 @@ export async function asDiskError<T>(path: string, work: () => Promise<T>): Prom
   try {
     return await work()
   } catch (error) {
-    // Whoever is shown records says himself what is wrong with them.
+    // An error from a record visitor already describes the problem.
     if (error instanceof KeelsonError || error instanceof InvariantError) throw error
     throw levelError(error, path)
   }

@@ -3,7 +3,7 @@ import { constants } from 'node:fs'
 import { link, mkdir, open, readdir, rename, rm, stat, type FileHandle } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 
-/** What a file is called until it is whole, and a directory once it is being removed. */
+/** Suffixes for a file that is still being written, and a directory that is being removed. */
 const ASIDE = '.aside'
 export const REMOVING = '.removing'
 
@@ -13,7 +13,7 @@ export async function replaceFile(path: string, bytes: Uint8Array): Promise<void
   try {
     await writeSynced(aside, bytes)
   } catch (error) {
-    // Of a full disk it would keep what was written so far.
+    // On a full disk the partial file would keep its space.
     await rm(aside, { force: true })
     throw error
   }
@@ -22,7 +22,7 @@ export async function replaceFile(path: string, bytes: Uint8Array): Promise<void
   await syncFolder(dirname(path))
 }
 
-/** Makes a file as durably. One that is there stays: of several who make it at once, one does. */
+/** Creates a file durably, unless it exists. Of several concurrent callers, one wins. */
 export async function createFile(path: string, bytes: Uint8Array): Promise<void> {
   const aside = `${path}.${randomUUID()}${ASIDE}`
   await writeSynced(aside, bytes)
@@ -51,7 +51,7 @@ export async function syncFolder(path: string): Promise<void> {
   await syncAt(path, constants.O_RDONLY | constants.O_DIRECTORY)
 }
 
-/** Makes a file durable that others write. Nothing when it is gone. */
+/** Syncs a file that LevelDB writes. Does nothing if it is gone. */
 export async function syncFile(path: string): Promise<void> {
   try {
     await syncAt(path, constants.O_RDONLY)
@@ -116,7 +116,7 @@ export async function readIfThere(
   }
 }
 
-/** The same; undefined also where the device cannot read it any more. */
+/** Like `readIfThere`, but also undefined after an I/O error. */
 export function readIfReadable(path: string): Promise<Uint8Array | undefined> {
   return readIfThere(path).catch((error: unknown) => {
     if (hasCode(error, 'EIO')) return undefined

@@ -11,14 +11,14 @@ import { readLevelTables } from './tables.ts'
 import { checkLevelWal } from './wal-check.ts'
 import { noteCut, readCut } from '../../repair/log-cut.ts'
 
-/** The store whose every batch may have been promised to somebody. */
+/** The Raft log's store, in which every batch may have been acknowledged. */
 const LOG = 'log'
 
 /**
- * The directories of one member under `root`, made when it is first written to: stores are LevelDB,
- * small files are files. Opening a store checks its files first: the torn end of a last write is
- * cut and said in `log`, damage anywhere else is refused. A log that may have lost what it had
- * reported as durable is noted as cut.
+ * The {@link Disk} of one member under `root`, which is created on the first write. Stores are
+ * LevelDB directories. Opening a store checks its files first: a torn last write is cut off and
+ * logged, and any other damage is refused. A log that may have lost durable writes is marked as
+ * cut.
  */
 export function createLevelDisk(root: string, log: Log, options: LevelDiskOptions = {}): Disk {
   return new LevelDisk(root, log, options)
@@ -27,7 +27,7 @@ export function createLevelDisk(root: string, log: Log, options: LevelDiskOption
 /** `World.logDevice` of the member under `root`. */
 export async function logDeviceOf(root: string, log: Log): Promise<Disk | undefined> {
   const around = dirname(await linkedFolder(join(root, LOG)))
-  // What keeps it from being looked at is told when the log is opened.
+  // If this fails, opening the log reports the reason.
   const found = await stat(around).catch(() => undefined)
   const isApart = found !== undefined && found.dev !== (await stat(root)).dev
   return isApart ? createLevelDisk(around, log) : undefined
@@ -43,7 +43,7 @@ class LevelDisk implements Disk {
   readonly #log: Log
   readonly #neverSync: boolean
   readonly #opened = new Set<string>()
-  /** Settles with the newest small file: they share the names that they are written under. */
+  /** The last queued file write. Writes are serialised because they share temporary names. */
   #lastFile: Promise<void> = Promise.resolve()
 
   constructor(root: string, log: Log, { neverSync = false }: LevelDiskOptions) {
@@ -100,7 +100,7 @@ class LevelDisk implements Disk {
       if (within) throw new DiskError('locked', `${this.#resolve(opened)} is open: not removed`)
     }
     await asDiskError(at, async () => {
-      // A link stays, for what comes after.
+      // Keep a symlink, so that the next store is created in the same place.
       const place = await linkedFolder(at)
       await rm(place + REMOVING, { recursive: true, force: true })
       try {
@@ -136,7 +136,7 @@ class LevelDisk implements Disk {
       }),
     )
     this.#lastFile = turn.catch(() => {
-      // Whoever wrote it hears of it; the next file stands on its own.
+      // The writer gets this error. The next write is independent of it.
     })
     return turn
   }
@@ -153,7 +153,7 @@ class LevelDisk implements Disk {
     await readLevelTables(folder, visit)
     const noted = path === LOG ? await readNotedEnd(folder) : undefined
     const isAccountedFor = torn === undefined || (torn.how === 'short' && noted?.isExact === true)
-    // Before LevelDB cuts it: nothing tells of it any more then.
+    // Record this before LevelDB cuts off the torn tail, which destroys the evidence.
     if (path === LOG && !isAccountedFor) await this.#doubtEnd()
     const store = await openLevelStore(folder, {
       onClose: () => this.#opened.delete(path),
@@ -175,19 +175,19 @@ class LevelDisk implements Disk {
     return store
   }
 
-  /** Holds a log against the note of its last life, and begins that of this one. */
+  /** Checks the log against the end note of its last run, and starts a new note. */
   async #followEnd(store: LevelStore, folder: string, noted: NotedEnd | undefined): Promise<void> {
     const batches = batchesIn(store)
     if (noted !== undefined && noted.batches > batches) {
       await noteCut(this, `the log has lost ${noted.batches - batches} of its synced writes`)
     } else if (noted === undefined && batches > 0) {
-      this.#log.warn('the note of how far the log had come does not read', { folder })
+      this.#log.warn('the END file of the log is missing or unreadable', { folder })
       await this.#doubtEnd()
     }
     store.endNote = await EndNote.begin(folder, batches)
   }
 
-  /** A loss that is known already stays known. */
+  /** Marks the log as cut, without overwriting a known loss. */
   async #doubtEnd(): Promise<void> {
     if ((await readCut(this)) === undefined) await noteCut(this)
   }

@@ -18,14 +18,14 @@ import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 
 /**
- * Of a slice of a scan; whichever is reached first. Another thread reads it, and to wake that takes
- * as long as to work on 64 KiB.
+ * The limits of one scan slice. Another thread reads it, and waking that thread costs as much as
+ * processing 64 KiB.
  */
 const SLICE_RECORDS = 256
 const SLICE_BYTES = 256 * 1024
-/** Of a batch, that are copied in about a millisecond. */
+/** A batch is copied in pieces of this size, about a millisecond each. */
 const PIECE_BYTES = 512 * 1024
-/** A smaller store is not worth the time that it takes to open one. */
+/** A smaller store is not worth reopening to release its memory. */
 const RELEASE_BYTES = 16 * 1024 * 1024
 /** No store has keys before or behind these. */
 const FIRST_KEY = Uint8Array.of(0)
@@ -36,9 +36,9 @@ type DbSnapshot = ReturnType<Db['snapshot']>
 type Slice = readonly (readonly [Uint8Array, Uint8Array])[]
 
 export interface LevelStoreOptions {
-  /** Follows its close. */
+  /** Called after the store has closed. */
   readonly onClose: () => void
-  /** Batches that want to be durable are written like others. */
+  /** Ignore `sync` on batches. */
   readonly neverSync: boolean
 }
 
@@ -55,8 +55,8 @@ export async function openLevelStore(
 }
 
 /**
- * Op by op, which costs a quarter of what the same as one array does. LevelDB copies all of it
- * here: of a large batch in pieces, between which others have their turn.
+ * Uses a chained batch, which costs a quarter of an array batch. LevelDB copies the data on this
+ * thread, so a large batch yields to the event loop between pieces.
  */
 async function writeBatch(db: Db, writes: readonly DiskWrite[], sync: boolean): Promise<void> {
   const batch = db.batch()
@@ -76,7 +76,7 @@ async function writeBatch(db: Db, writes: readonly DiskWrite[], sync: boolean): 
 
 /** One LevelDB directory as a {@link DiskStore}. */
 export class LevelStore implements DiskStore {
-  /** Of the store of a raft log; closed with it. */
+  /** Set only on the Raft log's store, and closed with it. */
   endNote: EndNote | undefined
   readonly #db: Db
   readonly #folder: string
@@ -102,7 +102,7 @@ export class LevelStore implements DiskStore {
     this.#assertOpen()
     const turn = this.#last.then(() => this.#write(writes, sync && !this.#options.neverSync))
     this.#last = turn.catch(() => {
-      // Whoever wrote it hears of it, and so does everyone who writes after.
+      // The writer gets this error, and so does every later write.
     })
     return turn
   }
@@ -146,7 +146,7 @@ export class LevelStore implements DiskStore {
     const work = () => asDiskError(this.#folder, () => compactParts(db, gte, lt, isWanted))
     const turn = this.#compacted.then(work)
     this.#compacted = turn.catch(() => {
-      // Whoever asked for it hears of it.
+      // The caller gets this error.
     })
     return turn
   }
@@ -229,7 +229,7 @@ async function* scanFrom(
   const iterator = db.iterator(snapshot === undefined ? bounds : { ...bounds, snapshot })
   const read = () => {
     const slice = asDiskError(folder, () => iterator.nextv(SLICE_RECORDS))
-    // Whoever comes for it hears of a failure.
+    // The error surfaces when the slice is awaited.
     slice.catch(() => {})
     return slice
   }

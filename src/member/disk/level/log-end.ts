@@ -6,18 +6,18 @@ import { crc32c, equalBytes, type DiskStore, type DiskWrite } from '../../../bas
 import { HEAD_KEY, NOTE_KEY } from '../../../raft/log/index.ts'
 import { readIfReadable, replaceFile } from './files.ts'
 
-// A log that has lost its last batches looks like one to which they were never written. So each
-// batch carries its number, which is noted in another file once the batch is synced, and before
-// anybody is told of that. Nobody waits for the note's own sync: it is exact after a crash of the
-// process, and a moment behind after one of the machine.
+// A log that has lost its last batches looks as if they were never written. So each batch carries a
+// number, which is noted in another file after the batch is synced and before it is acknowledged.
+// The note's own sync is not awaited: it is exact after a process crash, and slightly behind after
+// a machine crash.
 
-/** Among LevelDB's files, which leaves it alone: it comes and goes with the log. */
+/** The note's file. It is in LevelDB's directory, so it is created and removed with the log. */
 const END = 'END'
-/** So long a note is in the kernel's cache alone. */
+/** How long a note may stay unsynced. */
 const SYNC_AFTER_MS = 100
 /**
- * After a batch that took less, the note is written in this thread: to wake another would cost a
- * lone put a fifth more. A slower disk may be busy, and hold up even a write to its cache.
+ * After a batch faster than this, the note is written synchronously: waking a thread would slow a
+ * single put by a fifth. A slower disk may be busy, and block even a cached write.
  */
 const QUICK_MS = 5
 /** The number of the batch (8), the boot (36), CRC-32C (4). */
@@ -35,7 +35,7 @@ const syncFd = promisify(fdatasync)
 export interface NotedEnd {
   /** Counts all that was ever synced, and so grows even where a leader takes entries back. */
   readonly batches: number
-  /** The machine has been up since, so that no later batch was reported as durable. */
+  /** The machine has not rebooted since, so no later batch was reported as durable. */
   readonly isExact: boolean
 }
 
@@ -104,7 +104,7 @@ export class EndNote {
     await closeFd(this.#fd)
   }
 
-  /** The timer stays set until its sync is through: a disk that hangs holds one thread, not all. */
+  /** The timer stays set until its sync ends, so that a hung disk blocks only one thread. */
   #syncSoon(): void {
     this.#timer ??= setTimeout(() => void (this.#syncing = this.#sync()), SYNC_AFTER_MS).unref()
   }

@@ -4,9 +4,9 @@ import { DataDirError } from '../data-dir.ts'
 import { makeFolder, namesIn, syncFolder } from './files.ts'
 
 /**
- * Has the log of the member in `folder` live in `walDir`, by a link: so who opens the data
- * directory later finds it without being told. Throws DataDirError when the log is elsewhere
- * already, or when `walDir` holds another.
+ * Places the log of the member in `folder` under `walDir` with a symlink, so that later starts and
+ * tools find it without a flag. Throws DataDirError if the log is already elsewhere, or if `walDir`
+ * holds another member's log.
  */
 export async function placeLog(folder: string, walDir: string): Promise<void> {
   const link = join(folder, 'log')

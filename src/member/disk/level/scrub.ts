@@ -19,7 +19,7 @@ export async function* scrubLevelFiles(
   const isDamaged = written === undefined ? await isNeeded() : !isSound(inspectWal(written).verdict)
   if (isDamaged) await flush()
   // LevelDB does not say when that fails.
-  if (isDamaged && (await isNeeded())) throw damage(wal, 'it does not read, and was not replaced')
+  if (isDamaged && (await isNeeded())) throw damage(wal, 'it is unreadable, and was not replaced')
   yield { file: wal, bytes: written?.length ?? 0, isMended: isDamaged }
 
   for (const number of (await liveIn(folder)).tables.keys()) {
@@ -35,6 +35,6 @@ export async function* scrubLevelFiles(
 
 async function liveIn(folder: string): Promise<LiveFiles> {
   const live = await readManifest(folder)
-  if (live?.isSound !== true) throw damage(folder, 'its manifest does not read')
+  if (live?.isSound !== true) throw damage(folder, 'its manifest is unreadable')
   return live
 }

@@ -20,7 +20,7 @@ import {
 } from '../../../raft/log/index.ts'
 import { readIfThere, walFiles } from './files.ts'
 
-/** After so many bytes others have their turn. */
+/** The merge yields to the event loop after this many bytes. */
 const SLICE_BYTES = 512 * 1024
 
 /** A table by its file, and the first key in it. */
@@ -29,7 +29,7 @@ interface Table {
   readonly firstKey: Uint8Array
 }
 
-/** Writes in their order, the first of which is the next. */
+/** A sorted sequence of writes, with the next one read ahead. */
 interface Run {
   next: LevelWrite
   readonly rest: Iterator<LevelWrite>
@@ -38,13 +38,11 @@ interface Run {
 }
 
 /**
- * Reads all tables that a LevelDB directory consists of, before it is opened, since LevelDB would
- * trust them. Throws a `damaged` {@link DiskError} for the first block that is not what was
- * written.
+ * Verifies all live tables of a LevelDB directory before it is opened, because LevelDB would trust
+ * them. Throws a `damaged` {@link DiskError} for the first corrupt block.
  *
- * `visit` is shown all records on the way, in the order of their keys: what the newest write of
- * each key has left. So who needs them all reads them once, and LevelDB maps none of them into
- * memory.
+ * `visit` sees the newest value of every key, in key order. A caller that needs all records thus
+ * reads them once, and LevelDB maps none of them into memory.
  */
 export async function readLevelTables(folder: string, visit?: VisitRecord): Promise<void> {
   const live = await readManifest(folder)
@@ -62,7 +60,7 @@ export async function readLevelTables(folder: string, visit?: VisitRecord): Prom
   for (const table of tables) reader.release(await reader.read(table))
 }
 
-/** What the directory consists of; undefined where LevelDB refuses to open it. */
+/** The directory's live files; undefined if LevelDB would refuse to open it. */
 export async function readManifest(folder: string): Promise<LiveFiles | undefined> {
   const current = await readIfThere(join(folder, 'CURRENT'))
   const name = /^MANIFEST-\d+(?=\n$)/.exec(bytesToLatin1(current ?? EMPTY_BYTES))?.[0]
@@ -71,8 +69,8 @@ export async function readManifest(folder: string): Promise<LiveFiles | undefine
 }
 
 /**
- * LevelDB does not miss the write-ahead file that it was writing, nor the last edits of its
- * manifest, without which that names an earlier file: what either had would be gone unnoticed.
+ * LevelDB does not notice a missing write-ahead file, or a manifest that has lost its last edits
+ * and so names an earlier one. Either would lose data silently.
  */
 async function checkFirstLog(folder: string, { firstLog }: LiveFiles): Promise<void> {
   const isThere = async () => (await walFiles(folder)).some((file) => numberOf(file) === firstLog)
@@ -83,7 +81,7 @@ async function checkFirstLog(folder: string, { firstLog }: LiveFiles): Promise<v
   throw damage(pathOf(folder, firstLog, 'log'), 'it is gone')
 }
 
-/** Of one of the files that LevelDB numbers. */
+/** The path of one of LevelDB's numbered files. */
 export function pathOf(folder: string, number: number, kind: 'ldb' | 'log'): string {
   return join(folder, `${String(number).padStart(6, '0')}.${kind}`)
 }
@@ -93,7 +91,7 @@ class TableReader {
   readonly #tables: readonly Table[]
   #begun = 0
   #ahead: Promise<Uint8Array | undefined> | undefined
-  /** Memory of tables that are done with: new one for each would have the collector run for it. */
+  /** Reusable buffers: a new one for each table would trigger garbage collections. */
   readonly #free: ArrayBufferLike[] = []
 
   constructor(tables: readonly Table[]) {
@@ -109,7 +107,7 @@ class TableReader {
     return bytes
   }
 
-  /** Nobody looks at the bytes of a table any more. */
+  /** Releases a table's buffer for reuse. */
   release(bytes: Uint8Array | undefined): void {
     if (bytes !== undefined) this.#free.push(bytes.buffer)
   }
@@ -117,13 +115,13 @@ class TableReader {
   #begin(): Promise<Uint8Array | undefined> | undefined {
     const next = this.#tables[this.#begun++]
     const read = next && readIfThere(next.file, this.#free.pop())
-    // Whoever comes for it hears of a failure.
+    // The error surfaces when the table is awaited.
     read?.catch(() => {})
     return read
   }
 }
 
-/** What is not in tables yet. */
+/** The writes that are not in tables yet. */
 async function logRuns(folder: string, firstLog: number): Promise<Run[]> {
   const runs: Run[] = []
   for (const file of await walFiles(folder)) {
@@ -134,7 +132,7 @@ async function logRuns(folder: string, firstLog: number): Promise<Run[]> {
   return runs
 }
 
-/** Each table is read when it is the turn of its first key, and forgotten behind its last. */
+/** Merges all tables. Each is read when its first key is due, and released after its last. */
 async function merge(
   tables: readonly Table[],
   reader: TableReader,
@@ -151,7 +149,8 @@ async function merge(
       opened += 1
       const bytes = await reader.read(table)
       const writes = bytes === undefined ? [] : tableWrites(bytes)
-      if (writes === undefined) throw damage(table.file, 'it is compressed, which is not our doing')
+      if (writes === undefined)
+        throw damage(table.file, 'it is compressed, so Keelson did not write it')
       begin(runs, writes, bytes)
       first = firstOf(runs)
     }

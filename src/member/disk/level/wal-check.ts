@@ -12,10 +12,10 @@ export interface TornTail {
 }
 
 /**
- * Looks through a LevelDB directory before it is opened, for what LevelDB would pass over in
- * silence: it skips records that do not check, and starts empty when its CURRENT file is gone.
- * Answers a torn end; throws a `damaged` {@link DiskError} for anything worse. With `isPromised`
- * all that was written counts, so that a last batch which was changed since is no torn one.
+ * Checks a LevelDB directory, before it is opened, for damage that LevelDB ignores: it skips
+ * corrupt records, and starts empty without its CURRENT file. Returns a torn tail, and throws a
+ * `damaged` {@link DiskError} for anything worse. With `isPromised` every write may have been
+ * acknowledged, so a modified last batch is damage too.
  */
 export async function checkLevelWal(
   folder: string,
@@ -36,7 +36,7 @@ export async function checkLevelWal(
     if (verdict.type === 'torn') {
       const { bytes: cut, how, offset } = verdict
       if (isPromised && how === 'changed') throw damage(file, offset, 'the last batch was changed')
-      // Of two torn files the one counts that may have held a promise.
+      // Of two torn files, report the one that may have held acknowledged data.
       if (torn?.how !== 'zeroed') torn = { file, offset, bytes: cut, how }
     }
     before = report
