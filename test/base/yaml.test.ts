@@ -55,6 +55,7 @@ t.test('an error names the place and the cause, and does not quote the input', (
     ['a: 1\nb: *hunter2', /^yaml: line 2, column 4: unknown anchor; quote .* with \*$/],
     ['a: |hunter2', /^yaml: line 1, column 5: Block scalar header includes extra characters$/],
     ['a:\n\tb: 1', /^yaml: line 2, column 1: Tabs/],
+    ['a:\u00A01\nb: 2', /replace the no-break space$/],
     ['a: {<<: 1}', /map merge requires map/],
     ['a: !!binary a', /does not fit its tag/],
     [Buffer.from('a: é', 'latin1'), /not valid UTF-8/],

@@ -30,8 +30,10 @@ function decode(bytes: Uint8Array): string {
 export function parseFirstDocument(text: string): ParsedNode | null {
   const [document] = new Composer(OPTIONS).compose(firstDocumentTokens(text), true, text.length)
   const error = document?.errors.find(({ message }) => !ACCEPTED_BY_GO.test(message))
-  if (error !== undefined) throw errorAt(text, error.pos[0], withoutInput(error.message))
-  return document?.contents ?? null
+  if (error === undefined) return document?.contents ?? null
+  // Text copied from a web page often has these, and an editor shows them as spaces.
+  const hint = text.slice(...error.pos).includes('\u00A0') ? '; replace the no-break space' : ''
+  throw errorAt(text, error.pos[0], withoutInput(error.message) + hint)
 }
 
 function* firstDocumentTokens(text: string): Generator<CST.Token> {
