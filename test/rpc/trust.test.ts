@@ -55,7 +55,9 @@ async function accepts(engine: RpcEngine, role: string, anchor: string, peer: st
     role === 'server'
       ? { ca: text(`${anchor}.crt`) }
       : { ca: text('root.crt'), cert: text(`${peer}.pem`), key: text(`${peer}.key`) }
-  return answers(engine, url, { ...LAX, ...clientTls }).finally(() => server.close(0))
+  const isAccepted = await answers(engine, url, { ...LAX, ...clientTls })
+  await server.close(0)
+  return isAccepted
 }
 
 void t.test('certificates are trusted as in Go', { skip }, async (t) => {
