@@ -14,7 +14,7 @@ import { freePlace, serve } from './lone-member.ts'
 import { temporaryDir, until } from './processes.ts'
 import { startCluster } from './test-cluster.ts'
 
-// What docs/threat-model.md promises of a member that runs, tried on one.
+// What docs/security.md promises of a member that runs, tried on one.
 t.setTimeout(120_000)
 
 const modeOf = (path: string): string => (statSync(path).mode & 0o777).toString(8)

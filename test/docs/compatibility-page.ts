@@ -44,49 +44,49 @@ type Row = readonly string[]
 
 const AS_ETCD = 'as etcd'
 
-/** docs/compatibility.md, made of the tables that the program runs on. */
+/** docs/etcd-reference.md, generated from the tables that the program uses. */
 export function compatibilityPage(): string {
-  return `# Beside etcd, point by point
+  return `# etcd reference
 
-All that etcd 3.7 has by name, and what becomes of it here. The page is made of the tables that
-Keelson itself runs on, and a test fails when it is no longer true. [Metrics](metrics.md) have a
-page of their own.
+Every method, path, flag and command of etcd 3.7, and what Keelson does with it. This page is
+generated from the tables that Keelson uses, and a test fails when it is out of date.
+[Compatibility](compatibility.md) summarizes the differences; [metrics](metrics.md) have their own page.
 
 ## Calls
 
 gRPC has ${etcd.methods.length} methods, and the JSON gateway ${REST_PATHS.size} routes (\`POST\`) that lead to them.
 
-${table(['method', 'routes', 'here'], methodRows())}
+${table(['method', 'routes', 'in Keelson'], methodRows())}
 
 ## Other paths
 
-${table(['path', 'here'], pathRows())}
+${table(['path', 'in Keelson'], pathRows())}
 
-Members talk to each other in a way of their own, so a cluster is all Keelson or all etcd. At their
-address there is none of etcd's paths: ${etcd.paths.peer.map(code).join(', ')}.
+Members use their own peer protocol, so a cluster is all Keelson or all etcd. The peer port serves
+none of etcd's paths: ${etcd.paths.peer.map(code).join(', ')}.
 
 With \`GOFAIL_HTTP=host:port\` or \`GOFAIL_FAILPOINTS\` in its environment a member has
-${CRASH_POINTS.length} of etcd's failpoints, under its names and protocol. Those in the midst
-of bbolt's work and of a lease's renewal have no like here.
+${CRASH_POINTS.length} of etcd's failpoints, under its names and protocol. Those inside
+bbolt and inside a lease renewal have no equivalent.
 
 ## Flags of the server
 
-Etcd has ${Object.keys(etcd.flags).length}; some are our own. Each is a variable too (\`ETCD_DATA_DIR\`), and a key of
-\`--config-file\`. If one that has no effect is given, the log says so; what is refused ends the
+etcd has ${Object.keys(etcd.flags).length}, and Keelson adds a few. Each is also a variable (\`ETCD_DATA_DIR\`), and a key of
+\`--config-file\`. A flag without effect is logged at start; a refused flag stops the
 start.
 
-${table(['flag', 'default', 'here'], flagRows())}
+${table(['flag', 'default', 'in Keelson'], flagRows())}
 
-Names of older etcds are understood: ${oldFlags('renamed')} have only lost \`experimental-\`,
+Flag names of older etcd versions are accepted: ${oldFlags('renamed')} have only lost \`experimental-\`,
 ${oldFlags('gate')} are feature gates now, and ${oldFlags('gone')} have no effect any more.
 
-${table(['feature gate', 'default', 'here'], gateRows())}
+${table(['feature gate', 'default', 'in Keelson'], gateRows())}
 
 ## Commands
 
-What follows \`etcdctl\`, \`etcdutl\` or \`etcd\` follows \`keelson\`, with the same flags.
+Replace \`etcdctl\`, \`etcdutl\` or \`etcd\` with \`keelson\`; the flags are the same.
 
-${table(['command', 'of', 'here'], commandRows())}
+${table(['command', 'of', 'in Keelson'], commandRows())}
 `
 }
 
@@ -120,7 +120,7 @@ function flagRows(): readonly Row[] {
 function standingOf(name: string, [, , standing, why]: FlagRow): string {
   if (standing === 'refused') return `refused: ${why}`
   if (standing === 'ignored') return `no effect: ${why}`
-  const used = Object.hasOwn(etcd.flags, name) ? AS_ETCD : 'our own'
+  const used = Object.hasOwn(etcd.flags, name) ? AS_ETCD : 'Keelson only'
   return why === undefined ? used : `${used}; ${why}`
 }
 
@@ -132,7 +132,7 @@ function gateRows(): readonly Row[] {
   return Object.entries<readonly [string, boolean, string?]>(FEATURE_GATES).map(
     ([name, [, isOn, why]]) => {
       const differs = etcd.gates[name]?.[1] !== isOn
-      const works = differs ? `as etcd, where it is ${isOn ? 'off' : 'on'}` : AS_ETCD
+      const works = differs ? `as etcd, but ${isOn ? 'off' : 'on'} by default there` : AS_ETCD
       return [code(name), isOn ? 'on' : 'off', why === undefined ? works : `no effect: ${why}`]
     },
   )
@@ -146,7 +146,7 @@ function commandRows(): readonly Row[] {
   )
   const known = new Set(Object.values(etcd.tools).flatMap((all) => Object.keys(all)))
   const own = leaves([...commands.keys()]).filter((name) => !known.has(name))
-  return [...theirs, ...own.map((name) => [code(name), 'Keelson', 'our own'])]
+  return [...theirs, ...own.map((name) => [code(name), 'Keelson', 'Keelson only'])]
 }
 
 /** Those that do something, and not only group others. */

@@ -10,14 +10,14 @@ import { FakeMember } from '../server/fake-member.ts'
 import { commands, compatibilityPage, etcd } from './compatibility-page.ts'
 import { DIFFERENCES } from './differences.ts'
 
-// Nothing that etcd has by name is missing here, or a page says why. REWRITE=1 writes that page.
+// Keelson has every method, flag and command of etcd, or the reference says why not.
 
-const PAGE = 'docs/compatibility.md'
+const PAGE = 'docs/etcd-reference.md'
 
-t.test('the page says what is so', (t) => {
+t.test('the reference is up to date', (t) => {
   const page = compatibilityPage()
   if (process.env['REWRITE'] === '1') writeFileSync(PAGE, page)
-  t.equal(readFileSync(PAGE, 'utf8'), page, 'REWRITE=1 writes it anew')
+  t.equal(readFileSync(PAGE, 'utf8'), page, 'REWRITE=1 regenerates it')
   t.end()
 })
 

@@ -9,28 +9,28 @@ interface Differences {
 export const DIFFERENCES: Differences = {
   methods: {
     '/etcdserverpb.Cluster/MemberAdd': 'a voter gets its vote once it has caught up',
-    '/etcdserverpb.Maintenance/Defragment': 'nobody has to wait for it',
+    '/etcdserverpb.Maintenance/Defragment': 'does not block clients',
     '/etcdserverpb.Maintenance/Downgrade':
-      'the cluster agrees on the version before; its members serve no less',
+      'the cluster version is lowered; members keep all features',
     '/etcdserverpb.Maintenance/Hash':
-      'of all that is stored, so no etcd has the same: `HashKV` is what compares',
+      "covers Keelson's own storage, so it differs from etcd's; compare `HashKV` instead",
     '/etcdserverpb.Maintenance/HashKV': "etcd's number",
-    '/etcdserverpb.Maintenance/Snapshot': "etcd's own file, made while writes go on",
+    '/etcdserverpb.Maintenance/Snapshot': "etcd's file format, made while writes go on",
   },
   paths: {
-    '/debug/events': 'left out: what happens to connections is in the log at that level',
+    '/debug/events': 'left out: connection events are in the debug log',
     '/debug/pprof/': "V8's profiles, for Chrome's tools; `go tool pprof` does not read them",
-    '/debug/vars': 'of memory, what V8 tells',
+    '/debug/vars': "memory statistics are V8's",
   },
   commands: {
-    'etcd grpc-proxy start': "left out: etcd's own can stand before a Keelson",
-    'etcdctl every command': 'a flag may differ from its variable, which ends etcdctl',
+    'etcd grpc-proxy start': "left out: etcd's proxy can run in front of Keelson",
+    'etcdctl every command': 'a flag overrides its variable, where etcdctl exits',
     'etcdutl every command': 'without `--timeout`: no lock is waited for',
     'etcdutl migrate':
-      'left out: data has one format. `keelson migrate` moves a running etcd instead',
+      'left out: data is upgraded at start. `keelson migrate` copies a running etcd instead',
     'etcdutl snapshot restore':
-      'as etcd with `--bump-revision 0`; else it goes on a billion revisions above the last',
+      'as etcd with `--bump-revision 0`; by default the revision jumps by a billion',
     'etcdutl snapshot status':
-      'as etcd 3.7: total keys are those that exist, where 3.4 counts all that the file has',
+      'as etcd 3.7: total keys counts live keys, where 3.4 counts all records',
   },
 }

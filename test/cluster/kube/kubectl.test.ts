@@ -9,7 +9,7 @@ import { temporaryDir } from '../processes.ts'
 // What kubectl's users see, of every kubectl there is: those that KUBECTLS names and that on PATH.
 t.setTimeout(900_000)
 
-const PAGE = new URL('../../../../README.md', import.meta.url)
+const PAGE = new URL('../../../../docs/kubernetes.md', import.meta.url)
 const TABLE = /^\| kubectl \|.*(\n\|.*)*/m
 
 /** What was done with each verb: `yes`, `no`, or a dash where this kubectl does not have it. */

@@ -1,0 +1,55 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import t from 'tap'
+
+const inDocs = readdirSync('docs', { recursive: true, encoding: 'utf8' })
+  .filter((name) => name.endsWith('.md'))
+  .map((name) => join('docs', name))
+const pages = ['README.md', 'ARCHITECTURE.md', 'CHANGELOG.md', ...inDocs]
+
+/** Every match's first group, with the page that it stands on. */
+function findAll(pattern: RegExp) {
+  return pages.flatMap((page) =>
+    [...readFileSync(page, 'utf8').matchAll(pattern)].map(([, text = '']) => ({ page, text })),
+  )
+}
+
+function anchorsOf(page: string) {
+  return [...readFileSync(page, 'utf8').matchAll(/^#+ (.*)$/gm)].map(([, title = '']) =>
+    title
+      .toLowerCase()
+      .replaceAll(/[^\w -]/g, '')
+      .replaceAll(' ', '-'),
+  )
+}
+
+const links = findAll(/\]\((?!https?:)([^)]+)\)/g).map(({ page, text }) => {
+  const [path = '', anchor] = text.split('#')
+  return { page, target: path === '' ? page : join(dirname(page), path), anchor }
+})
+
+t.test('every link leads to a file and a heading', (t) => {
+  const broken = links.filter(
+    ({ target, anchor }) =>
+      !existsSync(target) || (anchor !== undefined && !anchorsOf(target).includes(anchor)),
+  )
+  t.strictSame(broken, [])
+  t.end()
+})
+
+t.test('every page is linked from the README or the architecture map', (t) => {
+  const listed = links.filter(({ page }) => !inDocs.includes(page)).map(({ target }) => target)
+  const orphans = inDocs.filter((page) => !listed.includes(page))
+  t.strictSame(orphans, [])
+  t.end()
+})
+
+t.test('every file that a page names exists', (t) => {
+  const named = findAll(/`([\w/-]+\/[\w.-]+\.(?:ts|mjs|service)|(?:src|test)\/[\w/-]+)`/g)
+  const missing = named.filter(
+    ({ text }) => !['.', 'src', 'src/kube'].some((base) => existsSync(join(base, text))),
+  )
+  t.ok(named.length > 0)
+  t.strictSame(missing, [])
+  t.end()
+})
