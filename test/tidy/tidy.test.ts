@@ -74,6 +74,21 @@ t.test('pure folders use no library, no Node module and no codec', (t) => {
   t.end()
 })
 
+t.test('no import cycle exists, by types either', (t) => {
+  const targets = new Map(sources.map((file) => [file, imports(file)]))
+  const visited = new Set<string>()
+  const cycles: string[][] = []
+  const visit = (file: string, path: string[]) => {
+    if (path.includes(file)) cycles.push(path.slice(path.indexOf(file)))
+    if (visited.has(file)) return
+    visited.add(file)
+    for (const target of targets.get(file) ?? []) visit(target, [...path, file])
+  }
+  for (const file of sources) visit(file, [])
+  t.strictSame(cycles, [])
+  t.end()
+})
+
 t.test('no folder holds more than 32 files', (t) => {
   const counts = new Map<string, number>()
   for (const file of [...sources, ...tests]) {
