@@ -46,8 +46,9 @@ t.test('a member goes on with the data of the release before', async (t) => {
   }
 })
 
-// Written by `keelson up --members 1` of commit 030991b, with auth enabled at the end. That build had
-// its certificate lifetimes raised to 100 years and its clock set back, so the test does not expire.
+// Written by `keelson up --members 1` of commit 030991b, with auth enabled at the end. That build
+// had its certificate lifetimes raised to 100 years and its clock set back, so the test does not
+// expire.
 const UP_FIXTURE = 'test/fixtures/up-030991b.tar.gz'
 
 t.test('a cluster of commit 030991b opens whole, and its kubeconfig works', async (t) => {

@@ -50,7 +50,8 @@ export function compatibilityPage(): string {
 
 Every method, path, flag and command of etcd 3.7, and what Keelson does with it. This page is
 generated from the tables that Keelson uses, and a test fails when it is out of date.
-[Compatibility](compatibility.md) summarizes the differences; [metrics](metrics.md) have their own page.
+[Compatibility](compatibility.md) summarizes the differences;
+[metrics](metrics.md) have their own page.
 
 ## Calls
 

@@ -91,7 +91,7 @@ async function adopt(
   await removeUnfinished(disk)
   let revision = 0
   await seedMember(disk, seed, {
-    async fill(state) {
+    async populate(state) {
       // Alarms decide which of the replayed entries fail. A restore drops the old cluster's.
       for (const alarm of isFreshRestore(wal) ? [] : database.alarms()) {
         state.machine.alarms.run({ ...alarm, action: AlarmAction.ACTIVATE })

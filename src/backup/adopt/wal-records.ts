@@ -20,8 +20,8 @@ export interface CheckedRecord extends WalRecord {
 }
 
 /**
- * Reads the records of consecutive WAL segments. As in etcd, a write that a crash tore at the end of
- * the last segment ends the log: it was never synced, so never acknowledged. Any other damage
+ * Reads the records of consecutive WAL segments. As in etcd, a write that a crash tore at the end
+ * of the last segment ends the log: it was never synced, so never acknowledged. Any other damage
  * throws `unreadable`.
  */
 export function* walRecords(segments: readonly string[]): Generator<CheckedRecord, void, void> {

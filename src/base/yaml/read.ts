@@ -70,7 +70,9 @@ class Converter {
     return typeof value === 'bigint' && this.#options.exactIntegers !== true ? Number(value) : value
   }
 
-  /** The library adds a line break to a block scalar that ends the text without one. Go does not. */
+  /**
+   * The library adds a line break to a block scalar that ends the text without one. Go does not.
+   */
   #lacksFinalLineBreak({ type, range }: Scalar.Parsed): boolean {
     if (type?.startsWith('BLOCK') !== true || range[1] < this.#text.length) return false
     return /[^ ]/.test(this.#text.slice(this.#text.lastIndexOf('\n') + 1))

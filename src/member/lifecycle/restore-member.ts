@@ -19,9 +19,9 @@ export type RestoredCluster = Pick<
 >
 
 /**
- * Founds a member of a new cluster on an empty disk, with the state that `fill` brings. Its log
+ * Founds a member of a new cluster on an empty disk, with the state that `populate` brings. Its log
  * begins after that state, so a member that joins later gets a snapshot. On success, all is
- * durable. Throws InitialClusterError before it writes, DiskError, and what `fill` throws.
+ * durable. Throws InitialClusterError before it writes, DiskError, and what `populate` throws.
  *
  * `content` says what is restored, and is part of the cluster's id: members that were restored from
  * different backups refuse each other instead of growing apart.
@@ -31,7 +31,7 @@ export async function restoreMember<Result>(
   sha1: Sha1,
   options: RestoredCluster,
   content: bigint,
-  fill: (state: EmptyState) => Promise<Result>,
+  populate: (state: EmptyState) => Promise<Result>,
 ): Promise<Result> {
   const { initialClusterToken: token, name } = options
   const initial = parseInitialCluster(options.initialCluster)
@@ -47,5 +47,5 @@ export async function restoreMember<Result>(
     members: new Map(members.map((member) => [member.ID, member])),
     removed: new Set<bigint>(),
   }
-  return seedMember(disk, seed, { fill })
+  return seedMember(disk, seed, { populate })
 }

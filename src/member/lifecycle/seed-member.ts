@@ -29,8 +29,8 @@ export type SeededState = Pick<State, 'backend' | 'machine'>
 
 /** The source of a seeded member's data. */
 export interface SeedSource<Result> {
-  fill(state: EmptyState): Promise<Result>
-  /** Runs after `fill`. It costs the time and memory of loading the key index. */
+  populate(state: EmptyState): Promise<Result>
+  /** Runs after `populate`. It costs the time and memory of loading the key index. */
   update?(state: SeededState): Promise<void>
 }
 
@@ -69,7 +69,7 @@ async function fillState<Result>(
   try {
     const machine = createStateMachine({ backend })
     machine.seed(seed, seed.position)
-    const result = await source.fill({ machine, history })
+    const result = await source.populate({ machine, history })
     await history.flush(false)
     await backend.flush(true)
     return { result, meta: { ...seed.position, conf: machine.confState } }

@@ -21,8 +21,8 @@ const TAG = { boolean: 0x01, integer: 0x02, version: 0xa0, extensions: 0xa3 }
 const BASIC_CONSTRAINTS = '551d13'
 
 /**
- * Reads the fields from the certificate's DER (RFC 5280, 4.1). @peculiar/x509 could too, but loading
- * it costs every TLS client a tenth of a second. Throws for encodings that are not DER.
+ * Reads the fields from the certificate's DER (RFC 5280, 4.1). @peculiar/x509 could too, but
+ * loading it costs every TLS client a tenth of a second. Throws for encodings that are not DER.
  */
 export function certificateFields(certificate: X509Certificate): CertificateFields {
   const [signed, algorithm] = children(elements(certificate.raw)[0])

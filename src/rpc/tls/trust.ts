@@ -2,8 +2,8 @@
  * Certificate trust as Go decides it, for every TLS client and server of Keelson.
  *
  * OpenSSL verifies the chain with partial chains allowed, so any certificate in the CA file is an
- * anchor. chain-rules.ts then refuses what only OpenSSL accepts. A server also accepts a client that
- * OpenSSL refuses for its key usage, if chain-rules.ts can verify the whole chain by itself.
+ * anchor. chain-rules.ts then refuses what only OpenSSL accepts. A server also accepts a client
+ * that OpenSSL refuses for its key usage, if chain-rules.ts can verify the whole chain by itself.
  */
 import { constants, X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
@@ -83,8 +83,8 @@ interface ServerInternals {
 /**
  * Makes `server` set `authorized` and `authorizationError` of each socket as Go decides, before
  * other `secureConnection` listeners run. Those must refuse or ignore an unauthorized client:
- * `rejectUnauthorized` now only demands that a certificate is sent. `currentCa` returns the PEM that
- * the server's context was made with, or undefined for the system's CAs.
+ * `rejectUnauthorized` now only demands that a certificate is sent. `currentCa` returns the PEM
+ * that the server's context was made with, or undefined for the system's CAs.
  */
 export function verifyClients(server: Server, currentCa: () => string | undefined): void {
   let ca = currentCa()

@@ -65,7 +65,7 @@ export async function runChaosProgram(args: readonly string[]): Promise<number> 
 function program(end: (status: number) => void): Command {
   const chaos = new Command('keelson chaos')
     .description(
-      'Runs a local cluster under load and seeded faults, checks the history, and draws a timeline.',
+      'Runs a cluster under load and seeded faults, checks its history and draws a timeline.',
     )
     .exitOverride()
     .option('--seed <n>', 'seed of the fault schedule (default: random)', wholeNumber)

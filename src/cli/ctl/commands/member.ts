@@ -87,7 +87,7 @@ const rejoinCommand = command('rejoin', {
     )
     await showMembers(ctl, 'etcdserverpb.MemberAddResponse', reply, [
       `Member ${padded(ID)} was removed and re-added as ${padded(reply.member?.ID ?? 0n)}`,
-      'Start it with its old flags and empty data and WAL directories; it copies the data from the leader.',
+      'Start it with its old flags and empty data and WAL directories; the leader sends the data.',
     ])
   },
 })

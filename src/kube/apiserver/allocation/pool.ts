@@ -1,8 +1,8 @@
 import type { Random } from '../../../base/index.ts'
 
 /**
- * A range of numbers to allocate. The lowest `staticBand` are picked last, leaving them for explicit
- * requests.
+ * A range of numbers to allocate. The lowest `staticBand` are picked last, leaving them for
+ * explicit requests.
  */
 export interface Pool {
   readonly first: bigint
