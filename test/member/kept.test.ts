@@ -139,11 +139,11 @@ t.test('a state tells a record that was changed, lost or brought back', async (t
   await harm(undefined)
   t.match(await tell(), /records are missing/)
   await harm(concatBytes([old.subarray(0, 20), Uint8Array.of(0), old.subarray(21)]))
-  t.match(await tell(), /the record 6b05 does not read/)
+  t.match(await tell(), /the record 6b05 is unreadable/)
   await harm(old)
   t.equal(await tell(), 9)
   await harm(old, 3)
-  t.match(await tell(), /the record 6b03 does not read/, 'a record in the place of another')
+  t.match(await tell(), /the record 6b03 is unreadable/, 'a record in the place of another')
 })
 
 t.test('members are compared at the newest revision that most of them know', (t) => {

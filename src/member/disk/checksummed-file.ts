@@ -1,9 +1,9 @@
 import { bytesToLatin1, crc32c, DiskError, latin1ToBytes, type Disk } from '../../base/index.ts'
 
-/** What the second copy of a file is called. */
+/** The suffix of a file's second copy. */
 const COPY = '.copy'
 
-/** One line of ASCII, and behind it another with its sum. */
+/** Encodes one line of ASCII, followed by a line with its checksum. */
 export function checksummedLine(line: string): Uint8Array {
   return latin1ToBytes(`${line}\n${sumOf(line)}\n`)
 }
@@ -25,12 +25,12 @@ export async function readMirrored(disk: Disk, name: string): Promise<string | u
     if (copies.every((copy) => copy === undefined)) return undefined
     throw new DiskError('damaged', `neither ${name} nor its copy is readable`)
   }
-  // The first is written first: where they differ, a crash has come in between.
+  // The first copy is written first, so if they differ, a crash came between the two writes.
   if (copies.some((copy) => copy?.line !== line)) await writeMirrored(disk, name, line)
   return line
 }
 
-/** The names of both copies of such a file. */
+/** The names of both copies of a mirrored file. */
 export function copiesOf(name: string): readonly string[] {
   return [name, name + COPY]
 }
@@ -51,7 +51,7 @@ export async function flawsOf(disk: Disk, files: readonly string[]): Promise<Fla
   return flaws
 }
 
-/** Replaces such a file; both copies are durable when this resolves. */
+/** Replaces a mirrored file; both copies are durable when this resolves. */
 export async function writeMirrored(disk: Disk, name: string, line: string): Promise<void> {
   for (const file of copiesOf(name)) await disk.writeFile(file, checksummedLine(line))
 }

@@ -33,7 +33,7 @@ export interface DataDirIdentity {
 export type DataDirErrorCode =
   'newerFormat' | 'olderFormat' | 'foreign' | 'damaged' | 'noMember' | 'logElsewhere'
 
-/** The data directory cannot be used as it was asked for; nothing in it was changed. */
+/** The data directory cannot be used with the given options. Nothing in it was changed. */
 export class DataDirError extends KeelsonError<DataDirErrorCode> {}
 
 /** An identity, and its format if that is older than the current one. */

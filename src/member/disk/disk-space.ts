@@ -38,7 +38,7 @@ export class DiskSpace {
     return this.lacksBytes > 0
   }
 
-  /** To be called now and then. */
+  /** Measures the free space. The caller repeats this periodically. */
   async look(): Promise<void> {
     let room = await this.#disk.freeBytes()
     this.#looks += 1
@@ -64,7 +64,7 @@ export class DiskSpace {
   }
 }
 
-/** What a member writes to; each has its own reserve. */
+/** The devices that a member writes to; each has its own reserve. */
 export function devicesOf({ disk, logDevice }: Pick<World, 'disk' | 'logDevice'>): readonly Disk[] {
   return logDevice === undefined ? [disk] : [disk, logDevice]
 }

@@ -31,12 +31,12 @@ const ABOVE: DiskSpan = { gte: Uint8Array.of(RECORD_PREFIX + 1) }
 const RIDER_END = Uint8Array.of(0)
 /** A batch with fewer pages has no rider. */
 const PAGES_MIN = 3
-/** Old ones are deleted with the next batch that is not in order, or when there are so many. */
+/** Old riders are deleted with the next out-of-order batch, or when there are this many. */
 const RIDERS_MAX = 1000
 
 type Slices = ReturnType<DiskStore['scan']>
 type Record = readonly [Uint8Array, Uint8Array]
-/** By the latin1 of their keys. */
+/** Marks by their key as latin1. */
 type Marks = ReadonlyMap<string, Uint8Array>
 
 /**
@@ -101,9 +101,9 @@ export async function bringInOrder(disk: Disk, path: string): Promise<void> {
   }
 }
 
-/** What is known of the records of a store. */
+/** What the store is known to contain. */
 interface Known {
-  /** The key of the last page that there ever was. */
+  /** The highest page key that was ever written. */
   last: string
   /** The marks that have a record of their own, however old. */
   readonly marks: Set<string>
@@ -112,7 +112,7 @@ interface Known {
   riding: Map<string, Uint8Array>
 }
 
-/** What a store does otherwise where it is kept in order. */
+/** The operations that differ in a store that is kept in order. */
 class OrderedStore implements Pick<DiskStore, 'batch' | 'get' | 'scan' | 'snapshot'> {
   readonly #store: DiskStore
   readonly #known: Known
@@ -140,7 +140,7 @@ class OrderedStore implements Pick<DiskStore, 'batch' | 'get' | 'scan' | 'snapsh
     return scanFrom(this.#store, this.#known.riding, range)
   }
 
-  /** Not while a batch is in flight: its marks are known here before the disk has them. */
+  /** Must not be called while a batch is in flight: its marks are in memory but not on disk yet. */
   snapshot(): DiskSnapshot {
     const pinned = this.#store.snapshot()
     const riding = new Map(this.#known.riding)
@@ -151,7 +151,7 @@ class OrderedStore implements Pick<DiskStore, 'batch' | 'get' | 'scan' | 'snapsh
     }
   }
 
-  /** Whether there are many pages and all of them are new, behind those that there were. */
+  /** Whether the batch has enough pages, and all of them lie after the existing ones. */
   #passes(pages: readonly DiskWrite[]): boolean {
     const before = this.#known.last
     let isBehind = pages.length >= PAGES_MIN
@@ -181,7 +181,7 @@ class OrderedStore implements Pick<DiskStore, 'batch' | 'get' | 'scan' | 'snapsh
     return [...pages, { type: 'put', key, value: concatBytes(records) }]
   }
 
-  /** Everything in its own place, and no riders any more. */
+  /** Writes every mark to its own record and deletes the riders. */
   #settle(writes: readonly DiskWrite[]): readonly DiskWrite[] {
     const { marks, riders, riding } = this.#known
     const settled = riders.map((key): DiskWrite => ({ type: 'del', key }))
@@ -208,7 +208,7 @@ function getFrom(reads: Reads, riding: Marks, key: Uint8Array): Uint8Array | und
   return riddenIn(riding, key) ?? reads.get(storedKey(key))
 }
 
-/** What is newer than the record of a mark. */
+/** The value of a mark in the newest rider, which is newer than the mark's own record. */
 function riddenIn(riding: Marks, key: Uint8Array): Uint8Array | undefined {
   return riding.size > 0 && isMark(key) ? riding.get(bytesToLatin1(key)) : undefined
 }
@@ -220,7 +220,7 @@ async function* scanFrom(reads: Reads, riding: Marks, range: DiskRange): Slices 
     const { gte, lt } = overlap(span, range)
     if (left <= 0 || (lt !== undefined && compareBytes(gte, lt) >= 0)) continue
     const stored = span === ABOVE ? movedSpan(gte, lt) : { gte, ...(lt && { lt }) }
-    // Riders come on top, at most one after so many pages.
+    // Riders add to the limit: at most one per `PAGES_MIN` pages.
     const limit = left === Infinity ? {} : { limit: left + Math.ceil(left / PAGES_MIN) + 1 }
     for await (const slice of reads.scan({ ...range, ...stored, ...limit })) {
       const records = slice.filter(([key]) => !isRider(key)).slice(0, left)
@@ -258,7 +258,7 @@ function keyOf(stored: Uint8Array): Uint8Array {
   return stored[0] === MOVED[0] ? stored.subarray(1) : stored
 }
 
-/** Those of the applied index and its like, and the sum of all records. */
+/** Marks are the small records that change with each batch: the applied index and the total sum. */
 function isMark(key: Uint8Array): boolean {
   return key[0] === 0 || key[0] === APPLY_PREFIX
 }

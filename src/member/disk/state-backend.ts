@@ -80,9 +80,9 @@ export class StateBackend implements Backend {
   async flush(sync: boolean): Promise<boolean> {
     while (this.#busy !== undefined) await this.#busy
     if (this.#closed) return false
-    // Also with nothing new: the store lacks what it has failed to take.
+    // Fail even with nothing new to write, because the store lacks the failed batch.
     if (this.#failure !== undefined) throw this.#failure.error
-    // Nothing is applied between this and the write, so that all of it is of one moment.
+    // No entry is applied between this and the write, so the batch is consistent.
     for (const save of this.#saves) save()
     if (this.#fresh.size === 0 && !sync) return false
     await this.#begin({ sync })
@@ -116,7 +116,7 @@ export class StateBackend implements Backend {
     await this.#store.compact()
   }
 
-  /** Closes the store behind the batch in flight; what was not flushed is given up. */
+  /** Closes the store after the batch in flight. Unflushed writes are discarded. */
   async close(): Promise<void> {
     this.#closed = true
     await this.#busy?.catch(() => {

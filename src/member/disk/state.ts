@@ -7,14 +7,14 @@ import { readMirrored, readChecksummed, writeMirrored } from './checksummed-file
 import { openStateStore, type SummedStore } from './summed-store.ts'
 import { StateBackend } from './state-backend.ts'
 
-/** Names the store of the state. */
+/** The file that names the current state store. */
 export const CURRENT = 'CURRENT'
 /** The store of a state that was not received from a peer. */
 export const FIRST_STATE = 'state-1'
 
 /** The state machine and its store. */
 export interface State {
-  /** Of the store, under the member's disk. */
+  /** The store's path, relative to the member's disk. */
   readonly path: string
   /** The index at which a peer sent it; 0 for the state that the member was founded with. */
   readonly receivedAt: number
@@ -51,7 +51,7 @@ function parseCurrent(line = FIRST_STATE): Pick<State, 'path' | 'receivedAt'> {
   return { path, receivedAt: Number(index) }
 }
 
-/** Reads the store at `path` into a new state machine; a store that does not read is closed. */
+/** Loads the store at `path` into a new state machine. Closes the store if loading fails. */
 export async function loadState(
   disk: Disk,
   path: string,

@@ -55,7 +55,7 @@ class RecordSums {
     return this.#sums.has(bytesToLatin1(key))
   }
 
-  /** A record has this sum now; undefined: it is gone. */
+  /** Sets a record's sum; undefined means that the record was deleted. */
   set(key: Uint8Array, sum: number | undefined): void {
     const name = bytesToLatin1(key)
     const before = this.#sums.get(name) ?? 0
@@ -70,7 +70,7 @@ export class SummedStore implements DiskStore {
   readonly #store: DiskStore
   readonly #path: string
   readonly #sums: RecordSums
-  /** Whether the store has the sum of what it holds now. */
+  /** Whether the stored total is up to date. */
   #isStored = true
 
   constructor(store: DiskStore, path: string, sums: RecordSums) {
@@ -97,7 +97,7 @@ export class SummedStore implements DiskStore {
     return this.#store.batch(summed, options)
   }
 
-  /** Not to be asked for what is just being written. */
+  /** Must not be called for a key that is being written. */
   get(key: Uint8Array): Uint8Array | undefined {
     const value = getFrom(this.#store, this.#path, key)
     const isLost = value === undefined && this.#sums.has(key)
@@ -184,7 +184,7 @@ function checked(path: string, key: Uint8Array, stored: Uint8Array): Uint8Array 
     const value = stored.subarray(0, end)
     if (readSum(stored, end) === sumOf(key, value)) return value
   }
-  throw damaged(path, `the record ${nameOf(key)} does not read`)
+  throw damaged(path, `the record ${nameOf(key)} is unreadable`)
 }
 
 function nameOf(key: Uint8Array): string {

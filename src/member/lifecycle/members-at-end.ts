@@ -25,7 +25,7 @@ export function membersAtEnd(raftLog: RaftLog, machine: State['machine']): Membe
       try {
         set = changeMembers(set, entry.change.steps, record)
       } catch (error) {
-        // It will be refused in the same way when it is applied.
+        // Apply will refuse this change in the same way.
         if (!(error instanceof MembershipError)) throw error
       }
     }

@@ -14,7 +14,7 @@ export interface PromoterHost extends MemberContext {
 export class Promoter {
   readonly #host: PromoterHost
   readonly #give: (id: bigint) => Promise<void>
-  /** What was committed at a moment of a term, no more than an election timeout ago. */
+  /** A commit index sampled in this term, at most an election timeout ago. */
   #mark = { term: 0, at: 0, commit: 0 }
   #busy = false
 

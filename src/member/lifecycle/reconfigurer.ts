@@ -18,7 +18,7 @@ import type { Replication } from '../loop/replication.ts'
 
 const contextCodec = codec('keelson.membership.ChangeContext')
 
-/** One step for raft, and what the log says of the member that it is about. */
+/** A Raft configuration step, and the member record that its entry carries. */
 interface Change {
   readonly step: MemberStep
   readonly context: ChangeContext
@@ -97,7 +97,7 @@ export class Reconfigurer {
     const { step, context } = change
     checkReconfiguration(this.#cluster, this.#rules(), step, context)
     if (step.type === 'remove' && step.id === this.#host.identity.id) {
-      // Its successor removes it, so that there is no moment without a leader.
+      // The next leader removes this member, so that the cluster is never without a leader.
       await handover.run()
       if (loop.status.role !== 'leader') throw notNow()
     }

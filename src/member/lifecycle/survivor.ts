@@ -22,9 +22,9 @@ export interface Survivor extends DataDirIdentity {
   /** The current and removed members, assuming that the whole log is committed. */
   readonly members: readonly MemberRecord[]
   readonly removed: ReadonlySet<bigint>
-  /** What its log is known to have lost, in words. */
+  /** A description of what the log is known to have lost. */
   readonly loss: string | undefined
-  /** Nothing at all is in its log, or it has none. */
+  /** The log is empty or missing. */
   readonly isLogEmpty: boolean
 }
 

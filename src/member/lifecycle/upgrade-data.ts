@@ -27,7 +27,7 @@ async function addSums(disk: Disk): Promise<void> {
   if ((await readChecksummed(disk, CURRENT))?.line === undefined) await copyState(disk)
 }
 
-/** Copies the state beside the old one, with its sums. A crash in between has it done again. */
+/** Copies the state to a new store with checksums. After a crash the copy starts over. */
 async function copyState(disk: Disk): Promise<void> {
   const current = bytesToLatin1((await disk.readFile(CURRENT)) ?? EMPTY_BYTES)
   const [from = '', index] = current.split(/\s+/)

@@ -3,11 +3,11 @@
  */
 export interface ByteBatches {
   readonly batches: { readonly lastIndex: number; readonly bytes: number }[]
-  /** Of all of them. */
+  /** The total of all batches. */
   bytes: number
 }
 
-/** Lets go of every piece that ends at or below `index`. */
+/** Releases every batch that ends at or below `index`. */
 export function freeTo(counted: ByteBatches, index: number): void {
   let freed = 0
   for (const batch of counted.batches) {

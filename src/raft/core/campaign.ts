@@ -96,7 +96,7 @@ function voteRequest(
   return { type, from, to, term, ...ours, transfer }
 }
 
-/** The write that holds our vote for ourselves is durable: it counts. */
+/** Counts the candidate's own vote, once the write that holds it is durable. */
 export function countOwnVote(node: RaftNode, term: number): void {
   if (node.role === 'candidate' && node.term === term) recordOwnVote(node)
 }

@@ -37,7 +37,7 @@ function handleVoteReply(
 ): void {
   if (!isVoter(node.conf, from)) return
   if ((type === 'preVoteReply') !== (node.role === 'preCandidate')) return
-  // A grant of an earlier pre-vote speaks for an earlier term.
+  // A grant from an earlier pre-vote is for an earlier term and does not count.
   const expected = type === 'preVoteReply' && !reject ? node.term + 1 : node.term
   const grant = unsure === true ? 'unsure' : 'granted'
   if (term === expected) recordVote(node, from, reject ? 'refused' : grant)

@@ -2,7 +2,7 @@ import { never } from '../../base/index.ts'
 import { isJoint, sortedIds } from './conf-state.ts'
 import type { ConfChange, ConfState, ConfStep, MemberId } from './types.ts'
 
-/** A change's outcome: the next configuration, or in words why it does not fit this one. */
+/** The next configuration, or the reason why the change does not fit the current one. */
 export type ConfOutcome =
   | { readonly type: 'changed'; readonly conf: ConfState }
   | { readonly type: 'unfit'; readonly reason: string }
@@ -72,7 +72,8 @@ function applyStep(draft: Draft, { type, id }: ConfStep): void {
       return
     case 'addLearner':
       forget(draft, id)
-      // One that still votes in the outgoing half cannot also be a learner: it becomes one later.
+      // A voter of the outgoing half cannot also be a learner; it becomes one when the joint state
+      // ends.
       if (draft.outgoing.includes(id)) draft.learnersNext.add(id)
       else draft.learners.add(id)
       return

@@ -9,7 +9,7 @@ export const EMPTY_CONF: ConfState = {
   autoLeave: false,
 }
 
-/** Whether two majorities decide (thesis 4.3). */
+/** Whether the configuration is joint, so that decisions need two majorities (thesis 4.3). */
 export function isJoint(conf: ConfState): boolean {
   return conf.votersOutgoing.length > 0
 }
@@ -34,12 +34,12 @@ export function membersOf(conf: ConfState): readonly MemberId[] {
   return sortedIds([...conf.voters, ...conf.votersOutgoing, ...conf.learners])
 }
 
-/** Ascending, each once. Configurations keep their lists so, which makes them comparable. */
+/** Sorts ids and drops duplicates. Sorted lists make configurations comparable. */
 export function sortedIds(ids: Iterable<MemberId>): readonly MemberId[] {
   return [...new Set(ids)].toSorted((a, b) => (a < b ? -1 : 1))
 }
 
-/** The same configuration with its lists in order: what a host or a snapshot hands in. */
+/** Sorts the lists of a configuration that comes from the host or a snapshot. */
 export function sortedConf(conf: ConfState): ConfState {
   return {
     voters: sortedIds(conf.voters),

@@ -115,7 +115,7 @@ function handleSnapshot(
 ): void {
   const { log } = node
   if (snapshot.index > log.committed) {
-    // Our log may hold all of it already: then only the commit index is news.
+    // If our log already holds the snapshot's last entry, only the commit index advances.
     if (termAt(log, snapshot.index) === snapshot.term) commitTo(log, snapshot.index)
     else {
       cutInflight(node.writes, 1)

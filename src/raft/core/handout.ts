@@ -11,11 +11,11 @@ export interface Handout extends ByteBatches {
   readonly bytesMax: number
   handed: number
   applied: number
-  /** Indexes of the `conf` entries handed out whose `applyConf` has not come. */
+  /** Indexes of `conf` entries that were handed out and still await `applyConf`. */
   readonly confs: number[]
 }
 
-/** Nothing handed out above `applied`. */
+/** Creates the state of a member that has handed out nothing above `applied`. */
 export function createHandout(applied: number, bytesMax: number): Handout {
   return { bytesMax, handed: applied, applied, batches: [], bytes: 0, confs: [] }
 }
@@ -25,12 +25,12 @@ function available(log: RaftLog): number {
   return Math.min(log.committed, log.durable)
 }
 
-/** Whether the host has as much to apply as it may have: it gets no more until it has done some. */
+/** Whether the host's apply backlog is at its limit, so that it gets no more entries for now. */
 export function hostLags({ bytes, bytesMax }: Handout): boolean {
   return bytes > 0 && bytes >= bytesMax
 }
 
-/** Whether {@link handOut} would give something. */
+/** Whether {@link handOut} would return entries. */
 export function handoutDue(handout: Handout, log: RaftLog): boolean {
   return available(log) > handout.handed && !hostLags(handout)
 }
@@ -51,7 +51,7 @@ export function handOut(handout: Handout, log: RaftLog): readonly Entry[] {
   return entries
 }
 
-/** The host has applied all up to `index`. False when it says nothing new. */
+/** Records that the host has applied up to `index`. Returns false if that was already known. */
 export function noteApplied(handout: Handout, index: number): boolean {
   assert(index <= handout.handed, 'only entries that were handed out are applied')
   if (index <= handout.applied) return false

@@ -8,7 +8,7 @@ export function sendHeartbeats(node: RaftNode, to: readonly MemberId[]): void {
   for (const id of to) {
     const progress = node.progress.get(id)
     if (progress === undefined) continue
-    // Capped: beyond what is matched the member's log may still differ from ours.
+    // Cap the commit index: beyond `matched` the follower's log may still differ from ours.
     const commit = Math.min(progress.matched, node.log.committed)
     progress.sentCommit = Math.max(progress.sentCommit, commit)
     const { id: from, term } = node
@@ -16,7 +16,7 @@ export function sendHeartbeats(node: RaftNode, to: readonly MemberId[]): void {
   }
 }
 
-/** Remembers when the round began, for the lease; what is older than a lease serves no longer. */
+/** Records when the round began, for the lease. Rounds older than a lease are dropped. */
 function noteRoundTick(node: RaftNode, round: number): void {
   if (node.config.readMode !== 'lease') return
   const ticks = node.reads.roundTicks

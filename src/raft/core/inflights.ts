@@ -25,7 +25,7 @@ export function windowAdd(window: Inflights, lastIndex: number, bytes: number): 
   window.bytes += bytes
 }
 
-/** Forgets all: what was in flight is taken as lost. */
+/** Empties the window; appends in flight count as lost. */
 export function windowReset(window: Inflights): void {
   window.batches.length = 0
   window.bytes = 0

@@ -23,7 +23,7 @@ export function becomeLeader(node: RaftNode): void {
     if (id === node.id) continue
     node.progress.set(id, createProgress(id, lastIndex(node.log), node.config))
   }
-  // The inherited tail may hold a membership change: none is taken before all of it is applied.
+  // The inherited tail may hold a membership change, so accept none until it is applied.
   node.pendingConfIndex = lastIndex(node.log)
   appendOwn(node, [{ type: 'normal', data: EMPTY_BYTES }])
 }
@@ -80,7 +80,7 @@ function checkOffice(node: RaftNode): void {
   if (!voter) handOver(node)
 }
 
-/** A leader that a majority no longer answers must not go on as one (thesis 6.2). */
+/** A leader must step down when a majority no longer answers it (thesis 6.2). */
 function quorumActive(node: RaftNode): boolean {
   const active = new Map<MemberId, Ballot>([[node.id, 'granted']])
   for (const { id, recentActive } of node.progress.values()) {

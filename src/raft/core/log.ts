@@ -9,12 +9,12 @@ import type { Entry, LogReader, RaftStart, SnapshotMeta } from './types.ts'
  */
 export interface RaftLog {
   readonly reader: LogReader
-  /** Entries from `offset` on. They stand above whatever the disk still holds there. */
+  /** Entries from `offset` on. They take precedence over the disk's entries at the same indexes. */
   tail: Entry[]
   offset: number
   /** The next entry to put into a Write. */
   unwritten: number
-  /** The log up to here is on the disk and the same there. */
+  /** The disk holds the same entries up to this index. */
   durable: number
   /** A received snapshot that is not durable yet; the log then starts behind it. */
   snapshot: SnapshotMeta | undefined
@@ -23,7 +23,7 @@ export interface RaftLog {
   committed: number
 }
 
-/** The log that a start finds: all of it durable. */
+/** Opens the log found at start, all of which is durable. */
 export function openLog(reader: LogReader, start: RaftStart): RaftLog {
   const last = reader.lastIndex()
   // The state machine may be durable ahead of the commit index, which is only saved in passing.
@@ -117,7 +117,7 @@ function cutTail(
   return log.tail.slice(start, end)
 }
 
-/** Puts entries behind their predecessor and drops all that stood there before. */
+/** Appends entries after their predecessor, replacing any entries from that index on. */
 export function writeEntries(log: RaftLog, entries: readonly Entry[]): void {
   const first = entries[0]?.index
   if (first === undefined) return
@@ -150,14 +150,14 @@ export function commitTo(log: RaftLog, index: number): void {
   log.committed = index
 }
 
-/** What this log knows to be committed, as told in elections. */
+/** The commit index and its term, as sent in election messages. */
 export function known(log: RaftLog): { readonly commit: number; readonly commitTerm: number } {
   const commitTerm = termAt(log, log.committed)
   assert(commitTerm !== undefined, 'the term of the last committed entry is known')
   return { commit: log.committed, commitTerm }
 }
 
-/** Takes over what another member knows, if that entry is ours too: then so is all before it. */
+/** Adopts another member's commit index if our log has the same entry there (log matching). */
 export function learnCommitted(log: RaftLog, commit: number, commitTerm: number): void {
   if (termAt(log, commit) === commitTerm) commitTo(log, commit)
 }
@@ -170,7 +170,7 @@ export function restoreLog(log: RaftLog, snapshot: SnapshotMeta): void {
   log.tail = []
   log.offset = snapshot.index + 1
   log.unwritten = log.offset
-  // Nothing of this log is on the disk: no entry behind it is handed out before the snapshot is.
+  // None of this log is on disk, so no later entry is handed out before the snapshot is durable.
   log.durable = 0
   log.committed = snapshot.index
 }

@@ -67,7 +67,7 @@ export interface RaftNode {
   promises: Message[]
 }
 
-/** A follower in the state that the host found on its disk. */
+/** Creates a follower from the state that the host found on its disk. */
 export function createNode(config: RaftConfig, reader: LogReader, start: RaftStart): RaftNode {
   assert(config.id !== NOBODY, 'a member has an id')
   assert(config.heartbeatTicks > 0, 'a heartbeat takes a tick')
@@ -117,7 +117,7 @@ export function becomeFollower(node: RaftNode, term: number, leader: MemberId): 
   node.leader = leader
 }
 
-/** Forgets all that belonged to a role; a new term also forgets the vote. */
+/** Clears all role-specific state. A new term also clears the vote. */
 export function resetRole(node: RaftNode, term: number): void {
   assert(term >= node.term, 'the term never falls')
   if (term > node.term) {
@@ -149,13 +149,13 @@ export function setLeader(node: RaftNode, leader: MemberId): void {
   node.leader = leader
 }
 
-/** Takes over a configuration and what is derived from it. */
+/** Sets the configuration and the state derived from it. */
 export function setConf(node: RaftNode, conf: ConfState): void {
   node.conf = conf
   node.members = membersOf(conf)
 }
 
-/** May stand for election: a voter with a log of its own, not one that waits for a snapshot. */
+/** Whether this member may campaign: it is a voter and is not waiting for a snapshot. */
 export function isPromotable(node: RaftNode): boolean {
   return isVoter(node.conf, node.id) && node.log.snapshot === undefined
 }

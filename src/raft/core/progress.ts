@@ -16,11 +16,11 @@ export interface Progress {
   next: number
   /** Nothing is sent until this member is heard from again. */
   paused: boolean
-  /** An append is owed even if it carries no entry: a probe, or the way out of a lost window. */
+  /** An append is due even without entries: as a probe, or to recover a lost window. */
   emptyDue: boolean
-  /** A heartbeat reply may cause one empty append a heartbeat interval, not one a read round. */
+  /** Limits empty recovery appends to one per heartbeat interval, instead of one per read round. */
   recoveryDue: boolean
-  /** The highest commit index sent. Should it get lost, the next heartbeat tells it again. */
+  /** The highest commit index sent. If that message is lost, the next heartbeat repeats it. */
   sentCommit: number
   /** The index of the snapshot on its way; meaningful in `snapshot`. */
   snapshotIndex: number
@@ -31,7 +31,7 @@ export interface Progress {
   readonly inflights: Inflights
 }
 
-/** A member of which nothing is known but that it exists. */
+/** Creates the progress of a member whose log is unknown. */
 export function createProgress(id: MemberId, lastIndex: number, config: RaftConfig): Progress {
   return {
     id,
@@ -49,9 +49,9 @@ export function createProgress(id: MemberId, lastIndex: number, config: RaftConf
   }
 }
 
-/** Back to one append at a time, from what is surely there. */
+/** Returns to one append at a time, starting after the last known match. */
 export function becomeProbe(progress: Progress): void {
-  // A snapshot that arrived counts as a hint only: the next append finds out.
+  // A delivered snapshot is only a hint; the next append verifies it.
   const base =
     progress.state === 'snapshot'
       ? Math.max(progress.matched, progress.snapshotIndex)
@@ -95,7 +95,7 @@ export function noteAppend(progress: Progress, count: number, bytes: number, com
   progress.paused = windowFull(progress.inflights)
 }
 
-/** Takes an acknowledgement. False when it says nothing new. */
+/** Records an acknowledgement. Returns false if it is stale. */
 export function noteMatched(progress: Progress, index: number): boolean {
   if (index <= progress.matched) return false
   progress.matched = index
@@ -110,8 +110,8 @@ export function noteFreed(progress: Progress): void {
 }
 
 /**
- * Takes the refusal of the append after `rejected`; the logs may agree at `hint`. False when it is
- * late: an answer to something that later messages have overtaken.
+ * Records that the append after `rejected` was refused; the logs may agree at `hint`. Returns false
+ * if later messages have made the refusal stale.
  */
 export function noteRejected(progress: Progress, rejected: number, hint: number): boolean {
   if (progress.state === 'replicate') {

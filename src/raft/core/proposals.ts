@@ -10,7 +10,7 @@ import {
   type Refusal,
 } from './types.ts'
 
-/** The host proposes: all of it is appended or forwarded, or none. */
+/** Appends or forwards the host's proposals, either all or none. */
 export function propose(node: RaftNode, proposals: readonly Proposal[]): Refusal | undefined {
   if (proposals.length === 0) return undefined
   if (!isActive(node)) return node.conf.voters.length === 0 ? 'noLeader' : 'notMember'
@@ -58,7 +58,7 @@ function appendProposals(node: RaftNode, proposals: readonly Proposal[]): Refusa
   let bytes = 0
   for (const { type, data } of proposals) if (type === 'normal') bytes += data.length
   const { uncommitted } = node
-  // One is always admitted, however large, so that a limit cannot stop everything.
+  // The first proposal is always admitted, however large, so that the limit cannot block progress.
   if (uncommitted.bytes > 0 && bytes > 0) {
     if (uncommitted.bytes + bytes > node.config.uncommittedBytesMax) return 'tooMuch'
   }

@@ -31,7 +31,7 @@ export function voteResult(conf: ConfState, votes: ReadonlyMap<MemberId, Ballot>
   const incoming = majorityResult(conf.voters, votes)
   const outgoing = majorityResult(conf.votersOutgoing, votes)
   if (incoming === outgoing) return incoming
-  // One half won is not yet a win, one half lost is a loss.
+  // A joint election is won only in both halves, and lost in either.
   return incoming === 'lost' || outgoing === 'lost' ? 'lost' : 'pending'
 }
 

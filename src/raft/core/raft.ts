@@ -13,8 +13,8 @@ import { startTransfer } from './transfer.ts'
 import type { LogReader, Raft, RaftConfig, RaftStart } from './types.ts'
 
 /**
- * One member's consensus on what the host found on its disk. A fresh cluster is booted by a log of
- * committed `conf` entries, one a voter, in term 1; a member that joins starts with nothing.
+ * Creates one member's Raft from the state on its disk. A new cluster starts with a log of
+ * committed `conf` entries in term 1, one per voter. A joining member starts with an empty log.
  */
 export function createRaft(config: RaftConfig, log: LogReader, start: RaftStart): Raft {
   const node = createNode(config, log, start)

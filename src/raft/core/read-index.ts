@@ -5,7 +5,7 @@ import { sendHeartbeats } from './heartbeat.ts'
 import { takeAnswer, type ReadRequest } from './reads.ts'
 import { NOBODY, type MemberId, type Message, type Refusal } from './types.ts'
 
-/** The host asks for a read point: here, or of the leader. */
+/** Requests a read index, locally on a leader and else from the leader. */
 export function requestRead(node: RaftNode, readId: number): Refusal | undefined {
   if (node.role === 'leader') {
     node.reads.waiting.push({ from: node.id, readId })
@@ -74,9 +74,9 @@ function quickQuorum({ conf, id: self, reads }: RaftNode): readonly MemberId[] {
 }
 
 /**
- * No other leader can exist yet: a majority heard from us less than an election timeout ago, and
- * ignores other candidates that long. One tick is given away since theirs do not fall with ours,
- * and one for clocks that drift.
+ * Whether no other leader can exist yet: a majority heard from us less than an election timeout
+ * ago, and ignores other candidates that long. The lease is one tick shorter because ticks are not
+ * aligned between members, and one more for clock drift.
  */
 function leaseHolds(node: RaftNode): boolean {
   const { readMode, electionTicks } = node.config

@@ -1,7 +1,7 @@
 import type { Random } from '../../base/index.ts'
 import type { MemberId, ReadState } from './types.ts'
 
-/** One read point asked for: by this member's host, or by another member with its own number. */
+/** A request for a read index, from this member's host or from another member. */
 export interface ReadRequest {
   readonly from: MemberId
   readonly readId: number
@@ -14,7 +14,7 @@ export interface ReadRound {
   readonly requests: readonly ReadRequest[]
 }
 
-/** A read of this member's host that its leader was asked for. */
+/** A local read that was forwarded to the leader. */
 interface ForwardedRead {
   readonly readId: number
   readonly wireId: number
@@ -25,13 +25,13 @@ interface ForwardedRead {
 export interface Reads {
   /** On a leader: not in a round yet. */
   waiting: ReadRequest[]
-  /** On a leader: the one that is under way. */
+  /** On a leader: the round in progress. */
   asked: ReadRound | undefined
   /** The latest heartbeat round of this leader's term. */
   round: number
   /** On a leader: the members that answered the latest heartbeat, fastest first. */
   heard: MemberId[]
-  /** When rounds began that are not yet confirmed, at most one a tick, oldest first. */
+  /** Start ticks of unconfirmed rounds, at most one per tick, oldest first. */
   roundTicks: { readonly round: number; readonly tick: number }[]
   /** When the latest confirmed round began: the start of the leader's lease. */
   confirmedTick: number
@@ -51,7 +51,7 @@ export interface Reads {
 
 const WIRE_IDS_A_LIFE = 2 ** 20
 
-/** No reads. */
+/** Creates the state of a member without pending reads. */
 export function createReads(random: Random): Reads {
   return {
     waiting: [],

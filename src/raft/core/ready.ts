@@ -10,7 +10,7 @@ import { appendsDue, sendAppends } from './replication.ts'
 import type { HardState, Message, Ready, SnapshotMeta, Write } from './types.ts'
 import { takePersisted } from './writes.ts'
 
-/** Whether {@link takeReady} would give anything. */
+/** Whether {@link takeReady} would return any effect. */
 export function readyDue(node: RaftNode): boolean {
   const { outbox, promises, reads } = node
   if (outbox.length > 0 || promises.length > 0) return true
@@ -40,8 +40,8 @@ function takeMessages(node: RaftNode): readonly Message[] {
 }
 
 /**
- * Something must reach the disk. A commit index alone need not: after a restart it is learnt again,
- * so it is saved in passing and costs no write of its own.
+ * Whether a write is needed. A new commit index alone needs none: it is learned again after a
+ * restart, so it is saved with the next write.
  */
 function writeDue(node: RaftNode): boolean {
   return entriesOrSnapshotDue(node) || votedAnew(node)
@@ -60,7 +60,7 @@ function takeWrite(node: RaftNode): Write | undefined {
   node.promises = []
   if (!writeDue(node)) {
     if (replies.length === 0) return undefined
-    // All that the replies promise is durable already.
+    // Everything that the replies acknowledge is already durable.
     if (node.writes.length === 0) {
       for (const reply of replies) node.outbox.push(reply)
       return undefined
@@ -102,9 +102,9 @@ export function handlePersisted(node: RaftNode, write: Write): void {
 }
 
 /**
- * The state machine is the snapshot's now, and only now its configuration counts here: until then
- * entries of the old state may still be applied. It may lack us, when it is older than our
- * admission, which then follows in the log.
+ * Switches to the snapshot's state and configuration. The configuration counts only now, because
+ * entries of the old state could be applied until now. A snapshot from before this member was added
+ * does not list it; that change follows in the log.
  */
 function swapState(node: RaftNode, { index, conf }: SnapshotMeta): void {
   noteSwapped(node.handout, index)

@@ -24,7 +24,7 @@ function switchConf(node: RaftNode, change: ConfChange): void {
   if (node.role !== 'leader') return
   matchProgress(node)
   if (!isVoter(node.conf, node.transferee)) abortTransfer(node)
-  // A smaller majority may have reached further than the one before.
+  // With a smaller quorum, more entries may now be committed.
   advanceCommit(node)
   finishRounds(node)
   // The lease was given by a majority of the old configuration.
@@ -38,7 +38,7 @@ function matchProgress(node: RaftNode): void {
   for (const id of members) {
     if (id === node.id || progress.has(id)) continue
     const joined = createProgress(id, lastIndex(node.log), node.config)
-    // Until it had the time to answer, a newcomer must not make the quorum check fail.
+    // A new member must not fail the quorum check before it has had time to answer.
     joined.recentActive = true
     progress.set(id, joined)
   }

@@ -17,8 +17,8 @@ import { continueTransfer } from './transfer.ts'
 import type { Entry, MemberId, Message } from './types.ts'
 
 /**
- * Whether {@link sendAppends} has something to send. What a member is owed follows from the
- * leader's state alone, so all that happened since the last Ready goes out as one append.
+ * Whether {@link sendAppends} has something to send. Appends are derived from the leader's state
+ * alone, so everything since the last Ready goes out as one append per member.
  */
 export function appendsDue(node: RaftNode): boolean {
   if (node.role !== 'leader') return false
@@ -26,7 +26,7 @@ export function appendsDue(node: RaftNode): boolean {
   return false
 }
 
-/** Sends every member what it is owed, as far as its window allows. */
+/** Sends each member its pending entries and commit index, as far as its window allows. */
 export function sendAppends(node: RaftNode): void {
   if (node.role !== 'leader') return
   for (const id of node.members) {
@@ -49,7 +49,7 @@ function entriesDue(node: RaftNode, progress: Progress): boolean {
   return progress.state === 'probe' || !windowFull(progress.inflights)
 }
 
-/** A higher commit index is news only as far as it covers entries that were sent. */
+/** A higher commit index is worth sending only as far as it covers entries that were sent. */
 function commitDue(node: RaftNode, progress: Progress): boolean {
   const { sentCommit, next } = progress
   return node.log.committed > sentCommit && sentCommit < next - 1
@@ -117,7 +117,7 @@ function hintBelow(node: RaftNode, index: number, term: number): number {
 
 function handleAccepted(node: RaftNode, progress: Progress, index: number): void {
   const advanced = noteMatched(progress, index)
-  // A probe may be answered with what was known before: that too ends the probing.
+  // A reply to a probe ends the probing even if it does not advance `matched`.
   if (!advanced && !(progress.state === 'probe' && progress.matched === index)) return
   if (progress.state === 'probe') becomeReplicate(progress)
   else if (progress.state === 'replicate') noteFreed(progress)
@@ -127,7 +127,7 @@ function handleAccepted(node: RaftNode, progress: Progress, index: number): void
   continueTransfer(node, progress)
 }
 
-/** A member still follows: it may have lost appends, and it confirms a round. */
+/** Handles a heartbeat reply: it confirms a read round, and may reveal lost appends. */
 export function handleHeartbeatReply(
   node: RaftNode,
   message: Extract<Message, { type: 'heartbeatReply' }>,
@@ -154,7 +154,7 @@ export function handleUnreachable(node: RaftNode, id: MemberId): void {
   const progress = node.progress.get(id)
   if (progress?.state !== 'replicate') return
   becomeProbe(progress)
-  // Not tried again before the member is heard from: that would be a loop with the host.
+  // Pause until the member answers again; an immediate retry would loop with the host.
   progress.paused = true
 }
 
@@ -164,6 +164,6 @@ export function handleSnapshotReport(node: RaftNode, id: MemberId, ok: boolean):
   if (progress?.state !== 'snapshot') return
   if (!ok) progress.snapshotIndex = 0
   becomeProbe(progress)
-  // Sent: its reply is on the way. Failed: wait a heartbeat before the next try.
+  // After success, wait for the member's reply. After failure, wait a heartbeat before retrying.
   progress.paused = true
 }

@@ -2,7 +2,7 @@ import { lastIndex } from './log.ts'
 import type { RaftNode } from './node.ts'
 import type { ProgressStatus, RaftStatus } from './types.ts'
 
-/** A copy of what the outside may know. */
+/** A copy of the state that callers may inspect. */
 export function statusOf(node: RaftNode): RaftStatus {
   return {
     id: node.id,

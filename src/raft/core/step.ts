@@ -29,14 +29,12 @@ export function step(node: RaftNode, message: Message): void {
   }
 }
 
-/**
- * What is committed stays so, whatever the sender's term: this is taken before terms are settled.
- */
+/** Learns a commit index before terms are compared: a commit holds whatever the sender's term. */
 function learn({ log }: RaftNode, message: Message): void {
   if ('commitTerm' in message) learnCommitted(log, message.commit, message.commitTerm)
 }
 
-/** One unit of time. */
+/** Advances logical time by one tick. */
 export function tick(node: RaftNode): void {
   node.ticks++
   node.time = Math.max(node.time, node.ticks)
@@ -50,7 +48,7 @@ export function tick(node: RaftNode): void {
 
 /** Reconciles the message's term with this member's. Returns false if it needs no more handling. */
 function settleTerm(node: RaftNode, message: Message): boolean {
-  // Only passed on, by members that need not know the term.
+  // Forwarded messages carry no term.
   if (message.type === 'propose' || message.type === 'readIndex') return true
   if (message.term < node.term) return answerStale(node, message)
   if (message.term > node.term) return joinTerm(node, message)
@@ -81,7 +79,7 @@ function joinTerm(node: RaftNode, message: Message): boolean {
   }
 }
 
-/** While we hear from a leader, a member that does not must not depose it (thesis 4.2.3). */
+/** A member that hears from a leader ignores candidates, which would depose it (thesis 4.2.3). */
 function leaseGuards(node: RaftNode): boolean {
   const { checkQuorum, electionTicks, readMode } = node.config
   // A leader may count on a lease that we confirmed just before we restarted.

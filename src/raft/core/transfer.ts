@@ -5,8 +5,8 @@ import type { Progress } from './progress.ts'
 import { NOBODY, type MemberId } from './types.ts'
 
 /**
- * The leader hands over to `to` (thesis 3.10): it takes no proposals until then, brings `to` up to
- * date and tells it to stand at once. An election timeout without success ends the attempt.
+ * Starts a leadership transfer to `to` (thesis 3.10). The leader refuses proposals, brings `to` up
+ * to date and tells it to campaign at once. The attempt ends after an election timeout.
  */
 export function startTransfer(node: RaftNode, to: MemberId): void {
   const progress = node.progress.get(to)
@@ -17,7 +17,7 @@ export function startTransfer(node: RaftNode, to: MemberId): void {
   continueTransfer(node, progress)
 }
 
-/** Tells the transferee to stand, once it has all of our log. */
+/** Tells the transferee to campaign, once it has our whole log. */
 export function continueTransfer(node: RaftNode, progress: Progress): void {
   if (node.transferee !== progress.id || progress.matched !== lastIndex(node.log)) return
   const { id: from, term } = node
@@ -42,7 +42,7 @@ export function handOver(node: RaftNode): void {
   if (successor !== undefined) startTransfer(node, successor.id)
 }
 
-/** Gives up a hand-over; proposals are taken again. */
+/** Aborts a leadership transfer, so that proposals are accepted again. */
 export function abortTransfer(node: RaftNode): void {
   node.transferee = NOBODY
 }

@@ -82,7 +82,7 @@ interface Known {
   readonly commitTerm: number
 }
 
-/** What members say to each other. */
+/** A message between members. */
 export type Message = Envelope &
   (
     | ({
@@ -282,9 +282,9 @@ export interface Raft {
   propose(proposals: readonly Proposal[]): Refusal | undefined
   /** Requests a read index. `readId` must be unique since this member started. */
   readIndex(readId: number): Refusal | undefined
-  /** Stands for election at once (after pre-vote, where that is on). */
+  /** Campaigns at once (after a pre-vote, if that is enabled). */
   campaign(): void
-  /** Leader only: hands over; ignored elsewhere and for learners. Given up after electionTicks. */
+  /** Transfers leadership. Ignored on followers and for learners; aborted after `electionTicks`. */
   transferLeader(to: MemberId): void
   hasReady(): boolean
   ready(): Ready

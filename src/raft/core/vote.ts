@@ -13,7 +13,7 @@ export function handleVoteRequest(node: RaftNode, message: VoteRequest): void {
   const answer = { reject: !granted, ...doubt, ...known(node.log) }
   const reply = { from: node.id, to: from, term: node.term, ...answer }
   if (type === 'preVote') {
-    // A grant speaks for the term asked about, a refusal tells ours.
+    // A grant carries the term that was asked about; a refusal carries our term.
     node.outbox.push({ type: 'preVoteReply', ...reply, term: granted ? term : node.term })
     return
   }

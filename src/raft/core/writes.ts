@@ -14,7 +14,7 @@ export interface InflightWrite {
   readonly ownVoteTerm: number
 }
 
-/** Entries from `index` on are replaced: what is in flight no longer speaks for them. */
+/** Entries from `index` on were replaced, so writes in flight no longer make them durable. */
 export function cutInflight(writes: readonly InflightWrite[], index: number): void {
   for (const write of writes) write.durableTo = Math.min(write.durableTo, index - 1)
 }

@@ -22,7 +22,7 @@ export function encodeConfChange(change: ConfChange, context: Uint8Array): Uint8
   return wire.encode({ transition: TRANSITIONS[change.transition], changes, context })
 }
 
-/** The inverse; throws {@link DecodeError} for bytes that are none, or a kind of step not known. */
+/** Decodes a ConfChangeV2. Throws {@link DecodeError} for malformed bytes or an unknown step. */
 export function decodeConfChange(bytes: Uint8Array): {
   readonly change: ConfChange
   readonly context: Uint8Array

@@ -1,7 +1,7 @@
 import { assert } from '../../base/index.ts'
 import type { Entry } from '../core/index.ts'
 
-/** What an entry takes beside its data, about. */
+/** The approximate memory of an entry beside its data. */
 const ENTRY_OVERHEAD_BYTES = 100
 /** Slots of dropped entries stay in the array until there are so many. */
 const SHIFT_AT = 1024
@@ -10,7 +10,7 @@ const SHIFT_AT = 1024
 export class EntryTail {
   readonly #bytesMax: number
   #entries: (Entry | undefined)[] = []
-  /** Slots before it are dropped, and hold nothing. */
+  /** Slots before this one were dropped and are empty. */
   #start = 0
   #bytes = 0
 

@@ -2,7 +2,7 @@ import { readVarint } from '../../base/index.ts'
 import { isSound, readRecords } from './level-wal.ts'
 import { readWriteTag } from './level-write.ts'
 
-/** What the fields of an edit have behind their tag: numbers, and bytes with their length. */
+/** The values that follow each tag of a version edit: varints and length-prefixed bytes. */
 const FIELDS: Readonly<Record<number, readonly ('number' | 'bytes')[]>> = {
   1: ['bytes'],
   2: ['number'],
@@ -21,7 +21,7 @@ const NEW_FILE = 7
 export interface LiveFiles {
   /** The first key of each table, by its number. */
   readonly tables: ReadonlyMap<number, Uint8Array>
-  /** What earlier write-ahead files had is in tables. */
+  /** The first live write-ahead file; the content of earlier ones is in tables. */
   readonly firstLog: number
   /** Whether every edit of the manifest was read, but for one that is unfinished. */
   readonly isSound: boolean

@@ -2,10 +2,10 @@ import { crc32c, readVarint } from '../../base/index.ts'
 import { maskedSum } from './level-wal.ts'
 import { readWriteTag, type LevelWrite } from './level-write.ts'
 
-/** Of the end of a table: two handles, filled up, and a number that says what it is. */
+/** A table's footer: two padded block handles and a magic number. */
 const FOOTER_BYTES = 48
 const MAGIC = 0xdb4775248b80fb57n
-/** Behind each block: how it is compressed (1), and the sum of it and that (4). */
+/** Each block ends with its compression type (1) and a checksum over block and type (4). */
 const TRAILER_BYTES = 5
 const PLAIN = 0
 
@@ -15,7 +15,7 @@ interface Handle {
   readonly size: number
 }
 
-/** An entry of a block: its key begins as the one before does, and goes on from `keyAt`. */
+/** An entry of a block. Its key shares a prefix with the previous key and continues at `keyAt`. */
 interface BlockEntry {
   readonly sharedBytes: number
   readonly keyAt: number

@@ -6,7 +6,7 @@ const HEADER_BYTES = 7
 /** A batch opens with its first sequence number (8) and its count of writes (4). */
 export const BATCH_HEADER_BYTES = 12
 const MASK_DELTA = 0xa282ead8
-/** What a disk writes at once, at least. */
+/** The smallest unit that a disk writes atomically. */
 const SECTOR_BYTES = 512
 
 /** A batch that does not fit its block is cut into `first`, `middle` ... `last` fragments. */
@@ -29,9 +29,10 @@ export type TornHow = 'short' | 'zeroed' | 'changed'
 
 /**
  * How a write-ahead file ends.
- * - `whole`: with a whole batch. - `torn`: the last batch does not read; from `offset` on, `bytes`
- *   are dropped. `how` says whether that loses anything that was ever reported as durable.
- * - `damaged`: what is at `offset` was once whole, for good batches follow it.
+ * - `whole`: with a complete batch.
+ * - `torn`: the last batch is unreadable, and `bytes` from `offset` on are dropped. `how` says
+ *   whether that may lose a write that was reported as durable.
+ * - `damaged`: the batch at `offset` was once complete, because valid batches follow it.
  */
 export type WalVerdict =
   | { readonly type: 'whole' }
@@ -59,8 +60,8 @@ export interface WalReport {
 }
 
 /**
- * Reads the bytes of one of LevelDB's own `*.log` files (its doc/log_format.md). LevelDB skips what
- * does not check and goes on with what follows: fine for a torn end, a silent hole anywhere else.
+ * Inspects one of LevelDB's `*.log` files (its doc/log_format.md). LevelDB skips records with a bad
+ * checksum and reads on, which is right for a torn end but leaves a silent hole anywhere else.
  */
 export function inspectWal(bytes: Uint8Array): WalReport {
   const found = new Batches()
@@ -76,7 +77,7 @@ export function inspectWal(bytes: Uint8Array): WalReport {
   }
 }
 
-/** Whether what there is of the batch at `offset` has the sequence number that is due, or zeros. */
+/** Whether the partial batch at `offset` has the expected sequence number, or zeros. */
 function mayBeNext(bytes: Uint8Array, offset: number, sequence: number | undefined): boolean {
   if (sequence === undefined) return true
   const due = new DataView(new ArrayBuffer(8))
@@ -143,7 +144,7 @@ class RecordReader {
     return this.#batchAt === undefined ? { type: 'whole' } : this.#torn(this.#batchAt, 'short')
   }
 
-  /** Adds a good fragment to what is put together; a verdict when it does not fit there. */
+  /** Adds a valid fragment to the current batch. Returns a verdict if it does not fit there. */
   #take({ type, payload }: Fragment): WalVerdict | undefined {
     const opens = type === 'full' || type === 'first'
     if (opens && this.#batchAt !== undefined) {
@@ -163,8 +164,8 @@ class RecordReader {
   }
 
   /**
-   * What is here does not check: an unfinished end, unless a good batch begins after it. A torn
-   * value that itself holds bytes of such a file is taken for damage: the safe side.
+   * Judges an invalid fragment: a torn end, unless a valid batch begins after it. A torn value that
+   * itself contains such a batch is taken for damage, which is the safe side.
    */
   #judge(): WalVerdict {
     const last = this.#bytes.length - HEADER_BYTES
@@ -203,7 +204,7 @@ function fragmentAt(bytes: Uint8Array, at: number): Fragment | undefined {
   return { type, payload: bytes.subarray(at + HEADER_BYTES, end) }
 }
 
-/** What became of a fragment that does not check; sectors are written whole (etcd's rule). */
+/** Classifies an invalid fragment, assuming as etcd does that sectors are written atomically. */
 function howTorn(bytes: Uint8Array, at: number, goesOn: boolean): TornHow {
   const [low = 0, high = 0] = bytes.subarray(at + 4, at + 6)
   const end = at + HEADER_BYTES + low + 256 * high

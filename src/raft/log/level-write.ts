@@ -4,7 +4,7 @@ import { BATCH_HEADER_BYTES, readRecords } from './level-wal.ts'
 /** A write as LevelDB keeps it, in its files. */
 export interface LevelWrite {
   readonly key: Uint8Array
-  /** Later writes have higher ones. */
+  /** Later writes have higher sequence numbers. */
   readonly sequence: number
   /** Undefined: the key was deleted. */
   readonly value: Uint8Array | undefined
@@ -14,12 +14,12 @@ export interface LevelWrite {
 const TAG_BYTES = 8
 const DELETE = 0
 
-/** What LevelDB's order is: by key, and of each the newest write first. */
+/** LevelDB's order: by key, and within a key the newest write first. */
 export function compareWrites(a: LevelWrite, b: LevelWrite): number {
   return compareBytes(a.key, b.key) || b.sequence - a.sequence
 }
 
-/** Takes a key apart as tables and manifests have it. */
+/** Splits an internal key, as tables and manifests store it. */
 export function readWriteTag(key: Uint8Array): {
   readonly userKey: Uint8Array
   readonly sequence: number

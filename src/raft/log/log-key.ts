@@ -3,10 +3,10 @@ import type { DiskSpan } from '../../base/index.ts'
 
 const RECORD = 'e'.charCodeAt(0)
 
-/** Where the `LogHead` is. */
+/** The key of the `LogHead`. */
 export const HEAD_KEY: Uint8Array = Uint8Array.of('h'.charCodeAt(0))
 
-/** Where the position before the first entry is. */
+/** The key of the position before the first entry. */
 export const START_KEY: Uint8Array = Uint8Array.of('m'.charCodeAt(0))
 
 /** Reserved for the disk layer, which numbers batches here to detect lost ones. */
@@ -28,7 +28,7 @@ export function recordKey(first: number): Uint8Array {
   return key
 }
 
-/** Whether {@link recordKey} has made a key: another one is damaged. */
+/** Whether a key has the form that {@link recordKey} makes. Any other is damaged. */
 export function isRecordKey(key: Uint8Array): boolean {
   return key.length === 9 && key[0] === RECORD
 }

@@ -1,7 +1,7 @@
 import { concatBytes, crc32c } from '../../base/index.ts'
 import type { HardState } from '../core/index.ts'
 
-/** An entry by its place and term, which name it. Zeros are before the first. */
+/** The index and term that identify an entry. Zeros mean the position before the first entry. */
 export interface Position {
   readonly index: number
   readonly term: number
@@ -21,7 +21,7 @@ export function encodeHead({ hardState, end }: LogHead): Uint8Array {
   return seal([BigInt(term), vote, BigInt(commit), BigInt(end.index), BigInt(end.term)])
 }
 
-/** The inverse; undefined when its sum is not right. */
+/** Decodes a head; undefined if its checksum is wrong. */
 export function decodeHead(bytes: Uint8Array): LogHead | undefined {
   const numbers = unseal(bytes)
   if (numbers === undefined) return undefined
@@ -37,7 +37,7 @@ export function encodeStart({ index, term }: Position): Uint8Array {
   return seal([BigInt(index), BigInt(term)])
 }
 
-/** The inverse; undefined when its sum is not right. */
+/** Decodes a start position; undefined if its checksum is wrong. */
 export function decodeStart(bytes: Uint8Array): Position | undefined {
   const numbers = unseal(bytes)
   if (numbers === undefined) return undefined

@@ -1,7 +1,7 @@
 import { assert } from '../../base/index.ts'
 import type { Entry, HardState, SnapshotMeta, Write } from '../core/index.ts'
 
-/** What several writes, one after another, come to. */
+/** The combined effect of consecutive writes. */
 export interface MergedWrite {
   /** Replaces the whole log, before the entries are added. */
   readonly snapshot: SnapshotMeta | undefined

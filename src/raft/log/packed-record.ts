@@ -49,7 +49,7 @@ export function encodeRecord(entries: readonly Entry[], termBefore: number): Uin
   return record
 }
 
-/** Some entries as they go to the store. */
+/** Consecutive entries, encoded for the store. */
 export interface PackedRecord {
   readonly first: number
   readonly value: Uint8Array
@@ -90,7 +90,7 @@ export function damageOf(first: number, record: Uint8Array): string | undefined 
   return stored === sumOf(first, record) ? undefined : 'checksum mismatch'
 }
 
-/** What is wrong with a record that is as it was written: another Keelson wrote it. */
+/** Why an undamaged record cannot be read: another version of Keelson wrote it. */
 export function formatFault(record: Uint8Array): string | undefined {
   const version = record[0] ?? 0
   return version === VERSION ? undefined : `its format ${version} is of another version of Keelson`
@@ -146,7 +146,7 @@ function walkRecord(first: number, record: Uint8Array, visit: (place: Place) => 
     reader.at += length
     visit({ index, term, type, from, to: reader.at })
   }
-  // The sum was right, so anything else is our own mistake.
+  // The checksum was right, so a mismatch here is a bug.
   assert(reader.at === record.length - SUM_BYTES, 'the entries of a record fill it exactly')
   return first + count - 1
 }
@@ -155,7 +155,7 @@ function payloadOf(entry: Entry): Uint8Array {
   return entry.type === 'normal' ? entry.data : encodeConfChange(entry.change, entry.data)
 }
 
-/** The first index is part of the sum: a record in another's place does not check. */
+/** The first index is part of the checksum, so a record under another key fails the check. */
 function sumOf(first: number, record: Uint8Array): number {
   const place = new Uint8Array(8)
   new DataView(place.buffer).setBigUint64(0, BigInt(first))

@@ -24,14 +24,16 @@ import { checkRecord, recoverLog } from './recover-log.ts'
 import type { RecoveredLog } from './recover-log.ts'
 import type { TermRuns } from './term-runs.ts'
 
-/** Of the newest entries, kept in memory until they are applied, and for followers close behind. */
+/**
+ * Bytes of recent entries kept in memory, until they are applied and for followers close behind.
+ */
 export const TAIL_BYTES_MAX = 16 * 1024 * 1024
 /**
  * How many applied entries stay in memory. Few, because the garbage collector copies each survivor
  * twice, and a follower further behind is served from records of many entries.
  */
 const APPLIED_KEPT = 512
-/** Old records kept decoded: as many followers may be far behind, each at its own place. */
+/** Old records that stay decoded, so that this many lagging followers can each read their own. */
 const COLD_KEPT = 4
 /** Truncated records deleted in one batch: about a millisecond. The rest waits for the next. */
 export const DELETES_MAX = 500
@@ -47,22 +49,22 @@ export interface RaftLogOptions {
   readonly path: string
   /** The newest state that could be sent to a member that needs truncated entries. */
   readonly snapshot: () => SnapshotMeta | undefined
-  /** The member's state holds everything up to here: to lose that from the log is no loss. */
+  /** The state holds all entries up to this index, so the log may lose them without harm. */
   readonly applied?: number
   /** {@link TAIL_BYTES_MAX} unless said otherwise. */
   readonly tailBytesMax?: number
 }
 
-/** Sizes for metrics and people. */
+/** Sizes for metrics and status output. */
 export interface RaftLogStats {
   readonly firstIndex: number
   readonly lastIndex: number
   readonly records: number
-  /** Of the packed records, as they were written. */
+  /** The size of the packed records. */
   readonly bytes: number
-  /** Of entries kept in memory. */
+  /** The size of the entries kept in memory. */
   readonly tailBytes: number
-  /** Of all packed records that were written since the log was opened. */
+  /** The size of all records written since the log was opened. */
   readonly writtenBytes: number
 }
 
@@ -166,15 +168,15 @@ export class RaftLog implements LogReader {
   }
 
   /**
-   * Reads the record that holds `index` from the store, and answers where the next one begins and
-   * what is wrong with this one, in words.
+   * Checks the stored record that holds `index`. Returns the first index of the next record, and a
+   * description of any fault.
    */
   inspect(index: number): { readonly next: number; readonly fault: string | undefined } {
     const { first, next } = this.#records.find(index)
     if (first >= this.#replacedFrom) return { next, fault: undefined }
     const record = this.#store.get(recordKey(first))
     const fault = record === undefined ? 'it is gone' : recordFault(first, record)
-    return { next, fault: fault && `the record of index ${first} does not read (${fault})` }
+    return { next, fault: fault && `the record of index ${first} is unreadable (${fault})` }
   }
 
   /** Scrubs the files of the log's store. */
@@ -207,14 +209,14 @@ export class RaftLog implements LogReader {
     }
   }
 
-  /** What raft starts with; throws as {@link checkJoins} does. */
+  /** The state that Raft starts with. Throws as {@link checkJoins} does. */
   start(state: StateStart): RaftStart {
     const { applied, conf } = state
     this.checkJoins(applied)
     const lastTerm = this.term(this.#lastIndex) ?? 0
     const { term, vote, commit } = this.#hardState
-    // What is applied was committed, and a snapshot's term was seen: both may be newer than what
-    // was written last. In a term that was never written down there was no vote either.
+    // Applied entries were committed, and a snapshot's term was seen; both may be newer than the
+    // saved hard state. A term that was never saved had no vote either.
     const raised = {
       term: Math.max(term, lastTerm),
       vote: lastTerm > term ? 0n : vote,
@@ -274,7 +276,7 @@ export class RaftLog implements LogReader {
     this.#tail.cutBefore(toIndex + 1)
   }
 
-  /** Writes what waits for a batch, and closes the store. No append may be in flight. */
+  /** Writes pending changes and closes the store. No append may be in flight. */
   async close(): Promise<void> {
     assert(!this.#busy, 'a log is closed when its append is through')
     try {

@@ -54,7 +54,7 @@ export class RecordIndex {
     return this.#firsts[at] ?? Infinity
   }
 
-  /** The firsts of the records that begin at `index` or after. */
+  /** The first indexes of the records that begin at `index` or after. */
   from(index: number): readonly number[] {
     return this.#firsts.slice(this.#above(index - 1))
   }
@@ -64,7 +64,7 @@ export class RecordIndex {
     this.#cut(this.#above(index - 1), this.#firsts.length)
   }
 
-  /** Forgets the records that hold nothing after `index`, and answers their firsts. */
+  /** Drops the records that hold nothing after `index`, and returns their first indexes. */
   cutThrough(index: number, lastIndex: number): readonly number[] {
     const all = index >= lastIndex
     return this.#cut(0, all ? this.#firsts.length : Math.max(this.#above(index + 1) - 1, 0))

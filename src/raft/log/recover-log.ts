@@ -73,14 +73,14 @@ function readHead(store: DiskStore, path: string): LogHead {
   return head
 }
 
-/** Throws unless a record reads. */
+/** Throws if a record is unreadable. */
 export function checkRecord(path: string, first: number, record: Uint8Array): void {
   const fault = recordFault(first, record)
   if (fault !== undefined) throw damagedLog(path, recordText(first, fault))
 }
 
 function recordText(first: number, fault: string): string {
-  return `the record of index ${first} does not read (${fault})`
+  return `the record of index ${first} is unreadable (${fault})`
 }
 
 /** Puts a log together from its records, in their order. */
@@ -89,7 +89,7 @@ class LogScan {
   readonly records = new RecordIndex()
   readonly garbage: number[] = []
   start: Position
-  /** That of the start while there are no records. */
+  /** The start's index while there are no records. */
   lastIndex: number
   skipped: string | undefined
   readonly #path: string
@@ -118,7 +118,7 @@ class LogScan {
       this.#damage ??= `indexes ${this.lastIndex + 1} to ${first - 1} are missing`
     }
     if (this.#damage !== undefined) this.#startAnew(first, termBeforeOf(record), this.#damage)
-    // What was before a record that is truncated itself is not known any more.
+    // The term before a partly truncated record is no longer known.
     const known = records.count > 0 || first > start.index
     const before = records.count > 0 ? terms.at(first - 1) : this.start.term
     if (known && before !== termBeforeOf(record)) {

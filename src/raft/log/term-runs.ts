@@ -1,8 +1,8 @@
 import { assert } from '../../base/index.ts'
 
 /**
- * The terms of consecutive indexes. Terms never fall along a log and change rarely, so the place
- * where each begins says it all.
+ * The terms of consecutive indexes. Terms never fall along a log and change rarely, so only the
+ * index at which each term begins is stored.
  */
 export class TermRuns {
   readonly #froms: number[] = []
@@ -13,7 +13,7 @@ export class TermRuns {
     return this.#terms.at(-1) ?? 0
   }
 
-  /** Says the term of the index after those known so far. */
+  /** Records the term of the next index. */
   add(index: number, term: number): void {
     assert(term >= this.last, 'terms never fall along a log')
     if (term === this.last && this.#terms.length > 0) return

@@ -274,7 +274,7 @@ t.test('what LevelDB has copied of a damaged block is found by the sums of recor
     await store.compact()
     await store.close()
   }
-  const damaged = { code: 'damaged', message: /the record 6b05 does not read/ }
+  const damaged = { code: 'damaged', message: /the record 6b05 is unreadable/ }
   await t.rejects(openStateStore(disk, 'state-1'), damaged)
   const store = await disk.open('log')
   await t.rejects(openRaftLog(store, LOG_OPTIONS), { code: 'damaged' })

@@ -38,11 +38,11 @@ t.test('a bit that flips anywhere in a record is found, and the record named', a
     const key = recordKey(4)
     await store.batch([{ type: 'put', key, value: flipped(record, at) }], SYNC)
     const error = await refusal(store)
-    t.match(error, /raft log in data\/log is damaged: the record of index 4 does not read/)
+    t.match(error, /raft log in data\/log is damaged: the record of index 4 is unreadable/)
     t.match(error, /delete the data directory .* keelson member rejoin/)
   }
   await store.batch([{ type: 'put', key: recordKey(4), value: record.subarray(0, 5) }], SYNC)
-  t.match(await refusal(store), /index 4 does not read \(cut short\)/)
+  t.match(await refusal(store), /index 4 is unreadable \(cut short\)/)
   await store.batch([{ type: 'put', key: recordKey(4), value: record }], SYNC)
   t.equal(await refusal(store), '', 'unharmed it opens')
 })
@@ -78,7 +78,7 @@ t.test('records that are gone or in the wrong place are found', async (t) => {
         () => [gone(4), gone(6), gone(9)],
         /it ends at index 3 of term 1, but was written up to index 10 of term 2/,
       ],
-      ['moved', (store) => [put(8, store.get(recordKey(9)))], /index 8 does not read \(checksum/],
+      ['moved', (store) => [put(8, store.get(recordKey(9)))], /index 8 is unreadable \(checksum/],
       [
         'another start',
         (store) => [{ type: 'put', key: START, value: otherStart(store) }],

@@ -6,7 +6,7 @@ const PART_BYTES = 16 * 1024 * 1024
 /** Keys that begin with the same bytes stay together. */
 const KEY_BYTES = 16
 
-/** What LevelDB has, but `level`'s types leave out, since a browser's store has not. */
+/** LevelDB methods that `level`'s types omit, because its browser store lacks them. */
 export interface Compactable {
   /** Bytes of tables between two keys; what is not in a table yet is not counted. */
   approximateSize(first: Uint8Array, last: Uint8Array): Promise<number>
@@ -30,7 +30,7 @@ export async function compactParts(
   }
 }
 
-/** In the middle of all keys that could be there; undefined when these two are neighbours. */
+/** The key halfway between two keys; undefined when they are neighbours. */
 function keyBetween(first: Uint8Array, last: Uint8Array): Uint8Array | undefined {
   const low = numberOf(first)
   const high = numberOf(last)

@@ -19,8 +19,8 @@ export function levelError(error: unknown, path: string): DiskError {
     const full = `no space left for ${path}: free or add some`
     return new DiskError('noSpace', full, { cause })
   }
-  // A file that LevelDB's manifest names and that is gone shows as an I/O error as well; one of
-  // `getSync` has no code.
+  // A missing file that the manifest names also shows as an I/O error. Errors of `getSync` have no
+  // code.
   if (has(/LEVEL_CORRUPTION/) || (has(/LEVEL_|IO error: /) && has(/No such file/i))) {
     return new DiskError('damaged', `${path} is damaged (${text}); ${DAMAGE_ADVICE}`, { cause })
   }

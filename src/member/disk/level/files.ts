@@ -18,7 +18,7 @@ export async function replaceFile(path: string, bytes: Uint8Array): Promise<void
     throw error
   }
   await rename(aside, path)
-  // Without it a power loss may bring the old name back, after others were told of the new bytes.
+  // Without this sync a power loss could bring the old file back after the new one was relied on.
   await syncFolder(dirname(path))
 }
 
@@ -46,7 +46,7 @@ async function writeSynced(path: string, bytes: Uint8Array): Promise<void> {
   }
 }
 
-/** Makes names in a folder durable: what was made, renamed or removed there. */
+/** Syncs a folder, so that creations, renames and removals in it are durable. */
 export async function syncFolder(path: string): Promise<void> {
   await syncAt(path, constants.O_RDONLY | constants.O_DIRECTORY)
 }
@@ -124,7 +124,7 @@ export function readIfReadable(path: string): Promise<Uint8Array | undefined> {
   })
 }
 
-/** Answers less only where the file has become shorter meanwhile. */
+/** Returns fewer bytes only if the file has shrunk meanwhile. */
 async function readWhole(file: FileHandle, bytes: Uint8Array): Promise<Uint8Array> {
   let at = 0
   while (at < bytes.length) {
@@ -140,7 +140,7 @@ export function isMissing(error: unknown): boolean {
   return hasCode(error, 'ENOENT')
 }
 
-/** Whether an error is the system's of that name. */
+/** Whether an error is a system error with this code. */
 export function hasCode(error: unknown, code: string): boolean {
   return error instanceof Error && 'code' in error && error.code === code
 }

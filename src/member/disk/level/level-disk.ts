@@ -34,7 +34,7 @@ export async function logDeviceOf(root: string, log: Log): Promise<Disk | undefi
 }
 
 export interface LevelDiskOptions {
-  /** Stores are never synced: what a power loss takes is not known. */
+  /** Never sync the stores. A power loss may then lose any write. */
   readonly neverSync?: boolean
 }
 
@@ -104,7 +104,7 @@ class LevelDisk implements Disk {
       const place = await linkedFolder(at)
       await rm(place + REMOVING, { recursive: true, force: true })
       try {
-        // At once or not at all: half a LevelDB directory would be taken for a damaged one.
+        // Rename first, so that removal is atomic: half a LevelDB directory would look damaged.
         await rename(place, place + REMOVING)
       } catch (error) {
         if (isMissing(error)) return
@@ -160,7 +160,7 @@ class LevelDisk implements Disk {
       neverSync: this.#neverSync,
     })
     try {
-      // LevelDB syncs what it writes, but not all the names that it makes.
+      // LevelDB syncs its files, but not all directory entries that it creates.
       await syncFolder(folder)
       if (path === LOG) await this.#followEnd(store, folder, noted)
     } catch (error) {
@@ -200,7 +200,7 @@ class LevelDisk implements Disk {
   }
 }
 
-/** Infinite where there is no such folder yet. */
+/** Free bytes on the folder's device; infinite if the folder does not exist yet. */
 async function freeAt(folder: string): Promise<number> {
   try {
     const { bavail, bsize } = await statfs(folder)
@@ -211,7 +211,7 @@ async function freeAt(folder: string): Promise<number> {
   }
 }
 
-/** Ends removals that a crash cut short. */
+/** Finishes removals that a crash interrupted. */
 async function sweep(folder: string): Promise<void> {
   for (const name of await namesIn(folder)) {
     if (name.endsWith(REMOVING)) await rm(join(folder, name), { recursive: true, force: true })

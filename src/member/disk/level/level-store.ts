@@ -27,7 +27,7 @@ const SLICE_BYTES = 256 * 1024
 const PIECE_BYTES = 512 * 1024
 /** A smaller store is not worth reopening to release its memory. */
 const RELEASE_BYTES = 16 * 1024 * 1024
-/** No store has keys before or behind these. */
+/** All keys of a store lie between these two. */
 const FIRST_KEY = Uint8Array.of(0)
 const LAST_KEY = Uint8Array.of(0xff)
 
@@ -163,7 +163,7 @@ export class LevelStore implements DiskStore {
   }
 
   async *scrubFiles(): AsyncGenerator<ScrubbedFile> {
-    // Before any compaction, also of no keys, LevelDB writes out what it has in memory.
+    // LevelDB flushes its memtable before any compaction, even of an empty range.
     const flush = () => this.compact({ lt: FIRST_KEY })
     try {
       yield* scrubLevelFiles(this.#folder, flush)
@@ -247,7 +247,7 @@ async function* scanFrom(
   }
 }
 
-/** LevelDB answers Buffers, whose `slice` and JSON form are not those of a Uint8Array. */
+/** LevelDB returns Buffers, whose `slice` and JSON form differ from a Uint8Array's. */
 function plain<B extends Uint8Array | undefined>(bytes: B): B | Uint8Array {
   return bytes === undefined
     ? bytes

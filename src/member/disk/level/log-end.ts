@@ -31,15 +31,15 @@ const closeFd = promisify(close)
 const writeAt = promisify(write)
 const syncFd = promisify(fdatasync)
 
-/** What was noted of a log. */
+/** The content of a log's END note. */
 export interface NotedEnd {
-  /** Counts all that was ever synced, and so grows even where a leader takes entries back. */
+  /** The number of batches ever synced. It grows even when a leader overwrites entries. */
   readonly batches: number
   /** The machine has not rebooted since, so no later batch was reported as durable. */
   readonly isExact: boolean
 }
 
-/** Of the log in `folder`; undefined when there is no note, or it does not read. */
+/** Reads the note of the log in `folder`; undefined if it is missing or damaged. */
 export async function readNotedEnd(folder: string): Promise<NotedEnd | undefined> {
   const note = decode(await readIfReadable(join(folder, END)))
   return note && { batches: note.batches, isExact: note.boot === (await bootId()) }
@@ -50,10 +50,10 @@ export function batchesIn(store: Pick<DiskStore, 'get'>): number {
   return decode(store.get(NOTE_KEY))?.batches ?? 0
 }
 
-/** Keeps the note of a log that is open. */
+/** Maintains the END note of an open log. */
 export class EndNote {
   readonly #fd: number
-  /** The same bytes for every batch: new ones cost more than to write them. */
+  /** Reused for every batch, because allocating a buffer costs more than the write. */
   readonly #note: Buffer
   #batches: number
   #timer: NodeJS.Timeout | undefined
@@ -67,7 +67,7 @@ export class EndNote {
     this.#batches = batches
   }
 
-  /** Replaces the note in `folder` durably: what the old one told must have been acted on. */
+  /** Replaces the note in `folder` durably. The caller must have acted on the old note. */
   static async begin(folder: string, batches: number): Promise<EndNote> {
     const path = join(folder, END)
     const note = Buffer.alloc(NOTE_BYTES)
@@ -77,8 +77,8 @@ export class EndNote {
   }
 
   /**
-   * Has `persist` write a batch of the log with its number, and notes that. One at a time. Throws
-   * also where the sync of an earlier note has failed.
+   * Writes a numbered batch of the log, and then records its number. Calls must not overlap. Also
+   * throws if the sync of an earlier note has failed.
    */
   async around(
     writes: readonly DiskWrite[],
@@ -96,7 +96,7 @@ export class EndNote {
     this.#syncSoon()
   }
 
-  /** After the last batch. */
+  /** Closes the note. Call it after the last batch. */
   async close(): Promise<void> {
     await this.#syncing
     clearTimeout(this.#timer)
@@ -130,7 +130,7 @@ function decode(bytes: Uint8Array | undefined): { batches: number; boot: string 
   return { batches: note.readDoubleBE(), boot: note.toString('latin1', BOOT_AT, SUM_AT) }
 }
 
-/** Differs after each start of the machine; undefined where the system does not tell. */
+/** An id that changes with each boot; undefined if the system has none. */
 async function bootId(): Promise<string | undefined> {
   return (await readFile(BOOT_ID, 'latin1').catch(() => undefined))?.trim()
 }

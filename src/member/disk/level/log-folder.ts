@@ -28,7 +28,7 @@ export async function placeLog(folder: string, walDir: string): Promise<void> {
   await syncFolder(folder)
 }
 
-/** Where a folder really is: at the end of the link that stands in its place, or there. */
+/** The target of `path` if it is a symbolic link, else `path`. */
 export async function linkedFolder(path: string): Promise<string> {
   try {
     return resolve(dirname(path), await readlink(path))

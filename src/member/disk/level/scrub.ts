@@ -11,14 +11,14 @@ export async function* scrubLevelFiles(
   folder: string,
   flush: () => Promise<void>,
 ): AsyncGenerator<ScrubbedFile> {
-  // A later one is there only for the moment in which this one is written to a table.
+  // A later write-ahead file exists only briefly, while this one is flushed to a table.
   const { firstLog } = await liveIn(folder)
   const wal = pathOf(folder, firstLog, 'log')
   const isNeeded = async () => (await liveIn(folder)).firstLog === firstLog
   const written = await readIfReadable(wal)
   const isDamaged = written === undefined ? await isNeeded() : !isSound(inspectWal(written).verdict)
   if (isDamaged) await flush()
-  // LevelDB does not say when that fails.
+  // LevelDB does not report a failed flush.
   if (isDamaged && (await isNeeded())) throw damage(wal, 'it is unreadable, and was not replaced')
   yield { file: wal, bytes: written?.length ?? 0, isMended: isDamaged }
 

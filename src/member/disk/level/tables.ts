@@ -33,7 +33,7 @@ interface Table {
 interface Run {
   next: LevelWrite
   readonly rest: Iterator<LevelWrite>
-  /** Of the table that they are in. */
+  /** The bytes of the table that holds these writes. */
   readonly bytes: Uint8Array | undefined
 }
 
@@ -74,7 +74,7 @@ export async function readManifest(folder: string): Promise<LiveFiles | undefine
  */
 async function checkFirstLog(folder: string, { firstLog }: LiveFiles): Promise<void> {
   const isThere = async () => (await walFiles(folder)).some((file) => numberOf(file) === firstLog)
-  // A new directory has none yet.
+  // A new directory has no write-ahead file yet.
   if (firstLog === 0 || (await isThere())) return
   // Another process that has it open may just have gone on to the next file.
   if ((await readManifest(folder))?.firstLog !== firstLog) return
@@ -178,7 +178,7 @@ function begin(runs: Run[], writes: Iterable<LevelWrite>, bytes?: Uint8Array): v
   if (done !== true) runs.push({ next: value, rest, bytes })
 }
 
-/** Answers whether there is another write. */
+/** Moves to the next write; returns false at the end. */
 function advance(run: Run): boolean {
   const { done, value } = run.rest.next()
   if (done !== true) run.next = value
@@ -197,7 +197,7 @@ function numberOf(file: string): number {
   return Number(/(\d+)\.log$/.exec(file)?.[1])
 }
 
-/** Says what is wrong with a file, and what to do. */
+/** An error that names the damaged file, the fault and the remedy. */
 export function damage(file: string, fault: string): DiskError {
   return new DiskError('damaged', `${file}: ${fault}; ${DAMAGE_ADVICE}`)
 }

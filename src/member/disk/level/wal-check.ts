@@ -50,8 +50,8 @@ function damage(file: string, offset: number, fault: string): DiskError {
 }
 
 /**
- * LevelDB does not sync a file that it goes on from, so a power loss can take batches from its end
- * while later ones, in the next file, are there: a hole that must not be opened.
+ * LevelDB does not sync a file when it moves on to the next. A power loss can therefore drop
+ * batches from its end while later batches survive. A store with such a hole must not be opened.
  */
 function joins(before: WalReport, after: WalReport): boolean {
   if (before.nextSequence !== undefined) return before.nextSequence === after.firstSequence
