@@ -1,11 +1,9 @@
-/** Thrown when the program is wrong, never when its input is: the process must stop. */
+/** Signals a bug, never bad input. The process must stop. */
 export class InvariantError extends Error {
   override readonly name = 'InvariantError'
 }
 
-/**
- * Stops the program when `condition` fails. Stays on in production; `invariant` says it in words.
- */
+/** Throws if `condition` is false, in production too. `invariant` states what should hold. */
 export function assert(condition: boolean, invariant: string): asserts condition {
   if (!condition) throw new InvariantError(`invariant broken: ${invariant}`)
 }

@@ -1,16 +1,16 @@
 /**
  * The state machine's durable map, as the code that applies entries sees it. A write is visible to
- * the next `get` at once; it reaches the disk later, in one atomic batch with the applied index
- * and everything else that the same entries wrote. Rooms share one backend, each under key
- * prefixes of its own.
+ * the next `get` at once. It reaches the disk later, in one atomic batch with the applied index and
+ * the other writes of the same entries. The stores share one backend, each under its own key
+ * prefixes.
  */
 export interface Backend {
   get(key: Uint8Array): Uint8Array | undefined
   put(key: Uint8Array, value: Uint8Array): void
   del(key: Uint8Array): void
   /**
-   * `save` is called right before what was written leaves for the disk, and may write: for what
-   * changes often and matters only then.
+   * Calls `save` just before each flush, when it may still write. Use it for values that change
+   * often and need saving only once per batch.
    */
   beforeFlush(save: () => void): void
 }

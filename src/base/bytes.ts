@@ -28,8 +28,8 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
 }
 
 /**
- * Of Node's Buffer, which works on any Uint8Array: a third of the cost of `String.fromCharCode` and
- * of a view for the part that is meant.
+ * Buffer's methods, which work on any Uint8Array. They cost a third of `String.fromCharCode` on a
+ * subarray.
  */
 const { latin1Slice, latin1Write, swap32 } = Buffer.prototype as unknown as {
   readonly latin1Slice: (this: Uint8Array, start: number, end: number) => string
@@ -52,21 +52,21 @@ export function latin1ToBytes(text: string): Uint8Array {
   return bytes
 }
 
-/** The same into `bytes`, from `at` on, where there is room for it. */
+/** Writes `text` as latin1 into `bytes` at `at`. It must fit. */
 export function writeLatin1(bytes: Uint8Array, at: number, text: string): void {
   latin1Write.call(bytes, text, at, text.length)
 }
 
 const IS_LITTLE_ENDIAN = new Uint8Array(Uint32Array.of(1).buffer)[0] === 1
 
-/** Numbers of 4 bytes each, written as this machine has them, become big-endian ones. */
+/** Converts 32-bit numbers from native to big-endian byte order, in place. */
 export function toBigEndian(numbers: Uint8Array): void {
   if (IS_LITTLE_ENDIAN) swap32.call(numbers)
 }
 
 const utf8 = new TextEncoder()
 
-/** Text as its UTF-8; half a character becomes U+FFFD. */
+/** Encodes text as UTF-8. A lone surrogate becomes U+FFFD. */
 export function textToBytes(text: string): Uint8Array {
   return utf8.encode(text)
 }

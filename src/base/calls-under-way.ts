@@ -1,6 +1,6 @@
 /**
- * Calls that end together with whoever makes them. Instead of `AbortSignal.any`, which leaves an
- * entry behind in a signal that outlives the call.
+ * Tracks in-flight calls so that their owner can cancel them all. It replaces `AbortSignal.any`,
+ * which leaks an entry in any signal that outlives the call.
  */
 export class CallsUnderWay {
   readonly #cancels = new Set<() => void>()
@@ -10,7 +10,7 @@ export class CallsUnderWay {
     return this.#cancelled
   }
 
-  /** Gives `work` a controller that also aborts with `signal` and when all is cancelled. */
+  /** Runs `work` with a controller that also aborts on `signal` and on `cancelAll`. */
   async run<Value>(
     signal: AbortSignal | undefined,
     work: (abort: AbortController) => Promise<Value>,
@@ -28,7 +28,7 @@ export class CallsUnderWay {
     }
   }
 
-  /** Aborts what is under way, and whatever comes after it. */
+  /** Aborts the running calls and all later ones. */
   cancelAll(): void {
     this.#cancelled = true
     for (const cancel of this.#cancels) cancel()

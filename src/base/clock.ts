@@ -1,4 +1,4 @@
-/** Node's timers take no more: one for later fires at once. */
+/** The longest delay of a Node timer. A longer one fires at once. */
 export const TIMER_MS_MAX: number = 2 ** 31 - 1
 
 /** A pending timer; `cancel` is idempotent and safe after it fired. */
@@ -6,11 +6,11 @@ export interface Timer {
   cancel(): void
 }
 
-/** Time as a member sees it: Node's at the real edge, a seeded one in simulation. */
+/** A member's time source: Node's in production, a virtual one in simulation. */
 export interface Clock {
   /** Monotonic milliseconds; only differences mean anything. */
   now(): number
-  /** Wall-clock milliseconds since the epoch: for people, and to doubt the other clock by. */
+  /** Wall-clock milliseconds since the epoch, for display and for cross-checking `now`. */
   wallTime(): number
   /** Calls `fire` once, no sooner than `milliseconds` from now. */
   after(milliseconds: number, fire: () => void): Timer

@@ -1,12 +1,12 @@
 /** The Castagnoli polynomial, lowest bit first. */
 const POLYNOMIAL = 0x82f63b78
 const SLICES = 16
-/** A shorter sum is taken byte by byte: to look at words costs as much. */
+/** Shorter input is processed byte by byte, because a DataView would cost more than it saves. */
 const WORDS_FROM = 64
 
 /**
- * `TABLES[slice * 256 + byte]` is what `byte` does to the sum when `slice` more bytes follow it,
- * so that sixteen bytes are taken in a step.
+ * Slicing-by-16 tables. `TABLES[slice * 256 + byte]` is the contribution of `byte` when `slice`
+ * more bytes follow it.
  */
 const TABLES = buildTables()
 
@@ -49,7 +49,7 @@ export function crc32c(bytes: Uint8Array, before = 0): number {
   return ~sum >>> 0
 }
 
-/** What four bytes, lowest first, do to the sum when so many more follow. */
+/** The contribution of a little-endian word when `following` more bytes follow it. */
 function sumOfWord(word: number, following: number): number {
   return (
     table(following + 3, word & 0xff) ^

@@ -20,7 +20,9 @@ export type DiskSpan = Pick<DiskRange, 'gte' | 'lt'>
 
 export interface BatchOptions {
   readonly sync: boolean
-  /** Others follow before anybody opens this store anew: it need not be whole after this one. */
+  /**
+   * More batches follow before the store is reopened, so it need not be complete after this one.
+   */
   readonly more?: boolean
 }
 
@@ -49,13 +51,15 @@ export interface DiskStore {
   snapshot(): DiskSnapshot
   /** Bytes the store takes on the disk, about. */
   size(): Promise<number>
-  /** Gives back what was overwritten and deleted in `range`, while reads and writes go on. */
+  /** Reclaims overwritten and deleted data in `range`. Reads and writes continue meanwhile. */
   compact(range?: DiskSpan): Promise<void>
-  /** Gives back the memory that long reads have taken; until then nothing else is asked of it. */
+  /**
+   * Releases the memory that long reads have taken. No other operation may run until it resolves.
+   */
   releaseMemory(): Promise<void>
   /**
-   * Checks the files beneath the records, one a step: reads are served from memory or pass over
-   * much that the next `open` would refuse. Throws `damaged` for what the store cannot mend.
+   * Verifies the store's files, one per step. Reads come from memory or skip damage that the next
+   * `open` would refuse. Throws `damaged` for damage that the store cannot repair.
    */
   scrubFiles(): AsyncIterable<ScrubbedFile>
   close(): Promise<void>
@@ -65,11 +69,11 @@ export interface DiskStore {
 export interface ScrubbedFile {
   readonly file: string
   readonly bytes: number
-  /** It was damaged, and what it held is written anew. */
+  /** Whether the file was damaged and its contents were rewritten. */
   readonly isMended: boolean
 }
 
-/** Called for a record of a store; what it wants to keep of the bytes, it copies. */
+/** Visits a record. It must copy any bytes that it keeps. */
 export type VisitRecord = (key: Uint8Array, value: Uint8Array) => void
 
 /**
@@ -77,9 +81,8 @@ export type VisitRecord = (key: Uint8Array, value: Uint8Array) => void
  */
 export interface Disk {
   /**
-   * Opens the store at `path`, making it if there is none. A store is opened once at a time.
-   * `visit` is shown all of its records on the way, in the order of their keys; what it throws,
-   * this does.
+   * Opens or creates the store at `path`, which must not be open already. `visit` receives every
+   * record in key order, and its errors propagate.
    */
   open(path: string, visit?: VisitRecord): Promise<DiskStore>
   exists(path: string): Promise<boolean>
@@ -99,9 +102,11 @@ export interface Disk {
 }
 
 /**
- * - `io`: the device failed; the process must stop. - `noSpace`: the device is full.
- * - `damaged`: what was read is not what was written; the message names the file and what to do.
- * - `locked`: another process has the directory.
+ * - `io`: the device failed; the process must stop.
+ * - `noSpace`: the device is full.
+ * - `damaged`: the data read differs from the data written; the message names the file and the
+ *   remedy.
+ * - `locked`: another process holds the directory.
  */
 export type DiskErrorCode = 'io' | 'noSpace' | 'damaged' | 'locked'
 
@@ -125,8 +130,8 @@ export function aroundStore(store: DiskStore, replaced: Partial<DiskStore>): Dis
 }
 
 /**
- * Shows `visit` all records of a store that was just opened, for a disk that has no shorter way;
- * answers the store, or closes it where that fails.
+ * Scans a newly opened store into `visit`, for disks without a faster way. Returns the store, or
+ * closes it if the scan fails.
  */
 export async function showRecords(store: DiskStore, visit?: VisitRecord): Promise<DiskStore> {
   if (visit === undefined) return store

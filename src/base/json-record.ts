@@ -3,10 +3,7 @@ import { bytesToLatin1, latin1ToBytes } from './bytes.ts'
 /** An object of unknown fields. */
 export type JsonRecord = Readonly<Partial<Record<string, unknown>>>
 
-/**
- * A value as JSON in ASCII, as bytes: for records that are small, seldom written, and read by
- * people now and then.
- */
+/** Encodes a value as ASCII JSON. For small, rarely written records that operators may read. */
 export function encodeJson(value: unknown): Uint8Array {
   return latin1ToBytes(JSON.stringify(value).replace(/[^ -~]/g, escapeUnit))
 }

@@ -1,43 +1,42 @@
 import { assert } from './assert.ts'
 
-/** Who is told what a {@link Later} comes to: one of the two, once. */
+/** Receives the outcome of a {@link Later}. Exactly one method is called, once. */
 export interface Listener<in Value> {
   onValue(value: Value): void
   onError(error: unknown): void
 }
 
 /**
- * A value that is known later. Its one listener is told in the very call that settles it, where a
- * promise would cost a turn of microtasks and two objects more; what it does then must not throw.
- * Whoever is not in such a hurry awaits it like a promise, instead.
+ * A lightweight promise with one listener, which is called synchronously on settlement and must not
+ * throw. This saves a microtask and two allocations. Code off the hot path can await it instead.
  */
 export class Later<Value> implements PromiseLike<Value> {
   #listener: Listener<Value> | undefined = undefined
-  /** Tells what it came to before anybody listened. */
+  /** Replays an outcome that arrived before the listener. */
   #early: ((listener: Listener<Value>) => void) | undefined = undefined
 
-  /** One that has failed already. */
+  /** Creates an already failed value. */
   static failed<Value>(error: unknown): Later<Value> {
     const later = new Later<Value>()
     later.fail(error)
     return later
   }
 
-  /** It came to `value`. Called once, and `fail` then never. */
+  /** Resolves with `value`. Only one of `settle` and `fail` may be called, once. */
   settle(value: Value): void {
     const listener = this.#listener
     if (listener === undefined) this.#early = (late) => late.onValue(value)
     else listener.onValue(value)
   }
 
-  /** It came to nothing, because of `error`. Called once, and `settle` then never. */
+  /** Rejects with `error`. Only one of `settle` and `fail` may be called, once. */
   fail(error: unknown): void {
     const listener = this.#listener
     if (listener === undefined) this.#early = (late) => late.onError(error)
     else listener.onError(error)
   }
 
-  /** Names the one who is told; at once where it is known. */
+  /** Sets the listener, and calls it at once if the outcome is known. */
   listen(listener: Listener<Value>): void {
     assert(this.#listener === undefined, 'a later value has one listener')
     this.#listener = listener
@@ -45,8 +44,8 @@ export class Later<Value> implements PromiseLike<Value> {
   }
 
   /**
-   * What `turn` makes of it; it fails with what `turn` throws. `turn` gets what is `given`, too, so
-   * that one function does for all calls.
+   * Maps the value through `turn`, and fails if that throws. `given` is passed on to `turn`, so
+   * that callers need no closure per call.
    */
   map<Other, Given extends readonly unknown[]>(
     turn: (value: Value, ...given: Given) => Other,
@@ -97,7 +96,7 @@ class Turned<From, To, Given extends readonly unknown[]>
   }
 }
 
-/** Tells `listener` what an answer comes to, whatever form it has: at once where it is known. */
+/** Passes the outcome of a value, promise or Later to `listener`, synchronously if possible. */
 export function tell<Value>(
   answer: Value | Promise<Value> | Later<Value>,
   listener: Listener<Value>,

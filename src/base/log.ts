@@ -1,7 +1,7 @@
-/** Facts beside a log line. Never a secret, a value or a key. */
+/** The structured fields of a log line. They must never hold a secret, a value or a key. */
 export type LogFields = Readonly<Record<string, unknown>>
 
-/** Structured logging as the rooms see it; the process edge decides form and place. */
+/** Structured logging. The process's entry point chooses the format and the destination. */
 export interface Log {
   debug(message: string, fields?: LogFields): void
   info(message: string, fields?: LogFields): void

@@ -1,7 +1,7 @@
 /** Attributes of an element; one that is undefined is left out. */
 export type Attributes = Readonly<Record<string, string | number | undefined>>
 
-/** Any text, to stand between tags or in a quoted attribute of HTML and SVG. */
+/** Escapes text for element content or a quoted attribute in HTML and SVG. */
 export function escapeMarkup(text: string): string {
   return text
     .replaceAll('&', '&amp;')

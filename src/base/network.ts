@@ -1,6 +1,6 @@
 import { KeelsonError } from './error.ts'
 
-/** One open way to a peer. It reconnects by itself until closed. */
+/** A connection to a peer. It reconnects by itself until closed. */
 export interface PeerLink {
   /**
    * Sends one frame: best effort, in order while the link holds, never twice.
@@ -8,8 +8,7 @@ export interface PeerLink {
    */
   post(frame: Uint8Array): boolean
   /**
-   * Asks and waits for the answer. Rejects with a {@link NetworkError} or what the peer refused
-   * with.
+   * Sends a request and awaits the reply. Rejects with a {@link NetworkError} or the peer's error.
    */
   call(method: string, body: Uint8Array, signal: AbortSignal): Promise<Uint8Array>
   /** Streams chunks with back-pressure, then waits for the peer's answer. */
@@ -22,17 +21,17 @@ export interface PeerLink {
 }
 
 /**
- * What there is of a link. `gone`: nobody listens where the peer should, so that its process has
- * most likely ended, or never begun; silence alone never says that.
+ * A link's state. `gone` means that nothing listens at the peer's address, so its process is
+ * probably not running. Silence alone never gives `gone`.
  */
 export type LinkState = 'up' | 'down' | 'gone'
 
 /** Sends one frame, best effort; false when it was dropped. */
 export type PostFrame = (frame: Uint8Array) => boolean
 
-/** What a member does with what its peers send. Errors thrown by the last two reach the caller. */
+/** Handles input from peers. Errors thrown by `onCall` and `onUpload` reach the caller. */
 export interface PeerHandler {
-  /** `answer`: back on the way that the frame has come, where the network has one. */
+  /** `answer` replies on the connection that delivered the frame, if the network supports that. */
   onFrame(frame: Uint8Array, answer?: PostFrame): void
   onCall(method: string, body: Uint8Array, signal: AbortSignal): Promise<Uint8Array>
   onUpload(
@@ -42,7 +41,7 @@ export interface PeerHandler {
   ): Promise<Uint8Array>
 }
 
-/** How members reach each other: gRPC at the real edge, a seeded network in simulation. */
+/** How members reach each other: gRPC in production, a seeded network in simulation. */
 export interface Network {
   /** Serves peers at each of `urls`; rejects with `addressInUse` when one is taken. */
   serve(urls: readonly string[], handler: PeerHandler): Promise<{ close(): Promise<void> }>

@@ -1,8 +1,6 @@
 import { assert } from './assert.ts'
 
-/**
- * Where all randomness comes from: seeded in tests and simulation, the system's at the real edge.
- */
+/** The source of all randomness: seeded in tests and simulation, the system's in production. */
 export interface Random {
   /** Uniform in [0, 1). */
   next(): number

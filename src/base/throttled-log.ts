@@ -1,7 +1,7 @@
 import type { Clock } from './clock.ts'
 import type { Log, LogFields } from './log.ts'
 
-/** One text is logged this often at most; what was left out is counted. */
+/** The minimum interval between two lines with the same text. Suppressed lines are counted. */
 export const warnEveryMs = 10_000
 
 interface Line {
@@ -9,11 +9,11 @@ interface Line {
   suppressed: number
 }
 
-/** Warnings that others can cause at will: each text is logged once in a while, with a count. */
+/** Rate-limits warnings that clients or peers can trigger at will. */
 export class ThrottledLog {
   readonly #clock: Clock
   readonly #log: Log
-  // Texts are ours, so they are few.
+  // Bounded, because the texts are constants.
   readonly #lines = new Map<string, Line>()
 
   constructor(clock: Clock, log: Log) {
@@ -22,9 +22,8 @@ export class ThrottledLog {
   }
 
   /**
-   * `text` must not hold anything that came from outside; that belongs into `fields`. `kind`, of
-   * which the same holds, tells apart what one text says of several things. A function is called
-   * for `fields` only where they are logged.
+   * `text` and `kind` form the rate-limit key and must not contain external input, which belongs in
+   * `fields`. If `fields` is a function, it is called only when the line is logged.
    */
   warn(text: string, fields: LogFields | (() => LogFields), kind = ''): void {
     const key = `${text} ${kind}`

@@ -1,16 +1,16 @@
 import type { Clock } from './clock.ts'
 import { Fifo } from './collections/fifo.ts'
 
-/** Of the time that others took in the last round of the event loop. */
+/** A slice's length, as a fraction of the time that other work took in the last event loop turn. */
 const SHARE = 1 / 3
-/** A put needs about six rounds, and waits for a slice of long work in each. */
+/** A put needs about six event loop turns and waits for one slice in each. */
 const SLICE_MS_MIN = 0.25
 const SLICE_MS_MAX = 2
 
 /**
- * Work that takes long goes in slices, one each round of the event loop, however many callers want
- * some done: they take turns. A slice is short, so that others hardly notice; where they keep the
- * loop busy it is a share of what they take, so that long work gets on as well.
+ * Schedules long-running work in slices, one per event loop turn, round-robin among the callers.
+ * Slices are short to keep latency low. They grow when the loop is busy, so that long work still
+ * progresses.
  */
 export class Turns {
   readonly #clock: Pick<Clock, 'defer' | 'now'>
@@ -21,7 +21,7 @@ export class Turns {
     this.#clock = clock
   }
 
-  /** Resolves when it is the caller's turn, with the time until which he may go on. */
+  /** Resolves at the caller's turn, with the time at which its slice ends. */
   next(): Promise<number> {
     return new Promise((resolve) => {
       this.#waiting.push(resolve)

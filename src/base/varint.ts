@@ -6,8 +6,8 @@ export function varintBytes(value: number): number {
 }
 
 /**
- * Writes a whole number as 7 bits a byte, the lowest first. Answers where it ended. Divides instead
- * of shifting: terms and revisions may pass 32 bits.
+ * Writes an integer as 7 bits a byte, lowest first, and returns the end offset. It divides instead
+ * of shifting, because terms and revisions can exceed 32 bits.
  */
 export function writeVarint(bytes: Uint8Array, start: number, value: number): number {
   let at = start
@@ -17,7 +17,10 @@ export function writeVarint(bytes: Uint8Array, start: number, value: number): nu
   return at
 }
 
-/** Reads one and moves the cursor behind it; undefined when it is cut short or no safe integer. */
+/**
+ * Reads a varint and advances the cursor. Returns undefined if it is truncated or not a safe
+ * integer.
+ */
 export function readVarint(bytes: Uint8Array, cursor: { at: number }): number | undefined {
   let value = 0
   let unit = 1

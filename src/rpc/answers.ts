@@ -26,12 +26,12 @@ export function decodeRequest<T>(
   }
 }
 
-/** The wire form of a reply in one; rejects as {@link encodeReply} throws. */
+/** Encodes a reply into one buffer. Rejects with the errors of {@link encodeReply}. */
 export async function wholeReply<T>(codec: Codec<T>, reply: Reply<T>): Promise<Uint8Array> {
   return reply instanceof EncodedPieces ? reply.whole() : encodeReply(codec, reply)
 }
 
-/** Encodes a reply. Throws RpcError `Internal`, as grpc-go does, when it has no wire form. */
+/** Encodes a reply. Throws RpcError `Internal` on failure, as grpc-go does. */
 export function encodeReply<T>(codec: Codec<T>, reply: Encodable<T>): Uint8Array {
   try {
     return codec.encode(reply)
@@ -40,14 +40,14 @@ export function encodeReply<T>(codec: Codec<T>, reply: Encodable<T>): Uint8Array
   }
 }
 
-/** What a call ends with whose reply has no wire form; any other error as it is. */
+/** Converts an EncodeError to grpc-go's status. Other errors pass through. */
 export function encodeFailure(error: unknown): unknown {
   if (!(error instanceof EncodeError)) return error
   const text = `grpc: error while marshaling: ${error.message}`
   return new RpcError('Internal', text, { cause: error })
 }
 
-/** What grpc-go answers to a path that nothing is served at; `services` are those that are. */
+/** grpc-go's error for a path without a handler. `services` names the registered services. */
 export function unknownMethod(path: string, services: ReadonlySet<string>): RpcError {
   return new RpcError('Unimplemented', unknownText(path, services))
 }
@@ -78,12 +78,12 @@ export function decodeReply<T>(
   }
 }
 
-/** The error of a call that its own caller gave up. */
+/** The error of a call that its caller cancelled. */
 export function canceled(signal: AbortSignal | undefined): RpcError {
   return new RpcError('Canceled', 'context canceled', { cause: signal?.reason })
 }
 
-/** The error of a call that took longer than its caller wanted to wait. */
+/** The error of a call whose deadline has passed. */
 export function deadlineExceeded(): RpcError {
   return new RpcError('DeadlineExceeded', 'context deadline exceeded')
 }

@@ -1,10 +1,12 @@
 import { Fifo } from '../base/index.ts'
 import { RpcError } from './status.ts'
 
-/** What so many handlers do when their callers are gone takes a few milliseconds. */
+/** Calls aborted per event loop turn. This many take a few milliseconds. */
 const CALLS_A_TURN = 200
 
-/** The usual reason; one for all, since a stack for each would cost more than all the rest. */
+/**
+ * The usual abort reason. It is shared because capturing a stack per call would dominate the cost.
+ */
 export const callerGone = new RpcError('Canceled', 'context canceled', { shared: true })
 
 interface AbortableCall {
@@ -15,9 +17,8 @@ const waiting = new Fifo<{ readonly call: AbortableCall; readonly reason: RpcErr
 let left = CALLS_A_TURN
 
 /**
- * Tells a call's handler that nobody waits for it any more: at once, or in a later turn of the
- * event loop where they are many. With one lost connection go thousands of calls, and everybody
- * else would wait until the last handler has ended.
+ * Aborts a call's handler, at once or in a later turn if this turn's quota is used up. One lost
+ * connection can end thousands of calls, and aborting them together would block the event loop.
  */
 export function tellGone(call: AbortableCall, reason: RpcError): void {
   if (left === CALLS_A_TURN) setImmediate(tellMore)

@@ -1,6 +1,6 @@
 import type { Writable } from 'node:stream'
 
-/** Resolves when a stream takes more, or is closed. */
+/** Resolves when a stream has drained or closed. */
 export function drained(stream: Writable): Promise<void> {
   if (stream.destroyed || !stream.writableNeedDrain) return Promise.resolve()
   return new Promise((resolve) => {

@@ -1,12 +1,12 @@
 /**
- * A reply that is encoded already, in pieces whose bytes together are its wire form: one that is
- * too large to be made, or moved, in one go. The pieces are gone through once, and may be made only
- * then; whoever gives up before the end has aborted the call.
+ * An encoded reply that is too large to build or copy at once. The concatenated pieces are its wire
+ * form. They are iterated once and may be produced lazily. A consumer that stops early has aborted
+ * the call.
  */
 export class EncodedPieces<Res> {
-  /** Never there: keeps one message's pieces from standing for another's. */
+  /** A phantom field that keeps the pieces of different message types apart. */
   declare readonly type?: Res
-  /** Of all pieces. */
+  /** Total bytes of all pieces. */
   readonly length: number
   readonly pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>
 
@@ -15,7 +15,7 @@ export class EncodedPieces<Res> {
     this.pieces = pieces
   }
 
-  /** Of pieces that are there. */
+  /** Wraps pieces that are already in memory. */
   static of<Res>(pieces: readonly Uint8Array[]): EncodedPieces<Res> {
     return new EncodedPieces(
       pieces.reduce((sum, piece) => sum + piece.length, 0),
@@ -23,12 +23,12 @@ export class EncodedPieces<Res> {
     )
   }
 
-  /** The same, but what keeps a piece from being made is told as `refuse` says it. */
+  /** The same pieces, with errors from producing them mapped through `refuse`. */
   refusedBy(refuse: (error: unknown) => unknown): EncodedPieces<Res> {
     return new EncodedPieces(this.length, refusing(this.pieces, refuse))
   }
 
-  /** All in one. */
+  /** Concatenates the pieces. */
   async whole(): Promise<Uint8Array> {
     const whole = new Uint8Array(this.length)
     let at = 0

@@ -1,9 +1,6 @@
 import { RpcError } from './status.ts'
 
-/**
- * Where a server listens or a channel connects to; `secure`: over TLS. A host is without the
- * brackets of IPv6.
- */
+/** An address to listen on or connect to. `secure` means TLS. An IPv6 host has no brackets. */
 export type Endpoint =
   | {
       readonly type: 'tcp'
@@ -14,9 +11,8 @@ export type Endpoint =
   | { readonly type: 'unix'; readonly secure: boolean; readonly path: string }
 
 /**
- * Reads `http://host:port`, `unix:path` or `unix://path`, and https and unixs for the same over
- * TLS; the port must be there, as etcd wants it. Throws RpcError `InvalidArgument` for anything
- * else.
+ * Parses `http://host:port`, `unix:path` or `unix://path`, and their TLS forms `https` and `unixs`.
+ * The port is required, as in etcd. Throws RpcError `InvalidArgument` for anything else.
  */
 export function parseEndpoint(url: string): Endpoint {
   const secure = /^(https|unixs):/i.test(url)

@@ -9,30 +9,30 @@ export interface ServerOptions {
   /** A larger request message is refused with ResourceExhausted. */
   readonly receiveBytesMax: number
   readonly concurrentStreamsMax: number
-  /** What all connections may hold of unfinished requests and unread replies, in bytes. */
+  /** Limit on the bytes of partial requests and unread replies across all connections. */
   readonly heldBytesMax?: number
-  /** Pings of a client more often than this without a call are refused (etcd: 5 s). */
+  /** The minimum interval between pings of an idle client (etcd: 5 s). */
   readonly keepaliveMinTimeMs: number
   /** The server pings a connection this often (etcd: 2 h), and waits `keepaliveTimeoutMs`. */
   readonly keepaliveIntervalMs: number
   readonly keepaliveTimeoutMs: number
   /**
-   * Takes over a connection that begins as HTTP/1 does, paused, with all its bytes still to be
-   * read. Without it such a connection is refused.
+   * Takes over an HTTP/1 connection, paused and with all its bytes unread. Without this callback
+   * such connections are refused.
    */
   readonly onHttp1?: (socket: Duplex) => void
   /**
-   * Other servers listen on the same ports, and the system shares connections out among them. Node
-   * has this from 22.12 on.
+   * Sets SO_REUSEPORT, so that the kernel spreads connections over several servers. Needs Node
+   * 22.12.
    */
   readonly sharesPorts?: boolean
-  /** What is needed to listen on `https:` and `unixs:` URLs. */
+  /** Required for `https:` and `unixs:` URLs. */
   readonly tls?: ServerTls
-  /** Hears of connections that were refused before they spoke, and of new certificates. */
+  /** Reports connections refused before their first request, and certificate reloads. */
   readonly onDoor?: (event: DoorEvent) => void
 }
 
-/** Bytes that clients were sent, and that came from them. */
+/** Bytes sent to and received from clients. */
 export interface Traffic {
   readonly sent: number
   readonly received: number
@@ -41,61 +41,60 @@ export interface Traffic {
 /** A running gRPC server. */
 export interface RpcServer {
   /**
-   * Listens on one more `http://host:port` or `unix:` URL, or one of `https` or `unixs` for TLS,
-   * which may have the same address; port 0 takes a free one. Answers the URL it really listens on.
-   * Rejects with a `NetworkError`: `addressInUse` when it is taken, `unreachable` when it is not
-   * ours; with an `RpcError` when the URL is not understood, or wants TLS where there is no
-   * certificate.
+   * Listens on one more `http`, `https`, `unix` or `unixs` URL and returns the bound URL. Plain and
+   * TLS may share an address, and port 0 picks a free port. Rejects with NetworkError
+   * `addressInUse`, or `unreachable` if the address is not local. Rejects with an RpcError if the
+   * URL is invalid, or needs TLS and there is no certificate.
    */
   listen(url: string): Promise<string>
-  /** Of all its connections since it began. */
+  /** Totals for all connections since the server started. */
   traffic(): Promise<Traffic>
   /**
-   * Stops accepting, lets calls end for `graceMs`, then cuts them. Our own engines wait somewhat
-   * longer for answers that are on their way, unless there is no grace at all.
+   * Stops accepting, gives calls `graceMs` to finish, then closes their connections. Unless
+   * `graceMs` is 0, Keelson's own engines wait longer for replies that are still being sent.
    */
   close(graceMs: number): Promise<void>
 }
 
-/** What a caller may add to a call. */
+/** Per-call options. */
 export interface CallOptions {
   readonly signal?: AbortSignal
   readonly metadata?: ReadonlyMap<string, string>
-  /** From now; the server is told, and both sides end the call when it has passed. */
+  /** Relative to now. It is sent to the server, and both sides enforce it. */
   readonly deadlineMs?: number
   /** A unary call with a larger reply fails with `ResourceExhausted`. grpc-js ignores this. */
   readonly replyBytesMax?: number
 }
 
-/** How a channel makes its connection and watches over it. */
+/** A channel's connection and keepalive options. */
 export interface ConnectOptions {
-  /** While calls are open, the connection is pinged this often and dropped without an answer. */
+  /** The ping interval while calls are open. An unanswered ping closes the connection. */
   readonly keepaliveIntervalMs: number
   readonly keepaliveTimeoutMs: number
-  /** For `https:` and `unixs:` URLs; without it, what any client trusts. */
+  /** For `https:` and `unixs:` URLs. Without it the default trust store applies. */
   readonly tls?: ClientTls
-  /** The address of this machine to connect from; not heeded by grpc-js. */
+  /** The source address of the connection. grpc-js ignores this. */
   readonly localAddress?: string
 }
 
 /**
- * The caller's side of a streaming call. Its replies are iterated once: that ends with the call,
- * throws RpcError when its status is not OK, and cancels it when it is left early.
+ * The client side of a streaming call. Its replies can be iterated once. The iteration ends with
+ * the call and throws RpcError for a status other than OK. Leaving it early cancels the call.
  */
 export interface ClientStream<Req, Res> extends AsyncIterable<Res> {
-  /** False when the queue is over its share: go on after `drained()`. */
+  /** Returns false when the send queue is full. Await `drained()` before sending more. */
   send(request: Encodable<Req>): boolean
   drained(): Promise<void>
   /** Bytes queued and not yet taken by the socket. */
   readonly queuedBytes: number
-  /** No more requests will come. */
+  /** Half-closes the call. */
   end(): void
   cancel(): void
 }
 
 /**
- * A connection to one endpoint, made when first needed and remade when lost. A call while it cannot
- * be made fails with `Unavailable`; any call after `close` with `Canceled`.
+ * A connection to one endpoint, opened on first use and reopened when lost. Calls fail with
+ * `Unavailable` while it cannot connect, and with `Canceled` after `close`.
  */
 export interface Channel {
   unary<Req, Res>(
@@ -107,10 +106,10 @@ export interface Channel {
   close(): void
 }
 
-/** One implementation of gRPC. grpc-js is the reference; a faster engine stands beside it. */
+/** A gRPC implementation. grpc-js is the reference for Keelson's own faster engines. */
 export interface RpcEngine {
   readonly name: string
-  /** Throws RpcError `InvalidArgument` where the certificate or its key is of no use. */
+  /** Throws RpcError `InvalidArgument` for an invalid certificate or key. */
   createServer(services: ServiceTable, options: ServerOptions): RpcServer
   /** `url` is as for {@link RpcServer.listen}; throws RpcError for any other. */
   connect(url: string, options?: Partial<ConnectOptions>): Channel

@@ -2,9 +2,9 @@ import type { Later } from '../base/index.ts'
 import type { Encodable, Services } from '../proto/generated/messages.ts'
 import type { EncodedPieces } from './encoded-pieces.ts'
 
-/** What a handler knows of the call beside its messages. */
+/** The context that a handler receives with each call. */
 export interface CallContext {
-  /** Whether nobody waits for the call any more: cheaper to ask than `signal` is to listen to. */
+  /** Whether the call was aborted. Cheaper than using `signal`. */
   readonly aborted: boolean
   /** Aborts when the caller cancels, goes away, or its deadline passes. */
   readonly signal: AbortSignal
@@ -12,20 +12,20 @@ export interface CallContext {
   readonly metadata: ReadonlyMap<string, string>
   /** The caller's address, for logs. */
   readonly peer: string
-  /** The caller's common name, by a certificate that somebody who is trusted has signed. */
+  /** The common name of the client's verified certificate. */
   readonly commonName?: string | undefined
-  /** Whether a part of this very process calls that has found out itself who asks for what. */
+  /** True for an in-process caller that has done its own authorization. */
   readonly isTrusted?: boolean
 }
 
-/** The way back on a streaming call. */
+/** Receives the replies of a streaming call. */
 export interface ReplySink<Res> {
   /**
-   * Queues one reply. False when more than the stream's share is now waiting for the caller:
-   * stop, and go on after `drained()`. After the call ended it drops silently and answers false.
+   * Queues one reply. Returns false when the stream's queue is full: await `drained()` before
+   * sending more. After the call has ended it drops the reply and returns false.
    */
   send(reply: Encodable<Res>): boolean
-  /** The same for bytes that are already an encoded `Res`; they may be shared between streams. */
+  /** Like `send`, for an encoded `Res`. The bytes may be shared between streams. */
   sendEncoded(reply: Uint8Array): boolean
   /** Resolves when `send` may go on, or the call has ended. */
   drained(): Promise<void>
@@ -36,7 +36,7 @@ export interface ReplySink<Res> {
 /** One reply, encoded or not. */
 export type Reply<Res> = Encodable<Res> | EncodedPieces<Res>
 
-/** One reply: known now or later. */
+/** A reply that is available now or later. */
 export type Answer<Res> = Reply<Res> | Promise<Reply<Res>> | Later<Reply<Res>>
 
 /** One request, one reply. Throws {@link RpcError} for any other status than OK. */

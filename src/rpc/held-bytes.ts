@@ -1,12 +1,12 @@
 /**
- * Bytes that the connections of one server hold together: messages that have come in part, and
- * replies that nobody reads. When they are too many, whoever has stood still the longest lets go of
- * all it holds: an honest peer, however slow its line, is in the midst of moving.
+ * Bounds the bytes that a server's connections hold in partial messages and unread replies. Over
+ * the limit, the holding that has been stalled longest is evicted. A slow but working peer keeps
+ * making progress, so it is evicted last.
  */
 export class HeldBytes {
   readonly #bytesMax: number
   #bytes = 0
-  /** Who has stood still the longest is first. */
+  /** Ordered by last progress, oldest first. */
   readonly #holdings = new Set<Holding>()
 
   constructor(bytesMax: number) {
@@ -17,12 +17,12 @@ export class HeldBytes {
     return this.#bytes
   }
 
-  /** Opens an account; `letGo` is called, once, when all that it holds must go. */
+  /** Opens a holding. `letGo` is called once if it is evicted. */
   open(letGo: () => void): Holding {
     return new Holding(this, letGo)
   }
 
-  /** A holding's own: what it holds has grown or shrunk. */
+  /** Called by a holding whose size has changed. */
   change(holding: Holding, count: number): void {
     this.#bytes += count
     if (holding.bytes === 0) this.#holdings.delete(holding)
@@ -34,13 +34,13 @@ export class HeldBytes {
     }
   }
 
-  /** A holding's own: it has moved. */
+  /** Called by a holding that has made progress. */
   moved(holding: Holding): void {
     if (this.#holdings.delete(holding)) this.#holdings.add(holding)
   }
 }
 
-/** What one unfinished message, or one connection's unread replies, hold of the bytes for all. */
+/** The bytes held by one partial message, or by one connection's unread replies. */
 export class Holding {
   readonly #all: HeldBytes
   readonly #letGo: () => void
@@ -56,19 +56,19 @@ export class Holding {
     return this.#bytes
   }
 
-  /** It has let go, or was closed: it holds nothing any more. */
+  /** Whether it was evicted or closed. */
   get closed(): boolean {
     return this.#closed
   }
 
-  /** Holds so much more, or less. It may have let go of all afterwards: see `closed`. */
+  /** Adds `count` bytes, which may be negative. Growth can evict this holding: check `closed`. */
   change(count: number): void {
     if (this.#closed || count === 0) return
     this.#bytes += count
     this.#all.change(this, count)
   }
 
-  /** Its peer has sent or taken some of it. */
+  /** Records that the peer has sent or read some of the bytes. */
   moved(): void {
     this.#all.moved(this)
   }
@@ -78,7 +78,7 @@ export class Holding {
     this.#closed = true
   }
 
-  /** Frees all that it holds, and has its owner do so. */
+  /** Evicts the holding and notifies its owner. */
   letGo(): void {
     this.close()
     this.#letGo()

@@ -20,15 +20,14 @@ import type { RpcError } from './status.ts'
 const NO_METADATA: ReadonlyMap<string, string> = new Map()
 
 /**
- * A channel to services of this very process, for what is built upon them: the calls are as over a
- * connection, messages and all, but for the socket. Who is trusted may do all, also where others
- * must say who they are.
+ * A channel to services in this process. Calls behave as over a connection, including message
+ * encoding. With `isTrusted` they bypass authentication and authorization.
  */
 export function localChannel(services: ServiceTable, isTrusted = false): Channel {
   const routes = routesOf(services)
   const names = new Set(Object.keys(services))
   const closing = new AbortController()
-  // Each call listens for as long as it runs.
+  // Every running call adds a listener.
   setMaxListeners(0, closing.signal)
   const find = (path: string): Route => {
     const route = routes.get(path)
@@ -68,7 +67,7 @@ class LocalCall implements CallContext {
   readonly peer = 'local'
   readonly isTrusted: boolean
   readonly metadata: ReadonlyMap<string, string>
-  /** Rejects when the caller gives up, is out of time, or the channel is closed. */
+  /** Rejects on cancellation, at the deadline, or when the channel closes. */
   readonly ended: Promise<never>
   readonly #ending = new AbortController()
   readonly #signals: readonly AbortSignal[]
@@ -114,14 +113,14 @@ class LocalCall implements CallContext {
     throw error
   }
 
-  /** Nobody waits any more. */
+  /** Releases the call's timer and listeners. */
   end(): void {
     clearTimeout(this.#timer)
     for (const one of this.#signals) one.removeEventListener('abort', this.#onAbort)
   }
 }
 
-/** Messages on their way, whose sender can wait until they are taken. */
+/** A message queue with backpressure. */
 function messageFlow(): { readonly queue: MessageQueue; readonly drained: () => Promise<void> } {
   const waiting: (() => void)[] = []
   const isFull = (): boolean => queue.bytes > streamQueueBytesMax
@@ -134,7 +133,7 @@ function messageFlow(): { readonly queue: MessageQueue; readonly drained: () => 
   return { queue, drained }
 }
 
-/** A call of many messages: what the handler replies waits here until it is taken. */
+/** A streaming call. Replies are queued until the caller reads them. */
 function localStream<Req, Res>(
   route: Route,
   { request, response }: Method<Req, Res>,
@@ -142,7 +141,7 @@ function localStream<Req, Res>(
 ): ClientStream<Req, Res> {
   const { queue: requests, drained: requestsDrained } = messageFlow()
   const { queue: replies, drained: repliesDrained } = messageFlow()
-  // A handler that waits for more would wait for ever, with all that it holds.
+  // Otherwise a handler that awaits the next request would hang and leak.
   call.ended.catch((error: Error) => requests.end(error))
   const sendEncoded = (reply: Uint8Array): boolean => {
     if (call.aborted) return false
@@ -164,7 +163,7 @@ function localStream<Req, Res>(
     )
     .finally(() => {
       call.end()
-      // Nobody takes them any more: who waits for that need not.
+      // Drop the unread requests, which wakes a sender that awaits `drained()`.
       void requests.return()
     })
   return {

@@ -1,9 +1,8 @@
 import { pingStrikesMax } from './limits.ts'
 
 /**
- * Tells clients that ping more often than allowed while nothing is said to them. Between pings that
- * the server said anything else is forgiven, as grpc-go does: its clients ping to measure the
- * bandwidth of what they receive.
+ * Detects clients that ping too often while the server sends nothing. As in grpc-go, any headers or
+ * data from the server reset the count, because clients ping to estimate their receive bandwidth.
  */
 export class PingPolicy {
   readonly #minTimeMs: number
@@ -11,17 +10,17 @@ export class PingPolicy {
   #said = true
   #strikes = 0
 
-  /** `minTimeMs` 0: any number of pings is fine. */
+  /** A `minTimeMs` of 0 allows any number of pings. */
   constructor(minTimeMs: number) {
     this.#minTimeMs = minTimeMs
   }
 
-  /** The server said something. */
+  /** Records that the server has sent headers or data. */
   said(): void {
     this.#said = true
   }
 
-  /** A ping came; false when there were too many. */
+  /** Records a ping. Returns false if there were too many. */
   allows(): boolean {
     if (this.#minTimeMs === 0) return true
     const now = performance.now()

@@ -20,7 +20,7 @@ export type Route =
       readonly handler: BidiHandler<unknown, unknown>
     }
 
-/** What is served, by path. */
+/** Indexes a service table's handlers by path. */
 export function routesOf(services: ServiceTable): ReadonlyMap<string, Route> {
   const routes = new Map<string, Route>()
   for (const [service, implementation] of Object.entries(services)) {
@@ -35,7 +35,7 @@ export function routesOf(services: ServiceTable): ReadonlyMap<string, Route> {
   return routes
 }
 
-// The table's type has fitted each handler to its method; a loop over names cannot say that.
+// `ServiceTable` matches each handler to its method, but a loop over names loses those types.
 function route(method: Method, handler: unknown): Route {
   if (method.requestStream) {
     return { type: 'bidi', method, handler: handler as BidiHandler<unknown, unknown> }

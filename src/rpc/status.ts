@@ -44,7 +44,7 @@ export class RpcError extends KeelsonError<StatusName> {
   readonly trailers: ReadonlyMap<string, string>
   /** The request provably never left this process, so that any call may be made again elsewhere. */
   readonly neverSent: boolean
-  /** One object for all calls that end so: what a flood is refused with costs no stack each. */
+  /** One instance serves many calls, so that refusing a flood captures no stack per call. */
   readonly shared: boolean
 
   constructor(code: StatusName, message: string, options?: RpcErrorOptions) {
@@ -56,8 +56,8 @@ export class RpcError extends KeelsonError<StatusName> {
 }
 
 /**
- * What the other side says a call has ended with. Its stack would tell of a socket's event, and
- * cost a client in a flood of refusals more than the calls themselves.
+ * An error for a status received from the other side. It has no stack, which would only show a
+ * socket event and, in a flood of refusals, cost more than the calls.
  */
 export function toldError(
   code: StatusName,

@@ -1,7 +1,7 @@
-/** Units in a shared piece; who needs more has one of his own. */
+/** Units in a shared piece. A larger allocation gets a piece of its own. */
 const PIECE_UNITS = 4096
 
-/** A piece of memory, seen as numbers of three kinds. */
+/** One buffer with three typed views. */
 export class MemoryPiece {
   readonly doubles: Float64Array
   readonly words: Uint32Array
@@ -17,23 +17,23 @@ export class MemoryPiece {
 const NO_MEMORY = new MemoryPiece(0)
 
 /**
- * Room for a great many small things in a few large pieces of memory, which the collector does not
- * look into. Rooms are counted in units of `unitBytes`, a multiple of 8, and known by the number of
- * their first; who takes one gives it back.
+ * Allocates many small blocks from a few large buffers, which the garbage collector does not scan.
+ * Sizes are in units of `unitBytes`, a multiple of 8. A block is identified by its first unit and
+ * must be freed with `give`.
  */
 export class Rooms {
   readonly #unitBytes: number
   readonly #pieces: MemoryPiece[] = []
-  /** Those that were given back, by their size. */
+  /** Free lists by block size. */
   readonly #free = new Map<number, number[]>()
-  /** Where the newest shared piece goes on; at a multiple of a piece it is full. */
+  /** The next unused unit of the newest shared piece. A multiple of `PIECE_UNITS` means full. */
   #next = 0
 
   constructor(unitBytes: number) {
     this.#unitBytes = unitBytes
   }
 
-  /** Whatever was in it before is still there. */
+  /** Allocates a block. Its memory is not cleared. */
   take(units: number): number {
     const free = this.#free.get(units)?.pop()
     if (units > PIECE_UNITS) {
@@ -55,13 +55,13 @@ export class Rooms {
     return this.#pieces[Math.floor(room / PIECE_UNITS)] as MemoryPiece
   }
 
-  /** At which byte of its piece a room begins. */
+  /** A block's byte offset in its piece. */
   startOf(room: number): number {
     return (room % PIECE_UNITS) * this.#unitBytes
   }
 
   #takeNext(units: number): number {
-    // What is left of a piece is given in parts that others may ask for: powers of two.
+    // Free the rest of a piece in powers of two, which are sizes that callers ask for.
     for (let used = 0; (used = this.#next % PIECE_UNITS) > PIECE_UNITS - units;) {
       const part = used & -used
       this.give(this.#next, part)

@@ -4,11 +4,11 @@ import { KeyRun } from './key-run.ts'
 import { PackedKeys } from './packed-keys.ts'
 import type { Rooms } from './arena.ts'
 
-/** Entries of a leaf, children of an inner node: of these the fastest with 10k keys and 300k. */
+/** The most entries or children in a node. This was the fastest value at 10k and at 300k keys. */
 const NODE_MAX = 64
-/** Below this a node joins or levels with a neighbour. */
+/** A smaller node is merged or rebalanced with a neighbour. */
 const NODE_MIN = NODE_MAX / 4
-/** Nodes that are made of many entries at once have room for a few more. */
+/** Bulk insertion fills nodes to this size, which leaves space for later inserts. */
 const NODE_FULL = NODE_MAX - NODE_MAX / 8
 
 interface Leaf<V> {
@@ -28,14 +28,14 @@ interface Inner<V> {
 
 type Node<V> = Leaf<V> | Inner<V>
 
-/** Called with each entry in key order, whose key is `keys.at(place)`; answers whether to go on. */
+/** Visits an entry, whose key is `keys.at(place)`. Returns whether to continue. */
 export type Visit<V> = (value: V, keys: PackedKeys, place: number) => boolean
 
-/** Some entries to add, sorted by their keys; of one that is there already both are joined. */
+/** Entries to insert, sorted by key. */
 export interface Added<V> {
   readonly keys: PackedKeys
   readonly values: readonly V[]
-  /** Answers what takes the place of both values. */
+  /** Merges the values of a key that already exists. */
   readonly join: (key: string, there: V, added: V) => V
 }
 
@@ -50,7 +50,7 @@ export class BTree<V> {
   #root: Node<V>
   #weight = 0
 
-  /** The keys of a large tree lie in `rooms` (`roomsForKeys`), which then are its own. */
+  /** A large tree stores its keys in `arena` (see `createKeyArena`), which it then owns. */
   constructor(weigh: (value: V) => number, rooms?: Rooms) {
     this.#weigh = weigh
     this.#root = { type: 'leaf', keys: new PackedKeys(rooms), values: [] }
@@ -75,7 +75,7 @@ export class BTree<V> {
     this.#weight += this.#weigh(value)
   }
 
-  /** Adds many entries: those that follow one another cost a fraction of one at a time. */
+  /** Inserts many entries. Adjacent keys cost a fraction of separate inserts. */
   insertAll(added: Added<V>): void {
     if (added.keys.length === 0) return
     let more = addAll(this.#root, added, 0, added.keys.length, this.#weigh)
@@ -89,7 +89,7 @@ export class BTree<V> {
     this.#weight = weightOf(this.#root, this.#weigh)
   }
 
-  /** Answers what was deleted; undefined when the key is not there. */
+  /** Returns the deleted value, or undefined if the key is absent. */
   delete(key: string): V | undefined {
     const value = this.get(key)
     if (value === undefined) return undefined
@@ -124,7 +124,7 @@ export class BTree<V> {
     ascend(this.#root, from, to, visit, false)
   }
 
-  /** All keys, as the tree has them: they are right until it is changed. */
+  /** A view of all keys, valid until the tree changes. */
   allKeys(): KeyRun {
     const leaves: PackedKeys[] = []
     const gather = (node: Node<V>): void => {
@@ -135,7 +135,7 @@ export class BTree<V> {
     return new KeyRun(leaves)
   }
 
-  /** The same for the entries that weigh something, in time of O(log n) and those visited. */
+  /** Like `ascend`, but skips entries of weight 0. Takes O(log n) plus the entries visited. */
   ascendWeighted(from: string, to: string | undefined, visit: Visit<V>): void {
     const weigh = this.#weigh
     const visitWeighted: Visit<V> = (value, keys, place) =>
@@ -224,14 +224,14 @@ function smallest<V>(start: Node<V>): string {
 }
 
 /**
- * Where a node that grew at `at` is cut. One that grew at its end is likely to do so again (keys
- * that count upwards are common), so it is left nearly full.
+ * The split point of a node that grew at `at`. A node that grew at its end is left nearly full,
+ * because ascending keys are common.
  */
 function cutOf(size: number, at: number): number {
   return at === size - 1 ? size - (NODE_MAX >> 3) : size >> 1
 }
 
-/** Cuts off and answers the right part. */
+/** Splits a leaf and returns the right part. */
 function splitLeaf<V>(leaf: Leaf<V>, at: number): Leaf<V> {
   const cut = cutOf(leaf.keys.length, at)
   return { type: 'leaf', keys: leaf.keys.split(cut), values: leaf.values.splice(cut) }
@@ -247,7 +247,7 @@ function splitInner<V>(node: Inner<V>, at: number): Inner<V> {
   return { type: 'inner', keys, children, weights }
 }
 
-/** Makes one of the children `at` and `at + 1` when that fits, else levels them. */
+/** Merges the children `at` and `at + 1` if they fit in one node, else rebalances them. */
 function level<V>(parent: Inner<V>, at: number, weigh: (value: V) => number): void {
   const left = childAt(parent, at)
   const right = childAt(parent, at + 1)
@@ -284,7 +284,7 @@ function absorb<V>(left: Node<V>, right: Node<V>, between: string): void {
   left.weights = left.weights.concat(right.weights)
 }
 
-/** Adds the entries from `from` up to `to`, and answers the nodes that now follow this one. */
+/** Inserts the entries `[from, to)` and returns the node's new right siblings. */
 function addAll<V>(
   node: Node<V>,
   added: Added<V>,
@@ -297,7 +297,7 @@ function addAll<V>(
     return spreadLeaf(node)
   }
   let end = to
-  // From the last, so that the places of those before stay.
+  // Go backwards, so that splicing does not shift the children still to be visited.
   for (let side = upperBound(node.keys, added.keys.at(to - 1)); end > from; side--) {
     const start = side === 0 ? from : added.keys.countBelow(node.keys[side - 1] as string)
     if (start < end) {
@@ -333,7 +333,7 @@ function addToLeaf<V>(leaf: Leaf<V>, added: Added<V>, from: number, to: number):
   }
 }
 
-/** Cuts a node that is too large into as few as hold it, and answers all but the first. */
+/** Splits an oversized leaf and returns all parts but the first. */
 function spreadLeaf<V>(leaf: Leaf<V>): readonly Leaf<V>[] {
   const { keys, values } = leaf
   if (keys.length <= NODE_MAX) return []
@@ -359,14 +359,14 @@ function spreadInner<V>(node: Inner<V>): readonly Inner<V>[] {
   return more
 }
 
-/** Where to cut so many entries, from one place up to another; the parts are about equal. */
+/** Divides `entries` into ranges of about equal size. */
 function partsOf(entries: number): readonly (readonly [from: number, to: number])[] {
   const parts = Math.ceil(entries / NODE_FULL)
   const placeOf = (part: number): number => Math.floor((part * entries) / parts)
   return Array.from({ length: parts }, (_, part) => [placeOf(part), placeOf(part + 1)])
 }
 
-/** Answers whether the visit went to its end; `weighted` passes over what weighs nothing. */
+/** Returns whether the visit ran to its end. `weighted` skips subtrees of weight 0. */
 function ascend<V>(
   node: Node<V>,
   from: string,
@@ -375,7 +375,7 @@ function ascend<V>(
   weighted: boolean,
 ): boolean {
   if (node.type === 'leaf') return ascendLeaf(node, from, to, visit)
-  // The child behind the last key below the end may have such keys as well.
+  // The child after the last separator below `to` may also hold keys in the range.
   const last = to === undefined ? node.keys.length : lowerBound(node.keys, to)
   for (let at = upperBound(node.keys, from); at <= last; at++) {
     if (weighted && weightAt(node, at) === 0) continue

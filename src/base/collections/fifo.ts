@@ -2,7 +2,7 @@ import { assert } from '../assert.ts'
 
 const PLACES_FIRST = 16
 
-/** First in, first out, in a ring that grows: nothing is moved or made for an item that passes. */
+/** A queue in a growing ring buffer. Apart from growth, `push` and `shift` do not allocate. */
 export class Fifo<Item> implements Iterable<Item> {
   #places: (Item | undefined)[] = Array.from({ length: PLACES_FIRST })
   #first = 0
@@ -12,7 +12,7 @@ export class Fifo<Item> implements Iterable<Item> {
     return this.#length
   }
 
-  /** The item that has waited for `at` others; 0 is the oldest. Undefined where there is none. */
+  /** The item at index `at`, where 0 is the oldest, or undefined. */
   at(at: number): Item | undefined {
     return at < this.#length ? this.#places[this.#place(at)] : undefined
   }
@@ -33,7 +33,7 @@ export class Fifo<Item> implements Iterable<Item> {
     return item
   }
 
-  /** Takes out all items but those that `keeps` says yes to. */
+  /** Removes the items for which `keeps` returns false. */
   filter(keeps: (item: Item) => boolean): void {
     const { length } = this
     for (let left = length; left > 0; left--) {
@@ -42,7 +42,7 @@ export class Fifo<Item> implements Iterable<Item> {
     }
   }
 
-  /** From the oldest on; nothing may be put in or taken out meanwhile. */
+  /** Iterates from the oldest item. The queue must not change meanwhile. */
   *[Symbol.iterator](): Generator<Item, void, undefined> {
     for (let at = 0; at < this.#length; at++) yield this.#places[this.#place(at)] as Item
   }

@@ -1,6 +1,6 @@
 import { assert } from '../assert.ts'
 
-/** What a {@link Heap} can hold. `heapSlot` is the heap's own: start it at -1, then hands off. */
+/** An item of a {@link Heap}. Initialize `heapSlot` to -1; only the heap changes it afterwards. */
 export interface HeapItem {
   heapSlot: number
 }
@@ -49,7 +49,7 @@ export class Heap<T extends HeapItem> {
     if (last !== item) this.#settle(last, slot)
   }
 
-  /** Must follow every change of what `before` reads of an item that is inside. */
+  /** Restores the order. Must be called whenever the rank of an item in the heap changes. */
   moved(item: T): void {
     assert(this.#items[item.heapSlot] === item, 'an item that moved is in this heap')
     this.#settle(item, item.heapSlot)
@@ -65,7 +65,7 @@ export class Heap<T extends HeapItem> {
     if (item.heapSlot === slot) this.#down(item, slot)
   }
 
-  /** Puts `item` at `slot`, whose content is free to be overwritten, or above it. */
+  /** Sifts `item` up from `slot`, whose content may be overwritten. */
   #up(item: T, slot: number): void {
     let at = slot
     while (at > 0) {

@@ -1,13 +1,12 @@
 import { PackedKeys } from './packed-keys.ts'
 
 /**
- * A great many sorted strings in pieces, each of which is above the one before: as the leaves of a
- * tree have them, so that nobody waits for a copy.
+ * A sorted sequence of keys in consecutive parts. It can wrap a tree's leaves without copying them.
  */
 export class KeyRun implements Iterable<string> {
   readonly parts: readonly PackedKeys[]
   readonly length: number
-  /** How many come before each part. */
+  /** The number of keys before each part. */
   readonly #before: readonly number[]
 
   constructor(parts: readonly PackedKeys[]) {
@@ -17,7 +16,7 @@ export class KeyRun implements Iterable<string> {
     this.length = length
   }
 
-  /** Of keys that are sorted already. */
+  /** Packs keys that are already sorted. */
   static of(keys: readonly string[]): KeyRun {
     return new KeyRun([PackedKeys.of(keys)])
   }
@@ -26,12 +25,12 @@ export class KeyRun implements Iterable<string> {
     for (const part of this.parts) yield* part
   }
 
-  /** To go on with while the tree is changed. */
+  /** A copy that stays valid while the tree changes. */
   copy(): KeyRun {
     return new KeyRun(this.parts.map((part) => part.slice(0)))
   }
 
-  /** The string in that place, which there is. */
+  /** The key at `place`, which must exist. */
   at(place: number): string {
     let low = 0
     let high = this.parts.length - 1
@@ -56,7 +55,7 @@ export class KeyRun implements Iterable<string> {
     return (this.#before[low - 1] as number) + this.#partAt(low - 1).countBelow(key)
   }
 
-  /** A copy of all but those between two places. */
+  /** A copy without the keys in `[from, to)`. */
   without(from: number, to: number): PackedKeys {
     const left = new PackedKeys()
     for (const [at, part] of this.parts.entries()) {

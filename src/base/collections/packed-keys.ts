@@ -2,40 +2,40 @@ import { assert } from '../assert.ts'
 import { bytesToLatin1, EMPTY_BYTES, latin1ToBytes, writeLatin1 } from '../bytes.ts'
 import { Rooms } from './arena.ts'
 
-/** Room is taken in units of so many bytes. */
+/** The arena's allocation unit. */
 const UNIT_BYTES = 128
-/** How much more than it needs a growing piece takes, so that it seldom moves. */
+/** The growth factor, which keeps reallocation rare. */
 const SPARE = 5 / 4
 const NO_ENDS = new Uint32Array(0)
 
-/** Where the keys of a great many pieces lie together. */
+/** Creates an arena for many {@link PackedKeys} to share. */
 export function roomsForKeys(): Rooms {
   return new Rooms(UNIT_BYTES)
 }
 
 /**
- * Sorted strings of one byte a character (`bytesToLatin1`), one behind another in one piece of
- * memory. As an array of strings each would be an object for the collector to look at, and lie
- * somewhere else: with a million of them a search waits for memory most of its time.
+ * Sorted strings of one byte a character (`bytesToLatin1`), stored contiguously. In an array each
+ * string would be a separate heap object, and a search over a million of them would mostly wait for
+ * cache misses.
  *
- * Many such pieces may share `rooms`, so that they are nothing to the collector either; who has one
- * of those releases it.
+ * Instances may share an arena, which also hides their buffers from the garbage collector. The
+ * owner of such an instance must call `release`.
  */
 export class PackedKeys implements Iterable<string> {
   readonly #rooms: Rooms | undefined
-  /** In `#rooms`, and of how many units; none where there is no unit. */
+  /** The arena block and its size. `#units` is 0 if there is none. */
   #room = 0
   #units = 0
-  /** The keys lie here from `#bytesFrom` on, and there is room for so many bytes. */
+  /** The keys start at `#bytesFrom`, with a capacity of `#bytesMax`. */
   #bytes: Uint8Array = EMPTY_BYTES
   #bytesFrom = 0
   #bytesMax = 0
-  /** Where each ends, less `#bytesFrom`, from `#endsFrom` on. */
+  /** Each key's end offset relative to `#bytesFrom`, stored from `#endsFrom` on. */
   #ends: Uint32Array = NO_ENDS
   #endsFrom = 0
   #endsMax = 0
   #length = 0
-  /** So many bytes all of them begin with alike, at least: they are compared once a search. */
+  /** A lower bound on the length of the keys' common prefix, which a search compares only once. */
   #shared = 0
 
   constructor(rooms?: Rooms) {
@@ -49,7 +49,7 @@ export class PackedKeys implements Iterable<string> {
     return PackedKeys.from(latin1ToBytes(keys.join('')), ends)
   }
 
-  /** Those that lie in `bytes` one behind another; `ends` says where each of them ends. */
+  /** Wraps the concatenated keys in `bytes`. `ends` holds each key's end offset. */
   static from(bytes: Uint8Array, ends: Uint32Array): PackedKeys {
     const keys = new PackedKeys()
     keys.#bytes = bytes
@@ -65,7 +65,7 @@ export class PackedKeys implements Iterable<string> {
     return this.#length
   }
 
-  /** The string in that place, which there is. */
+  /** The key at `place`, which must exist. */
   at(place: number): string {
     const from = this.#bytesFrom
     return bytesToLatin1(this.#bytes, from + this.#startOf(place), from + this.#endOf(place))
@@ -75,12 +75,12 @@ export class PackedKeys implements Iterable<string> {
     for (let place = 0; place < this.length; place++) yield this.at(place)
   }
 
-  /** Where those from `from` up to `to` end, counted from the first of all; not to be kept. */
+  /** A temporary view of the end offsets of the keys `[from, to)`, relative to the first key. */
   endsOf(from: number, to: number): Uint32Array {
     return this.#ends.subarray(this.#endsFrom + from, this.#endsFrom + to)
   }
 
-  /** Up to where those from `from` on take no more than so many bytes. */
+  /** The end of the longest range that starts at `from` and fits in `bytes`. */
   endWithin(from: number, bytes: number): number {
     const end = this.#startOf(from) + bytes
     let low = from
@@ -94,12 +94,12 @@ export class PackedKeys implements Iterable<string> {
     return low
   }
 
-  /** How long it is. */
+  /** The length of the key at `place`. */
   bytesAt(place: number): number {
     return this.#endOf(place) - this.#startOf(place)
   }
 
-  /** Those from `from` up to `to`, one behind another; the bytes are not to be kept. */
+  /** A temporary view of the concatenated keys `[from, to)`. */
   bytesOf(from: number, to: number): Uint8Array {
     const start = this.#bytesFrom
     return this.#bytes.subarray(start + this.#startOf(from), start + this.#startOf(to))
@@ -111,7 +111,7 @@ export class PackedKeys implements Iterable<string> {
     return place < 0 ? ~place : place
   }
 
-  /** The place of `key`; where it is not here, `~place` of the one that it would take. */
+  /** The index of `key`, or `~index` of its insertion point if it is absent. */
   find(key: string): number {
     const bytes = this.#bytes
     const ends = this.#ends
@@ -124,7 +124,7 @@ export class PackedKeys implements Iterable<string> {
     }
     let low = 0
     let high = this.#length
-    // What two keys begin with alike, those between them do as well.
+    // A prefix common to two keys is common to all keys between them.
     let sameLow = all
     let sameHigh = all
     while (low < high) {
@@ -149,7 +149,7 @@ export class PackedKeys implements Iterable<string> {
     return ~low
   }
 
-  /** Puts `key` before the one in that place. */
+  /** Inserts `key` at `place`. */
   insert(place: number, key: string): void {
     const start = this.#startOf(place)
     const end = this.#startOf(this.#length)
@@ -181,17 +181,17 @@ export class PackedKeys implements Iterable<string> {
     if (this.#length === 0) this.#shared = 0
   }
 
-  /** A copy of those between two places, in memory of its own. */
+  /** Copies the keys `[from, to)` into separate memory. */
   slice(from: number, to = this.length): PackedKeys {
     return this.#copy(new PackedKeys(), from, to)
   }
 
-  /** The same in these keys' rooms. */
+  /** Like `slice`, but allocates in the same arena. */
   part(from: number, to = this.length): PackedKeys {
     return this.#copy(new PackedKeys(this.#rooms), from, to)
   }
 
-  /** Cuts off those from `place` on, which it answers, in these keys' rooms. */
+  /** Removes and returns the keys from `place` on. The result uses the same arena. */
   split(place: number): PackedKeys {
     const right = this.part(place)
     this.#length = place
@@ -199,7 +199,7 @@ export class PackedKeys implements Iterable<string> {
     return right
   }
 
-  /** Adds keys that are all above these: `others` from the place `from` up to `to`. */
+  /** Appends the keys `[from, to)` of `others`, which must sort after all present keys. */
   append(others: PackedKeys, from = 0, to = others.length): void {
     const end = this.#startOf(this.#length)
     const start = others.#startOf(from)
@@ -216,7 +216,7 @@ export class PackedKeys implements Iterable<string> {
     this.#compareEnds()
   }
 
-  /** There are none any more, and their room is somebody else's. */
+  /** Removes all keys and frees the arena block. */
   release(): void {
     if (this.#units > 0) this.#rooms?.give(this.#room, this.#units)
     this.#units = 0
@@ -230,7 +230,7 @@ export class PackedKeys implements Iterable<string> {
     return copy
   }
 
-  /** What the first and the last begin with alike, all do. */
+  /** Recomputes the common prefix from the first and last keys. */
   #compareEnds(): void {
     const bytes = this.#bytes
     const first = this.#bytesFrom
@@ -247,12 +247,12 @@ export class PackedKeys implements Iterable<string> {
   }
 
   #endOf(place: number): number {
-    // Behind them lies what belongs to others.
+    // Memory past the last key may belong to another instance.
     assert(place >= 0 && place < this.#length, 'a key that is there is asked for')
     return this.#ends[this.#endsFrom + place] as number
   }
 
-  /** Moves where so many keys of so many bytes do not fit; the first time they fit exactly. */
+  /** Reallocates if the capacity is too small. The first allocation has no spare capacity. */
   #reserve(keys: number, bytes: number): void {
     if (keys <= this.#endsMax && bytes <= this.#bytesMax) return
     const spare = this.#length === 0 ? 1 : SPARE
@@ -276,7 +276,7 @@ export class PackedKeys implements Iterable<string> {
     this.#bytesMax = bytesMax
   }
 
-  /** Ends come first, and then the keys, which have all that is left of the room. */
+  /** Allocates a block with the end offsets first and the keys in the remainder. */
   #moveWithin(rooms: Rooms, endsMax: number, bytesMax: number): void {
     this.#units = roundUp(Math.ceil((endsMax * 4 + bytesMax) / UNIT_BYTES))
     this.#room = rooms.take(this.#units)
@@ -291,7 +291,7 @@ export class PackedKeys implements Iterable<string> {
   }
 }
 
-/** To one of eight sizes between two powers of two: a room is taken again by who wants its size. */
+/** Rounds up to one of eight size classes per power of two, so that freed blocks get reused. */
 function roundUp(units: number): number {
   const step = 2 ** Math.max(0, 28 - Math.clz32(units))
   return Math.ceil(units / step) * step

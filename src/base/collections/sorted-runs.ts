@@ -1,20 +1,20 @@
 import { Heap } from './heap.ts'
 
-/** Some in their order, of which the first `taken` are gone. */
+/** A sorted run whose first `taken` items are consumed. */
 interface Run<T> {
   readonly items: readonly T[]
-  /** Its place among the runs, for what is equal. */
+  /** The run's sequence number, which breaks ties. */
   readonly at: number
   taken: number
   heapSlot: number
 }
 
-/** The first few are told from all others once so many have come. */
+/** Unwanted items are dropped only when more than this many are held. */
 const HELD_MIN = 1000
 
 /**
- * Sorts in steps: each step sorts what it has found, and all of that is merged as it is taken.
- * Where no more than the first `wanted` are, few others are held.
+ * An incremental merge sort: callers add sorted runs, and `take` merges them. If only the first
+ * `wanted` items are needed, most others are dropped early.
  */
 export class SortedRuns<T> {
   readonly #wanted: number
@@ -32,7 +32,7 @@ export class SortedRuns<T> {
     return this.#runs.size === 0
   }
 
-  /** Adds some that are sorted already. */
+  /** Adds a sorted run. */
   add(items: readonly T[]): void {
     if (items.length === 0) return
     this.#runs.push({ items, at: this.#added++, taken: 0, heapSlot: -1 })
@@ -40,7 +40,7 @@ export class SortedRuns<T> {
     if (this.#held > HELD_MIN + 2 * this.#wanted) this.#dropUnwanted()
   }
 
-  /** The first of those that are left; of equal ones that which was added first. */
+  /** Removes the smallest item. Equal items come out in the order in which they were added. */
   take(): T | undefined {
     const run = this.#runs.peek()
     if (run === undefined) return undefined

@@ -1,7 +1,6 @@
 /**
- * A map that keeps a sum of its values as they come and go: the same for the same values, in
- * whatever order and by whatever way they came. What `sumOf` reads of a value must not change,
- * unless by `change`.
+ * A map that maintains a sum over its values, independent of insertion order and history. The
+ * fields that `sumOf` reads may be modified only through `change`.
  */
 export class SummedMap<Key, Value extends object> extends Map<Key, Value> {
   readonly #sumOf: (value: Value) => number
@@ -12,7 +11,7 @@ export class SummedMap<Key, Value extends object> extends Map<Key, Value> {
     this.#sumOf = sumOf
   }
 
-  /** Of 32 bits, unsigned. */
+  /** The sum as an unsigned 32-bit number. */
   get sum(): number {
     return this.#sum >>> 0
   }
@@ -22,7 +21,7 @@ export class SummedMap<Key, Value extends object> extends Map<Key, Value> {
     return super.set(key, value)
   }
 
-  /** Has `alter` change what is summed of a value of this map, which keeps its place. */
+  /** Lets `alter` modify a value of this map in place, and updates the sum. */
   change(value: Value, alter: () => void): void {
     const before = this.#sumOf(value)
     alter()

@@ -5,12 +5,12 @@ export interface ByteWriter {
   write(bytes: Buffer, taken: () => void): unknown
 }
 
-/** gRPC's prefix of every message; counted, so that empty messages are bounded too. */
+/** gRPC's message prefix. Counting it bounds a queue of empty messages too. */
 const prefixBytes = 5
 
 /**
- * Messages on their way into one stream, counted in bytes until the socket has them. It refuses
- * nothing: it tells the sender when its share is used up.
+ * Counts the bytes written to one stream until the socket takes them. Exceeding the limit signals
+ * backpressure and drops nothing.
  */
 export class ByteQueue {
   readonly #writer: ByteWriter
@@ -28,7 +28,10 @@ export class ByteQueue {
     return this.#queued
   }
 
-  /** False when the share is used up, and, without sending, when the queue is closed. */
+  /**
+   * Returns false when the queue is over its limit. A closed queue drops the message and returns
+   * false.
+   */
   send(message: Uint8Array): boolean {
     if (this.#closed) return false
     const bytes = message.length + prefixBytes
@@ -37,13 +40,13 @@ export class ByteQueue {
     return this.#queued <= this.#bytesMax
   }
 
-  /** Resolves once half the share is free, or the queue is closed. */
+  /** Resolves once a full queue is down to half its limit, or is closed. */
   drained(): Promise<void> {
     if (this.#closed || this.#queued <= this.#bytesMax) return Promise.resolve()
     return new Promise((resolve) => this.#waiters.push(resolve))
   }
 
-  /** Takes no more; what is queued still goes out. */
+  /** Refuses further messages. Queued ones are still sent. */
   close(): void {
     this.#closed = true
     this.#wake()

@@ -1,4 +1,4 @@
-/** The same bytes as a Buffer, which is what the library wants; nothing is copied. */
+/** A Buffer view of the bytes, which grpc-js requires. Nothing is copied. */
 export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes)
     ? bytes

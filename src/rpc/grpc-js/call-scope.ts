@@ -5,7 +5,7 @@ import type { CallContext } from '../handler.ts'
 import { RpcError } from '../status.ts'
 import { plainMetadata } from './metadata.ts'
 
-/** What all four kinds of the library's server calls have. */
+/** The members common to the four kinds of grpc-js server call. */
 export interface LibraryCall {
   readonly metadata: Metadata
   getPeer(): string
@@ -16,7 +16,7 @@ export interface LibraryCall {
 
 /** One call's context, from its first byte to its status. */
 export class CallScope implements CallContext {
-  // Asked for at once: when the connection is gone, its address is, too.
+  // Read eagerly, because the address is unavailable once the connection has closed.
   readonly peer: string
   readonly commonName: string | undefined
   readonly #call: LibraryCall
@@ -49,19 +49,19 @@ export class CallScope implements CallContext {
     return this.#ended
   }
 
-  /** True the first time: a call ends once. */
+  /** Marks the call ended. Returns true only the first time. */
   end(): boolean {
     const first = !this.#ended
     this.#ended = true
     return first
   }
 
-  /** Tells the handler that nobody waits for it any more. */
+  /** Aborts the handler's signal. */
   abort(reason: RpcError): void {
     this.#aborter.abort(reason)
   }
 
-  // The library says this after a call that ended well, too.
+  // grpc-js emits `cancelled` after a successful call too.
   #cancelled(): void {
     if (!this.end()) return
     const late = Number(this.#call.getDeadline()) <= Date.now()

@@ -77,7 +77,7 @@ class GrpcJsChannel implements Channel {
   stream<Req, Res>(method: Method<Req, Res>, options: CallOptions = {}): ClientStream<Req, Res> {
     this.#check(options.signal)
     const [metadata, callOptions] = libraryCallOptions(options)
-    // On the wire every kind of stream is the same; this one kind of the library fits them all.
+    // All streaming calls look the same on the wire, so a bidi request serves for every kind.
     const call = this.#client.makeBidiStreamRequest(
       method.path,
       asBuffer,
@@ -130,7 +130,7 @@ function clientOptions(options: ConnectOptions): ClientOptions {
     'grpc-node.flow_control_window': streamWindowBytes,
     // The server bounds its requests; a reply may be as large as what the caller asked for.
     'grpc.max_receive_message_length': -1,
-    // A channel owns its connection, so that closing the one closes the other.
+    // Each channel has its own connection, so closing the channel closes it.
     'grpc.use_local_subchannel_pool': 1,
     // Only callers know which calls are safe to make twice.
     'grpc.enable_retries': 0,

@@ -31,7 +31,7 @@ export class GrpcJsClientStream<Req, Res> implements ClientStream<Req, Res> {
       signal?.removeEventListener('abort', onAbort)
       this.#queue.close()
     })
-    // Kept, since the library says it once, perhaps before anybody iterates.
+    // Saved because grpc-js emits it only once, possibly before the iteration starts.
     call.on('error', (error) => (this.#failure ??= error))
   }
 
@@ -69,7 +69,7 @@ export class GrpcJsClientStream<Req, Res> implements ClientStream<Req, Res> {
     } catch (error) {
       throw streamError(error, this.#signal)
     } finally {
-      // Nothing after the end; left early, it frees the call on both sides.
+      // Frees the call on both sides if the loop was left early. A no-op after the call's end.
       this.#call.cancel()
     }
   }

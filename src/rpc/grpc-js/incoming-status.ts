@@ -3,20 +3,20 @@ import { canceled } from '../answers.ts'
 import { RpcError, statusName } from '../status.ts'
 import { plainMetadata } from './metadata.ts'
 
-/** The texts the library has, under `INTERNAL`, for a call whose connection went away. */
+/** Matches the `INTERNAL` texts that grpc-js uses for a lost connection. */
 const lostConnection = /^Received RST_STREAM with code (0 |\d+ triggered by internal client error)/
 
 /**
- * The texts the library has for a call that never got a connection. It gives none back that it has
- * begun to write on one.
+ * Matches the grpc-js texts for a call that never got a connection. grpc-js does not use them once
+ * it has started to write the call.
  */
 const noConnection = /^(No connection established|Name resolution failed)|Waiting for LB pick$/
 
-/** The one thing that matters in the first of them: "connect ECONNREFUSED host:port". */
+/** Extracts the cause, such as "connect ECONNREFUSED host:port". */
 const lastConnectError =
   /^No connection established\. Last error: Error: (connect .+?)\. Resolution/
 
-/** A failed call as our error. Local ends (deadline, cancel) get the texts a Go client has. */
+/** Converts a grpc-js error. A local deadline or cancellation gets the Go client's text. */
 export function rpcErrorOf(error: ServiceError, signal: AbortSignal | undefined): RpcError {
   const own = signal?.aborted === true || error.details === 'Cancelled on client'
   if (error.code === Code.CANCELLED && own) return canceled(signal)
@@ -36,7 +36,7 @@ export function rpcErrorOf(error: ServiceError, signal: AbortSignal | undefined)
   return new RpcError(statusName(error.code), text, { cause: error, trailers, neverSent })
 }
 
-/** Whatever iterating the library's stream threw. */
+/** Converts an error thrown while iterating a grpc-js stream. */
 export function streamError(error: unknown, signal: AbortSignal | undefined): RpcError {
   if (error instanceof RpcError) return error
   if (isServiceError(error)) return rpcErrorOf(error, signal)

@@ -14,8 +14,9 @@ import { serverDeadlineMs, TIMEOUT_MS_MIN } from '../server-deadline.ts'
 import { sameBytes } from './bytes.ts'
 import { goStatus, statusOf } from './outgoing-status.ts'
 
-// The library has no public way to answer an unknown method in words of ours, or to see its HTTP/2
-// sessions. Its version is pinned, the shapes are asserted at start, and tests cover the effects.
+// grpc-js has no public API for customizing the unknown-method error or reaching its HTTP/2
+// sessions. Its version is pinned, these shapes are asserted at startup, and tests cover the
+// effects.
 interface Insides {
   readonly http2Servers: ReadonlyMap<Http2Server, unknown>
   _retrieveHandler(path: string): object | null
@@ -26,7 +27,7 @@ interface CallInsides {
   notifyOnCancel(): void
 }
 
-/** The library's HTTP/2 servers, of which it makes one for each way in. */
+/** The HTTP/2 servers inside a grpc-js server, one per port or connection injector. */
 export function http2ServersOf(server: Server): readonly Http2Server[] {
   const { http2Servers } = server as unknown as Insides
   assert(http2Servers instanceof Map, 'grpc-js keeps its HTTP/2 servers in a map')
@@ -50,8 +51,8 @@ function refusing(path: string, services: ReadonlySet<string>): object {
 }
 
 /**
- * Puts every status of a call, the library's own included, through {@link goStatus}. The call is
- * changed in place: a wrapper around it would not see what the library sends by itself.
+ * Passes every status of a call through {@link goStatus}. The call is patched in place, because a
+ * wrapper would miss the statuses that grpc-js sends itself.
  */
 export const goTexts: ServerInterceptor = (_method, call) => {
   const send = call.sendStatus.bind(call)
@@ -59,19 +60,19 @@ export const goTexts: ServerInterceptor = (_method, call) => {
   return call as ServerInterceptingCall
 }
 
-/** Ends a call at once whose time was over when it came: the library's timer would take a while. */
+/** Ends a call at once if it arrives past its deadline. The grpc-js timer would fire later. */
 export const pastDeadlines: ServerInterceptor = (_method, call) => {
   if (Number(call.getDeadline()) <= Date.now()) {
     const late = statusOf(deadlineExceeded())
-    // The library has not yet begun the call.
+    // grpc-js has not started the call yet.
     process.nextTick(() => call.sendStatus(late))
   }
   return call as ServerInterceptingCall
 }
 
 /**
- * Has a caller stop who is still sending when he is answered: the library would wait for the end of
- * his request, and the call count as open for as long.
+ * Resets the stream of a client that is still sending after the status. Otherwise grpc-js would
+ * keep the call open until the request ends.
  */
 export const endAnswered: ServerInterceptor = (_method, call) => {
   const insides = call as unknown as CallInsides
@@ -83,7 +84,7 @@ export const endAnswered: ServerInterceptor = (_method, call) => {
   insides.notifyOnCancel = () => {
     over()
     const { stream } = insides
-    // Not within the event that sends the status.
+    // Deferred, so that it runs after the event that sends the status.
     if (!stream.readableEnded) setImmediate(() => stream.close(constants.NGHTTP2_NO_ERROR))
   }
   return call as ServerInterceptingCall

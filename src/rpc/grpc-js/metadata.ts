@@ -1,6 +1,8 @@
 import { Metadata } from '@grpc/grpc-js'
 
-/** As plain text. Node has joined the values of a repeated name by then; `-bin` becomes base64. */
+/**
+ * Converts metadata to strings, `-bin` values to base64. Node has already joined repeated names.
+ */
 export function plainMetadata(metadata: Metadata): ReadonlyMap<string, string> {
   const plain = new Map<string, string>()
   for (const [name, value] of Object.entries(metadata.getMap())) {
@@ -9,7 +11,7 @@ export function plainMetadata(metadata: Metadata): ReadonlyMap<string, string> {
   return plain
 }
 
-/** The inverse. Throws when a name or value cannot be a header. */
+/** The inverse of {@link plainMetadata}. Throws for an invalid header name or value. */
 export function libraryMetadata(plain: ReadonlyMap<string, string>): Metadata {
   const metadata = new Metadata()
   for (const [name, value] of plain) {

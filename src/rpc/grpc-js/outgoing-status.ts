@@ -10,8 +10,8 @@ export interface OutgoingStatus extends StatusObject {
 }
 
 /**
- * The status a call ends with when its handler threw. An RpcError is itself. Anything else is
- * `Unknown` with its text, as grpc-go answers for an error without a status.
+ * The status for an error that a handler threw. Anything but an RpcError becomes `Unknown` with its
+ * text, as in grpc-go.
  */
 export function statusOf(error: unknown): OutgoingStatus {
   if (!(error instanceof RpcError)) return status(Status.Unknown, errorText(error), new Metadata())
@@ -26,7 +26,7 @@ function trailersOf(error: RpcError): Metadata {
   try {
     return libraryMetadata(error.trailers)
   } catch {
-    // A trailer that cannot be a header must not cost the caller the status.
+    // Drop invalid trailers so that the status is still delivered.
     return new Metadata()
   }
 }
@@ -34,7 +34,7 @@ function trailersOf(error: RpcError): Metadata {
 const tooLarge = /^Received message larger than max \((\d+) vs (\d+)\)$/
 const inflated = /^Received message that decompresses to a size larger than (\d+)$/
 
-/** Gives the library's own texts grpc-go's words, and any text a form that headers can hold. */
+/** Replaces grpc-js texts with grpc-go's, and makes any text safe for a header. */
 export function goStatus<S extends { readonly code?: number; readonly details?: string }>(
   status: S,
 ): S {

@@ -35,7 +35,7 @@ export class GrpcJsServer implements RpcServer {
     this.#door = new FrontDoor(options, (socket) => this.#accept(socket))
     for (const [path, route] of routesOf(services)) register(this.#server, path, route)
     answerUnknown(this.#server, new Set(Object.keys(services)))
-    // The library's own listening hides which of several addresses is taken, so it gets sockets.
+    // grpc-js does not report which of several addresses is in use, so Keelson listens for it.
     const injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure())
     this.#inject = (socket) => injector.injectConnection(socket)
     for (const http2Server of http2ServersOf(this.#server)) {
@@ -83,7 +83,7 @@ function libraryOptions(options: ServerOptions): LibraryOptions {
     'grpc.max_concurrent_streams': options.concurrentStreamsMax,
     'grpc.keepalive_time_ms': options.keepaliveIntervalMs,
     'grpc.keepalive_timeout_ms': options.keepaliveTimeoutMs,
-    // Costs a record a call and a connection, and nothing here reads it.
+    // Channelz keeps a record per call and per connection, and nothing reads them.
     'grpc.enable_channelz': 0,
     interceptors: [goTexts, endAnswered, pastDeadlines],
   }
@@ -95,7 +95,7 @@ function prepare(session: ServerHttp2Session, options: ServerOptions): void {
   policePings(session, new PingPolicy(options.keepaliveMinTimeMs))
 }
 
-/** The answer to a ping on the wire; all the server writes to a connection without calls. */
+/** The size of a PING ack, the only frame that the server writes to an idle connection. */
 const pongBytes = 17
 
 function policePings(session: ServerHttp2Session, policy: PingPolicy): void {

@@ -13,7 +13,7 @@ import { ByteQueue, type ByteWriter } from './byte-queue.ts'
 import { CallScope, type LibraryCall } from './call-scope.ts'
 import { statusOf } from './outgoing-status.ts'
 
-/** A handler of one request and many replies in the library's form. */
+/** Adapts a server-streaming handler to grpc-js. */
 export function serverStreamCall(
   method: Method,
   handler: ServerStreamHandler<unknown, unknown>,
@@ -27,7 +27,7 @@ export function serverStreamCall(
   }
 }
 
-/** A handler of many requests in the library's form, whether one reply follows or many. */
+/** Adapts a client-streaming or bidi handler to grpc-js. */
 export function bidiCall(
   method: Method,
   handler: BidiHandler<unknown, unknown>,
@@ -43,7 +43,7 @@ interface LibraryStream extends LibraryCall, ByteWriter {
   emit(event: 'error', status: object): boolean
 }
 
-/** One streaming call: its replies, and its one end. */
+/** Sends the replies and the status of one streaming call. */
 class StreamSession implements ReplySink<unknown> {
   readonly scope: CallScope
   readonly #method: Method
@@ -83,9 +83,9 @@ class StreamSession implements ReplySink<unknown> {
     }
   }
 
-  /** Ends the call, unless it has ended: what is queued goes out, then the status. */
+  /** Ends the call if it is still open. Queued replies go out before the status. */
   fail(error: unknown): void {
-    // This is how the library is told a status; it listens to its own event.
+    // grpc-js takes the status from the stream's own `error` event.
     if (this.#end()) this.#stream.emit('error', statusOf(error))
   }
 
@@ -96,15 +96,15 @@ class StreamSession implements ReplySink<unknown> {
 }
 
 /**
- * The requests of a call, read only as fast as they are taken. A malformed one ends the call at
- * once, whatever the handler does. Throws the signal's reason when the caller goes away.
+ * Yields a call's requests with backpressure. A malformed request ends the call at once, regardless
+ * of the handler. Throws the signal's reason if the client cancels.
  */
 async function* requests(
   method: Method,
   call: ServerDuplexStream<Buffer, Uint8Array>,
   session: StreamSession,
 ): AsyncGenerator<unknown, void, void> {
-  // By default, leaving the loop would destroy the stream and with it the way for the replies.
+  // By default, leaving the loop would destroy the stream, which the replies still need.
   const messages = call.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>
   try {
     for await (const bytes of messages) yield decodeRequest(method.request, false, bytes)

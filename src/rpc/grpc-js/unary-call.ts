@@ -5,7 +5,7 @@ import type { UnaryHandler } from '../handler.ts'
 import { CallScope } from './call-scope.ts'
 import { statusOf } from './outgoing-status.ts'
 
-/** A handler of one request and one reply in the library's form. */
+/** Adapts a unary handler to grpc-js. */
 export function unaryCall(
   method: Method,
   handler: UnaryHandler<unknown, unknown>,

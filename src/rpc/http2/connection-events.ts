@@ -1,26 +1,26 @@
 import type { HeaderBlock } from './frames/header-block.ts'
 import type { Stream } from './stream.ts'
 
-/** What a connection's owner, the server or the client side of gRPC, is told. */
+/** The events that a connection delivers to the gRPC server or client. */
 export interface ConnectionEvents<S extends Stream> {
-  /** A header block on a stream that does not exist. Answers the new stream, or refuses it. */
+  /** A header block opens a stream. Returns the stream, or refuses it. */
   onOpen(id: number, block: HeaderBlock, ended: boolean): S | undefined
   /** A second header block on a stream. */
   onHeaders(stream: S, block: HeaderBlock, ended: boolean): void
-  /** Bytes of the body at `[start, end)`; gone after the call. */
+  /** Body bytes at `[start, end)`, valid only during this callback. */
   onData(stream: S, bytes: Buffer, start: number, end: number, ended: boolean): void
-  /** Some of what waited on this stream has left. */
+  /** Some of the stream's queued data has been sent. */
   onDrained(stream: S): void
-  /** The stream is over before its time; `code` as HTTP/2 has it. */
+  /** The stream was reset with the HTTP/2 error `code`. */
   onReset(stream: S, code: number, byPeer: boolean): void
-  /** The connection has forgotten a stream: another one may begin. */
+  /** A stream was removed, which frees a slot for another. */
   onStreamOver(stream: S): void
-  /** The peer has said its settings, at first or anew. */
+  /** The peer has sent SETTINGS. */
   onSettings(): void
-  /** Some bytes arrived, whatever they were. */
+  /** Any bytes have arrived. */
   onAlive(): void
   onPing(acknowledged: boolean): void
   onGoaway(lastId: number, code: number, text: string): void
-  /** The connection is over; all streams have been reset, and so many bytes waited on them. */
+  /** The connection has closed and all its streams are reset. `unreadBytes` were still queued. */
   onClosed(reason: string, unreadBytes: number): void
 }

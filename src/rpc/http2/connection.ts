@@ -17,8 +17,8 @@ import type { Stream } from './stream.ts'
 import { StreamTable } from './stream-table.ts'
 
 /**
- * One HTTP/2 connection, either side (RFC 9113): frames, header tables, windows, settings. All that
- * one read brings is handled in one pass, and all that is said in one turn leaves in one write.
+ * One HTTP/2 connection, client or server (RFC 9113): frames, header tables, windows and settings.
+ * Each read is processed in one pass, and the output of one event loop turn leaves in one write.
  */
 export class Connection<S extends Stream> {
   readonly socket: Socket
@@ -29,13 +29,13 @@ export class Connection<S extends Stream> {
   peerStreamsMax = Infinity
   /** The highest id the other side has opened. */
   highestPeerId = 0
-  /** The highest id of our own streams: a client's. */
+  /** The highest id that this side has opened. Only a client opens streams. */
   highestOwnId = 0
-  /** We take no new streams, or the peer does not. */
+  /** Whether either side has sent GOAWAY. */
   goingAway = false
-  /** Frames and header blocks that have come whole. */
+  /** The number of complete frames and header blocks received. */
   wholeCount = 0
-  /** What was said and the peer has not taken. */
+  /** Output that the peer has not read yet. */
   readonly unread: Holding
   readonly #events: ConnectionEvents<S>
   readonly #server: boolean
@@ -69,12 +69,12 @@ export class Connection<S extends Stream> {
     return this.#blocks.partial !== undefined || this.#reader.partial
   }
 
-  /** Whether the peer has said its settings, with which every connection begins. */
+  /** Whether the peer's initial SETTINGS have arrived. */
   get settled(): boolean {
     return this.#settled
   }
 
-  /** Says our settings; the first frame of our side. */
+  /** Sends the initial SETTINGS, which must be this side's first frame. */
   sayHello(settings: readonly SettingValue[]): void {
     this.writer.settings([
       ...settings,
@@ -84,7 +84,7 @@ export class Connection<S extends Stream> {
     this.writer.window(0, connectionWindowBytes - WINDOW_DEFAULT)
   }
 
-  /** Takes what the socket has read. */
+  /** Processes bytes from the socket. */
   read(chunk: Buffer): void {
     if (this.#closed) return
     this.#events.onAlive()
@@ -106,37 +106,37 @@ export class Connection<S extends Stream> {
   reset(stream: S, code: Http2CodeName): void {
     if (stream.closed) return
     this.writer.reset(stream.id, Http2Code[code])
-    // Before the owner is told that there is room for one more.
+    // Recorded first, because dropping the stream lets the owner open another.
     this.#resets.add(stream.id)
     this.#drop(stream)
   }
 
-  /** Somebody has taken `count` bytes that the peer sent: it may send as many again. */
+  /** Returns `count` consumed bytes to the stream's receive window. */
   credit(stream: S, count: number): void {
     if (stream.closed || stream.remoteEnded || count <= 0) return
     stream.receiveWindow += count
-    // Told in lumps: each costs both sides a frame.
+    // Batched, because each update costs both sides a frame.
     stream.uncredited += count
     if (stream.uncredited < streamWindowBytes / 4) return
     this.writer.window(stream.id, stream.uncredited)
     stream.uncredited = 0
   }
 
-  /** Tells that streams above the highest one seen will not be served. */
+  /** Sends GOAWAY: streams above the highest one seen will not be served. */
   sayGoaway(code: Http2CodeName, text = ''): void {
     this.goingAway = true
     this.writer.goaway(this.highestPeerId, Http2Code[code], text)
   }
 
-  /** Ends the connection because the peer broke the rules, and tells it so. */
+  /** Sends GOAWAY for the peer's protocol violation and closes the connection. */
   fail(code: Http2CodeName, text: string): void {
     if (this.#closed) return
     this.sayGoaway(code, text.slice(0, 200))
-    // Who does not even read the socket would not hear why.
+    // A peer that is not reading would never see the GOAWAY, so do not wait for it.
     this.close(text, !this.writer.full)
   }
 
-  /** Ends the connection; all its streams are over. `politely`: what is written still goes out. */
+  /** Closes the connection and resets its streams. `politely` flushes pending output first. */
   close(reason: string, politely = false): void {
     if (this.#closed) return
     this.#closed = true
@@ -197,7 +197,7 @@ export class Connection<S extends Stream> {
       case FrameType.continuation:
         return this.#onContinuation(flags, bytes, start, end)
       default:
-        // Extensions are ignored (RFC 9113, 4.1), but not for nothing.
+        // Extension frames are ignored (RFC 9113, 4.1), but count against the rate limit.
         this.#countIdle()
     }
   }
@@ -230,7 +230,7 @@ export class Connection<S extends Stream> {
     const to = padded ? end - paddingOf(bytes, start, end) : end
     stream.contentSeen += to - from
     if (ended) this.#remoteEnd(stream)
-    // Padding is taken at once.
+    // Padding is credited at once.
     this.credit(stream, length - (to - from))
     this.#events.onData(stream, bytes, from, to, ended)
     this.#forgetEnded(stream)
@@ -303,7 +303,7 @@ export class Connection<S extends Stream> {
     }
     if (this.#settled) this.#countIdle(this.#idle.settings)
     this.#settled = true
-    // Before what the new windows let go.
+    // The ack must precede the data that the new windows release.
     this.writer.settingsAck()
     let window = this.flow.initialWindow
     readSettings(bytes, start, end, (id, value) => {
@@ -311,7 +311,7 @@ export class Connection<S extends Stream> {
       else if (id === Setting.maxConcurrentStreams) this.peerStreamsMax = value
       else if (id === Setting.initialWindowSize) window = value
     })
-    // Once a frame, since it is work on all streams.
+    // Applied once per frame, because it touches every stream.
     if (window !== this.flow.initialWindow) {
       this.flow.onInitialWindow(window, this.streams.values())
     }
@@ -322,7 +322,7 @@ export class Connection<S extends Stream> {
     const acknowledged = (flags & Flag.ack) !== 0
     this.#events.onPing(acknowledged)
     if (this.#closed) return
-    // Clients measure the bandwidth of what they receive with pings.
+    // Pings during calls are not limited here: clients use them to estimate bandwidth.
     if (acknowledged || this.streams.size === 0) this.#countIdle()
     if (acknowledged) return
     this.writer.pingAck(bytes, start, end)
@@ -357,7 +357,7 @@ export class Connection<S extends Stream> {
   }
 
   #streamFailed(error: StreamError): void {
-    // What was on its way when we said that we go away is no fault of the peer's.
+    // Streams that were in flight when GOAWAY was sent get the more generous limit.
     this.#countIdle(this.goingAway ? this.#idle.resets : this.#idle.frames)
     const stream = this.streams.get(error.streamId)
     if (stream === undefined) {
@@ -380,8 +380,8 @@ export class Connection<S extends Stream> {
   }
 
   /**
-   * Whether what comes on a stream that is not open is no fault of the peer's: we have reset it. A
-   * client's own streams end in no other way but by the server itself, so it need not remember.
+   * Whether frames for a closed stream are ignored, because this side has reset it. A client treats
+   * all its closed streams that way, so it needs no record of them.
    */
   #isOver(id: number): boolean {
     const own = !this.#server && (id & 1) === 1 && id <= this.highestOwnId

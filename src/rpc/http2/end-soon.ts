@@ -1,11 +1,12 @@
 import type { Duplex } from 'node:stream'
 
-/** So long a socket that sends its last bytes, or awaits the other side's end, may stand still. */
+/** How long a closing socket may go without progress before it is destroyed. */
 const LINGER_MS = 1000
 
 /**
- * Ends a socket once what was written has left, and soon where its peer does not take that. It is
- * read until then, because bytes that nobody read would take the last words from the peer.
+ * Ends a socket after its pending writes, or destroys it if the peer stops reading. Input is
+ * drained meanwhile, because closing with unread input sends a TCP reset that can discard the final
+ * output.
  */
 export function endSoon(socket: Duplex): void {
   let left = socket.writableLength

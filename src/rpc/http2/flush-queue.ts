@@ -1,4 +1,4 @@
-/** What has something to write before the event loop waits again. */
+/** An object with output to write before the event loop next waits. */
 export interface Flushable {
   flush(): void
 }
@@ -6,10 +6,9 @@ export interface Flushable {
 let waiting: Flushable[] = []
 
 /**
- * Has `item` flushed once all events of this turn of the event loop have been handled; once for
- * each call. So all that one turn says to one peer leaves in one write, and what is written because
- * there was room again waits for the next turn: one stream with much to say does not hold up all
- * others.
+ * Flushes `item` once per call, after the I/O events of the current turn. One turn's output to a
+ * peer therefore leaves in one write. Output produced during a flush waits for the next turn, so a
+ * busy stream cannot starve the others.
  */
 export function flushSoon(item: Flushable): void {
   waiting.push(item)

@@ -8,7 +8,7 @@ const units: Readonly<Record<string, number>> = {
   n: 1e-6,
 }
 
-/** Milliseconds that a `grpc-timeout` means; undefined when it is malformed. */
+/** Parses a `grpc-timeout` into milliseconds. Returns undefined if it is malformed. */
 export function parseTimeout(text: string): number | undefined {
   const unit = units[text.slice(-1)]
   return unit !== undefined && /^\d{1,8}.$/.test(text)
@@ -16,7 +16,7 @@ export function parseTimeout(text: string): number | undefined {
     : undefined
 }
 
-/** What is wrong with a malformed one, as Go's gRPC tells it. */
+/** grpc-go's error text for a malformed `grpc-timeout`. */
 export function timeoutFault(text: string): string {
   const fault = (what: string): string => `malformed grpc-timeout: ${what}`
   const quoted = JSON.stringify(text)
@@ -28,13 +28,13 @@ export function timeoutFault(text: string): string {
   return fault(`strconv.ParseUint: parsing ${JSON.stringify(digits)}: invalid syntax`)
 }
 
-/** The same in as many milliseconds as fit the eight digits, or seconds. */
+/** Formats a `grpc-timeout` in milliseconds, or in seconds if eight digits are too few. */
 export function formatTimeout(milliseconds: number): string {
   const whole = Math.max(1, Math.ceil(milliseconds))
   return whole < 1e8 ? `${whole}m` : `${Math.min(Math.ceil(whole / 1000), 99_999_999)}S`
 }
 
-/** Any text in the form that `grpc-message` has: what is no printable ASCII as `%XX` of UTF-8. */
+/** Encodes a `grpc-message`: `%` and UTF-8 bytes outside printable ASCII become `%XX`. */
 export function percentEncode(text: string): string {
   if (/^[ -$&-~]*$/.test(text)) return text
   let encoded = ''
@@ -47,7 +47,7 @@ export function percentEncode(text: string): string {
   return encoded
 }
 
-/** The text of a `grpc-message`; what is not encoded as it should be stays as it is. */
+/** Decodes a `grpc-message`. Invalid escapes are left as they are. */
 export function percentDecode(text: string): string {
   if (!text.includes('%')) return text
   const bytes: number[] = []

@@ -1,6 +1,6 @@
 import { deferred, type Deferred } from '../../base/index.ts'
 
-/** So many places of taken messages are kept, so that none is moved for each that is taken. */
+/** Consumed slots kept before the array is compacted, to avoid a shift per message. */
 const SPENT_MAX = 256
 
 interface Item {
@@ -18,7 +18,7 @@ export class MessageQueue implements AsyncIterableIterator<unknown, void, void> 
   #failure: Error | undefined
   #waiter: Deferred<IteratorResult<unknown, void>> | undefined
 
-  /** `taken` is told the bytes of each message as it is taken, or dropped. */
+  /** `taken` receives the size of each message that is consumed or dropped. */
   constructor(taken: (bytes: number) => void) {
     this.#taken = taken
   }
@@ -41,7 +41,7 @@ export class MessageQueue implements AsyncIterableIterator<unknown, void, void> 
     waiter.resolve({ done: false, value: message })
   }
 
-  /** No more will come; `failure`: and this is why. What has come is still read before. */
+  /** Ends the queue, with an error if `failure` is given. Queued messages are delivered first. */
   end(failure?: Error): void {
     if (this.#ended) return
     this.#ended = true
@@ -52,7 +52,7 @@ export class MessageQueue implements AsyncIterableIterator<unknown, void, void> 
     else waiter?.reject(failure)
   }
 
-  /** Forgets what has come. */
+  /** Drops the queued messages. */
   clear(): void {
     const bytes = this.#bytes
     this.#items = []

@@ -6,35 +6,35 @@ import type { ReceiveBudget } from './receive-budget.ts'
 import { MESSAGE_HEAD_BYTES } from './send-flow.ts'
 import type { KeptMessage, MessagePart } from './stream.ts'
 
-/** A message that spans frames gets so much at first, and twice as much as more of it arrives. */
+/** The initial buffer for a message that spans frames. It doubles as data arrives. */
 const BODY_BYTES_FIRST = 64 * 1024
 const EMPTY = Buffer.alloc(0)
 
-/** What messages are cut from: one stream's body. */
+/** The reader's view of one stream. */
 export interface MessageSource {
-  /** What `grpc-encoding` says of compressed messages. */
+  /** The stream's `grpc-encoding`. */
   readonly encoding: string | undefined
   /** Replaces the reader's size limit for this stream. */
   readonly bytesMax?: number | undefined
-  /** Nobody waits for messages any more. */
+  /** Whether the call has ended. */
   readonly ended: boolean
-  /** The reader's own: a message that has begun and not ended. */
+  /** The partly received message. Only the reader touches it. */
   part: MessagePart | undefined
-  /** A message that is whole, and waits for the end of its stream. */
+  /** A complete message that waits for the end of its stream. */
   kept: KeptMessage | undefined
 }
 
-/** Whose messages are read. */
+/** Receives the messages. */
 export interface MessageTaker<Source> {
-  /** A message has got whole: it lies at `[start, end)` and is gone after the call. */
+  /** A complete message at `[start, end)`, valid only during the call. */
   onMessage(source: Source, bytes: Uint8Array, start: number, end: number): void
-  /** A message that has come in part is given up: nobody may hold so much for so long. */
+  /** A buffered message was evicted because the server holds too many bytes. */
   onLetGo(source: Source): void
 }
 
 /**
- * Cuts the bodies of one connection's streams into gRPC messages. One that lies whole in a frame is
- * given as it lies there; only of one that spans frames anything is kept.
+ * Splits the bodies of one connection's streams into gRPC messages. A message within one frame is
+ * passed in place. Only a message that spans frames is buffered.
  */
 export class MessageReader<Source extends MessageSource> {
   readonly #bytesMax: number
@@ -42,7 +42,7 @@ export class MessageReader<Source extends MessageSource> {
   readonly #held: HeldBytes
   readonly #taker: MessageTaker<Source>
 
-  /** What is kept of a message until it is whole is taken of `budget`, and counted in `held`. */
+  /** Partial messages are charged to both `budget` and `held`. */
   constructor(
     bytesMax: number,
     budget: ReceiveBudget,
@@ -56,8 +56,8 @@ export class MessageReader<Source extends MessageSource> {
   }
 
   /**
-   * Takes bytes of a body. Throws RpcError in grpc-go's words: too large, or compressed in a way
-   * that is not understood; and when the budget is spent.
+   * Processes body bytes. Throws RpcError if the budget is exhausted, and with grpc-go's text for
+   * an oversized message or unsupported compression.
    */
   read(source: Source, bytes: Buffer, start: number, end: number): void {
     let at = start
@@ -76,14 +76,14 @@ export class MessageReader<Source extends MessageSource> {
     }
   }
 
-  /** Keeps the message that lies at `[start, end)` until `drop`; it may have to go before. */
+  /** Copies the message at `[start, end)` and keeps it until `drop` or eviction. */
   keep(source: Source, bytes: Uint8Array, start: number, end: number): void {
     const holding = this.#held.open(() => this.#taker.onLetGo(source))
     source.kept = { message: Buffer.from(bytes.subarray(start, end)), holding }
     holding.change(end - start)
   }
 
-  /** Forgets what has come of a message, or is kept of it: nobody waits for it any more. */
+  /** Releases a stream's partial or kept message. */
   drop(source: Source): void {
     source.kept?.holding.close()
     source.kept = undefined
@@ -180,7 +180,7 @@ const inflaters: ReadonlyMap<string, Inflate> = new Map([
   ['deflate', inflateSync],
 ])
 
-/** What `grpc-accept-encoding` tells callers. */
+/** The value of `grpc-accept-encoding`. */
 export const acceptedEncodings = 'identity,deflate,gzip'
 
 function inflateError(error: unknown, bytesMax: number): RpcError {

@@ -1,6 +1,8 @@
 import { FieldKind, type Field } from './hpack/field.ts'
 
-/** What the application knows of a block's fields: values joined, `-bin` as padded base64. */
+/**
+ * A block's application metadata. Repeated names are joined, and `-bin` values are padded base64.
+ */
 export function metadataOf(fields: readonly Field[]): ReadonlyMap<string, string> {
   const metadata = new Map<string, string>()
   for (const { kind, name, value } of fields) {

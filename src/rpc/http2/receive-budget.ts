@@ -1,9 +1,9 @@
 import { RpcError } from '../status.ts'
 
-/** What a request of a stream takes beside its bytes while it waits: an empty one does, too. */
+/** The overhead charged per queued request, so that empty messages count too. */
 export const MESSAGE_COST_BYTES = 128
 
-/** Bytes that calls of one connection have sent and that wait here, in messages whole or not. */
+/** Bounds one connection's received but unconsumed bytes, in partial and complete messages. */
 export class ReceiveBudget {
   readonly #bytesMax: number
   #bytes = 0
@@ -16,9 +16,7 @@ export class ReceiveBudget {
     return this.#bytes
   }
 
-  /**
-   * Throws RpcError `ResourceExhausted` when too much waits: the call that asks is the one to go.
-   */
+  /** Throws RpcError `ResourceExhausted` over the limit, which fails the calling stream. */
   take(count: number): void {
     if (this.#bytes + count > this.#bytesMax) {
       throw new RpcError('ResourceExhausted', 'too many requests of this connection wait here')

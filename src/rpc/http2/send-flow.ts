@@ -16,8 +16,8 @@ import type { Stream } from './stream.ts'
 export const MESSAGE_HEAD_BYTES = 5
 
 /**
- * The sending half of one connection's flow control: what the other side's windows let go, and the
- * socket, since windows may be larger than any memory.
+ * Send-side flow control for one connection. It obeys the peer's windows and also the socket's
+ * backpressure, because a window can be larger than the available memory.
  */
 export class SendFlow<S extends Stream> {
   readonly #writer: FrameWriter
@@ -31,8 +31,7 @@ export class SendFlow<S extends Stream> {
   #initialWindow = WINDOW_DEFAULT
 
   /**
-   * What waits is counted in `unread`. `onDrained` is told when some of what waited on a stream has
-   * left.
+   * Queued bytes are counted in `unread`. `onDrained` runs when some of a stream's queue is sent.
    */
   constructor(writer: FrameWriter, unread: Holding, onDrained: (stream: S) => void) {
     this.#writer = writer
@@ -45,7 +44,7 @@ export class SendFlow<S extends Stream> {
     return this.#queuedBytes
   }
 
-  /** Bytes that have waited and left, since ever. */
+  /** The total of bytes that were queued and then sent. */
   get sentBytes(): number {
     return this.#sentBytes
   }
@@ -56,9 +55,9 @@ export class SendFlow<S extends Stream> {
   }
 
   /**
-   * Sends one gRPC message, as far as the windows allow; the rest goes when they open. `bytes` must
-   * not change afterwards. `last`: in the frame that ends our side, if it fits one now. Answers
-   * whether it did.
+   * Sends one gRPC message and queues what the windows do not allow yet. `bytes` must not change
+   * afterwards. Returns true if it was sent at once in one frame; only then does `last` set
+   * END_STREAM.
    */
   message(stream: S, bytes: Uint8Array, last = false): boolean {
     if (stream.closed || stream.localEnded) return false
@@ -73,7 +72,7 @@ export class SendFlow<S extends Stream> {
     return true
   }
 
-  /** Sends a message, as `message` does, encoded where it leaves from. Throws EncodeError. */
+  /** Like `message`, but encodes directly into the output buffer. Throws EncodeError. */
   encode<T>(stream: S, codec: Codec<T>, message: Encodable<T>, last = false): boolean {
     if (stream.closed || stream.localEnded) return false
     const { out } = this.#writer
@@ -98,21 +97,21 @@ export class SendFlow<S extends Stream> {
     this.#pump(stream)
   }
 
-  /** The stream is over: what waits on it never leaves. */
+  /** Discards the queue of a closed stream. */
   forget(stream: S): void {
     this.#wait(-stream.queuedBytes)
     this.#blocked.delete(stream)
     stream.dropQueue()
   }
 
-  /** Has `ending` end our side, once what waits has left. */
+  /** Calls `ending` to half-close the stream once its queue is empty. */
   endAfterQueue(stream: S, ending: () => void): void {
     if (stream.closed || stream.localEnded) return
     if (stream.queuedBytes === 0) ending()
     else stream.ending = ending
   }
 
-  /** The peer takes more on a stream, or less: of all streams, also those that are open. */
+  /** Applies a new initial window size, to the open streams as well. */
   onInitialWindow(value: number, open: readonly S[]): void {
     const change = value - this.#initialWindow
     this.#initialWindow = value
@@ -124,7 +123,7 @@ export class SendFlow<S extends Stream> {
     for (const stream of open) if (stream.queuedBytes > 0) this.#pump(stream)
   }
 
-  /** The peer takes `increment` bytes more on the whole connection. */
+  /** Handles a WINDOW_UPDATE for the connection. */
   onConnectionWindow(increment: number): void {
     if (increment === 0) throw new ConnectionError('protocolError', 'a window opens by nothing')
     this.#window += increment
@@ -132,7 +131,7 @@ export class SendFlow<S extends Stream> {
     this.onRoom()
   }
 
-  /** The connection's window or the socket takes more: who has waited longest goes first. */
+  /** Resumes blocked streams, oldest first, while the connection window and the socket allow. */
   onRoom(): void {
     while (this.#window > 0 && !this.#writer.full) {
       const [stream] = this.#blocked
@@ -142,7 +141,7 @@ export class SendFlow<S extends Stream> {
     }
   }
 
-  /** The peer takes `increment` bytes more on one stream. */
+  /** Handles a WINDOW_UPDATE for one stream. */
   onStreamWindow(stream: S, increment: number): void {
     const { id } = stream
     if (increment === 0) throw new StreamError('protocolError', 'a window opens by nothing', id)
@@ -165,7 +164,7 @@ export class SendFlow<S extends Stream> {
     this.#writer.touch()
   }
 
-  /** So much more waits, or less. */
+  /** Adjusts the count of queued bytes. */
   #wait(count: number): void {
     this.#queuedBytes += count
     this.#unread.change(count)
@@ -177,7 +176,7 @@ export class SendFlow<S extends Stream> {
     return Math.min(stream.sendWindow, this.#window, FRAME_BYTES_MAX)
   }
 
-  /** Sends what waits on a stream, as far as there is room. */
+  /** Sends as much of a stream's queue as flow control allows. */
   #pump(stream: S): void {
     let moved = false
     for (let front = stream.front; front !== undefined; front = stream.front) {

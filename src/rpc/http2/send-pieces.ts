@@ -3,7 +3,7 @@ import { RpcError } from '../status.ts'
 import type { Connection } from './connection.ts'
 import type { ServerCall } from './server/server-call.ts'
 
-/** Sends a reply that comes in pieces, and takes them no faster than the peer does. */
+/** Sends a reply in pieces, pulling them no faster than the peer reads. */
 export async function sendPieces(
   connection: Connection<ServerCall>,
   call: ServerCall,

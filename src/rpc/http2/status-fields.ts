@@ -4,21 +4,21 @@ import { percentEncode } from './grpc-text.ts'
 import { createField, isMetadata, type Field } from './hpack/field.ts'
 import { acceptedEncodings } from './message-reader.ts'
 
-/** Longer texts than etcd's own would not fit the room that a connection has for constants. */
+/** The longest text of a shared error. It must fit a connection's small header block. */
 const SHARED_TEXT_MAX = 100
 
-/** What every answer to a call begins with. */
+/** The response headers of every call. */
 export const answerHead: readonly Field[] = [
   createField(':status', '200'),
   createField('content-type', 'application/grpc'),
 ]
 
-/** The trailers of a call that went well. */
+/** The trailers of a successful call. */
 export const statusOk: readonly Field[] = [createField('grpc-status', '0')]
 
 const acceptEncoding = createField('grpc-accept-encoding', acceptedEncodings)
 
-/** Constants in front of an error's status: the head, unless it has left; what is understood. */
+/** The constant fields before an error status: unsent response headers and accepted encodings. */
 export function errorHead(error: unknown, headed: boolean): readonly Field[] {
   const head = headed ? [] : answerHead
   const isUnimplemented = error instanceof RpcError && error.code === 'Unimplemented'
@@ -26,8 +26,8 @@ export function errorHead(error: unknown, headed: boolean): readonly Field[] {
 }
 
 /**
- * The status a call ends with when its handler threw. Anything but an RpcError is `Unknown` with
- * its text, as grpc-go answers for an error without a status.
+ * The status fields for an error that a handler threw. Anything but an RpcError becomes `Unknown`
+ * with its text, as in grpc-go.
  */
 export function statusFields(error: unknown): (readonly [name: string, value: string])[] {
   const code = error instanceof RpcError ? error.code : 'Unknown'
@@ -36,7 +36,7 @@ export function statusFields(error: unknown): (readonly [name: string, value: st
   if (text !== '') fields.push(['grpc-message', percentEncode(text)])
   if (error instanceof RpcError) {
     for (const [name, value] of error.trailers) {
-      // One that cannot be a header must not cost the caller the status.
+      // Skip an invalid trailer so that the status is still delivered.
       if (isMetadata(name, value)) fields.push([name, value])
     }
   }
@@ -45,7 +45,7 @@ export function statusFields(error: unknown): (readonly [name: string, value: st
 
 const wholeAnswers = new WeakMap<RpcError, readonly Field[]>()
 
-/** An answer that is nothing but a shared error, as constants: a connection spells it out once. */
+/** A trailers-only response for a shared error, as constant fields that HPACK can index. */
 export function sharedAnswer(error: RpcError): readonly Field[] {
   const known = wholeAnswers.get(error)
   if (known !== undefined) return known

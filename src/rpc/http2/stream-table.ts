@@ -2,14 +2,13 @@ import { randomInt } from 'node:crypto'
 import type { Stream } from './stream.ts'
 
 const PLACES_FIRST = 16
-/** Nobody who does not know it can open streams that all belong to one place. */
+/** A random seed keeps a peer from choosing ids that collide. */
 const SEED = randomInt(2 ** 32)
 
 /**
- * The open streams of one connection, by their ids: each is where its id says, or as near behind
- * as there was room. A Map makes a new table each time as many streams have gone as it holds, and
- * the old one, once the collector takes it for long-lived, keeps all later ones alive with their
- * streams.
+ * One connection's open streams by id, in a hash table with linear probing. A Map would reallocate
+ * its table as streams come and go. Once V8 has promoted an old table, that table keeps every later
+ * one alive, with its streams.
  */
 export class StreamTable<S extends Stream> {
   #places: (S | undefined)[] = emptyPlaces(PLACES_FIRST)
@@ -23,7 +22,7 @@ export class StreamTable<S extends Stream> {
     return this.#places[this.#placeOf(id)]
   }
 
-  /** Adds a stream; no other has its id. */
+  /** Adds a stream whose id is not in the table. */
   add(stream: S): void {
     if (this.#size >= this.#places.length / 2) this.#grow()
     this.#places[this.#placeOf(stream.id)] = stream
@@ -35,7 +34,7 @@ export class StreamTable<S extends Stream> {
     let hole = this.#placeOf(id)
     if (this.#places[hole] === undefined) return
     this.#size -= 1
-    // Whoever sits behind a hole that lies on its way from where it belongs moves into it.
+    // Backward-shift deletion: an entry whose probe path crosses the hole moves into it.
     for (let at = (hole + 1) & mask; ; at = (at + 1) & mask) {
       const next = this.#places[at]
       if (next === undefined) break
@@ -51,7 +50,7 @@ export class StreamTable<S extends Stream> {
     this.#size = 0
   }
 
-  /** A copy, which may be read while streams come and go; in no order. */
+  /** An unordered copy, which is safe to iterate while the table changes. */
   values(): S[] {
     return this.#places.filter((stream) => stream !== undefined)
   }
@@ -75,8 +74,8 @@ export class StreamTable<S extends Stream> {
 }
 
 /**
- * Ids are counted up: where each lay beside the one before, all would be one long row, and whoever
- * belongs to its begin would be looked for in all of it (the end of MurmurHash3 mixes them).
+ * Mixes an id with MurmurHash3's finalizer. Sequential ids would otherwise form one long cluster
+ * and make probes slow.
  */
 function spread(id: number): number {
   let mixed = id ^ SEED
@@ -85,7 +84,7 @@ function spread(id: number): number {
   return mixed ^ (mixed >>> 16)
 }
 
-/** Of a power of two; filled, so that no place is a hole to the engine. */
+/** `count` is a power of two. The array is filled so that V8 does not treat it as holey. */
 function emptyPlaces<S>(count: number): (S | undefined)[] {
   return Array.from({ length: count }, () => undefined)
 }

@@ -24,30 +24,30 @@ interface Pending {
   at: number
 }
 
-/** One HTTP/2 stream: plain state, moved by its connection. */
+/** The state of one HTTP/2 stream, which its connection updates. */
 export class Stream {
   readonly id: number
-  /** Bytes the peer lets us send, and we let it send. */
+  /** The flow-control windows, in bytes. */
   sendWindow: number
   receiveWindow = streamWindowBytes
-  /** Bytes of the latter that the peer has not been told of yet. */
+  /** Receive window not yet announced in a WINDOW_UPDATE. */
   uncredited = 0
-  /** The peer, or we, will send no more on it. */
+  /** Whether the peer, or this side, has half-closed the stream. */
   remoteEnded = false
   localEnded = false
-  /** It is over, for whatever reason, and forgotten by its connection. */
+  /** Whether the connection has removed the stream. */
   closed = false
-  /** What ends our side once all that waits has left. */
+  /** Half-closes the stream once its queue is empty. */
   ending: (() => void) | undefined = undefined
   queuedBytes = 0
-  /** What the peer said the body has, and what it had so far. */
+  /** The declared content-length, and the body bytes received so far. */
   contentLength: number | undefined = undefined
   contentSeen = 0
-  /** A message that has come in part. */
+  /** A partly received message. */
   part: MessagePart | undefined = undefined
   /** A message that waits for the end of the stream. */
   kept: KeptMessage | undefined = undefined
-  /** Most streams never have to wait. */
+  /** Created lazily, because most streams never queue. */
   #queue: Fifo<Pending> | undefined = undefined
 
   constructor(id: number, sendWindow: number) {
@@ -55,7 +55,7 @@ export class Stream {
     this.sendWindow = sendWindow
   }
 
-  /** Bytes that wait in front; undefined when nothing does. */
+  /** The first queued chunk, if any. */
   get front(): Pending | undefined {
     return this.#queue?.at(0)
   }

@@ -2,15 +2,15 @@ import { rm } from 'node:fs/promises'
 import { createServer, type Socket } from 'node:net'
 import { openSocketPath } from './socket-path.ts'
 
-/** Characters of a request; those that are sent have some tens. */
+/** The longest request, in characters. Real ones have a few dozen. */
 const REQUEST_MAX = 4096
 
-/** Answers one request; the socket is its to end. */
+/** Answers one request and must end the socket. */
 export type LineHandler = (line: string, socket: Socket) => Promise<void>
 
 /**
- * Serves a unix socket at `path` where a connection asks one thing, in one line. A client may go
- * away at any time and harms nobody; `failed` is told of it, and of a handler that throws.
+ * Serves a unix socket at `path` on which each connection sends a one-line request. A client may
+ * disconnect at any time. `failed` receives the resulting errors and those of the handler.
  */
 export async function serveLines(
   path: string,
@@ -33,7 +33,7 @@ export async function serveLines(
     server.once('error', reject)
     server.listen(place.path, resolve)
   })
-  // Such as too many open files: the connection is lost, the server is not.
+  // An accept error, such as EMFILE, loses one connection and must not end the server.
   server.on('error', () => {})
   return {
     close: async () => {

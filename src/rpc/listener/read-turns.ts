@@ -1,15 +1,15 @@
 import { Fifo } from '../../base/index.ts'
 
-/** One turn of the event loop reads for as long as all else in it takes, within these bounds. */
+/** A turn's read time matches the time that its other work took, within these bounds. */
 const TURN_MS_MIN = 10
 const TURN_MS_MAX = 30
-/** What is a lot. Less costs no look at the clock, and no turn more than there would be. */
+/** Timing starts after this many bytes, so light traffic costs no clock reads or extra turns. */
 const LOT_BYTES = 64 * 1024
 
-/** Who takes what comes from one side. */
+/** Consumes the input of one source. */
 export interface TurnReader<Chunk> {
   read(chunk: Chunk): void
-  /** Has more wait where it comes from, as far as that can be, until `resume`. */
+  /** Pauses the source, if possible, until `resume`. */
   pause(): void
   resume(): void
 }
@@ -20,18 +20,18 @@ interface Piece<Chunk> {
 }
 
 /**
- * Shares the event loop between all connections of a server and everything else. Node reads all
- * that has come before anything else has its turn: of a flood that is seconds, in which a member
- * says nothing to its peers and loses its leadership. So what comes when the time of a turn is over
- * waits for the next one, in its order, and nothing more is taken from there until then.
+ * Limits the time per event loop turn that a server spends on input. Node reads all available data
+ * before it runs anything else. Under a flood that takes seconds, in which a leader sends no
+ * heartbeats and loses its leadership. Input that arrives after the time is up is queued in order
+ * for the next turn, and its source is paused.
  */
 export class ReadTurns<Chunk> {
   readonly #waiting = new Fifo<Piece<Chunk>>()
   #bytes = 0
-  /** When the time of this turn is over; undefined while there was not a lot to read in it. */
+  /** The end of this turn's read time. Undefined until `LOT_BYTES` have been read. */
   #end: number | undefined
 
-  /** Gives the chunk, of so many bytes, to its reader, at once where there is time. */
+  /** Passes a chunk to its reader, or queues it if this turn's time is up. */
   read(reader: TurnReader<Chunk>, chunk: Chunk, bytes: number): void {
     if (this.#end === undefined) {
       this.#bytes += bytes

@@ -2,19 +2,19 @@ import { METHODS } from 'node:http'
 import type { Socket } from 'node:net'
 import { handshakeMs } from '../limits.ts'
 
-/** What every connection of HTTP/1 begins with; "PRI ", by which HTTP/2 does, is none of them. */
+/** The possible starts of an HTTP/1 request. HTTP/2's "PRI " is not among them. */
 const HTTP1_STARTS = METHODS.map((method) => `${method} `)
 const START_BYTES_MAX = Math.max(...HTTP1_STARTS.map(({ length }) => length))
 
-/** What every handshake of TLS begins with. */
+/** The first byte of a TLS handshake record. */
 const TLS_START = 22
 
-/** What a connection speaks, by its first bytes. */
+/** A connection's protocol, as detected from its first bytes. */
 export type Speech = 'tls' | 'http1' | 'http2'
 
 /**
- * Waits for the first bytes of a connection, which say what it speaks, puts them back and tells;
- * the socket is paused then. A connection that says nothing for long is cut.
+ * Detects a connection's protocol, then pauses the socket, puts the bytes back and calls
+ * `onProtocol`. A connection that stays silent for `handshakeMs` is destroyed.
  */
 export function sniff(socket: Socket, tell: (speech: Speech) => void): void {
   let head = Buffer.alloc(0)
@@ -35,8 +35,8 @@ export function sniff(socket: Socket, tell: (speech: Speech) => void): void {
 }
 
 /**
- * Undefined while it cannot be known. What is neither counts as HTTP/2, which has a word for that
- * (RFC 9113, 3.4).
+ * Returns undefined if more bytes are needed. Unknown input counts as HTTP/2, which reports an
+ * invalid preface (RFC 9113, 3.4).
  */
 function speechOf(head: Buffer): Speech | undefined {
   if (head[0] === TLS_START) return 'tls'

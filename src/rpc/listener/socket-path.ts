@@ -2,21 +2,21 @@ import { closeSync, existsSync, openSync } from 'node:fs'
 import { basename, dirname, relative } from 'node:path'
 import { NetworkError } from '../../base/index.ts'
 
-/** Bytes of a unix socket's path that every system takes. Node cuts a longer one without a word. */
+/** The longest portable unix socket path, in bytes. Node silently truncates longer ones. */
 const pathBytesMax = 103
 
 const openFiles = '/proc/self/fd'
 
-/** A name by which a unix socket is bound or reached; good until it is closed. */
+/** A path for binding or connecting to a unix socket. It is valid until `close`. */
 export interface SocketPath {
   readonly path: string
   close(): void
 }
 
 /**
- * Names the unix socket at `path`, however long that is: from the working directory, or through its
- * folder, held open, where the system shows open files as paths. Throws NetworkError `unreachable`
- * where it does not, and the system's own error when there is no such folder.
+ * Returns a short enough name for the unix socket at `path`: a relative path, or one through
+ * `/proc/self/fd` and an open descriptor of its directory. Throws NetworkError `unreachable` if
+ * that needs `/proc` and there is none, and the system's error if the directory is missing.
  */
 export function openSocketPath(path: string): SocketPath {
   const fromHere = relative('.', path)

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import type { Traffic } from '../engine.ts'
 
-/** Adds up what sockets count by themselves: of those that are open when it is asked for. */
+/** Sums the byte counters of open and closed sockets. */
 export class TrafficCount {
   readonly #open = new Set<Socket>()
   #sent = 0

@@ -1,10 +1,12 @@
 import type { Codec, Encodable } from '../../proto/index.ts'
 import { encodeFailure } from '../answers.ts'
 
-/** A record's head: kind, call, two numbers that the kind gives a meaning, bytes that follow. */
+/**
+ * A record header holds the kind, the call id, two kind-specific numbers and the payload length.
+ */
 const HEAD_WORDS = 5
 
-/** What a record costs beside its bytes; counted, so that empty messages are bounded too. */
+/** A record's overhead. Counting it bounds a queue of empty messages too. */
 export const RECORD_BYTES: number = HEAD_WORDS * 4
 
 /** The first word of a batch says how much of it is used. */
@@ -12,13 +14,13 @@ const FIRST_RECORD = 4
 
 const BLOCK_BYTES = 64 * 1024
 
-/** What is kept to be used again, and how large it may be for that. */
+/** The number and maximum size of the buffers kept for reuse. */
 const SPARES_MAX = 4
 const SPARE_BYTES_MAX = 256 * 1024
 
 const EMPTY = new Uint8Array(0)
 
-/** One record of a batch; its bytes are `[start, end)` and gone after the call. */
+/** Receives one record. The payload at `[start, end)` is valid only during the call. */
 export type OnRecord = (
   kind: number,
   call: number,
@@ -30,8 +32,8 @@ export type OnRecord = (
 ) => void
 
 /**
- * Records on their way to another thread, packed in one buffer that is handed over as it is. A
- * buffer that came from there is used again for what goes back.
+ * Packs records for another thread into one transferable buffer. Buffers received from that thread
+ * are reused.
  */
 export class BatchWriter {
   readonly #spares: ArrayBuffer[] = []
@@ -57,8 +59,9 @@ export class BatchWriter {
   }
 
   /**
-   * A record of one message, encoded in its place. Answers its length. Nothing is written where it
-   * answers a negative one, since the others have to leave first, or throws, as `encodeReply` does.
+   * Encodes a message in place as one record and returns its length. A negative result means that
+   * the batch must be flushed first. Throws as `encodeReply` does. In both cases nothing is
+   * written.
    */
   message<T>(kind: number, call: number, codec: Codec<T>, message: Encodable<T>): number {
     try {
@@ -76,7 +79,7 @@ export class BatchWriter {
     }
   }
 
-  /** Takes everything away. */
+  /** Returns the batch and starts an empty one. */
   take(): ArrayBuffer {
     const buffer = this.#buffer
     this.#words[0] = this.#used
@@ -87,13 +90,13 @@ export class BatchWriter {
     return buffer
   }
 
-  /** Gives a buffer that nobody reads any more. */
+  /** Offers a buffer that is no longer read for reuse. */
   recycle(buffer: ArrayBuffer): void {
     if (buffer.byteLength > SPARE_BYTES_MAX || this.#spares.length === SPARES_MAX) return
     this.#spares.push(buffer)
   }
 
-  /** Makes room for a record with so many bytes. Answers where they begin. */
+  /** Reserves space for a record and returns the offset of its payload. */
   #reserve(bytes: number): number {
     const start = this.#used + RECORD_BYTES
     if (start + bytes > this.#buffer.byteLength) this.#grow(start + bytes)
@@ -136,7 +139,7 @@ export function batchBytes(buffer: ArrayBuffer): number {
   return used - FIRST_RECORD
 }
 
-/** Tells each record of a batch, in their order. Answers the bytes that the batch held. */
+/** Calls `onRecord` for each record in order. Returns the batch's size in bytes. */
 export function readBatch(buffer: ArrayBuffer, onRecord: OnRecord): number {
   const words = new Int32Array(buffer)
   const bytes = new Uint8Array(buffer)

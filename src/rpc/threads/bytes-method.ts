@@ -1,6 +1,6 @@
 import type { Codec, Method } from '../../proto/index.ts'
 
-/** The same method with messages left as the bytes they are: another thread makes sense of them. */
+/** The same method with pass-through codecs. Another thread decodes and encodes the messages. */
 export function bytesMethod(method: Method): Method {
   return { ...method, request: bytesOnly(method.request), response: bytesOnly(method.response) }
 }

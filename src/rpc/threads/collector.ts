@@ -1,21 +1,21 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
-/** So much is worth a pause of some ten milliseconds. */
+/** The amount of garbage that justifies a pause of some tens of milliseconds. */
 const LEFT_BYTES = 64 * 1024 * 1024
 
-/** Clients that are cut off go one after another. */
+/** Stalled clients are disconnected one after another, so one collection waits for several. */
 const WAIT_MS = 1000
 
 /**
- * Gives the memory back that replies took which nobody has read. V8 collects when much is made, and
- * a thread of connections makes next to nothing: it would keep them for hours.
+ * Forces a garbage collection after unread replies were discarded. V8 collects in response to
+ * allocation, and a connection thread allocates so little that it would keep them for hours.
  */
 export class Collector {
   #leftBytes = 0
   #waits = false
 
-  /** A connection has ended, and so many bytes waited for its client. */
+  /** Records the bytes that were still queued when a connection closed. */
   left(bytes: number): void {
     this.#leftBytes += bytes
     if (this.#leftBytes < LEFT_BYTES || this.#waits) return
@@ -29,7 +29,7 @@ export class Collector {
 }
 
 function collect(): void {
-  // Node has no other way to ask for it: a context that is made now has the function.
+  // Node offers no other API for this. A context created after setting the flag has `gc`.
   setFlagsFromString('--expose-gc')
   const gc = runInNewContext('gc') as () => void
   gc()

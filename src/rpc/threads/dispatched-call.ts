@@ -6,25 +6,25 @@ import type { Route } from '../route.ts'
 import type { RpcError } from '../status.ts'
 import type { Origin } from './records.ts'
 
-/** What a call needs of the way to the thread that it came from. */
+/** A call's link to its connection thread. */
 export interface CallWay {
-  /** Sends one reply of a stream. Answers the bytes that it counts. */
+  /** Sends one reply of a stream. Returns the bytes charged to its queue. */
   sendReply(call: DispatchedCall, reply: unknown): number
   sendBytes(call: DispatchedCall, reply: Uint8Array, length: number): number
-  /** A unary handler has come to its reply. */
+  /** Completes a unary call with its handler's reply. */
   answer(call: DispatchedCall, reply: unknown): void
   /** A handler has failed. */
   fail(call: DispatchedCall, error: unknown): void
 }
 
-/** A call whose connection is another thread's, as its handler sees it. */
+/** The handler's view of a call whose connection is in another thread. */
 export class DispatchedCall implements CallContext, ReplySink<unknown>, Listener<unknown> {
   readonly id: number
   readonly route: Route
-  /** Requests of a streaming call, and the bytes of those taken that the thread was not told of. */
+  /** A streaming call's requests, and the consumed bytes not yet credited to the thread. */
   requests: MessageQueue | undefined = undefined
   uncredited = 0
-  /** Its status has been told. */
+  /** Whether its status has been sent. */
   ended = false
   queuedBytes = 0
   readonly #way: CallWay
@@ -56,7 +56,7 @@ export class DispatchedCall implements CallContext, ReplySink<unknown>, Listener
     return this.#reason !== undefined
   }
 
-  /** Made when it is first asked for: most calls end before anybody does. */
+  /** Created lazily, because most calls never use it. */
   get signal(): AbortSignal {
     if (this.#aborter === undefined) {
       this.#aborter = new AbortController()
@@ -77,7 +77,7 @@ export class DispatchedCall implements CallContext, ReplySink<unknown>, Listener
     return this.#closed ? false : this.#sent(this.#way.sendReply(this, reply))
   }
 
-  /** `length`: it is a piece of a reply that has so many bytes. */
+  /** A nonzero `length` marks a piece of a reply of that total size. */
   sendEncoded(reply: Uint8Array, length = 0): boolean {
     return this.#closed ? false : this.#sent(this.#way.sendBytes(this, reply, length))
   }
@@ -87,7 +87,7 @@ export class DispatchedCall implements CallContext, ReplySink<unknown>, Listener
     return new Promise((resolve) => (this.#waiters ??= []).push(resolve))
   }
 
-  /** So many bytes have left. Half of the share has to be free before those who wait go on. */
+  /** Credits sent bytes. Waiting senders resume once the queue is down to half its limit. */
   credit(bytes: number): void {
     this.queuedBytes -= bytes
     if (this.queuedBytes <= streamQueueBytesMax / 2) this.wake()
@@ -100,7 +100,7 @@ export class DispatchedCall implements CallContext, ReplySink<unknown>, Listener
     for (const wake of waiters) wake()
   }
 
-  /** Tells the handler that nobody waits for it any more. */
+  /** Aborts the handler and drops its unread requests. */
   abort(reason: RpcError): void {
     this.#reason ??= reason
     this.requests?.clear()

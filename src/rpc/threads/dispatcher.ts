@@ -12,21 +12,21 @@ import { DispatchedCall, type CallWay } from './dispatched-call.ts'
 import type { Outbox } from './outbox.ts'
 import { Down, errorBytes, errorOf, originOf, Up, type Origin } from './records.ts'
 
-/** Credit is given in pieces of this. */
+/** Credit is batched up to this many bytes. */
 const CREDIT_BYTES = streamWindowBytes / 4
 
-/** An answer that is not encoded before the thread has dealt with others. */
+/** A reply that stays unencoded until the connection thread catches up. */
 interface WaitingAnswer {
   readonly call: DispatchedCall
   readonly reply: unknown
 }
 
-/** In the member's thread: serves the calls that one thread of connections hands over. */
+/** Runs in the member's thread and serves the calls that one connection thread forwards. */
 export class Dispatcher implements CallWay, TurnReader<ArrayBuffer> {
   readonly #routes: readonly Route[]
   readonly #outbox: Outbox
   readonly #origins: Origin[] = []
-  /** Those that have not been told how they ended. */
+  /** The calls whose status has not been sent. */
   readonly #calls = new Map<number, DispatchedCall>()
   readonly #waiting = new Fifo<WaitingAnswer>()
   #closed = false
@@ -43,12 +43,12 @@ export class Dispatcher implements CallWay, TurnReader<ArrayBuffer> {
     this.#outbox.recycle(buffer)
   }
 
-  /** The thread knows how much of what it has sent is not taken, and stops by itself. */
+  /** A no-op: the connection thread tracks its own backlog and stops by itself. */
   pause(): void {}
 
   resume(): void {}
 
-  /** The thread is no more: nobody waits for anything. */
+  /** Aborts all calls, because the thread has ended. */
   close(): void {
     this.#closed = true
     const calls = [...this.#calls.values()]
@@ -77,7 +77,7 @@ export class Dispatcher implements CallWay, TurnReader<ArrayBuffer> {
   }
 
   #sayAnswer(call: DispatchedCall, reply: unknown): void {
-    // Nobody waits for it, as where a client was cut off that takes no answers.
+    // Skip encoding for an aborted call, such as one of a client disconnected for not reading.
     if (call.aborted) return this.#end(call)
     try {
       const { response } = call.route.method
@@ -171,13 +171,13 @@ export class Dispatcher implements CallWay, TurnReader<ArrayBuffer> {
       const request = decodeRequest(call.route.method.request, false, bytes, start, end)
       call.requests?.push(request, end - start + RECORD_BYTES)
     } catch (error) {
-      // Answered at once, whatever the handler does.
+      // The call fails at once, regardless of the handler.
       this.fail(call, error)
       if (error instanceof RpcError) call.abort(error)
     }
   }
 
-  /** What is too large to move in one go goes as the replies of a stream do. */
+  /** Sends a large reply in pieces, with the flow control of a stream. */
   async #sendPieces(
     call: DispatchedCall,
     { length, pieces }: EncodedPieces<unknown>,
@@ -201,7 +201,7 @@ export class Dispatcher implements CallWay, TurnReader<ArrayBuffer> {
     this.#ended(call)
   }
 
-  /** What the handler left unread nobody will read. */
+  /** Removes the call and drops its unread requests. */
   #ended(call: DispatchedCall): void {
     call.ended = true
     this.#calls.delete(call.id)
@@ -210,7 +210,7 @@ export class Dispatcher implements CallWay, TurnReader<ArrayBuffer> {
     call.wake()
   }
 
-  /** A request has been taken by its handler: more may come. */
+  /** Credits a request that the handler has consumed. */
   #taken(call: DispatchedCall, bytes: number): void {
     call.uncredited += bytes
     if (call.ended || call.uncredited < CREDIT_BYTES) return

@@ -6,16 +6,16 @@ import { ThreadedServer } from './server.ts'
 import { ConnectionThread } from './thread.ts'
 
 /**
- * gRPC on our own HTTP/2, whose servers hold their connections in `threads` of their own; more than
- * one need Node 22.12 (see `ServerOptions.sharesPorts`). `onDeath` is told when such a thread ended
- * by itself: its connections are gone, and what is asked there nobody answers any more.
+ * The HTTP/2 engine with each server's connections in `threads` worker threads. More than one needs
+ * Node 22.12 (see `ServerOptions.sharesPorts`). `onDeath` is called if a thread ends unexpectedly,
+ * which loses its connections and listeners.
  */
 export function threadedEngine(threads: number, onDeath: (error: RpcError) => void): RpcEngine {
   const start = (): ConnectionThread[] => {
     const reads = new ReadTurns<ArrayBuffer>()
     return Array.from({ length: threads }, () => new ConnectionThread(onDeath, reads))
   }
-  // Those of the first server start while whoever makes it is still starting.
+  // The first server's threads start now, in parallel with the rest of startup.
   let started: ConnectionThread[] | undefined = start()
   return {
     ...http2Engine,

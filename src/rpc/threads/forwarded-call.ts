@@ -7,21 +7,21 @@ import { RECORD_BYTES } from './batch.ts'
 import type { Outbox } from './outbox.ts'
 import { Up } from './records.ts'
 
-/** Credit is given in pieces of this, so that not each reply is answered. */
+/** Credit is batched up to this many bytes, to avoid a record per reply. */
 const CREDIT_BYTES = streamQueueBytesMax / 4
 
 const NOTHING = new Uint8Array(0)
 
-/** A call that the member serves, as the thread of its connection sees it. */
+/** The connection thread's view of a call that the member serves. */
 export interface ForwardedCall {
-  /** `length`: these are a piece of a reply that has so many bytes. */
+  /** A nonzero `length` marks a piece of a reply of that total size. */
   reply(bytes: Uint8Array, length: number): void
-  /** Undefined: it ended well. */
+  /** `error` is undefined for OK. */
   end(error: RpcError | undefined): void
   credit(bytes: number): void
 }
 
-/** One request, one reply. A large one comes in pieces, as its connection takes them. */
+/** A unary call. A large reply arrives in pieces, at the pace of its connection. */
 export class ForwardedUnary
   extends Later<Uint8Array | EncodedPieces<unknown>>
   implements ForwardedCall
@@ -68,14 +68,14 @@ export class ForwardedUnary
 
 /** Where the replies of a stream go. */
 export interface ReplyBytes {
-  /** False: go on after `drained`. */
+  /** Returns false if the sender must await `drained`. */
   sendEncoded(bytes: Uint8Array): boolean
   drained(): Promise<void>
 }
 
 /**
- * Many requests or replies. Each side sends no more than a window ahead of what the other has got
- * rid of, so that nothing gathers between the threads.
+ * A streaming call. Each thread sends at most one window ahead of what the other has consumed, so
+ * no backlog builds up between them.
  */
 export class ForwardedStream implements ForwardedCall {
   readonly #id: number
@@ -83,7 +83,7 @@ export class ForwardedStream implements ForwardedCall {
   readonly #replies: ReplyBytes
   readonly #ended = deferred<void>()
   #open = true
-  /** Bytes of replies that the member has not been told of. */
+  /** Reply bytes not yet credited to the member's thread. */
   #uncredited = 0
   #draining = false
   /** Bytes of requests that the handler has not taken. */
@@ -119,7 +119,7 @@ export class ForwardedStream implements ForwardedCall {
     if (this.#untaken < streamWindowBytes) this.#goOn?.()
   }
 
-  /** Sends on what comes, no faster than it is taken. A caller that goes away ends it as well. */
+  /** Forwards requests with backpressure until they end or the call is aborted. */
   async forward(requests: AsyncIterable<Uint8Array>): Promise<void> {
     try {
       for await (const bytes of requests) {
@@ -131,7 +131,7 @@ export class ForwardedStream implements ForwardedCall {
         }
       }
     } catch {
-      // The abort that broke the iteration has been told.
+      // The abort that ended the iteration has already been forwarded.
       return
     }
     if (this.#open) this.#outbox.record(Up.requestsEnd, this.#id)

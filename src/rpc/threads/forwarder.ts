@@ -16,20 +16,20 @@ import { bytesMethod } from './bytes-method.ts'
 import { Down, errorBytes, errorOf, originText, Up } from './records.ts'
 import { socketReplies } from './socket-replies.ts'
 
-/** In the thread of the connections: hands calls to the member's thread, and its replies back. */
+/** Runs in a connection thread. Forwards calls to the member's thread and relays the replies. */
 export class Forwarder {
-  /** What to serve: each path that the member has a handler for. */
+  /** A forwarding route for each path that the member serves. */
   readonly routes: ReadonlyMap<string, Route>
   readonly #outbox: Outbox
   readonly #origins: Origins
   readonly #calls = new Map<number, ForwardedCall>()
-  /** The route of bytes that are no calls. */
+  /** The route index of the HTTP/1 tunnel. */
   readonly #tunnel: number
   #lastId = 0
-  /** The batch that is read belongs to one of its replies. */
+  /** Whether a reply still references the current batch's buffer. */
   #kept = false
 
-  /** `paths`: what the member's routes are, in their order. */
+  /** `paths` lists the member's routes in index order. */
   constructor(paths: readonly string[], outbox: Outbox) {
     this.#outbox = outbox
     this.#origins = new Origins(outbox)
@@ -44,7 +44,7 @@ export class Forwarder {
     if (!this.#kept) this.#outbox.recycle(buffer)
   }
 
-  /** Hands over what a connection says that does not speak HTTP/2. */
+  /** Tunnels an HTTP/1 connection to the member's thread. */
   tunnel(socket: Duplex): void {
     const id = this.#newId()
     const stream = new ForwardedStream(id, this.#outbox, socketReplies(socket))
@@ -110,7 +110,7 @@ export class Forwarder {
     if (this.#outbox.aheadBytes > connectionBufferBytesMax) {
       throw new RpcError('ResourceExhausted', 'the member is too far behind to take another call')
     }
-    // These routes are served by our own HTTP/2 alone.
+    // Only the HTTP/2 engine serves these routes, so the cast is safe.
     const caller = context as ServerCall
     this.#begin(id, call, route, this.#origins.of(caller), request)
     caller.onAbort = (reason) => this.#abort(id, reason)
@@ -131,7 +131,7 @@ export class Forwarder {
     if (this.#calls.has(id)) this.#outbox.record(Up.abort, id, 0, 0, errorBytes(reason))
   }
 
-  /** Numbers come round in a day or so of full load, and a watch may live longer. */
+  /** Ids wrap after about a day at full load, and a watch may outlive that. */
   #newId(): number {
     do this.#lastId = (this.#lastId + 1) | 0
     while (this.#calls.has(this.#lastId))
@@ -168,8 +168,8 @@ export class Forwarder {
   }
 
   /**
-   * A reply may have to wait for its connection: a copy of it, unless it is most of its batch, so
-   * that what is held is little more than what is counted.
+   * Copies a reply out of its batch, unless it fills most of it. A queued reply then pins little
+   * more memory than it is charged for.
    */
   #keep(batch: Uint8Array, start: number, end: number): Uint8Array {
     if ((end - start) * 4 < batch.length * 3) return batch.slice(start, end)

@@ -6,14 +6,14 @@ import { describeSocket, factsOf, type SocketFacts } from '../listener/socket-fa
 import { bytesMethod } from './bytes-method.ts'
 import type { Origin } from './records.ts'
 
-/** Who calls by way of a tunnel: the socket at its other end, with its facts for an address. */
+/** The origin of a tunnel. `peer` carries the socket's facts as JSON. */
 export function tunnelOrigin(socket: Duplex): Origin {
   return { peer: JSON.stringify(factsOf(socket)), metadata: new Map() }
 }
 
 /**
- * What serves a connection that speaks HTTP/1 and is another thread's: its bytes come and go as
- * those of a bidi call do, and to `onHttp1` they are a socket.
+ * The route for HTTP/1 connections of another thread. Their bytes travel as a bidi call, and
+ * `onHttp1` sees a socket.
  */
 export function http1Tunnel(onHttp1: (socket: Duplex) => void): Route {
   const handler: BidiHandler<unknown, unknown> = (requests, replies, call) => {
@@ -22,7 +22,7 @@ export function http1Tunnel(onHttp1: (socket: Duplex) => void): Route {
     describeSocket(socket, JSON.parse(call.peer) as SocketFacts)
     const closed = new Promise<void>((resolve) => socket.once('close', resolve))
     call.signal.addEventListener('abort', () => socket.destroy(), { once: true })
-    // Whoever is answered, or broken off, needs to send no more.
+    // Once the response is finished or aborted, no more input is needed.
     socket.once('finish', () => socket.destroy())
     socket.on('error', () => {})
     onHttp1(socket)
@@ -31,7 +31,7 @@ export function http1Tunnel(onHttp1: (socket: Duplex) => void): Route {
   return { type: 'bidi', method: bytesMethod(anyMethod), handler }
 }
 
-// Only what its messages are made of is asked, and that is bytes.
+// Any method will do, because `bytesMethod` replaces its codecs.
 const [anyMethod] = methods as readonly [Method, ...Method[]]
 
 class TunnelSocket extends Duplex {

@@ -1,4 +1,4 @@
-/** The program of a thread that holds connections: its first message says what to serve. */
+/** The entry point of a connection thread. Its first message is the `ThreadSetup`. */
 import { parentPort, type MessagePort } from 'node:worker_threads'
 import { assert, NetworkError } from '../../base/index.ts'
 import type { ServerOptions } from '../engine.ts'
@@ -33,7 +33,7 @@ function serve(port: MessagePort, { paths, services, options, http1 }: ThreadSet
       void server.traffic().then((traffic) => port.postMessage({ type: 'traffic', traffic }))
     } else {
       void server.close(message.graceMs).then(() => {
-        // Whose connection was cut is told before the report.
+        // Deliver the aborts of closed connections before the report.
         outbox.flush()
         port.postMessage({ type: 'closed' } satisfies Report)
       })

@@ -3,13 +3,13 @@ import type { ServerCall } from '../http2/server/server-call.ts'
 import type { Outbox } from './outbox.ts'
 import { originText, textBytes, Up } from './records.ts'
 
-/** Beyond so much text all is told anew, so that callers cannot fill the member's memory. */
+/** The table restarts beyond this much text, so that clients cannot fill the member's memory. */
 const TEXT_MAX = 1024 * 1024
 
-/** Tells the member once who calls, however many calls follow. */
+/** Sends each origin to the member's thread once. Later calls refer to it by number. */
 export class Origins {
   readonly #outbox: Outbox
-  /** A connection's calls mostly have the very same header fields. */
+  /** Most calls of a connection share one array of header fields. */
   #byFields = new WeakMap<readonly Field[], number>()
   #byText = new Map<string, number>()
   #length = 0

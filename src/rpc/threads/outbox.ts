@@ -2,20 +2,20 @@ import type { Codec, Encodable } from '../../proto/index.ts'
 import { BatchWriter } from './batch.ts'
 import { TAKEN } from './records.ts'
 
-/** What one message has, but for a large record: the other thread takes it in one go. */
+/** A batch is flushed at this size, because the receiver processes it without yielding. */
 const MESSAGE_BYTES = 64 * 1024
 
-/** What was dealt with is told in pieces of this: not each batch is answered. */
+/** Acknowledgements are batched up to this many bytes. */
 const TOLD_BYTES = 256 * 1024
 
-/** The way to another thread. */
+/** A message port to another thread. */
 export interface Port {
   postMessage(message: unknown, transfer?: readonly ArrayBuffer[]): void
 }
 
 /**
- * What one thread has to say to another: a hop costs both 10 µs or more, so all that one turn of
- * the event loop makes goes as one message, or as few.
+ * Batches records for another thread. A message costs each side at least 10 µs, so the records of
+ * one event loop turn travel in as few messages as possible.
  */
 export class Outbox {
   readonly #batch = new BatchWriter()
@@ -29,17 +29,17 @@ export class Outbox {
     this.#port = port
   }
 
-  /** Bytes that were given to it, and that the other thread has not told of yet. */
+  /** Bytes written that the other thread has not acknowledged. */
   get aheadBytes(): number {
     return this.#sentBytes + this.#batch.length - this.#takenBytes
   }
 
-  /** The other thread has dealt with so many more. */
+  /** Records an acknowledgement from the other thread. */
   taken(bytes: number): void {
     this.#takenBytes += bytes
   }
 
-  /** A batch of the other thread's, of so many bytes, has been dealt with. */
+  /** Records that a received batch was processed, for a later acknowledgement. */
   dealtWith(bytes: number): void {
     this.#untoldBytes += bytes
     if (this.#untoldBytes < TOLD_BYTES) return
@@ -47,7 +47,7 @@ export class Outbox {
     this.#untoldBytes = 0
   }
 
-  /** Gives a received buffer that nobody reads any more. */
+  /** Offers a received buffer that is no longer read for reuse. */
   recycle(buffer: ArrayBuffer): void {
     this.#batch.recycle(buffer)
   }
@@ -69,7 +69,7 @@ export class Outbox {
     return length
   }
 
-  /** Sends what there is, at once. */
+  /** Sends the current batch at once. */
   flush(): void {
     if (this.#batch.length === 0) return
     this.#sentBytes += this.#batch.length

@@ -1,40 +1,40 @@
 import { errorText } from '../../base/index.ts'
 import { RpcError, toldError, type StatusName } from '../status.ts'
 
-/** Either way: so many bytes of the other side's batches have been dealt with. */
+/** In either direction: acknowledges processed bytes of the other side's batches. */
 export const TAKEN = 6
 
-/** What a record says. Up: from the connections' thread to the member's. */
+/** The record kinds from a connection thread to the member's thread. */
 export const Up = {
-  /** Who calls, under a number that later calls use; what had that number is forgotten. */
+  /** Defines or replaces the origin with a number that later calls use. */
   origin: 0,
   /** A call begins: the numbers are its route and its origin, the bytes its one request. */
   call: 1,
   /** One more request of a stream. */
   request: 2,
   requestsEnd: 3,
-  /** Nobody waits for the call any more; the bytes say why. */
+  /** The call was aborted. The payload is the reason. */
   abort: 4,
-  /** So many bytes of replies have left: as many may follow. */
+  /** Credits reply bytes that have been sent. */
   credit: 5,
   taken: TAKEN,
 } as const
 
-/** Down: from the member's thread. Each call ends with exactly one `answer`, `end` or `fail`. */
+/** The record kinds from the member's thread. A call ends with one `answer`, `end` or `fail`. */
 export const Down = {
-  /** One reply of a stream, or a piece of the one reply of a call: the number is its length. */
+  /** One reply of a stream, or a piece of a unary reply whose total length is the number. */
   reply: 0,
-  /** The one reply of a call, which ends well with it. */
+  /** A unary reply, which also ends the call with OK. */
   answer: 1,
   end: 2,
   /** The call ends with another status than OK. */
   fail: 3,
-  /** So many bytes of requests have been taken by the handler. */
+  /** Credits request bytes that the handler has consumed. */
   credit: 4,
   taken: TAKEN,
 } as const
 
-/** Who calls: what a call knows of its connection and of its header fields. */
+/** A caller's address, TLS identity and metadata. */
 export interface Origin {
   readonly peer: string
   readonly commonName?: string | undefined
@@ -44,7 +44,7 @@ export interface Origin {
 const utf8 = new TextEncoder()
 const text = new TextDecoder()
 
-/** What a call knows of its caller, as one text: equal for equal callers. */
+/** Serializes an origin. Equal origins give equal texts. */
 export function originText({ peer, commonName, metadata }: Origin): string {
   return JSON.stringify([peer, commonName ?? null, ...metadata])
 }
@@ -64,7 +64,7 @@ export function originOf(bytes: Uint8Array): Origin {
   return { peer, commonName: commonName ?? undefined, metadata: new Map(metadata) }
 }
 
-/** A status on its way between threads. What is no RpcError is `Unknown`, as grpc-go answers. */
+/** Serializes a status. Anything but an RpcError becomes `Unknown`, as in grpc-go. */
 export function errorBytes(error: unknown): Uint8Array {
   const known = error instanceof RpcError
   const trailers = known ? [...error.trailers] : []

@@ -9,7 +9,7 @@ import { http1Tunnel } from './http1-tunnel.ts'
 import type { ThreadSetup } from './setup.ts'
 import type { ConnectionThread } from './thread.ts'
 
-/** A gRPC server whose connections are other threads', and whose handlers are this one's. */
+/** A gRPC server with its connections in worker threads and its handlers in this thread. */
 export class ThreadedServer implements RpcServer {
   readonly #threads: readonly ConnectionThread[]
   readonly #tls: ServerOptions['tls']
@@ -22,7 +22,7 @@ export class ThreadedServer implements RpcServer {
     options: ServerOptions,
   ) {
     const { onHttp1, onDoor, ...others } = options
-    // It would come as the death of a thread.
+    // Checked here, because invalid TLS options would otherwise surface as a thread's death.
     if (options.tls !== undefined) checkTls(options.tls)
     const byPath = routesOf(services)
     const routes = [...byPath.values()]
@@ -39,13 +39,13 @@ export class ThreadedServer implements RpcServer {
   }
 
   async listen(url: string): Promise<string> {
-    // What is no address is told by its own error, which would not come whole through a thread.
+    // Validated here, because the error would lose detail on its way between threads.
     const { secure: _, ...place } = servedEndpoint(url, this.#tls)
     const [first] = this.#threads
     assert(first !== undefined, 'there is a thread')
-    // The socket of a path has one owner.
+    // Only one thread can bind a unix socket.
     if (place.type === 'unix' || this.#threads.length === 1) return first.listen(url)
-    // Plain and over TLS may share an address, which is ours by then.
+    // Plain and TLS may share an address, which this server has then already bound.
     const key = JSON.stringify(place)
     const bound = this.#claimed.has(key) ? url : await claimed(url)
     this.#claimed.add(key)
@@ -69,7 +69,9 @@ export class ThreadedServer implements RpcServer {
   }
 }
 
-/** Binds a port alone for a moment: where several share it, a stranger could be one of them. */
+/**
+ * Binds a port exclusively for a moment. SO_REUSEPORT alone could share it with another process.
+ */
 async function claimed(url: string): Promise<string> {
   const listener = await listenAt(url, (socket) => socket.destroy())
   listener.close()

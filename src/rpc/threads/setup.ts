@@ -2,7 +2,7 @@ import type { NetworkErrorCode } from '../../base/index.ts'
 import type { ServerOptions, Traffic } from '../engine.ts'
 import type { DoorEvent } from '../tls/options.ts'
 
-/** What a thread of connections is told first. */
+/** The first message to a connection thread. */
 export interface ThreadSetup {
   /** The paths of the member's routes, in their order. */
   readonly paths: readonly string[]
@@ -12,13 +12,13 @@ export interface ThreadSetup {
   readonly http1: boolean
 }
 
-/** What the member's thread asks of it then, beside batches. */
+/** A control message from the member's thread. */
 export type Order =
   | { readonly type: 'listen'; readonly id: number; readonly url: string }
   | { readonly type: 'close'; readonly graceMs: number }
   | { readonly type: 'traffic' }
 
-/** How an order to listen ended, by its id. */
+/** The result of the `listen` order with the same id. */
 export type ListenReport =
   | { readonly type: 'listening'; readonly id: number; readonly url: string }
   | {
@@ -28,7 +28,7 @@ export type ListenReport =
       readonly text: string
     }
 
-/** What it answers. */
+/** A control message from a connection thread. */
 export type Report =
   | ListenReport
   | { readonly type: 'closed' }

@@ -12,18 +12,18 @@ import type { ListenReport, Order, Report, ThreadSetup } from './setup.ts'
 
 const PROGRAM = new URL('./main.js', import.meta.url)
 
-/** A thread that has not closed so long after the last call should have ended is ended. */
+/** A thread is terminated if it has not closed this long after its grace period. */
 const CLOSE_MARGIN_MS = 1000
 
 const NO_TRAFFIC: Traffic = { sent: 0, received: 0 }
 
-/** One thread of connections, from the member's side. */
+/** The member's handle on one connection thread. */
 export class ConnectionThread {
   readonly #worker: Worker
   #dispatcher: Dispatcher | undefined
   readonly #listens = new Map<number, Deferred<string>>()
   readonly #closed = deferred<void>()
-  /** Who has asked for its traffic, in the order of the answers. */
+  /** Pending traffic requests, in order. */
   readonly #asked: Deferred<Traffic>[] = []
   readonly #onDeath: (error: RpcError) => void
   #onDoor: ServerOptions['onDoor']
@@ -31,9 +31,8 @@ export class ConnectionThread {
   #closing = false
 
   /**
-   * Starts it, which takes a tenth of a second. It keeps no process from its end before it serves.
-   * `onDeath`: it ended without being told to, and its connections with it. `reads` are shared with
-   * the other threads of its server.
+   * Starts the thread, which takes about 0.1 s. It does not keep the process alive until `serve`.
+   * `onDeath` is called if it ends unexpectedly. `reads` is shared by the threads of one server.
    */
   constructor(onDeath: (error: RpcError) => void, reads: ReadTurns<ArrayBuffer>) {
     this.#onDeath = onDeath
@@ -49,7 +48,7 @@ export class ConnectionThread {
     this.#worker.on('exit', (code) => this.#died(new Error(`it exited with ${code}`)))
   }
 
-  /** Comes first, and once. */
+  /** Must be called once, before the other methods. */
   serve(setup: ThreadSetup, routes: readonly Route[], onDoor?: ServerOptions['onDoor']): void {
     this.#onDoor = onDoor
     this.#dispatcher = new Dispatcher(routes, new Outbox(this.#worker))
@@ -57,7 +56,7 @@ export class ConnectionThread {
     this.#tell(setup)
   }
 
-  /** As `RpcServer.listen` says. */
+  /** See `RpcServer.listen`. */
   listen(url: string): Promise<string> {
     const id = (this.#lastId += 1)
     const listening = deferred<string>()
@@ -66,7 +65,7 @@ export class ConnectionThread {
     return listening.promise
   }
 
-  /** As `RpcServer.traffic` says; nothing of one that has ended. */
+  /** See `RpcServer.traffic`. A thread that has ended reports zero. */
   traffic(): Promise<Traffic> {
     if (this.#closing) return Promise.resolve(NO_TRAFFIC)
     const asked = deferred<Traffic>()
@@ -75,7 +74,7 @@ export class ConnectionThread {
     return asked.promise
   }
 
-  /** As `RpcServer.close` says. */
+  /** See `RpcServer.close`. */
   async close(graceMs: number): Promise<void> {
     this.#closing = true
     this.#tell({ type: 'close', graceMs })

@@ -2,13 +2,13 @@ import { writeSync } from 'node:fs'
 import { FieldKind, type Field } from '../hpack/field.ts'
 
 const STDERR = 2
-/** An etcd's peers speak HTTP/1, of which it writes nothing. */
+/** Peer calls are not logged. etcd's peers use HTTP/1, so etcd logs nothing for them. */
 const OF_PEERS = '/keelson.peer.'
 const asked = /(^|,)http2debug=2(,|$)/.test(process.env['GODEBUG'] ?? '')
 
 /**
- * Writes down whom a request is for, as Go's HTTP/2 does with `GODEBUG=http2debug=2`: tests of
- * etcd's clients look for that line. Undefined where nobody has asked.
+ * Logs a request's `:authority` as Go does with `GODEBUG=http2debug=2`. etcd's client tests look
+ * for that line. Undefined unless the variable is set.
  */
 export const sayAuthority: ((fields: readonly Field[]) => void) | undefined = asked
   ? say

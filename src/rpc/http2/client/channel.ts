@@ -17,13 +17,13 @@ import { UnaryCall } from './unary-call.ts'
 
 const defaults: ConnectOptions = { keepaliveIntervalMs, keepaliveTimeoutMs }
 
-/** A connection to one endpoint, made when first needed and made anew when lost. */
+/** A connection to one endpoint, opened on first use and reopened when lost. */
 export class Http2Channel implements Channel {
   readonly #endpoint: Endpoint
   readonly #options: ConnectOptions
-  /** The one that new calls are made on. */
+  /** The connection for new calls. */
   #connection: ClientConnection | undefined
-  /** Also those that only end their last calls. */
+  /** Includes connections that are draining. */
   readonly #connections = new Set<ClientConnection>()
   #ready = false
   /** Calls that wait for the connection. */
@@ -118,7 +118,7 @@ export class Http2Channel implements Channel {
     this.#connection = undefined
     this.#ready = false
     if (this.#closed || wasReady) return
-    // It never came to be: whoever asks within the rest hears the same.
+    // The connection attempt failed. Calls made during the backoff fail with the same reason.
     this.#lastFailure = reason
     this.#rest = setTimeout(() => (this.#rest = undefined), this.#waitMs)
     this.#rest.unref()

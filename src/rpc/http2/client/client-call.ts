@@ -4,46 +4,44 @@ import type { RpcError } from '../../status.ts'
 import type { Field } from '../hpack/field.ts'
 import { Stream } from '../stream.ts'
 
-/** Who made a call, and is told what becomes of it. */
+/** Receives the events of a client call. */
 export interface CallOwner {
   readonly method: Method
   readonly options: CallOptions
-  /** The call has got its stream: what waits may be sent. */
+  /** The call has a stream, so buffered requests can be sent. */
   onOpen(connection: CallConnection, call: ClientCall): void
-  /**
-   * One reply, as it lies in a read buffer at `[start, end)`: gone after the call. Throws RpcError.
-   */
+  /** One reply at `[start, end)`, valid only during this callback. Throws RpcError. */
   onMessage(bytes: Uint8Array, start: number, end: number): void
-  /** Half of what waited to be sent has left. */
+  /** The send queue is down to half its limit. */
   onDrained(): void
-  /** The call is over, once. */
+  /** Called once, when the call ends. */
   onEnd(error: RpcError | undefined): void
-  /** Bytes of replies that wait for their reader. */
+  /** Bytes of replies that have not been read yet. */
   readonly waitingBytes: number
 }
 
-/** What a call may ask of the connection that carries it. */
+/** The connection operations that a call uses. */
 export interface CallConnection {
   send(call: ClientCall, message: Uint8Array): void
-  /** Sends the only message, or the last one, and ends our side. */
+  /** Sends the final message and half-closes the stream. */
   sendLast(call: ClientCall, message: Uint8Array): void
   end(call: ClientCall): void
   cancel(call: ClientCall): void
-  /** The reader has taken what waited: the server may send more. */
+  /** The reader has consumed replies, so the receive window can reopen. */
   taken(call: ClientCall): void
 }
 
 /** One call on its connection. */
 export class ClientCall extends Stream {
   readonly owner: CallOwner
-  /** Replies are never asked for in another. */
+  /** The client never asks for compressed replies. */
   readonly encoding: undefined = undefined
-  /** The head of the answer has come. */
+  /** Whether the response headers have arrived. */
   headed = false
   ended = false
-  /** Bytes that the server may send again once less waits here. */
+  /** Window credit held back until the reader catches up. */
   withheld = 0
-  /** The status of an answer that is not gRPC's. */
+  /** The error for a response that is not gRPC. */
   httpError: RpcError | undefined = undefined
   trailers: readonly Field[] = []
 

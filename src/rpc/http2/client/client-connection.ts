@@ -28,14 +28,14 @@ const fields = [
   createField('user-agent', 'keelson'),
 ]
 
-/** What every call of one method begins with. */
+/** The header fields common to all calls of one method. */
 interface CallHead {
   readonly fields: readonly Field[]
-  /** Bytes that it surely fits. */
+  /** An upper bound on their encoded size. */
   readonly room: number
 }
 
-/** Streams are numbered up to here; then a new connection is needed. */
+/** The highest stream id. Further calls need a new connection. */
 const STREAM_ID_MAX = 2 ** 31 - 1
 
 /** One connection to a server: its calls, from the client's side. */
@@ -49,11 +49,11 @@ export class ClientConnection
   readonly #heads = new Map<string, CallHead>()
   readonly #onReady: () => void
   readonly #onClosed: (reason: string) => void
-  /** Calls that wait for a stream, where the server allows no more. */
+  /** Calls that wait because the server's stream limit is reached. */
   readonly #waiting = new Set<CallOwner>()
   readonly #handshake: NodeJS.Timeout
   readonly #keepalive: Keepalive
-  // Replies are as large as the calls ask for.
+  // Unbounded, because the caller decides how large its replies are.
   readonly #held = new HeldBytes(Infinity)
   readonly #reader = new MessageReader<ClientCall>(
     replyBytesMax,
@@ -61,12 +61,12 @@ export class ClientConnection
     this.#held,
     this,
   )
-  /** We have spoken HTTP/2, over TLS. */
+  /** Whether the HTTP/2 preface was sent over TLS. */
   #saidHelloOverTls = false
   #ready = false
   #nextId = 1
 
-  /** `onReady`: the server has said its settings. `onClosed`: once, whatever the reason. */
+  /** `onReady` runs on the server's first SETTINGS. `onClosed` runs once, for any close. */
   constructor(
     dial: Dial,
     endpoint: Endpoint,
@@ -104,13 +104,13 @@ export class ClientConnection
     return !closed && !goingAway && this.#nextId < STREAM_ID_MAX
   }
 
-  /** Begins a call now, or when the server allows one more. */
+  /** Starts a call, or queues it until the server's stream limit allows it. */
   open(owner: CallOwner): void {
     if (this.#connection.streams.size >= this.#connection.peerStreamsMax) this.#waiting.add(owner)
     else this.#open(owner)
   }
 
-  /** Gives up a call that may not have begun. */
+  /** Removes a call that is still waiting for a stream. */
   forget(owner: CallOwner): void {
     this.#waiting.delete(owner)
   }
@@ -223,7 +223,7 @@ export class ClientConnection
   }
 
   onClosed(why: string): void {
-    // A server of TLS 1.3 looks at our certificate when we are done with the handshake.
+    // In TLS 1.3 the server checks the client certificate after the client's handshake has ended.
     const refused = this.#saidHelloOverTls && !this.#ready
     const reason = refused ? `${why}, ${PERHAPS_DISTRUST}` : why
     clearTimeout(this.#handshake)
@@ -260,7 +260,7 @@ export class ClientConnection
 
   #end(call: ClientCall): void {
     this.#finish(call, endError(call))
-    // The server has said all, whether it has heard all or not.
+    // The server has ended the call, so the rest of the request is not needed.
     if (!call.localEnded) this.#connection.reset(call, 'cancel')
   }
 
@@ -295,7 +295,7 @@ export class ClientConnection
   }
 }
 
-/** Of a socket the name of its file, as etcd's clients have it, where that may stand there. */
+/** For a unix socket, etcd's clients use the file name if it is a valid authority. */
 function authorityOf(endpoint: Endpoint): string {
   if (endpoint.type === 'tcp') return hostAndPort(endpoint.host, endpoint.port)
   const name = basename(endpoint.path)
@@ -312,7 +312,7 @@ function otherFields({
   return others
 }
 
-/** Throws RpcError `Internal` where something cannot be a header. */
+/** Throws RpcError `Internal` for an invalid header name or value. */
 export function checkMetadata(metadata: ReadonlyMap<string, string>): void {
   for (const [name, value] of metadata) {
     if (!isMetadata(name.toLowerCase(), value)) {

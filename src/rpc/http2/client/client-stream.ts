@@ -17,7 +17,7 @@ export class Http2ClientStream<Req, Res> implements ClientStream<Req, Res>, Call
   readonly #onAbort = (): void => this.cancel()
   readonly #deadline: NodeJS.Timeout | undefined
   #carrier: { readonly connection: CallConnection; readonly call: ClientCall } | undefined
-  /** What was sent before there was a stream. */
+  /** Requests sent before the call got a stream. */
   #early: Uint8Array[] = []
   #earlyBytes = 0
   #sentAll = false
@@ -25,7 +25,7 @@ export class Http2ClientStream<Req, Res> implements ClientStream<Req, Res>, Call
   #over = false
   #waiters: (() => void)[] = []
 
-  /** `gone`: the call ends before it got a stream. */
+  /** `gone` is called if the call is cancelled before it gets a stream. */
   constructor(method: Method<Req, Res>, options: CallOptions, gone: (owner: CallOwner) => void) {
     this.method = method
     this.#codecs = method

@@ -10,10 +10,10 @@ type Place =
   | { readonly host: string; readonly port: number; readonly localAddress?: string }
   | { readonly path: string }
 
-/** Opens a socket; `ready` is called, later, once HTTP/2 may be spoken on it. */
+/** Opens a socket and calls `ready` asynchronously once it can carry HTTP/2. */
 export type Dial = (ready: () => void) => Socket
 
-/** Opens a socket to `endpoint`. `ready`: HTTP/2 may be spoken on it; else it has an error. */
+/** Opens a socket to `endpoint`. It calls `ready` once it can carry HTTP/2, or emits an error. */
 export function dial(
   endpoint: Endpoint,
   { tls, localAddress }: Pick<ConnectOptions, 'tls' | 'localAddress'>,
@@ -43,20 +43,20 @@ function open(
 function openTls(place: Place, tls: ClientTls, ready: () => void): TLSSocket {
   const options = { ...place, ...tlsClientOptions(tls), ALPNProtocols: ['h2'] }
   const socket = connectTls(options, () => {
-    // RFC 9113, 3.2: a server that agrees on nothing may speak anything.
+    // Without ALPN agreement the server's protocol is unknown (RFC 9113, 3.2).
     if (socket.alpnProtocol === 'h2') ready()
     else socket.destroy(new Error('TLS failed: the server does not offer HTTP/2'))
   })
   return socket.setNoDelay(true)
 }
 
-/** Why a socket has not come to be, or no longer is. */
+/** Describes why a connection failed or was lost. */
 export function connectText(failure: Error): string {
-  // A name with several addresses: the first says enough.
+  // For a name with several addresses, the first error is enough.
   const first: unknown = failure instanceof AggregateError ? failure.errors[0] : failure
   const error = first instanceof Error ? first : failure
   if (error.message.startsWith('connect ')) return `cannot ${error.message}`
-  // What OpenSSL means, of a text that names the lines of its source.
+  // OpenSSL's full message names its source lines, so only the reason is used.
   if ('reason' in error) return `TLS failed: ${String(error.reason)}`
   return error.message.startsWith('TLS failed')
     ? error.message

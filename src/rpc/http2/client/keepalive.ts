@@ -1,15 +1,15 @@
 import { TIMER_MS_MAX } from '../../../base/index.ts'
 
-/** What a watch over one connection may do. */
+/** The connection that a {@link Keepalive} monitors. */
 interface Watched {
-  /** Whether it is worth a ping at all. */
+  /** Whether the connection needs pings at present. */
   wanted(): boolean
   ping(): void
-  /** No answer came. */
+  /** Called when a ping times out. */
   dead(): void
 }
 
-/** Pings a connection that has been silent, and gives it up when it is silent even then. */
+/** Pings a silent connection, and reports it dead if it stays silent. */
 export class Keepalive {
   readonly #intervalMs: number
   readonly #timeoutMs: number
@@ -24,7 +24,7 @@ export class Keepalive {
     this.#watched = watched
   }
 
-  /** Something was heard. */
+  /** Records that data has arrived. */
   heard(): void {
     this.#heardAt = performance.now()
   }

@@ -5,7 +5,7 @@ import type { CallOptions } from '../../engine.ts'
 import { RpcError } from '../../status.ts'
 import type { CallConnection, CallOwner, ClientCall } from './client-call.ts'
 
-/** Who waits for the answer. `gone`: the call ends before it got a stream. */
+/** Receives the result. `gone` is called if the call is cancelled before it gets a stream. */
 interface Caller {
   resolve(reply: unknown): void
   reject(error: RpcError): void

@@ -1,7 +1,7 @@
 import { ConnectionError } from '../errors.ts'
 import { FRAME_BYTES_MAX, FRAME_HEAD_BYTES } from './frames.ts'
 
-/** Takes one whole frame; its payload lies at `[start, end)` and is gone after the call. */
+/** Receives one frame. The payload at `[start, end)` is valid only during the call. */
 export type OnFrame = (
   type: number,
   flags: number,
@@ -11,13 +11,10 @@ export type OnFrame = (
   end: number,
 ) => void
 
-/**
- * Cuts what a socket reads into frames, where they lie. Only a frame that spans reads is copied
- * together first.
- */
+/** Splits socket reads into frames in place. Only a frame that spans reads is copied. */
 export class FrameReader {
   readonly #onFrame: OnFrame
-  /** The beginning of a frame that the last read ended in, in a buffer that has room for it all. */
+  /** The incomplete frame from the last read, in a buffer large enough for all of it. */
   #part: Buffer | undefined
   #partLength = 0
 
@@ -30,9 +27,7 @@ export class FrameReader {
     return this.#part !== undefined
   }
 
-  /**
-   * Takes what was read. Throws ConnectionError `frameSizeError` on a larger frame than allowed.
-   */
+  /** Processes one read. Throws ConnectionError `frameSizeError` for an oversized frame. */
   read(chunk: Buffer): void {
     let at = this.#completePart(chunk)
     while (chunk.length - at >= FRAME_HEAD_BYTES) {
@@ -44,7 +39,7 @@ export class FrameReader {
     if (at < chunk.length) this.#keep(chunk, at)
   }
 
-  /** Answers where in `chunk` the first frame of its own begins. */
+  /** Completes the pending frame and returns the offset of the rest of `chunk`. */
   #completePart(chunk: Buffer): number {
     let at = 0
     while (this.#part !== undefined) {
@@ -62,7 +57,7 @@ export class FrameReader {
     return at
   }
 
-  /** Bytes to collect before anything more can be said: the head first, then all. */
+  /** The bytes needed for the next step: first the frame header, then the whole frame. */
   #needed(part: Buffer): number {
     if (this.#partLength < FRAME_HEAD_BYTES) return FRAME_HEAD_BYTES
     return FRAME_HEAD_BYTES + lengthAt(part, 0)
@@ -71,7 +66,7 @@ export class FrameReader {
   #keep(chunk: Buffer, at: number): void {
     this.#partLength = chunk.length - at
     const known = this.#partLength >= FRAME_HEAD_BYTES
-    // Before its head is whole a frame may turn out as large as allowed.
+    // Until the header is complete, assume the maximum frame size.
     const room = known ? FRAME_HEAD_BYTES + lengthAt(chunk, at) : FRAME_HEAD_BYTES + FRAME_BYTES_MAX
     this.#part = Buffer.allocUnsafe(room)
     chunk.copy(this.#part, 0, at)

@@ -2,13 +2,13 @@ import { ConnectionError, StreamError } from '../errors.ts'
 import { FrameType } from './frames.ts'
 import { TokenBucket } from '../server/token-bucket.ts'
 
-/** How much of what makes work and moves nothing one connection may send. */
+/** Per-connection rate limits for frames that cost work and carry no data. */
 export interface IdleBuckets {
-  /** Empty data, pings ... */
+  /** Empty DATA frames, pings and the like. */
   readonly frames: TokenBucket
   /** Settings after the first, each of which may cost work on all streams. */
   readonly settings: TokenBucket
-  /** Calls given up, or refused as we go away. Thousands end at once where a time limit passes. */
+  /** Cancelled calls, and calls refused after GOAWAY. A deadline can end thousands at once. */
   readonly resets: TokenBucket
 }
 
@@ -22,7 +22,7 @@ export function idleBuckets(): IdleBuckets {
 
 /** What a type of frame must look like, whatever the state of its stream (RFC 9113, 6). */
 interface FrameRule {
-  /** Of a stream, or of the connection; undefined: of either. */
+  /** True for stream frames, false for connection frames, undefined if both are allowed. */
   readonly ofStream: boolean | undefined
   readonly bytes?: number
   readonly bytesMin?: number
@@ -55,7 +55,7 @@ export function checkFrame(type: number, id: number, length: number): void {
   throw new ConnectionError('frameSizeError', text)
 }
 
-/** Bytes at the end of a padded frame that say nothing; the one at its start says how many. */
+/** The length of a frame's padding, which its first byte gives. */
 export function paddingOf(bytes: Buffer, start: number, end: number): number {
   const padding = bytes[start] ?? Infinity
   if (start === end || padding >= end - start) {

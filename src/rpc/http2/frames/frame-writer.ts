@@ -7,38 +7,40 @@ import { HpackEncoder } from '../hpack/encoder.ts'
 import type { Field } from '../hpack/field.ts'
 import { OutBuffer } from './out-buffer.ts'
 
-/** With so much on the way to the socket no more data is given to it. */
+/** DATA frames are held back while this many bytes wait for the socket. */
 const DATA_BYTES_HIGH = 512 * 1024
 /**
- * With so much nothing more is read from it either. It takes more than data to come here, so that
- * two sides that both send much never both stop reading.
+ * Reading pauses while this many bytes wait. DATA alone cannot reach the limit, so two busy senders
+ * cannot deadlock.
  */
 const OUT_BYTES_HIGH = 1024 * 1024
 
-/** What is shorter the socket nearly always takes at once; else it says when it has. */
+/**
+ * Writes of this size free their block in a callback. Shorter ones nearly always finish at once.
+ */
 const LONG_BYTES = 32 * 1024
 
 /** A setting as it goes on the wire. */
 export type SettingValue = readonly [id: number, value: number]
 
 /**
- * Writes one connection's frames; all that one turn makes leave in one write. Whoever does not
- * read what it is told is not read from either.
+ * Writes one connection's frames, with one write per event loop turn. It stops reading from a peer
+ * that does not read its output.
  */
 export class FrameWriter {
   readonly encoder: HpackEncoder = new HpackEncoder()
   readonly out: OutBuffer = new OutBuffer()
   readonly #socket: Socket
-  /** OpenSSL takes a copy at once of what is written while nothing waits, and tells it later. */
+  /** With an empty queue, OpenSSL copies a write at once but reports its completion later. */
   readonly #copies: boolean
   readonly #unread: Holding
   readonly #onRoom: () => void
-  /** Bytes that the socket tells of when they have left. */
+  /** Bytes queued in the socket until its next `drain`. */
   #backlog = 0
   #flushing = false
   #paused = false
 
-  /** What is long on the way is counted in `unread`. `onRoom`: it has left. */
+  /** The socket's backlog is counted in `unread`. `onRoom` runs when more data can be written. */
   constructor(socket: Socket, unread: Holding, onRoom: () => void) {
     this.#socket = socket
     this.#copies = socket instanceof TLSSocket
@@ -55,7 +57,7 @@ export class FrameWriter {
     })
   }
 
-  /** The peer does not read as fast as we write: data must wait for `onRoom`. */
+  /** Whether the socket is backed up. Data must then wait for `onRoom`. */
   get full(): boolean {
     return this.out.length + this.#socket.writableLength >= DATA_BYTES_HIGH
   }
@@ -120,7 +122,7 @@ export class FrameWriter {
     this.touch()
   }
 
-  /** A header block of constants that surely fits `room` bytes. */
+  /** Writes a header block of constant fields that is known to fit in `room` bytes. */
   smallHeaders(id: number, room: number, fields: readonly Field[], last: boolean): void {
     const start = this.out.beginFrame(room)
     this.encoder.begin(this.out)
@@ -154,7 +156,7 @@ export class FrameWriter {
     this.touch()
   }
 
-  /** Something was written to `out`: it leaves with the rest that this turn makes. */
+  /** Schedules a flush of `out` for the end of this turn. */
   touch(): void {
     if (this.#flushing) return
     this.#flushing = true
@@ -172,14 +174,14 @@ export class FrameWriter {
       if (copied || socket.writableLength === 0) free()
     })
     this.#count()
-    // What the socket takes at once it tells no 'drain' of.
+    // A write that completes at once emits no 'drain'.
     if (!this.full) this.#onRoom()
     if (this.#paused || socket.writableLength < OUT_BYTES_HIGH) return
     this.#paused = true
     socket.pause()
   }
 
-  /** Ends a pause of others: the socket is read again, once the peer reads what it is told. */
+  /** Undoes a caller's pause, unless the writer has paused the socket for backpressure. */
   resume(): void {
     if (!this.#paused) this.#socket.resume()
   }

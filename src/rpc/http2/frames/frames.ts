@@ -31,17 +31,17 @@ export const Setting = {
   maxHeaderListSize: 6,
 } as const
 
-/** Bytes of a frame's head. */
+/** The size of a frame header. */
 export const FRAME_HEAD_BYTES = 9
 
-/** The largest frame that is sent and taken: what every peer must take. */
+/** The largest frame sent or accepted. Every peer must support this size. */
 export const FRAME_BYTES_MAX = 16_384
 
-/** A window never grows beyond (RFC 9113, 6.9.1). */
+/** The maximum flow-control window (RFC 9113, 6.9.1). */
 export const WINDOW_MAX = 2 ** 31 - 1
 
-/** The windows before anything else is said. */
+/** The initial window, before any SETTINGS or WINDOW_UPDATE. */
 export const WINDOW_DEFAULT = 65_535
 
-/** What a client's connection begins with (RFC 9113, 3.4). */
+/** The client connection preface (RFC 9113, 3.4). */
 export const PREFACE: Buffer = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1')

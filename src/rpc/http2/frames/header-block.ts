@@ -1,7 +1,7 @@
 import type { RpcError } from '../../status.ts'
 import type { Field } from '../hpack/field.ts'
 
-/** What the first header block of a stream says. */
+/** The parsed first header block of a stream. */
 export interface RequestHead {
   readonly method: string
   readonly path: string
@@ -9,17 +9,17 @@ export interface RequestHead {
   readonly encoding: string | undefined
   readonly timeoutMs: number | undefined
   readonly contentLength: number | undefined
-  /** Why a call with such a head is not begun, where HTTP/2 has nothing against it. */
+  /** Set if the headers are valid HTTP/2 but gRPC refuses the call. */
   readonly refusal: RpcError | undefined
 }
 
-/** What a header block came to. Shared by blocks that say the same. */
+/** A decoded header block. Identical blocks share one object. */
 export interface HeaderBlock {
   readonly fields: readonly Field[]
-  /** The list is larger than allowed: `fields` has its beginning only. */
+  /** The list exceeds the limit, and `fields` is truncated. */
   readonly tooLarge: boolean
-  /** Of the whole list, as HTTP/2 counts it. */
+  /** The size of the whole list, as HTTP/2 counts it. */
   readonly listBytes: number
-  /** What it says as a request; found out when it is first asked for. */
+  /** The block parsed as a request, cached on first use. */
   request: RequestHead | undefined
 }

@@ -2,13 +2,13 @@ import { ConnectionError } from '../errors.ts'
 import type { HeaderBlock } from './header-block.ts'
 import { HpackDecoder } from '../hpack/decoder.ts'
 
-/** Our table for the peer's header fields: HTTP/2's default, so it need not be told. */
+/** The decoder's table size. It is HTTP/2's default, so it needs no setting. */
 const TABLE_BYTES = 4096
-/** A larger list of fields is refused (gRPC's metadata is small; an auth token is some hundred). */
+/** Larger header lists are refused. gRPC metadata is small: a token has a few hundred bytes. */
 export const HEADER_LIST_BYTES_MAX: number = 64 * 1024
 /**
- * A larger block is not even decoded, which ends the connection: what its next blocks mean may hang
- * on it. So this is more than a list may have: one call with too much costs that call alone.
+ * A larger block is not decoded. That ends the connection, because later blocks may depend on it.
+ * The limit is above the list limit, so that an oversized list usually fails only its own call.
  */
 const BLOCK_BYTES_MAX = 2 * HEADER_LIST_BYTES_MAX
 /** Frames of one header block. */
@@ -21,14 +21,14 @@ interface Part {
   bytes: number
 }
 
-/** A whole header block, and what the frame that began it said. */
+/** A complete header block, with the stream id and END_STREAM flag of its first frame. */
 export interface WholeBlock {
   readonly streamId: number
   readonly ended: boolean
   readonly block: HeaderBlock
 }
 
-/** Puts the header blocks of one connection together and decodes them, in their order. */
+/** Assembles and decodes one connection's header blocks in order. */
 export class HeaderBlocks {
   readonly #decoder = new HpackDecoder(TABLE_BYTES, HEADER_LIST_BYTES_MAX)
   #part: Part | undefined
@@ -38,7 +38,7 @@ export class HeaderBlocks {
     return this.#part?.streamId
   }
 
-  /** A block that lies whole in a frame. */
+  /** Decodes a block that is contained in one frame. */
   whole(bytes: Buffer, start: number, end: number): HeaderBlock {
     return this.#decoder.decode(bytes, start, end)
   }
@@ -49,7 +49,7 @@ export class HeaderBlocks {
     this.#part = { streamId, ended, frames: [first], bytes: first.length }
   }
 
-  /** One more piece; the block when it was the last. Throws ConnectionError. */
+  /** Adds a CONTINUATION and returns the block after the last one. Throws ConnectionError. */
   proceed(bytes: Buffer, start: number, end: number, last: boolean): WholeBlock | undefined {
     const part = this.#part
     if (part === undefined) throw new ConnectionError('protocolError', 'nothing to continue')

@@ -1,10 +1,12 @@
 import type { Codec, Encodable } from '../../../proto/index.ts'
 
-/** What a connection begins with that has little to say: thousands may in one turn. */
+/**
+ * The size of the first block. It is small because thousands of connections may write in one turn.
+ */
 const SMALL_BYTES = 4 * 1024
 const LARGE_BYTES = 64 * 1024
 
-/** Of blocks that wait to be used again; a connection with nothing to say holds none. */
+/** The limit of each pool of reusable blocks. An idle connection holds no block. */
 const POOL_BYTES_MAX = 2 * 1024 * 1024
 const pools: ReadonlyMap<number, Buffer[]> = new Map([
   [SMALL_BYTES, []],
@@ -17,10 +19,10 @@ interface Written {
   readonly used: number
 }
 
-/** Says that bytes are needed no longer; after an error nobody knows. */
+/** Releases a block. After an error it may still be in use, so it is not reused. */
 type Free = (error?: Error | null) => void
 
-/** Bytes on their way to one socket, written in place, in blocks that are used again. */
+/** One socket's pending output, written in place into pooled blocks. */
 export class OutBuffer {
   #block: Buffer = EMPTY
   #used = 0
@@ -82,8 +84,9 @@ export class OutBuffer {
   }
 
   /**
-   * Encodes a message behind room for `headBytes`, without taking it in: the head is written next,
-   * then `keepDraft`. Answers its length; negative where it does not fit what is left of a block.
+   * Encodes a message after a gap of `headBytes` without committing it. The caller then writes the
+   * header and calls `keepDraft`. Returns the length, or a negative number if the block is too
+   * small.
    */
   draft<T>(codec: Codec<T>, message: Encodable<T>, headBytes: number): number {
     if (this.#block.length === 0) this.#next()
@@ -94,14 +97,13 @@ export class OutBuffer {
     return codec.encodeInto(message, this.#block, start) - start
   }
 
-  /** Takes in what was drafted, behind the head that was written since. */
+  /** Commits the drafted message, after its header has been written. */
   keepDraft(length: number): void {
     this.#used += length
   }
 
   /**
-   * Begins a frame whose length `endFrame` fills in; `room` bytes of it will fit. Answers where it
-   * begins.
+   * Starts a frame of up to `room` bytes and returns its offset. `endFrame` fills in the header.
    */
   beginFrame(room: number): number {
     this.#reserve(9 + room)
@@ -136,7 +138,7 @@ export class OutBuffer {
     }
   }
 
-  /** Takes everything away, as a copy. */
+  /** Empties the buffer and returns a copy of its bytes. */
   take(): Buffer {
     const parts: Buffer[] = []
     this.drain((bytes, free) => {
@@ -161,7 +163,7 @@ export class OutBuffer {
     this.#used = 0
   }
 
-  /** What is written goes on in a large block, so that all of it still leaves in one write. */
+  /** Moves the contents to a large block, so that they still leave in one write. */
   #grow(): void {
     const small = this.#block
     this.#block = takeBlock(LARGE_BYTES)

@@ -2,12 +2,12 @@ import { ConnectionError } from '../errors.ts'
 import type { SettingValue } from './frame-writer.ts'
 import { FRAME_BYTES_MAX, Setting, WINDOW_MAX } from './frames.ts'
 
-/** Settings in one frame. HTTP/2 knows six. */
+/** The most settings accepted in one frame. HTTP/2 defines six. */
 const SETTINGS_MAX = 32
 
 /**
- * Calls `apply` with each setting of a frame's payload that has a meaning for us, checked (RFC
- * 9113, 6.5.2). Throws ConnectionError.
+ * Validates each setting in a frame (RFC 9113, 6.5.2) and passes it to `apply`. Throws
+ * ConnectionError.
  */
 export function readSettings(
   bytes: Buffer,
@@ -38,7 +38,7 @@ export function readSettings(
 /** The default of `--max-concurrent-streams`. */
 const ENDLESS_STREAMS = 2 ** 32 - 1
 
-/** How many calls a server takes at once; that there is no end is said by saying nothing (etcd). */
+/** The setting for a server's stream limit. As in etcd, it is omitted if there is no limit. */
 export function streamsAllowed(streamsMax: number): readonly SettingValue[] {
   return streamsMax < ENDLESS_STREAMS ? [[Setting.maxConcurrentStreams, streamsMax]] : []
 }

@@ -6,7 +6,7 @@ import { huffmanDecode } from './huffman.ts'
 import { KnownBlocks } from './known-blocks.ts'
 import { staticFields } from './static-table.ts'
 
-/** Beyond any length, index or size that may be meant. */
+/** Larger than any valid length, index or size. */
 const INTEGER_MAX = 1 << 28
 
 /** Decodes the header blocks of one connection, in their order (RFC 7541). */
@@ -19,14 +19,16 @@ export class HpackDecoder {
   #at = 0
   #end = 0
 
-  /** `tableSizeMax` is what the peer was told; a list larger than `listSizeMax` is cut. */
+  /** `tableSizeMax` is the advertised table size. A list over `listSizeMax` is truncated. */
   constructor(tableSizeMax: number, listSizeMax: number) {
     this.#table = new DynamicTable(tableSizeMax)
     this.#tableSizeMax = tableSizeMax
     this.#listSizeMax = listSizeMax
   }
 
-  /** Throws ConnectionError `compressionError`: after it the tables of the two sides differ. */
+  /**
+   * Throws ConnectionError `compressionError`, after which the two sides' tables are out of sync.
+   */
   decode(bytes: Buffer, start: number, end: number): HeaderBlock {
     const known = this.#known.find(bytes, start, end)
     if (known !== undefined) return known
@@ -43,7 +45,7 @@ export class HpackDecoder {
         repeats = false
         continue
       }
-      // A literal that no table takes says the same each time; what nobody may keep is not kept.
+      // A block with an indexed or never-indexed literal is not cached. Other literals are safe.
       if (first >= 0x10 && first < 0x80) repeats = false
       const field = first >= 0x80 ? this.#lookUp(this.#integer(7)) : this.#literal(first)
       size += fieldSize(field)

@@ -7,7 +7,7 @@ const LITERAL = 0x00
 const INDEXED = 0x80
 const SIZE_UPDATE = 0x20
 
-/** More than this is never used of a peer's table: what we say often is little. */
+/** The most that the encoder uses of the peer's table. Few fields are repeated. */
 const TABLE_SIZE_MAX = 4096
 
 const staticIndexes = new Map<string, number>()
@@ -18,17 +18,17 @@ for (const [at, { name, value }] of staticFields.entries()) {
 }
 
 /**
- * Writes the header blocks of one connection (RFC 7541). Fields that come again are kept in the
- * peer's table until it is full; then the rest is written out, so that nothing is ever evicted.
+ * Encodes one connection's header blocks (RFC 7541). Repeated fields are indexed until the peer's
+ * table is full and sent as literals after that, so nothing is ever evicted.
  */
 export class HpackEncoder {
-  /** By identity: fields that come again are constants. The number of its insertion, from 0. */
+  /** Each indexed field's insertion number, from 0. Keyed by identity: the fields are constants. */
   readonly #inserted = new Map<Field, number>()
   #size = 0
   #sizeMax = TABLE_SIZE_MAX
   #resized: number | undefined
 
-  /** The peer told how large its table may be. */
+  /** Applies the peer's table size setting. */
   resize(sizeMax: number): void {
     const next = Math.min(sizeMax, TABLE_SIZE_MAX)
     if (next === this.#sizeMax) return
@@ -41,13 +41,13 @@ export class HpackEncoder {
   /** To be called before the first field of each block. */
   begin(out: OutBuffer): void {
     if (this.#resized === undefined) return
-    // To nothing and back: what the table held is forgotten on both sides.
+    // Resizing to zero and back clears the table on both sides.
     writeInteger(out, SIZE_UPDATE, 5, 0)
     if (this.#resized > 0) writeInteger(out, SIZE_UPDATE, 5, this.#resized)
     this.#resized = undefined
   }
 
-  /** A field that is likely to come again, as the same object. */
+  /** Writes a constant field, indexing it if possible. */
   writeKept(out: OutBuffer, field: Field): void {
     const known = this.#inserted.get(field)
     if (known !== undefined) {
@@ -63,7 +63,7 @@ export class HpackEncoder {
     this.#size += size
   }
 
-  /** A field that is not, or that no table shall keep. */
+  /** Writes a field as a literal without indexing. */
   write(out: OutBuffer, name: string, value: string): void {
     writeLiteral(out, LITERAL, 4, { name, value })
   }

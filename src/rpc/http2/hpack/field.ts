@@ -1,6 +1,6 @@
 /**
- * What a field means to this protocol, found out once a table entry instead of once a request.
- * Names that HTTP/2 forbids are `forbidden`; what only the application knows is `other`.
+ * A field's role in the protocol, computed once per table entry instead of once per request. Fields
+ * that HTTP/2 forbids are `forbidden`, and application metadata is `other`.
  */
 export const FieldKind = {
   other: 0,
@@ -44,7 +44,7 @@ const kinds: ReadonlyMap<string, FieldKind> = new Map<string, FieldKind>([
   ['grpc-encoding', FieldKind.grpcEncoding],
   ['grpc-status', FieldKind.grpcStatus],
   ['grpc-message', FieldKind.grpcMessage],
-  // Of the connection, not of the application: no metadata.
+  // Transport headers, which are not passed on as metadata.
   ['grpc-accept-encoding', FieldKind.transport],
   ['accept-encoding', FieldKind.transport],
   // RFC 9113, 8.2.2
@@ -60,7 +60,7 @@ const validName = /^[!#$%&'*+\-.^_`|~0-9a-z]+$/
 // eslint-disable-next-line no-control-regex
 const invalidValue = /[\0\r\n]|^[ \t]|[ \t]$/
 
-/** Makes a field of what a peer sent, which may be anything. */
+/** Creates and classifies a field. The input may be untrusted. */
 export function createField(name: string, value: string): Field {
   return { name, value, kind: kindOf(name, value) }
 }
@@ -73,17 +73,19 @@ function kindOf(name: string, value: string): FieldKind {
   return validName.test(name) ? FieldKind.other : FieldKind.forbidden
 }
 
-/** Whether the application may have it sent: printable ASCII, and no name with a meaning here. */
+/**
+ * Whether a field is valid application metadata: an unreserved name and a printable ASCII value.
+ */
 export function isMetadata(name: string, value: string): boolean {
   return kindOf(name, value) === FieldKind.other && /^[ -~]*$/.test(value)
 }
 
-/** What one field counts in a table or a list (RFC 7541, 4.1). */
+/** A field's size in a table or a list (RFC 7541, 4.1). */
 export function fieldSize({ name, value }: Field): number {
   return name.length + value.length + 32
 }
 
-/** Whether it is one of those that come before all others and belong to HTTP/2 itself. */
+/** Whether the kind is a pseudo-header. */
 export function isPseudo(kind: FieldKind): boolean {
   return kind >= FieldKind.method && kind <= FieldKind.unknownPseudo
 }

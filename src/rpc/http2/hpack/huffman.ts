@@ -1,7 +1,7 @@
 /**
- * Bits of the code of each byte (RFC 7541, appendix B). The code is canonical: codes of one length
- * are consecutive in the order of their bytes, so that lengths say all. The end-of-string symbol is
- * the last code of all, 30 ones; it may only appear as padding.
+ * The code length of each byte, in bits (RFC 7541, appendix B). The code is canonical, so the
+ * lengths determine it. The end-of-string symbol is the last code, 30 ones, and may appear only as
+ * padding.
  */
 const lengths = [
   13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28, 28, 28, 28, 28, 28, 28, 30, 28,
@@ -33,7 +33,7 @@ interface Node {
   readonly id: number
   /** What a 0 and a 1 lead to: a node, a whole byte, or nothing. */
   readonly branches: (Node | number | undefined)[]
-  /** The bits so far are ones only and at most seven: what a string may end with. */
+  /** Whether the bits so far are valid padding: at most seven, all ones. */
   readonly padding: boolean
 }
 
@@ -72,16 +72,16 @@ function inner(node: Node, branch: number, add: () => Node): Node {
 const UNKNOWN = -2
 const INVALID = -1
 
-/** What strings are decoded by, eight bits a step; a step is `node << 8 | bits`. */
+/** The decoding table, which consumes eight bits per step. Its index is `node << 8 | bits`. */
 interface Steps {
   readonly nodes: readonly Node[]
-  /** The node that a step leads to: found out at first use. */
+  /** The node that a step leads to, computed on first use. */
   readonly next: Int16Array
-  /** The bytes that become whole in it. */
+  /** The bytes that a step emits. */
   readonly texts: string[]
 }
 
-/** Made for the first string: a short command often sees none, and would feel it. */
+/** Built on first use, to spare short commands the startup cost. */
 let steps: Steps | undefined
 
 function makeSteps(): Steps {
@@ -106,7 +106,7 @@ function explore({ nodes, next, texts }: Steps, step: number): number {
   return (next[step] = node?.id ?? INVALID)
 }
 
-/** Decodes a string to latin1; undefined when it is no Huffman code or wrongly padded. */
+/** Decodes a string to latin1. Returns undefined for an invalid code or padding. */
 export function huffmanDecode(bytes: Uint8Array, start: number, end: number): string | undefined {
   const known = (steps ??= makeSteps())
   const { nodes, next, texts } = known

@@ -1,8 +1,8 @@
 import type { HeaderBlock } from '../frames/header-block.ts'
 
 /**
- * A longer block is not remembered. A reference to a table is a byte; some clients, as nghttp2's,
- * spell out the path and the body's length each time.
+ * Longer blocks are not cached. A table reference takes one byte, but some clients, such as
+ * nghttp2, send the path and content length as literals every time.
  */
 const BLOCK_BYTES_MAX = 64
 const BLOCKS_MAX = 64
@@ -13,8 +13,9 @@ interface Known {
 }
 
 /**
- * Blocks that leave the tables as they are, by their bytes: while nothing else changes those, equal
- * bytes say the same. Nearly all requests of a client that has said its fields once are such.
+ * Caches decoded blocks that do not modify the dynamic table, keyed by their bytes. Equal bytes
+ * decode alike until the table changes. After a client's first requests nearly every block is a
+ * hit.
  */
 export class KnownBlocks {
   readonly #blocks = new Map<number, Known>()
@@ -28,12 +29,12 @@ export class KnownBlocks {
   add(bytes: Uint8Array, start: number, end: number, block: HeaderBlock): void {
     if (end - start > BLOCK_BYTES_MAX) return
     if (this.#blocks.size >= BLOCKS_MAX) this.#blocks.clear()
-    // A Buffer's own `slice` copies nothing, and would keep all that was read with it.
+    // Copied, because `Buffer.slice` would keep the whole read buffer alive.
     const own = new Uint8Array(bytes.subarray(start, end))
     this.#blocks.set(hashOf(bytes, start, end), { bytes: own, block })
   }
 
-  /** A table has changed. */
+  /** Must be called when the dynamic table changes. */
   clear(): void {
     if (this.#blocks.size > 0) this.#blocks.clear()
   }

@@ -65,7 +65,7 @@ via
 www-authenticate
 `
 
-/** The fields that both sides know without a word: `staticFields[index - 1]`. */
+/** The HPACK static table. Look up with `staticFields[index - 1]`. */
 export const staticFields: readonly Field[] = text
   .trim()
   .split('\n')

@@ -5,7 +5,7 @@ import { percentDecode } from '../grpc-text.ts'
 import { FieldKind, type Field } from '../hpack/field.ts'
 import { metadataOf } from '../metadata.ts'
 
-/** How a call ended whose stream was reset. */
+/** The error of a call whose stream was reset. */
 export function resetError(code: number, byPeer: boolean): RpcError {
   if (!byPeer && code === Http2Code.cancel) return new RpcError('Unavailable', 'connection lost')
   if (!byPeer) return new RpcError('Internal', 'the answer breaks the rules of HTTP/2')
@@ -24,12 +24,12 @@ export function resetError(code: number, byPeer: boolean): RpcError {
   }
 }
 
-/** A call of which the server surely did nothing. */
+/** The error of a call that the server provably did not process. */
 export function unprocessed(text: string): RpcError {
   return new RpcError('Unavailable', text, { neverSent: true })
 }
 
-/** How a call ended whose stream ended as it should; undefined: well. */
+/** The error of a call whose stream ended normally, or undefined for OK. */
 export function endError(call: ClientCall): RpcError | undefined {
   const { trailers } = call
   const error = call.headed ? call.httpError : httpError(trailers)
@@ -38,7 +38,7 @@ export function endError(call: ClientCall): RpcError | undefined {
     return error ?? new RpcError('Unavailable', 'connection lost: the call ended without a status')
   }
   if (status === '0') return undefined
-  // As grpc-go reads it: a status in another form is none, and is surely not OK.
+  // As in grpc-go, a non-numeric status is an error.
   if (!/^\d+$/.test(status)) return new RpcError('Internal', `malformed grpc-status: ${status}`)
   if (Number(status) === 0) return undefined
   const message = trailers.find(({ kind }) => kind === FieldKind.grpcMessage)?.value ?? ''
@@ -57,7 +57,7 @@ const httpCodes: ReadonlyMap<string, StatusName> = new Map([
   ['504', 'Unavailable'],
 ])
 
-/** What an answer means that does not begin as gRPC's do. */
+/** The error for response headers that are not gRPC's, or undefined if they are. */
 export function httpError(fields: readonly Field[]): RpcError | undefined {
   const status = fields.find(({ kind }) => kind === FieldKind.status)?.value
   const type = fields.find(({ kind }) => kind === FieldKind.contentType)?.value

@@ -1,10 +1,10 @@
-/** What the heads of one connection's open calls may take. */
+/** The limit for the headers of one connection's open calls. */
 const CONNECTION_BYTES_MAX = 256 * 1024 * 1024
-/** What they may take on all connections, before those that have much get no more calls. */
+/** Above this total for the server, each connection is limited to `SMALL_BYTES`. */
 const SERVER_BYTES_MAX = 512 * 1024 * 1024
-/** What a connection may have in any case. */
+/** The allowance that every connection keeps. */
 const SMALL_BYTES = 4 * 1024 * 1024
-/** What an open call takes beside its fields. */
+/** The overhead of an open call, beyond its header fields. */
 const CALL_BYTES = 4096
 
 /** Bytes on all connections of a server. */
@@ -13,8 +13,8 @@ export interface HeadTotal {
 }
 
 /**
- * What the open calls of one connection take by being open: calls that are begun and never ended
- * would otherwise fill the memory with their metadata.
+ * Bounds the memory of one connection's open calls. Calls that never end could otherwise fill the
+ * heap with their metadata.
  */
 export class HeadBudget {
   readonly #all: HeadTotal
@@ -24,7 +24,7 @@ export class HeadBudget {
     this.#all = all
   }
 
-  /** Whether one more call may be opened, with a head of so many bytes: it counts then. */
+  /** Charges a new call with `headBytes` of headers. Returns false if the budget is exhausted. */
   take(headBytes: number): boolean {
     const max = this.#all.bytes > SERVER_BYTES_MAX ? SMALL_BYTES : CONNECTION_BYTES_MAX
     if (this.#bytes > max) return false
@@ -32,12 +32,12 @@ export class HeadBudget {
     return true
   }
 
-  /** That call is over. */
+  /** Releases a call's charge. */
   give(headBytes: number): void {
     this.#change(-headBytes - CALL_BYTES)
   }
 
-  /** The connection is over. */
+  /** Releases all the connection's charges. */
   close(): void {
     this.#change(-this.#bytes)
   }

@@ -9,12 +9,12 @@ import type { RequestHead } from '../frames/header-block.ts'
 import { FieldKind, isPseudo, type Field } from '../hpack/field.ts'
 import type { PlainExchange, ServerCall } from './server-call.ts'
 
-/** What is of one hop only, and of HTTP/1. */
+/** HTTP/1 hop-by-hop headers, which HTTP/2 forbids. */
 const HOP_FIELDS = new Set(['connection', 'keep-alive', 'transfer-encoding', 'upgrade'])
 
 /**
- * Passes a request on as HTTP/1, over a pair of streams in memory: one who serves that serves both.
- * Few ask so: browsers and curl, over TLS.
+ * Relays an HTTP/2 request to the HTTP/1 handler over an in-memory stream pair, so that one handler
+ * serves both. Only browsers and curl over TLS take this path.
  */
 export class Http1Relay implements PlainExchange {
   readonly #connection: Connection<ServerCall>
@@ -32,7 +32,7 @@ export class Http1Relay implements PlainExchange {
     this.#stream = stream
     const [near, far] = duplexPair()
     near.once('close', () => far.destroy())
-    // Neither tells the other by itself that an answer broke off.
+    // A duplex pair does not propagate an aborted response by itself.
     far.once('close', () => {
       if (!far.writableFinished) near.destroy()
     })
@@ -42,7 +42,7 @@ export class Http1Relay implements PlainExchange {
     try {
       this.#request = request({ ...way, method, path, headers })
     } catch (error) {
-      // A path or a value that HTTP/1 cannot say.
+      // The path or a header value is invalid in HTTP/1.
       throw new StreamError('protocolError', errorText(error), stream.id)
     }
     this.#request.on('response', (response) => this.#answer(response))
@@ -52,7 +52,7 @@ export class Http1Relay implements PlainExchange {
 
   onData(bytes: Buffer): void {
     this.#request.write(Buffer.from(bytes))
-    // Whoever reads it has stopped to.
+    // The handler has stopped reading the body.
     if (this.#request.writableLength > connectionWindowBytes) this.#fail()
   }
 
@@ -88,7 +88,7 @@ export class Http1Relay implements PlainExchange {
   #end(): void {
     this.#connection.writer.dataEnd(this.#stream.id)
     this.#connection.localEnd(this.#stream)
-    // A caller that is still sending shall stop.
+    // Stop a client that is still sending.
     this.#connection.reset(this.#stream, 'noError')
   }
 

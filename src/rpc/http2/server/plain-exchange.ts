@@ -4,20 +4,20 @@ import type { RequestHead } from '../frames/header-block.ts'
 import { Http1Relay } from './http1-relay.ts'
 import type { PlainExchange, ServerCall } from './server-call.ts'
 
-/** What is served at an address: calls by their paths, and perhaps HTTP/1. */
+/** A server's gRPC routes and its optional HTTP/1 handler. */
 interface Served {
   readonly routes: ReadonlyMap<string, unknown>
   readonly options: Pick<ServerOptions, 'onHttp1'>
 }
 
-/** Has a request answered by whoever serves HTTP/1, or told that gRPC is spoken at its path. */
+/** Relays a non-gRPC request to the HTTP/1 handler. Refuses it at a gRPC path or without one. */
 export function answerPlainly(
   connection: Connection<ServerCall>,
   stream: ServerCall,
   head: RequestHead,
   { options: { onHttp1 }, routes }: Served,
 ): PlainExchange {
-  // For gRPC it is over.
+  // Keeps the gRPC code from handling the stream.
   stream.ended = true
   if (onHttp1 !== undefined && !routes.has(head.path))
     return new Http1Relay(connection, stream, head, onHttp1)

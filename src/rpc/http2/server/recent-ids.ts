@@ -1,7 +1,7 @@
-/** So many ids are remembered, the newest. */
+/** The number of ids kept. */
 const KEPT = 2048
 
-/** Ids of streams we have reset: what was on the way then is no fault of the peer's. */
+/** The streams that this side reset recently. Frames still in flight for them are not errors. */
 export class RecentIds {
   readonly #ids = new Set<number>()
 

@@ -7,7 +7,7 @@ import type { HeaderBlock, RequestHead } from '../frames/header-block.ts'
 import { FieldKind, isPseudo } from '../hpack/field.ts'
 import { sayAuthority } from '../client/authority.ts'
 
-/** What a request's header block says, checked (RFC 9113, 8.3.1). Throws StreamError. */
+/** Parses and validates a request's header block (RFC 9113, 8.3.1). Throws StreamError. */
 export function requestHead(id: number, block: HeaderBlock): RequestHead {
   sayAuthority?.(block.fields)
   block.request ??= readRequestHead(id, block)

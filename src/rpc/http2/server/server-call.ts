@@ -21,24 +21,24 @@ export interface PlainExchange {
   onGone(): void
 }
 
-/** What becomes of a call: it is served, or refused before any message. */
+/** A call's handler, or the error that refuses it before any message. */
 export type CallRoute = Route | { readonly type: 'refused'; readonly error: RpcError }
 
 /** What a call needs of the connection that carries it. */
 export interface CallCarrier {
   readonly peer: string
   readonly commonName: string | undefined
-  /** Sends one reply; with the head of the answer, where that has not been sent. */
+  /** Sends one reply, preceded by the response headers if they are still unsent. */
   sendReply(call: ServerCall, reply: Uint8Array): void
-  /** The same for one that is not encoded yet. Throws RpcError where it has no wire form. */
+  /** Like `sendReply`, but encodes the reply. Throws RpcError if encoding fails. */
   encodeReply(call: ServerCall, reply: unknown): void
-  /** A unary handler has come to its reply. */
+  /** Completes a unary call with its handler's reply. */
   answer(call: ServerCall, reply: unknown): void
   /** A handler has failed. */
   fail(call: ServerCall, error: unknown): void
 }
 
-/** One call, as its handler sees it and as its connection moves it. */
+/** One server call: the handler's context and the connection's stream state. */
 export class ServerCall
   extends Stream
   implements CallContext, ReplySink<unknown>, Listener<unknown>
@@ -52,18 +52,18 @@ export class ServerCall
   /** A unary call's one message, and whether it has come. */
   request: unknown = undefined
   requested = false
-  /** The head of the answer has been sent. */
+  /** Whether the response headers have been sent. */
   headed = false
-  /** The status has been decided, whether it has left or not. */
+  /** Whether the status is decided. It may not have been sent yet. */
   ended = false
   /** A reply in pieces has begun, and its last piece has not been queued. */
   inMessage = false
-  /** Bytes that the peer may send again once less waits here. */
+  /** Window credit held back until the handler catches up. */
   withheld = 0
-  /** Of a request that is no call: who answers it. */
+  /** The handler of a request that is not gRPC. */
   plain: PlainExchange | undefined = undefined
   deadline: NodeJS.Timeout | undefined = undefined
-  /** Told why nobody waits any more; costs less than a listener of `signal`. */
+  /** Called with the abort reason. Cheaper than a listener on `signal`. */
   onAbort: ((reason: RpcError) => void) | undefined = undefined
   readonly #carrier: CallCarrier
   #aborter: AbortController | undefined
@@ -95,7 +95,7 @@ export class ServerCall
     return this.#carrier.commonName
   }
 
-  /** Made when it is first asked for: most calls end before anybody does. */
+  /** Created lazily, because most calls never use it. */
   get signal(): AbortSignal {
     if (this.#aborter === undefined) {
       this.#aborter = new AbortController()
@@ -140,7 +140,7 @@ export class ServerCall
     return new Promise((resolve) => (this.#waiters ??= []).push(resolve))
   }
 
-  /** Lets those go on who wait for room, once half of it is free or the call is over. */
+  /** Resolves `drained()` once the queue is down to half its limit or the call has ended. */
   wake(): void {
     const waiters = this.#waiters
     if (waiters === undefined) return
@@ -150,7 +150,7 @@ export class ServerCall
     for (const wake of waiters) wake()
   }
 
-  /** Tells the handler that nobody waits for it any more. */
+  /** Aborts the handler and drops its unread requests. */
   abort(reason: RpcError): void {
     this.#reason ??= reason
     this.onAbort?.(reason)

@@ -33,9 +33,9 @@ import { streamsAllowed } from '../frames/settings.ts'
 import { StallWatch } from './stall-watch.ts'
 import { answerHead, errorHead, sharedAnswer, statusFields, statusOk } from '../status-fields.ts'
 
-/** Room for a head or trailers of constants, and for an error that is shared. */
+/** Enough for constant headers or trailers, and for a shared error. */
 const SMALL_BLOCK_BYTES = 200
-/** Requests that are no calls, at once: each takes an exchange of HTTP/1, and browsers make few. */
+/** The limit on concurrent non-gRPC requests. Each needs an HTTP/1 relay, and browsers make few. */
 const PLAIN_MAX = 100
 
 /** One client's connection: its calls and their handlers. */
@@ -50,7 +50,7 @@ export class ServerConnection
   readonly #pings: PingPolicy
   /** Handlers that have not returned, also those whose caller is gone. */
   #running = 0
-  /** Requests that are no calls and have not ended. */
+  /** The number of open non-gRPC requests. */
   #plain = 0
   readonly #heads: HeadBudget
   readonly #received = new ReceiveBudget(connectionBufferBytesMax)
@@ -79,13 +79,13 @@ export class ServerConnection
     this.#stalls = new StallWatch(this.#connection, this.#keepalive)
   }
 
-  /** How many bytes of long answers the caller has taken in. */
+  /** A progress counter: queued reply bytes that have left the socket. */
   get sentBytes(): number {
     const { flow, socket } = this.#connection
     return flow.sentBytes - socket.writableLength
   }
 
-  /** No new calls; the connection ends when the last one does. */
+  /** Refuses new calls and closes the connection after the last open one. */
   goAway(): void {
     this.#connection.sayGoaway('noError')
     this.#endWhenIdle()
@@ -93,7 +93,7 @@ export class ServerConnection
 
   close(): void {
     this.#connection.close('the server stops')
-    // It may have been over before, with its last answer on the way.
+    // The connection may have closed earlier and still be flushing its last reply.
     this.#connection.socket.destroy()
   }
 
@@ -227,13 +227,13 @@ export class ServerConnection
       this.#received.take(cost)
       call.requests?.push(request, cost)
     } else if (call.requested) {
-      // grpc-go reads one message and then wants the end.
+      // grpc-go expects the end of the stream after one message.
       throw new RpcError('Internal', 'cardinality violation: more than one request')
     } else {
       call.requested = true
       const isUnary = route.type === 'unary'
-      // A unary call waits for its end, which nearly always comes with the message: whoever is
-      // answered before has to be reset.
+      // A unary call waits for END_STREAM, which nearly always comes with the message. Answering
+      // earlier would require resetting the stream.
       if (isUnary && !call.remoteEnded) return this.#reader.keep(call, bytes, start, end)
       const request = decodeRequest(codec, isUnary, bytes, start, end)
       if (isUnary) call.request = request
@@ -262,7 +262,7 @@ export class ServerConnection
     this.#run(call, () => route.handler(requests, call, call))
   }
 
-  /** A request has been taken by its handler: the peer may send more. */
+  /** The handler has consumed a request, so the receive window can reopen. */
   #taken(call: ServerCall, bytes: number): void {
     this.#received.give(bytes)
     if (call.withheld === 0 || (call.requests?.bytes ?? 0) > streamWindowBytes / 4) return
@@ -304,7 +304,7 @@ export class ServerConnection
     this.#finish(call, error)
   }
 
-  /** The handler has returned: what it left unread nobody will read. */
+  /** Drops the unread requests of a handler that has returned. */
   #returned(call: ServerCall): void {
     this.#running -= 1
     call.requests?.end()
@@ -328,7 +328,7 @@ export class ServerConnection
     )
   }
 
-  /** The caller's own fault: answered at once, whatever the handler does. */
+  /** Fails a call for a client error at once, regardless of the handler. */
   #refuse(call: ServerCall, error: RpcError): void {
     this.#finish(call, error)
     call.abort(error)
@@ -336,13 +336,13 @@ export class ServerConnection
 
   #late(call: ServerCall): void {
     const error = new RpcError('DeadlineExceeded', 'context deadline exceeded')
-    // What still waits for the caller's windows may wait for ever, and a status behind it.
+    // Data blocked by flow control might never leave, and the status would be stuck behind it.
     if (call.queuedBytes > 0) this.#connection.reset(call, 'cancel')
     this.#finish(call, error)
     call.abort(error)
   }
 
-  /** Decides the status of a call; it leaves after what waits on it. */
+  /** Decides a call's status, which is sent after the queued replies. */
   #finish(call: ServerCall, error: unknown): void {
     if (call.ended) return
     this.#ended(call)
@@ -379,7 +379,7 @@ export class ServerConnection
     }
     this.#pings.said()
     this.#connection.localEnd(call)
-    // A caller that is still sending shall stop.
+    // Stop a client that is still sending.
     if (!call.closed) this.#connection.reset(call, 'noError')
   }
 

@@ -3,7 +3,7 @@ import type { Connection } from '../connection.ts'
 import { PREFACE } from '../frames/frames.ts'
 import type { ServerCall } from './server-call.ts'
 
-/** What one client sends, as it takes its turns with what all others send. */
+/** One client's input, scheduled by `ReadTurns`. It checks and strips the preface. */
 export class ServerInput implements TurnReader<Buffer> {
   readonly #connection: Connection<ServerCall>
   /** Bytes of the preface that have come. */

@@ -8,7 +8,7 @@ import type { HeadTotal } from './head-budget.ts'
 import type { RequestHead } from '../frames/header-block.ts'
 import type { CallRoute } from './server-call.ts'
 
-/** Of a request that is no call. */
+/** The route of a request that is not gRPC. */
 export const noGrpc: CallRoute = {
   type: 'refused',
   error: new RpcError('Unimplemented', 'no gRPC'),
@@ -22,11 +22,11 @@ export interface ServerShare {
   readonly held: HeldBytes
   readonly heads: HeadTotal
   readonly reads: ReadTurns<Buffer>
-  /** Hears how much waited for a client whose connection has ended. */
+  /** Receives the number of bytes that were still queued when a connection closed. */
   readonly onUnread?: ((bytes: number) => void) | undefined
 }
 
-/** Who serves a call with that head, or why nobody does. */
+/** Finds a request's route, or the error that refuses it. */
 export function routeOf(head: RequestHead, { routes, services }: ServerShare): CallRoute {
   const { isGrpc, path, refusal } = head
   if (!isGrpc) return noGrpc

@@ -19,7 +19,7 @@ export class Http2Server implements RpcServer {
   #closing: Promise<void> | undefined
   #onIdle: (() => void) | undefined
 
-  /** Serves `routes`, which are of `services`; `onUnread` is as `ServerShare` has it. */
+  /** Serves `routes`, which belong to `services`. See `ServerShare` for `onUnread`. */
   constructor(
     routes: ReadonlyMap<string, Route>,
     services: ReadonlySet<string>,
@@ -53,7 +53,7 @@ export class Http2Server implements RpcServer {
     this.#traffic.add(socket)
     const connection = new ServerConnection(socket, this.#share)
     this.#connections.add(connection)
-    // A connection may be over before its last answer has left.
+    // Wait for the socket: a closed connection may still be flushing its last reply.
     socket.once('close', () => {
       this.#connections.delete(connection)
       if (this.#connections.size === 0) this.#onIdle?.()
@@ -74,8 +74,8 @@ export class Http2Server implements RpcServer {
   }
 
   /**
-   * Cuts the connections that still have calls after `graceMs`. Who is in the midst of a long
-   * answer and takes it in gets more time: with watches alone nobody would have to wait.
+   * Closes the connections that still have calls after `graceMs`. One that is making progress on a
+   * large reply gets up to `longAnswerMs`. Idle watches get no extra time.
    */
   #cutAfter(graceMs: number): NodeJS.Timeout {
     const sent = new Map<ServerConnection, number>()

@@ -2,7 +2,7 @@ import { connectionQueueBytesMax } from '../../limits.ts'
 import type { Http2CodeName } from '../errors.ts'
 import type { Keepalive } from '../client/keepalive.ts'
 
-/** What it looks at of a connection. */
+/** The connection state that the watch reads. */
 interface Watched {
   readonly settled: boolean
   readonly halfRead: boolean
@@ -12,11 +12,11 @@ interface Watched {
   fail(code: Http2CodeName, text: string): void
 }
 
-/** Finds out whether a peer has stopped in the middle of something that holds our memory. */
+/** Detects a peer that has stalled while it holds server memory. */
 export class StallWatch {
   readonly #connection: Watched
   readonly #keepalive: Pick<Keepalive, 'hurry'>
-  /** How far each side had come at the last look, where it was in the middle of something. */
+  /** Progress counters at the last check, or undefined if nothing was pending. */
   #halfReadAt: number | undefined
   #silentAt: number | undefined
   #stuckAt: number | undefined
@@ -26,13 +26,13 @@ export class StallWatch {
     this.#keepalive = keepalive
   }
 
-  /** To be called now and then: a peer that is still where it was at the last time goes. */
+  /** Called periodically. Disconnects a peer that has made no progress since the last call. */
   look(): void {
     const { settled, halfRead, wholeCount, flow, unread } = this.#connection
     const halfReadAt = halfRead || !settled ? wholeCount : undefined
     const silentAt = unread.bytes > 0 ? wholeCount + flow.sentBytes : undefined
     const stuckAt = flow.queuedBytes > connectionQueueBytesMax ? flow.sentBytes : undefined
-    // Pings may come hours apart (etcd), and what waits for a peer that is gone would wait as long.
+    // etcd's ping interval is hours, too long to hold queued data for a dead peer.
     if (silentAt !== undefined && silentAt === this.#silentAt) this.#keepalive.hurry()
     if (halfReadAt !== undefined && halfReadAt === this.#halfReadAt) {
       this.#connection.fail('settingsTimeout', 'too slow')

@@ -1,4 +1,4 @@
-/** Lets so many things a second happen, and a burst of some more. */
+/** A rate limiter that allows `perSecond` events, in bursts of up to `burst`. */
 export class TokenBucket {
   readonly #burst: number
   readonly #perSecond: number
@@ -11,7 +11,7 @@ export class TokenBucket {
     this.#tokens = burst
   }
 
-  /** False when there were too many. */
+  /** Takes a token. Returns false if none is left. */
   take(): boolean {
     this.#fill()
     if (this.#tokens < 1) return false
