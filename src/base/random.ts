@@ -57,6 +57,6 @@ export function chance(random: Random, rate: number): boolean {
 /** One of `items`, which must not be empty. */
 export function pick<Item>(random: Random, items: readonly Item[]): Item {
   const item = items[random.below(items.length)]
-  assert(item !== undefined, 'something can be picked')
+  assert(item !== undefined, 'the list to pick from is not empty')
   return item
 }

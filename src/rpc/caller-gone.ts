@@ -20,17 +20,17 @@ let left = CALLS_A_TURN
  * Aborts a call's handler, at once or in a later turn if this turn's quota is used up. One lost
  * connection can end thousands of calls, and aborting them together would block the event loop.
  */
-export function tellGone(call: AbortableCall, reason: RpcError): void {
-  if (left === CALLS_A_TURN) setImmediate(tellMore)
+export function abortPaced(call: AbortableCall, reason: RpcError): void {
+  if (left === CALLS_A_TURN) setImmediate(abortMore)
   if (left === 0) return waiting.push({ call, reason })
   left -= 1
   call.abort(reason)
 }
 
-function tellMore(): void {
+function abortMore(): void {
   left = CALLS_A_TURN
   while (left > 0 && waiting.length > 0) {
     const next = waiting.shift()
-    if (next !== undefined) tellGone(next.call, next.reason)
+    if (next !== undefined) abortPaced(next.call, next.reason)
   }
 }

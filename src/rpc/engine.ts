@@ -2,7 +2,7 @@ import type { Duplex } from 'node:stream'
 import type { Encodable } from '../proto/generated/messages.ts'
 import type { Method } from '../proto/index.ts'
 import type { ServiceTable } from './handler.ts'
-import type { ClientTls, DoorEvent, ServerTls } from './tls/options.ts'
+import type { ClientTls, AcceptorEvent, ServerTls } from './tls/options.ts'
 
 /** Server-side limits of one engine. */
 export interface ServerOptions {
@@ -29,7 +29,7 @@ export interface ServerOptions {
   /** Required for `https:` and `unixs:` URLs. */
   readonly tls?: ServerTls
   /** Reports connections refused before their first request, and certificate reloads. */
-  readonly onDoor?: (event: DoorEvent) => void
+  readonly onAcceptorEvent?: (event: AcceptorEvent) => void
 }
 
 /** Bytes sent to and received from clients. */

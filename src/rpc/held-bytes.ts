@@ -29,8 +29,8 @@ export class HeldBytes {
     else this.#holdings.add(holding)
     if (count <= 0) return
     while (this.#bytes > this.#bytesMax) {
-      const [stillest] = this.#holdings
-      stillest?.letGo()
+      const [stalest] = this.#holdings
+      stalest?.letGo()
     }
   }
 

@@ -59,7 +59,7 @@ export class RpcError extends KeelsonError<StatusName> {
  * An error for a status received from the other side. It has no stack, which would only show a
  * socket event and, in a flood of refusals, cost more than the calls.
  */
-export function toldError(
+export function receivedError(
   code: StatusName,
   message: string,
   trailers: ReadonlyMap<string, string>,

@@ -6,7 +6,7 @@ import t, { type Test } from 'tap'
 import { SILENT_LOG } from '../../src/base/index.ts'
 import { serveControlSocket } from '../../src/cli/local/control-socket.ts'
 import { serveDebugSocket, switchable } from '../../src/member/index.ts'
-import { FrontDoor } from '../../src/rpc/index.ts'
+import { Acceptor } from '../../src/rpc/index.ts'
 import type { LocalCluster } from '../../src/member/supervisor/index.ts'
 import { temporaryDir } from '../cluster/processes.ts'
 import { MemoryLog } from '../raft/core/memory-log.ts'
@@ -97,13 +97,15 @@ async function clientHello(): Promise<Buffer> {
 void t.test('TLS', async (t) => {
   const { server: files } = await makeCertificates()
   const hello = await clientHello()
-  const door = new FrontDoor({ tls: files, onDoor: () => {} }, (socket) => socket.destroy())
+  const acceptor = new Acceptor({ tls: files, onAcceptorEvent: () => {} }, (socket) =>
+    socket.destroy(),
+  )
   // A port would be taken for a minute after each of them.
   const path = join(temporaryDir(t), 'tls.sock')
-  await door.listen(`unixs://${path}`)
+  await acceptor.listen(`unixs://${path}`)
   const plain = [Buffer.from('GET / HTTP/1.1\r\n\r\n'), Buffer.from('PRI * HTTP/2.0\r\n\r\n')]
   // An alert, or a handshake.
   // eslint-disable-next-line no-control-regex
   await judge(t, path, [hello, hello, hello, ...plain], /^[\x15\x16]\x03/)
-  door.close()
+  acceptor.close()
 })

@@ -308,7 +308,7 @@ t.test('a thread that dies is told once, and to who waits for it', async (t) => 
   const thread = new ConnectionThread((error) => deaths.push(error), new ReadTurns())
   thread.serve(setup, [])
   const listening = thread.listen('http://127.0.0.1:0')
-  const text = /^the thread of client connections ended: .*\/no\/Such/
+  const text = /^a client connection thread ended: .*\/no\/Such/
   await t.rejects(listening, { code: 'Internal', message: text })
   await new Promise((resolve) => setTimeout(resolve, 100))
   t.equal(deaths.length, 1)

@@ -9,7 +9,7 @@ import { grpcJsEngine } from '../../src/rpc/grpc-js/index.ts'
 import { http2Engine } from '../../src/rpc/http2/index.ts'
 import { handshakeMs, handshakesMax } from '../../src/rpc/limits.ts'
 import { method } from '../../src/proto/index.ts'
-import type { ClientTls, DoorEvent, RpcEngine, RpcError } from '../../src/rpc/index.ts'
+import type { ClientTls, AcceptorEvent, RpcEngine, RpcError } from '../../src/rpc/index.ts'
 import type { ServerTls } from '../../src/rpc/index.ts'
 import { makeCertificates, mutualTls, type KeyPair } from './certificates.ts'
 import { connectOptions, plainOptions, testServices, threaded, until } from './test-services.ts'
@@ -30,11 +30,11 @@ const onHttp1 = (socket: Duplex): void => {
 
 async function start(engine: RpcEngine, more: Partial<ServerTls> = {}, http1 = true) {
   const { certFile, keyFile } = serverPair
-  const events: DoorEvent[] = []
+  const events: AcceptorEvent[] = []
   const options = {
     ...plainOptions,
     tls: { certFile, keyFile, ...more },
-    onDoor: (event: DoorEvent) => void events.push(event),
+    onAcceptorEvent: (event: AcceptorEvent) => void events.push(event),
     ...(http1 ? { onHttp1 } : {}),
   }
   const server = engine.createServer(testServices().services, options)
@@ -175,12 +175,15 @@ void t.test('a certificate that is none is said at the start', (t) => {
 })
 
 /** The reasons for which clients were refused, once there are `count`. */
-async function refusals(events: readonly DoorEvent[], count: number): Promise<readonly string[]> {
+async function refusals(
+  events: readonly AcceptorEvent[],
+  count: number,
+): Promise<readonly string[]> {
   await until(() => events.length >= count)
   return reasonsOf(events)
 }
 
-function reasonsOf(events: readonly DoorEvent[]): readonly string[] {
+function reasonsOf(events: readonly AcceptorEvent[]): readonly string[] {
   return events.map((event) => (event.type === 'refused' ? event.reason : event.type))
 }
 

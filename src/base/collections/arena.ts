@@ -21,7 +21,7 @@ const NO_MEMORY = new MemoryPiece(0)
  * Sizes are in units of `unitBytes`, a multiple of 8. A block is identified by its first unit and
  * must be freed with `give`.
  */
-export class Rooms {
+export class Arena {
   readonly #unitBytes: number
   readonly #pieces: MemoryPiece[] = []
   /** Free lists by block size. */
@@ -37,27 +37,27 @@ export class Rooms {
   take(units: number): number {
     const free = this.#free.get(units)?.pop()
     if (units > PIECE_UNITS) {
-      const room = free ?? this.#pieces.length * PIECE_UNITS
-      this.#pieces[room / PIECE_UNITS] = new MemoryPiece(units * this.#unitBytes)
-      return room
+      const block = free ?? this.#pieces.length * PIECE_UNITS
+      this.#pieces[block / PIECE_UNITS] = new MemoryPiece(units * this.#unitBytes)
+      return block
     }
     return free ?? this.#takeNext(units)
   }
 
-  give(room: number, units: number): void {
-    if (units > PIECE_UNITS) this.#pieces[room / PIECE_UNITS] = NO_MEMORY
+  give(block: number, units: number): void {
+    if (units > PIECE_UNITS) this.#pieces[block / PIECE_UNITS] = NO_MEMORY
     const free = this.#free.get(units)
-    if (free === undefined) this.#free.set(units, [room])
-    else free.push(room)
+    if (free === undefined) this.#free.set(units, [block])
+    else free.push(block)
   }
 
-  pieceOf(room: number): MemoryPiece {
-    return this.#pieces[Math.floor(room / PIECE_UNITS)] as MemoryPiece
+  pieceOf(block: number): MemoryPiece {
+    return this.#pieces[Math.floor(block / PIECE_UNITS)] as MemoryPiece
   }
 
   /** A block's byte offset in its piece. */
-  startOf(room: number): number {
-    return (room % PIECE_UNITS) * this.#unitBytes
+  startOf(block: number): number {
+    return (block % PIECE_UNITS) * this.#unitBytes
   }
 
   #takeNext(units: number): number {
@@ -71,8 +71,8 @@ export class Rooms {
       this.#next = this.#pieces.length * PIECE_UNITS
       this.#pieces.push(new MemoryPiece(PIECE_UNITS * this.#unitBytes))
     }
-    const room = this.#next
+    const block = this.#next
     this.#next += units
-    return room
+    return block
   }
 }

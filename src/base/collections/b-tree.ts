@@ -2,7 +2,7 @@ import { assert } from '../assert.ts'
 import { lowerBound, upperBound } from './bounds.ts'
 import { KeyRun } from './key-run.ts'
 import { PackedKeys } from './packed-keys.ts'
-import type { Rooms } from './arena.ts'
+import type { Arena } from './arena.ts'
 
 /** The most entries or children in a node. This was the fastest value at 10k and at 300k keys. */
 const NODE_MAX = 64
@@ -51,9 +51,9 @@ export class BTree<V> {
   #weight = 0
 
   /** A large tree stores its keys in `arena` (see `createKeyArena`), which it then owns. */
-  constructor(weigh: (value: V) => number, rooms?: Rooms) {
+  constructor(weigh: (value: V) => number, arena?: Arena) {
     this.#weigh = weigh
-    this.#root = { type: 'leaf', keys: new PackedKeys(rooms), values: [] }
+    this.#root = { type: 'leaf', keys: new PackedKeys(arena), values: [] }
   }
 
   get(key: string): V | undefined {

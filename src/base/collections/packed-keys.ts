@@ -1,6 +1,6 @@
 import { assert } from '../assert.ts'
 import { bytesToLatin1, EMPTY_BYTES, latin1ToBytes, writeLatin1 } from '../bytes.ts'
-import { Rooms } from './arena.ts'
+import { Arena } from './arena.ts'
 
 /** The arena's allocation unit. */
 const UNIT_BYTES = 128
@@ -9,8 +9,8 @@ const SPARE = 5 / 4
 const NO_ENDS = new Uint32Array(0)
 
 /** Creates an arena for many {@link PackedKeys} to share. */
-export function roomsForKeys(): Rooms {
-  return new Rooms(UNIT_BYTES)
+export function createKeyArena(): Arena {
+  return new Arena(UNIT_BYTES)
 }
 
 /**
@@ -22,9 +22,9 @@ export function roomsForKeys(): Rooms {
  * owner of such an instance must call `release`.
  */
 export class PackedKeys implements Iterable<string> {
-  readonly #rooms: Rooms | undefined
+  readonly #arena: Arena | undefined
   /** The arena block and its size. `#units` is 0 if there is none. */
-  #room = 0
+  #block = 0
   #units = 0
   /** The keys start at `#bytesFrom`, with a capacity of `#bytesMax`. */
   #bytes: Uint8Array = EMPTY_BYTES
@@ -38,8 +38,8 @@ export class PackedKeys implements Iterable<string> {
   /** A lower bound on the length of the keys' common prefix, which a search compares only once. */
   #shared = 0
 
-  constructor(rooms?: Rooms) {
-    this.#rooms = rooms
+  constructor(arena?: Arena) {
+    this.#arena = arena
   }
 
   /** Packs keys that are sorted already. */
@@ -188,7 +188,7 @@ export class PackedKeys implements Iterable<string> {
 
   /** Like `slice`, but allocates in the same arena. */
   part(from: number, to = this.length): PackedKeys {
-    return this.#copy(new PackedKeys(this.#rooms), from, to)
+    return this.#copy(new PackedKeys(this.#arena), from, to)
   }
 
   /** Removes and returns the keys from `place` on. The result uses the same arena. */
@@ -218,7 +218,7 @@ export class PackedKeys implements Iterable<string> {
 
   /** Removes all keys and frees the arena block. */
   release(): void {
-    if (this.#units > 0) this.#rooms?.give(this.#room, this.#units)
+    if (this.#units > 0) this.#arena?.give(this.#block, this.#units)
     this.#units = 0
     this.#length = 0
     this.#endsMax = 0
@@ -248,7 +248,7 @@ export class PackedKeys implements Iterable<string> {
 
   #endOf(place: number): number {
     // Memory past the last key may belong to another instance.
-    assert(place >= 0 && place < this.#length, 'a key that is there is asked for')
+    assert(place >= 0 && place < this.#length, 'a key index is in range')
     return this.#ends[this.#endsFrom + place] as number
   }
 
@@ -260,13 +260,13 @@ export class PackedKeys implements Iterable<string> {
     const bytesMax = Math.max(Math.ceil(bytes * spare), this.#bytesMax)
     const ends = this.endsOf(0, this.#length)
     const records = this.bytesOf(0, this.#length)
-    const room = this.#room
+    const block = this.#block
     const units = this.#units
-    if (this.#rooms === undefined) this.#moveAlone(endsMax, bytesMax)
-    else this.#moveWithin(this.#rooms, endsMax, bytesMax)
+    if (this.#arena === undefined) this.#moveAlone(endsMax, bytesMax)
+    else this.#moveWithin(this.#arena, endsMax, bytesMax)
     this.#ends.set(ends, this.#endsFrom)
     this.#bytes.set(records, this.#bytesFrom)
-    if (units > 0) this.#rooms?.give(room, units)
+    if (units > 0) this.#arena?.give(block, units)
   }
 
   #moveAlone(endsMax: number, bytesMax: number): void {
@@ -277,11 +277,11 @@ export class PackedKeys implements Iterable<string> {
   }
 
   /** Allocates a block with the end offsets first and the keys in the remainder. */
-  #moveWithin(rooms: Rooms, endsMax: number, bytesMax: number): void {
+  #moveWithin(arena: Arena, endsMax: number, bytesMax: number): void {
     this.#units = roundUp(Math.ceil((endsMax * 4 + bytesMax) / UNIT_BYTES))
-    this.#room = rooms.take(this.#units)
-    const { bytes, words } = rooms.pieceOf(this.#room)
-    const start = rooms.startOf(this.#room)
+    this.#block = arena.take(this.#units)
+    const { bytes, words } = arena.pieceOf(this.#block)
+    const start = arena.startOf(this.#block)
     this.#ends = words
     this.#endsFrom = start / 4
     this.#endsMax = endsMax

@@ -30,8 +30,8 @@ import { LostLogError } from '../../raft/core/index.ts'
 import { damageText } from '../../raft/log/index.ts'
 import { MembershipError } from '../../state/membership/index.ts'
 import {
-  FrontDoor,
-  type DoorOptions,
+  Acceptor,
+  type AcceptorOptions,
   type RpcServer,
   type ServerOptions,
   type ServiceTable,
@@ -43,7 +43,7 @@ import { authOptions } from '../flags/auth-flags.ts'
 import { clientEngine, loadEngine } from '../server/client-engine.ts'
 import { openClientSite } from '../server/client-http.ts'
 import { surroundings } from '../server/crash-points.ts'
-import { doorOptions } from '../server/listener-options.ts'
+import { acceptorOptions } from '../server/listener-options.ts'
 import { featuresOf } from '../flags/feature-gates.ts'
 import { warnOfOpenFolders } from '../server/folder-permissions.ts'
 import { parseServerFlags } from '../flags/parse-server-flags.ts'
@@ -204,7 +204,7 @@ async function serve(
   const engine = await loadEngine(flags)
   // Early, since threads take a while to start.
   const forClients = await clientEngine(flags, engine, onFatal)
-  const door = await doorOptions(flags, 'client', dataDir, log)
+  const acceptor = await acceptorOptions(flags, 'client', dataDir, log)
   const network = switchable(await peerNetwork(flags, engine, dataDir, log))
   const around = await surroundings(process.env)
   const neverSync = flags.bool('unsafe-no-fsync')
@@ -245,17 +245,17 @@ async function serve(
   const counted = countCalls(around.services(services, member), metrics.calls)
   const clients = openClientSite(flags, counted, shown, limits.receiveBytesMax)
   opened.push({ close: async () => clients.site.close() })
-  const web = { ...door, onHttp1: clients.site.accept }
+  const web = { ...acceptor, onHttp1: clients.site.accept }
   const webUrls = flags.list('listen-client-http-urls')
   // As in etcd, the client URLs also serve HTTP/1, unless it has URLs of its own.
   const rpc = forClients.createServer(clients.services, {
     ...limits,
-    ...(webUrls.length === 0 ? web : door),
+    ...(webUrls.length === 0 ? web : acceptor),
   })
   opened.push({ close: () => rpc.close(CLOSE_GRACE_MS) })
   if (webUrls.length > 0) opened.push(await listenForWeb(webUrls, web, log))
   for (const url of flags.list('listen-metrics-urls')) {
-    const http = await startHttpServer(url, shown, door)
+    const http = await startHttpServer(url, shown, acceptor)
     log.info('serving metrics and health', { address: http.url })
     opened.push(http)
   }
@@ -305,12 +305,14 @@ async function foundCluster(flags: ServerFlags, disk: Disk, log: Log): Promise<o
 
 async function listenForWeb(
   urls: readonly string[],
-  options: DoorOptions,
+  options: AcceptorOptions,
   log: Log,
 ): Promise<Closable> {
-  const door = new FrontDoor(options)
-  for (const url of urls) log.info('serving HTTP to clients', { address: await door.listen(url) })
-  return { close: async () => door.close() }
+  const acceptor = new Acceptor(options)
+  for (const url of urls) {
+    log.info('serving HTTP to clients', { address: await acceptor.listen(url) })
+  }
+  return { close: async () => acceptor.close() }
 }
 
 async function listenAll(rpc: RpcServer, urls: readonly string[], log: Log): Promise<void> {

@@ -1,27 +1,31 @@
 import { ThrottledLog, type Clock, type Log } from '../../base/index.ts'
 import { realClock } from '../../member/index.ts'
-import type { DoorEvent, DoorOptions } from '../../rpc/index.ts'
+import type { AcceptorEvent, AcceptorOptions } from '../../rpc/index.ts'
 import { portsCanBeShared } from './client-engine.ts'
 import type { ServerFlags } from '../flags/server-flags.ts'
 import { serverTls } from './server-tls.ts'
 
 /** How connections come in at the addresses of one side. */
-export async function doorOptions(
+export async function acceptorOptions(
   flags: ServerFlags,
   side: 'client' | 'peer',
   dataDir: string,
   log: Log,
-): Promise<DoorOptions> {
+): Promise<AcceptorOptions> {
   const tls = await serverTls(flags, side, dataDir, log)
   return {
     ...(tls === undefined ? {} : { tls }),
-    onDoor: doorLog(side, realClock, log),
+    onAcceptorEvent: acceptorLog(side, realClock, log),
     sharesPorts: flags.bool('socket-reuse-port') && portsCanBeShared(process.versions.node),
   }
 }
 
 /** Writes down who is refused at the address for clients or peers, in etcd's words. */
-function doorLog(side: 'client' | 'peer', clock: Clock, log: Log): (event: DoorEvent) => void {
+function acceptorLog(
+  side: 'client' | 'peer',
+  clock: Clock,
+  log: Log,
+): (event: AcceptorEvent) => void {
   const throttled = new ThrottledLog(clock, log)
   const refused = `rejected connection on ${side} endpoint`
   return (event) => {

@@ -3,7 +3,7 @@ import type { Log, Network } from '../../base/index.ts'
 import { parseRoutes, realClock, routed } from '../../member/index.ts'
 import type { RpcEngine } from '../../rpc/index.ts'
 import { grpcNetwork } from '../../raft/transport/index.ts'
-import { doorOptions } from './listener-options.ts'
+import { acceptorOptions } from './listener-options.ts'
 import type { ServerFlags } from '../flags/server-flags.ts'
 import { peerClientTls } from './server-tls.ts'
 
@@ -15,7 +15,7 @@ export async function peerNetwork(
   log: Log,
 ): Promise<Network> {
   const network = grpcNetwork(engine, realClock, {
-    door: await doorOptions(flags, 'peer', dataDir, log),
+    acceptor: await acceptorOptions(flags, 'peer', dataDir, log),
     tls: await peerClientTls(flags, dataDir, log),
     localAddress: localAddress(flags),
     log,

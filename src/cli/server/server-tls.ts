@@ -3,7 +3,7 @@ import type { Log } from '../../base/index.ts'
 import {
   checkCaFile,
   checkKeyPair,
-  FreshFiles,
+  ReloadingFiles,
   type ClientRules,
   type ClientTls,
 } from '../../rpc/index.ts'
@@ -195,7 +195,7 @@ export async function peerClientTls(
   // As in etcd, without a CA file a peer found by DNS must be valid for the discovery domain.
   const serverName = files.ca === '' ? flags.text('discovery-srv') : ''
   if (given.length === 0 && serverName === '') return undefined
-  const fresh = new FreshFiles(
+  const fresh = new ReloadingFiles(
     given.map(([, path]) => path),
     (contents): ClientTls => {
       const pem: Partial<typeof files> = Object.fromEntries(

@@ -1,5 +1,5 @@
 import { SILENT_LOG, ThrottledLog, type Clock, type Log, type Network } from '../../base/index.ts'
-import type { ClientTls, DoorOptions, RpcEngine, ServerOptions } from '../../rpc/index.ts'
+import type { ClientTls, AcceptorOptions, RpcEngine, ServerOptions } from '../../rpc/index.ts'
 import { GrpcPeerLink, type ChannelOpener } from './grpc-peer-link.ts'
 import {
   linkKeepaliveMs,
@@ -25,7 +25,7 @@ const serverOptions: ServerOptions = {
 /** How members authenticate each other, and where failed connections are logged. */
 export interface PeerSecurity {
   /** Options of the peer listener. */
-  readonly door?: DoorOptions
+  readonly acceptor?: AcceptorOptions
   /** The certificate to present and the CAs to trust; called before each connection. */
   readonly tls?: (() => ClientTls) | undefined
   /** The local address of outgoing connections. */
@@ -37,7 +37,7 @@ export interface PeerSecurity {
 export function grpcNetwork(
   engine: RpcEngine,
   clock: Clock,
-  { door = {}, tls, localAddress, log = SILENT_LOG }: PeerSecurity = {},
+  { acceptor = {}, tls, localAddress, log = SILENT_LOG }: PeerSecurity = {},
 ): Network {
   const throttled = new ThrottledLog(clock, log)
   const opener: ChannelOpener = {
@@ -51,7 +51,7 @@ export function grpcNetwork(
   }
   return {
     serve: async (urls, handler) => {
-      const server = engine.createServer(peerServices(handler), { ...serverOptions, ...door })
+      const server = engine.createServer(peerServices(handler), { ...serverOptions, ...acceptor })
       try {
         for (const url of urls) await server.listen(url)
       } catch (error) {

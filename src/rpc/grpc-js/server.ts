@@ -2,7 +2,7 @@ import { Server, ServerCredentials, type ServerOptions as LibraryOptions } from 
 import { constants, type ServerHttp2Session } from 'node:http2'
 import type { Socket } from 'node:net'
 import type { RpcServer, ServerOptions, Traffic } from '../engine.ts'
-import { FrontDoor } from '../listener/acceptor.ts'
+import { Acceptor } from '../listener/acceptor.ts'
 import type { ServiceTable } from '../handler.ts'
 import { connectionWindowBytes, streamWindowBytes } from '../limits.ts'
 import { PingPolicy } from '../ping-policy.ts'
@@ -25,14 +25,14 @@ import { unaryCall } from './unary-call.ts'
 export class GrpcJsServer implements RpcServer {
   readonly #server: Server
   readonly #inject: (socket: Socket) => void
-  readonly #door: FrontDoor
+  readonly #acceptor: Acceptor
   readonly #sockets = new Set<Socket>()
   readonly #traffic = new TrafficCount()
   #closing: Promise<void> | undefined
 
   constructor(services: ServiceTable, options: ServerOptions) {
     this.#server = new Server(libraryOptions(options))
-    this.#door = new FrontDoor(options, (socket) => this.#accept(socket))
+    this.#acceptor = new Acceptor(options, (socket) => this.#accept(socket))
     for (const [path, route] of routesOf(services)) register(this.#server, path, route)
     answerUnknown(this.#server, new Set(Object.keys(services)))
     // grpc-js does not report which of several addresses is in use, so Keelson listens for it.
@@ -45,7 +45,7 @@ export class GrpcJsServer implements RpcServer {
   }
 
   listen(url: string): Promise<string> {
-    return this.#door.listen(url)
+    return this.#acceptor.listen(url)
   }
 
   async traffic(): Promise<Traffic> {
@@ -65,7 +65,7 @@ export class GrpcJsServer implements RpcServer {
   }
 
   async #close(graceMs: number): Promise<void> {
-    this.#door.close()
+    this.#acceptor.close()
     const cut = setTimeout(() => this.#cut(), graceMs)
     await new Promise((resolve) => this.#server.tryShutdown(resolve))
     clearTimeout(cut)

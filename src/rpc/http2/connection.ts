@@ -51,7 +51,7 @@ export class Connection<S extends Stream> {
     this.socket = socket
     this.#server = server
     this.#events = events
-    this.unread = held.open(() => this.fail('enhanceYourCalm', 'replies that are not read'))
+    this.unread = held.open(() => this.fail('enhanceYourCalm', 'too many unread replies'))
     this.writer = new FrameWriter(socket, this.unread, () => this.flow.onRoom())
     this.flow = new SendFlow(this.writer, this.unread, (stream) => events.onDrained(stream))
     this.#reader = new FrameReader(this.#onFrame)
@@ -75,7 +75,7 @@ export class Connection<S extends Stream> {
   }
 
   /** Sends the initial SETTINGS, which must be this side's first frame. */
-  sayHello(settings: readonly SettingValue[]): void {
+  sendSettings(settings: readonly SettingValue[]): void {
     this.writer.settings([
       ...settings,
       [Setting.initialWindowSize, streamWindowBytes],
@@ -123,7 +123,7 @@ export class Connection<S extends Stream> {
   }
 
   /** Sends GOAWAY: streams above the highest one seen will not be served. */
-  sayGoaway(code: Http2CodeName, text = ''): void {
+  sendGoaway(code: Http2CodeName, text = ''): void {
     this.goingAway = true
     this.writer.goaway(this.highestPeerId, Http2Code[code], text)
   }
@@ -131,17 +131,17 @@ export class Connection<S extends Stream> {
   /** Sends GOAWAY for the peer's protocol violation and closes the connection. */
   fail(code: Http2CodeName, text: string): void {
     if (this.#closed) return
-    this.sayGoaway(code, text.slice(0, 200))
+    this.sendGoaway(code, text.slice(0, 200))
     // A peer that is not reading would never see the GOAWAY, so do not wait for it.
     this.close(text, !this.writer.full)
   }
 
-  /** Closes the connection and resets its streams. `politely` flushes pending output first. */
-  close(reason: string, politely = false): void {
+  /** Closes the connection and resets its streams. `flushFirst` still sends pending output. */
+  close(reason: string, flushFirst = false): void {
     if (this.#closed) return
     this.#closed = true
     const unreadBytes = this.flow.queuedBytes
-    if (politely) {
+    if (flushFirst) {
       this.writer.flush()
       endSoon(this.socket)
     } else this.socket.destroy()
@@ -158,11 +158,11 @@ export class Connection<S extends Stream> {
   #onFrame: OnFrame = (type, flags, id, bytes, start, end) => {
     if (this.#closed) return
     if (!this.#settled && type !== FrameType.settings) {
-      throw new ConnectionError('protocolError', 'a connection begins with settings')
+      throw new ConnectionError('protocolError', 'the first frame must be SETTINGS')
     }
     const { partial } = this.#blocks
     if (partial !== undefined && (type !== FrameType.continuation || id !== partial)) {
-      throw new ConnectionError('protocolError', 'a header block is not interrupted')
+      throw new ConnectionError('protocolError', 'expected a CONTINUATION frame')
     }
     try {
       checkFrame(type, id, end - start)
@@ -187,7 +187,7 @@ export class Connection<S extends Stream> {
       case FrameType.settings:
         return this.#onSettings(flags, bytes, start, end)
       case FrameType.pushPromise:
-        throw new ConnectionError('protocolError', 'nobody asked for a push')
+        throw new ConnectionError('protocolError', 'unexpected PUSH_PROMISE')
       case FrameType.ping:
         return this.#onPing(flags, bytes, start, end)
       case FrameType.goaway:
@@ -206,7 +206,7 @@ export class Connection<S extends Stream> {
     const length = end - start
     this.#receiveWindow -= length
     if (this.#receiveWindow < 0) {
-      throw new ConnectionError('flowControlError', 'more than the window of the connection')
+      throw new ConnectionError('flowControlError', 'connection window exceeded')
     }
     if (this.#receiveWindow < connectionWindowBytes / 2) {
       this.writer.window(0, connectionWindowBytes - this.#receiveWindow)
@@ -220,10 +220,10 @@ export class Connection<S extends Stream> {
       if (this.#isOver(id)) return
       throw new StreamError('streamClosed', 'data on a closed stream', id)
     }
-    if (stream.remoteEnded) throw new StreamError('streamClosed', 'data after the end', id)
+    if (stream.remoteEnded) throw new StreamError('streamClosed', 'DATA after END_STREAM', id)
     stream.receiveWindow -= length
     if (stream.receiveWindow < 0) {
-      throw new StreamError('flowControlError', 'more than the window of the stream', id)
+      throw new StreamError('flowControlError', 'stream window exceeded', id)
     }
     const padded = (flags & Flag.padded) !== 0
     const from = padded ? start + 1 : start
@@ -242,7 +242,7 @@ export class Connection<S extends Stream> {
     const to = padded ? end - paddingOf(bytes, start, end) : end
     let at = from
     if ((flags & Flag.priority) !== 0) {
-      if (to - at < 5) throw new ConnectionError('frameSizeError', 'a cut priority')
+      if (to - at < 5) throw new ConnectionError('frameSizeError', 'truncated priority')
       at += 5
     }
     const ended = (flags & Flag.endStream) !== 0
@@ -264,14 +264,14 @@ export class Connection<S extends Stream> {
   #onBlock(id: number, ended: boolean, block: HeaderBlock): void {
     const stream = this.streams.get(id)
     if (stream !== undefined) {
-      if (stream.remoteEnded) throw new StreamError('streamClosed', 'headers after the end', id)
+      if (stream.remoteEnded) throw new StreamError('streamClosed', 'HEADERS after END_STREAM', id)
       if (ended) this.#remoteEnd(stream)
       this.#events.onHeaders(stream, block, ended)
       return this.#forgetEnded(stream)
     }
     if (this.#isOver(id)) return
     const theirs = (id & 1) === (this.#server ? 1 : 0)
-    if (!theirs) throw new ConnectionError('protocolError', `the stream ${id} is not the peer's`)
+    if (!theirs) throw new ConnectionError('protocolError', `the peer cannot open stream ${id}`)
     if (id <= this.highestPeerId) {
       throw new ConnectionError('streamClosed', `the stream ${id} is closed`)
     }
@@ -298,7 +298,7 @@ export class Connection<S extends Stream> {
 
   #onSettings(flags: number, bytes: Buffer, start: number, end: number): void {
     if ((flags & Flag.ack) !== 0) {
-      if (end > start) throw new ConnectionError('frameSizeError', 'settings acknowledged in words')
+      if (end > start) throw new ConnectionError('frameSizeError', 'SETTINGS ack with a payload')
       return this.#countIdle()
     }
     if (this.#settled) this.#countIdle(this.#idle.settings)
@@ -353,7 +353,7 @@ export class Connection<S extends Stream> {
 
   #countIdle(allowed = this.#idle.frames): void {
     if (allowed.take()) return
-    throw new ConnectionError('enhanceYourCalm', 'too many frames that say nothing')
+    throw new ConnectionError('enhanceYourCalm', 'too many control or empty frames')
   }
 
   #streamFailed(error: StreamError): void {
@@ -371,7 +371,7 @@ export class Connection<S extends Stream> {
   #remoteEnd(stream: S): void {
     stream.remoteEnded = true
     if (stream.contentLength !== undefined && stream.contentLength !== stream.contentSeen) {
-      throw new StreamError('protocolError', 'the body is not as long as it was said', stream.id)
+      throw new StreamError('protocolError', 'the body does not match content-length', stream.id)
     }
   }
 

@@ -19,7 +19,10 @@ export class ReceiveBudget {
   /** Throws RpcError `ResourceExhausted` over the limit, which fails the calling stream. */
   take(count: number): void {
     if (this.#bytes + count > this.#bytesMax) {
-      throw new RpcError('ResourceExhausted', 'too many requests of this connection wait here')
+      throw new RpcError(
+        'ResourceExhausted',
+        'too many request bytes are queued on this connection',
+      )
     }
     this.#bytes += count
   }

@@ -125,7 +125,7 @@ export class SendFlow<S extends Stream> {
 
   /** Handles a WINDOW_UPDATE for the connection. */
   onConnectionWindow(increment: number): void {
-    if (increment === 0) throw new ConnectionError('protocolError', 'a window opens by nothing')
+    if (increment === 0) throw new ConnectionError('protocolError', 'WINDOW_UPDATE of 0')
     this.#window += increment
     if (this.#window > WINDOW_MAX) throw tooLarge()
     this.onRoom()
@@ -144,10 +144,10 @@ export class SendFlow<S extends Stream> {
   /** Handles a WINDOW_UPDATE for one stream. */
   onStreamWindow(stream: S, increment: number): void {
     const { id } = stream
-    if (increment === 0) throw new StreamError('protocolError', 'a window opens by nothing', id)
+    if (increment === 0) throw new StreamError('protocolError', 'WINDOW_UPDATE of 0', id)
     stream.sendWindow += increment
     if (stream.sendWindow > WINDOW_MAX) {
-      throw new StreamError('flowControlError', 'too large a window', id)
+      throw new StreamError('flowControlError', 'window too large', id)
     }
     this.#pump(stream)
   }
@@ -208,5 +208,5 @@ function messageHead(length: number): Buffer {
 }
 
 function tooLarge(): ConnectionError {
-  return new ConnectionError('flowControlError', 'too large a window')
+  return new ConnectionError('flowControlError', 'window too large')
 }

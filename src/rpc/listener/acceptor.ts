@@ -4,14 +4,17 @@ import { parseEndpoint } from '../endpoint-url.ts'
 import type { ServerOptions } from '../engine.ts'
 import { listenAt, type Listener } from './listener.ts'
 import { sniff } from './sniff.ts'
-import { addressOf, TlsDoor } from '../tls/tls-acceptor.ts'
+import { addressOf, TlsAcceptor } from '../tls/tls-acceptor.ts'
 import { servedEndpoint } from '../tls/options.ts'
 
 /** The server options that concern accepting connections. */
-export type DoorOptions = Pick<ServerOptions, 'onHttp1' | 'onDoor' | 'sharesPorts' | 'tls'>
+export type AcceptorOptions = Pick<
+  ServerOptions,
+  'onHttp1' | 'onAcceptorEvent' | 'sharesPorts' | 'tls'
+>
 
 /** The transports that one address accepts. */
-interface Way {
+interface Transports {
   plain: boolean
   secure: boolean
 }
@@ -20,13 +23,13 @@ interface Way {
  * Accepts a server's connections on any number of addresses. It detects each connection's protocol,
  * so that plain, TLS, HTTP/1 and HTTP/2 clients can share a port.
  */
-export class FrontDoor {
-  readonly #options: DoorOptions
+export class Acceptor {
+  readonly #options: AcceptorOptions
   readonly #accept: ((socket: Socket) => void) | undefined
-  readonly #tls: TlsDoor | undefined
+  readonly #tls: TlsAcceptor | undefined
   readonly #listeners = new Set<Listener>()
   /** Keyed both by the requested address and by the bound one. */
-  readonly #ways = new Map<string, Way & { readonly url: string }>()
+  readonly #addresses = new Map<string, Transports & { readonly url: string }>()
   /** Sockets whose protocol is not known yet. */
   readonly #unknown = new Set<Socket>()
   #closed = false
@@ -36,7 +39,7 @@ export class FrontDoor {
    * bytes put back. If one of the two is absent, the other receives all connections and reports the
    * mismatch. Throws RpcError `InvalidArgument` for an invalid certificate or key.
    */
-  constructor(options: DoorOptions, accept?: (socket: Socket) => void) {
+  constructor(options: AcceptorOptions, accept?: (socket: Socket) => void) {
     const { onHttp1, tls } = options
     this.#options = options
     this.#accept = accept
@@ -46,7 +49,7 @@ export class FrontDoor {
       ...(onHttp1 === undefined ? [] : ['http/1.1']),
     ]
     const enter = (socket: TLSSocket): void => this.#enterSecure(socket)
-    this.#tls = new TlsDoor(tls, protocols, enter, (event) => options.onDoor?.(event))
+    this.#tls = new TlsAcceptor(tls, protocols, enter, (event) => options.onAcceptorEvent?.(event))
   }
 
   /** See `RpcServer.listen`. */
@@ -55,19 +58,19 @@ export class FrontDoor {
     const { secure, ...place } = servedEndpoint(url, tls)
     if (secure) await this.#tls?.ready()
     const key = JSON.stringify(place)
-    const known = this.#ways.get(key)
+    const known = this.#addresses.get(key)
     // Plain and TLS may share an address. Binding the same kind twice fails in the kernel.
     if (known !== undefined && !(secure ? known.secure : known.plain)) {
       known[secure ? 'secure' : 'plain'] = true
       return known.url.replace(/^(http|unix)s?:/, secure ? '$1s:' : '$1:')
     }
-    const way = { plain: !secure, secure }
-    const listener = await listenAt(url, (socket) => this.#enter(socket, way), sharesPorts)
+    const transports = { plain: !secure, secure }
+    const listener = await listenAt(url, (socket) => this.#enter(socket, transports), sharesPorts)
     if (this.#closed) listener.close()
     this.#listeners.add(listener)
     const { secure: _, ...bound } = parseEndpoint(listener.url)
-    const opened = Object.assign(way, { url: listener.url })
-    for (const at of [place, bound]) this.#ways.set(JSON.stringify(at), opened)
+    const opened = Object.assign(transports, { url: listener.url })
+    for (const at of [place, bound]) this.#addresses.set(JSON.stringify(at), opened)
     return listener.url
   }
 
@@ -79,15 +82,15 @@ export class FrontDoor {
     this.#tls?.close()
   }
 
-  #enter(socket: Socket, { plain, secure }: Way): void {
+  #enter(socket: Socket, { plain, secure }: Transports): void {
     if (this.#closed) return void socket.destroy()
     // OpenSSL itself refuses bytes that are not a handshake.
     if (!plain) return this.#tls?.enter(socket)
     this.#unknown.add(socket)
     socket.once('close', () => this.#unknown.delete(socket))
-    sniff(socket, (speech) => {
+    sniff(socket, (protocol) => {
       this.#unknown.delete(socket)
-      if (speech !== 'tls') this.#serve(socket, speech === 'http2')
+      if (protocol !== 'tls') this.#serve(socket, protocol === 'http2')
       else if (secure) this.#tls?.enter(socket)
       else this.#refuse(socket, 'it speaks TLS, and this address does not')
     })
@@ -110,7 +113,12 @@ export class FrontDoor {
   }
 
   #refuse(socket: Socket, reason: string): void {
-    this.#options.onDoor?.({ type: 'refused', peer: addressOf(socket), reason, silent: false })
+    this.#options.onAcceptorEvent?.({
+      type: 'refused',
+      peer: addressOf(socket),
+      reason,
+      silent: false,
+    })
     socket.destroy()
   }
 }

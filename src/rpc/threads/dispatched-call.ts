@@ -7,7 +7,7 @@ import type { RpcError } from '../status.ts'
 import type { Origin } from './records.ts'
 
 /** A call's link to its connection thread. */
-export interface CallWay {
+export interface CallLink {
   /** Sends one reply of a stream. Returns the bytes charged to its queue. */
   sendReply(call: DispatchedCall, reply: unknown): number
   sendBytes(call: DispatchedCall, reply: Uint8Array, length: number): number
@@ -27,17 +27,17 @@ export class DispatchedCall implements CallContext, ReplySink<unknown>, Listener
   /** Whether its status has been sent. */
   ended = false
   queuedBytes = 0
-  readonly #way: CallWay
+  readonly #link: CallLink
   readonly #origin: Origin
   #aborter: AbortController | undefined
   #reason: RpcError | undefined
   #waiters: (() => void)[] | undefined
 
-  constructor(id: number, route: Route, origin: Origin, way: CallWay) {
+  constructor(id: number, route: Route, origin: Origin, link: CallLink) {
     this.id = id
     this.route = route
     this.#origin = origin
-    this.#way = way
+    this.#link = link
   }
 
   get peer(): string {
@@ -66,20 +66,20 @@ export class DispatchedCall implements CallContext, ReplySink<unknown>, Listener
   }
 
   onValue(reply: unknown): void {
-    this.#way.answer(this, reply)
+    this.#link.answer(this, reply)
   }
 
   onError(error: unknown): void {
-    this.#way.fail(this, error)
+    this.#link.fail(this, error)
   }
 
   send(reply: unknown): boolean {
-    return this.#closed ? false : this.#sent(this.#way.sendReply(this, reply))
+    return this.#closed ? false : this.#sent(this.#link.sendReply(this, reply))
   }
 
   /** A nonzero `length` marks a piece of a reply of that total size. */
   sendEncoded(reply: Uint8Array, length = 0): boolean {
-    return this.#closed ? false : this.#sent(this.#way.sendBytes(this, reply, length))
+    return this.#closed ? false : this.#sent(this.#link.sendBytes(this, reply, length))
   }
 
   drained(): Promise<void> {

@@ -6,9 +6,9 @@ import { answersAheadBytesMax, streamWindowBytes } from '../limits.ts'
 import type { TurnReader } from '../listener/read-turns.ts'
 import type { Route } from '../route.ts'
 import { RpcError } from '../status.ts'
-import { callerGone, tellGone } from '../caller-gone.ts'
+import { callerGone, abortPaced } from '../caller-gone.ts'
 import { readBatch, RECORD_BYTES } from './batch.ts'
-import { DispatchedCall, type CallWay } from './dispatched-call.ts'
+import { DispatchedCall, type CallLink } from './dispatched-call.ts'
 import type { Outbox } from './outbox.ts'
 import { Down, errorBytes, errorOf, originOf, Up, type Origin } from './records.ts'
 
@@ -22,7 +22,7 @@ interface WaitingAnswer {
 }
 
 /** Runs in the member's thread and serves the calls that one connection thread forwards. */
-export class Dispatcher implements CallWay, TurnReader<ArrayBuffer> {
+export class Dispatcher implements CallLink, TurnReader<ArrayBuffer> {
   readonly #routes: readonly Route[]
   readonly #outbox: Outbox
   readonly #origins: Origin[] = []
@@ -55,7 +55,7 @@ export class Dispatcher implements CallWay, TurnReader<ArrayBuffer> {
     this.#calls.clear()
     for (const call of calls) {
       call.ended = true
-      tellGone(call, callerGone)
+      abortPaced(call, callerGone)
     }
   }
 
@@ -72,11 +72,11 @@ export class Dispatcher implements CallWay, TurnReader<ArrayBuffer> {
   answer(call: DispatchedCall, reply: unknown): void {
     if (call.ended) return
     if (reply instanceof EncodedPieces) return this.#run(call, this.#sendPieces(call, reply))
-    if (this.#outbox.aheadBytes <= answersAheadBytesMax) this.#sayAnswer(call, reply)
+    if (this.#outbox.aheadBytes <= answersAheadBytesMax) this.#sendAnswer(call, reply)
     else this.#waiting.push({ call, reply })
   }
 
-  #sayAnswer(call: DispatchedCall, reply: unknown): void {
+  #sendAnswer(call: DispatchedCall, reply: unknown): void {
     // Skip encoding for an aborted call, such as one of a client disconnected for not reading.
     if (call.aborted) return this.#end(call)
     try {
@@ -112,7 +112,7 @@ export class Dispatcher implements CallWay, TurnReader<ArrayBuffer> {
         return this.#calls.get(id)?.requests?.end()
       case Up.abort: {
         const call = this.#calls.get(id)
-        return call && tellGone(call, errorOf(bytes.subarray(start, end)))
+        return call && abortPaced(call, errorOf(bytes.subarray(start, end)))
       }
       case Up.credit:
         return this.#calls.get(id)?.credit(first)
@@ -130,7 +130,7 @@ export class Dispatcher implements CallWay, TurnReader<ArrayBuffer> {
     this.#outbox.taken(bytes)
     while (this.#waiting.length > 0 && this.#outbox.aheadBytes <= answersAheadBytesMax) {
       const answer = this.#waiting.shift()
-      if (answer !== undefined) this.#sayAnswer(answer.call, answer.reply)
+      if (answer !== undefined) this.#sendAnswer(answer.call, answer.reply)
     }
   }
 
@@ -138,7 +138,7 @@ export class Dispatcher implements CallWay, TurnReader<ArrayBuffer> {
     const route = this.#routes[routeAt]
     const origin = this.#origins[originAt]
     assert(route !== undefined, 'a call names its route')
-    assert(origin !== undefined, 'a caller is told before its calls')
+    assert(origin !== undefined, 'an origin is defined before its calls')
     const call = new DispatchedCall(id, route, origin, this)
     this.#calls.set(id, call)
     return call

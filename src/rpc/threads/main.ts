@@ -10,7 +10,7 @@ import { Outbox } from './outbox.ts'
 import type { Order, Report, ThreadSetup } from './setup.ts'
 
 const port = parentPort
-assert(port !== null, 'the program of a thread runs in one')
+assert(port !== null, 'this module runs in a worker thread')
 port.once('message', (setup: ThreadSetup) => serve(port, setup))
 
 function serve(port: MessagePort, { paths, services, options, http1 }: ThreadSetup): void {
@@ -19,7 +19,7 @@ function serve(port: MessagePort, { paths, services, options, http1 }: ThreadSet
   const collector = new Collector()
   const ownOptions: ServerOptions = {
     ...options,
-    onDoor: (event) => port.postMessage({ type: 'door', event } satisfies Report),
+    onAcceptorEvent: (event) => port.postMessage({ type: 'acceptor', event } satisfies Report),
     ...(http1 ? { onHttp1: (socket) => forwarder.tunnel(socket) } : {}),
   }
   const server = new Http2Server(forwarder.routes, new Set(services), ownOptions, (bytes) =>

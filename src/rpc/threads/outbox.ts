@@ -6,7 +6,7 @@ import { TAKEN } from './records.ts'
 const MESSAGE_BYTES = 64 * 1024
 
 /** Acknowledgements are batched up to this many bytes. */
-const TOLD_BYTES = 256 * 1024
+const ACK_BYTES = 256 * 1024
 
 /** A message port to another thread. */
 export interface Port {
@@ -22,7 +22,7 @@ export class Outbox {
   readonly #port: Port
   #sentBytes = 0
   #takenBytes = 0
-  #untoldBytes = 0
+  #unackedBytes = 0
   #flushing = false
 
   constructor(port: Port) {
@@ -41,10 +41,10 @@ export class Outbox {
 
   /** Records that a received batch was processed, for a later acknowledgement. */
   dealtWith(bytes: number): void {
-    this.#untoldBytes += bytes
-    if (this.#untoldBytes < TOLD_BYTES) return
-    this.record(TAKEN, 0, this.#untoldBytes)
-    this.#untoldBytes = 0
+    this.#unackedBytes += bytes
+    if (this.#unackedBytes < ACK_BYTES) return
+    this.record(TAKEN, 0, this.#unackedBytes)
+    this.#unackedBytes = 0
   }
 
   /** Offers a received buffer that is no longer read for reuse. */

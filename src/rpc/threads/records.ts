@@ -1,5 +1,5 @@
 import { errorText } from '../../base/index.ts'
-import { RpcError, toldError, type StatusName } from '../status.ts'
+import { RpcError, receivedError, type StatusName } from '../status.ts'
 
 /** In either direction: acknowledges processed bytes of the other side's batches. */
 export const TAKEN = 6
@@ -78,5 +78,5 @@ export function errorOf(bytes: Uint8Array): RpcError {
     string,
     [string, string][],
   ]
-  return toldError(code, message, new Map(trailers))
+  return receivedError(code, message, new Map(trailers))
 }

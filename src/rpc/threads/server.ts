@@ -21,7 +21,7 @@ export class ThreadedServer implements RpcServer {
     services: ServiceTable,
     options: ServerOptions,
   ) {
-    const { onHttp1, onDoor, ...others } = options
+    const { onHttp1, onAcceptorEvent, ...others } = options
     // Checked here, because invalid TLS options would otherwise surface as a thread's death.
     if (options.tls !== undefined) checkTls(options.tls)
     const byPath = routesOf(services)
@@ -35,7 +35,7 @@ export class ThreadedServer implements RpcServer {
     }
     this.#threads = threads
     this.#tls = options.tls
-    for (const thread of threads) thread.serve(setup, routes, onDoor)
+    for (const thread of threads) thread.serve(setup, routes, onAcceptorEvent)
   }
 
   async listen(url: string): Promise<string> {

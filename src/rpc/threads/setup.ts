@@ -1,13 +1,13 @@
 import type { NetworkErrorCode } from '../../base/index.ts'
 import type { ServerOptions, Traffic } from '../engine.ts'
-import type { DoorEvent } from '../tls/options.ts'
+import type { AcceptorEvent } from '../tls/options.ts'
 
 /** The first message to a connection thread. */
 export interface ThreadSetup {
   /** The paths of the member's routes, in their order. */
   readonly paths: readonly string[]
   readonly services: readonly string[]
-  readonly options: Omit<ServerOptions, 'onHttp1' | 'onDoor'>
+  readonly options: Omit<ServerOptions, 'onHttp1' | 'onAcceptorEvent'>
   /** Connections that speak HTTP/1 are handed over, not refused. */
   readonly http1: boolean
 }
@@ -33,4 +33,4 @@ export type Report =
   | ListenReport
   | { readonly type: 'closed' }
   | { readonly type: 'traffic'; readonly traffic: Traffic }
-  | { readonly type: 'door'; readonly event: DoorEvent }
+  | { readonly type: 'acceptor'; readonly event: AcceptorEvent }

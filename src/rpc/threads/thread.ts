@@ -26,7 +26,7 @@ export class ConnectionThread {
   /** Pending traffic requests, in order. */
   readonly #asked: Deferred<Traffic>[] = []
   readonly #onDeath: (error: RpcError) => void
-  #onDoor: ServerOptions['onDoor']
+  #onAcceptorEvent: ServerOptions['onAcceptorEvent']
   #lastId = 0
   #closing = false
 
@@ -49,8 +49,12 @@ export class ConnectionThread {
   }
 
   /** Must be called once, before the other methods. */
-  serve(setup: ThreadSetup, routes: readonly Route[], onDoor?: ServerOptions['onDoor']): void {
-    this.#onDoor = onDoor
+  serve(
+    setup: ThreadSetup,
+    routes: readonly Route[],
+    onAcceptorEvent?: ServerOptions['onAcceptorEvent'],
+  ): void {
+    this.#onAcceptorEvent = onAcceptorEvent
     this.#dispatcher = new Dispatcher(routes, new Outbox(this.#worker))
     this.#worker.ref()
     this.#tell(setup)
@@ -94,7 +98,7 @@ export class ConnectionThread {
   #reported(report: Report): void {
     if (report.type === 'closed') this.#closed.resolve()
     else if (report.type === 'traffic') this.#asked.shift()?.resolve(report.traffic)
-    else if (report.type === 'door') this.#onDoor?.(report.event)
+    else if (report.type === 'acceptor') this.#onAcceptorEvent?.(report.event)
     else this.#listened(report)
   }
 
@@ -113,7 +117,7 @@ export class ConnectionThread {
     if (this.#closing) return
     this.#closing = true
     this.#dispatcher?.close()
-    const text = `the thread of client connections ended: ${errorText(cause)}`
+    const text = `a client connection thread ended: ${errorText(cause)}`
     const error = new RpcError('Internal', text, { cause })
     for (const listening of this.#listens.values()) listening.reject(error)
     this.#onDeath(error)

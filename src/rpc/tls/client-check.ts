@@ -18,7 +18,7 @@ export interface ClientRefusal {
 export type ClientCheck = (socket: TLSSocket) => Promise<ClientRefusal | undefined>
 
 /**
- * Builds the check for `rules`. `onChange` is called when the CRL changes, as for `FreshFiles`.
+ * Builds the check for `rules`. `onChange` is called when the CRL changes, as for `ReloadingFiles`.
  * Rejects if the CRL cannot be read.
  */
 export async function checkClients(

@@ -52,7 +52,7 @@ export interface ClientRules extends NameRules {
 }
 
 /** A refused connection or a certificate reload, for the server's log. */
-export type DoorEvent =
+export type AcceptorEvent =
   | {
       readonly type: 'refused'
       /** The client's address. */

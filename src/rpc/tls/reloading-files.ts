@@ -4,7 +4,7 @@ import { readFileSync, statSync } from 'node:fs'
  * A value built from files, and rebuilt when one of them changes. `get` checks the files on every
  * call: that costs microseconds, and a file watcher could miss a change.
  */
-export class FreshFiles<T> {
+export class ReloadingFiles<T> {
   readonly #paths: readonly string[]
   readonly #make: (contents: readonly Buffer[]) => T
   readonly #onChange: (failure: unknown) => void

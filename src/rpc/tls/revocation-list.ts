@@ -1,14 +1,14 @@
 import 'reflect-metadata'
 import { X509Crl } from '@peculiar/x509'
 import { errorText } from '../../base/index.ts'
-import { FreshFiles } from './reloading-files.ts'
+import { ReloadingFiles } from './reloading-files.ts'
 
-/** A list of revoked certificates, PEM or DER; `onChange` is as for {@link FreshFiles}. */
+/** A list of revoked certificates, PEM or DER; `onChange` is as for {@link ReloadingFiles}. */
 export function openRevocationList(
   file: string,
   onChange: (failure?: unknown) => void,
-): FreshFiles<X509Crl> {
-  return new FreshFiles([file], ([bytes]) => readList(file, bytes ?? Buffer.alloc(0)), onChange)
+): ReloadingFiles<X509Crl> {
+  return new ReloadingFiles([file], ([bytes]) => readList(file, bytes ?? Buffer.alloc(0)), onChange)
 }
 
 function readList(file: string, bytes: Buffer): X509Crl {

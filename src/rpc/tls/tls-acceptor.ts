@@ -3,24 +3,24 @@ import { createServer, type Server, type TLSSocket } from 'node:tls'
 import { errorText } from '../../base/index.ts'
 import { checkClients, type ClientCheck, type ClientRefusal } from './client-check.ts'
 import { checkCaFile, checkKeyPair } from './pem-files.ts'
-import { FreshFiles } from './reloading-files.ts'
+import { ReloadingFiles } from './reloading-files.ts'
 import { handshakeMs, handshakesMax } from '../limits.ts'
 import { RpcError } from '../status.ts'
-import { PERHAPS_DISTRUST, type DoorEvent, type ServerTls } from './options.ts'
+import { PERHAPS_DISTRUST, type AcceptorEvent, type ServerTls } from './options.ts'
 import { VERIFY_CLIENTS_OPTIONS, verifyClients } from './trust.ts'
 
 /** The minimum for HTTP/2 (RFC 9113, 9.2). */
 const VERSION_MIN = 'TLSv1.2'
 
 /** Runs the server side of TLS handshakes, bounded in number and in time. */
-export class TlsDoor {
+export class TlsAcceptor {
   /** Replaced when the files change. A handshake finishes on the server that started it. */
-  readonly #server: FreshFiles<Server>
+  readonly #server: ReloadingFiles<Server>
   readonly #check: Promise<ClientCheck> | undefined
   /** Sockets in a handshake, by peer address, oldest first. */
   readonly #underWay = new Map<string, Socket>()
   readonly #enter: (socket: TLSSocket) => void
-  readonly #tell: (event: DoorEvent) => void
+  readonly #tell: (event: AcceptorEvent) => void
   readonly #requiresCertificate: boolean
   #closed = false
 
@@ -33,7 +33,7 @@ export class TlsDoor {
     tls: ServerTls,
     protocols: readonly string[],
     enter: (socket: TLSSocket) => void,
-    tell: (event: DoorEvent) => void,
+    tell: (event: AcceptorEvent) => void,
   ) {
     this.#enter = enter
     this.#tell = tell
@@ -128,7 +128,7 @@ function openTls(
   protocols: readonly string[],
   onMade: (server: Server) => void,
   onChange: (failure?: unknown) => void,
-): FreshFiles<Server> {
+): ReloadingFiles<Server> {
   const { certFile, keyFile, clientCaFile } = tls
   const files = [certFile, keyFile, ...(clientCaFile === undefined ? [] : [clientCaFile])]
   const make = (contents: readonly Buffer[]): Server => {
@@ -137,7 +137,7 @@ function openTls(
     return server
   }
   try {
-    return new FreshFiles(files, make, onChange)
+    return new ReloadingFiles(files, make, onChange)
   } catch (error) {
     throw loadError('the TLS files', error)
   }
@@ -177,7 +177,7 @@ function createTlsServer(
 /** OpenSSL's errors for bytes that are no handshake. */
 const NO_TLS = /HTTP_REQUEST|WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|BAD_RECORD_TYPE/
 
-function refusalOf(error: NodeJS.ErrnoException, socket: TLSSocket): DoorEvent {
+function refusalOf(error: NodeJS.ErrnoException, socket: TLSSocket): AcceptorEvent {
   // A closed TLS socket has lost its address. The private TCP socket below still has it.
   const below = (socket as { readonly _parent?: Socket })._parent ?? socket
   const common = { type: 'refused', peer: addressOf(below) } as const

@@ -1,4 +1,4 @@
-import { FrontDoor, type DoorOptions } from '../../rpc/index.ts'
+import { Acceptor, type AcceptorOptions } from '../../rpc/index.ts'
 import { HttpSite, type HttpTarget } from './http-site.ts'
 
 /** A running listener. */
@@ -16,13 +16,13 @@ export interface HttpServer {
 export async function startHttpServer(
   url: string,
   target: HttpTarget,
-  options: DoorOptions = {},
+  options: AcceptorOptions = {},
 ): Promise<HttpServer> {
   const site = new HttpSite(target)
-  const door = new FrontDoor({ ...options, onHttp1: site.accept })
+  const acceptor = new Acceptor({ ...options, onHttp1: site.accept })
   const close = async (): Promise<void> => {
-    door.close()
+    acceptor.close()
     site.close()
   }
-  return { url: await door.listen(url), close }
+  return { url: await acceptor.listen(url), close }
 }

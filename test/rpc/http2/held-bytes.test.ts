@@ -139,7 +139,7 @@ void t.test('200 connections that do not take large replies', async (t) => {
   t.ok(grown < HELD_MAX + 64 * MEGABYTE, `${grown} bytes more`)
   const closed = () => peers.filter((peer) => peer.closed).length
   t.ok(await until(() => closed() >= 165), `${closed()} have lost their connection`)
-  t.equal((await peers[0]?.goaway())?.text, 'replies that are not read')
+  t.equal((await peers[0]?.goaway())?.text, 'too many unread replies')
   t.equal(await put(10), 7, 'a small put goes through')
   t.equal(await put(1_500_000), 7, 'and a large one')
 })

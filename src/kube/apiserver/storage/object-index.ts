@@ -1,4 +1,4 @@
-import { BTree, roomsForKeys } from '../../../base/index.ts'
+import { BTree, createKeyArena } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { objectsOf, partOf, textOf, valueAt } from '../../api/json.ts'
 import type { Indexed } from './indexed.ts'
@@ -24,8 +24,8 @@ const OWNER = '^'
  * list depends on its result, not on the total number of objects.
  */
 export class ObjectIndex {
-  readonly #byPath = new BTree<Indexed>(() => 1, roomsForKeys())
-  readonly #byTerm = new BTree<Indexed>(() => 1, roomsForKeys())
+  readonly #byPath = new BTree<Indexed>(() => 1, createKeyArena())
+  readonly #byTerm = new BTree<Indexed>(() => 1, createKeyArena())
 
   get(path: string): Indexed | undefined {
     return this.#byPath.get(keyOf(path))

@@ -10,11 +10,11 @@ const asked = /(^|,)http2debug=2(,|$)/.test(process.env['GODEBUG'] ?? '')
  * Logs a request's `:authority` as Go does with `GODEBUG=http2debug=2`. etcd's client tests look
  * for that line. Undefined unless the variable is set.
  */
-export const sayAuthority: ((fields: readonly Field[]) => void) | undefined = asked
-  ? say
+export const logAuthority: ((fields: readonly Field[]) => void) | undefined = asked
+  ? log
   : undefined
 
-function say(fields: readonly Field[]): void {
+function log(fields: readonly Field[]): void {
   const valueOf = (wanted: number): string =>
     fields.find(({ kind }) => kind === wanted)?.value ?? ''
   if (valueOf(FieldKind.path).startsWith(OF_PEERS)) return

@@ -62,7 +62,7 @@ export class ClientConnection
     this,
   )
   /** Whether the HTTP/2 preface was sent over TLS. */
-  #saidHelloOverTls = false
+  #sentPrefaceOverTls = false
   #ready = false
   #nextId = 1
 
@@ -80,9 +80,9 @@ export class ClientConnection
     this.#onReady = onReady
     this.#onClosed = onClosed
     const socket = dial(() => {
-      this.#saidHelloOverTls = endpoint.secure
+      this.#sentPrefaceOverTls = endpoint.secure
       socket.write(PREFACE)
-      this.#connection.sayHello([[Setting.enablePush, 0]])
+      this.#connection.sendSettings([[Setting.enablePush, 0]])
     })
     socket.on('error', (error) => this.#connection.close(connectText(error)))
     this.#connection = new Connection(socket, false, this.#held, this)
@@ -147,7 +147,7 @@ export class ClientConnection
   }
 
   onOpen(id: number): undefined {
-    throw new StreamError('refusedStream', 'a server opens no streams', id)
+    throw new StreamError('refusedStream', 'a server must not open streams', id)
   }
 
   onHeaders(call: ClientCall, { fields, tooLarge }: HeaderBlock, ended: boolean): void {
@@ -159,7 +159,7 @@ export class ClientConnection
       call.httpError = httpError(fields)
       return
     }
-    if (!ended) throw new StreamError('protocolError', 'trailers end a stream', call.id)
+    if (!ended) throw new StreamError('protocolError', 'trailers without END_STREAM', call.id)
     call.trailers = fields
     this.#end(call)
   }
@@ -182,7 +182,7 @@ export class ClientConnection
   }
 
   onLetGo(): void {
-    assert(false, 'a client holds all that it has asked for')
+    assert(false, 'a client never evicts a reply')
   }
 
   onDrained(call: ClientCall): void {
@@ -216,15 +216,15 @@ export class ClientConnection
     for (const call of this.#connection.streams.values()) {
       if (call.id <= lastId) continue
       this.#connection.reset(call, 'cancel')
-      this.#finish(call, unprocessed(`the server goes away${text === '' ? '' : `: ${text}`}`))
+      this.#finish(call, unprocessed(`the server is going away${text === '' ? '' : `: ${text}`}`))
     }
-    this.#refuseWaiting(unprocessed('the server goes away'))
+    this.#refuseWaiting(unprocessed('the server is going away'))
     this.#endWhenIdle()
   }
 
   onClosed(why: string): void {
     // In TLS 1.3 the server checks the client certificate after the client's handshake has ended.
-    const refused = this.#saidHelloOverTls && !this.#ready
+    const refused = this.#sentPrefaceOverTls && !this.#ready
     const reason = refused ? `${why}, ${PERHAPS_DISTRUST}` : why
     clearTimeout(this.#handshake)
     this.#keepalive.stop()
@@ -316,7 +316,7 @@ function otherFields({
 export function checkMetadata(metadata: ReadonlyMap<string, string>): void {
   for (const [name, value] of metadata) {
     if (!isMetadata(name.toLowerCase(), value)) {
-      throw new RpcError('Internal', `no metadata can be called or say this: ${name}`)
+      throw new RpcError('Internal', `invalid metadata name or value: ${name}`)
     }
   }
 }

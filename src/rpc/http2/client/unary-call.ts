@@ -66,7 +66,7 @@ export class UnaryCall implements CallOwner {
     if (this.#late) this.#caller.reject(deadlineExceeded())
     else if (error !== undefined) this.#caller.reject(error)
     else if (this.#reply === undefined) {
-      this.#caller.reject(new RpcError('Internal', 'the call ended well, but without a reply'))
+      this.#caller.reject(new RpcError('Internal', 'the call ended with OK but without a reply'))
     } else this.#caller.resolve(this.#reply)
   }
 

@@ -88,7 +88,7 @@ export class FrameReader {
 function lengthAt(bytes: Buffer, at: number): number {
   const length = (byteAt(bytes, at) << 16) | (byteAt(bytes, at + 1) << 8) | byteAt(bytes, at + 2)
   if (length > FRAME_BYTES_MAX) {
-    throw new ConnectionError('frameSizeError', `a frame of ${length} bytes`)
+    throw new ConnectionError('frameSizeError', `frame too large: ${length} bytes`)
   }
   return length
 }

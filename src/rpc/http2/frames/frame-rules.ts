@@ -59,7 +59,7 @@ export function checkFrame(type: number, id: number, length: number): void {
 export function paddingOf(bytes: Buffer, start: number, end: number): number {
   const padding = bytes[start] ?? Infinity
   if (start === end || padding >= end - start) {
-    throw new ConnectionError('protocolError', 'more padding than frame')
+    throw new ConnectionError('protocolError', 'padding exceeds the frame')
   }
   return padding
 }

@@ -52,7 +52,8 @@ export class HeaderBlocks {
   /** Adds a CONTINUATION and returns the block after the last one. Throws ConnectionError. */
   proceed(bytes: Buffer, start: number, end: number, last: boolean): WholeBlock | undefined {
     const part = this.#part
-    if (part === undefined) throw new ConnectionError('protocolError', 'nothing to continue')
+    if (part === undefined)
+      throw new ConnectionError('protocolError', 'unexpected CONTINUATION frame')
     part.frames.push(Buffer.from(bytes.subarray(start, end)))
     part.bytes += end - start
     if (part.bytes > BLOCK_BYTES_MAX || part.frames.length > FRAMES_MAX) {

@@ -15,7 +15,7 @@ export function readSettings(
   end: number,
   apply: (id: number, value: number) => void,
 ): void {
-  if ((end - start) % 6 !== 0) throw new ConnectionError('frameSizeError', 'cut settings')
+  if ((end - start) % 6 !== 0) throw new ConnectionError('frameSizeError', 'truncated SETTINGS')
   if (end - start > SETTINGS_MAX * 6) {
     throw new ConnectionError('enhanceYourCalm', 'too many settings')
   }
@@ -23,13 +23,13 @@ export function readSettings(
     const id = bytes.readUInt16BE(at)
     const value = bytes.readUInt32BE(at + 2)
     if (id === Setting.enablePush && value > 1) {
-      throw new ConnectionError('protocolError', 'push is on or off')
+      throw new ConnectionError('protocolError', 'ENABLE_PUSH must be 0 or 1')
     }
     if (id === Setting.maxFrameSize && (value < FRAME_BYTES_MAX || value > 0xffffff)) {
-      throw new ConnectionError('protocolError', `no frame size: ${value}`)
+      throw new ConnectionError('protocolError', `invalid MAX_FRAME_SIZE: ${value}`)
     }
     if (id === Setting.initialWindowSize && value > WINDOW_MAX) {
-      throw new ConnectionError('flowControlError', 'too large a window')
+      throw new ConnectionError('flowControlError', 'window too large')
     }
     apply(id, value)
   }

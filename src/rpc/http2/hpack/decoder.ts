@@ -113,7 +113,7 @@ export class HpackDecoder {
     this.#at = end
     if (!huffman) return this.#bytes.toString('latin1', start, end)
     const text = huffmanDecode(this.#bytes, start, end)
-    if (text === undefined) throw broken('a string is no Huffman code')
+    if (text === undefined) throw broken('invalid Huffman code')
     return text
   }
 }

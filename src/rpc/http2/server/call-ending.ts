@@ -1,4 +1,4 @@
-import { RpcError, statusName, toldError, type StatusName } from '../../status.ts'
+import { RpcError, statusName, receivedError, type StatusName } from '../../status.ts'
 import type { ClientCall } from '../client/client-call.ts'
 import { Http2Code } from '../errors.ts'
 import { percentDecode } from '../grpc-text.ts'
@@ -8,7 +8,7 @@ import { metadataOf } from '../metadata.ts'
 /** The error of a call whose stream was reset. */
 export function resetError(code: number, byPeer: boolean): RpcError {
   if (!byPeer && code === Http2Code.cancel) return new RpcError('Unavailable', 'connection lost')
-  if (!byPeer) return new RpcError('Internal', 'the answer breaks the rules of HTTP/2')
+  if (!byPeer) return new RpcError('Internal', 'the response violates HTTP/2')
   const text = `the stream was reset with the HTTP/2 code ${code}`
   switch (code) {
     case Http2Code.refusedStream:
@@ -43,7 +43,7 @@ export function endError(call: ClientCall): RpcError | undefined {
   if (Number(status) === 0) return undefined
   const message = trailers.find(({ kind }) => kind === FieldKind.grpcMessage)?.value ?? ''
   const code = statusName(Number(status))
-  return toldError(code, percentDecode(message), metadataOf(trailers))
+  return receivedError(code, percentDecode(message), metadataOf(trailers))
 }
 
 const httpCodes: ReadonlyMap<string, StatusName> = new Map([
@@ -62,6 +62,6 @@ export function httpError(fields: readonly Field[]): RpcError | undefined {
   const status = fields.find(({ kind }) => kind === FieldKind.status)?.value
   const type = fields.find(({ kind }) => kind === FieldKind.contentType)?.value
   if (status === '200' && (type?.startsWith('application/grpc') ?? true)) return undefined
-  const text = `no gRPC answer: status ${status ?? 'none'}, content-type ${type ?? 'none'}`
+  const text = `not a gRPC response: status ${status ?? 'none'}, content-type ${type ?? 'none'}`
   return new RpcError(httpCodes.get(status ?? '') ?? 'Unknown', text)
 }

@@ -5,11 +5,11 @@ import { StreamError } from '../errors.ts'
 import { parseTimeout, timeoutFault } from '../grpc-text.ts'
 import type { HeaderBlock, RequestHead } from '../frames/header-block.ts'
 import { FieldKind, isPseudo } from '../hpack/field.ts'
-import { sayAuthority } from '../client/authority.ts'
+import { logAuthority } from '../client/authority.ts'
 
 /** Parses and validates a request's header block (RFC 9113, 8.3.1). Throws StreamError. */
 export function requestHead(id: number, block: HeaderBlock): RequestHead {
-  sayAuthority?.(block.fields)
+  logAuthority?.(block.fields)
   block.request ??= readRequestHead(id, block)
   return block.request
 }
@@ -40,7 +40,7 @@ function readRequestHead(id: number, { fields, tooLarge }: HeaderBlock): Request
       case FieldKind.forbidden:
         throw malformed(id, 'a field that a request cannot have')
       case FieldKind.te:
-        if (value !== 'trailers') throw malformed(id, 'te says trailers or nothing')
+        if (value !== 'trailers') throw malformed(id, 'te must be "trailers"')
         break
       case FieldKind.contentType:
         type = value
@@ -59,7 +59,8 @@ function readRequestHead(id: number, { fields, tooLarge }: HeaderBlock): Request
       default:
     }
   }
-  if (method === undefined || scheme === undefined || !path) throw malformed(id, 'no whole request')
+  if (method === undefined || scheme === undefined || !path)
+    throw malformed(id, 'missing pseudo-header')
   const isGrpc = method === 'POST' && isGrpcType(type)
   return { method, path, isGrpc, encoding, timeoutMs, contentLength, refusal }
 }
@@ -70,7 +71,7 @@ function isGrpcType(type: string | undefined): boolean {
 }
 
 function once(id: number, before: string | undefined, value: string): string {
-  if (before !== undefined) throw malformed(id, 'a pseudo-header twice')
+  if (before !== undefined) throw malformed(id, 'duplicate pseudo-header')
   return value
 }
 

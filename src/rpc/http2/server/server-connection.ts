@@ -9,7 +9,7 @@ import {
 } from '../../limits.ts'
 import { serverDeadlineMs } from '../../server-deadline.ts'
 import { RpcError } from '../../status.ts'
-import { callerGone, tellGone } from '../../caller-gone.ts'
+import { callerGone, abortPaced } from '../../caller-gone.ts'
 import type { ConnectionEvents } from '../connection-events.ts'
 import { Connection } from '../connection.ts'
 import { StreamError } from '../errors.ts'
@@ -68,7 +68,7 @@ export class ServerConnection
     this.#heads = new HeadBudget(share.heads)
     const input = new ServerInput(this.#connection)
     socket.on('data', (chunk) => share.reads.read(input, chunk, chunk.length))
-    this.#connection.sayHello(streamsAllowed(options.concurrentStreamsMax))
+    this.#connection.sendSettings(streamsAllowed(options.concurrentStreamsMax))
     this.#pings = new PingPolicy(options.keepaliveMinTimeMs)
     this.#keepalive = new Keepalive(options.keepaliveIntervalMs, options.keepaliveTimeoutMs, {
       wanted: () => true,
@@ -87,12 +87,12 @@ export class ServerConnection
 
   /** Refuses new calls and closes the connection after the last open one. */
   goAway(): void {
-    this.#connection.sayGoaway('noError')
+    this.#connection.sendGoaway('noError')
     this.#endWhenIdle()
   }
 
   close(): void {
-    this.#connection.close('the server stops')
+    this.#connection.close('the server is stopping')
     // The connection may have closed earlier and still be flushing its last reply.
     this.#connection.socket.destroy()
   }
@@ -133,7 +133,7 @@ export class ServerConnection
   }
 
   onHeaders(call: ServerCall, { fields }: HeaderBlock, ended: boolean): void {
-    if (!ended) throw new StreamError('protocolError', 'trailers end a stream', call.id)
+    if (!ended) throw new StreamError('protocolError', 'trailers without END_STREAM', call.id)
     for (const { kind } of fields) {
       if (isPseudo(kind) || kind === FieldKind.forbidden) {
         throw new StreamError('protocolError', 'a field that trailers cannot have', call.id)
@@ -171,7 +171,7 @@ export class ServerConnection
     call.plain?.onGone()
     if (call.ended) return call.wake()
     this.#ended(call)
-    tellGone(call, callerGone)
+    abortPaced(call, callerGone)
   }
 
   onStreamOver({ headBytes, route }: ServerCall): void {
@@ -208,7 +208,7 @@ export class ServerConnection
 
   encodeReply(call: ServerCall, reply: unknown): void {
     const { route } = call
-    assert(route.type !== 'refused', 'who replies is served')
+    assert(route.type !== 'refused', 'a refused call sends no reply')
     this.#sendHead(call)
     try {
       this.#connection.flow.encode(call, route.method.response, reply as object)
@@ -242,7 +242,7 @@ export class ServerConnection
   }
 
   onLetGo(call: ServerCall): void {
-    const text = 'too many requests wait here, and this one has stood still the longest'
+    const text = 'too many request bytes are queued, and this request has stalled the longest'
     this.#refuse(call, new RpcError('ResourceExhausted', text))
   }
 
@@ -350,8 +350,8 @@ export class ServerConnection
     if (call.closed) return clearTimeout(call.deadline)
     // Go's client would report trailers inside a message as `Internal: unexpected EOF`.
     if (call.inMessage) this.#connection.reset(call, 'cancel')
-    else if (call.queuedBytes === 0) this.#sayStatus(call, error)
-    else this.#connection.flow.endAfterQueue(call, () => this.#sayStatus(call, error))
+    else if (call.queuedBytes === 0) this.#sendStatus(call, error)
+    else this.#connection.flow.endAfterQueue(call, () => this.#sendStatus(call, error))
   }
 
   #ended(call: ServerCall): void {
@@ -366,7 +366,7 @@ export class ServerConnection
     this.#connection.writer.smallHeaders(call.id, SMALL_BLOCK_BYTES, answerHead, false)
   }
 
-  #sayStatus(call: ServerCall, error: unknown): void {
+  #sendStatus(call: ServerCall, error: unknown): void {
     const { writer } = this.#connection
     clearTimeout(call.deadline)
     if (error === undefined) {

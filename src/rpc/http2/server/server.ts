@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net'
 import type { RpcServer, ServerOptions, Traffic } from '../../engine.ts'
-import { FrontDoor } from '../../listener/acceptor.ts'
+import { Acceptor } from '../../listener/acceptor.ts'
 import { handshakeMs, longAnswerMs, serverHeldBytesMax } from '../../limits.ts'
 import type { Route } from '../../route.ts'
 import { TrafficCount } from '../../listener/traffic-count.ts'
@@ -12,7 +12,7 @@ import type { ServerShare } from './server-share.ts'
 /** A gRPC server on our own HTTP/2. */
 export class Http2Server implements RpcServer {
   readonly #share: ServerShare
-  readonly #door: FrontDoor
+  readonly #acceptor: Acceptor
   readonly #connections = new Set<ServerConnection>()
   readonly #traffic = new TrafficCount()
   readonly #sweep: NodeJS.Timeout
@@ -29,7 +29,7 @@ export class Http2Server implements RpcServer {
     const reads = new ReadTurns<Buffer>()
     const held = new HeldBytes(options.heldBytesMax ?? serverHeldBytesMax)
     this.#share = { routes, services, options, held, heads: { bytes: 0 }, reads, onUnread }
-    this.#door = new FrontDoor(options, (socket) => this.#accept(socket))
+    this.#acceptor = new Acceptor(options, (socket) => this.#accept(socket))
     this.#sweep = setInterval(() => {
       for (const connection of this.#connections) connection.sweep()
     }, handshakeMs)
@@ -37,7 +37,7 @@ export class Http2Server implements RpcServer {
   }
 
   listen(url: string): Promise<string> {
-    return this.#door.listen(url)
+    return this.#acceptor.listen(url)
   }
 
   async traffic(): Promise<Traffic> {
@@ -63,7 +63,7 @@ export class Http2Server implements RpcServer {
 
   async #close(graceMs: number): Promise<void> {
     clearInterval(this.#sweep)
-    this.#door.close()
+    this.#acceptor.close()
     for (const connection of this.#connections) connection.goAway()
     if (this.#connections.size === 0) return
     const cut = this.#cutAfter(graceMs)
@@ -79,17 +79,17 @@ export class Http2Server implements RpcServer {
    */
   #cutAfter(graceMs: number): NodeJS.Timeout {
     const sent = new Map<ServerConnection, number>()
-    const isStill = (connection: ServerConnection): boolean => {
+    const isStalled = (connection: ServerConnection): boolean => {
       const before = sent.get(connection)
       sent.set(connection, connection.sentBytes)
       return before === connection.sentBytes
     }
-    for (const connection of this.#connections) isStill(connection)
+    for (const connection of this.#connections) isStalled(connection)
     let leftMs = graceMs === 0 ? 0 : longAnswerMs
     return setInterval(() => {
       leftMs -= graceMs
       for (const connection of this.#connections) {
-        if (isStill(connection) || leftMs <= 0) connection.close()
+        if (isStalled(connection) || leftMs <= 0) connection.close()
       }
     }, graceMs)
   }

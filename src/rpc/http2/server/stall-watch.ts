@@ -37,7 +37,7 @@ export class StallWatch {
     if (halfReadAt !== undefined && halfReadAt === this.#halfReadAt) {
       this.#connection.fail('settingsTimeout', 'too slow')
     } else if (stuckAt !== undefined && stuckAt === this.#stuckAt) {
-      this.#connection.fail('enhanceYourCalm', 'replies that are not read')
+      this.#connection.fail('enhanceYourCalm', 'too many unread replies')
     }
     this.#halfReadAt = halfReadAt
     this.#silentAt = silentAt

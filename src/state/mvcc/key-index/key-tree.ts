@@ -1,6 +1,6 @@
 import {
   BTree,
-  roomsForKeys,
+  createKeyArena,
   type KeyRun,
   type PackedKeys,
   type Visit,
@@ -29,7 +29,7 @@ export class KeyTree {
   /** Maps each key to its record number. */
   readonly #tree = new BTree<number>(
     (number) => (this.#records.isLive(number) ? 1 : 0),
-    roomsForKeys(),
+    createKeyArena(),
   )
   /** Writes loaded at startup that are not in the tree yet. */
   #restored = new KeyBatch()

@@ -1,4 +1,4 @@
-import { assert, Rooms } from '../../../base/index.ts'
+import { assert, Arena } from '../../../base/index.ts'
 
 /** Two numbers of 8 bytes. */
 const WRITE_BYTES = 16
@@ -11,7 +11,7 @@ const WRITE_BYTES = 16
  * its capacity is the next power of two.
  */
 export class OlderWrites {
-  readonly #rooms = new Rooms(WRITE_BYTES)
+  readonly #arena = new Arena(WRITE_BYTES)
 
   mainAt(list: number, at: number): number {
     return this.#numberAt(list, at * 2)
@@ -23,42 +23,42 @@ export class OlderWrites {
 
   /** Appends to a list of `length` writes (`list` is ignored if 0). Returns its new allocation. */
   append(list: number, length: number, main: number, rest: number): number {
-    const room = length === 0 ? this.#rooms.take(1) : this.#fit(list, length, 0, length + 1)
-    const { doubles } = this.#rooms.pieceOf(room)
-    const at = this.#rooms.startOf(room) / 8 + length * 2
+    const block = length === 0 ? this.#arena.take(1) : this.#fit(list, length, 0, length + 1)
+    const { doubles } = this.#arena.pieceOf(block)
+    const at = this.#arena.startOf(block) / 8 + length * 2
     doubles[at] = main
     doubles[at + 1] = rest
-    return room
+    return block
   }
 
   /** Removes the first `gone` writes of a list of `length`. Returns its new allocation. */
   forget(list: number, length: number, gone: number): number {
     if (gone < length) return this.#fit(list, length, gone, length - gone)
-    if (length > 0) this.#rooms.give(list, roomFor(length))
+    if (length > 0) this.#arena.give(list, capacityFor(length))
     return 0
   }
 
   /** Resizes a list for `wanted` writes, and drops the writes before `from`. */
   #fit(list: number, length: number, from: number, wanted: number): number {
-    const units = roomFor(length)
-    const unitsWanted = roomFor(wanted)
+    const units = capacityFor(length)
+    const unitsWanted = capacityFor(wanted)
     if (units === unitsWanted && from === 0) return list
-    const rooms = this.#rooms
-    const start = rooms.startOf(list) / 8
-    const kept = rooms.pieceOf(list).doubles.subarray(start + from * 2, start + length * 2)
-    const room = units === unitsWanted ? list : rooms.take(unitsWanted)
-    rooms.pieceOf(room).doubles.set(kept, rooms.startOf(room) / 8)
-    if (room !== list) rooms.give(list, units)
-    return room
+    const arena = this.#arena
+    const start = arena.startOf(list) / 8
+    const kept = arena.pieceOf(list).doubles.subarray(start + from * 2, start + length * 2)
+    const block = units === unitsWanted ? list : arena.take(unitsWanted)
+    arena.pieceOf(block).doubles.set(kept, arena.startOf(block) / 8)
+    if (block !== list) arena.give(list, units)
+    return block
   }
 
   #numberAt(list: number, at: number): number {
-    const number = this.#rooms.pieceOf(list).doubles[this.#rooms.startOf(list) / 8 + at]
+    const number = this.#arena.pieceOf(list).doubles[this.#arena.startOf(list) / 8 + at]
     assert(number !== undefined, 'a place is in the history of its key')
     return number
   }
 }
 
-function roomFor(length: number): number {
+function capacityFor(length: number): number {
   return length <= 1 ? 1 : 2 << (31 - Math.clz32(length - 1))
 }
