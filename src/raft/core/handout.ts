@@ -11,7 +11,7 @@ export interface Handout extends ByteBatches {
   readonly bytesMax: number
   handed: number
   applied: number
-  /** Indexes of `conf` entries that were handed out and still await `applyConf`. */
+  /** Indexes of `conf` entries that were handed out and still need `applyConf`. */
   readonly confs: number[]
 }
 

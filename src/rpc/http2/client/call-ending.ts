@@ -1,5 +1,5 @@
 import { RpcError, statusName, receivedError, type StatusName } from '../../status.ts'
-import type { ClientCall } from '../client/client-call.ts'
+import type { ClientCall } from './client-call.ts'
 import { Http2Code } from '../errors.ts'
 import { percentDecode } from '../grpc-text.ts'
 import { FieldKind, type Field } from '../hpack/field.ts'
