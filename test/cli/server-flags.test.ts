@@ -62,28 +62,28 @@ t.test('what is refused, and in which words', async (t) => {
     [['--discovery-fallback=proxy'], /--discovery-fallback is not supported, leave it out: there/],
     [['--v2-deprecation=not-yet'], /^invalid value "not-yet" for flag -v2-deprecation: invalid/],
     [['--config-file=/none'], /^--config-file \/none: ENOENT/],
-    [['--tls-min-version=TLS1.1'], /^--tls-min-version is TLS1\.2 or TLS1\.3$/],
+    [['--tls-min-version=TLS1.1'], /^--tls-min-version must be TLS1\.2 or TLS1\.3$/],
     [['--tls-min-version=TLS1.3', '--tls-max-version=TLS1.2'], /is above --tls-max-version$/],
     [['--cipher-suites=TLS_ROT13'], /^--cipher-suites: unknown cipher suite TLS_ROT13$/],
     [['--cipher-suites=TLS_RSA_WITH_RC4_128_SHA'], /lacks \S+RC4_128_SHA; add another/],
-    [['--peer-key-file=x'], /^--peer-cert-file and --peer-key-file go together$/],
+    [['--peer-key-file=x'], /^--peer-cert-file and --peer-key-file must be given together$/],
     [['--listen-peer-urls=https://127.0.0.1:1'], /^--peer-cert-file and .* to listen on https:/],
     [['--peer-cert-allowed-cn=m1'], /^--peer-cert-allowed-cn needs --peer-client-cert-auth or/],
-    [['--auth-token=secret'], /^--auth-token is simple or jwt,OPTIONS$/],
-    [['--auth-token=simple,ttl'], /^--auth-token: options are name=value$/],
-    [['--auth-token=jwt,ttl=soon'], /^--auth-token: ttl is a duration such as 5m$/],
+    [['--auth-token=secret'], /^--auth-token must be simple or jwt,OPTIONS$/],
+    [['--auth-token=simple,ttl'], /^--auth-token: options must be name=value$/],
+    [['--auth-token=jwt,ttl=soon'], /^--auth-token: ttl must be a duration such as 5m$/],
     [['--client-crl-file=x'], /^--client-crl-file needs --client-cert-auth or --trusted-ca-file$/],
-    [['--auto-compaction-mode=weekly'], /^--auto-compaction-mode is periodic or revision$/],
+    [['--auto-compaction-mode=weekly'], /^--auto-compaction-mode must be periodic or revision$/],
     [
       ['--auto-compaction-retention=soon'],
-      /^--auto-compaction-retention is a number of revisions,/,
+      /^--auto-compaction-retention must be a number of revisions/,
     ],
-    [['--prefix-quota=/a/=1GB'], /^--prefix-quota wants PREFIX=BYTES, or a PREFIX/],
-    [['--compact-hash-check-time=0s'], /^--compact-hash-check-time is above 0$/],
-    [['--enable-log-rotation'], /^--enable-log-rotation needs one file among --log-outputs$/],
+    [['--prefix-quota=/a/=1GB'], /^--prefix-quota must be PREFIX=BYTES, or a PREFIX/],
+    [['--compact-hash-check-time=0s'], /^--compact-hash-check-time must be greater than 0$/],
+    [['--enable-log-rotation'], /^--enable-log-rotation needs exactly one file in --log-outputs$/],
     [
       ['--enable-log-rotation', '--log-outputs=x', '--log-rotation-config-json={"maxsize":"1"}'],
-      /^--log-rotation-config-json: maxsize is a number of 0 or more$/,
+      /^--log-rotation-config-json: maxsize must be a number of 0 or more$/,
     ],
   ]
   for (const [args, wanted] of cases) t.match(await refusal(args), wanted, args.join(' '))
@@ -174,7 +174,7 @@ t.test('what has started an older etcd starts a member', async (t) => {
   t.equal(flags.number('watch-progress-notify-interval'), 5000)
   t.equal(flags.number('snapshot-catchup-entries'), 8, 'the new name counts')
   t.same(warnings, [
-    '--enable-v2 is of older etcds and has no effect',
+    '--enable-v2 is obsolete and has no effect',
     '--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8',
     '--memory-mlock has no effect: the store is LevelDB',
   ])
@@ -234,7 +234,7 @@ feature-gates: CompactHashCheck=true
   t.same(warnings, [
     '--config-file is given: all other flags are ignored',
     `${path}: unknown key discovery-fallback`,
-    '--proxy is of older etcds and has no effect',
+    '--proxy is obsolete and has no effect',
   ])
   const byVariable = await read([], { ETCD_CONFIG_FILE: path })
   t.equal(byVariable.flags.text('name'), 'from-file')

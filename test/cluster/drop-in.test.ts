@@ -152,7 +152,7 @@ t.test('founding members that a registry has brought together', async (t) => {
   const late = await newRig(t)
   const third = late.start([...late.flags, ...flags, ...(logins[0] ?? [])])
   t.equal((await third.exited).code, 1)
-  t.match(third.stderr, /the cluster tok has its 2 members: use a new token/)
+  t.match(third.stderr, /cluster tok already has 2 members: use a new token/)
 })
 
 t.test('founding members by DNS', async (t) => {

@@ -200,7 +200,7 @@ t.test('certificates that members make themselves', async (t) => {
   await members[0]?.end('SIGTERM')
   const again = start(t, one, places, flags)
   await again.says(READY)
-  t.notMatch(again.stderr, 'signed by itself', 'it keeps its certificate')
+  t.notMatch(again.stderr, 'generated a self-signed', 'it keeps its certificate')
   await until('the first member is back', async () => {
     return (await roundTrip(two, one, { trustsAnybody: true }, 'w')) === 'w'
   })

@@ -38,11 +38,11 @@ import {
 } from '../../rpc/index.ts'
 import { countCalls, createMetrics, startHttpServer } from '../../server/http/index.ts'
 import { createServices, API_VERSION, CLUSTER_VERSION, WorkTimes } from '../../server/index.ts'
-import { announce, letBegin } from '../server/announce.ts'
+import { announce, publishMember } from '../server/announce.ts'
 import { authOptions } from '../flags/auth-flags.ts'
 import { clientEngine, loadEngine } from '../server/client-engine.ts'
 import { openClientSite } from '../server/client-http.ts'
-import { surroundings } from '../server/crash-points.ts'
+import { crashPointWrappers } from '../server/crash-points.ts'
 import { acceptorOptions } from '../server/listener-options.ts'
 import { featuresOf } from '../flags/feature-gates.ts'
 import { warnOfOpenFolders } from '../server/folder-permissions.ts'
@@ -206,13 +206,13 @@ async function serve(
   const forClients = await clientEngine(flags, engine, onFatal)
   const acceptor = await acceptorOptions(flags, 'client', dataDir, log)
   const network = switchable(await peerNetwork(flags, engine, dataDir, log))
-  const around = await surroundings(process.env)
+  const crashPoints = await crashPointWrappers(process.env)
   const neverSync = flags.bool('unsafe-no-fsync')
   const world = {
     clock: realClock,
-    disk: around.disk(createLevelDisk(folder, log, { neverSync })),
+    disk: crashPoints.disk(createLevelDisk(folder, log, { neverSync })),
     logDevice: await logDeviceOf(folder, log),
-    network: around.network(network),
+    network: crashPoints.network(network),
     random: realRandom(),
     log,
     sha1,
@@ -242,7 +242,7 @@ async function serve(
   })
   const shown = { member, metrics, log }
   const limits = serverOptions(flags)
-  const counted = countCalls(around.services(services, member), metrics.calls)
+  const counted = countCalls(crashPoints.services(services, member), metrics.calls)
   const clients = openClientSite(flags, counted, shown, limits.receiveBytesMax)
   opened.push({ close: async () => clients.site.close() })
   const web = { ...acceptor, onHttp1: clients.site.accept }
@@ -259,7 +259,7 @@ async function serve(
     log.info('serving metrics and health', { address: http.url })
     opened.push(http)
   }
-  const published = await letBegin(member, flags.number('election-timeout'))
+  const published = await publishMember(member, flags.number('election-timeout'))
   await listenAll(rpc, flags.list('listen-client-urls'), log)
   // Closed before the client listeners, so clients can still call while leadership moves.
   opened.push({ close: () => member.resign() })

@@ -9,39 +9,39 @@ import {
 } from '../../server/index.ts'
 import type { ServerFlags } from './server-flags.ts'
 
-/** What bcrypt takes, and what etcd takes instead of anything else. */
+/** The range of bcrypt costs, and the cost that etcd uses for a value outside it. */
 const COST = { min: 4, max: 31, fallback: 10 }
 const JWT_OPTIONS: ReadonlySet<string> = new Set(['pub-key', 'priv-key', 'sign-method', 'ttl'])
 const JWT_TTL = '5m'
 
-/** Etcd's way for `--auth-token=`: certificates alone tell who calls. */
+/** As in etcd, an empty `--auth-token=` disables tokens: only certificates identify clients. */
 const NO_TOKENS: SignedTokens = {
   sign: () => Promise.reject(new AuthError('authenticationFailed')),
   verify: () => undefined,
 }
 
-/** What is wrong with `--auth-token`, in one sentence. */
+/** The first error in `--auth-token`, or undefined if there is none. */
 export function refuseAuthFlags(flags: ServerFlags): string | undefined {
   const [type = '', ...options] = flags.text('auth-token').split(',')
-  if (!['simple', 'jwt', ''].includes(type)) return '--auth-token is simple or jwt,OPTIONS'
+  if (!['simple', 'jwt', ''].includes(type)) return '--auth-token must be simple or jwt,OPTIONS'
   const pairs = options.map((option) => option.split('='))
   const names = pairs.map(([name]) => name)
   const twice = names.find((name, at) => names.indexOf(name) !== at)
-  if (twice !== undefined) return `--auth-token has ${twice} twice`
-  if (pairs.some((pair) => pair.length !== 2)) return '--auth-token: options are name=value'
+  if (twice !== undefined) return `--auth-token: option ${twice} is given twice`
+  if (pairs.some((pair) => pair.length !== 2)) return '--auth-token: options must be name=value'
   const { ttl = '' } = Object.fromEntries(pairs) as Partial<Record<string, string>>
   if (type !== 'jwt' || parseDuration(ttl || JWT_TTL) !== undefined) return undefined
-  return '--auth-token: ttl is a duration such as 5m'
+  return '--auth-token: ttl must be a duration such as 5m'
 }
 
-/** How this member makes out its callers. Throws when a key cannot be read, or is of no use. */
+/** The options for authenticating clients. Throws if a JWT key is unreadable or invalid. */
 export async function authOptions(
   flags: ServerFlags,
   log: Log,
 ): Promise<Pick<ServiceOptions, 'callers' | 'passwordHasher'>> {
   const cost = flags.number('bcrypt-cost')
   const fits = cost >= COST.min && cost <= COST.max
-  if (!fits) log.warn('the bcrypt cost is out of range, the default is used', { given: cost })
+  if (!fits) log.warn('--bcrypt-cost is out of range; using the default', { given: cost })
   return {
     passwordHasher: bcryptHasher(fits ? cost : COST.fallback),
     callers: {

@@ -1,38 +1,48 @@
 import { InvalidArgumentError } from 'commander'
 import type { Feature } from '../../server/http/index.ts'
 
-/** How far a gate has come in etcd, whether it is on by default, and why it does nothing here. */
+/** A gate's stage in etcd, its default, and, if it has no effect in Keelson, the reason. */
 type GateRow = readonly ['alpha' | 'beta', boolean, string?]
 
-/** Etcd's feature gates. Leases would get their whole time again from each new leader there. */
+/**
+ * etcd's feature gates. Unlike in etcd, LeaseCheckpoint is on by default: without it, every leader
+ * change resets each lease to its full TTL.
+ */
 export const FEATURE_GATES = {
-  StopGRPCServiceOnDefrag: ['alpha', false, 'nobody has to wait for Defragment'],
+  StopGRPCServiceOnDefrag: ['alpha', false, 'Defragment does not block requests'],
   InitialCorruptCheck: ['alpha', false],
   CompactHashCheck: ['alpha', false],
-  TxnModeWriteWithSharedBuffer: ['beta', true, 'a transaction reads the state itself'],
+  TxnModeWriteWithSharedBuffer: [
+    'beta',
+    true,
+    'transactions read the state directly, without a buffer',
+  ],
   LeaseCheckpoint: ['alpha', true],
-  LeaseCheckpointPersist: ['alpha', false, 'what LeaseCheckpoint tells is always kept'],
+  LeaseCheckpointPersist: ['alpha', false, 'lease checkpoints are always persisted'],
   SetMemberLocalAddr: ['alpha', false],
-  FastLeaseKeepAlive: ['beta', true, 'a renewal waits for the leader to prove that it leads'],
-  PriorityRequest: ['alpha', false, 'what is revoked waits with all other changes'],
+  FastLeaseKeepAlive: [
+    'beta',
+    true,
+    'a renewal always waits for the leader to confirm its leadership',
+  ],
+  PriorityRequest: ['alpha', false, 'lease revocations are queued with all other writes'],
 } as const satisfies Readonly<Record<string, GateRow>>
 
 export type FeatureGate = keyof typeof FEATURE_GATES
 
-/** Which features are on. */
 export type FeatureGates = Readonly<Record<FeatureGate, boolean>>
 
 const names = Object.keys(FEATURE_GATES) as readonly FeatureGate[]
 
-/** Two names that stand for all gates of a stage. */
+/** The names that set all gates of a stage. */
 const STAGES: Readonly<Record<string, 'alpha' | 'beta'>> = { AllAlpha: 'alpha', AllBeta: 'beta' }
 
 /**
- * Reads `Name=true,Other=false`. What is said of a whole stage yields to what is said of one gate,
- * in whatever order they stand. Throws InvalidArgumentError, with etcd's words for an unknown name.
+ * Parses `Name=true,Other=false`. A gate's own setting overrides AllAlpha and AllBeta, in any
+ * order. Throws InvalidArgumentError, with etcd's text for an unknown name.
  */
 export function parseFeatureGates(text: string): FeatureGates {
-  const said = new Map(
+  const given = new Map(
     text
       .split(',')
       .filter((part) => part.trim() !== '')
@@ -40,8 +50,8 @@ export function parseFeatureGates(text: string): FeatureGates {
   )
   const valueOf = (name: FeatureGate): boolean => {
     const [stage, fallback] = FEATURE_GATES[name]
-    const ofStage = said.get(stage === 'alpha' ? 'AllAlpha' : 'AllBeta')
-    return said.get(name) ?? ofStage ?? fallback
+    const ofStage = given.get(stage === 'alpha' ? 'AllAlpha' : 'AllBeta')
+    return given.get(name) ?? ofStage ?? fallback
   }
   const gates = Object.fromEntries(names.map((name) => [name, valueOf(name)])) as FeatureGates
   if (gates.LeaseCheckpointPersist && !gates.LeaseCheckpoint) {
@@ -52,8 +62,8 @@ export function parseFeatureGates(text: string): FeatureGates {
   return gates
 }
 
-/** Those that were turned to what they are not by default, in vain: a line each. */
-export function idleGates(gates: FeatureGates): readonly string[] {
+/** One warning for each gate that differs from its default but has no effect. */
+export function ineffectiveGateWarnings(gates: FeatureGates): readonly string[] {
   return names.flatMap((name) => {
     const [, fallback, why]: GateRow = FEATURE_GATES[name]
     if (why === undefined || gates[name] === fallback) return []
@@ -61,7 +71,7 @@ export function idleGates(gates: FeatureGates): readonly string[] {
   })
 }
 
-/** The same for people who look at a member: each gate, and how far it has come. */
+/** Each gate with its stage and state, for the metrics. */
 export function featuresOf(gates: FeatureGates): readonly Feature[] {
   return names.map((name) => ({ name, stage: FEATURE_GATES[name][0], enabled: gates[name] }))
 }

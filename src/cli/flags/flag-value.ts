@@ -8,7 +8,7 @@ export type FlagKind =
 
 export type FlagValue = string | number | boolean | readonly string[] | FeatureGates
 
-/** Reads the text given for `--name`. Throws InvalidArgumentError that says what is wanted. */
+/** Parses the value of `--name`. Throws an InvalidArgumentError that names the expected form. */
 export function parseFlagValue(name: string, kind: FlagKind, text: string): FlagValue {
   const bad = (wanted: string): InvalidArgumentError =>
     new InvalidArgumentError(`invalid value ${JSON.stringify(text)} for --${name}: ${wanted}`)
@@ -51,7 +51,7 @@ function isUrl(text: string): boolean {
   if (/^unixs?:/.test(text)) return true
   if (!URL.canParse(text)) return false
   const url = new URL(text)
-  // Etcd wants a port and no path on every URL it listens on or advertises.
+  // etcd requires a port and no path in every URL that it listens on or advertises.
   const hasPort = /:\d+$/.test(url.host) || /:\d+\/?$/.test(text)
   return /^https?:$/.test(url.protocol) && hasPort && /^\/?$/.test(url.pathname)
 }

@@ -1,23 +1,23 @@
 import type { FeatureGate } from './feature-gates.ts'
 import type { FlagName } from './server-flags.ts'
 
-/** Flags of older etcds, by what does the same today, or without effect where nothing does. */
+/** A flag of an older etcd version: renamed, replaced by a feature gate, or removed. */
 export type OldFlag =
   | { readonly type: 'renamed'; readonly to: FlagName }
   | { readonly type: 'gate'; readonly to: FeatureGate }
   | {
       readonly type: 'gone'
       readonly why: string
-      /** A value that asked for what is no longer there. */
+      /** A value that is rejected because it requests the removed feature. */
       readonly refused?: string
     }
 
 const gate = (to: FeatureGate): OldFlag => ({ type: 'gate', to })
-const gone = (why = 'of older etcds and has no effect'): OldFlag & { readonly type: 'gone' } => {
+const gone = (why = 'obsolete and has no effect'): OldFlag & { readonly type: 'gone' } => {
   return { type: 'gone', why }
 }
 
-/** Names that lost nothing but `experimental-`, which etcd had before it until 3.6. */
+/** Flags that had the prefix `experimental-` until etcd 3.6. */
 const PROMOTED: readonly FlagName[] = [
   'backend-bbolt-freelist-type',
   'bootstrap-defrag-threshold-megabytes',
@@ -40,7 +40,7 @@ const PROMOTED: readonly FlagName[] = [
   'watch-progress-notify-interval',
 ]
 
-/** So that a unit file or a manifest that has started an etcd 3.4 to 3.6 starts a member here. */
+/** Flags of etcd 3.4 to 3.6, accepted so that existing unit files and manifests keep working. */
 export const OLD_FLAGS: Readonly<Record<string, OldFlag>> = {
   ...Object.fromEntries(
     PROMOTED.map((to) => [`experimental-${to}`, { type: 'renamed', to } as const]),
@@ -53,7 +53,7 @@ export const OLD_FLAGS: Readonly<Record<string, OldFlag>> = {
   'experimental-stop-grpc-service-on-defrag': gate('StopGRPCServiceOnDefrag'),
   'experimental-txn-mode-write-with-shared-buffer': gate('TxnModeWriteWithSharedBuffer'),
   'enable-v2': gone(),
-  // In etcd's words, which are looked for.
+  // etcd's exact text, which tools match on.
   'max-snapshots': gone('deprecated in 3.6 and will be decommissioned in 3.8'),
   proxy: gone(),
   'v2-deprecation': {

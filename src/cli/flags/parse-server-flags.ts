@@ -1,12 +1,12 @@
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander'
 import { portsCanBeShared } from '../server/client-engine.ts'
-import { idleGates } from './feature-gates.ts'
+import { ineffectiveGateWarnings } from './feature-gates.ts'
 import { parseFlagValue, type FlagValue } from './flag-value.ts'
 import { OLD_FLAGS } from './old-flags.ts'
 import { SERVER_FLAGS, ServerFlags, type FlagName, type FlagRow } from './server-flags.ts'
 
 /** What the command line asks for. */
-export type ServerAsk =
+export type ParsedArguments =
   | {
       readonly type: 'run'
       readonly flags: ServerFlags
@@ -23,7 +23,7 @@ type Environment = Readonly<Record<string, string | undefined>>
 type Texts = ReadonlyMap<FlagName, string>
 
 /** Raw values, and the warnings that reading them produced. */
-interface Told {
+interface RawFlags {
   readonly texts: Texts
   readonly warnings: readonly string[]
 }
@@ -41,22 +41,24 @@ const OTHER_VARIABLES = new Set(['ETCD_UNSUPPORTED_ARCH', 'ETCD_VERIFY', 'ETCD_V
 export async function parseServerFlags(
   args: readonly string[],
   environment: Environment,
-): Promise<ServerAsk> {
+): Promise<ParsedArguments> {
   const command = buildCommand()
   try {
     command.parse(args.map(doubleDash), { from: 'user' })
     if (command.getOptionValue('version') === true) return { type: 'version' }
-    const told = readTexts((name) => givenText(command, name, environment))
-    const path = told.texts.get('config-file')
+    const raw = readTexts((name) => givenText(command, name, environment))
+    const path = raw.texts.get('config-file')
     if (path === undefined) {
-      return ask(told, [...beatenVariables(command, environment), ...unknownVariables(environment)])
+      return parseValues(raw, [
+        ...overriddenVariables(command, environment),
+        ...unknownVariables(environment),
+      ])
     }
     // Loaded on demand: the YAML library adds milliseconds to the start.
     const { readConfigFile } = await import('./config-file.ts')
     const { texts, unknown } = readConfigFile(path)
-    const others =
-      told.texts.size > 1 ? ['--config-file is given: all other flags are ignored'] : []
-    return ask(
+    const others = raw.texts.size > 1 ? ['--config-file is given: all other flags are ignored'] : []
+    return parseValues(
       readTexts((name) => texts.get(name)),
       [...others, ...unknown.map((key) => `${path}: unknown key ${key}`)],
     )
@@ -77,9 +79,12 @@ export function serverDefaults(): ServerFlags {
   return new ServerFlags(new Map(values), new Set())
 }
 
-function ask({ texts, warnings: said }: Told, others: readonly string[]): ServerAsk {
+function parseValues(
+  { texts, warnings: rawWarnings }: RawFlags,
+  others: readonly string[],
+): ParsedArguments {
   const values = new Map<string, FlagValue>()
-  const warnings = [...others, ...said]
+  const warnings = [...others, ...rawWarnings]
   for (const [name, [kind, fallback, standing, why = '']] of rows) {
     const text = texts.get(name) ?? fallback
     const value = parseFlagValue(name, kind, text)
@@ -91,7 +96,7 @@ function ask({ texts, warnings: said }: Told, others: readonly string[]): Server
     warnings.push(`--${name} has no effect: ${why}`)
   }
   const flags = new ServerFlags(values, new Set(texts.keys()))
-  warnings.push(...idleGates(flags.gates()))
+  warnings.push(...ineffectiveGateWarnings(flags.gates()))
   if (flags.bool('socket-reuse-port') && !portsCanBeShared(process.versions.node)) {
     warnings.push('--socket-reuse-port has no effect: it needs Node.js 22.12 or newer')
   }
@@ -104,7 +109,7 @@ function isSame(one: FlagValue, other: FlagValue): boolean {
 
 function buildCommand(): Command {
   const command = new Command('keelson server')
-    .description("Runs one member. Flags and ETCD_ variables are etcd's.")
+    .description("Runs one member. Accepts etcd's flags and ETCD_ environment variables.")
     .exitOverride()
     .configureOutput({ writeOut: () => {}, writeErr: () => {} })
     .allowExcessArguments(false)
@@ -139,7 +144,7 @@ function doubleDash(arg: string): string {
 }
 
 /** Collects each flag's value through `textOf`, also under the names of older etcd versions. */
-function readTexts(textOf: (name: string) => string | undefined): Told {
+function readTexts(textOf: (name: string) => string | undefined): RawFlags {
   const texts = new Map<FlagName, string>()
   const warnings: string[] = []
   for (const [name] of rows) {
@@ -178,12 +183,12 @@ function variableOf(name: string): string {
 }
 
 /** Warns of variables whose flag is also given. etcd refuses to start then; here the flag wins. */
-function beatenVariables(command: Command, environment: Environment): readonly string[] {
-  const beaten = Object.keys(SERVER_FLAGS).filter(
+function overriddenVariables(command: Command, environment: Environment): readonly string[] {
+  const overridden = Object.keys(SERVER_FLAGS).filter(
     (name) => environment[variableOf(name)] && givenText(command, name, {}) !== undefined,
   )
-  if (beaten.length === 0) return []
-  return [`variables whose flag is given are ignored: ${beaten.map(variableOf).join(', ')}`]
+  if (overridden.length === 0) return []
+  return [`variables whose flag is given are ignored: ${overridden.map(variableOf).join(', ')}`]
 }
 
 function unknownVariables(environment: Environment): readonly string[] {

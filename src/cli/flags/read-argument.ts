@@ -1,12 +1,12 @@
 import { InvalidArgumentError } from 'commander'
 import { parseDuration } from '../../base/index.ts'
 
-/** An id as text, always of the same length. */
+/** Formats an ID as 16 hexadecimal digits. */
 export function showId(id: bigint): string {
   return BigInt.asUintN(64, id).toString(16).padStart(16, '0')
 }
 
-/** A path; one that looks like a flag is a value that was left out. */
+/** Parses a directory argument. A leading dash means that the value was omitted before a flag. */
 export function directory(text: string): string {
   if (text === '' || text.startsWith('-')) {
     throw new InvalidArgumentError('want a directory, such as ./data')
@@ -14,7 +14,7 @@ export function directory(text: string): string {
   return text
 }
 
-/** Milliseconds. */
+/** Parses a duration argument into milliseconds. */
 export function duration(text: string): number {
   const value = parseDuration(text)
   if (value === undefined) throw new InvalidArgumentError('want a duration such as 30s')

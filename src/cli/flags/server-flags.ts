@@ -2,19 +2,23 @@ import { availableParallelism } from 'node:os'
 import type { FeatureGate, FeatureGates } from './feature-gates.ts'
 import type { FlagKind, FlagValue } from './flag-value.ts'
 
-/** A connection thread pays off only with a third processor, beside the member's and the disk's. */
+/** A connection thread helps only with a third CPU: the main thread and disk I/O use two. */
 function rpcThreadsDefault(): number {
   return availableParallelism() > 2 ? 1 : 0
 }
 
 /**
- * - `used`: does what etcd's does.
- * - `ignored`: has nothing to act on here, and nobody is harmed: whoever sets it is told so.
- * - `refused`: any value but the default is refused, since to ignore it would break a promise.
+ * How Keelson treats a flag.
+ * - `used`: it takes effect, as in etcd if etcd has it.
+ * - `ignored`: it does not apply to Keelson. A non-default value logs a warning.
+ * - `refused`: a non-default value is an error, because ignoring it would mislead the user.
  */
 export type Standing = 'used' | 'ignored' | 'refused'
 
-/** How it is read, its default as text, what it is here, and why, or what is not as in etcd. */
+/**
+ * A flag's kind, default, standing and note. The note appears in `--help` and the docs. It
+ * describes a Keelson-only flag, a difference from etcd, or why the flag is ignored or refused.
+ */
 export type FlagRow =
   | readonly [FlagKind, string, 'used', string?]
   | readonly [FlagKind, string, Exclude<Standing, 'used'>, string]
@@ -22,29 +26,43 @@ export type FlagRow =
 const ROTATION =
   '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}'
 const NO_BBOLT = 'the store is LevelDB'
-const ONE_LIMIT = 'it is within --discovery-request-timeout'
+const ONE_LIMIT = 'only --discovery-request-timeout applies'
 const NO_TRACES = 'no traces are sent'
+const TIME_SLICES = 'compaction runs in time slices of 5 ms'
+const PEER_PINGS = 'pings detect dead peer connections'
+const NO_SELF_CALLS = 'a member does not connect to its own client port'
+const CA_SUBJECT = "a certificate with its CA's subject and no key identifiers is rejected"
 
 /**
- * Etcd's server flags, and thirteen of our own: `auto-compaction-near-quota`,
- * `auto-disarm-nospace`, `auto-promote-learners`, `client-cert-allowed-cn`, which etcd has in its
- * file only, `listen-object-urls`, `object-keys-dir`, `prefix-quota`, `read-mode`, `rpc-engine`,
+ * etcd's server flags, and Keelson's own: `auto-compaction-near-quota`, `auto-disarm-nospace`,
+ * `auto-promote-learners`, `client-cert-allowed-cn` (in etcd only a config file key),
+ * `listen-object-urls`, `object-keys-dir`, `prefix-quota`, `read-mode`, `rpc-engine`,
  * `rpc-threads`, `service-cluster-ip-range`, `service-node-port-range` and `tls-san`.
  */
 export const SERVER_FLAGS = {
   'advertise-client-urls': ['urls', 'http://localhost:2379', 'used'],
-  'auth-token': ['text', 'simple', 'used', 'RSA keys have 2048 bits or more'],
+  'auth-token': ['text', 'simple', 'used', 'RSA keys for JWT must have at least 2048 bits'],
   'auth-token-ttl': ['count', '300', 'used'],
   'auto-compaction-mode': ['text', 'periodic', 'used'],
   'auto-compaction-near-quota': [
     'bool',
     'false',
     'used',
-    'compacts when four fifths of the quota are in use',
+    'compacts history when 80% of --quota-backend-bytes is in use',
   ],
   'auto-compaction-retention': ['text', '0', 'used'],
-  'auto-disarm-nospace': ['bool', 'true', 'used', 'the alarm NOSPACE ends when space is back'],
-  'auto-promote-learners': ['bool', 'false', 'used', 'once they have caught up'],
+  'auto-disarm-nospace': [
+    'bool',
+    'true',
+    'used',
+    'clears the NOSPACE alarm once space is free again',
+  ],
+  'auto-promote-learners': [
+    'bool',
+    'false',
+    'used',
+    'promotes a learner to a voting member once it has caught up',
+  ],
   'auto-tls': ['bool', 'false', 'used'],
   'backend-batch-interval': ['duration', '0s', 'ignored', NO_BBOLT],
   'backend-batch-limit': ['integer', '0', 'ignored', NO_BBOLT],
@@ -53,15 +71,25 @@ export const SERVER_FLAGS = {
   'bootstrap-defrag-threshold-megabytes': ['count', '0', 'used'],
   'cert-file': ['text', '', 'used'],
   'cipher-suites': ['list', '', 'used'],
-  'client-cert-allowed-cn': ['list', '', 'used', 'in etcd a key of its file only'],
+  'client-cert-allowed-cn': [
+    'list',
+    '',
+    'used',
+    'common names allowed in client certificates (etcd has this only in its config file)',
+  ],
   'client-cert-allowed-hostname': ['list', '', 'used'],
-  'client-cert-auth': ['bool', 'false', 'used', 'who is refused is cut off; the log says why'],
-  'client-cert-file': ['text', '', 'ignored', 'a member does not call its own client port'],
+  'client-cert-auth': [
+    'bool',
+    'false',
+    'used',
+    'a rejected client is disconnected, and the server logs the reason',
+  ],
+  'client-cert-file': ['text', '', 'ignored', NO_SELF_CALLS],
   'client-crl-file': ['text', '', 'used'],
-  'client-key-file': ['text', '', 'ignored', 'a member does not call its own client port'],
+  'client-key-file': ['text', '', 'ignored', NO_SELF_CALLS],
   'compact-hash-check-time': ['duration', '1m0s', 'used'],
-  'compaction-batch-limit': ['integer', '0', 'ignored', 'compaction goes in slices of 5 ms'],
-  'compaction-sleep-interval': ['duration', '0s', 'ignored', 'compaction goes in slices of 5 ms'],
+  'compaction-batch-limit': ['integer', '0', 'ignored', TIME_SLICES],
+  'compaction-sleep-interval': ['duration', '0s', 'ignored', TIME_SLICES],
   'config-file': ['text', '', 'used'],
   'corrupt-check-time': ['duration', '0s', 'used'],
   cors: ['list', '*', 'used'],
@@ -86,14 +114,24 @@ export const SERVER_FLAGS = {
   'distributed-tracing-instance-id': ['text', '', 'ignored', NO_TRACES],
   'distributed-tracing-sampling-rate': ['integer', '0', 'ignored', NO_TRACES],
   'distributed-tracing-service-name': ['text', 'etcd', 'ignored', NO_TRACES],
-  'downgrade-check-time': ['duration', '5s', 'ignored', 'no member serves less than the others'],
+  'downgrade-check-time': [
+    'duration',
+    '5s',
+    'ignored',
+    'a downgrade does not change what a member serves',
+  ],
   'election-timeout': ['count', '1000', 'used'],
   'enable-distributed-tracing': ['bool', 'false', 'ignored', NO_TRACES],
   'enable-grpc-gateway': ['bool', 'true', 'used'],
   'enable-log-rotation': ['bool', 'false', 'used'],
-  'enable-pprof': ['bool', 'false', 'used', "profiles are V8's"],
+  'enable-pprof': ['bool', 'false', 'used', 'serves V8 profiles instead of Go profiles'],
   'feature-gates': ['gates', '', 'used'],
-  'force-new-cluster': ['bool', 'false', 'used', 'once, and never while another member runs'],
+  'force-new-cluster': [
+    'bool',
+    'false',
+    'used',
+    'applies once even if left set, and is ignored while another member is running',
+  ],
   'grpc-keepalive-interval': ['duration', '2h0m0s', 'used'],
   'grpc-keepalive-min-time': ['duration', '5s', 'used'],
   'grpc-keepalive-timeout': ['duration', '20s', 'used'],
@@ -108,7 +146,12 @@ export const SERVER_FLAGS = {
   'listen-client-http-urls': ['urls', '', 'used'],
   'listen-client-urls': ['urls', 'http://localhost:2379', 'used'],
   'listen-metrics-urls': ['urls', '', 'used'],
-  'listen-object-urls': ['urls', '', 'used', 'the Kubernetes API over this store'],
+  'listen-object-urls': [
+    'urls',
+    '',
+    'used',
+    'serves the Kubernetes API on these URLs, backed by this store',
+  ],
   'listen-peer-urls': ['urls', 'http://localhost:2380', 'used'],
   'log-format': ['text', 'json', 'used'],
   'log-level': ['text', 'info', 'used'],
@@ -119,11 +162,17 @@ export const SERVER_FLAGS = {
   'max-learners': ['count', '1', 'used'],
   'max-request-bytes': ['count', '1572864', 'used'],
   'max-txn-ops': ['count', '128', 'used'],
-  'max-wals': ['count', '5', 'ignored', 'the log has no files to count'],
+  'max-wals': ['count', '5', 'ignored', 'the Raft log is not kept in WAL files'],
   'memory-mlock': ['bool', 'false', 'ignored', NO_BBOLT],
   metrics: ['text', 'basic', 'used'],
   name: ['text', 'default', 'used'],
-  'object-keys-dir': ['text', '', 'used', 'who signs for the object API; one for all members'],
+  'object-keys-dir': [
+    'text',
+    '',
+    'used',
+    "directory of the Kubernetes API's CA and token keys, which all members must share " +
+      '(default DATA-DIR/object-keys)',
+  ],
   'peer-auto-tls': ['bool', 'false', 'used'],
   'peer-cert-allowed-cn': ['list', '', 'used'],
   'peer-cert-allowed-hostname': ['list', '', 'used'],
@@ -134,32 +183,68 @@ export const SERVER_FLAGS = {
   'peer-crl-file': ['text', '', 'used'],
   'peer-key-file': ['text', '', 'used'],
   'peer-skip-client-san-verification': ['bool', 'false', 'used'],
-  'peer-trusted-ca-file': ['text', '', 'used', 'who has the name of the CA itself is refused'],
-  'prefix-quota': ['list', '', 'used', 'PREFIX=BYTES limits, PREFIX only measures'],
+  'peer-trusted-ca-file': ['text', '', 'used', CA_SUBJECT],
+  'prefix-quota': [
+    'list',
+    '',
+    'used',
+    'storage limits per key prefix, as PREFIX=BYTES; a bare PREFIX is measured but not limited',
+  ],
   'pre-vote': ['bool', 'true', 'used'],
-  'quota-backend-bytes': ['integer', '0', 'used', 'counts history that is kept'],
-  'raft-read-timeout': ['duration', '5s', 'ignored', 'pings watch over connections of peers'],
-  'raft-write-timeout': ['duration', '5s', 'ignored', 'pings watch over connections of peers'],
-  'read-mode': ['text', 'safe', 'used', 'with lease, reads need no round of heartbeats'],
-  'rpc-engine': ['text', 'http2', 'used', 'grpc-js is the library of that name'],
+  'quota-backend-bytes': [
+    'integer',
+    '0',
+    'used',
+    'limits the size of the retained history, not of the files on disk',
+  ],
+  'raft-read-timeout': ['duration', '5s', 'ignored', PEER_PINGS],
+  'raft-write-timeout': ['duration', '5s', 'ignored', PEER_PINGS],
+  'read-mode': [
+    'text',
+    'safe',
+    'used',
+    'safe confirms linearizable reads with a heartbeat round; lease skips the round, ' +
+      'assumes bounded clock drift, and must be set on all members',
+  ],
+  'rpc-engine': [
+    'text',
+    'http2',
+    'used',
+    'gRPC implementation: http2 (built in) or grpc-js (the @grpc/grpc-js library)',
+  ],
   'rpc-threads': [
     'count',
     String(rpcThreadsDefault()),
     'used',
-    'they hold client connections beside the member',
+    'number of worker threads for client connections; 0 handles them on the main thread',
   ],
   'self-signed-cert-validity': ['count', '1', 'used'],
-  'service-cluster-ip-range': ['text', '10.0.0.0/24', 'used', 'of services in the object API'],
-  'service-node-port-range': ['text', '30000-32767', 'used', 'of services in the object API'],
-  'snapshot-catchup-entries': ['count', '5000', 'used', 'fewer where they are large'],
+  'service-cluster-ip-range': [
+    'text',
+    '10.0.0.0/24',
+    'used',
+    'CIDR range for the cluster IPs of Kubernetes Services',
+  ],
+  'service-node-port-range': [
+    'text',
+    '30000-32767',
+    'used',
+    'port range for the node ports of Kubernetes Services',
+  ],
+  'snapshot-catchup-entries': ['count', '5000', 'used', 'fewer entries are kept if they are large'],
   'snapshot-count': ['count', '10000', 'used'],
   'socket-reuse-address': ['bool', 'false', 'used', 'always on'],
   'socket-reuse-port': ['bool', 'false', 'used', 'needs Node.js 22.12 or newer'],
   'strict-reconfig-check': ['bool', 'true', 'used'],
   'tls-max-version': ['text', '', 'used'],
   'tls-min-version': ['text', 'TLS1.2', 'used'],
-  'tls-san': ['list', '', 'used', "more names or addresses for the Kubernetes API's certificate"],
-  'trusted-ca-file': ['text', '', 'used', 'who has the name of the CA itself is refused'],
+  'tls-san': [
+    'list',
+    '',
+    'used',
+    "extra DNS names or IP addresses for the Kubernetes API's certificate",
+  ],
+  'trusted-ca-file': ['text', '', 'used', CA_SUBJECT],
   'unsafe-no-fsync': ['bool', 'false', 'used'],
   'wal-dir': ['text', '', 'used'],
   'warning-apply-duration': ['duration', '100ms', 'used'],
@@ -172,12 +257,12 @@ export const SERVER_FLAGS = {
   'watch-progress-notify-interval': ['duration', '10m0s', 'used'],
 } as const satisfies Readonly<Record<string, FlagRow>>
 
-/** Those that are read as one of `Kind`. */
+/** The names of the flags of the given kinds. */
 export type FlagName<Kind extends FlagKind = FlagKind> = {
   [Name in keyof typeof SERVER_FLAGS]: (typeof SERVER_FLAGS)[Name][0] extends Kind ? Name : never
 }[keyof typeof SERVER_FLAGS]
 
-/** What the process was told, typed by the flag's kind. Durations are milliseconds. */
+/** The parsed flags, with one accessor for each value type. Durations are in milliseconds. */
 export class ServerFlags {
   readonly #values: ReadonlyMap<string, FlagValue>
   readonly #given: ReadonlySet<string>
@@ -203,7 +288,7 @@ export class ServerFlags {
     return this.#values.get(name) as readonly string[]
   }
 
-  /** Whether `--feature-gates` turns it on, or nothing turns off what is on by default. */
+  /** Whether a feature gate is enabled, by default or through `--feature-gates`. */
   gate(name: FeatureGate): boolean {
     return this.gates()[name]
   }
@@ -212,7 +297,7 @@ export class ServerFlags {
     return this.#values.get('feature-gates') as FeatureGates
   }
 
-  /** Whether the flag, its variable or its line in the file was set at all. */
+  /** Whether the flag was set on the command line, in the environment or in the config file. */
   given(name: FlagName): boolean {
     return this.#given.has(name)
   }

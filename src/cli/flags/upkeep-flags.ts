@@ -5,7 +5,7 @@ import type { ServerFlags } from './server-flags.ts'
 const HOUR_MS = 3_600_000
 const MIB = 1024 * 1024
 
-/** What a member does by itself, as its flags have it. */
+/** The member options for background maintenance. */
 export type UpkeepOptions = Pick<
   MemberOptions,
   | 'alarmEndsItself'
@@ -36,15 +36,17 @@ export function upkeepOptions(flags: ServerFlags): UpkeepOptions {
   }
 }
 
-/** What is wrong with these flags, in one sentence; undefined: nothing. */
+/** The first error in the maintenance flags, or undefined if there is none. */
 export function refuseUpkeepFlags(flags: ServerFlags): string | undefined {
   if (retentionOf(flags) === undefined) {
-    return '--auto-compaction-retention is a number of revisions, or hours, or a time such as 30m'
+    return '--auto-compaction-retention must be a number of revisions or hours, or a duration (30m)'
   }
   if (flags.list('prefix-quota').some((text) => Number.isNaN(quotaOf(text).bytes))) {
-    return '--prefix-quota wants PREFIX=BYTES, or a PREFIX that is only measured'
+    return '--prefix-quota must be PREFIX=BYTES, or a PREFIX to measure without a limit'
   }
-  if (flags.number('compact-hash-check-time') <= 0) return '--compact-hash-check-time is above 0'
+  if (flags.number('compact-hash-check-time') <= 0) {
+    return '--compact-hash-check-time must be greater than 0'
+  }
   return undefined
 }
 
@@ -54,7 +56,7 @@ function quotaOf(text: string): PrefixQuota {
   return { prefix: bytesToLatin1(textToBytes(prefix)), bytes: number }
 }
 
-/** Revisions, or milliseconds: a number alone means hours (etcd). */
+/** The retention in revisions or milliseconds. As in etcd, a bare periodic number means hours. */
 function retentionOf(flags: ServerFlags): number | undefined {
   const text = flags.text('auto-compaction-retention')
   const number = /^\d+$/.test(text) ? Number(text) : undefined

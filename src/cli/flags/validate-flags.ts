@@ -5,7 +5,7 @@ import { LOG_LEVELS, refuseLogFlags } from '../server/server-log.ts'
 import { refuseTlsFlags } from '../server/server-tls.ts'
 import { refuseUpkeepFlags } from './upkeep-flags.ts'
 
-/** The flags that take one of a few words. */
+/** The allowed values of each enumerated flag. */
 const CHOICES: { readonly [Name in FlagName<'text'>]?: readonly string[] } = {
   'log-level': LOG_LEVELS,
   'initial-cluster-state': ['new', 'existing'],
@@ -17,18 +17,20 @@ const CHOICES: { readonly [Name in FlagName<'text'>]?: readonly string[] } = {
   'auto-compaction-mode': ['periodic', 'revision'],
 }
 
-/** What is wrong with the flags together, in one sentence; undefined: nothing. */
+/** The first invalid value or combination of flags, or undefined if there is none. */
 export function refuseFlags(flags: ServerFlags): string | undefined {
   const heartbeat = flags.number('heartbeat-interval')
   const election = flags.number('election-timeout')
   for (const [name, words] of Object.entries(CHOICES)) {
     if (words.includes(flags.text(name as keyof typeof CHOICES))) continue
-    return `--${name} is ${words.join(' or ')}`
+    return `--${name} must be ${words.join(' or ')}`
   }
   if (flags.given('listen-client-urls') && !flags.given('advertise-client-urls')) {
     return '--advertise-client-urls is required when --listen-client-urls is set explicitly'
   }
-  if (flags.number('max-concurrent-streams') < 1) return '--max-concurrent-streams is at least 1'
+  if (flags.number('max-concurrent-streams') < 1) {
+    return '--max-concurrent-streams must be at least 1'
+  }
   if (heartbeat < 1) return '--heartbeat-interval must be at least 1 ms'
   if (election < 5 * heartbeat) {
     return '--election-timeout must be at least 5 times --heartbeat-interval'
@@ -47,9 +49,9 @@ export function refuseFlags(flags: ServerFlags): string | undefined {
 function refuseDiscovery(flags: ServerFlags): string | undefined {
   const hasToken = flags.text('discovery-token') !== ''
   if (hasToken !== flags.list('discovery-endpoints').length > 0) {
-    return '--discovery-token and --discovery-endpoints go together'
+    return '--discovery-token and --discovery-endpoints must be given together'
   }
   const ways = [hasToken, flags.text('discovery-srv') !== '', flags.text('initial-cluster') !== '']
   if (ways.filter(Boolean).length < 2) return undefined
-  return 'give one of --initial-cluster, --discovery-srv and --discovery-token'
+  return 'give only one of --initial-cluster, --discovery-srv and --discovery-token'
 }

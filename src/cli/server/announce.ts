@@ -2,24 +2,24 @@ import { sleep, type Log } from '../../base/index.ts'
 import { realClock, type RunningMember } from '../../member/index.ts'
 import { notifyReady } from './notify-ready.ts'
 
-/** Clients are let in after so many election timeouts, even while there is no leader. */
-const PATIENCE_ELECTIONS = 2
+/** Clients are accepted after this many election timeouts, even without a leader. */
+const WAIT_ELECTION_TIMEOUTS = 2
 
 /**
- * Waits until the cluster knows of this life. Once that is applied, so is all that was acknowledged
- * before: as in etcd, no read is older. Without a quorum it does not come, and what there is can
- * still be read.
+ * Publishes the member's attributes through Raft and waits until that entry is applied. Every write
+ * acknowledged earlier is then applied too, so, as in etcd, no read misses one. The wait is
+ * limited, so that a member without a quorum still serves serializable reads.
  */
-export async function letBegin(
+export async function publishMember(
   member: RunningMember,
   electionMs: number,
 ): Promise<{ readonly done: Promise<boolean> }> {
   const done = member.upkeep.publish()
-  await Promise.race([done, sleep(realClock, PATIENCE_ELECTIONS * electionMs)])
+  await Promise.race([done, sleep(realClock, WAIT_ELECTION_TIMEOUTS * electionMs)])
   return { done }
 }
 
-/** Once the cluster knows of this member, the world is told that it serves. */
+/** Logs the ready line and notifies systemd once the member is published and has joined. */
 export async function announce(
   member: RunningMember,
   published: Promise<boolean>,

@@ -1,32 +1,32 @@
 import type { RpcEngine, RpcError } from '../../rpc/index.ts'
 import type { ServerFlags } from '../flags/server-flags.ts'
 
-/** More would only wait for the member's one thread. */
+/** More threads would only wait for the member's main thread. */
 const THREADS_MAX = 64
 
-/** What is wrong with the flags that choose an engine; undefined: nothing. */
+/** The first error in `--rpc-engine` and `--rpc-threads`, or undefined if there is none. */
 export function refuseEngine(flags: ServerFlags): string | undefined {
   const threads = flags.number('rpc-threads')
   if (threads > 0 && flags.text('rpc-engine') === 'grpc-js' && flags.given('rpc-threads')) {
-    return '--rpc-threads is for --rpc-engine http2: leave one of the two out'
+    return '--rpc-threads requires --rpc-engine http2: remove one of the two flags'
   }
-  if (threads > THREADS_MAX) return `--rpc-threads is at most ${THREADS_MAX}`
+  if (threads > THREADS_MAX) return `--rpc-threads must be at most ${THREADS_MAX}`
   if (threads > 1 && !portsCanBeShared(process.versions.node)) {
     return (
       '--rpc-threads above 1 needs Node.js 22.12 or newer, where threads can share a port: ' +
-      'run that, or use 1'
+      'upgrade Node.js, or use 1'
     )
   }
   return undefined
 }
 
-/** Whether this Node lets several listen on one port (`reusePort`: 22.12, 23.1). */
+/** Whether this Node.js version supports `reusePort`, which 22.12 and 23.1 added. */
 export function portsCanBeShared(version: string): boolean {
   const [major = 0, minor = 0] = version.split('.').map(Number)
   return major > 23 || (major === 23 && minor >= 1) || (major === 22 && minor >= 12)
 }
 
-/** Loads one engine only: the other would cost each start a fifth of a second. */
+/** Imports only the selected engine: loading both adds 0.2 s to the start. */
 export async function loadEngine(flags: ServerFlags): Promise<RpcEngine> {
   if (flags.text('rpc-engine') === 'grpc-js') {
     return (await import('../../rpc/grpc-js/index.ts')).grpcJsEngine
@@ -35,8 +35,8 @@ export async function loadEngine(flags: ServerFlags): Promise<RpcEngine> {
 }
 
 /**
- * What serves clients: `engine` itself, or with its connections in threads. `onDeath` is told when
- * one of those ended by itself.
+ * The engine for client connections: `engine` itself, or one that runs them in worker threads.
+ * `onDeath` is called if a worker exits unexpectedly.
  */
 export async function clientEngine(
   flags: ServerFlags,

@@ -4,20 +4,20 @@ import { Gateway } from '../../server/gateway/index.ts'
 import { CallTraces, debugPages, HttpSite, type HttpTarget } from '../../server/http/index.ts'
 import type { ServerFlags } from '../flags/server-flags.ts'
 
-/** What is served at the clients' address: the services, and the same and more over HTTP/1. */
+/** The handlers of the client port: the gRPC services and the HTTP/1 endpoints. */
 export interface ClientSite {
   readonly services: ServiceTable
   readonly site: HttpSite
 }
 
-/** `messageBytesMax`: as for gRPC. */
+/** Creates the client port's handlers. `messageBytesMax` is gRPC's limit, for the gateway. */
 export function openClientSite(
   flags: ServerFlags,
   services: ServiceTable,
   target: HttpTarget & { readonly member: Member },
   messageBytesMax: number,
 ): ClientSite {
-  // etcd shows its calls then, and its profiles as well.
+  // As in etcd, the debug log level enables request traces and profiling.
   const isDebugged = flags.text('log-level') === 'debug'
   const traces = isDebugged ? new CallTraces() : undefined
   const served = traces?.watch(services) ?? services

@@ -2,27 +2,32 @@ import type { Disk, Network } from '../../base/index.ts'
 import type { Member } from '../../member/index.ts'
 import type { ServiceTable } from '../../rpc/index.ts'
 
-/** What stands around a member: nothing, unless somebody wants it to crash at a certain point. */
-export interface Surroundings {
+/** Wrappers that add crash points to a member's disk, network and services. */
+export interface CrashPointWrappers {
   disk(disk: Disk): Disk
   network(network: Network): Network
   services(services: ServiceTable, member: Pick<Member, 'status'>): ServiceTable
 }
 
-const NOTHING: Surroundings = {
+const PASS_THROUGH: CrashPointWrappers = {
   disk: (disk) => disk,
   network: (network) => network,
   services: (services) => services,
 }
 
-/** Crash points, for harnesses that ask for them in the environment as they ask an etcd. */
-export async function surroundings(environment: NodeJS.ProcessEnv): Promise<Surroundings> {
+/**
+ * Enables crash points if gofail's environment variables are set, as test harnesses do for etcd.
+ * Otherwise the wrappers change nothing.
+ */
+export async function crashPointWrappers(
+  environment: NodeJS.ProcessEnv,
+): Promise<CrashPointWrappers> {
   const address = environment['FAILPOINTS_HTTP'] ?? environment['GOFAIL_HTTP']
-  const wished = environment['GOFAIL_FAILPOINTS'] ?? ''
-  if (address === undefined && wished === '') return NOTHING
+  const initialPoints = environment['GOFAIL_FAILPOINTS'] ?? ''
+  if (address === undefined && initialPoints === '') return PASS_THROUGH
   const { openCrashPoints, pointedDisk, pointedNetwork, pointedWatches } =
     await import('../../verify/chaos/index.ts')
-  const points = await openCrashPoints({ address, points: wished })
+  const points = await openCrashPoints({ address, points: initialPoints })
   let served: Pick<Member, 'status'> | undefined
   const leads = (): boolean => served?.status().raft.role === 'leader'
   return {

@@ -10,7 +10,7 @@ import type { ServerFlags } from '../flags/server-flags.ts'
 import { srvCluster, type NameLookup } from './srv-cluster.ts'
 import { tokenCluster } from './token-cluster.ts'
 
-/** Who founds a cluster, in the words of a member's options. */
+/** The member options that discovery determines. */
 export type FoundCluster = Partial<
   Pick<MemberOptions, 'initialCluster' | 'initialClusterToken' | 'initialAdvertisePeerUrls'>
 >
@@ -20,7 +20,7 @@ const systemDns: NameLookup = {
   addresses: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
 }
 
-/** Looks for the founding members in DNS or in a registry, as the flags say. */
+/** Discovers the founding members through DNS SRV records or a discovery registry. */
 export function discoverCluster(flags: ServerFlags, log: Log): Promise<FoundCluster> {
   return flags.text('discovery-srv') === '' ? askRegistry(flags, log) : askDns(flags, log)
 }
@@ -32,7 +32,7 @@ async function askDns(flags: ServerFlags, log: Log): Promise<FoundCluster> {
   const suffix = flags.text('discovery-srv-name')
   const { cluster, own } = await srvCluster({ domain, suffix, name, advertised }, systemDns)
   log.info('found the founding members by DNS', { domain, members: cluster })
-  // Its own URLs as the others see them: ids come from them.
+  // Member IDs derive from peer URLs, so this member must use the URLs that its peers see.
   return { initialCluster: cluster, initialAdvertisePeerUrls: own }
 }
 
@@ -66,13 +66,13 @@ async function openRegistry(flags: ServerFlags, endpoints: readonly string[]): P
   })
 }
 
-/** The user may have the password behind a colon. */
+/** `--discovery-user` may have the form `user:password`. */
 function registryLogin(flags: ServerFlags): Login | undefined {
   const [, user = '', inline] = /^([^:]*)(?::(.*))?$/s.exec(flags.text('discovery-user')) ?? []
   return user === '' ? undefined : { user, password: inline ?? flags.text('discovery-password') }
 }
 
-/** Undefined: nothing asks for TLS but perhaps an endpoint's own URL. */
+/** Undefined if no flag enables TLS. An endpoint's URL scheme can still enable it. */
 async function registryTls(flags: ServerFlags): Promise<ClientTls | undefined> {
   const files = {
     ca: flags.text('discovery-cacert'),

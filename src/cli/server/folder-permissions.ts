@@ -2,19 +2,19 @@ import { stat } from 'node:fs/promises'
 import type { Log } from '../../base/index.ts'
 
 /**
- * Says so where others than its owner may look into a member's folder: a copy, a volume or a hand
- * may have opened it. In it are all keys, and the hashes of passwords. And where they may write to
- * the data directory around it, since they could put another folder in its place.
+ * Warns if other users can access the member directory, which holds all keys and password hashes. A
+ * copy or a volume mount can loosen its mode. Also warns if they can write to the data directory,
+ * because they could then replace the member directory.
  */
 export async function warnOfOpenFolders(dataDir: string, folder: string, log: Log): Promise<void> {
   const dangers = [
-    { path: dataDir, bits: 0o022, deed: 'replace' },
-    { path: folder, bits: 0o077, deed: 'read' },
+    { path: dataDir, bits: 0o022, action: 'replace' },
+    { path: folder, bits: 0o077, action: 'read' },
   ]
-  for (const { path, bits, deed } of dangers) {
+  for (const { path, bits, action } of dangers) {
     const mode = (await stat(path)).mode & 0o777
     if ((mode & bits) === 0) continue
-    log.warn(`others than the owner may ${deed} the data of this member: chmod 700 is right`, {
+    log.warn(`other users may ${action} this member's data: run chmod 700 on the directory`, {
       path,
       mode: mode.toString(8),
     })

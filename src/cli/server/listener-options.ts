@@ -5,7 +5,7 @@ import { portsCanBeShared } from './client-engine.ts'
 import type { ServerFlags } from '../flags/server-flags.ts'
 import { serverTls } from './server-tls.ts'
 
-/** How connections come in at the addresses of one side. */
+/** The options of the client or peer listeners: TLS, event logging and port sharing. */
 export async function acceptorOptions(
   flags: ServerFlags,
   side: 'client' | 'peer',
@@ -20,7 +20,7 @@ export async function acceptorOptions(
   }
 }
 
-/** Writes down who is refused at the address for clients or peers, in etcd's words. */
+/** Logs certificate reloads and rejected connections. Tools match on etcd's text for the latter. */
 function acceptorLog(
   side: 'client' | 'peer',
   clock: Clock,
@@ -29,9 +29,9 @@ function acceptorLog(
   const throttled = new ThrottledLog(clock, log)
   const refused = `rejected connection on ${side} endpoint`
   return (event) => {
-    if (event.type === 'reloaded') return log.info(`read the ${side} endpoint's certificates anew`)
+    if (event.type === 'reloaded') return log.info(`reloaded the ${side} certificates`)
     if (event.type === 'notReloaded') {
-      const text = `the ${side} endpoint's new certificates are of no use, those of before go on`
+      const text = `cannot reload the ${side} certificates; keeping the previous ones`
       return log.warn(text, { error: event.reason })
     }
     const { peer, reason, detail, silent } = event

@@ -7,7 +7,7 @@ import { acceptorOptions } from './listener-options.ts'
 import type { ServerFlags } from '../flags/server-flags.ts'
 import { peerClientTls } from './server-tls.ts'
 
-/** How this member and its peers reach each other, over TLS where their URLs say so. */
+/** Creates the peer transport. It uses TLS for the URLs whose scheme asks for it. */
 export async function peerNetwork(
   flags: ServerFlags,
   engine: RpcEngine,
@@ -23,7 +23,7 @@ export async function peerNetwork(
   return routed(network, parseRoutes(process.env['KEELSON_PEER_ROUTES'] ?? ''))
 }
 
-/** With the gate of that name, peers see the address that this member advertises to them. */
+/** With SetMemberLocalAddr, outgoing peer connections bind to the advertised IP address. */
 function localAddress(flags: ServerFlags): string | undefined {
   if (!flags.gate('SetMemberLocalAddr')) return undefined
   const hosts = flags.list('initial-advertise-peer-urls').map((url) => new URL(url).hostname)

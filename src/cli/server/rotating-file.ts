@@ -4,7 +4,7 @@ import { dirname, join, parse } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
 
-/** When a log file is set aside, and which of those are kept; 0 is no limit. */
+/** When a log file is rotated and which backups are kept. An age or count of 0 means no limit. */
 export interface Rotation {
   readonly bytesMax: number
   readonly ageMsMax: number
@@ -17,31 +17,31 @@ const MIB = 1024 * 1024
 const DAY_MS = 24 * 3_600_000
 
 /**
- * Reads etcd's `--log-rotation-config-json`: `maxsize` in MiB, `maxage` in days, `maxbackups`,
- * `localtime`, `compress`. Throws with what is wrong.
+ * Parses etcd's `--log-rotation-config-json`: `maxsize` in MiB, `maxage` in days, `maxbackups`,
+ * `localtime` and `compress`. Throws on invalid input.
  */
 export function parseRotation(text: string): Rotation {
   const config = JSON.parse(text) as unknown
   if (typeof config !== 'object' || config === null) throw new Error('want an object')
-  const said = new Map(Object.entries(config))
+  const settings = new Map(Object.entries(config))
   const count = (name: string): number => {
-    const value: unknown = said.get(name) ?? 0
+    const value: unknown = settings.get(name) ?? 0
     if (typeof value === 'number' && value >= 0) return value
-    throw new Error(`${name} is a number of 0 or more`)
+    throw new Error(`${name} must be a number of 0 or more`)
   }
   return {
-    // As its library has it, 0 is the default here.
+    // As in lumberjack, etcd's rotation library, 0 selects the default size.
     bytesMax: (count('maxsize') || 100) * MIB,
     ageMsMax: count('maxage') * DAY_MS,
     backupsMax: count('maxbackups'),
-    localTime: said.get('localtime') === true,
-    compress: said.get('compress') === true,
+    localTime: settings.get('localtime') === true,
+    compress: settings.get('compress') === true,
   }
 }
 
 /**
- * A file that is set aside under the time of that moment when it would grow too large. Lines are
- * written at once: those before a crash are the ones that matter.
+ * A log file that is renamed with a timestamp before it would exceed its size limit. Writes are
+ * synchronous, so that the last lines before a crash are not lost.
  */
 export class RotatingFile {
   readonly #path: string
@@ -63,41 +63,41 @@ export class RotatingFile {
       writeSync(this.#file, line)
       this.#bytes += bytes
     } catch {
-      // Such as a full disk: a member goes on without its log.
+      // The member keeps running if it cannot write its log, for example on a full disk.
     }
   }
 
   #rotate(): void {
-    const aside = asidePath(this.#path, new Date(), this.#rotation.localTime)
-    renameSync(this.#path, aside)
+    const backup = backupPath(this.#path, new Date(), this.#rotation.localTime)
+    renameSync(this.#path, backup)
     closeSync(this.#file)
     this.#file = openSync(this.#path, 'a', 0o600)
     this.#bytes = 0
     removeOld(this.#path, this.#rotation)
-    if (this.#rotation.compress) void compress(aside)
+    if (this.#rotation.compress) void compress(backup)
   }
 }
 
-/** `dir/name-2026-01-31T23-59-59.999.log`, as etcd's library has it. */
-function asidePath(path: string, now: Date, localTime: boolean): string {
+/** `dir/name-2026-01-31T23-59-59.999.log`, as in etcd. */
+function backupPath(path: string, now: Date, localTime: boolean): string {
   const { dir, name, ext } = parse(path)
   const shift = localTime ? now.getTimezoneOffset() * 60_000 : 0
   const time = new Date(now.getTime() - shift).toISOString().slice(0, -1).replaceAll(':', '-')
   return join(dir, `${name}-${time}${ext}`)
 }
 
-/** Removes those set aside that are beyond the limits. */
+/** Removes the backups that exceed the age or count limit. */
 function removeOld(path: string, { ageMsMax, backupsMax }: Rotation): void {
   const { name } = parse(path)
   const folder = dirname(path)
-  const isAside = (each: string): boolean =>
+  const isBackup = (each: string): boolean =>
     each.startsWith(`${name}-`) && /^\d{4}-\d\d-\d\dT\d\d-/.test(each.slice(name.length + 1))
-  const newestFirst = readdirSync(folder).filter(isAside).toSorted().toReversed()
+  const newestFirst = readdirSync(folder).filter(isBackup).toSorted().toReversed()
   for (const [at, each] of newestFirst.entries()) {
-    const aside = join(folder, each)
+    const backup = join(folder, each)
     const tooMany = backupsMax > 0 && at >= backupsMax
-    const tooOld = ageMsMax > 0 && Date.now() - statSync(aside).mtimeMs > ageMsMax
-    if (tooMany || tooOld) rmSync(aside, { force: true })
+    const tooOld = ageMsMax > 0 && Date.now() - statSync(backup).mtimeMs > ageMsMax
+    if (tooMany || tooOld) rmSync(backup, { force: true })
   }
 }
 
@@ -107,6 +107,6 @@ async function compress(path: string): Promise<void> {
     await pipeline(createReadStream(path), createGzip(), packed)
     rmSync(path)
   } catch {
-    // It stays as it is.
+    // The uncompressed backup is kept.
   }
 }

@@ -22,15 +22,15 @@ import {
 
 const YEAR_DAYS = 365
 
-/** A certificate and its key, where they lie. */
+/** The paths of a certificate and its key. */
 export interface KeyFiles {
   readonly certFile: string
   readonly keyFile: string
 }
 
 /**
- * The certificate in `folder` that this member has signed itself, for the hosts of `urls`. It is
- * made when there is none, or none that is still good for a member that starts now.
+ * Returns the self-signed certificate in `folder`. Generates one for the hosts of `urls` if it is
+ * missing, expired or does not match its key.
  */
 export async function selfSigned(
   folder: string,
@@ -42,10 +42,10 @@ export async function selfSigned(
   if (await isGood(files)) return files
   const { cert, key, until } = await makePair(urls, years)
   await makeFolder(folder)
-  // A crash between the two leaves a pair that does not match, which is made anew.
+  // A crash between these writes leaves a mismatched pair, which the next start replaces.
   await replaceFile(files.keyFile, Buffer.from(key))
   await replaceFile(files.certFile, Buffer.from(cert))
-  log.warn('made a certificate, signed by itself', {
+  log.warn('generated a self-signed certificate', {
     path: files.certFile,
     'not-after': until.toISOString(),
   })
@@ -58,7 +58,7 @@ async function isGood({ certFile, keyFile }: KeyFiles): Promise<boolean> {
     const key = createPrivateKey(await readFile(keyFile))
     return certificate.checkPrivateKey(key) && Date.parse(certificate.validTo) > Date.now()
   } catch {
-    // Missing or damaged: either way a new one is as good.
+    // A missing or damaged pair is regenerated.
     return false
   }
 }

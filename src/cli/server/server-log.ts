@@ -3,23 +3,23 @@ import { errorText, type Log, type LogFields } from '../../base/index.ts'
 import { parseRotation, RotatingFile, type Rotation } from './rotating-file.ts'
 import type { ServerFlags } from '../flags/server-flags.ts'
 
-/** Etcd's log levels. */
+/** etcd's log levels. */
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'panic', 'fatal'] as const
 
-/** Its names for the process's own streams; anything else is a file. */
+/** The file descriptors of etcd's special output names. Any other name is a file path. */
 const STREAMS: Readonly<Record<string, number>> = {
   default: 2,
   stderr: 2,
   stdout: 1,
-  // What systemd reads anyway.
+  // systemd forwards stderr to the journal.
   'systemd/journal': 2,
 }
 
-/** What is wrong with the flags of the log, in one sentence; undefined: nothing. */
+/** The first error in the logging flags, or undefined if there is none. */
 export function refuseLogFlags(flags: ServerFlags): string | undefined {
   if (!flags.bool('enable-log-rotation')) return undefined
   const files = flags.list('log-outputs').filter((output) => !Object.hasOwn(STREAMS, output))
-  if (files.length !== 1) return '--enable-log-rotation needs one file among --log-outputs'
+  if (files.length !== 1) return '--enable-log-rotation needs exactly one file in --log-outputs'
   try {
     parseRotation(flags.text('log-rotation-config-json'))
     return undefined
@@ -29,18 +29,18 @@ export function refuseLogFlags(flags: ServerFlags): string | undefined {
 }
 
 /**
- * The log of a server process, to each of `--log-outputs`: JSON lines with etcd's field names
- * (`level`, `ts`, `caller`, `msg`), or the same for people. Throws when a file cannot be written.
+ * Creates the server's log, which writes to each of `--log-outputs`: JSON lines with etcd's field
+ * names (`level`, `ts`, `caller`, `msg`), or the console format. Throws if a file cannot be opened.
  */
 export function createServerLog(flags: ServerFlags): Log {
   const level = pinoLevel(flags.text('log-level'))
   const rotation = flags.bool('enable-log-rotation')
     ? parseRotation(flags.text('log-rotation-config-json'))
     : undefined
-  const isForPeople = flags.text('log-format') === 'console'
+  const isConsole = flags.text('log-format') === 'console'
   const streams = flags.list('log-outputs').map((output) => {
     const stream = openOutput(output, rotation)
-    return { level, stream: isForPeople ? forPeople(stream) : stream }
+    return { level, stream: isConsole ? consoleFormat(stream) : stream }
   })
   const logger = pino(
     {
@@ -55,7 +55,7 @@ export function createServerLog(flags: ServerFlags): Log {
   return wrap(logger)
 }
 
-/** Etcd's levels above error stop the process there; as a threshold they mean error here. */
+/** Keelson logs nothing above error, so etcd's `panic` and `fatal` thresholds map to it. */
 function pinoLevel(level: string): 'debug' | 'info' | 'warn' | 'error' {
   return level === 'debug' || level === 'info' || level === 'warn' ? level : 'error'
 }
@@ -66,8 +66,8 @@ function openOutput(output: string, rotation: Rotation | undefined): Destination
   return pino.destination({ dest: stream ?? output, sync: true })
 }
 
-/** Zap's form for a console: time, level, caller and message, then all else as JSON. */
-function forPeople(stream: DestinationStream): DestinationStream {
+/** Zap's console format: time, level, caller and message, then the other fields as JSON. */
+function consoleFormat(stream: DestinationStream): DestinationStream {
   return {
     write: (line) => {
       const { level, ts, caller, msg, ...others } = JSON.parse(line) as Record<string, unknown>
@@ -87,7 +87,7 @@ function wrap(logger: Logger): Log {
   }
 }
 
-/** Ids are bigint and errors are objects: both become text. */
+/** Converts bigint IDs and Error objects to strings. */
 function plain(fields: LogFields = {}): Record<string, unknown> {
   return Object.fromEntries(
     Object.entries(fields).map(([name, value]) => {

@@ -57,11 +57,13 @@ function refuseRange(flags: ServerFlags): string | undefined {
   const max = flags.text('tls-max-version')
   for (const name of ['tls-min-version', 'tls-max-version'] as const) {
     const version = flags.text(name)
-    if (version !== '' && !Object.hasOwn(VERSIONS, version)) return `--${name} is TLS1.2 or TLS1.3`
+    if (version !== '' && !Object.hasOwn(VERSIONS, version)) {
+      return `--${name} must be TLS1.2 or TLS1.3`
+    }
   }
   if (max !== '' && min > max) return '--tls-min-version is above --tls-max-version'
   if (suites.length > 0 && min === 'TLS1.3') {
-    return '--cipher-suites is for TLS 1.2, which --tls-min-version leaves out'
+    return '--cipher-suites applies only to TLS 1.2, which --tls-min-version disables'
   }
   return refuseSuites(suites)
 }
@@ -69,13 +71,13 @@ function refuseRange(flags: ServerFlags): string | undefined {
 function refusePeerClient(flags: ServerFlags): string | undefined {
   const both = ['peer-client-cert-file', 'peer-client-key-file'] as const
   const given = both.filter((name) => flags.text(name) !== '')
-  return given.length === 1 ? `--${both.join(' and --')} go together` : undefined
+  return given.length === 1 ? `--${both.join(' and --')} must be given together` : undefined
 }
 
 function refuseSide(flags: ServerFlags, side: Side): string | undefined {
   const { cert, key, ca, certAuth, auto, crl, names, hosts } = SIDES[side]
   const given = flags.text(cert) !== ''
-  if (given !== (flags.text(key) !== '')) return `--${cert} and --${key} go together`
+  if (given !== (flags.text(key) !== '')) return `--${cert} and --${key} must be given together`
   const secure = secureUrls(flags, side)[0]
   if (!given && !flags.bool(auto) && secure !== undefined) {
     // etcd's exact text, which tools match on.
@@ -85,7 +87,7 @@ function refuseSide(flags: ServerFlags, side: Side): string | undefined {
     return `--${cert} and --${key} are required to listen on ${secure}`
   }
   if (flags.list(names).length > 0 && flags.list(hosts).length > 0) {
-    return `--${names} and --${hosts} exclude each other`
+    return `--${names} and --${hosts} are mutually exclusive`
   }
   if (flags.text(ca) !== '' || flags.bool(certAuth)) return undefined
   // These rules would have no effect on a client without a certificate.

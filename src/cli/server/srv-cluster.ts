@@ -1,14 +1,14 @@
 import { hostAndPort, KeelsonError } from '../../base/index.ts'
 import { parseEndpoint } from '../../rpc/index.ts'
 
-/** What is asked of DNS. */
+/** The DNS lookups that discovery needs. */
 export interface NameLookup {
   resolveSrv(name: string): Promise<readonly { readonly name: string; readonly port: number }[]>
   /** All addresses of a host. */
   addresses(host: string): Promise<readonly string[]>
 }
 
-/** Whom to look for, and who asks. */
+/** The domain to search, and this member's name and peer URLs. */
 export interface SrvQuestion {
   /** `--discovery-srv` and `--discovery-srv-name`. */
   readonly domain: string
@@ -17,23 +17,23 @@ export interface SrvQuestion {
   readonly advertised: readonly string[]
 }
 
-/** DNS does not name a cluster that this member belongs to. */
+/** The SRV records are missing or do not include this member. */
 export class SrvError extends KeelsonError<'noRecords' | 'notNamed'> {}
 
-/** Etcd's names of the two services, by the scheme of the URLs that they stand for. */
+/** etcd's SRV service name for each URL scheme. */
 const SERVICES = { https: 'etcd-server-ssl', http: 'etcd-server' } as const
 
-/** What DNS names. */
+/** The cluster that the SRV records describe. */
 export interface SrvAnswer {
-  /** As `--initial-cluster` has it. */
+  /** In the format of `--initial-cluster`. */
   readonly cluster: string
-  /** This member's URLs there. */
+  /** This member's URLs as the records give them. */
   readonly own: readonly string[]
 }
 
 /**
- * The founding members that DNS names. This member is known by the
- * address that it advertises; the others are called by numbers until they tell their names.
+ * Finds the founding members in SRV records. This member is identified by its advertised address.
+ * The others get numbers as names until they publish their own.
  */
 export async function srvCluster(question: SrvQuestion, dns: NameLookup): Promise<SrvAnswer> {
   const { domain, suffix, name, advertised } = question
@@ -52,13 +52,13 @@ export async function srvCluster(question: SrvQuestion, dns: NameLookup): Promis
   }
   if (urls.length === 0) {
     const [cause] = failures
-    throw new SrvError('noRecords', `DNS has no SRV records of members for ${domain}`, { cause })
+    throw new SrvError('noRecords', `found no SRV records of members for ${domain}`, { cause })
   }
   const isOwn = await Promise.all(
     urls.map(async (url) => (await placesOf(url, dns)).some((place) => own.has(place))),
   )
   if (!isOwn.includes(true)) {
-    const text = `the SRV records of ${domain} name ${urls.join(', ')}, but not this member`
+    const text = `the SRV records of ${domain} list ${urls.join(', ')}, but not this member`
     throw new SrvError('notNamed', `${text}: it advertises ${advertised.join(', ')}`)
   }
   return {
@@ -67,7 +67,7 @@ export async function srvCluster(question: SrvQuestion, dns: NameLookup): Promis
   }
 }
 
-/** Scheme, addresses and port: what two URLs of one place have in common. */
+/** Resolves a URL to strings of scheme, IP address and port, so that URLs can be compared. */
 async function placesOf(url: string, dns: NameLookup): Promise<readonly string[]> {
   const endpoint = parseEndpoint(url)
   if (endpoint.type === 'unix') return [url]

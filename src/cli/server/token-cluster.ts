@@ -1,16 +1,16 @@
 import { KeelsonError } from '../../base/index.ts'
 import { prefix, type Client, type KeyValue } from '../../client/index.ts'
 
-/** Where etcd's discovery keeps what it knows of clusters to be. */
+/** The key prefix of etcd's discovery protocol. */
 const REGISTRY = '/_etcd/registry'
 
-/** A registry that cannot help this member. */
+/** The token has no valid cluster size, or its cluster is already full. */
 export class RegistryError extends KeelsonError<'noSize' | 'full'> {}
 
 /**
- * Finds the founding members of the cluster `token` in a registry that another cluster keeps, as
- * `--initial-cluster` has them: this one says where it is (`own`, under its id), and waits until as
- * many have as the cluster shall have.
+ * Finds the founding members for `token` in a registry kept by another cluster. Registers this
+ * member's URLs (`own`) under `id`, then waits until the configured number of members have
+ * registered. Returns them in the format of `--initial-cluster`.
  */
 export async function tokenCluster(
   client: Client,
@@ -21,7 +21,7 @@ export async function tokenCluster(
   const folder = `${REGISTRY}/${token}`
   const size = Number((await client.get(`${folder}/_config/size`))?.valueText)
   if (!Number.isSafeInteger(size) || size < 1) {
-    throw new RegistryError('noSize', `the registry has no size of a cluster ${token}`)
+    throw new RegistryError('noSize', `the registry has no valid size for cluster ${token}`)
   }
   const key = `${folder}/members/${id}`
   const members = prefix(`${folder}/members/`)
@@ -31,17 +31,17 @@ export async function tokenCluster(
     const { kvs, revision } = await client.range(members)
     const founders = firstOf(kvs, size)
     if (founders.length === size) {
-      // The first that came are the cluster, however many have tried.
+      // The first `size` members to register form the cluster.
       if (founders.some(({ keyText }) => keyText === key)) {
         return founders.map(({ valueText }) => valueText.trim()).join(',')
       }
       throw new RegistryError(
         'full',
-        `the cluster ${token} has its ${size} members: use a new token`,
+        `cluster ${token} already has ${size} members: use a new token`,
       )
     }
     const watch = client.watch(members, { startRevision: revision + 1 })
-    // One is enough to look again; leaving the loop closes the watch.
+    // Any event triggers another read. Leaving the loop closes the watch.
     for await (const _ of watch) break
   }
 }

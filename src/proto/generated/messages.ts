@@ -248,7 +248,7 @@ export interface InternalRaftRequest {
   readonly downgradeVersionTest: DowngradeVersionTestRequest | undefined
 }
 
-/** Who proposed the change, and which state of auth had allowed it. */
+/** The proposer of the change, and the auth revision that authorized it. */
 export interface RequestHeader {
   readonly ID: bigint
   readonly username: string
@@ -276,7 +276,7 @@ export interface Metadata {
   readonly ClusterID: bigint
 }
 
-/** Who answered, and the state it stood at. */
+/** The member that answered, and its revision and Raft term. */
 export interface ResponseHeader {
   readonly clusterId: bigint
   readonly memberId: bigint

@@ -235,9 +235,9 @@ export const diskChecks: readonly DiskCheck[] = [
     await disk.remove('state/none')
     must(!(await disk.exists('state/1')), 'what is removed does not exist')
     must(await disk.exists('state/1.json'), 'what is beside it stays')
-    const anew = await disk.open('state/1')
-    must((await collect(anew.scan({}))).length === 0, 'it is made anew, empty')
-    await anew.close()
+    const reopened = await disk.open('state/1')
+    must((await collect(reopened.scan({}))).length === 0, 'a removed store is empty when reopened')
+    await reopened.close()
     await disk.remove('state')
     must(!(await disk.exists('state/1.json')), 'a folder goes with all beneath it')
   }),
