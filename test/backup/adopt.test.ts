@@ -3,12 +3,13 @@ import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from '
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { entriesAfter, scanWal } from '../../src/backup/adopt/etcd-wal.ts'
+import { requestOf } from '../../src/backup/adopt/replay-entry.ts'
 import { RecordType } from '../../src/backup/adopt/wal-records.ts'
 import { adoptEtcdData } from '../../src/backup/index.ts'
 import { crc32c, SILENT_LOG } from '../../src/base/index.ts'
 import { loadState, FIRST_STATE } from '../../src/member/disk/state.ts'
 import { createLevelDisk } from '../../src/member/index.ts'
-import { codec } from '../../src/proto/index.ts'
+import { codec, EntryType } from '../../src/proto/index.ts'
 import { HistoryHasher } from '../../src/state/mvcc/index.ts'
 import { temporaryDir } from '../cluster/processes.ts'
 
@@ -139,4 +140,16 @@ t.test('only a torn write at the very end of the WAL is dropped', async (t) => {
   t.throws(() => changed(1, (bytes) => bytes.fill(1, 3000, 3001)), /1\.wal is damaged at offset/)
   t.throws(() => changed(0, cut), /0\.wal is damaged/)
   t.throws(() => changed(0, unwrittenSector), /0\.wal is damaged/)
+})
+
+t.test('a replayed password is hashed only if the WAL has it in clear text', async (t) => {
+  const hashOf = async (password: string, hashedPassword: string): Promise<string | undefined> => {
+    const authUserChangePassword = { name: 'app', password, hashedPassword }
+    const Data = codec('etcdserverpb.InternalRaftRequest').encode({ authUserChangePassword })
+    const request = await requestOf({ Term: 1, Index: 1, Type: EntryType.EntryNormal, Data })
+    return request?.authUserChangePassword?.hashedPassword
+  }
+  t.match(atob((await hashOf('secret', '')) ?? ''), /^\$2[ab]\$10\$/)
+  t.equal(await hashOf('', 'aGFzaA=='), 'aGFzaA==')
+  t.equal(await hashOf('', ''), '', 'as in etcd, no password opens this account')
 })

@@ -45,7 +45,8 @@ function isV2Request(data: Uint8Array): boolean {
 async function withHash<Request extends { password: string; hashedPassword: string }>(
   request: Request,
 ): Promise<Request> {
-  if (request.hashedPassword !== '') return request
+  // With neither, etcd stores an empty hash, which no password matches.
+  if (request.password === '' || request.hashedPassword !== '') return request
   const { default: bcrypt } = await import('bcrypt')
   const hash = await bcrypt.hash(request.password, BCRYPT_COST)
   return { ...request, password: '', hashedPassword: Buffer.from(hash).toString('base64') }
