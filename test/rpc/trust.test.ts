@@ -1,4 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process'
+import { X509Certificate } from 'node:crypto'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { networkInterfaces, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,7 +7,8 @@ import t from 'tap'
 import { method } from '../../src/proto/index.ts'
 import { grpcJsEngine } from '../../src/rpc/grpc-js/index.ts'
 import { http2Engine } from '../../src/rpc/http2/index.ts'
-import type { ClientTls, RpcEngine } from '../../src/rpc/index.ts'
+import type { ClientRules, ClientTls, RpcEngine } from '../../src/rpc/index.ts'
+import { makeCertificates } from './certificates.ts'
 import { connectOptions, plainOptions, testServices } from './test-services.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'keelson-trust-'))
@@ -25,12 +27,19 @@ const openssl = (args: string): Buffer =>
   execFileSync('openssl', args.split(' '), { cwd: folder, stdio: 'pipe' })
 
 /** Writes NAME.key, NAME.crt, and NAME.pem, which is the chain without its root. */
-function issue(name: string, issuer: string, extensions: string, digest = 'sha256'): void {
+function issue(
+  name: string,
+  issuer: string,
+  extensions: string,
+  { digest = 'sha256', commonName = name } = {},
+): void {
   writeFileSync(path('ext'), `${extensions}\n`)
   openssl(`ecparam -name prime256v1 -genkey -noout -out ${name}.key`)
   const signer = issuer === name ? `-key ${name}.key` : `-CA ${issuer}.crt -CAkey ${issuer}.key`
-  openssl(`req -new -key ${name}.key -subj /CN=${name} -out request`)
-  openssl(`x509 -req -in request ${signer} -${digest} -extfile ext -out ${name}.crt`)
+  openssl(`req -new -key ${name}.key -subj /CN=${commonName} -out request`)
+  // Without extensions, OpenSSL before 3.2 writes version 1.
+  const extfile = extensions === '' ? '' : ' -extfile ext'
+  openssl(`x509 -req -in request ${signer} -${digest}${extfile} -out ${name}.crt`)
   writeFileSync(
     path(`${name}.pem`),
     issuer === name ? '' : text(`${name}.crt`) + text(`${issuer}.pem`),
@@ -44,9 +53,19 @@ async function answers(engine: RpcEngine, url: string, tls: ClientTls = {}): Pro
 }
 
 /** Whether `peer` is accepted in that role by a side whose CA file holds `anchor` alone. */
-async function accepts(engine: RpcEngine, role: string, anchor: string, peer: string) {
+async function accepts(
+  engine: RpcEngine,
+  role: string,
+  anchor: string,
+  peer: string,
+  clientRules?: ClientRules,
+) {
   const own = role === 'server' ? peer : 'leaf'
-  const mutual = { clientCertRequired: true, clientCaFile: path(`${anchor}.crt`) }
+  const mutual = {
+    clientCertRequired: true,
+    clientCaFile: path(`${anchor}.crt`),
+    ...(clientRules && { clientRules }),
+  }
   const files = { ...LAX, certFile: path(`${own}.pem`), keyFile: path(`${own}.key`) }
   const tls = role === 'server' ? files : { ...files, ...mutual }
   const server = engine.createServer(testServices().services, { ...plainOptions, tls })
@@ -73,7 +92,9 @@ void t.test('certificates are trusted as in Go', { skip }, async (t) => {
   issue('outside', 'fenced', `${HOST},DNS:b.test\nkeyUsage=keyEncipherment`)
   issue('forged', 'leaf', ENCIPHER)
   issue('server-only', 'mid', `${HOST}\nextendedKeyUsage=serverAuth`)
-  issue('sha1', 'mid', HOST, 'sha1')
+  issue('sha1', 'mid', HOST, { digest: 'sha1' })
+  issue('namesake', 'mid', '', { commonName: 'mid' })
+  issue('under-namesake', 'namesake', `${ENCIPHER}\nauthorityKeyIdentifier=issuer:always`)
   const cases = [
     // The CA file, the peer, and whether it is accepted as a server and as a client.
     ['root', 'leaf', true, true],
@@ -85,6 +106,8 @@ void t.test('certificates are trusted as in Go', { skip }, async (t) => {
     ['mid', 'encipher-cousin', false, false],
     ['root', 'outside', false, false],
     ['leaf', 'forged', false, false],
+    ['root', 'under-namesake', false, false],
+    ['mid', 'under-namesake', false, false],
     ['mid', 'sha1', false, false],
     ['empty', 'leaf', false, false],
   ] as const
@@ -94,6 +117,12 @@ void t.test('certificates are trusted as in Go', { skip }, async (t) => {
       t.same(await Promise.all(found), expected, `${engine.name}: ${peer} under ${anchor}`)
     }
   }
+
+  const { client, revoke } = await makeCertificates()
+  const { serialNumber } = new X509Certificate(text('branch.crt'))
+  const rules = { crlFile: await revoke([{ ...client, serialNumber }]) }
+  t.notOk(await accepts(http2Engine, 'client', 'root', 'cousin', rules), 'its CA is revoked')
+  t.ok(await accepts(http2Engine, 'client', 'root', 'leaf', rules), 'another CA is revoked')
 })
 
 const addresses = Object.values(networkInterfaces()).flat()

@@ -46,6 +46,10 @@ export function checkChain(
     if (anchors.some(({ raw }) => raw.equals(current.raw))) {
       return { type: isPlain ? 'trusted' : 'undecided' }
     }
+    // A version 1 certificate may be a CA only as an anchor, even if it has its issuer's name.
+    if (depth > 0 && !certificateFields(current).isVersion3) {
+      return { type: 'refused', reason: 'its issuer is not a CA' }
+    }
     if (!hasSecureSignature(current)) {
       return { type: 'refused', reason: 'insecure signature algorithm, such as SHA-1' }
     }

@@ -31,7 +31,11 @@ export async function checkClients(
     if (certificate === undefined) return { reason: 'it shows no certificate' }
     const address = socket.remoteAddress
     const list = revoked?.get()
-    const serial = list && serialsOf(socket).find((each) => list.findRevoked(each) !== null)
+    const serial =
+      list &&
+      [...sentSerials(certificate), ...serialsOf(socket)].find(
+        (each) => list.findRevoked(each) !== null,
+      )
     if (serial !== undefined) {
       return { reason: 'its certificate is revoked', detail: `serial number ${serial}` }
     }
@@ -46,7 +50,15 @@ async function openRevoked(file: string | undefined, onChange: (failure?: unknow
   return (await import('./revocation-list.ts')).openRevocationList(file, onChange)
 }
 
-/** The serial numbers of the client's certificate chain. */
+/** The serial numbers of all that the client sent. Node links it in the order of the handshake. */
+function sentSerials({ serialNumber, issuerCertificate: next }: X509Certificate): string[] {
+  return [serialNumber, ...(next === undefined ? [] : sentSerials(next))]
+}
+
+/**
+ * The serial numbers of the client's certificate and of its issuers in the CA file. The intermediate
+ * CAs that the client sent are missing, because `getPeerX509Certificate` takes them off the socket.
+ */
 function serialsOf(socket: TLSSocket): readonly string[] {
   const serials: string[] = []
   let certificate = socket.getPeerCertificate(true)
