@@ -57,8 +57,8 @@ export class BackupFile implements BoltSource {
    */
   async sum(check: boolean, onProgress: OnProgress): Promise<Uint8Array> {
     if (check && !this.hasSum) {
-      const text = "has no checksum: add --skip-hash-check if it is a copy of etcd's snap/db"
-      throw new BackupError('noSum', `${this.#path} ${text}`)
+      const text = "has no checksum, so it is cut short or a copy of etcd's snap/db"
+      throw new BackupError('noSum', `${this.#path} ${text}; for a copy, add --skip-hash-check`)
     }
     const sum = createHash('sha256')
     const chunk = new Uint8Array(CHUNK_BYTES)
@@ -76,7 +76,7 @@ export class BackupFile implements BoltSource {
     if (equalBytes(found, wanted)) return found
     // The message begins like etcd's, which scripts match.
     const sums = [wanted, found].map((each) => Buffer.from(each).toString('hex')).join(', got ')
-    const text = `expected sha256 ${sums}: ${this.#path} is damaged; take another copy of it`
+    const text = `expected sha256 ${sums}: ${this.#path} is damaged or cut short; take another copy of it`
     throw new BackupError('damaged', text)
   }
 

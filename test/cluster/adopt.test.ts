@@ -66,6 +66,7 @@ t.test("a killed etcd's only member is adopted with its WAL", withEtcd, async (t
 
   t.match(await refusal(t, dir, place), /holds no WAL \(if etcd ran with --wal-dir/)
   const adopted = await serve(t, 'keelson', dir, place, flags)
+  t.notMatch(adopted.program.stderr, /file is missing/, 'the start reports no damage')
   t.equal(await ctl.out(['--user=app:second', 'get', 'app/allowed']), 'app/allowed\nyes\n')
   t.match((await ctl.run(['--user=app:second', 'get', 'won'])).err, /permission denied/)
   await ctl.out(['--user=root:secret', 'auth', 'disable'])

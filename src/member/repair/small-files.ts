@@ -47,14 +47,16 @@ export async function reportFlawedFiles(disk: Disk, log: Log): Promise<void> {
 
 /**
  * Logs a missing vote file if the log shows that there should be one. A newly bootstrapped or
- * restored log has no entry from an elected leader, whose terms start at 2.
+ * restored log has no entry from an elected leader, whose terms start at 2. A log adopted from etcd
+ * starts in etcd's term, but has neither entries nor a vote.
  */
 export async function reportMissingVoteFile(disk: Disk, log: Log, raftLog: RaftLog): Promise<void> {
-  if (endOf(raftLog).term < 2 || (await disk.exists(VOTE_FILE))) return
+  const isUnused = raftLog.firstIndex() > raftLog.lastIndex() && raftLog.hardState().vote === 0n
+  if (endOf(raftLog).term < 2 || isUnused || (await disk.exists(VOTE_FILE))) return
   reportFlaw(log, { file: VOTE_FILE, isMissing: true })
 }
 
 function reportFlaw(log: Log, { file, isMissing }: Flaw): void {
-  const what = isMissing ? 'is missing' : 'does not check'
+  const what = isMissing ? 'is missing' : 'fails its checksum'
   log.warn(`a small file ${what}: using its other copy`, { file })
 }

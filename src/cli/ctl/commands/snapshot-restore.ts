@@ -54,7 +54,7 @@ export const restoreCommand = command('restore', {
     await ctl.show({
       simple: () => [
         ...initialCluster.split(',').map((member) => `added member ${member}`),
-        `Restored ${writes} writes and ${leases} leases to ${dataDir}, at revision ${revision}`,
+        `Restored to ${dataDir} at revision ${revision} (writes: ${writes}, leases: ${leases})`,
         `Next: keelson server --name ${name} --data-dir ${dataDir} ...`,
       ],
       table: () => ({
