@@ -208,6 +208,14 @@ void t.test('an old CA is upgraded, and its kubeconfigs keep working', NEEDS_OPE
   const own = readOwn('ca.crt')
   await ObjectAuthority.open(ownDir)
   t.equal(readOwn('ca.crt'), own, "an operator's CA is left alone")
+
+  const mixedDir = temporaryDir(t)
+  const readMixed = makeOldAuthority(mixedDir, 'keelson-objects')
+  const before = readMixed('ca.crt')
+  writeFileSync(join(mixedDir, 'ca.key'), readOwn('ca.key'))
+  await t.rejects(ObjectAuthority.open(mixedDir), /ca\.key is not the key of/)
+  t.equal(readMixed('ca.crt'), before, 'a CA with the wrong key is left alone')
+
   writeFileSync(join(ownDir, 'ca.key'), own)
   await t.rejects(ObjectAuthority.open(ownDir), /ca\.key is not a P-256 key/)
 })

@@ -65,6 +65,12 @@ export class ObjectAuthority {
     if (isNew) await createFile(certFile, pemBytes(await selfSign(name, keys)))
     let certificate = await parseFile(certFile, 'a certificate', (pem) => new X509Certificate(pem))
     if (lacksStrictExtensions(certificate, name)) {
+      // Signing with another key would replace the CA that every kubeconfig trusts.
+      if (
+        !(await certificate.verify({ publicKey: keys.publicKey, signatureOnly: true }, webcrypto))
+      ) {
+        throw new Error(`${keyFile} is not the key of ${certFile}`)
+      }
       certificate = await selfSign(name, keys)
       await replaceIfWritable(certFile, pemBytes(certificate))
     }
