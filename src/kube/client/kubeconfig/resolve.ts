@@ -1,6 +1,6 @@
 import type { ApiAccess } from '../access.ts'
 import { readKubeconfigFiles, type Kubeconfig } from './files.ts'
-import { KubeconfigError, type Section } from './section.ts'
+import { KubeconfigError, Section } from './section.ts'
 import { credentialsOf, impersonationHeaders } from './user.ts'
 
 /** Which kubeconfig and context to use. */
@@ -20,9 +20,12 @@ export async function loadKubeconfig(options: KubeconfigOptions): Promise<ApiAcc
   const config = await readKubeconfigFiles(options.file, options.env)
   const context = selectContext(config, options.context)
   const clusterName = context.text('cluster')
-  if (clusterName === undefined) throw context.error('cluster is not set')
-  const cluster = config.clusters.get(clusterName)
-  if (cluster === undefined) throw context.error(`cluster "${clusterName}" is not defined`)
+  const cluster = config.clusters.get(clusterName ?? '')
+  if (cluster === undefined) {
+    throw context.error(
+      clusterName === undefined ? 'cluster is not set' : `cluster "${clusterName}" is not defined`,
+    )
+  }
   const userName = context.text('user')
   const user = config.users.get(userName ?? '')
   const server = await serverOf(cluster, user)
@@ -41,12 +44,19 @@ function selectContext(config: Kubeconfig, chosen: string | undefined): Section 
   const name = chosen || config.currentContext
   const context = name === undefined ? undefined : config.contexts.get(name)
   if (context !== undefined) return context
+  // Unlike kubectl, Keelson 0.1.0 needed no context. Such a file works while it is unambiguous.
+  const { contexts, clusters, users, files } = config
+  if (name === undefined && contexts.size === 0 && clusters.size === 1 && users.size <= 1) {
+    const [cluster] = clusters.keys()
+    const [user] = users.keys()
+    return new Section(files.join(', '), '', { cluster, user })
+  }
   const refuse = (problem: string): KubeconfigError =>
-    new KubeconfigError('invalid', `kubeconfig ${config.files.join(', ')}: ${problem}`)
-  if (config.contexts.size === 0) throw refuse('no context is defined')
+    new KubeconfigError('invalid', `kubeconfig ${files.join(', ')}: ${problem}`)
+  if (contexts.size === 0) throw refuse('no context is defined')
   const problem =
     name === undefined ? 'current-context is not set' : `context "${name}" is not defined`
-  throw refuse(`${problem}; pass --context with one of: ${[...config.contexts.keys()].join(', ')}`)
+  throw refuse(`${problem}; pass --context with one of: ${[...contexts.keys()].join(', ')}`)
 }
 
 async function serverOf(cluster: Section, user: Section | undefined): Promise<ApiAccess> {
