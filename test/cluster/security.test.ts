@@ -81,14 +81,14 @@ t.test('the address for peers takes nothing from who is no member', async (t) =>
     }
     const ask = (method: string) => link.call(method, encodeEnvelope(says, []), never)
     for (const method of ['transport/probe', 'state/renew', 'lease/renew', 'members/change']) {
-      await t.rejects(ask(method), { message: /^bad is no member/ }, method)
+      await t.rejects(ask(method), { message: /^bad is not a known member/ }, method)
     }
     const conf = { voters: [0xbadn], learners: [], votersOutgoing: [], learnersNext: [] }
     const snapshot = { index: 5000, term: head.term, conf: { ...conf, autoLeave: false } }
     const named = encodeEnvelope(says, [encodeMessage({ type: 'snapshot', ...head, snapshot })])
     const state = encodeSnapshot(named, nothing())
     await t.rejects(link.upload('transport/snapshot', state, never), {
-      message: /^bad is no member/,
+      message: /^bad is not a known member/,
     })
   }
   await wait(1500)

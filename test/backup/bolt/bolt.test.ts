@@ -25,7 +25,11 @@ t.test('bbolt itself takes what is written, and we what it makes of it', (t) => 
   t.teardown(() => rmSync(folder, { recursive: true, force: true }))
   const program = join(folder, 'judge')
   const env = { ...process.env, GOTOOLCHAIN: 'local', GOFLAGS: '-mod=readonly' }
-  const options = { cwd: join('test', 'bolt', 'go-judge'), env, encoding: 'utf8' } as const
+  const options = {
+    cwd: join('test', 'backup', 'bolt', 'go-judge'),
+    env,
+    encoding: 'utf8',
+  } as const
   const built = spawnSync('go', ['build', '-o', program, '.'], { ...options, timeout: 120_000 })
   if (built.status !== 0) {
     const why = built.error?.message ?? built.stderr.slice(-500)

@@ -180,7 +180,7 @@ export const verbs: Readonly<Record<string, readonly Step[]>> = {
     step('kubectl explain pods', /KIND: +Pod[^]*metadata/),
     step('kubectl explain deployment.spec.template.spec.containers.image', /image.*<string>/i),
     step('kubectl explain pod.spec --recursive', /containers\s+<\[\]/),
-    step('kubectl explain pod.spec', /What a pod is made of[^]*Labels that its node/),
+    step('kubectl explain pod.spec', /The containers and volumes of a pod[^]*Labels that the node/),
     step('kubectl explain pod.spec.containers.resources', /limits\s+<map\[string\]Quantity>/, 27),
     refused('kubectl explain pod.nothing', /field "?nothing"? does not exist/),
   ],

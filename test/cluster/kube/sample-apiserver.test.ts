@@ -20,7 +20,7 @@ function findServer(dir: string): { readonly program: string } | { readonly miss
   if (named !== 'build') return { program: named }
   const program = join(dir, 'sample-apiserver')
   const env = { ...process.env, GOTOOLCHAIN: 'local', GOFLAGS: '-mod=readonly' }
-  const cwd = join('test', 'cluster', 'sample-apiserver')
+  const cwd = join('test', 'cluster', 'kube', 'sample-apiserver')
   const args = ['build', '-o', program, 'k8s.io/sample-apiserver']
   const { status, error, stderr } = spawnSync('go', args, {
     cwd,

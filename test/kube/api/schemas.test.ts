@@ -206,6 +206,9 @@ void t.test('no number is rounded in silence, and no integer out of 64 bits', as
     return api.send('PATCH', `${SHOPS}/a?fieldManager=m`, body, { 'content-type': APPLY })
   }
   t.equal((await send(2n ** 52n)).headers.get('warning'), null)
-  t.match((await send(2n ** 53n + 1n)).headers.get('warning'), 'spec[0]: kept as 9007199254740992')
+  t.match(
+    (await send(2n ** 53n + 1n)).headers.get('warning'),
+    'spec[0]: stored as 9007199254740992',
+  )
   t.equal((await send(2n ** 63n - 1n)).status, 422)
 })
