@@ -48,7 +48,7 @@ t.test('nobody but the owner may read what a member writes', async (t) => {
 })
 
 const warnings = (stderr: string) =>
-  parseLog(stderr).filter(({ msg }) => /than the owner may/.test(msg))
+  parseLog(stderr).filter(({ msg }) => msg.startsWith('other users may'))
 
 t.test('the address for peers takes nothing from who is no member', async (t) => {
   const cluster = await startCluster(t, 3)

@@ -405,7 +405,7 @@ t.test('a member that is needed for the quorum is mended once it is not', async 
       const { disk } = rig.cluster.process('m3')
       await rig.world.settle(writeRebuildMarker(disk, 'a doubt'))
       rig.restart('m3')
-      await rig.world.runUntil(said('its peers are asked'), 10_000)
+      await rig.world.runUntil(said('rebuilding from peers'), 10_000)
       disk.hang(900_000)
     }
     await rig.world.runFor(3000)

@@ -1,4 +1,5 @@
 import fs, { cpSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
 import { basename, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import t from 'tap'
@@ -105,10 +106,14 @@ t.test('the note follows its batch, and a sync that fails ends all writing', asy
     done(new Error('EIO'))
     syncs += 1
   }
-  const { EndNote, readNotedEnd } = await t.mockImport<typeof logEnd>(
-    new URL('../../../src/member/disk/level/log-end.js', import.meta.url).href,
-    { 'node:fs': { ...fs, fdatasync } },
-  )
+  // The query loads a second copy of the module, which keeps the failing fdatasync.
+  const copy = new URL('../../../src/member/disk/level/log-end.js?failing', import.meta.url)
+  const original = fs.fdatasync
+  Object.assign(fs, { fdatasync })
+  syncBuiltinESMExports()
+  const { EndNote, readNotedEnd } = (await import(copy.href)) as typeof logEnd
+  Object.assign(fs, { fdatasync: original })
+  syncBuiltinESMExports()
   const folder = newFolder()
   const noted = () => readNotedEnd(folder)
   const note = await EndNote.begin(folder, 3)
