@@ -207,13 +207,20 @@ function callOptions({ signal, replyBytesMax }: CallPlan, deadlineMs: number): C
   return replyBytesMax === undefined ? options : { ...options, replyBytesMax }
 }
 
+interface FailedAttempt {
+  readonly endpoint: Endpoint
+  readonly error: RpcError
+}
+
 /** What the attempts so far have revealed about a call. */
 class OngoingCall {
   readonly plan: CallPlan
   perhapsDone = false
   /** Number of token renewals for this call. */
   tokens = 0
-  #last: { readonly endpoint: Endpoint; readonly error: RpcError } | undefined
+  #last: FailedAttempt | undefined
+  /** The last attempt may time out only because little time was left, which hides the cause. */
+  #lastWithCause: FailedAttempt | undefined
 
   constructor(plan: CallPlan) {
     this.plan = plan
@@ -235,13 +242,17 @@ class OngoingCall {
   /** The endpoint failed before the request was sent. */
   unreached(endpoint: Endpoint, error: RpcError): void {
     this.#last = { endpoint, error }
+    if (error.code !== 'DeadlineExceeded') this.#lastWithCause = this.#last
   }
 
   /** Builds the final error. A write that may have been applied always has an unknown outcome. */
   ended(why: string, code: 'unavailable' | 'canceled' | 'closed' = 'unavailable'): ClientError {
     const { name, kind } = this.plan
     const last = this.#last
-    const detail = last === undefined ? '' : ` (${last.endpoint.url}: ${errorText(last.error)})`
+    const texts = [...new Set([this.#lastWithCause, last])]
+      .filter((attempt) => attempt !== undefined)
+      .map(({ endpoint, error }) => `${endpoint.url}: ${errorText(error)}`)
+    const detail = texts.length === 0 ? '' : ` (${texts.join('; then ')})`
     const options = last === undefined ? {} : { cause: last.error, status: last.error.code }
     if (kind !== 'read' && this.perhapsDone) {
       const text = `the outcome of ${name} is unknown: ${why}${detail}`

@@ -186,6 +186,16 @@ t.test('an endpoint that failed is the last choice until it has worked again', a
   t.same([member(1).calls.length, member(2).calls.length, member(3).calls.length], [1, 2, 1])
 })
 
+t.test('a timeout of the last attempt does not hide why the earlier ones failed', async (t) => {
+  const { client, clock, member } = world(1)
+  t.teardown(() => client.close())
+  member(1).state = 'refuses'
+  const get = failure(client.get('k', { timeoutMs: 1000 }))
+  await clock.advanceAtRest(10)
+  member(1).state = 'silent'
+  t.match(await clock.settle(get), { message: /REFUSED.*; then .*context deadline exceeded/i })
+})
+
 t.test('cancelling and closing', async (t) => {
   const { client, clock, member } = world(2)
   t.teardown(() => client.close())
