@@ -56,8 +56,9 @@ function sentSerials({ serialNumber, issuerCertificate: next }: X509Certificate)
 }
 
 /**
- * The serial numbers of the client's certificate and of its issuers in the CA file. The intermediate
- * CAs that the client sent are missing, because `getPeerX509Certificate` takes them off the socket.
+ * The serial numbers of the client's certificate and of its issuers in the CA file. The
+ * intermediate CAs that the client sent are missing, because `getPeerX509Certificate` takes them
+ * off the socket.
  */
 function serialsOf(socket: TLSSocket): readonly string[] {
   const serials: string[] = []
