@@ -175,8 +175,10 @@ void t.test('a schema that is read anew leaves nothing behind', (t) => {
     collect()
     return process.memoryUsage().heapUsed
   }
-  const before = usedAfterMany()
-  const grown = usedAfterMany() - before
+  // A leak grows in every round, while V8's own code comes and goes: take the median.
+  const used = Array.from({ length: 6 }, usedAfterMany)
+  const steps = used.slice(1).map((bytes, at) => bytes - (used[at] ?? 0))
+  const grown = steps.toSorted((a, b) => a - b)[2] ?? Infinity
   t.ok(grown < 300_000, `${grown} bytes more`)
   t.end()
 })
