@@ -31,5 +31,7 @@ t.test('the judges can be tried on an etcd', { skip }, async (t) => {
 t.test('a flag that etcd refuses is named', { skip }, async (t) => {
   const options = { members: 1, program, flags: ['--no-such'] }
   const cluster = await LocalCluster.open(temporaryDir(t), options)
-  await t.rejects(cluster.start(30_000), { message: /at start: flag .* not defined: -no-such/ })
+  await t.rejects(cluster.start(30_000), {
+    message: /during startup: flag .* not defined: -no-such/,
+  })
 })
