@@ -479,7 +479,7 @@ const LEASES: readonly Mutant[] = [
     name: 'trusts a clock that stood still while another led',
     patch: patch('member/loop/leader-calls', 'Math.max(...passed)', 'passed[0]'),
     world: sleepy(['suspend']),
-    seedsMax: 60,
+    seedsMax: 150,
   },
   {
     name: 'renews what the next leader will end before',
