@@ -16,7 +16,7 @@ export interface View {
 }
 
 /** Colours, enabled only on a terminal. */
-export const colors = pc.createColors(process.stdout.isTTY && pc.isColorSupported)
+export const colors = pc.createColors(process.stdout.isTTY === true && pc.isColorSupported)
 
 /** Writes a result to stdout in the given format. */
 export async function show(view: View, form: OutputForm): Promise<void> {

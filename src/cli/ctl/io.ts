@@ -34,9 +34,10 @@ export function processIo(): Io {
   return {
     env: process.env,
     stdin: process.stdin,
-    colors: process.stdout.isTTY && process.env['NO_COLOR'] === undefined,
-    stdoutIsTerminal: process.stdout.isTTY,
-    stderrIsTerminal: process.stderr.isTTY,
+    // `isTTY` is undefined for a pipe, and picocolors then turns colours on wherever `CI` is set.
+    colors: process.stdout.isTTY === true && process.env['NO_COLOR'] === undefined,
+    stdoutIsTerminal: process.stdout.isTTY === true,
+    stderrIsTerminal: process.stderr.isTTY === true,
     write: async (chunk) => {
       if (!process.stdout.write(chunk)) await once(process.stdout, 'drain')
     },
