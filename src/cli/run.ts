@@ -1,4 +1,5 @@
 import { CTL_COMMANDS } from './ctl-commands.ts'
+import { CONTROL_PLANE_COMMAND } from './control-plane/messages.ts'
 
 const ETCDCTL = new Set(Object.values(CTL_COMMANDS).flatMap((group) => Object.keys(group)))
 
@@ -17,6 +18,9 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
   if (first === 'server') {
     // The server parses its flags as etcd does.
     return (await import('./commands/server.ts')).runServer(args.slice(1))
+  }
+  if (first === CONTROL_PLANE_COMMAND) {
+    return (await import('./control-plane/child.ts')).runControlPlaneChild()
   }
   if (first === '--version' || first === '-V') {
     return (await import('./commands/server.ts')).runServer(['--version'])

@@ -66,3 +66,11 @@ export function keepYoungSmall(): void {
 export function keepOldSmall(): void {
   setFlagsFromString('--heap-growing-percent=30')
 }
+
+/** All of the above, for a process that serves the Kubernetes API. */
+export function tuneEngineForObjects(): void {
+  tuneEngine()
+  collectYoungAtOnce()
+  keepYoungSmall()
+  keepOldSmall()
+}

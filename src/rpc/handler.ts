@@ -14,7 +14,7 @@ export interface CallContext {
   readonly peer: string
   /** The common name of the client's verified certificate. */
   readonly commonName?: string | undefined
-  /** True for an in-process caller that has done its own authorization. */
+  /** True for a caller in this process or its child that has done its own authorization. */
   readonly isTrusted?: boolean
 }
 

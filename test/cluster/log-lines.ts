@@ -7,6 +7,7 @@ export interface LogLine {
   readonly caller: string
   readonly msg: string
   readonly error?: string
+  readonly [field: string]: unknown
 }
 
 /** The lines of a log; throws when one is not a JSON object. */

@@ -196,14 +196,17 @@ export function runningCommands(): readonly string[] {
     return execFileSync('ps', ['-eo', 'args'], { encoding: 'utf8' }).split('\n')
   }
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name))
-  return pids.map((pid) => {
-    try {
-      return readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ')
-    } catch {
-      // It has ended since it was listed.
-      return ''
-    }
-  })
+  return pids.map((pid) => runningCommandOf(Number(pid)))
+}
+
+/** The command line of a process. Empty if it has ended, even if no parent has reaped it yet. */
+export function runningCommandOf(pid: number): string {
+  if (!existsSync('/proc/self/cmdline')) return isAlive(pid) ? String(pid) : ''
+  try {
+    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ')
+  } catch {
+    return ''
+  }
 }
 
 /** The URL of a port that something else listens on. */

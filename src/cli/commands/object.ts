@@ -123,11 +123,8 @@ async function serve(flags: ServeFlags): Promise<void> {
   const { startControlPlane } = await import('../../kube/control-plane/control-plane.ts')
   const { readRanges } = await import('../../kube/apiserver/index.ts')
   const { realClock } = await import('../../member/real-world/index.ts')
-  const engine = await import('../tune-engine.ts')
-  engine.tuneEngine()
-  engine.collectYoungAtOnce()
-  engine.keepYoungSmall()
-  engine.keepOldSmall()
+  const { tuneEngineForObjects } = await import('../tune-engine.ts')
+  tuneEngineForObjects()
   const log = createServerLog(serverDefaults()).with({ caller: 'keelson/object' })
   const { keysDir, kubeconfig } = flags
   const ranges = readRanges(flags.serviceClusterIpRange, flags.serviceNodePortRange)

@@ -276,7 +276,8 @@ async function listenForObjects(
   if (flags.list('listen-object-urls').length === 0) return []
   const { serveOwnObjects } = await import('../server/member-objects.ts')
   const keysDir = flags.text('object-keys-dir') || join(dataDirOf(flags), 'object-keys')
-  return [await serveOwnObjects(flags, keysDir, services, log)]
+  const { receiveBytesMax } = serverOptions(flags)
+  return [await serveOwnObjects(flags, { keysDir, services, receiveBytesMax }, log)]
 }
 
 function dataDirOf(flags: ServerFlags): string {

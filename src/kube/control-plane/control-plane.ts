@@ -19,7 +19,7 @@ import type { QueueWorld } from '../client/work-queue.ts'
 import { clusterAddresses, servingHosts } from './addresses.ts'
 import { ControllerManager } from './controller-manager.ts'
 import { issueIdentities } from './identities.ts'
-import type { ApiListener } from './listener.ts'
+import type { ApiPort } from './listener.ts'
 
 /** kube-apiserver's default `--etcd-prefix`. */
 const ROOT = '/registry/'
@@ -28,7 +28,7 @@ const RETRY_MS = 500
 /** Options of {@link startControlPlane}. */
 export interface ControlPlaneOptions {
   /** The controllers connect to the first. */
-  readonly listeners: readonly [ApiListener, ...ApiListener[]]
+  readonly listeners: readonly [ApiPort, ...ApiPort[]]
   /** Holds the CAs and the token key. All API servers of a store must have the same. */
   readonly keysDir: string
   /** Further names and addresses for the serving certificate. */
@@ -102,9 +102,9 @@ export async function startControlPlane(
   const servers: ObjectServer[] = []
   for (const listener of listeners) {
     const tls = listener.url.startsWith('https:') ? identities.serving : undefined
-    const server = await serveObjects(api, { at: listener.server, tls, log })
-    listener.handOver(server)
-    log.info('serving objects', { address: server.url })
+    const server = await serveObjects(api, { tls, log })
+    listener.handOver((socket) => server.accept(socket.resume()))
+    log.info('serving objects', { address: listener.boundUrl })
     servers.push(server)
   }
   const renew = async (): Promise<void> => {

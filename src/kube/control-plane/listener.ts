@@ -1,31 +1,47 @@
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { deferred, endpointUrl } from '../../base/index.ts'
 import { bindTcp, parseEndpoint } from '../../rpc/index.ts'
-import type { ObjectServer } from '../apiserver/index.ts'
 
-/** A port of the Kubernetes API. It holds early connections until the API server is loaded. */
-export class ApiListener {
+/** How many connections may wait for the API server. A further one closes the oldest. */
+export const WAITING_CONNECTIONS_MAX = 1024
+
+/** The addresses of a port of the Kubernetes API. */
+export interface ApiAddress {
   /** The configured URL, with the port that was bound. */
   readonly url: string
-  /** The same with the IP address that was bound, for clients in this process. */
+  /** The same with the IP address that was bound. */
   readonly boundUrl: string
-  readonly server: Server
+}
+
+/** A source of connections for the API server. */
+export interface ApiPort extends ApiAddress {
+  /** Passes all waiting and later connections to `accept`, before any byte is read. */
+  handOver(accept: (socket: Socket) => void): void
+}
+
+/** A bound port of the Kubernetes API. Connections wait in it while no API server runs. */
+export class ApiListener implements ApiPort {
+  readonly url: string
+  readonly boundUrl: string
   /** Resolves when the first client connects. */
   readonly firstConnection: Promise<void>
-  readonly #waiting: ReadonlySet<Socket>
+  readonly #server: Server
+  readonly #waiting: Socket[] = []
+  #accept: ((socket: Socket) => void) | undefined
 
-  private constructor(
-    url: string,
-    boundUrl: string,
-    server: Server,
-    waiting: ReadonlySet<Socket>,
-    firstConnection: Promise<void>,
-  ) {
+  private constructor(server: Server, { url, boundUrl }: ApiAddress) {
     this.url = url
     this.boundUrl = boundUrl
-    this.server = server
-    this.#waiting = waiting
-    this.firstConnection = firstConnection
+    this.#server = server
+    const connected = deferred<void>()
+    this.firstConnection = connected.promise
+    server.on('connection', (socket) => {
+      socket.on('error', () => {})
+      connected.resolve()
+      if (this.#accept !== undefined) this.#accept(socket)
+      else if (this.#waiting.push(socket) > WAITING_CONNECTIONS_MAX)
+        this.#waiting.shift()?.destroy()
+    })
   }
 
   /** Rejects if the port cannot be bound. */
@@ -33,29 +49,29 @@ export class ApiListener {
     const endpoint = parseEndpoint(url)
     if (endpoint.type !== 'tcp') throw new Error(`${url}: the Kubernetes API needs a TCP address`)
     const { host, port, secure } = endpoint
-    const waiting = new Set<Socket>()
-    const connected = deferred<void>()
-    const server = createServer((socket) => {
-      waiting.add(socket)
-      socket.on('error', () => {}).once('close', () => waiting.delete(socket))
-      connected.resolve()
-    })
+    // Bytes that this process has read would be lost to another process that gets the socket.
+    const server = createServer({ pauseOnConnect: true, noDelay: true })
     await bindTcp(server, host, port)
     const bound = server.address() as AddressInfo
     const urlAt = (name: string): string => endpointUrl(name, bound.port, secure)
     // 0.0.0.0 is bound as `::`, but a host may have no IPv6 route to itself.
     const address = host === '0.0.0.0' ? host : bound.address
-    return new ApiListener(urlAt(host), urlAt(address), server, waiting, connected.promise)
+    return new ApiListener(server, { url: urlAt(host), boundUrl: urlAt(address) })
   }
 
-  /** Passes the waiting connections to the API server, which has taken over the port. */
-  handOver(apiServer: ObjectServer): void {
-    for (const socket of this.#waiting) apiServer.accept(socket)
+  handOver(accept: (socket: Socket) => void): void {
+    this.#accept = accept
+    for (const socket of this.#waiting.splice(0)) accept(socket)
   }
 
-  /** Closes a port that no API server has taken over. */
+  /** Makes new connections wait for the next `handOver`. */
+  hold(): void {
+    this.#accept = undefined
+  }
+
+  /** Closes the port. Connections that were handed over stay open. */
   close(): void {
-    this.server.close()
-    for (const socket of this.#waiting) socket.destroy()
+    this.#server.close()
+    for (const socket of this.#waiting.splice(0)) socket.destroy()
   }
 }

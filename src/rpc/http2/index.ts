@@ -11,3 +11,4 @@
  * allocate for a call what the call may not need.
  */
 export { http2Engine } from './engine.ts'
+export { serveSocketPair, socketPairChannel } from './socket-pair.ts'

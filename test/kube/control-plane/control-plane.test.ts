@@ -55,6 +55,7 @@ async function prepare(t: Test, options: RigOptions = {}) {
   const random = realRandom()
   const main = connect({ endpoints: ['127.0.0.1:1'], openChannel, clock: realClock, random, log })
   const listener = await ApiListener.listen(url)
+  t.teardown(() => listener.close())
   const closing = new AbortController()
   t.teardown(() => closing.abort())
   const file = join(temporaryDir(t), 'kubeconfig')

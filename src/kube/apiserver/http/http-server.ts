@@ -1,6 +1,6 @@
 import { createServer, ServerResponse, type IncomingMessage } from 'node:http'
 import { Server as SecureServer } from 'node:https'
-import type { AddressInfo, Server, Socket } from 'node:net'
+import type { AddressInfo, Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { VERIFY_CLIENTS_OPTIONS, verifyClients } from '../../../rpc/index.ts'
 import { deferred, endpointUrl, errorText, type Log } from '../../../base/index.ts'
@@ -16,8 +16,8 @@ export interface ObjectTls {
 
 /** Options of {@link serveObjects}. */
 export interface ObjectServerOptions {
-  /** An address to bind, or a listening server whose port is taken over. */
-  readonly at: { readonly host: string; readonly port: number } | Server
+  /** An address to bind. Without it, connections come only through `accept`. */
+  readonly at?: { readonly host: string; readonly port: number }
   /** Without TLS every client has full access, which is safe only on a private machine. */
   readonly tls: ObjectTls | undefined
   readonly log: Log
@@ -25,8 +25,9 @@ export interface ObjectServerOptions {
 
 /** A listening API server. */
 export interface ObjectServer {
+  /** Empty without a bound address. */
   readonly url: string
-  /** Serves a connection that was accepted before this server took over the port. */
+  /** Serves a connection that was accepted elsewhere. */
   accept(socket: Socket): void
   /** Uses other certificates for new connections. Does nothing on a plain HTTP server. */
   replaceTls(tls: ObjectTls): void
@@ -74,11 +75,14 @@ export async function serveObjects(
     onRequest(request, lastAnswer(request, socket))
   })
   const listening = deferred<void>()
-  server.once('error', listening.reject).listen(at, listening.resolve)
+  server.once('error', listening.reject).once('listening', listening.resolve)
+  // Node tracks connections and enforces its timeouts only after this event.
+  if (at === undefined) server.emit('listening')
+  else server.listen(at)
   await listening.promise
-  const { address, port } = server.address() as AddressInfo
+  const bound = server.address() as AddressInfo | null
   return {
-    url: endpointUrl(address, port, tls !== undefined),
+    url: bound === null ? '' : endpointUrl(bound.address, bound.port, tls !== undefined),
     accept: (socket) => void server.emit('connection', socket),
     replaceTls: (next) => {
       if (server instanceof SecureServer) server.setSecureContext({ ...next, secureOptions })

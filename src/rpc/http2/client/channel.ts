@@ -9,7 +9,7 @@ import {
   reconnectLongestMs,
 } from '../../limits.ts'
 import { RpcError } from '../../status.ts'
-import { dial } from './dial.ts'
+import { dial, type Dial } from './dial.ts'
 import { checkMetadata, ClientConnection } from './client-connection.ts'
 import type { CallOwner } from './client-call.ts'
 import { Http2ClientStream } from './client-stream.ts'
@@ -21,6 +21,7 @@ const defaults: ConnectOptions = { keepaliveIntervalMs, keepaliveTimeoutMs }
 export class Http2Channel implements Channel {
   readonly #endpoint: Endpoint
   readonly #options: ConnectOptions
+  readonly #dial: Dial
   /** The connection for new calls. */
   #connection: ClientConnection | undefined
   /** Includes connections that are draining. */
@@ -33,9 +34,11 @@ export class Http2Channel implements Channel {
   #rest: NodeJS.Timeout | undefined
   #closed = false
 
-  constructor(url: string, options: Partial<ConnectOptions> = {}) {
+  /** `ownDial` replaces the connecting to `url`. */
+  constructor(url: string, options: Partial<ConnectOptions> = {}, ownDial?: Dial) {
     this.#endpoint = parseEndpoint(url)
     this.#options = { ...defaults, ...options }
+    this.#dial = ownDial ?? ((ready) => dial(this.#endpoint, this.#options, ready))
   }
 
   unary<Req, Res>(
@@ -94,7 +97,7 @@ export class Http2Channel implements Channel {
   #connect(): void {
     this.#ready = false
     const connection = new ClientConnection(
-      (ready) => dial(this.#endpoint, this.#options, ready),
+      this.#dial,
       this.#endpoint,
       this.#options,
       () => this.#onReady(connection),

@@ -28,6 +28,7 @@ export type CallRoute = Route | { readonly type: 'refused'; readonly error: RpcE
 export interface CallCarrier {
   readonly peer: string
   readonly commonName: string | undefined
+  readonly isTrusted: boolean
   /** Sends one reply, preceded by the response headers if they are still unsent. */
   sendReply(call: ServerCall, reply: Uint8Array): void
   /** Like `sendReply`, but encodes the reply. Throws RpcError if encoding fails. */
@@ -93,6 +94,10 @@ export class ServerCall
 
   get commonName(): string | undefined {
     return this.#carrier.commonName
+  }
+
+  get isTrusted(): boolean {
+    return this.#carrier.isTrusted
   }
 
   /** Created lazily, because most calls never use it. */

@@ -44,6 +44,7 @@ export class ServerConnection
 {
   readonly peer: string
   readonly commonName: string | undefined
+  readonly isTrusted: boolean
   readonly #share: ServerShare
   readonly #connection: Connection<ServerCall>
   readonly #keepalive: Keepalive
@@ -61,6 +62,7 @@ export class ServerConnection
     const { remoteAddress, remotePort } = socket
     this.peer = remoteAddress === undefined ? 'unix' : `${remoteAddress}:${remotePort}`
     this.commonName = commonNameOf(socket)
+    this.isTrusted = share.isTrusted === true
     this.#share = share
     this.#connection = new Connection(socket, true, share.held, this)
     const { options } = share

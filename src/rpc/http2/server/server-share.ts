@@ -22,6 +22,8 @@ export interface ServerShare {
   readonly held: HeldBytes
   readonly heads: HeadTotal
   readonly reads: ReadTurns<Buffer>
+  /** See `CallContext.isTrusted`. */
+  readonly isTrusted?: boolean
   /** Receives the number of bytes that were still queued when a connection closed. */
   readonly onUnread?: ((bytes: number) => void) | undefined
 }

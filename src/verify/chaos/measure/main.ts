@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { exitOnSignals } from '../../../member/supervisor/index.ts'
+import { measureApiStall } from './api-stall.ts'
 import { measureDamage, type Part } from './block-damage.ts'
 import { measureDurability } from './durability.ts'
 import { measureFailover } from './failover-gap.ts'
@@ -74,6 +75,8 @@ function program(): Command {
   ).option('--peer-bin <etcd>', 'measure this etcd binary instead', etcdProgram)
   const api = "Kubernetes' API with objects of 1.5 KB: lists, watches, changes, memory"
   add(measure, 'objects', api, ['pods', 100_000], (flags) => measureObjects(flags.pods))
+  const stall = 'longest put during one large request to the Kubernetes API'
+  add(measure, 'api-stall', stall, ['keys', 40_000], (flags) => measureApiStall(flags.keys))
   const press = 'three members under overload, with many watchers and leases'
   add(measure, 'overload', press, ['seconds', 600], measureOverload)
     .option('--times <n>', 'offered load, as a multiple of the sustained rate', wholeNumber, 2)

@@ -12,6 +12,8 @@ import { leaderOf, memberStatuses } from '../member-status.ts'
 export interface MeasuredOptions {
   /** Additional member flags. */
   readonly flags?: readonly string[]
+  /** Additional flags for the member at a position. */
+  readonly ownFlags?: (at: number) => readonly string[]
   /** A directory in which the cluster is kept and reused. By default a temporary one. */
   readonly keptDir?: string | undefined
   /** An etcd to measure in place of Keelson. */
@@ -37,10 +39,10 @@ export class MeasuredCluster {
   static async with<T>(
     members: number,
     measure: (cluster: MeasuredCluster) => Promise<T>,
-    { flags = [], keptDir, program }: MeasuredOptions = {},
+    { keptDir, ...options }: MeasuredOptions = {},
   ): Promise<T> {
     const dir = keptDir ?? (await mkdtemp(join(tmpdir(), 'keelson-measure-')))
-    const cluster = new MeasuredCluster(await LocalCluster.open(dir, { members, flags, program }))
+    const cluster = new MeasuredCluster(await LocalCluster.open(dir, { members, ...options }))
     const letLive = cluster.processes.endWithUs()
     try {
       await cluster.processes.start(START_TIMEOUT_MS)

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { request } from 'node:https'
 import { setTimeout as wait } from 'node:timers/promises'
 import { cpuMs } from '../../bench/index.ts'
@@ -40,13 +41,21 @@ function measureIdle(port?: number): Promise<Idle> {
       const readyMs = performance.now() - started
       await wait(REST_MS)
       const pid = processes.members[0]?.pid ?? 0
-      const before = cpuMs([pid])
+      const pids = [pid, ...childrenOf(pid)]
+      const before = cpuMs(pids)
       await wait(LOOK_MS)
-      const cpuPercent = (100 * (cpuMs([pid]) - before)) / LOOK_MS
-      return { megabytes: residentKilobytes(pid) / 1024, cpuPercent, readyMs }
+      const cpuPercent = (100 * (cpuMs(pids) - before)) / LOOK_MS
+      const kilobytes = pids.reduce((sum, each) => sum + residentKilobytes(each), 0)
+      return { megabytes: kilobytes / 1024, cpuPercent, readyMs }
     },
     { flags },
   )
+}
+
+/** The control plane is a child process of the member. */
+function childrenOf(pid: number): readonly number[] {
+  const text = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')
+  return text.split(' ').filter(Boolean).map(Number)
 }
 
 function isReady(url: string): Promise<boolean> {

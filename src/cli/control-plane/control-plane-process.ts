@@ -1,0 +1,93 @@
+import { spawn, type ChildProcess } from 'node:child_process'
+import type { Socket } from 'node:net'
+import { fileURLToPath } from 'node:url'
+import { deferred, errorText, type Log } from '../../base/index.ts'
+import { WAITING_CONNECTIONS_MAX } from '../../kube/control-plane/listener.ts'
+import { realClock } from '../../member/real-world/index.ts'
+import { CONTROL_PLANE_COMMAND, STORE_FD, type Order, type Report, type Setup } from './messages.ts'
+
+const MAIN = fileURLToPath(new URL('../main.js', import.meta.url))
+/** The time to release the Leases at a stop, after which the process is killed. */
+const STOP_GRACE_MS = 3000
+/** How much of the end of stderr is kept. V8's report of a full heap takes a few kilobytes. */
+const STDERR_LENGTH_MAX = 16_384
+
+/** What a member gives to each process of its control plane. */
+export interface ProcessOptions {
+  readonly setup: Setup
+  /** Serves the member's store on this end of the socket pair. */
+  readonly serveStore: (socket: Socket) => void
+  readonly log: Log
+}
+
+/** One run of the control plane, as a child process of the member. */
+export class ControlPlaneProcess {
+  /** Resolves when the process takes connections. */
+  readonly serving: Promise<void>
+  /** Resolves with the cause when the process has ended. */
+  readonly ended: Promise<string>
+  readonly #child: ChildProcess
+  /** Connections that were sent and are not confirmed yet, the oldest first. */
+  readonly #sent: Socket[] = []
+  #failure: string | undefined
+  #stderr = ''
+
+  constructor({ setup, serveStore, log }: ProcessOptions) {
+    const child = spawn(process.execPath, [MAIN, CONTROL_PLANE_COMMAND], {
+      stdio: ['ignore', 'ignore', 'pipe', 'pipe', 'ipc'],
+    })
+    this.#child = child
+    this.ended = this.#untilEnded()
+    const serving = deferred<void>()
+    this.serving = serving.promise
+    // The system has refused the process, which `ended` reports.
+    if (child.pid === undefined) return
+    log.info('started the control plane', { pid: child.pid })
+    child.on('message', (report: Report) => {
+      if (report.type === 'log') log[report.level](report.message, report.fields)
+      else if (report.type === 'failed') this.#failure ??= report.cause
+      else if (report.type === 'accepted') this.#sent.shift()?.destroy()
+      else serving.resolve()
+    })
+    child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+      this.#stderr = (this.#stderr + text).slice(-STDERR_LENGTH_MAX)
+    })
+    serveStore(child.stdio[STORE_FD] as Socket)
+    this.#send({ type: 'start', setup })
+  }
+
+  /** Passes on a connection that arrived at the listener with this index. */
+  accept(listener: number, socket: Socket): void {
+    if (this.#sent.length >= WAITING_CONNECTIONS_MAX) return void socket.destroy()
+    this.#sent.push(socket)
+    // Node would never close a socket that is in transit when the process dies.
+    const order: Order = { type: 'connection', listener }
+    this.#child.send(order, socket, { keepOpen: true }, () => {})
+  }
+
+  /** Asks the process to stop, and kills it if that takes too long. */
+  async stop(): Promise<void> {
+    if (this.#child.connected) this.#send({ type: 'stop' })
+    const timer = realClock.after(STOP_GRACE_MS, () => this.#child.kill('SIGKILL'))
+    await this.ended
+    timer.cancel()
+  }
+
+  /** A failure to send means that the process has ended, which `ended` reports. */
+  #send(order: Order): void {
+    this.#child.send(order, () => {})
+  }
+
+  async #untilEnded(): Promise<string> {
+    const cause = await new Promise<string>((resolve) => {
+      this.#child.on('error', (error) => resolve(errorText(error)))
+      this.#child.once('close', (code, signal) => {
+        const fatal = /^(FATAL ERROR|\w*Error\b.*):.*$/m.exec(this.#stderr)?.[0]
+        const ending = signal === null ? `exit status ${code}` : `killed by ${signal}`
+        resolve(this.#failure ?? fatal ?? ending)
+      })
+    })
+    for (const socket of this.#sent.splice(0)) socket.destroy()
+    return cause
+  }
+}

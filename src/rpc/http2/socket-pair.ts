@@ -1,0 +1,53 @@
+import { Socket } from 'node:net'
+import type { Channel, ServerOptions } from '../engine.ts'
+import type { ServiceTable } from '../handler.ts'
+import { HeldBytes } from '../held-bytes.ts'
+import { ReadTurns } from '../listener/read-turns.ts'
+import { routesOf } from '../route.ts'
+import { Http2Channel } from './client/channel.ts'
+import { ServerConnection } from './server/server-connection.ts'
+
+/** The kernel reports the death of the other process, and a slow one must not be disconnected. */
+const NO_PINGS = { keepaliveIntervalMs: Infinity, keepaliveTimeoutMs: Infinity }
+
+/** Options of {@link serveSocketPair}. */
+export interface SocketPairOptions extends Pick<ServerOptions, 'receiveBytesMax'> {
+  /** Whether the calls bypass authentication and authorization. */
+  readonly isTrusted: boolean
+}
+
+/**
+ * Serves gRPC on one end of a socket pair until it closes. A pair has no address, so only the
+ * process that was given the other end can call.
+ */
+export function serveSocketPair(
+  socket: Socket,
+  services: ServiceTable,
+  { receiveBytesMax, isTrusted }: SocketPairOptions,
+): void {
+  const limits = { receiveBytesMax, concurrentStreamsMax: 2 ** 32 - 1, keepaliveMinTimeMs: 0 }
+  const connection = new ServerConnection(socket, {
+    routes: routesOf(services),
+    services: new Set(Object.keys(services)),
+    options: { ...limits, ...NO_PINGS },
+    held: new HeldBytes(Infinity),
+    heads: { bytes: 0 },
+    reads: new ReadTurns<Buffer>(),
+    isTrusted,
+  })
+  socket.once('close', () => connection.close())
+}
+
+/** The client of {@link serveSocketPair}. It cannot reconnect once the socket has closed. */
+export function socketPairChannel(socket: Socket): Channel {
+  let isUsed = false
+  return new Http2Channel('unix:pair', NO_PINGS, (ready) => {
+    if (isUsed) {
+      socket.destroy()
+      return new Socket().destroy(new Error('the socket pair is closed'))
+    }
+    isUsed = true
+    process.nextTick(ready)
+    return socket
+  })
+}
