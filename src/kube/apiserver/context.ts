@@ -13,7 +13,7 @@ import type { Allocator } from './allocation/allocator.ts'
 import { objectAnswer, type Answer } from './http/response.ts'
 import { isDryRun, managerOf, pathOf, type Call } from './http/request.ts'
 import type { Convert } from './crd/converting-store.ts'
-import { newUid } from './verbs/generate-name.ts'
+import { newUid } from '../api/objects/generate-name.ts'
 import { listObjects, type Listed, type ListOptions } from './verbs/list-objects.ts'
 import type { WriteTarget } from './verbs/write-object.ts'
 

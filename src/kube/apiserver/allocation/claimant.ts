@@ -1,6 +1,6 @@
 import type { Clock, Random } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
-import { newUid } from '../verbs/generate-name.ts'
+import { newUid } from '../../api/objects/generate-name.ts'
 import { ApiError } from '../api-error.ts'
 import { createObject, type WriteTarget } from '../verbs/write-object.ts'
 import { canonicalObject } from '../../api/canonical.ts'

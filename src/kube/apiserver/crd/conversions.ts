@@ -14,7 +14,7 @@ import { StoredObject, textToStore, unshared } from '../storage/stored-object.ts
 import { ApiError } from '../api-error.ts'
 import type { Call } from '../http/request.ts'
 import { ConvertingStore, type Convert } from './converting-store.ts'
-import { newUid } from '../verbs/generate-name.ts'
+import { newUid } from '../../api/objects/generate-name.ts'
 import type { ApiContext } from '../context.ts'
 
 /** The size at which a batch for the webhook is closed. */

@@ -4,7 +4,7 @@ import { metadataOf, nameOf, uidOf } from '../../api/metadata.ts'
 import { invalidValue, type Problem } from '../validation/problem.ts'
 import { isObject, partOf, textIn } from '../../api/json.ts'
 import { ApiError } from '../api-error.ts'
-import { newUid } from './generate-name.ts'
+import { newUid } from '../../api/objects/generate-name.ts'
 import { timeIn, type ApiContext } from '../context.ts'
 
 const SECONDS_MIN = 600

@@ -1,0 +1,32 @@
+import type { Container, Pod } from '../generated/core.ts'
+import { conditionOf, isTrue } from './conditions.ts'
+import { isDeleting } from './resource.ts'
+
+/** Whether the pod has succeeded or failed, so that none of its containers runs again. */
+export function isTerminal({ status }: Pod): boolean {
+  return status.phase === 'Succeeded' || status.phase === 'Failed'
+}
+
+/** Whether the pod counts as a replica: it is neither finished nor being deleted. */
+export function isActive(pod: Pod): boolean {
+  return !isTerminal(pod) && !isDeleting(pod)
+}
+
+/** Whether the pod's `Ready` condition is true. */
+export function isReady({ status }: Pod): boolean {
+  return isTrue(status.conditions, 'Ready')
+}
+
+/** When the pod has been ready for `minReadySeconds`, in Unix ms. Infinity if it is not ready. */
+export function availableAt({ status }: Pod, minReadySeconds = 0): number {
+  const ready = conditionOf(status.conditions, 'Ready')
+  if (ready?.status !== 'True') return Infinity
+  if (minReadySeconds === 0) return 0
+  const since = ready.lastTransitionTime
+  return typeof since === 'string' ? Date.parse(since) + minReadySeconds * 1000 : Infinity
+}
+
+/** Whether an init container keeps running beside the pod's containers. */
+export function isSidecar({ restartPolicy }: Container): boolean {
+  return restartPolicy === 'Always'
+}

@@ -1,0 +1,67 @@
+import type { Node, NodeSelector, NodeSelectorTerm, PodSpec } from '../generated/core.ts'
+import type { LabelSelector } from '../generated/meta.ts'
+import { entryOf } from '../json.ts'
+
+/** The labels of an object. */
+export type Labels = Readonly<Record<string, string>>
+
+interface Expression {
+  readonly key: string
+  readonly operator: string
+  readonly values?: readonly string[] | undefined
+}
+
+/** Whether a selector matches these labels. An empty one matches all, an absent one none. */
+export function selectorMatches(
+  selector: LabelSelector | null | undefined,
+  labels: Labels | undefined,
+): boolean {
+  if (selector === undefined || selector === null) return false
+  return hasLabels(labels, selector.matchLabels) && allHold(selector.matchExpressions, labels)
+}
+
+/** Whether `labels` has every entry of `wanted`. */
+export function hasLabels(labels: Labels | undefined, wanted: Labels | undefined): boolean {
+  for (const key in wanted) if (labels?.[key] !== wanted[key]) return false
+  return true
+}
+
+/** Whether a pod's `nodeSelector` and required node affinity both allow the node. */
+export function fitsNodeAffinity({ nodeSelector, affinity }: PodSpec, node: Node): boolean {
+  const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
+  if (!hasLabels(node.metadata.labels, nodeSelector)) return false
+  return required === undefined || nodeSelectorMatches(required, node)
+}
+
+/** Whether any term matches the node. */
+export function nodeSelectorMatches({ nodeSelectorTerms }: NodeSelector, node: Node): boolean {
+  return nodeSelectorTerms.some((term) => nodeTermMatches(term, node))
+}
+
+/** Whether all requirements of a term hold. A term without any matches no node. */
+export function nodeTermMatches(term: NodeSelectorTerm, { metadata }: Node): boolean {
+  const { matchExpressions = [], matchFields = [] } = term
+  if (matchExpressions.length + matchFields.length === 0) return false
+  const fields = { 'metadata.name': metadata.name }
+  return allHold(matchExpressions, metadata.labels) && allHold(matchFields, fields)
+}
+
+function allHold(expressions: readonly Expression[] | undefined, labels: Labels = {}): boolean {
+  return expressions?.every((one) => holds(one, entryOf(labels, one.key))) ?? true
+}
+
+function holds({ operator, values = [] }: Expression, value: string | undefined): boolean {
+  if (value === undefined) return operator === 'NotIn' || operator === 'DoesNotExist'
+  switch (operator) {
+    case 'In':
+      return values.includes(value)
+    case 'NotIn':
+      return !values.includes(value)
+    case 'Gt':
+      return value !== '' && Number(value) > Number(values[0])
+    case 'Lt':
+      return value !== '' && Number(value) < Number(values[0])
+    default:
+      return operator === 'Exists'
+  }
+}
