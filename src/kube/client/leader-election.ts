@@ -1,141 +1,95 @@
 import { setMaxListeners } from 'node:events'
-import { errorText, sleep, type Clock, type Log, type Timer } from '../../base/index.ts'
-import type { JsonObject } from '../../proto/index.ts'
-import { ApiRefusal, type ApiClient } from './api-client.ts'
-import { partOf, textIn } from '../api/json.ts'
-import { microTimeText } from '../api/times.ts'
+import { errorText, sleep, type Clock, type Timer } from '../../base/index.ts'
+import type { KubeWorld } from './cache/informers.ts'
+import { LeaderLease, type Candidacy } from './leader-lease.ts'
 
-const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases'
-const LEASE_DURATION_S = 15
-const RENEW_MS = 5000
+const RENEW_MS = 3000
 /** A leader that has not renewed for this long stops, before another candidate may take over. */
 const RENEW_DEADLINE_MS = 10_000
-const RETRY_MS = 2000
-
-/** A Lease with a renew time this old has expired, even allowing for clock skew. */
-const SURELY_EXPIRED_MS = 60_000
+const RETRY_MS = 1000
+/** A request that hangs must not use up the time for another. */
+const ATTEMPT_MS = 5000
+const RELEASE_MS = 1000
 
 /**
- * Runs `work` while this process holds the Lease `name` in kube-system, as Kubernetes' controllers
- * do. The signal passed to `work` aborts when the Lease is lost, and the process then competes for
- * it again.
+ * Runs `work` while this process holds a Lease in kube-system, as Kubernetes' components do. The
+ * signal passed to `work` aborts when the Lease is lost, and the process then competes for it again
+ * with its caches intact. Resolves, with the Lease released, when the world's signal aborts.
  */
 export async function whileLeading(
-  world: LeadWorld,
-  { name, holder }: { readonly name: string; readonly holder: string },
-  work: (signal: AbortSignal) => Promise<void>,
+  world: KubeWorld,
+  candidacy: Candidacy,
+  work: (leading: AbortSignal) => Promise<void>,
 ): Promise<void> {
-  const { clock, log, signal } = world
-  const lease = new LeaderLease(world, name, holder)
+  const { clock, random, signal } = world
+  const log = world.log.with({ lease: candidacy.name })
+  const lease = new LeaderLease(world, candidacy)
+  let isFailing = false
   while (!signal.aborted) {
-    let askedAt = clock.now()
-    if (!(await lease.hold().catch(() => false))) {
-      await sleep(clock, RETRY_MS, signal).catch(() => undefined)
-      continue
+    const askedAt = clock.now()
+    const outcome = await within(clock, ATTEMPT_MS, lease.hold())
+    if (outcome instanceof Error && !isFailing && !signal.aborted) {
+      log.warn('cannot reach the Lease; retrying', { error: outcome.message })
     }
-    const losing = new AbortController()
-    const leading = AbortSignal.any([signal, losing.signal])
-    // Every watch of every controller listens to this signal, more than Node allows without a
-    // warning.
-    setMaxListeners(0, leading)
-    const working = work(leading).catch((error: unknown) => {
-      log.warn('the controllers failed', { error: errorText(error) })
-    })
-    // A timer enforces the deadline, because a renewal may hang.
-    const endInTime = (): Timer => {
-      return clock.after(Math.max(0, askedAt + RENEW_DEADLINE_MS - clock.now()), () =>
-        losing.abort(),
-      )
-    }
-    let ending = endInTime()
-    while (await slept(clock, leading)) {
-      askedAt = clock.now()
-      const isHeld = await lease.hold().catch(() => undefined)
-      if (isHeld === false) losing.abort()
-      if (isHeld !== true) continue
-      ending.cancel()
-      ending = endInTime()
-    }
-    ending.cancel()
-    await working
+    isFailing = outcome instanceof Error
+    if (outcome === true) await lead({ ...world, log }, lease, askedAt, work)
+    else await sleep(clock, RETRY_MS * (1 + random.next()), signal).catch(() => undefined)
   }
+  await within(clock, RELEASE_MS, lease.release())
 }
 
-/** Waits until the next renewal is due. False if the signal aborts first. */
-function slept(clock: Clock, signal: AbortSignal): Promise<boolean> {
-  return sleep(clock, RENEW_MS, signal).then(
-    () => true,
-    () => false,
-  )
+/** One term of leadership. `heldAt` is when the request that acquired the Lease was sent. */
+async function lead(
+  { clock, log, signal, informers }: KubeWorld,
+  lease: LeaderLease,
+  heldAt: number,
+  work: (leading: AbortSignal) => Promise<void>,
+): Promise<void> {
+  const term = new AbortController()
+  const leading = term.signal
+  setMaxListeners(0, leading)
+  const end = (): void => term.abort()
+  signal.addEventListener('abort', end, { once: true })
+  if (signal.aborted) end()
+  log.info('acquired the Lease')
+  // The caches may not show the last writes of the previous leader yet.
+  const current = lease.hasSeenAnother ? informers.relist() : Promise.resolve()
+  lease.hasSeenAnother = false
+  void current
+    .then(() => (leading.aborted ? undefined : work(leading)))
+    .catch((error: unknown) => log.error('the leader failed', { error: errorText(error) }))
+
+  // A timer enforces the deadline, because a renewal may hang.
+  const endAfter = (askedAt: number): Timer =>
+    clock.after(Math.max(0, askedAt + RENEW_DEADLINE_MS - clock.now()), end)
+  let deadline = endAfter(heldAt)
+  let outcome: boolean | Error = true
+  while (!leading.aborted) {
+    await sleep(clock, outcome === true ? RENEW_MS : RETRY_MS, leading).catch(() => undefined)
+    if (leading.aborted) break
+    const askedAt = clock.now()
+    outcome = await within(clock, ATTEMPT_MS, lease.hold())
+    if (outcome === false || lease.hasSeenAnother) end()
+    if (outcome !== true) continue
+    deadline.cancel()
+    deadline = endAfter(askedAt)
+  }
+  deadline.cancel()
+  signal.removeEventListener('abort', end)
+  if (signal.aborted) return
+  const late = outcome instanceof Error ? outcome.message : 'the process was too slow to renew it'
+  log.warn('lost the Lease', { cause: lease.hasSeenAnother ? 'another candidate took it' : late })
 }
 
-/** The dependencies of leader election. */
-export interface LeadWorld {
-  readonly api: ApiClient
-  readonly clock: Clock
-  readonly log: Log
-  readonly signal: AbortSignal
-}
-
-/** One candidate's view of the Lease. */
-class LeaderLease {
-  readonly #world: LeadWorld
-  readonly #name: string
-  readonly #holder: string
-  /** The last renewal by another holder, and when this candidate first saw it. */
-  #renewal = ''
-  #seenAt = 0
-
-  constructor(world: LeadWorld, name: string, holder: string) {
-    this.#world = world
-    this.#name = name
-    this.#holder = holder
-  }
-
-  /**
-   * Acquires or renews the Lease. False if another candidate holds it; rejects if that is unknown.
-   */
-  async hold(): Promise<boolean> {
-    const { api, clock } = this.#world
-    const now = microTimeText(clock.wallTime())
-    const held = {
-      holderIdentity: this.#holder,
-      leaseDurationSeconds: LEASE_DURATION_S,
-      renewTime: now,
-    }
-    const path = `${LEASES}/${this.#name}`
-    let live: JsonObject
-    try {
-      live = await api.call('GET', path)
-    } catch (error) {
-      if (!(error instanceof ApiRefusal) || error.code !== 'NotFound') throw error
-      const metadata = { name: this.#name }
-      const lease = { kind: 'Lease', apiVersion: 'coordination.k8s.io/v1', metadata }
-      await api.call('POST', LEASES, { ...lease, spec: { ...held, acquireTime: now } })
-      return true
-    }
-    const spec = partOf(live, 'spec')
-    const isMine = textIn(spec, 'holderIdentity') === this.#holder
-    if (!isMine && !this.#hasExpired(spec)) return false
-    const taken = isMine ? {} : { acquireTime: now }
-    // The update carries the resourceVersion that was read, so only one of two candidates wins.
-    await api.call('PUT', path, { ...live, spec: { ...spec, ...held, ...taken } })
-    return true
-  }
-
-  /**
-   * Whether the Lease has expired. As in client-go, the age counts from when this candidate saw the
-   * renewal, because the holder's clock may be wrong.
-   */
-  #hasExpired(spec: JsonObject): boolean {
-    const { clock } = this.#world
-    const renewTime = textIn(spec, 'renewTime')
-    const renewal = `${textIn(spec, 'holderIdentity')} ${renewTime}`
-    if (renewal !== this.#renewal) {
-      this.#renewal = renewal
-      this.#seenAt = clock.now()
-    }
-    if (clock.wallTime() - Date.parse(renewTime) > SURELY_EXPIRED_MS) return true
-    return clock.now() - this.#seenAt >= LEASE_DURATION_S * 1000
-  }
+/** The outcome of a request, or an error if it fails or takes too long. */
+function within<Value>(clock: Clock, ms: number, request: Promise<Value>): Promise<Value | Error> {
+  return new Promise((resolve) => {
+    const timer = clock.after(ms, () => resolve(new Error(`no response in ${ms} ms`)))
+    void request
+      .catch((error: unknown) => new Error(errorText(error)))
+      .then((outcome) => {
+        timer.cancel()
+        resolve(outcome)
+      })
+  })
 }

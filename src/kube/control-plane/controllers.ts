@@ -4,6 +4,9 @@ import { runCustomResources } from '../controllers/crd-finalizer.ts'
 import { runRootCaPublisher, type Authorities } from '../controllers/root-ca-publisher.ts'
 import { GarbageCollector } from '../controllers/garbage-collector.ts'
 import type { InformerWorld } from '../client/informer.ts'
+import { realRandom } from '../../member/real-world/index.ts'
+import { withInformers } from '../client/cache/informers.ts'
+import { KubeClient } from '../client/kube-client.ts'
 import { whileLeading } from '../client/leader-election.ts'
 import { runNamespaces } from '../controllers/namespace.ts'
 import { ServiceClaims } from '../apiserver/allocation/repair-claims.ts'
@@ -19,7 +22,8 @@ export async function runControllers(
   holder: string,
   authorities: Authorities,
 ): Promise<void> {
-  await whileLeading(world, { name: 'keelson-controllers', holder }, async (signal) => {
+  const kube = withInformers({ ...world, client: new KubeClient(world.api), random: realRandom() })
+  await whileLeading(kube, { name: 'keelson-controllers', holder }, async (signal) => {
     const leading = { ...world, signal }
     await Promise.all([
       runNamespaces(leading),

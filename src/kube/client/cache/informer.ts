@@ -1,0 +1,187 @@
+import { deferred, errorText, sleep } from '../../../base/index.ts'
+import { keyOf, type KubeObject, type Resource } from '../../api/objects/resource.ts'
+import { backoffMs, type Backoff } from '../backoff.ts'
+import { hasStatus, type Selection } from '../kube-client.ts'
+import type { ClientWorld } from '../world.ts'
+import { Cache } from './cache.ts'
+
+/** Receives a change: `before` is undefined for a new object, `now` for a deleted one. */
+export type OnChange<Type> = (now: Type | undefined, before: Type | undefined) => void
+
+/** Which objects an informer holds, and how much of each. */
+export interface InformerOptions extends Selection {
+  /** Keeps only `apiVersion`, `kind` and `metadata`, without annotations. */
+  readonly metadataOnly?: boolean
+}
+
+interface Waiter {
+  readonly isDue: () => boolean
+  readonly resolve: () => void
+}
+
+const RETRY: Backoff = { firstMs: 100, maxMs: 10_000 }
+/** A watch that lasts this long was healthy, so the back-off starts anew. */
+const HEALTHY_MS = 5000
+
+/**
+ * Keeps a cache of one resource current, from its construction until the world's signal aborts. It
+ * lists once and then watches. A broken watch resumes at its version; only an expired version makes
+ * it list again, and then states in between are never seen.
+ */
+export class Informer<Type extends KubeObject> {
+  readonly cache: Cache<Type> = new Cache()
+  /** Resolves when the first list is in the cache, or when the informer stops. */
+  readonly synced: Promise<void>
+  readonly #resource: Resource<Type>
+  readonly #world: ClientWorld
+  readonly #options: InformerOptions
+  readonly #subscribers = new Set<OnChange<Type>>()
+  readonly #waiters = new Set<Waiter>()
+  #version = ''
+  #needsList = true
+  #watch: AbortController | undefined
+
+  constructor(resource: Resource<Type>, world: ClientWorld, options: InformerOptions = {}) {
+    this.#resource = resource
+    this.#world = world
+    this.#options = options
+    this.synced = this.#until(() => false)
+    void this.#run()
+  }
+
+  /** Reports each cached object as new, and then each change. Returns a function to unsubscribe. */
+  subscribe(onChange: OnChange<Type>): () => void {
+    this.#subscribers.add(onChange)
+    for (const object of this.cache.list()) this.#notify(onChange, object, undefined)
+    return () => void this.#subscribers.delete(onChange)
+  }
+
+  /** Resolves when the cache shows a write that got this resourceVersion. */
+  reached(resourceVersion: string): Promise<void> {
+    return this.#until(() => Number(this.#version) >= Number(resourceVersion))
+  }
+
+  /** Resolves when the cache no longer holds an object that is known to be deleted. */
+  dropped({ metadata }: KubeObject): Promise<void> {
+    return this.#until(() => this.cache.get(keyOf(metadata))?.metadata.uid !== metadata.uid)
+  }
+
+  /** Lists again. Resolves when the cache shows every write that ended before this call. */
+  relist(): Promise<void> {
+    this.#needsList = true
+    this.#watch?.abort()
+    return this.#until(() => false)
+  }
+
+  /** Any wait also ends with the next list that starts after it, and when the informer stops. */
+  #until(isDue: () => boolean): Promise<void> {
+    if (isDue() || this.#world.signal.aborted) return Promise.resolve()
+    const { promise, resolve } = deferred<void>()
+    this.#waiters.add({ isDue, resolve })
+    return promise
+  }
+
+  async #run(): Promise<void> {
+    const { clock, random, log, signal } = this.#world
+    const abortWatch = (): void => this.#watch?.abort()
+    signal.addEventListener('abort', abortWatch, { once: true })
+    let failures = 0
+    let isLogged = false
+    while (!signal.aborted) {
+      const startedAt = clock.now()
+      let failure: unknown
+      try {
+        if (this.#needsList) await this.#list()
+        if (!this.#needsList && !signal.aborted) await this.#follow()
+      } catch (error) {
+        if (hasStatus(error, 410)) this.#needsList = true
+        if (this.#watch?.signal.aborted !== true) failure = error
+      }
+      this.#watch = undefined
+      if (clock.now() - startedAt >= HEALTHY_MS) {
+        failures = 0
+        isLogged = false
+      }
+      if (failure !== undefined && !isLogged && !signal.aborted) {
+        isLogged = true
+        const fields = { resource: this.#resource.plural, error: errorText(failure) }
+        log.info(`a watch failed; ${this.#needsList ? 'listing again' : 'resuming'}`, fields)
+      }
+      // A clean end waits too, because some servers close each watch at once.
+      await sleep(clock, backoffMs(RETRY, ++failures, random), signal).catch(() => undefined)
+    }
+    this.#release([...this.#waiters])
+  }
+
+  async #list(): Promise<void> {
+    const satisfied = [...this.#waiters]
+    this.#needsList = false
+    const { items, resourceVersion } = await this.#world.client
+      .list(this.#resource, this.#options)
+      .catch((error: unknown) => {
+        this.#needsList = true
+        throw error
+      })
+    const listed = new Set(items.map(({ metadata }) => metadata.uid))
+    for (const old of this.cache.list()) if (!listed.has(old.metadata.uid)) this.#delete(old)
+    for (const item of items) this.#set(item)
+    this.#release(satisfied)
+    this.#advance(resourceVersion)
+  }
+
+  async #follow(): Promise<void> {
+    this.#watch = new AbortController()
+    const options = { ...this.#options, resourceVersion: this.#version }
+    const events = this.#world.client.watch(this.#resource, options, this.#watch.signal)
+    for await (const { type, object } of events) {
+      if (type === 'DELETED') this.#delete(object)
+      else if (type !== 'BOOKMARK') this.#set(object)
+      this.#advance(object.metadata.resourceVersion)
+    }
+  }
+
+  #set(received: Type): void {
+    const cached = this.cache.get(keyOf(received.metadata))
+    if (cached?.metadata.resourceVersion === received.metadata.resourceVersion) return
+    const now = this.#trimmed(received)
+    const before = this.cache.set(now)
+    for (const onChange of this.#subscribers) this.#notify(onChange, now, before)
+  }
+
+  #delete({ metadata }: Type): void {
+    const before = this.cache.delete(keyOf(metadata))
+    if (before === undefined) return
+    for (const onChange of this.#subscribers) this.#notify(onChange, undefined, before)
+  }
+
+  /** Drops `managedFields`, which is often the largest part and which no controller reads. */
+  #trimmed(object: Type): Type {
+    const { managedFields: _, ...metadata } = object.metadata
+    if (this.#options.metadataOnly !== true) return { ...object, metadata }
+    const { apiVersion, kind } = this.#resource
+    return { apiVersion, kind, metadata: { ...metadata, annotations: undefined } } as Type
+  }
+
+  /** An object that makes one subscriber throw must not stop the watch for the others. */
+  #notify(onChange: OnChange<Type>, now: Type | undefined, before: Type | undefined): void {
+    try {
+      onChange(now, before)
+    } catch (error) {
+      const { namespace, name } = (now ?? before)?.metadata ?? {}
+      const fields = { resource: this.#resource.plural, namespace, name, error: errorText(error) }
+      this.#world.log.error('cannot handle a change of an object', fields)
+    }
+  }
+
+  #advance(version: string): void {
+    this.#version = version
+    if (this.#waiters.size > 0) this.#release([...this.#waiters].filter(({ isDue }) => isDue()))
+  }
+
+  #release(waiters: readonly Waiter[]): void {
+    for (const waiter of waiters) {
+      this.#waiters.delete(waiter)
+      waiter.resolve()
+    }
+  }
+}

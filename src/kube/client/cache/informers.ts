@@ -1,0 +1,50 @@
+import { setMaxListeners } from 'node:events'
+import type { KubeObject, Resource } from '../../api/objects/resource.ts'
+import type { ClientWorld } from '../world.ts'
+import { Informer } from './informer.ts'
+
+/** The world of a controller, the scheduler or a node agent. */
+export interface KubeWorld extends ClientWorld {
+  readonly informers: Informers
+}
+
+/** The informers that the parts of one process share: one watch and one cache per resource. */
+export class Informers {
+  readonly #world: ClientWorld
+  readonly #running = new Map<string, unknown>()
+
+  constructor(world: ClientWorld) {
+    this.#world = world
+    // Every informer and every sleeping retry listens, more than Node allows without a warning.
+    setMaxListeners(0, world.signal)
+  }
+
+  /** The informer of all objects of a resource. The first call starts it. */
+  of<Type extends KubeObject>(resource: Resource<Type>): Informer<Type> {
+    const running = this.running(resource)
+    if (running !== undefined) return running
+    const started = new Informer(resource, this.#world)
+    this.#running.set(idOf(resource), started)
+    return started
+  }
+
+  /** The informer of a resource, if any part has asked for it. */
+  running<Type extends KubeObject>(resource: Resource<Type>): Informer<Type> | undefined {
+    return this.#running.get(idOf(resource)) as Informer<Type> | undefined
+  }
+
+  /** Resolves when all caches show every write that ended before this call. */
+  async relist(): Promise<void> {
+    const running = [...this.#running.values()] as readonly Informer<KubeObject>[]
+    await Promise.all(running.map((informer) => informer.relist()))
+  }
+}
+
+/** Adds shared informers to a world. */
+export function withInformers(world: ClientWorld): KubeWorld {
+  return { ...world, informers: new Informers(world) }
+}
+
+function idOf({ apiVersion, plural }: Resource): string {
+  return `${apiVersion}/${plural}`
+}

@@ -1,0 +1,167 @@
+import { errorText, sleep } from '../../base/index.ts'
+import { Event } from '../api/generated/core.ts'
+import type { KubeObject } from '../api/objects/resource.ts'
+import { timeText } from '../api/times.ts'
+import { backoffMs, type Backoff } from './backoff.ts'
+import { hasStatus, isOutcomeUnknown } from './kube-client.ts'
+import type { ClientWorld } from './world.ts'
+
+/** What an Event tells the user. */
+export interface Notice {
+  readonly type: 'Normal' | 'Warning'
+  readonly reason: string
+  readonly message: string
+  /** The part of the object that is meant, such as `spec.containers{web}`. */
+  readonly fieldPath?: string | undefined
+  /** The object that is meant, if it is not the one being reconciled. */
+  readonly about?: KubeObject | undefined
+}
+
+/** A notice of ordinary progress. */
+export function normal(reason: string, message: string): Notice {
+  return { type: 'Normal', reason, message }
+}
+
+/** A notice of a problem. */
+export function warning(reason: string, message: string): Notice {
+  return { type: 'Warning', reason, message }
+}
+
+/** The occurrences that one Event object stands for. */
+interface Series {
+  readonly name: string
+  readonly about: KubeObject
+  readonly firstAt: number
+  notice: Notice
+  lastAt: number
+  count: number
+  isStored: boolean
+}
+
+/** The series of one object and reason, by message. */
+interface Similar {
+  readonly series: Map<string, Series>
+  lastAt: number
+  /** How many more writes are allowed now. */
+  budget: number
+}
+
+/** As in client-go, further messages for one object and reason share one Event. */
+const MESSAGES_MAX = 9
+const SIMILAR_MS = 600_000
+const BURST = 25
+const REFILL_MS = 300_000
+const REMEMBERED_MAX = 4096
+/** Events are best effort: beyond this backlog, new ones are dropped. */
+const WAITING_MAX = 10_000
+const SENDERS_MAX = 16
+const ATTEMPTS_MAX = 6
+const RETRY: Backoff = { firstMs: 500, maxMs: 10_000 }
+const MESSAGE_LENGTH_MAX = 4096
+
+/** Writes Events in the background. Repeated and similar ones raise the count of one object. */
+export class EventRecorder {
+  readonly #world: ClientWorld
+  readonly #source: Event['source']
+  readonly #recent = new Map<string, Similar>()
+  readonly #waiting = new Set<Series>()
+  readonly #sending = new Set<Series>()
+
+  /** `source` names the reporter, such as `{ component: 'kubelet', host: 'node-1' }`. */
+  constructor(world: ClientWorld, source: Event['source']) {
+    this.#world = world
+    this.#source = source
+  }
+
+  /** Never throws and never waits. */
+  record(about: KubeObject, notice: Notice): void {
+    const now = this.#world.clock.wallTime()
+    const similar = this.#similarTo(about, notice, now)
+    const isCombined = similar.series.size >= MESSAGES_MAX && !similar.series.has(notice.message)
+    const key = isCombined ? '\0combined' : notice.message
+    const series = similar.series.get(key) ?? this.#newSeries(about, notice, now)
+    similar.series.set(key, series)
+    const message = `${isCombined ? '(combined from similar events): ' : ''}${notice.message}`
+    series.notice = { ...notice, message: message.slice(0, MESSAGE_LENGTH_MAX) }
+    series.lastAt = now
+    series.count++
+    if (this.#waiting.has(series) || this.#waiting.size >= WAITING_MAX || similar.budget < 1) return
+    similar.budget--
+    this.#waiting.add(series)
+    this.#world.clock.defer(() => this.#sendWaiting())
+  }
+
+  #similarTo({ metadata }: KubeObject, { reason, fieldPath }: Notice, now: number): Similar {
+    const key = `${metadata.uid} ${reason} ${fieldPath ?? ''}`
+    const similar = this.#recent.get(key) ?? { series: new Map(), lastAt: now, budget: BURST }
+    const quietMs = Math.max(0, now - similar.lastAt)
+    if (quietMs > SIMILAR_MS) similar.series.clear()
+    similar.budget = Math.min(BURST, similar.budget + quietMs / REFILL_MS)
+    similar.lastAt = now
+    this.#recent.delete(key)
+    this.#recent.set(key, similar)
+    if (this.#recent.size > REMEMBERED_MAX) {
+      const [oldest = ''] = this.#recent.keys()
+      this.#recent.delete(oldest)
+    }
+    return similar
+  }
+
+  #newSeries(about: KubeObject, notice: Notice, now: number): Series {
+    // kubectl lists Events by name, so the name sorts by time. The rest keeps reporters apart.
+    const nanos = BigInt(Math.floor(now)) * 1_000_000n + BigInt(this.#world.random.below(1_000_000))
+    const name = `${about.metadata.name.slice(0, 200).replace(/[.-]+$/, '')}.${nanos.toString(16)}`
+    return { name, about, notice, firstAt: now, lastAt: now, count: 0, isStored: false }
+  }
+
+  #sendWaiting(): void {
+    for (const series of this.#waiting) {
+      if (this.#sending.size >= SENDERS_MAX || this.#world.signal.aborted) return
+      if (this.#sending.has(series)) continue
+      this.#waiting.delete(series)
+      this.#sending.add(series)
+      void this.#send(series).then(() => {
+        this.#sending.delete(series)
+        this.#sendWaiting()
+      })
+    }
+  }
+
+  async #send(series: Series): Promise<void> {
+    const { clock, random, log, signal } = this.#world
+    for (let attempt = 1; attempt <= ATTEMPTS_MAX && !signal.aborted; attempt++) {
+      try {
+        return await this.#write(series)
+      } catch (error) {
+        log.debug('cannot write an Event', { name: series.name, error: errorText(error) })
+        // The Event has expired, or an earlier attempt stored it after all.
+        if (hasStatus(error, series.isStored ? 404 : 409)) series.isStored = !series.isStored
+        else if (!isOutcomeUnknown(error) && !hasStatus(error, 429)) return
+        await sleep(clock, backoffMs(RETRY, attempt, random), signal).catch(() => undefined)
+      }
+    }
+  }
+
+  async #write(series: Series): Promise<void> {
+    const { client } = this.#world
+    const { about, notice, count } = series
+    const { type, reason, message, fieldPath } = notice
+    const { namespace, name, uid, resourceVersion } = about.metadata
+    const metadata = { namespace: namespace ?? 'default', name: series.name }
+    const latest = { message, count, lastTimestamp: timeText(series.lastAt) }
+    if (series.isStored) return void (await client.patch(Event, metadata, latest))
+    const { apiVersion, kind } = about
+    await client.create(Event, {
+      ...latest,
+      metadata,
+      involvedObject: { apiVersion, kind, namespace, name, uid, resourceVersion, fieldPath },
+      type,
+      reason,
+      firstTimestamp: timeText(series.firstAt),
+      source: this.#source,
+      reportingComponent: this.#source.component,
+      reportingInstance: this.#source.host,
+    })
+    series.isStored = true
+  }
+}

@@ -1,0 +1,179 @@
+import type { JsonObject } from '../../proto/index.ts'
+import { versionPath } from '../api/kinds.ts'
+import type { Draft, KubeObject, ObjectName, Resource } from '../api/objects/resource.ts'
+import { ApiRefusal, type ApiClient } from './api-client.ts'
+
+/** The requests that a {@link KubeClient} is built on. */
+export type Api = Pick<ApiClient, 'call' | 'watch'>
+
+/** Narrows a list or a watch. */
+export interface Selection {
+  readonly namespace?: string | undefined
+  readonly labelSelector?: string | undefined
+  readonly fieldSelector?: string | undefined
+}
+
+/** The objects of a list, and the resourceVersion at which they were read. */
+export interface Listed<Type> {
+  readonly items: readonly Type[]
+  readonly resourceVersion: string
+}
+
+/** An event of a watch. A bookmark's object has only a resourceVersion. */
+export interface WatchEvent<Type> {
+  readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK'
+  readonly object: Type
+}
+
+/** How a patch is merged, and which subresource it goes to. */
+export interface PatchOptions {
+  /** `merge` by default. */
+  readonly type?: 'merge' | 'strategic-merge' | 'json' | undefined
+  readonly subresource?: string | undefined
+}
+
+/** Kubernetes' `DeleteOptions`. */
+export interface DeleteOptions {
+  readonly gracePeriodSeconds?: number | undefined
+  readonly propagationPolicy?: 'Background' | 'Foreground' | 'Orphan' | undefined
+  readonly preconditions?: { readonly uid?: string; readonly resourceVersion?: string } | undefined
+}
+
+const PAGE_ITEMS = 1000
+
+/** A typed client of any Kubernetes API server. An error response rejects with `ApiRefusal`. */
+export class KubeClient {
+  /** For requests that are not about one resource, such as discovery. */
+  readonly api: Api
+
+  constructor(api: Api) {
+    this.api = api
+  }
+
+  /** Reads the current object. Undefined if there is none. */
+  async get<Type extends KubeObject>(
+    resource: Resource<Type>,
+    at: ObjectName,
+  ): Promise<Type | undefined> {
+    try {
+      return await this.#call<Type>('GET', objectPath(resource, at))
+    } catch (error) {
+      if (hasStatus(error, 404)) return undefined
+      throw error
+    }
+  }
+
+  /** Reads the current objects, in pages. */
+  async list<Type extends KubeObject>(
+    resource: Resource<Type>,
+    selection: Selection = {},
+  ): Promise<Listed<Type>> {
+    type Page = { items: Type[] | null; metadata: { resourceVersion: string; continue?: string } }
+    const { apiVersion, kind } = resource
+    const items: Type[] = []
+    for (let next: string | undefined; ;) {
+      const path = collectionPath(resource, selection, { limit: `${PAGE_ITEMS}`, continue: next })
+      const page = await this.#call<Page>('GET', path)
+      // The items of a list do not name their kind.
+      for (const item of page.items ?? []) items.push({ ...item, apiVersion, kind })
+      next = page.metadata.continue
+      if (!next) return { items, resourceVersion: page.metadata.resourceVersion }
+    }
+  }
+
+  /** Yields the changes after `resourceVersion`. An expired version rejects with the status 410. */
+  async *watch<Type extends KubeObject>(
+    resource: Resource<Type>,
+    options: Selection & { readonly resourceVersion: string; readonly metadataOnly?: boolean },
+    signal: AbortSignal,
+  ): AsyncGenerator<WatchEvent<Type>, void, void> {
+    const { resourceVersion, metadataOnly } = options
+    const query = { watch: 'true', allowWatchBookmarks: 'true', resourceVersion }
+    const path = collectionPath(resource, options, query)
+    for await (const event of this.api.watch(path, signal, metadataOnly)) {
+      if (event.type === 'ERROR') {
+        const status = event.object as { reason?: string; message?: string; code?: number }
+        throw new ApiRefusal(status.reason ?? 'Unknown', status.message ?? '', status.code)
+      }
+      yield event as unknown as WatchEvent<Type>
+    }
+  }
+
+  /** Creates an object in the namespace that its metadata names. */
+  create<Type extends KubeObject>(
+    resource: Resource<Type>,
+    object: NoInfer<Draft<Type>>,
+  ): Promise<Type> {
+    const { apiVersion, kind } = resource
+    const { metadata } = object as Draft<KubeObject>
+    const path = collectionPath(resource, { namespace: metadata?.namespace })
+    return this.#call('POST', path, { apiVersion, kind, ...object })
+  }
+
+  /** Replaces an object or a subresource such as `status`, unless its resourceVersion is stale. */
+  update<Type extends KubeObject>(
+    resource: Resource<Type>,
+    object: NoInfer<Type>,
+    subresource?: string,
+  ): Promise<Type> {
+    return this.#call('PUT', objectPath(resource, object.metadata, subresource), object)
+  }
+
+  /** Patches an object. A `metadata.uid` or `resourceVersion` in the patch is a precondition. */
+  patch<Type extends KubeObject>(
+    resource: Resource<Type>,
+    at: ObjectName,
+    patch: object,
+    { type = 'merge', subresource }: PatchOptions = {},
+  ): Promise<Type> {
+    return this.#call('PATCH', objectPath(resource, at, subresource), patch, `${type}-patch+json`)
+  }
+
+  /** Resolves with the object if the server returns it, as it does while the deletion lasts. */
+  async delete<Type extends KubeObject>(
+    resource: Resource<Type>,
+    at: ObjectName,
+    options: DeleteOptions = {},
+  ): Promise<Type | undefined> {
+    const body = { apiVersion: 'v1', kind: 'DeleteOptions', ...options }
+    const response = await this.#call<Type>('DELETE', objectPath(resource, at), body)
+    return response.kind === 'Status' ? undefined : response
+  }
+
+  /** Posts to a subresource that is an action, such as a pod's `binding` or `eviction`. */
+  async post(resource: Resource, at: ObjectName, subresource: string, body: object): Promise<void> {
+    await this.#call('POST', objectPath(resource, at, subresource), body)
+  }
+
+  #call<Type>(method: string, path: string, body?: object, type?: string): Promise<Type> {
+    return this.api.call(method, path, body as JsonObject | undefined, type) as Promise<Type>
+  }
+}
+
+/** Whether an error is an error response with one of these HTTP status codes. */
+export function hasStatus(error: unknown, ...statuses: readonly number[]): error is ApiRefusal {
+  return error instanceof ApiRefusal && statuses.includes(error.status)
+}
+
+/** Whether a failed write may have been stored: no response came, or a server error. */
+export function isOutcomeUnknown(error: unknown): boolean {
+  return !(error instanceof ApiRefusal) || error.status >= 500
+}
+
+/** The URL path of a resource's objects, with the selectors and `query` as parameters. */
+export function collectionPath(
+  { apiVersion, plural, isNamespaced }: Resource,
+  { namespace, labelSelector, fieldSelector }: Selection,
+  query: Readonly<Record<string, string | undefined>> = {},
+): string {
+  const scope = isNamespaced && namespace ? `/namespaces/${namespace}` : ''
+  const parameters = Object.entries({ ...query, labelSelector, fieldSelector })
+    .flatMap(([name, value]) => (value ? [`${name}=${encodeURIComponent(value)}`] : []))
+    .join('&')
+  return `${versionPath(apiVersion)}${scope}/${plural}${parameters && `?${parameters}`}`
+}
+
+function objectPath(resource: Resource, { namespace, name }: ObjectName, subresource = ''): string {
+  const path = `${collectionPath(resource, { namespace })}/${encodeURIComponent(name)}`
+  return subresource === '' ? path : `${path}/${subresource}`
+}

@@ -1,0 +1,153 @@
+import { assert, errorText, sleep } from '../../../base/index.ts'
+import { splitKey, type KubeObject } from '../../api/objects/resource.ts'
+import { isSame } from '../../api/objects/same.ts'
+import type { KubeWorld } from '../cache/informers.ts'
+import { viewOf, type View } from '../cache/view.ts'
+import { EventRecorder, warning, type Notice } from '../events.ts'
+import { SINGLETON_KEY, type Context, type Controller, type Plan } from './controller.ts'
+import { describeWrite, Execution } from './execution.ts'
+import { WorkQueue, type Turn } from './work-queue.ts'
+import { update } from './writes.ts'
+
+const CONCURRENCY = 8
+
+/** The counters of one controller, for `/metrics`. */
+export interface ControllerMetrics {
+  readonly name: string
+  readonly plans: number
+  readonly writes: number
+  /** Plans that threw, or had a write refused other than by a conflict. */
+  readonly errors: number
+  /** The time spent in the plan function. */
+  readonly planSeconds: number
+  readonly queueDepth: number
+}
+
+/** What the runner keeps of a key between two plans. */
+interface KeyState extends Pick<Context<unknown>, 'memory' | 'refused'> {
+  /** Whether the last plan failed and was logged. Further failures in a row are not. */
+  readonly isFailing: boolean
+}
+
+/** Does the I/O of one controller: watches, queue, writes, retries, Events and metrics. */
+export class Runner {
+  readonly #controller: Controller
+  readonly #world: KubeWorld
+  readonly #view: View
+  readonly #queue: WorkQueue
+  readonly #events: EventRecorder
+  readonly #states = new Map<string, KeyState>()
+  readonly #counts = { plans: 0, writes: 0, errors: 0, planSeconds: 0 }
+  readonly #subscribed: Promise<void>
+
+  /** Starts the informers. Nothing is planned before {@link Runner.run}. */
+  constructor(controller: Controller, world: KubeWorld) {
+    const { name, component = name, concurrency = CONCURRENCY, watches } = controller
+    this.#controller = controller
+    this.#world = { ...world, log: world.log.with({ controller: name }) }
+    const informers = new Map(
+      watches.map(({ resource }) => [resource, world.informers.of(resource)]),
+    )
+    this.#view = viewOf((resource) => {
+      assert(informers.has(resource), `${name} declares that it reads ${resource.plural}`)
+      return world.informers.of(resource).cache
+    })
+    this.#queue = new WorkQueue((key, leading) => this.#reconcile(key, leading), world, concurrency)
+    this.#events = new EventRecorder(world, { component })
+    const synced = Promise.all([...informers.values()].map((informer) => informer.synced))
+    this.#subscribed = synced.then(() => this.#subscribe())
+  }
+
+  /** Reconciles until `leading` aborts. The caches stay current, so it can be called again. */
+  async run(leading: AbortSignal): Promise<void> {
+    await this.#subscribed
+    if (!leading.aborted) this.#queue.run(leading)
+  }
+
+  metrics(): ControllerMetrics {
+    return { name: this.#controller.name, ...this.#counts, queueDepth: this.#queue.depth }
+  }
+
+  #subscribe(): void {
+    if (this.#controller.for === undefined) this.#queue.add(SINGLETON_KEY)
+    for (const { resource, keysOf } of this.#controller.watches) {
+      this.#world.informers.of(resource).subscribe((now, before) => {
+        for (const key of keysOf(now, before, this.#view)) this.#queue.add(key)
+      })
+    }
+  }
+
+  async #reconcile(key: string, leading: AbortSignal): Promise<Turn> {
+    const { clock, signal } = this.#world
+    const { for: resource, minIntervalMs = 0 } = this.#controller
+    const startedAt = clock.now()
+    const subject = resource && this.#view.get(resource, splitKey(key))
+    const state = this.#states.get(key)
+    const execution = new Execution(this.#world, leading, (notice) => this.#report(subject, notice))
+    let plan: Plan<unknown> = { memory: state?.memory }
+    let problem: string | undefined
+    try {
+      plan = this.#plan(key, state)
+      await this.#execute(plan, subject, execution)
+    } catch (error) {
+      problem = errorText(error)
+      this.#report(subject, warning('ReconcileError', `Cannot reconcile: ${problem}`))
+    }
+    const refused = execution.failures.find(({ isTransient }) => !isTransient)
+    if (refused !== undefined) {
+      const { write, message } = refused
+      problem = `cannot ${describeWrite(write)}: ${message}`
+      const isReported = write.verb === 'task' || write.onFailure !== undefined
+      if (!isReported) this.#report(subject, warning('ReconcileError', problem))
+    }
+    this.#keep(key, { memory: plan.memory, refused, isFailing: problem !== undefined }, problem)
+    this.#counts.writes += execution.stored
+    await execution.seen()
+    const restMs = startedAt + minIntervalMs - clock.now()
+    if (restMs > 0) await sleep(clock, restMs, signal).catch(() => undefined)
+    return {
+      hasFailed: problem !== undefined || execution.failures.length > 0 || leading.aborted,
+      againInMs: Math.max(1, (plan.wakeAt ?? Infinity) - clock.wallTime()),
+    }
+  }
+
+  #plan(key: string, state: KeyState | undefined): Plan<unknown> {
+    const { clock } = this.#world
+    const startedAt = clock.now()
+    const now = clock.wallTime()
+    this.#counts.plans++
+    const context = { ...this.#view, now, memory: state?.memory, refused: state?.refused }
+    const plan = this.#controller.plan(key, context)
+    this.#counts.planSeconds += (clock.now() - startedAt) / 1000
+    return plan
+  }
+
+  async #execute(
+    { events = [], writes = [], status }: Plan<unknown>,
+    subject: (KubeObject & { readonly status?: unknown }) | undefined,
+    execution: Execution,
+  ): Promise<void> {
+    for (const notice of events) this.#report(subject, notice)
+    await execution.run(writes)
+    const resource = this.#controller.for
+    if (status === undefined || subject === undefined || resource === undefined) return
+    if (isSame(status, subject.status)) return
+    const changed = { ...execution.latest(subject), status }
+    await execution.run([update(resource, changed, { subresource: 'status' })])
+  }
+
+  #keep(key: string, state: KeyState, problem: string | undefined): void {
+    if (problem !== undefined) {
+      this.#counts.errors++
+      const level = this.#states.get(key)?.isFailing === true ? 'debug' : 'warn'
+      this.#world.log[level]('reconciling failed; retrying with back-off', { key, error: problem })
+    }
+    if (state.isFailing || state.memory !== undefined) this.#states.set(key, state)
+    else this.#states.delete(key)
+  }
+
+  #report(subject: KubeObject | undefined, notice: Notice): void {
+    const about = notice.about ?? subject
+    if (about !== undefined) this.#events.record(about, notice)
+  }
+}

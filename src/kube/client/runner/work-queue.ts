@@ -1,0 +1,97 @@
+import { TIMER_MS_MAX, type Timer } from '../../../base/index.ts'
+import { backoffMs, type Backoff } from '../backoff.ts'
+import type { ClientWorld } from '../world.ts'
+
+const RETRY: Backoff = { firstMs: 10, maxMs: 60_000 }
+
+/** How a key's turn ended. */
+export interface Turn {
+  /** Whether to try again with back-off. */
+  readonly hasFailed: boolean
+  /** When to take the key again at the latest, in milliseconds from now. */
+  readonly againInMs?: number | undefined
+}
+
+/** Handles one key, and never rejects. `signal` is the one that was passed to `run`. */
+export type Work = (key: string, signal: AbortSignal) => Promise<Turn>
+
+/**
+ * Hands keys to `work`, several at once but never one key twice at once. A key that is added while
+ * it waits is handled once, so `work` must act on the current state and not on an event.
+ */
+export class WorkQueue {
+  readonly #work: Work
+  readonly #world: Pick<ClientWorld, 'clock' | 'random'>
+  readonly #concurrency: number
+  readonly #waiting = new Set<string>()
+  readonly #active = new Set<string>()
+  readonly #timers = new Map<string, Timer>()
+  readonly #failures = new Map<string, number>()
+  /** Work starts only while this is set and not aborted. */
+  #running: AbortSignal | undefined
+  #isScheduled = false
+
+  constructor(
+    work: Work,
+    world: Pick<ClientWorld, 'clock' | 'random' | 'signal'>,
+    concurrency = 1,
+  ) {
+    this.#work = work
+    this.#world = world
+    this.#concurrency = concurrency
+    world.signal.addEventListener('abort', () => {
+      this.#running = undefined
+      for (const timer of this.#timers.values()) timer.cancel()
+    })
+  }
+
+  /** The number of keys that wait for their turn. */
+  get depth(): number {
+    return this.#waiting.size
+  }
+
+  add(key: string): void {
+    this.#waiting.add(key)
+    this.#schedule()
+  }
+
+  /** Works until `signal` aborts. Keys are kept meanwhile, and a later call goes on with them. */
+  run(signal: AbortSignal): void {
+    this.#running = signal
+    this.#schedule()
+  }
+
+  /** Deferring lets a burst of changes collapse into one turn, and lets I/O run in between. */
+  #schedule(): void {
+    if (this.#isScheduled || this.#waiting.size === 0) return
+    this.#isScheduled = true
+    this.#world.clock.defer(() => {
+      this.#isScheduled = false
+      const signal = this.#running
+      for (const key of this.#waiting) {
+        if (signal === undefined || signal.aborted || this.#active.size >= this.#concurrency) return
+        if (!this.#active.has(key)) void this.#take(key, signal)
+      }
+    })
+  }
+
+  async #take(key: string, signal: AbortSignal): Promise<void> {
+    const { clock, random } = this.#world
+    this.#waiting.delete(key)
+    this.#active.add(key)
+    this.#timers.get(key)?.cancel()
+    this.#timers.delete(key)
+    const { hasFailed, againInMs = Infinity } = await this.#work(key, signal)
+    this.#active.delete(key)
+    const failures = hasFailed ? (this.#failures.get(key) ?? 0) + 1 : 0
+    if (hasFailed) this.#failures.set(key, failures)
+    else this.#failures.delete(key)
+    const delayMs = Math.min(againInMs, hasFailed ? backoffMs(RETRY, failures, random) : Infinity)
+    if (delayMs < Infinity && this.#running !== undefined) {
+      // An early turn is harmless, so a delay beyond the range of timers is cut short.
+      const timer = clock.after(Math.min(delayMs, TIMER_MS_MAX), () => this.add(key))
+      this.#timers.set(key, timer)
+    }
+    this.#schedule()
+  }
+}

@@ -1,0 +1,82 @@
+import type { Draft, KubeObject, Resource } from '../../api/objects/resource.ts'
+import type { Notice } from '../events.ts'
+import type { DeleteOptions, KubeClient, PatchOptions } from '../kube-client.ts'
+
+/** What any write may carry besides its request. */
+export interface WriteOptions {
+  /** The Event for a stored write. `name` is that of the written object. */
+  readonly onSuccess?: ((name: string) => Notice) | undefined
+  /** The Event for a refused write, other than by a conflict. */
+  readonly onFailure?: ((message: string) => Notice) | undefined
+  /**
+   * The runner first reads this object afresh, and writes only if it still exists and is not being
+   * deleted. An adoption needs that, or the garbage collector would delete what was adopted.
+   */
+  readonly requires?: { readonly resource: Resource; readonly object: KubeObject } | undefined
+}
+
+/** A write of one object. Each is safe to repeat, since it carries a name and a precondition. */
+export type ObjectWrite = WriteOptions & { readonly resource: Resource } & (
+    | { readonly verb: 'create'; readonly object: Draft<KubeObject> }
+    | { readonly verb: 'update'; readonly object: KubeObject; readonly subresource?: string }
+    | ({
+        readonly verb: 'patch'
+        readonly object: KubeObject
+        readonly patch: object
+      } & PatchOptions)
+    | ({ readonly verb: 'delete'; readonly object: KubeObject } & DeleteOptions)
+  )
+
+/** Work that cannot be planned from caches. It is retried with back-off if it rejects. */
+export interface Task {
+  readonly verb: 'task'
+  readonly description: string
+  readonly run: (client: KubeClient) => Promise<void>
+}
+
+/** Something that a plan asks the runner to do. */
+export type Write = ObjectWrite | Task
+
+/** Creates an object. The runner makes a name from `generateName` if there is none. */
+export function create<Type extends KubeObject>(
+  resource: Resource<Type>,
+  object: NoInfer<Draft<Type>>,
+  options: WriteOptions = {},
+): ObjectWrite {
+  return { ...options, verb: 'create', resource, object: object as Draft<KubeObject> }
+}
+
+/** Replaces an object, or a subresource such as `status`, unless it changed since it was cached. */
+export function update<Type extends KubeObject>(
+  resource: Resource<Type>,
+  object: NoInfer<Type>,
+  options: WriteOptions & { readonly subresource?: string } = {},
+): ObjectWrite {
+  return { ...options, verb: 'update', resource, object }
+}
+
+/** Patches an object, whatever changed since it was cached, unless another has taken its name. */
+export function patch(
+  resource: Resource,
+  object: KubeObject,
+  changes: { readonly metadata?: object; readonly [field: string]: unknown },
+  options: WriteOptions & PatchOptions = {},
+): ObjectWrite {
+  const metadata = { uid: object.metadata.uid, ...changes.metadata }
+  return { ...options, verb: 'patch', resource, object, patch: { ...changes, metadata } }
+}
+
+/** Deletes an object, unless another has taken its name. One that is gone already is no failure. */
+export function remove(
+  resource: Resource,
+  object: KubeObject,
+  options: WriteOptions & DeleteOptions = {},
+): ObjectWrite {
+  const preconditions = { uid: object.metadata.uid, ...options.preconditions }
+  return { ...options, verb: 'delete', resource, object, preconditions }
+}
+
+/** Wraps work that needs live reads, such as emptying a namespace. */
+export function task(description: string, run: Task['run']): Task {
+  return { verb: 'task', description, run }
+}

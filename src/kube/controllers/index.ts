@@ -1,0 +1,27 @@
+/**
+ * The controllers that upstream runs in kube-controller-manager, under upstream's names.
+ *
+ * Each is a pure plan and a declaration (see client/runner/controller.ts), and knows the cluster
+ * only through the public API. So they run against any Kubernetes, and upstream's can replace them.
+ */
+import type { Controller } from '../client/runner/controller.ts'
+import { APPS_CONTROLLERS } from './apps/index.ts'
+import { BATCH_CONTROLLERS } from './batch/index.ts'
+import { CLUSTER_CONTROLLERS } from './cluster/index.ts'
+import { DISRUPTION_CONTROLLERS } from './disruption/index.ts'
+import { NETWORK_CONTROLLERS } from './network/index.ts'
+import { NODES_CONTROLLERS } from './nodes/index.ts'
+import { STORAGE_CONTROLLERS } from './storage/index.ts'
+
+export { runControllerManager, type ControllerManager } from './manager.ts'
+
+/** All controllers that `--controllers` can choose. */
+export const CONTROLLERS: readonly Controller[] = [
+  ...APPS_CONTROLLERS,
+  ...BATCH_CONTROLLERS,
+  ...CLUSTER_CONTROLLERS,
+  ...DISRUPTION_CONTROLLERS,
+  ...NETWORK_CONTROLLERS,
+  ...NODES_CONTROLLERS,
+  ...STORAGE_CONTROLLERS,
+]

@@ -1,0 +1,44 @@
+import type { KubeWorld } from '../client/cache/informers.ts'
+import { whileLeading } from '../client/leader-election.ts'
+import type { Controller } from '../client/runner/controller.ts'
+import { Runner, type ControllerMetrics } from '../client/runner/runner.ts'
+
+/** The Lease of kube-controller-manager. Holding the same one keeps the two from both acting. */
+const LEASE = 'kube-controller-manager'
+
+/** Options of {@link runControllerManager}. */
+export interface ControllerManagerOptions {
+  /** Identifies this process in the Lease. */
+  readonly holder: string
+  readonly controllers: readonly Controller[]
+  /** Another Lease, for controllers that upstream does not run in its controller manager. */
+  readonly lease?: string
+}
+
+/** A running set of controllers. */
+export interface ControllerManager {
+  /** Resolves after the world's signal has aborted and the Lease is released. */
+  readonly stopped: Promise<void>
+  /** Empty until this process has led. */
+  metrics(): readonly ControllerMetrics[]
+}
+
+/** Runs controllers whenever this process holds the Lease. The caches load on first leading. */
+export function runControllerManager(
+  world: KubeWorld,
+  { holder, controllers, lease = LEASE }: ControllerManagerOptions,
+): ControllerManager {
+  let runners: readonly Runner[] | undefined
+  const lead = async (leading: AbortSignal): Promise<void> => {
+    runners ??= controllers.map((controller) => new Runner(controller, world))
+    await Promise.all(runners.map((runner) => runner.run(leading)))
+  }
+  return {
+    // Without controllers the Lease stays free for another controller manager.
+    stopped:
+      controllers.length === 0
+        ? Promise.resolve()
+        : whileLeading(world, { name: lease, holder }, lead),
+    metrics: () => runners?.map((runner) => runner.metrics()) ?? [],
+  }
+}

@@ -1,0 +1,4 @@
+import type { Controller } from '../../client/runner/controller.ts'
+
+/** The controllers of this folder. */
+export const NODES_CONTROLLERS: readonly Controller[] = []

@@ -1,0 +1,94 @@
+import t from 'tap'
+import { seededRandom, SILENT_LOG, type Clock } from '../../../src/base/index.ts'
+import { partOf } from '../../../src/kube/api/json.ts'
+import { metadataOf, withMetadata } from '../../../src/kube/api/metadata.ts'
+import { ApiRefusal } from '../../../src/kube/client/api-client.ts'
+import { withInformers } from '../../../src/kube/client/cache/informers.ts'
+import { KubeClient, type Api } from '../../../src/kube/client/kube-client.ts'
+import { whileLeading } from '../../../src/kube/client/leader-election.ts'
+import type { JsonObject } from '../../../src/proto/index.ts'
+import { ManualClock } from '../../base/manual-clock.ts'
+
+/** An API server that holds one Lease. */
+class LeaseApi {
+  lease: JsonObject | undefined
+  hangs = false
+  #version = 0
+
+  async call(method: string, _: string, body: JsonObject = {}): Promise<JsonObject> {
+    const { lease } = this
+    if (this.hangs) return new Promise(() => {})
+    if (method === 'GET') {
+      if (lease === undefined) throw new ApiRefusal('NotFound', 'not found', 404)
+      return lease
+    }
+    const version = lease && metadataOf(lease)['resourceVersion']
+    if (metadataOf(body)['resourceVersion'] !== version) throw new ApiRefusal('Conflict', '', 409)
+    return this.store(body)
+  }
+
+  store(lease: JsonObject): JsonObject {
+    return (this.lease = withMetadata(lease, { resourceVersion: String(++this.#version) }))
+  }
+}
+
+function compete(api: LeaseApi, holder: string, clock: Clock) {
+  const ending = new AbortController()
+  const terms: AbortSignal[] = []
+  const warnings: unknown[] = []
+  const log = { ...SILENT_LOG, with: () => log, warn: (...line: unknown[]) => warnings.push(line) }
+  const client = new KubeClient(api as unknown as Api)
+  const world = withInformers({
+    client,
+    clock,
+    random: seededRandom(1),
+    log,
+    signal: ending.signal,
+  })
+  void whileLeading(world, { name: 'l', holder }, async (leading) => void terms.push(leading))
+  return { terms, warnings, stop: () => ending.abort() }
+}
+
+void t.test('a leader that cannot renew stops before its Lease expires, and returns', async (t) => {
+  const clock = new ManualClock()
+  const api = new LeaseApi()
+  const { terms, warnings, stop } = compete(api, 'me', clock)
+  await clock.advanceAtRest(60_000)
+  t.match(terms, [{ aborted: false }])
+  api.hangs = true
+  await clock.advanceAtRest(10_000)
+  t.match(terms, [{ aborted: true }])
+  await clock.advanceAtRest(60_000)
+  t.match(warnings, [['lost the Lease', { cause: /no response/ }], [/cannot reach/]])
+  t.equal(warnings.length, 2, 'each event is logged once')
+  api.hangs = false
+  await clock.advanceAtRest(10_000)
+  t.match(terms, [{ aborted: true }, { aborted: false }])
+  stop()
+})
+
+void t.test('a candidate with a fast clock does not take a Lease that is renewed', async (t) => {
+  const clock = new ManualClock()
+  const api = new LeaseApi()
+  const first = compete(api, 'first', clock)
+  await clock.advanceAtRest(1000)
+  const second = compete(api, 'second', {
+    now: () => clock.now(),
+    wallTime: () => clock.now() + 40_000,
+    after: (milliseconds, fire) => clock.after(milliseconds, fire),
+    defer: (fire) => clock.defer(fire),
+  })
+  await clock.advanceAtRest(60_000)
+  t.strictSame([first.terms.length, second.terms.length], [1, 0])
+  first.stop()
+  await clock.advanceAtRest(2500)
+  t.match(second.terms, [{ aborted: false }], 'a released Lease is taken without a wait')
+  const { lease = {} } = api
+  t.match(lease, { spec: { holderIdentity: 'second', leaseTransitions: 1 } })
+  api.store({ ...lease, spec: { ...partOf(lease, 'spec'), holderIdentity: 'third' } })
+  await clock.advanceAtRest(3000)
+  t.match(second.terms, [{ aborted: true }], 'a leader that finds another holder stops')
+  await clock.advanceAtRest(18_000)
+  t.equal(second.terms.length, 2, 'a Lease that is not renewed expires')
+  second.stop()
+})

@@ -1,0 +1,182 @@
+import t, { type Test } from 'tap'
+import { SILENT_LOG, sleep } from '../../../src/base/index.ts'
+import { ReplicaSet } from '../../../src/kube/api/generated/apps.ts'
+import { ConfigMap, Event, Pod } from '../../../src/kube/api/generated/core.ts'
+import { ApiRefusal } from '../../../src/kube/client/api-client.ts'
+import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
+import { EventRecorder, normal } from '../../../src/kube/client/events.ts'
+import type { Api } from '../../../src/kube/client/kube-client.ts'
+import { defineController } from '../../../src/kube/client/runner/controller.ts'
+import { create, remove } from '../../../src/kube/client/runner/writes.ts'
+import { claim, podFromTemplate } from '../../../src/kube/controllers/claim.ts'
+import { runControllerManager } from '../../../src/kube/controllers/index.ts'
+import { realClock } from '../../../src/member/index.ts'
+import { eventually, startWorld } from './world-rig.ts'
+
+const namespace = 'default'
+const spec = { containers: [{ name: 'c', image: 'i' }] }
+
+const replicas = defineController({
+  name: 'test-controller',
+  for: ReplicaSet,
+  owns: [Pod],
+  adoptsBy: (set) => set.spec.selector,
+  plan(set, context) {
+    if (set.metadata.name === 'broken') throw new Error('a bug')
+    const owner = { resource: ReplicaSet, object: set, selector: set.spec.selector }
+    const { owned, writes } = claim(Pod, owner, context)
+    if (writes.length > 0) return { writes: [writes] }
+    const length = set.spec.replicas - owned.length
+    const creates = Array.from({ length }, () =>
+      create(Pod, podFromTemplate(set.spec.template, set)),
+    )
+    const deletes = owned.slice(set.spec.replicas).map((pod) => remove(Pod, pod))
+    return { writes: [creates, deletes], status: { replicas: owned.length } }
+  },
+})
+
+async function start(t: Test, options: Parameters<typeof startWorld>[1] = {}) {
+  const world = await startWorld(t, options)
+  return {
+    ...world,
+    manager: runControllerManager(world, { holder: 'me', controllers: [replicas] }),
+  }
+}
+
+function createSet({ client }: KubeWorld, name: string, replicas: number) {
+  const labels = { app: name }
+  return client.create(ReplicaSet, {
+    metadata: { namespace, name },
+    spec: { replicas, selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
+  })
+}
+
+function settled({ client }: KubeWorld, name: string, replicas: number) {
+  return eventually(`${name} has ${replicas} replicas`, async () => {
+    return (await client.get(ReplicaSet, { namespace, name }))?.status.replicas === replicas
+  })
+}
+
+/** Records the names of all pods that are ever created. */
+function everCreated(world: KubeWorld): ReadonlySet<string> {
+  const names = new Set<string>()
+  world.informers.of(Pod).subscribe((pod) => pod && names.add(pod.metadata.name))
+  return names
+}
+
+void t.test('a controller with a lagging cache creates each pod once', async (t) => {
+  const through = (api: Api): Api => ({
+    call: (...request) => api.call(...request),
+    async *watch(path, signal) {
+      for await (const event of api.watch(path, signal)) {
+        if (path.includes('/pods')) await sleep(realClock, 40)
+        yield event
+      }
+    },
+  })
+  const world = await start(t, { through })
+  const created = everCreated(world)
+  await createSet(world, 'web', 5)
+  await settled(world, 'web', 5)
+  await world.client.patch(ReplicaSet, { namespace, name: 'web' }, { spec: { replicas: 2 } })
+  await settled(world, 'web', 2)
+  t.equal(created.size, 5)
+  t.equal((await world.client.list(Pod)).items.length, 2)
+})
+
+void t.test('a create whose response is lost makes one pod', async (t) => {
+  const through = (api: Api): Api => ({
+    watch: (...request) => api.watch(...request),
+    async call(method, path, ...rest) {
+      const response = await api.call(method, path, ...rest)
+      if (method === 'POST' && path.endsWith('/pods')) throw new Error('connection reset')
+      return response
+    },
+  })
+  const world = await start(t, { through })
+  const created = everCreated(world)
+  await createSet(world, 'web', 3)
+  await settled(world, 'web', 3)
+  t.equal(created.size, 3)
+})
+
+void t.test('an owner adopts matching orphans and releases relabelled pods', async (t) => {
+  const world = await start(t)
+  const at = { namespace, name: 'orphan' }
+  await world.client.create(Pod, { metadata: { ...at, labels: { app: 'web' } }, spec })
+  await createSet(world, 'web', 1)
+  await settled(world, 'web', 1)
+  t.match((await world.client.list(Pod)).items, [
+    { metadata: { ownerReferences: [{ name: 'web' }] } },
+  ])
+  await world.client.patch(Pod, at, { metadata: { labels: { app: 'other' } } })
+  await eventually('a replacement exists', async () => (await world.client.list(Pod)).items[1])
+  t.equal((await world.client.get(Pod, at))?.metadata.ownerReferences, undefined)
+})
+
+void t.test('an object that makes a plan throw is reported, and the others go on', async (t) => {
+  const warnings: unknown[] = []
+  const log = { ...SILENT_LOG, with: () => log, warn: (...line: unknown[]) => warnings.push(line) }
+  const world = await start(t, { log })
+  await createSet(world, 'broken', 1)
+  await createSet(world, 'web', 1)
+  await settled(world, 'web', 1)
+  const event = await eventually('the plan was retried', async () => {
+    return (await world.client.list(Event)).items.find(({ count = 0 }) => count >= 3)
+  })
+  t.match(event, { type: 'Warning', message: /a bug/, involvedObject: { name: 'broken' } })
+  t.match(warnings, [[/reconciling failed/, { key: 'default/broken', error: 'a bug' }]])
+  t.equal(warnings.length, 1, 'the log has it once')
+  t.ok((world.manager.metrics()[0]?.errors ?? 0) >= 3)
+})
+
+void t.test('a broken watch resumes, and only an expired one lists again', async (t) => {
+  let lists = 0
+  let failure = new Error('connection reset')
+  const through = (api: Api): Api => ({
+    call(method, path, ...rest) {
+      if (path.startsWith('/api/v1/configmaps')) lists++
+      return api.call(method, path, ...rest)
+    },
+    async *watch(path, signal) {
+      for await (const event of api.watch(path, signal)) {
+        yield event
+        throw failure
+      }
+    },
+  })
+  const { client, informers } = await startWorld(t, { through })
+  const informer = informers.of(ConfigMap)
+  await informer.synced
+  const add = async (name: string) => {
+    const { metadata } = await client.create(ConfigMap, { metadata: { namespace, name } })
+    await informer.reached(metadata.resourceVersion)
+  }
+  for (const name of ['a', 'b', 'c']) await add(name)
+  t.strictSame([informer.cache.list().length, lists], [3, 1])
+  failure = new ApiRefusal('Expired', 'too old resource version', 410)
+  await add('d')
+  await client.delete(ConfigMap, { namespace, name: 'a' })
+  await add('e')
+  t.strictSame([informer.cache.get('default/a'), lists], [undefined, 2])
+})
+
+void t.test('repeated and similar Events share objects', async (t) => {
+  const world = await startWorld(t)
+  const about = await world.client.create(ConfigMap, { metadata: { namespace, name: 'a' } })
+  const recorder = new EventRecorder(world, { component: 'test' })
+  for (let at = 0; at < 1000; at++) recorder.record(about, normal('Made', `pod ${at}`))
+  for (let at = 0; at < 3; at++) recorder.record(about, normal('Same', 'again'))
+  const events = await eventually('all are written', async () => {
+    const { items } = await world.client.list(Event)
+    return items.length === 11 ? items : undefined
+  })
+  t.match(
+    events.find(({ reason }) => reason === 'Same'),
+    { count: 3 },
+  )
+  t.match(
+    events.find(({ count }) => count === 991),
+    { message: '(combined from similar events): pod 999' },
+  )
+})

@@ -1,0 +1,47 @@
+import type { Test } from 'tap'
+import { SILENT_LOG, sleep, type Log } from '../../../src/base/index.ts'
+import { Namespace, ServiceAccount } from '../../../src/kube/api/generated/core.ts'
+import { ApiClient } from '../../../src/kube/client/api-client.ts'
+import { withInformers, type KubeWorld } from '../../../src/kube/client/cache/informers.ts'
+import { KubeClient, type Api } from '../../../src/kube/client/kube-client.ts'
+import { realClock, realRandom } from '../../../src/member/index.ts'
+import { startApi } from '../apiserver/api-rig.ts'
+
+/** Options of {@link startWorld}. */
+interface WorldOptions {
+  /** Wraps the requests of the world, to delay or fail them. */
+  readonly through?: (api: Api) => Api
+  readonly log?: Log
+}
+
+/** A real API server on an in-memory store, with `default` and `kube-system` and no controllers. */
+export async function startWorld(t: Test, options: WorldOptions = {}): Promise<KubeWorld> {
+  const { through = (api) => api, log = SILENT_LOG } = options
+  const { url } = await startApi(t)
+  const api = new ApiClient({ url, name: 'test' })
+  const direct = new KubeClient(api)
+  await direct.create(Namespace, { metadata: { name: 'kube-system' } })
+  await direct.create(ServiceAccount, { metadata: { namespace: 'default', name: 'default' } })
+  const ending = new AbortController()
+  t.teardown(() => ending.abort())
+  const client = new KubeClient(through(api))
+  return withInformers({
+    client,
+    clock: realClock,
+    random: realRandom(),
+    log,
+    signal: ending.signal,
+  })
+}
+
+/** Waits until `read` returns a truthy value. Throws after 20 seconds. */
+export async function eventually<Value>(
+  what: string,
+  read: () => Value | Promise<Value>,
+): Promise<NonNullable<Value>> {
+  for (const end = realClock.now() + 20_000; realClock.now() < end; await sleep(realClock, 20)) {
+    const value = await read()
+    if (value) return value
+  }
+  throw new Error(`timed out waiting until ${what}`)
+}
