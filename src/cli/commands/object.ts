@@ -55,10 +55,15 @@ function fakeNodeCommand(): Command {
 async function fakeNode({ kubeconfig, context, name }: FakeNodeFlags): Promise<void> {
   const { loadKubeconfig } = await import('../../kube/client/kubeconfig/index.ts')
   const { ApiClient } = await import('../../kube/client/api-client.ts')
+  const { httpTransport } = await import('../../kube/client/http/http-transport.ts')
   const { runFakeNode } = await import('../../kube/node/fake-node.ts')
   const { realClock } = await import('../../member/real-world/index.ts')
   const access = await loadKubeconfig({ file: kubeconfig, context, env: process.env })
-  const api = new ApiClient({ ...access, name: 'fake-node' })
+  const api = new ApiClient({
+    transport: httpTransport(access),
+    clock: realClock,
+    name: 'fake-node',
+  })
   const log = stderrLog('keelson object fake-node')
   const signal = abortOnSignals()
   console.log(printable(`node ${name} takes pods from ${access.url}; Ctrl-C stops it`))

@@ -82,6 +82,12 @@ export function pathNotFound(): ApiError {
   return new ApiError('NotFound', 'the server could not find the requested resource')
 }
 
+/** The 429 of a server that is overloaded. */
+export function tooManyRequests(): ApiError {
+  const message = 'Too many requests, please try again later.'
+  return new ApiError('TooManyRequests', message, { retryAfterSeconds: 1 })
+}
+
 export function alreadyExists(kind: Kind, name: string): ApiError {
   const message = `${resourceName(kind)} "${name}" already exists`
   return new ApiError('AlreadyExists', message, detailsOf(kind, name))

@@ -1,6 +1,8 @@
 /**
  * The Kubernetes API server, on any etcd v3.
  *
+ * - `object-api.ts` turns a plain request into a plain response. `transport/` connects it to
+ *   HTTP/1.1, HTTP/2 and in-memory clients, and `flow/` bounds requests in number and in time.
  * - `http/` parses requests and writes responses; `authn/`, `authz/` and `pki/` secure them.
  * - `verbs/` has the handlers. A write passes `admission/`, `merge/` (patches and server-side
  *   apply), `registry/` (per-kind preparation), `validation/` and `allocation/` (Service IPs and
@@ -13,13 +15,14 @@
  * store is reached only through the etcd client.
  */
 export { readRanges, type ServiceRanges } from './allocation/service-ranges.ts'
-export { ObjectApi } from './object-api.ts'
+export { createApiServer, type ApiServer, type ApiServerOptions } from './create-api-server.ts'
+export type { ObjectApi } from './object-api.ts'
+export type { ApiRequest } from './http/message.ts'
+export { inMemoryTransport } from './transport/in-memory.ts'
 export { ApiError } from './api-error.ts'
 export { WatchFeed } from './verbs/watch/watch-feed.ts'
 export { readWatchOptions } from './verbs/watch/watch-options.ts'
-export { ServiceAccountTokens } from './authn/tokens.ts'
 export { objectStorage, type ObjectStorage } from './storage/object-storage.ts'
 export { textToStore, type StoredObject } from './storage/stored-object.ts'
 export { compactHistory } from './storage/compaction.ts'
-export { homeOf } from './storage/registry-path.ts'
-export { serveObjects, type ObjectServer, type ObjectTls } from './http/http-server.ts'
+export { serveObjects, type ObjectServer, type ObjectTls } from './transport/http-server.ts'

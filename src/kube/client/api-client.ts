@@ -1,17 +1,20 @@
-import { request as plainRequest, type IncomingMessage } from 'node:http'
-import { Agent, request, type RequestOptions } from 'node:https'
-import { text as readText } from 'node:stream/consumers'
-import { KeelsonError, splitLines } from '../../base/index.ts'
+import { KeelsonError, sleep, splitLines, type Clock } from '../../base/index.ts'
 import type { JsonObject } from '../../proto/index.ts'
-import { tlsClientOptions } from '../../rpc/index.ts'
 import { partOf, textIn } from '../api/json.ts'
-import type { ApiAccess } from './access.ts'
+import {
+  TransportError,
+  type Transport,
+  type TransportRequest,
+  type TransportResponse,
+} from './transport.ts'
 
 /** Options of an {@link ApiClient}. */
-export interface ApiClientOptions extends ApiAccess {
+export interface ApiClientOptions {
+  readonly transport: Transport
+  readonly clock: Clock
   /** The program's name: its user agent, and so the field manager of what it writes. */
   readonly name: string
-  /** The timeout of a call; one minute by default. */
+  /** The timeout of a call with its retries, and of the start of a watch; one minute by default. */
   readonly callMs?: number
 }
 
@@ -19,10 +22,22 @@ export interface ApiClientOptions extends ApiAccess {
 export class ApiRefusal extends KeelsonError {
   /** The HTTP status code. */
   readonly status: number
+  /** The `details` of the Status, such as `causes`; empty if it has none. */
+  readonly details: JsonObject
+  /** How long the server asks the client to wait before it tries again. */
+  readonly retryAfterMs: number | undefined
 
-  constructor(reason: string, message: string, status = 500) {
+  constructor(
+    reason: string,
+    message: string,
+    status = 500,
+    details: JsonObject = {},
+    retryAfterMs?: number,
+  ) {
     super(reason, message)
     this.status = status
+    this.details = details
+    this.retryAfterMs = retryAfterMs
   }
 }
 
@@ -32,109 +47,124 @@ export interface ApiEvent {
   readonly object: JsonObject
 }
 
+const JSON_TYPE = 'application/json'
 const METADATA = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1'
 const CALL_MS = 60_000
-/** How long an unused connection is kept. */
-const IDLE_MS = 5000
+/** How often a request is repeated after a 429. */
+const RETRIES_MAX = 5
 /** How much of a response that is not a Status goes into an error message. */
 const EXCERPT_LENGTH = 200
 
-interface ApiRequest {
-  readonly method: string
-  readonly body?: JsonObject | undefined
-  readonly type?: string
-  readonly accept?: string
-  readonly signal: AbortSignal
-}
-
 /**
- * An HTTP client of any Kubernetes API server. The built-in controllers use nothing else, so each
- * of them can be replaced by an external one.
+ * A client of any Kubernetes API server. The built-in controllers use nothing else, so each of them
+ * can be replaced by an external one.
  */
 export class ApiClient {
-  readonly #options: ApiClientOptions
-  /** Not the global agent, which would reuse connections that were verified under other rules. */
-  readonly #agent = new Agent({ keepAlive: true, timeout: IDLE_MS })
+  readonly #transport: Transport
+  readonly #clock: Clock
+  readonly #userAgent: string
+  readonly #callMs: number
 
-  constructor(options: ApiClientOptions) {
-    this.#options = options
+  constructor({ transport, clock, name, callMs = CALL_MS }: ApiClientOptions) {
+    this.#transport = transport
+    this.#clock = clock
+    this.#userAgent = `${name}/1`
+    this.#callMs = callMs
   }
 
-  /** Sends one request. Rejects with {@link ApiRefusal} for an error response. */
+  /**
+   * Sends one request, and repeats it after a 429 with Retry-After. Rejects with {@link ApiRefusal}
+   * for an error response, and with {@link TransportError} after the timeout.
+   */
   async call(method: string, path: string, body?: JsonObject, type = 'json'): Promise<JsonObject> {
-    const signal = AbortSignal.timeout(this.#options.callMs ?? CALL_MS)
-    const response = await this.#send(path, { method, body, type: `application/${type}`, signal })
-    const answer = parseObject(await readText(response))
+    const ending = new AbortController()
+    const contentType = body === undefined ? undefined : `application/${type}`
+    const request = {
+      method,
+      path,
+      headers: { 'user-agent': this.#userAgent, accept: JSON_TYPE, 'content-type': contentType },
+      body: body === undefined ? undefined : Buffer.from(JSON.stringify(body)),
+      signal: ending.signal,
+    }
+    const text = await this.#inTime(request, ending, this.#send(request, true).then(readText))
+    const answer = parseObject(text)
     if (answer === undefined) throw new Error(`the response to ${method} ${path} is not JSON`)
     return answer
   }
 
-  /** Yields the events of a watch until it ends. Leaving the loop closes the connection. */
+  /** Yields the events of a watch until it ends. Leaving the loop ends the request. */
   async *watch(
     path: string,
     signal: AbortSignal,
     metadataOnly = false,
   ): AsyncGenerator<ApiEvent, void, void> {
-    const accept = metadataOnly ? METADATA : 'application/json'
-    const response = await this.#send(path, { method: 'GET', accept, signal })
-    for await (const line of splitLines(response)) {
-      const event = JSON.parse(line) as JsonObject
-      yield { type: textIn(event, 'type'), object: partOf(event, 'object') }
+    signal.throwIfAborted()
+    const ending = new AbortController()
+    const end = (): void => ending.abort(signal.reason)
+    const headers = { 'user-agent': this.#userAgent, accept: metadataOnly ? METADATA : JSON_TYPE }
+    const request = { method: 'GET', path, headers, signal: ending.signal }
+    signal.addEventListener('abort', end)
+    try {
+      const { body } = await this.#inTime(request, ending, this.#send(request, false))
+      for await (const line of splitLines(body)) {
+        const event = JSON.parse(line) as JsonObject
+        yield { type: textIn(event, 'type'), object: partOf(event, 'object') }
+      }
+    } finally {
+      signal.removeEventListener('abort', end)
+      end()
     }
+  }
+
+  /** Rejects after the timeout, even if the transport ignores the abort. */
+  #inTime<T>(request: TransportRequest, ending: AbortController, work: Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const timer = this.#clock.after(this.#callMs, () => {
+        const message = `no response to ${request.method} ${request.path} in ${this.#callMs} ms`
+        const error = new TransportError('ETIMEDOUT', message)
+        reject(error)
+        ending.abort(error)
+      })
+      void work.then(resolve, reject).then(() => timer.cancel())
+    })
   }
 
   /** Resolves with a successful response. */
-  async #send(path: string, sent: ApiRequest): Promise<IncomingMessage> {
-    const { url, name, credentials, headers } = this.#options
-    const { method, body, type = 'application/json', accept = 'application/json', signal } = sent
-    const { cert, key, authorization } = (await credentials?.get()) ?? {}
-    const text = body === undefined ? '' : JSON.stringify(body)
-    // Node omits the body of a DELETE unless its length is set.
-    const content =
-      text === '' ? {} : { 'content-type': type, 'content-length': Buffer.byteLength(text) }
-    const options: RequestOptions = {
-      ...trustOptions(this.#options),
-      method,
-      cert,
-      key,
-      signal,
-      headers: {
-        ...headers,
-        ...content,
-        ...(authorization === undefined ? {} : { authorization }),
-        'user-agent': `${name}/1`,
-        accept,
-      },
+  async #send(request: TransportRequest, sendsTimeout: boolean): Promise<TransportResponse> {
+    const end = this.#clock.now() + this.#callMs
+    for (let retries = 0, leftMs = this.#callMs; ; retries++) {
+      const path = sendsTimeout ? withTimeout(request.path, leftMs) : request.path
+      const response = await this.#transport({ ...request, path })
+      if (response.status < 300) return response
+      const refusal = refusalOf(response, await readText(response))
+      const waitMs = refusal.status === 429 ? (refusal.retryAfterMs ?? Infinity) : Infinity
+      leftMs = Math.floor(end - this.#clock.now() - waitMs)
+      if (retries === RETRIES_MAX || leftMs <= 0) throw refusal
+      await sleep(this.#clock, waitMs, request.signal)
     }
-    const target = new URL(url.replace(/\/+$/, '') + path)
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const outgoing =
-        target.protocol === 'https:'
-          ? request(target, { ...options, agent: this.#agent }, resolve)
-          : plainRequest(target, options, resolve)
-      // The listener stays: an abort raises an error on the request even after the response began.
-      outgoing.on('error', reject).end(text)
-    })
-    const status = response.statusCode ?? 500
-    if (status < 300) return response
-    if (status === 401) credentials?.invalidate?.()
-    throw refusalOf(status, await readText(response))
   }
 }
 
-function trustOptions({ ca, serverName, skipsVerification = false }: ApiAccess): RequestOptions {
-  return tlsClientOptions({
-    ...(ca === undefined ? {} : { ca }),
-    ...(serverName === undefined ? {} : { serverName }),
-    trustsAnybody: skipsVerification,
-  })
+/** Tells the server when to give up, unless the caller has done so. */
+function withTimeout(path: string, milliseconds: number): string {
+  if (/[?&]timeout=/.test(path)) return path
+  return `${path}${path.includes('?') ? '&' : '?'}timeout=${milliseconds}ms`
+}
+
+async function readText({ body }: TransportResponse): Promise<string> {
+  const chunks: Uint8Array[] = []
+  for await (const chunk of body) chunks.push(chunk)
+  return Buffer.concat(chunks).toString()
 }
 
 /** A proxy in front of the server may answer with something other than a Status. */
-function refusalOf(status: number, body: string): ApiRefusal {
+function refusalOf({ status, headers }: TransportResponse, body: string): ApiRefusal {
   const answer = parseObject(body) ?? {}
   const message = textIn(answer, 'message') || `HTTP ${status} ${body.slice(0, EXCERPT_LENGTH)}`
-  return new ApiRefusal(textIn(answer, 'reason') || 'Unknown', message.trim(), status)
+  const reason = textIn(answer, 'reason') || (status === 429 ? 'TooManyRequests' : 'Unknown')
+  const seconds = String(headers['retry-after'])
+  const retryAfterMs = /^\d+$/.test(seconds) ? Number(seconds) * 1000 : undefined
+  return new ApiRefusal(reason, message.trim(), status, partOf(answer, 'details'), retryAfterMs)
 }
 
 function parseObject(text: string): JsonObject | undefined {

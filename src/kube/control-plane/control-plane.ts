@@ -1,14 +1,10 @@
-import type { IncomingMessage } from 'node:http'
 import { errorText, sleep, ThrottledLog, type Clock, type Log } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import { realRandom } from '../../member/real-world/index.ts'
 import {
   compactHistory,
-  homeOf,
-  ObjectApi,
-  objectStorage,
+  createApiServer,
   serveObjects,
-  ServiceAccountTokens,
   type ObjectStorage,
   type ObjectServer,
   type ServiceRanges,
@@ -21,8 +17,6 @@ import { ControllerManager } from './controller-manager.ts'
 import { issueIdentities } from './identities.ts'
 import type { ApiPort } from './listener.ts'
 
-/** kube-apiserver's default `--etcd-prefix`. */
-const ROOT = '/registry/'
 const RETRY_MS = 500
 
 /** Options of {@link startControlPlane}. */
@@ -67,12 +61,19 @@ export async function startControlPlane(
   let identities = await issueIdentities(keysDir, hosts)
   const tokenKey = await ObjectAuthority.tokenKey(keysDir)
 
-  const placeOf = (client: Client): ObjectStorage =>
-    objectStorage(client, options.root ?? ROOT, { clock, log, eventTtlMs })
-  const main = placeOf(options.main)
-  const overrides = [...(options.overrides ?? [])]
-  const elsewhere = new Map(overrides.map(([name, store]) => [homeOf(name), placeOf(store)]))
-  const places = [main, ...elsewhere.values()]
+  const { api, main, places } = createApiServer({
+    client: options.main,
+    overrides: options.overrides,
+    root: options.root,
+    clock,
+    random: realRandom(),
+    log,
+    tokenKey,
+    eventTtlMs,
+    ranges,
+    frontProxy: () => identities.frontProxy,
+    prepare: async (request): Promise<void> => manager?.waitForBootstrap(request),
+  })
 
   // The manager must exist before the first connection is handed over, or that request would not
   // wait for the bootstrap.
@@ -84,20 +85,6 @@ export async function startControlPlane(
   const manager = options.runsControllers
     ? new ControllerManager({ access, addresses, authorities, registry: main.registry }, world)
     : undefined
-  const api = new ObjectApi(
-    {
-      ...main,
-      main,
-      clock,
-      random: realRandom(),
-      tokens: new ServiceAccountTokens(tokenKey, clock, main.store),
-      ranges,
-      frontProxy: () => identities.frontProxy,
-    },
-    elsewhere,
-    log,
-    async (request: IncomingMessage) => manager?.waitForBootstrap(request),
-  )
 
   const servers: ObjectServer[] = []
   for (const listener of listeners) {

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto'
-import type { IncomingMessage } from 'node:http'
 import { hostname } from 'node:os'
 import { sleep } from '../../base/index.ts'
-import { ApiError, type ObjectStorage } from '../apiserver/index.ts'
+import { ApiError, type ApiRequest, type ObjectStorage } from '../apiserver/index.ts'
 import type { ApiAccess } from '../client/access.ts'
 import { ApiClient } from '../client/api-client.ts'
+import { httpTransport } from '../client/http/http-transport.ts'
 import type { QueueWorld } from '../client/work-queue.ts'
 import { announceServer } from '../controllers/apiserver-identity.ts'
 import { bootstrapCluster, type ClusterAddresses } from '../controllers/bootstrap.ts'
@@ -54,7 +54,7 @@ export class ControllerManager {
    * Starts on the first request for a resource, and holds requests until the system namespaces and
    * the Service `kubernetes` exist. Rejects with a retryable `ApiError` if that takes too long.
    */
-  async waitForBootstrap({ headers }: IncomingMessage): Promise<void> {
+  async waitForBootstrap({ headers }: ApiRequest): Promise<void> {
     if (!this.#holdsRequests || headers['user-agent']?.startsWith(CONTROLLER_USER) === true) return
     const waiting = new AbortController()
     const late = sleep(this.#world.clock, BOOTSTRAP_WAIT_MS, waiting.signal).catch(() => undefined)
@@ -75,7 +75,9 @@ export class ControllerManager {
 
   async #run(): Promise<void> {
     const { access, addresses, authorities } = this.#options
-    const world = { ...this.#world, api: new ApiClient({ ...access, name: CONTROLLER_USER }) }
+    const { clock } = this.#world
+    const api = new ApiClient({ transport: httpTransport(access), clock, name: CONTROLLER_USER })
+    const world = { ...this.#world, api }
     await bootstrapCluster(world, addresses)
     this.#holdsRequests = false
     const { address, port } = addresses

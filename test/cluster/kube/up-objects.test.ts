@@ -3,12 +3,12 @@ import { request } from 'node:https'
 import { join } from 'node:path'
 import { DgramSocket } from 'node-unix-socket'
 import t from 'tap'
-import { ApiClient } from '../../../src/kube/client/api-client.ts'
 import { loadKubeconfig } from '../../../src/kube/client/kubeconfig/index.ts'
 import { freePort } from '../../../src/member/supervisor/index.ts'
 import { freePlace, serve } from '../lone-member.ts'
 import { ask, startObjects, type ObjectPlace } from './object-client.ts'
 import { startKeelson, temporaryDir, until } from '../processes.ts'
+import { httpClient } from '../../kube/client/http-client.ts'
 
 // The object API as `keelson up` has it: one address, a server behind it in each member.
 t.setTimeout(180_000)
@@ -92,7 +92,7 @@ void t.test('object serve reports READY=1 once the first create succeeds', async
   const server = startKeelson(t, ['object', 'serve', ...flags], { env })
   await server.says('serving objects')
   const access = await loadKubeconfig({ file, env: {} })
-  const api = new ApiClient({ ...access, serverName: 'b.example.com', name: 'test' })
+  const api = httpClient({ ...access, serverName: 'b.example.com', name: 'test' })
   await t.rejects(api.call('GET', '/version'), /not loaded yet/)
   t.same(messages, [], 'not while the store is silent')
   store.program.signal('SIGCONT')

@@ -2,12 +2,12 @@ import { connect } from 'node:net'
 import t, { type Test } from 'tap'
 import { SILENT_LOG, sleep } from '../../../src/base/index.ts'
 import { realClock } from '../../../src/member/index.ts'
-import { ApiClient } from '../../../src/kube/client/api-client.ts'
 import { locate } from '../../../src/kube/apiserver/aggregation/service-endpoints.ts'
 import { Availability } from '../../../src/kube/apiserver/aggregation/availability.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
 import { startApi, type ApiCaller } from './api-rig.ts'
 import { ForeignServer, GROUP, VERSION } from './foreign-server.ts'
+import { httpClient } from '../client/http-client.ts'
 
 t.setTimeout(60_000)
 
@@ -54,7 +54,7 @@ async function startRig(t: Test): Promise<Rig> {
   const api = await startApi(t, undefined, { frontProxy: foreign.frontProxy })
   const ending = new AbortController()
   t.teardown(() => ending.abort())
-  const client = new ApiClient({ url: api.url, name: 'controllers' })
+  const client = httpClient({ url: api.url, name: 'controllers' })
   const world = { api: client, clock: realClock, log: SILENT_LOG, signal: ending.signal }
   void new Availability(world).run()
   return { api, foreign }

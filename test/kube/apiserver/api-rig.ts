@@ -5,12 +5,15 @@ import { connect } from '../../../src/client/index.ts'
 import { MEMBER_DEFAULTS, realClock, realRandom, startMember } from '../../../src/member/index.ts'
 import { sha1 } from '../../../src/member/real-world/index.ts'
 import {
-  ObjectApi,
-  objectStorage,
+  createApiServer,
+  inMemoryTransport,
   readRanges,
   serveObjects,
-  ServiceAccountTokens,
+  type ApiServerOptions,
+  type ObjectApi,
 } from '../../../src/kube/apiserver/index.ts'
+import { MASTERS } from '../../../src/kube/apiserver/authn/user.ts'
+import { ApiClient } from '../../../src/kube/client/api-client.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
 import { http2Engine } from '../../../src/rpc/http2/index.ts'
 import { localChannel, type Channel, type ServiceTable } from '../../../src/rpc/index.ts'
@@ -21,7 +24,6 @@ import { temporaryDir } from '../../cluster/processes.ts'
 
 /** A program to be the store instead, as `etcd`. */
 const FOREIGN = process.env['OBJECT_STORE']
-const ROOT = '/registry/'
 const AT_ONCE = [0, 0] as const
 
 const PEER = 'http://here:2380'
@@ -42,7 +44,7 @@ export async function startApi(
   t: Test,
   onAnswer?: OnAnswer,
   options: RigOptions = {},
-): Promise<ApiCaller> {
+): Promise<RigCaller> {
   const { caller, load } = await startUnloaded(t, { ...options, onAnswer })
   await load()
   await caller.call('POST', '/api/v1/namespaces', { metadata: { name: 'default' } })
@@ -54,6 +56,7 @@ interface RigOptions {
   readonly onAnswer?: OnAnswer | undefined
   readonly host?: string
   readonly prepare?: () => Promise<void>
+  readonly limits?: ApiServerOptions['limits']
   /** Whether its store, which is then always ours, takes it at its word for who asks. */
   readonly isTrusted?: boolean
   /** Of services: their networks and the ports of nodes. */
@@ -64,7 +67,7 @@ interface RigOptions {
 
 /** An API, and what it stands on. */
 interface Unloaded {
-  readonly caller: ApiCaller
+  readonly caller: RigCaller
   readonly load: () => Promise<void>
   /** Another way to its store. */
   readonly openStore: OpenStore
@@ -77,6 +80,7 @@ export async function startUnloaded(
     onAnswer = async () => {},
     host = '127.0.0.1',
     prepare = async () => {},
+    limits,
     isTrusted,
     ranges = [],
     frontProxy = { cert: '', key: '' },
@@ -99,18 +103,18 @@ export async function startUnloaded(
     }
   }
   const client = connect({ endpoints: ['127.0.0.1:1'], openChannel, clock, random, log })
-  const here = objectStorage(client, ROOT, { clock, log })
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-  const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
-  const tokens = new ServiceAccountTokens(key, clock, here.store)
-  const around = {
+  const { api, main: here } = createApiServer({
+    client,
     clock,
     random,
-    tokens,
+    log,
+    tokenKey: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
     ranges: readRanges(...ranges),
     frontProxy: () => frontProxy,
-  }
-  const api = new ObjectApi({ ...here, main: here, ...around }, new Map(), log, prepare)
+    prepare,
+    limits,
+  })
   const place = { at: { host, port: 0 }, tls: undefined, log }
   const server = await serveObjects(api, place)
   t.teardown(async () => {
@@ -118,7 +122,7 @@ export async function startUnloaded(
     here.registry.close()
     client.close()
   })
-  return { caller: new ApiCaller(server.url), load: () => here.registry.open(), openStore }
+  return { caller: new RigCaller(server.url, api), load: () => here.registry.open(), openStore }
 }
 
 type OpenStore = (isTrusted?: boolean) => Channel
@@ -215,5 +219,21 @@ export class ApiCaller {
     // Lock the body now: fetch cancels an unlocked one when its Response is garbage-collected.
     const lines = splitLines(body[Symbol.asyncIterator]())
     return async () => JSON.parse(String((await lines.next()).value)) as JsonObject
+  }
+}
+
+/** A caller of an API server in this process, which can also be reached without HTTP. */
+export class RigCaller extends ApiCaller {
+  readonly server: ObjectApi
+
+  constructor(url: string, server: ObjectApi) {
+    super(url)
+    this.server = server
+  }
+
+  /** An in-memory client whose user and user agent are `name`; an administrator by default. */
+  client(name = 'test', groups: readonly string[] = [MASTERS]): ApiClient {
+    const transport = inMemoryTransport(this.server, { name, groups })
+    return new ApiClient({ transport, clock: realClock, name })
   }
 }

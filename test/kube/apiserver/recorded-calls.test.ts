@@ -2,13 +2,13 @@ import t from 'tap'
 import { SILENT_LOG, sleep } from '../../../src/base/index.ts'
 import { realClock } from '../../../src/member/index.ts'
 import { announceServer } from '../../../src/kube/controllers/apiserver-identity.ts'
-import { ApiClient } from '../../../src/kube/client/api-client.ts'
 import { bootstrapCluster } from '../../../src/kube/controllers/bootstrap.ts'
 import { runControllers } from '../../../src/kube/control-plane/controllers.ts'
 import { runFakeNode } from '../../../src/kube/node/fake-node.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
 import { startApi, type ApiCaller } from './api-rig.ts'
 import { RecordingProxy, type Recorded } from './recording-proxy.ts'
+import { httpClient } from '../client/http-client.ts'
 
 // No hidden mechanism: whatever our controllers do, anybody else's can do as well.
 t.setTimeout(60_000)
@@ -19,6 +19,7 @@ const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 
 /** What Kubernetes documents of a request. */
 const PARAMETERS = new Set([
+  'timeout',
   'watch',
   'sendInitialEvents',
   'allowWatchBookmarks',
@@ -123,7 +124,7 @@ async function makeOwned(api: ApiCaller, name: string): Promise<void> {
 void t.test('our controllers have nothing but what everybody has', async (t) => {
   const api = await startApi(t)
   const proxy = await RecordingProxy.start(t, api.url)
-  const client = new ApiClient({ url: proxy.url, name: 'anybody' })
+  const client = httpClient({ url: proxy.url, name: 'anybody' })
   const ending = new AbortController()
   t.teardown(() => ending.abort())
   const world = { api: client, clock: realClock, log: SILENT_LOG, signal: ending.signal }

@@ -1,13 +1,13 @@
 import t, { type Test } from 'tap'
 import { SILENT_LOG, sleep, type Clock } from '../../../src/base/index.ts'
 import { realClock } from '../../../src/member/index.ts'
-import { ApiClient } from '../../../src/kube/client/api-client.ts'
 import type { InformerWorld } from '../../../src/kube/client/informer.ts'
 import { ServiceClaims } from '../../../src/kube/apiserver/allocation/repair-claims.ts'
 import { ServiceNetworks } from '../../../src/kube/apiserver/allocation/service-cidrs.ts'
 import { method, type JsonObject } from '../../../src/proto/index.ts'
 import type { Channel } from '../../../src/rpc/index.ts'
 import { startUnloaded, type ApiCaller, type Reply } from './api-rig.ts'
+import { httpClient } from '../client/http-client.ts'
 
 t.setTimeout(60_000)
 
@@ -249,7 +249,7 @@ function worldLater(t: Test, { url }: ApiCaller): InformerWorld {
     after: (milliseconds, fire) => realClock.after(milliseconds, fire),
     defer: (fire) => realClock.defer(fire),
   }
-  const api = new ApiClient({ url, name: 'controllers' })
+  const api = httpClient({ url, name: 'controllers' })
   return { api, clock, log: SILENT_LOG, signal: ending.signal }
 }
 

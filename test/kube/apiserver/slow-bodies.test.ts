@@ -1,8 +1,10 @@
 import { connect } from 'node:net'
 import { PassThrough } from 'node:stream'
 import { text } from 'node:stream/consumers'
+import { setImmediate } from 'node:timers/promises'
 import t from 'tap'
 import { realClock } from '../../../src/member/index.ts'
+import { Deadline } from '../../../src/kube/apiserver/flow/deadline.ts'
 import { BodyReader } from '../../../src/kube/apiserver/http/body-reader.ts'
 import { startApi } from './api-rig.ts'
 
@@ -19,12 +21,14 @@ void t.test('a body that does not end is answered, and its connection closed', a
 })
 
 void t.test('bodies on their way share bounded memory, and small ones pass', async (t) => {
-  const reader = new BodyReader(realClock)
-  const read = (body: PassThrough): Promise<Buffer> => reader.read(body, 60_000)
+  const reader = new BodyReader()
+  const read = (body: PassThrough): Promise<Buffer> =>
+    reader.read(body, new Deadline(realClock, undefined))
   const large = Buffer.alloc(3 << 20)
   const slow = Array.from({ length: 21 }, () => new PassThrough())
   const ends = slow.map((body) => t.rejects(read(body), { code: 'BadRequest' }))
   for (const body of slow) body.write(large)
+  await setImmediate()
   await t.rejects(read(new PassThrough().end(large)), { code: 'TooManyRequests' })
   t.equal(String(await read(new PassThrough().end('small'))), 'small')
   for (const body of slow) body.destroy()

@@ -1,8 +1,5 @@
-import { once } from 'node:events'
-import { createServer, type ServerResponse } from 'node:http'
-import { connect, type AddressInfo } from 'node:net'
+import { connect } from 'node:net'
 import t from 'tap'
-import { WatchStream } from '../../../src/kube/apiserver/verbs/watch/watch-stream.ts'
 import { startApi } from './api-rig.ts'
 
 const PLACE = '/api/v1/namespaces/default/configmaps'
@@ -39,18 +36,4 @@ void t.test('a watch ends as any answer does, whatever HTTP its reader speaks', 
 
   const old = await talk(api.url, `${watch}/1.0\r\n\r\n`)
   t.match(old.split('\r\n\r\n')[1], new RegExp(`^${event.source}$`))
-})
-
-void t.test('who has left before his watch begins is not waited for', async (t) => {
-  const server = createServer().listen(0, '127.0.0.1')
-  t.teardown(() => server.close())
-  await once(server, 'listening')
-  const { port } = server.address() as AddressInfo
-  const socket = connect(port, '127.0.0.1', () => socket.write('GET / HTTP/1.1\r\nhost: a\r\n\r\n'))
-  const [, response] = (await once(server, 'request')) as [unknown, ServerResponse]
-  socket.destroy()
-  await once(response, 'close')
-  let hasLeft = false
-  new WatchStream(response, 'application/json').onClose(() => (hasLeft = true))
-  t.ok(hasLeft)
 })

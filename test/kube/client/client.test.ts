@@ -11,7 +11,7 @@ import { SILENT_LOG, splitLines } from '../../../src/base/index.ts'
 import type { Io } from '../../../src/cli/ctl/io.ts'
 import { openLines } from '../../../src/cli/ctl/lines.ts'
 import { ObjectAuthority } from '../../../src/kube/apiserver/pki/authority.ts'
-import { ApiClient } from '../../../src/kube/client/api-client.ts'
+import type { ApiClient } from '../../../src/kube/client/api-client.ts'
 import {
   loadKubeconfig,
   type KubeconfigOptions,
@@ -20,6 +20,7 @@ import { runFakeNode } from '../../../src/kube/node/fake-node.ts'
 import { realClock } from '../../../src/member/real-world/index.ts'
 import { freePort } from '../../../src/member/supervisor/index.ts'
 import { temporaryDir, until } from '../../cluster/processes.ts'
+import { httpClient } from './http-client.ts'
 
 t.setTimeout(60_000)
 
@@ -30,7 +31,7 @@ async function listen(t: Test, server: Server, port = 0): Promise<string> {
 }
 
 async function plainClient(t: Test, handler: RequestListener): Promise<ApiClient> {
-  return new ApiClient({ url: `http://${await listen(t, createServer(handler))}`, name: 'test' })
+  return httpClient({ url: `http://${await listen(t, createServer(handler))}`, name: 'test' })
 }
 
 void t.test('lines end at byte 0x0A only, wherever the chunks end', async (t) => {
@@ -80,7 +81,7 @@ void t.test('fake-node waits for an unavailable server, but not for a 403', asyn
   const closing = new AbortController()
   const warnings: unknown[] = []
   const log = { ...SILENT_LOG, warn: (_: string, fields?: object) => warnings.push(fields) }
-  const api = new ApiClient({ url: `http://127.0.0.1:${port}`, name: 'test' })
+  const api = httpClient({ url: `http://127.0.0.1:${port}`, name: 'test' })
   const world = { api, clock: realClock, log, signal: closing.signal }
   const running = runFakeNode(world, 'n')
   await until('it has tried', () => warnings.length > 0)
@@ -116,7 +117,9 @@ void t.test('kubeconfigs', async (t) => {
   const tls = { ...serving, ca: authority.cert, requestCert: true, rejectUnauthorized: false }
   const echo: RequestListener = ({ url, headers, socket }, response) => {
     const user = (socket as Partial<TLSSocket>).getPeerCertificate?.().subject?.CN
-    response.writeHead(url === '/401' ? 401 : 200).end(JSON.stringify({ url, user, ...headers }))
+    response
+      .writeHead(url?.startsWith('/401') ? 401 : 200)
+      .end(JSON.stringify({ url, user, ...headers }))
   }
   const address = await listen(t, createSecureServer(tls, echo))
   const server = `https://${address}`
@@ -124,7 +127,7 @@ void t.test('kubeconfigs', async (t) => {
   const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
   const open = async (options: Partial<KubeconfigOptions>): Promise<ApiClient> =>
-    new ApiClient({ ...(await loadKubeconfig({ env: {}, ...options })), name: 'test' })
+    httpClient({ ...(await loadKubeconfig({ env: {}, ...options })), name: 'test' })
   const single = (cluster: object, user: object = {}): Promise<ApiClient> => {
     const file = write('single', {
       'current-context': 'x',

@@ -1,11 +1,11 @@
 import type { Test } from 'tap'
 import { SILENT_LOG, sleep, type Log } from '../../../src/base/index.ts'
 import { Namespace, ServiceAccount } from '../../../src/kube/api/generated/core.ts'
-import { ApiClient } from '../../../src/kube/client/api-client.ts'
 import { withInformers, type KubeWorld } from '../../../src/kube/client/cache/informers.ts'
 import { KubeClient, type Api } from '../../../src/kube/client/kube-client.ts'
 import { realClock, realRandom } from '../../../src/member/index.ts'
 import { startApi } from '../apiserver/api-rig.ts'
+import { httpClient } from './http-client.ts'
 
 /** Options of {@link startWorld}. */
 interface WorldOptions {
@@ -18,7 +18,7 @@ interface WorldOptions {
 export async function startWorld(t: Test, options: WorldOptions = {}): Promise<KubeWorld> {
   const { through = (api) => api, log = SILENT_LOG } = options
   const { url } = await startApi(t)
-  const api = new ApiClient({ url, name: 'test' })
+  const api = httpClient({ url, name: 'test' })
   const direct = new KubeClient(api)
   await direct.create(Namespace, { metadata: { name: 'kube-system' } })
   await direct.create(ServiceAccount, { metadata: { namespace: 'default', name: 'default' } })

@@ -10,7 +10,6 @@ import { connect } from '../../../src/client/index.ts'
 import { readRanges } from '../../../src/kube/apiserver/index.ts'
 import { ObjectAuthority } from '../../../src/kube/apiserver/pki/authority.ts'
 import { checkTlsSans } from '../../../src/kube/apiserver/pki/tls-san.ts'
-import { ApiClient } from '../../../src/kube/client/api-client.ts'
 import { loadKubeconfig } from '../../../src/kube/client/kubeconfig/index.ts'
 import { maintainAdminKubeconfig } from '../../../src/kube/control-plane/admin-kubeconfig.ts'
 import { startControlPlane } from '../../../src/kube/control-plane/control-plane.ts'
@@ -19,6 +18,7 @@ import { realClock, realRandom } from '../../../src/member/real-world/index.ts'
 import type { Channel } from '../../../src/rpc/index.ts'
 import { temporaryDir, until } from '../../cluster/processes.ts'
 import { startUnloaded } from '../apiserver/api-rig.ts'
+import { httpClient } from '../client/http-client.ts'
 
 t.setTimeout(120_000)
 
@@ -69,7 +69,7 @@ async function prepare(t: Test, options: RigOptions = {}) {
     t.teardown(() => running.close())
     await running.ready
   }
-  return { listener, file, access, main, start, api: new ApiClient({ ...access, name: 'test' }) }
+  return { listener, file, access, main, start, api: httpClient({ ...access, name: 'test' }) }
 }
 
 for (const scheme of ['https', 'http']) {
@@ -138,7 +138,7 @@ void t.test('certificates have the extra names, and are renewed while running', 
   aheadMs = 183 * 24 * HOUR_MS
   await until('a new serving certificate', async () => (await serial()) !== first.serialNumber)
   await until('a new kubeconfig', () => readFileSync(file, 'utf8') !== kubeconfig)
-  const renewed = new ApiClient({ ...(await loadKubeconfig({ file, env: {} })), name: 'test' })
+  const renewed = httpClient({ ...(await loadKubeconfig({ file, env: {} })), name: 'test' })
   for (const client of [api, renewed]) t.match(await client.call('GET', CONFIG_MAPS), { items: [] })
 
   t.same(checkTlsSans(['*.example.com', '::1']), ['*.example.com', '::1'])
@@ -200,7 +200,7 @@ void t.test('an old CA is upgraded, and its kubeconfigs keep working', NEEDS_OPE
   const { access, start } = await prepare(t, { keysDir })
   await start()
   const credentials = { get: async () => admin }
-  const old = new ApiClient({ url: access.url, ca, credentials, name: 'test' })
+  const old = httpClient({ url: access.url, ca, credentials, name: 'test' })
   t.match(await old.call('GET', CONFIG_MAPS), { kind: 'ConfigMapList' })
   t.equal(read('ca.crt'), upgraded, 'it is upgraded once')
 

@@ -1,6 +1,8 @@
 import t, { type Test } from 'tap'
 import { SILENT_LOG, sleep } from '../../../src/base/index.ts'
 import { realClock } from '../../../src/member/index.ts'
+import { OWNER } from '../../../src/kube/apiserver/authn/user.ts'
+import { inMemoryTransport } from '../../../src/kube/apiserver/index.ts'
 import { ApiClient } from '../../../src/kube/client/api-client.ts'
 import { GarbageCollector } from '../../../src/kube/controllers/garbage-collector.ts'
 import type { InformerWorld } from '../../../src/kube/client/informer.ts'
@@ -57,8 +59,8 @@ interface Rig {
 
 async function startRig(t: Test): Promise<Rig> {
   const caller = await startApi(t)
-  const access = { url: caller.url, name: 'controllers' }
-  const api = new WatchedClient(access)
+  const transport = inMemoryTransport(caller.server, OWNER)
+  const api = new WatchedClient({ transport, clock: realClock, name: 'controllers' })
   const ending = new AbortController()
   t.teardown(() => ending.abort())
   const world = { api, clock: realClock, log: SILENT_LOG, signal: ending.signal }

@@ -1,11 +1,13 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 import { Agent, request as open, type RequestOptions } from 'node:https'
 import { tlsClientOptions } from '../../../rpc/index.ts'
 import { errorText } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { MASTERS, type User } from '../authn/user.ts'
 import { ApiError } from '../api-error.ts'
+import { Deadline } from '../flow/deadline.ts'
 import { BodyReader } from '../http/body-reader.ts'
+import type { ApiRequest, ApiResponse } from '../http/message.ts'
 import type { ApiContext } from '../context.ts'
 import { parseJson } from '../../api/nesting.ts'
 import { ForeignVersions, type ForeignVersion } from './api-services.ts'
@@ -15,7 +17,6 @@ import { serviceEndpoint, type Endpoint, type ServicePort } from './service-endp
 
 /** The timeout of discovery requests. It is short because many clients wait for them. */
 const DESCRIPTION_MS = 5000
-const CALL_MS = 60_000
 
 const PATH = /^(?:\/openapi\/v3)?\/apis\/([^/]+\/[^/]+)(?:\/|$)/
 
@@ -25,21 +26,19 @@ const OURSELVES: User = { name: 'system:kube-aggregator', groups: [MASTERS] }
 interface Forwarded {
   readonly url: URL
   readonly user: User
-  /** A watch or a stream, which has no timeout. */
-  readonly isLong: boolean
+  readonly deadline: Deadline
 }
 
 /** Calls extension API servers, on behalf of a client or of the aggregator itself. */
 export class ForeignServers {
   readonly versions: ForeignVersions
-  readonly #world: Pick<ApiContext, 'main' | 'random' | 'frontProxy'>
+  readonly #world: Pick<ApiContext, 'clock' | 'main' | 'random' | 'frontProxy'>
   /** No keep-alive: a reused connection may close just as a request is sent. */
   readonly #agent = new Agent()
-  readonly #bodies: BodyReader
+  readonly #bodies = new BodyReader()
 
   constructor(world: Pick<ApiContext, 'clock' | 'main' | 'random' | 'frontProxy'>) {
     this.#world = world
-    this.#bodies = new BodyReader(world.clock)
     this.versions = new ForeignVersions(world.main.registry)
   }
 
@@ -55,40 +54,38 @@ export class ForeignServers {
    */
   async forward(
     version: ForeignVersion,
-    request: IncomingMessage,
-    response: ServerResponse,
-    { url, user, isLong }: Forwarded,
-  ): Promise<void> {
-    const { method = 'GET' } = request
+    request: ApiRequest,
+    { url, user, deadline }: Forwarded,
+  ): Promise<ApiResponse> {
     const isDescription = url.pathname === `/apis/${version.apiVersion}`
     if (!version.isAvailable && !isDescription) {
       throw unavailable('the server is currently unable to handle the request')
     }
-    const limitMs = isDescription ? DESCRIPTION_MS : CALL_MS
-    await this.#reach(version, url.pathname + url.search, (place) => {
-      return relay(request, response, {
+    return this.#reach(version, url.pathname + url.search, (place) => {
+      return relay(request, deadline, {
         ...place,
-        method,
-        headers: headersOf(withUser(passedThrough(request), user)),
-        ...(isLong ? {} : { signal: AbortSignal.timeout(limitMs) }),
+        method: request.method,
+        headers: withUser(passedThrough(request), user) as OutgoingHttpHeaders,
+        ...(isDescription ? { timeout: DESCRIPTION_MS } : {}),
       })
     })
   }
 
   /** Gets JSON from the server of a version. Rejects with `ApiError`. */
   read(version: ForeignVersion, path: string): Promise<JsonObject> {
+    const deadline = new Deadline(this.#world.clock, DESCRIPTION_MS)
     return this.#reach(version, path, async (place) => {
-      const headers = headersOf(withUser({ accept: ['application/json'] }, OURSELVES))
-      const signal = AbortSignal.timeout(DESCRIPTION_MS)
-      const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-        open({ ...place, headers, signal }, resolve)
-          .on('error', reject)
-          .end()
+      const headers = withUser({ accept: 'application/json' }, OURSELVES) as OutgoingHttpHeaders
+      const answered = new Promise<IncomingMessage>((resolve, reject) => {
+        const sent = open({ ...place, headers }, resolve).on('error', reject)
+        deadline.onEnd(() => sent.destroy())
+        sent.end()
       })
-      const text = (await this.#bodies.read(answer, DESCRIPTION_MS)).toString()
+      const answer = await deadline.race(answered)
+      const text = (await this.#bodies.read(answer, deadline)).toString()
       if (answer.statusCode === 200) return parseJson(text) as JsonObject
       throw new Error(`bad status: ${answer.statusCode}`)
-    })
+    }).finally(deadline.end)
   }
 
   async #reach<T>(
@@ -125,10 +122,6 @@ export class ForeignServers {
       throw unavailable(errorText(error))
     }
   }
-}
-
-function headersOf(headers: ReturnType<typeof withUser>): Record<string, string[]> {
-  return Object.fromEntries(Object.entries(headers).map(([name, values]) => [name, [...values]]))
 }
 
 function unavailable(message: string): ApiError {

@@ -1,7 +1,7 @@
 import { REMOTE } from '../../api/request-headers.ts'
+import type { HeaderMap } from '../../client/transport.ts'
 import type { User } from '../authn/user.ts'
 import { headerText } from '../http/header-text.ts'
-import type { Headers } from './relay.ts'
 
 /** Returns the current client certificate with which extension API servers trust our headers. */
 export type FrontProxy = () => { readonly cert: string; readonly key: string }
@@ -14,7 +14,7 @@ const OWN = /^(x-remote-(user|uid|group|extra-.*)|impersonate-.*|authorization|h
 /**
  * The headers for an extension API server: with the authenticated user, without its credentials.
  */
-export function withUser(headers: Headers, user: User): Headers {
+export function withUser(headers: HeaderMap, user: User): HeaderMap {
   const { name, uid = '', groups, extra = {} } = user
   const others = Object.entries(headers).filter(([header]) => !OWN.test(header))
   const more = Object.entries(extra).map(([key, values]) => {

@@ -1,7 +1,6 @@
-import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
-import { TLSSocket } from 'node:tls'
 import { ApiError } from '../api-error.ts'
+import type { ApiRequest, RequestHeaders } from '../http/message.ts'
 import type { TokenReader } from './tokens.ts'
 import { accountGroups, ANONYMOUS, AUTHENTICATED, OWNER, type User } from './user.ts'
 
@@ -11,18 +10,16 @@ import { accountGroups, ANONYMOUS, AUTHENTICATED, OWNER, type User } from './use
  * throws `ApiError`.
  */
 export async function authenticate(
-  request: IncomingMessage,
+  { peer, headers }: ApiRequest,
   readToken: TokenReader,
 ): Promise<User | undefined> {
-  const { socket, headers } = request
-  if (!(socket instanceof TLSSocket)) {
+  if (peer.type === 'identified') return peer.user
+  if (peer.type === 'insecure') {
     if (!isFromPage(headers)) return OWNER
     const why = 'the request may come from a web page; use https, or an IP address as the host'
     throw new ApiError('Forbidden', `forbidden without TLS: ${why}`)
   }
-  const known = byCertificate(socket)
-  if (known !== undefined) return known
-  const [, token] = /^bearer +(\S+)$/i.exec(headers.authorization ?? '') ?? []
+  const [, token] = /^bearer +(\S+)$/i.exec(headers['authorization'] ?? '') ?? []
   return token === undefined ? ANONYMOUS : readToken(token)
 }
 
@@ -30,25 +27,15 @@ export async function authenticate(
  * Browsers send `Origin` with cross-site writes. A page can read responses only through DNS
  * rebinding, and then `Host` is its own dotted name.
  */
-function isFromPage({ origin, host = '' }: IncomingHttpHeaders): boolean {
+function isFromPage({ origin, host = '' }: RequestHeaders): boolean {
   const name = host.replace(/:\d*$/, '')
   return origin !== undefined || (name.includes('.') && isIP(name) === 0)
-}
-
-/** The user of a verified client certificate: CN is the name, and each O is a group. */
-function byCertificate(socket: TLSSocket): User | undefined {
-  if (!socket.authorized) return undefined
-  const { subject } = socket.getPeerCertificate()
-  if (subject?.CN === undefined) return undefined
-  // Node returns an array for a repeated attribute, contrary to its types.
-  const groups = [subject.O ?? []].flat() as readonly string[]
-  return { name: [subject.CN].flat()[0] ?? '', groups: [...groups, AUTHENTICATED] }
 }
 
 const EXTRA = 'impersonate-extra-'
 
 /** The user in the `Impersonate-*` headers; undefined if there are none. */
-export function impersonated(headers: IncomingHttpHeaders): User | undefined {
+export function impersonated(headers: RequestHeaders): User | undefined {
   const name = textOf(headers['impersonate-user'])
   const groups = listOf(headers['impersonate-group'])
   const uid = textOf(headers['impersonate-uid'])
@@ -63,12 +50,11 @@ export function impersonated(headers: IncomingHttpHeaders): User | undefined {
   return { name, uid, groups: [...all], extra: Object.fromEntries(extra) }
 }
 
-function textOf(value: string | readonly string[] | undefined): string {
+function textOf(value: string | undefined): string {
   return listOf(value)[0] ?? ''
 }
 
-/** Node joins headers that come more than once. */
-function listOf(value: string | readonly string[] | undefined): readonly string[] {
-  const texts = typeof value === 'string' ? value.split(', ') : (value ?? [])
-  return texts.filter((one) => one !== '')
+/** The values of a header that may be repeated. */
+function listOf(value: string | undefined): readonly string[] {
+  return value?.split(', ').filter((one) => one !== '') ?? []
 }

@@ -16,6 +16,11 @@ export const ANONYMOUS: User = { name: 'system:anonymous', groups: ['system:unau
 /** The user of every request over plain HTTP. */
 export const OWNER: User = { name: 'system:unsecured', groups: [MASTERS, AUTHENTICATED] }
 
+/** The user as authentication reports it: in the group `system:authenticated`. */
+export function authenticatedUser(user: User): User {
+  return { ...user, groups: [...new Set([...user.groups, AUTHENTICATED])] }
+}
+
 /** The groups of a service account, apart from `system:authenticated`. */
 export function accountGroups(namespace: string): readonly string[] {
   return ['system:serviceaccounts', `system:serviceaccounts:${namespace}`]

@@ -1,6 +1,7 @@
-import { finished, type Readable } from 'node:stream'
-import { deferred, type Clock } from '../../../base/index.ts'
-import { ApiError } from '../api-error.ts'
+import { errorText } from '../../../base/index.ts'
+import { ApiError, tooManyRequests } from '../api-error.ts'
+import type { Deadline } from '../flow/deadline.ts'
+import type { RequestBody } from './message.ts'
 
 /** The limit of one body: twice the store's request limit, to allow for larger encodings. */
 const BODY_BYTES_MAX = 3 << 20
@@ -15,39 +16,37 @@ const PIECE_BYTES = 256
 
 /** Reads whole bodies, in bounded time and memory. */
 export class BodyReader {
-  readonly #clock: Clock
   #heldBytes = 0
 
-  constructor(clock: Clock) {
-    this.#clock = clock
+  /** Rejects with `ApiError`, and then leaves the rest of the body unread. */
+  async read(body: RequestBody, deadline: Deadline): Promise<Buffer> {
+    if (!(body instanceof Uint8Array)) return this.#collect(body[Symbol.asyncIterator](), deadline)
+    if (body.length > BODY_BYTES_MAX) throw tooLarge()
+    return Buffer.from(body.buffer, body.byteOffset, body.length)
   }
 
-  /** Rejects with `ApiError`, and then discards the rest of the body. */
-  async read(body: Readable, timeoutMs: number): Promise<Buffer> {
-    const { promise, resolve, reject } = deferred<void>()
-    const pieces: Buffer[] = []
+  async #collect(chunks: AsyncIterator<Uint8Array>, deadline: Deadline): Promise<Buffer> {
+    const pieces: Uint8Array[] = []
     let size = 0
     let held = 0
-    const take = (piece: Buffer): void => {
-      pieces.push(piece)
-      size += piece.length
-      held += piece.length + PIECE_BYTES
-      this.#heldBytes += piece.length + PIECE_BYTES
-      if (size > BODY_BYTES_MAX) reject(tooLarge())
-      else if (held > SMALL_BYTES && this.#heldBytes > HELD_BYTES_MAX) reject(tooMany())
-    }
-    const timer = this.#clock.after(timeoutMs, () => reject(tooSlow()))
-    const forget = finished(body.on('data', take), (error) => {
-      if (error) reject(new ApiError('BadRequest', `the body is incomplete: ${error.message}`))
-      else resolve()
-    })
     try {
-      await promise
-      return Buffer.concat(pieces, size)
+      for (;;) {
+        const next = await deadline.race(chunks.next())
+        if (next.done === true) return Buffer.concat(pieces, size)
+        const { length } = next.value
+        pieces.push(next.value)
+        size += length
+        held += length + PIECE_BYTES
+        this.#heldBytes += length + PIECE_BYTES
+        if (size > BODY_BYTES_MAX) throw tooLarge()
+        if (held > SMALL_BYTES && this.#heldBytes > HELD_BYTES_MAX) throw tooManyRequests()
+      }
+    } catch (error) {
+      // Not awaited: it settles only after a pending `next`.
+      chunks.return?.().catch(() => undefined)
+      if (error instanceof ApiError) throw error
+      throw new ApiError('BadRequest', `the body is incomplete: ${errorText(error)}`)
     } finally {
-      forget()
-      timer.cancel()
-      body.off('data', take)
       this.#heldBytes -= held
     }
   }
@@ -56,13 +55,4 @@ export class BodyReader {
 function tooLarge(): ApiError {
   const message = `Request entity too large: limit is ${BODY_BYTES_MAX}`
   return new ApiError('RequestEntityTooLarge', message)
-}
-
-function tooMany(): ApiError {
-  const message = 'Too many requests, please try again later.'
-  return new ApiError('TooManyRequests', message, { retryAfterSeconds: 1 })
-}
-
-function tooSlow(): ApiError {
-  return new ApiError('Timeout', 'Timeout: request did not complete within the allotted timeout')
 }

@@ -1,6 +1,6 @@
-import type { ServerResponse } from 'node:http'
 import { sleep, type Clock } from '../../../base/index.ts'
 import type { ObjectStorage } from '../storage/object-storage.ts'
+import type { ApiResponse } from './message.ts'
 
 /** The timeout of kube-apiserver's etcd health check. */
 const PATIENCE_MS = 2000
@@ -36,24 +36,22 @@ export class Health {
     ])
   }
 
-  /** Returns false if the path is not a health endpoint. */
-  async answer(response: ServerResponse, address: string): Promise<boolean> {
-    const [path = '', query = ''] = address.split('?', 2)
+  /** Returns undefined if the path is not a health endpoint. */
+  async answer(path: string, query: URLSearchParams): Promise<ApiResponse | undefined> {
     const [, kind = '', one, ...more] = path.split('/')
     const checks = this.#kinds.get(kind)
-    if (checks === undefined || more.length > 0) return false
-    if (one === undefined) {
-      const [isWell, text] = await report(kind, checks, new URLSearchParams(query))
-      response.writeHead(isWell ? 200 : 500, TEXT).end(text)
-      return true
-    }
+    if (checks === undefined || more.length > 0) return undefined
+    if (one === undefined) return verdict(...(await report(kind, checks, query)))
     const check = Object.hasOwn(checks, one) ? checks[one] : undefined
-    if (check === undefined) return false
+    if (check === undefined) return undefined
     const isWell = await check()
-    response.writeHead(isWell ? 200 : 500, TEXT)
-    response.end(isWell ? 'ok' : `internal server error: ${one} failed\n`)
-    return true
+    return verdict(isWell, isWell ? 'ok' : `internal server error: ${one} failed\n`)
   }
+}
+
+function verdict(isWell: boolean, text: string): ApiResponse {
+  const body = { type: 'whole', pieces: [Buffer.from(text)] } as const
+  return { status: isWell ? 200 : 500, headers: TEXT, body }
 }
 
 /** Runs the checks that are not excluded. Lists them if one fails or `verbose` is set. */

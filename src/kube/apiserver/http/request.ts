@@ -1,4 +1,3 @@
-import type { IncomingMessage } from 'node:http'
 import { parseDuration } from '../../../base/index.ts'
 import type { User } from '../authn/user.ts'
 import type { Kind } from '../../api/kinds.ts'
@@ -12,6 +11,8 @@ import {
 import { selectableField } from '../storage/selectable-fields.ts'
 import type { Selection } from '../storage/selection.ts'
 import { ApiError } from '../api-error.ts'
+import type { Deadline } from '../flow/deadline.ts'
+import type { ApiRequest } from './message.ts'
 import type { Form } from './negotiate.ts'
 import type { FieldValidation } from '../verbs/read-object.ts'
 import type { Target } from './request-path.ts'
@@ -26,7 +27,8 @@ export interface Call {
   readonly target: Target
   readonly query: URLSearchParams
   readonly form: Form
-  readonly request: IncomingMessage
+  readonly request: ApiRequest
+  readonly deadline: Deadline
   readonly user: User
   /** Reads the whole body, once. Rejects with `ApiError`. */
   readonly body: () => Promise<Buffer>

@@ -57,7 +57,7 @@ export function checkScope({ isNamespaced }: Kind, target: Target, method: strin
 }
 
 function findRoute({ kind, target, request }: Call): Route | undefined {
-  const { method = '' } = request
+  const { method } = request
   const { subresource, name } = target
   if (subresource !== '' && (method === 'POST' || CONNECTS.has(subresource))) {
     return { verb: method === 'GET' ? 'get' : 'create', run: act }

@@ -1,10 +1,10 @@
-import type { IncomingMessage } from 'node:http'
 import type { JsonObject } from '../../../proto/index.ts'
 import { ForeignAnswers } from '../aggregation/discovery-cache.ts'
 import { describe, type ForeignDescription } from '../aggregation/remote-discovery.ts'
 import type { ForeignServers } from '../aggregation/remote-servers.ts'
 import { typesOf, type ForeignTypes } from '../aggregation/remote-openapi.ts'
 import { ISSUER } from '../authn/tokens.ts'
+import type { ApiRequest } from '../http/message.ts'
 import type { Answer } from '../http/response.ts'
 import { aggregated, coreVersions, groupInfo, groupList, resourceList } from './discovery.ts'
 import type { KindTable } from '../kind-table.ts'
@@ -59,9 +59,9 @@ export class SelfDescription {
   }
 
   /** Returns undefined for any other path. */
-  async answer(path: string, { headers }: IncomingMessage): Promise<Answer | undefined> {
+  async answer(path: string, { headers }: ApiRequest): Promise<Answer | undefined> {
     const place = path.length > 1 ? path.replace(/\/$/, '') : path
-    const accept = headers.accept ?? ''
+    const accept = headers['accept'] ?? ''
     if (place.startsWith('/openapi/')) return this.#document(place, accept)
     if (place === KEYS) {
       const pieces = [jsonBytes(await this.#context.tokens.keySet())]
@@ -74,7 +74,7 @@ export class SelfDescription {
       const bytes = jsonBytes(aggregated(this.#kinds.all, others, place === '/api', version))
       return documentAnswer(documentOf(bytes), type)
     }
-    const object = this.#plain(place, headers.host ?? '')
+    const object = this.#plain(place, headers['host'] ?? '')
     if (object === undefined) return undefined
     return { status: 200, type: 'application/json', pieces: [jsonBytes(object)] }
   }

@@ -4,15 +4,20 @@ import { convertObject } from '../../../api/convert.ts'
 import type { Kind } from '../../../api/kinds.ts'
 import { encodeWatchEvent } from '../../../api/protobuf/protobuf.ts'
 import { encoded, formed } from '../../http/response.ts'
+import type { BodySink } from '../../http/message.ts'
+import type { Call } from '../../http/request.ts'
 import { MEDIA_TYPES, type Form } from '../../http/negotiate.ts'
 import type { WatchEvent } from './watch-feed.ts'
 import type { WatchSink } from './watch-objects.ts'
-import { chunkOf, type WatchStream } from './watch-stream.ts'
 
 type Change = Exclude<WatchEvent, { readonly type: 'BOOKMARK' }>
 
 /** Encodes a watcher's events and writes them to its stream. */
-export function watchSink(stream: WatchStream, kind: Kind, form: Form, clock: Clock): WatchSink {
+export function watchSink(
+  stream: BodySink,
+  { kind, form, deadline }: Call,
+  clock: Clock,
+): WatchSink {
   // Only the first event of a table watch has column definitions.
   let isFirst = true
   const key = ` ${kind.apiVersion} ${form.encoding} ${form.as} ${form.version} ${form.includes ?? ''}`
@@ -23,9 +28,9 @@ export function watchSink(stream: WatchStream, kind: Kind, form: Form, clock: Cl
       stream.write(eventChunk(event, kind, form, names, clock, isFirst))
       isFirst = false
     },
-    isFull: () => stream.isFull,
+    isFull: () => stream.isFull(),
     onDrain: (listener) => stream.onDrain(listener),
-    onClose: (listener) => stream.onClose(listener),
+    onClose: (listener) => deadline.onEnd(listener),
   }
 }
 
@@ -73,9 +78,9 @@ function bookmark(
   return { kind, apiVersion, metadata }
 }
 
-/** Frames an event as an HTTP chunk: a line of JSON, or a length-prefixed protobuf message. */
+/** Frames an event as a line of JSON, or a length-prefixed protobuf message. */
 export function frame(type: string, object: JsonObject, form: Form): Uint8Array {
   const bytes = encoded(object, { ...form, as: 'object' })
-  if (form.encoding === 'protobuf') return chunkOf([encodeWatchEvent(type, bytes)])
-  return chunkOf([Buffer.from(`{"type":"${type}","object":`), bytes, Buffer.from('}\n')])
+  if (form.encoding === 'protobuf') return encodeWatchEvent(type, bytes)
+  return Buffer.concat([Buffer.from(`{"type":"${type}","object":`), bytes, Buffer.from('}\n')])
 }

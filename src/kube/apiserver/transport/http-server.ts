@@ -4,7 +4,9 @@ import type { AddressInfo, Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { VERIFY_CLIENTS_OPTIONS, verifyClients } from '../../../rpc/index.ts'
 import { deferred, endpointUrl, errorText, type Log } from '../../../base/index.ts'
-import type { ObjectApi } from '../object-api.ts'
+import type { RequestHandler } from '../http/message.ts'
+import { serveHttp1 } from './http1.ts'
+import { peerOf } from './peer.ts'
 
 /** Certificates as PEM. */
 export interface ObjectTls {
@@ -41,14 +43,13 @@ const HEADER_BYTES_MAX = (1 << 20) + 4096
 
 /** Serves the API until it is closed. Rejects if the port cannot be bound. */
 export async function serveObjects(
-  api: ObjectApi,
+  api: RequestHandler,
   { at, tls, log }: ObjectServerOptions,
 ): Promise<ObjectServer> {
   const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
     // An unexpected error ends this request, not the process.
-    api.handle(request, response).catch((error: unknown) => {
+    serveHttp1(api, peerOf(request.socket), request, response).catch((error: unknown) => {
       log.error('cannot answer a Kubernetes API request', { error: errorText(error) })
-      response.destroy()
     })
   }
   const limits = { maxHeaderSize: HEADER_BYTES_MAX }

@@ -1,0 +1,50 @@
+import type { Clock, Random } from '../../base/index.ts'
+import type { Client } from '../../client/index.ts'
+import type { FrontProxy } from './aggregation/remote-user.ts'
+import { readRanges, type ServiceRanges } from './allocation/service-ranges.ts'
+import { ServiceAccountTokens } from './authn/tokens.ts'
+import { ObjectApi, type ObjectApiOptions } from './object-api.ts'
+import { objectStorage, type ObjectStorage } from './storage/object-storage.ts'
+import { homeOf } from './storage/registry-path.ts'
+
+/** kube-apiserver's default `--etcd-prefix`. */
+const ROOT = '/registry/'
+
+/** Options of {@link createApiServer}. */
+export interface ApiServerOptions extends ObjectApiOptions {
+  readonly client: Client
+  readonly clock: Clock
+  readonly random: Random
+  /** The P-256 private key of service account tokens, as PEM. */
+  readonly tokenKey: string
+  /** The prefix of all keys. */
+  readonly root?: string | undefined
+  /** Other stores, by the resource that each holds: `/events`, `apps/deployments`. */
+  readonly overrides?: ReadonlyMap<string, Client> | undefined
+  readonly eventTtlMs?: number | undefined
+  readonly ranges?: ServiceRanges | undefined
+  /** Without it, extension API servers are shown no client certificate. */
+  readonly frontProxy?: FrontProxy | undefined
+}
+
+/** An API server and its storage. */
+export interface ApiServer {
+  readonly api: ObjectApi
+  readonly main: ObjectStorage
+  /** All stores, `main` first. The caller opens and closes the `registry` of each. */
+  readonly places: readonly ObjectStorage[]
+}
+
+/** Builds an API server on an etcd client. It does no I/O until its caches are opened. */
+export function createApiServer(options: ApiServerOptions): ApiServer {
+  const { clock, random, root = ROOT, ranges = readRanges() } = options
+  const { frontProxy = () => ({ cert: '', key: '' }) } = options
+  const placeOf = (client: Client): ObjectStorage => objectStorage(client, root, options)
+  const main = placeOf(options.client)
+  const overrides = [...(options.overrides ?? [])]
+  const elsewhere = new Map(overrides.map(([name, client]) => [homeOf(name), placeOf(client)]))
+  const tokens = new ServiceAccountTokens(options.tokenKey, clock, main.store)
+  const context = { ...main, main, clock, random, tokens, ranges, frontProxy }
+  const api = new ObjectApi(context, elsewhere, options)
+  return { api, main, places: [main, ...elsewhere.values()] }
+}

@@ -1,0 +1,103 @@
+import { ForeignServers } from './aggregation/remote-servers.ts'
+import { ApiError, pathNotFound } from './api-error.ts'
+import type { User } from './authn/user.ts'
+import type { ApiContext } from './context.ts'
+import { Conversions } from './crd/conversions.ts'
+import { storeUntil } from './flow/deadline-store.ts'
+import type { Deadline } from './flow/deadline.ts'
+import { BodyReader } from './http/body-reader.ts'
+import type { ApiRequest, ApiResponse } from './http/message.ts'
+import { readAccept, readIncludes, type Form } from './http/negotiate.ts'
+import type { RequestInfo } from './http/request-info.ts'
+import type { Target } from './http/request-path.ts'
+import { respond } from './http/respond.ts'
+import { checkScope, routeOf } from './http/route.ts'
+import { KindTable, type Served } from './kind-table.ts'
+import { SelfDescription } from './openapi/self-description.ts'
+import type { ObjectStorage } from './storage/object-storage.ts'
+import { kindWarnings } from './validation/warnings.ts'
+import { serveWatch } from './verbs/watch/serve-watch.ts'
+
+/** How long a request waits for the cache to load, so that early clients need not retry. */
+const LOADING_MS = 2000
+
+/** A request that is authorized and may run now. */
+export interface AcceptedRequest {
+  readonly request: ApiRequest
+  readonly info: RequestInfo
+  readonly user: User
+  readonly deadline: Deadline
+}
+
+/** Passes each request to what serves its path: a verb, discovery, or an extension API server. */
+export class Dispatcher {
+  readonly #context: ApiContext
+  readonly #elsewhere: ReadonlyMap<string, ObjectStorage>
+  readonly #kinds: KindTable
+  readonly #self: SelfDescription
+  readonly #conversions: Conversions
+  readonly #others: ForeignServers
+  readonly #bodies = new BodyReader()
+
+  /** `elsewhere` holds the resources with a store of their own, by storage path. */
+  constructor(context: ApiContext, elsewhere: ReadonlyMap<string, ObjectStorage>) {
+    this.#context = context
+    this.#elsewhere = elsewhere
+    this.#kinds = new KindTable(context.main.registry)
+    this.#others = new ForeignServers(context)
+    this.#self = new SelfDescription(this.#kinds, this.#others, context)
+    this.#conversions = new Conversions(context.main.registry, context.random)
+  }
+
+  /** Rejects with `ApiError`, or with an error of the store. */
+  async dispatch(accepted: AcceptedRequest): Promise<ApiResponse> {
+    const { request, info, user, deadline } = accepted
+    const { url, target } = info
+    await loaded(this.#context)
+    const other = this.#others.versionAt(url.pathname)
+    if (other !== undefined) return this.#others.forward(other, request, { url, user, deadline })
+    if (target !== undefined) return this.#serveResource(accepted, target)
+    const self = await this.#self.answer(url.pathname, request)
+    if (self === undefined) throw pathNotFound()
+    return respond(request, deadline, self)
+  }
+
+  async #serveResource(accepted: AcceptedRequest, target: Target): Promise<ApiResponse> {
+    const { request, info, user, deadline } = accepted
+    const { kind, home, storedAs } = this.#kinds.find(target) ?? (await this.#findLatest(target))
+    checkScope(kind, target, request.method)
+    const form = formOf(request, info)
+    const storage = this.#elsewhere.get(home) ?? this.#context
+    if (storage !== this.#context) await loaded(storage)
+    const place = { ...this.#context, ...storage, store: storeUntil(deadline, home, storage.store) }
+    const body = (): Promise<Buffer> => this.#bodies.read(request.body, deadline)
+    const { query } = info
+    const asked = { kind, home, storedAs, target, query, form, request, user, deadline, body }
+    const { context, call } = this.#conversions.seen(place, asked)
+    if (info.isWatch) return serveWatch(context, call)
+    const { answer, warnings } = await routeOf(call)(context, call)
+    return respond(request, deadline, answer, [...kindWarnings(kind), ...warnings])
+  }
+
+  /** Waits for the cache to catch up, so that a CRD is usable right after its creation. */
+  async #findLatest(target: Target): Promise<Served> {
+    await this.#context.registry.latest()
+    const served = this.#kinds.find(target)
+    if (served === undefined) throw pathNotFound()
+    return served
+  }
+}
+
+function formOf({ headers }: ApiRequest, { query, isWatch }: RequestInfo): Form {
+  const includes = readIncludes(query.get('includeObject') ?? '')
+  const isPretty = !isWatch && /^(1|t|true)$/i.test(query.get('pretty') ?? '')
+  const { encoding, as, version } = readAccept(headers['accept'])
+  return { encoding, as, version, includes, isPretty }
+}
+
+/** Rejects with a 503 until the cache is loaded: clients would take missing objects as deleted. */
+async function loaded({ registry }: ObjectStorage): Promise<void> {
+  if (await registry.reachedWithin(1, LOADING_MS)) return
+  const details = { retryAfterSeconds: 1 }
+  throw new ApiError('ServiceUnavailable', 'the watch cache is not loaded yet', details)
+}

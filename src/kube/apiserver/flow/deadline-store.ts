@@ -1,0 +1,20 @@
+import type { ObjectAccess } from '../storage/object-store.ts'
+import type { Deadline } from './deadline.ts'
+
+/**
+ * A store that starts no write below `home` once the request has ended. Other paths stay writable,
+ * so that a failed request can release what it has allocated.
+ */
+export function storeUntil(deadline: Deadline, home: string, store: ObjectAccess): ObjectAccess {
+  return {
+    read: (path) => store.read(path),
+    write: async (path, ...change) => {
+      if (path.startsWith(home)) deadline.check()
+      return await store.write(path, ...change)
+    },
+    remove: async (path, ...change) => {
+      if (path.startsWith(home)) deadline.check()
+      return await store.remove(path, ...change)
+    },
+  }
+}

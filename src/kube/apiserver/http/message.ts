@@ -1,0 +1,71 @@
+import type { Duplex } from 'node:stream'
+import type { HeaderMap } from '../../client/transport.ts'
+import type { User } from '../authn/user.ts'
+
+/** What a transport knows about the client, apart from the headers of a request. */
+export type Peer =
+  /** Plain HTTP. */
+  | { readonly type: 'insecure' }
+  /** TLS without a trusted client certificate. */
+  | { readonly type: 'unidentified' }
+  /** The user of a trusted client certificate, or of an in-memory transport. */
+  | { readonly type: 'identified'; readonly user: User }
+
+/** Request headers by lower-case name. The values of a repeated header are joined by `, `. */
+export type RequestHeaders = Readonly<Record<string, string | undefined>>
+
+/** A whole body, or its chunks as they arrive. */
+export type RequestBody = Uint8Array | AsyncIterable<Uint8Array>
+
+/** A request to the API server, from any transport. */
+export interface ApiRequest {
+  readonly method: string
+  /** The path and the query. */
+  readonly url: string
+  readonly headers: RequestHeaders
+  readonly body: RequestBody
+  readonly peer: Peer
+  /** Aborts when the client has gone. */
+  readonly signal: AbortSignal
+}
+
+/** Where a transport takes a streamed body. */
+export interface BodySink {
+  /** The sink may keep `chunk`, and other sinks may get the same one. */
+  write(chunk: Uint8Array): void
+  /** Whether the client is applying backpressure. */
+  isFull(): boolean
+  /** Calls `listener` whenever the sink is no longer full. */
+  onDrain(listener: () => void): void
+}
+
+/** A body that is produced while it is sent. */
+export interface StreamBody {
+  readonly type: 'stream'
+  /** Each chunk must reach the client at once, as in a watch, so it is not compressed. */
+  readonly isLive: boolean
+  /**
+   * Writes the body, and rejects if that breaks off. A transport calls this exactly once, even if
+   * the client has gone, because the request holds its resources until then.
+   */
+  readonly run: (sink: BodySink) => Promise<void>
+}
+
+/** The body of a response. After an upgrade, the transport joins the client to `backend`. */
+export type ResponseBody =
+  | { readonly type: 'whole'; readonly pieces: readonly Uint8Array[] }
+  | StreamBody
+  | { readonly type: 'upgrade'; readonly backend: Duplex }
+
+/** A response of the API server, for any transport. */
+export interface ApiResponse {
+  readonly status: number
+  readonly headers: HeaderMap
+  readonly body: ResponseBody
+}
+
+/** An API server, as its transports see it. */
+export interface RequestHandler {
+  /** Never rejects: every error becomes a `Status` response. */
+  handle(request: ApiRequest): Promise<ApiResponse>
+}

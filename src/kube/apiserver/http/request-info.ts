@@ -1,0 +1,46 @@
+import { ApiError } from '../api-error.ts'
+import { actionOf, type Action } from '../authz/authorize.ts'
+import type { ApiRequest } from './message.ts'
+import { bindingOf, readTarget, type Target } from './request-path.ts'
+import { queryOf } from './request.ts'
+import { CONNECTS } from './route.ts'
+
+/** What the method and the URL of a request ask for. */
+export interface RequestInfo {
+  readonly url: URL
+  readonly query: URLSearchParams
+  /** Undefined if the path names no resource. */
+  readonly target: Target | undefined
+  readonly action: Action
+  readonly isWatch: boolean
+  /** A watch or a stream, which has no timeout and takes no seat. */
+  readonly isLong: boolean
+}
+
+/** Throws `ApiError` for a malformed URL. */
+export function readRequestInfo({ method, url: text, headers }: ApiRequest): RequestInfo {
+  const url = parseUrl(text)
+  const query = queryOf(url)
+  const named = readTarget(url.pathname)
+  if (named?.isWatched === true) query.set('watch', 'true')
+  const isWatch = method === 'GET' && named !== undefined && query.get('watch') === 'true'
+  const subresource = named?.subresource ?? ''
+  // Extension API servers may stream on subresources of any name.
+  const isStream = CONNECTS.has(subresource) || (subresource !== '' && 'upgrade' in headers)
+  return {
+    url,
+    query,
+    target: named && bindingOf(named, method),
+    action: actionOf(method, url.pathname, named, isWatch),
+    isWatch,
+    isLong: isWatch || isStream,
+  }
+}
+
+function parseUrl(text: string): URL {
+  try {
+    return new URL(text, 'http://here')
+  } catch {
+    throw new ApiError('BadRequest', 'the request URL is malformed')
+  }
+}

@@ -1,0 +1,73 @@
+import { deferred } from '../../../base/index.ts'
+import type { ApiError } from '../api-error.ts'
+import type { Deadline } from '../flow/deadline.ts'
+import type { ApiRequest, ApiResponse, ResponseBody, StreamBody } from './message.ts'
+import { readAccept, type Form } from './negotiate.ts'
+import { metaAnswer, type Answer } from './response.ts'
+import { warningHeaders } from './warning-headers.ts'
+
+const JSON_FORM: Form = { encoding: 'json', as: 'object', version: '' }
+const CACHE_CONTROL = 'no-cache, private'
+
+/** The response for a handler's answer, or 304 if the client's ETag matches. */
+export function respond(
+  request: ApiRequest,
+  deadline: Deadline,
+  { status, type, pieces, rest, etag }: Answer,
+  warnings: readonly string[] = [],
+): ApiResponse {
+  const headers: Record<string, string | readonly string[]> = {
+    'content-type': type,
+    'cache-control': CACHE_CONTROL,
+  }
+  if (warnings.length > 0) headers['warning'] = warningHeaders(warnings)
+  if (etag !== undefined) {
+    headers['etag'] = etag
+    headers['vary'] = 'Accept'
+    if (request.headers['if-none-match'] === etag) return { status: 304, headers, body: whole([]) }
+  }
+  const body = rest === undefined ? whole(pieces) : streamOf(rest, deadline, false)
+  return { status, headers, body }
+}
+
+/** The `Status` response for an error. */
+export function refuse(request: ApiRequest, error: ApiError): ApiResponse {
+  const { status, type, pieces } = metaAnswer(error.status, error.toStatus(), errorForm(request))
+  const seconds = error.details?.['retryAfterSeconds']
+  const retry = typeof seconds === 'number' ? { 'retry-after': String(seconds) } : {}
+  const headers = { 'content-type': type, 'cache-control': CACHE_CONTROL, ...retry }
+  return { status, headers, body: whole(pieces) }
+}
+
+/** A body that pulls its chunks as fast as the client reads them, until the request ends. */
+export function streamOf(
+  chunks: AsyncIterable<Uint8Array>,
+  deadline: Deadline,
+  isLive: boolean,
+): StreamBody {
+  const run: StreamBody['run'] = async (sink) => {
+    let drained = deferred<void>()
+    sink.onDrain(() => drained.resolve())
+    for await (const chunk of chunks) {
+      deadline.check()
+      sink.write(chunk)
+      if (!sink.isFull()) continue
+      drained = deferred()
+      await deadline.race(drained.promise)
+    }
+  }
+  return { type: 'stream', isLive, run }
+}
+
+function whole(pieces: readonly Uint8Array[]): ResponseBody {
+  return { type: 'whole', pieces }
+}
+
+/** Errors use the encoding of the Accept header, or JSON if that is unsupported. */
+function errorForm({ headers }: ApiRequest): Form {
+  try {
+    return readAccept(headers['accept'])
+  } catch {
+    return JSON_FORM
+  }
+}

@@ -1,0 +1,105 @@
+import {
+  STATUS_CODES,
+  type IncomingMessage,
+  type OutgoingHttpHeaders,
+  type ServerResponse,
+} from 'node:http'
+import type { Duplex, Writable } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
+import type {
+  ApiRequest,
+  ApiResponse,
+  Peer,
+  RequestHandler,
+  RequestHeaders,
+  StreamBody,
+} from '../http/message.ts'
+import { bodyOf, sendStream, sendWhole } from './send.ts'
+
+const LINE_END = Buffer.from('\r\n')
+
+/** Serves one HTTP/1.1 request. Rejects if the response breaks off while the client is there. */
+export async function serveHttp1(
+  api: RequestHandler,
+  peer: Peer,
+  incoming: IncomingMessage,
+  outgoing: ServerResponse,
+): Promise<void> {
+  const { method = 'GET', url = '/', socket } = incoming
+  const gone = new AbortController()
+  const leave = (): void => gone.abort()
+  // On the socket, because a pipelined response is not told of the close before its turn.
+  socket.setMaxListeners(0).once('close', leave)
+  const headers = incoming.headers as RequestHeaders
+  const request = { method, url, headers, body: bodyOf(incoming), peer, signal: gone.signal }
+  try {
+    const response = await api.handle(request)
+    // After a timeout or a failed proxy call, the rest of the body may never come.
+    if (response.status >= 500 && !incoming.complete) outgoing.shouldKeepAlive = false
+    await send(request, response, outgoing, socket)
+    incoming.resume()
+  } catch (error) {
+    outgoing.destroy()
+    if (!gone.signal.aborted) throw error
+  } finally {
+    socket.off('close', leave)
+  }
+}
+
+function send(
+  request: ApiRequest,
+  response: ApiResponse,
+  outgoing: ServerResponse,
+  socket: Duplex,
+): Promise<void> {
+  const { status, headers, body } = response
+  if (body.type === 'upgrade') return join(response, socket, body.backend)
+  const start = (all: OutgoingHttpHeaders): Writable => outgoing.writeHead(status, all)
+  if (body.type === 'whole') return sendWhole(request, headers, body.pieces, start)
+  if (!body.isLive || request.method === 'HEAD') return sendStream(request, headers, body, start)
+  outgoing.writeHead(status, headers as OutgoingHttpHeaders).flushHeaders()
+  return sendLive(body, outgoing)
+}
+
+/**
+ * Writes ready-framed chunks to the socket itself. Node would frame each chunk per watcher, write
+ * it in four pieces, and defer the writes until all watchers have been served.
+ */
+async function sendLive({ run }: StreamBody, outgoing: ServerResponse): Promise<void> {
+  // A pipelined request has no socket until the previous response is complete.
+  const out: Writable = outgoing.socket ?? outgoing
+  // False for HTTP/1.0 clients, which read unframed bytes until the connection closes.
+  const hasChunks = outgoing.chunkedEncoding
+  let onDrain = (): void => {}
+  outgoing.chunkedEncoding = false
+  await run({
+    write: (chunk) => void (chunk.length > 0 && out.write(hasChunks ? framed(chunk) : chunk)),
+    isFull: () => out.writableNeedDrain,
+    onDrain: (listener) => void out.on('drain', (onDrain = listener)),
+  })
+  out.off('drain', onDrain)
+  // Lets Node write the terminating empty chunk.
+  outgoing.chunkedEncoding = hasChunks
+  outgoing.end()
+}
+
+/** The last chunk that was framed. The watchers of a change write the same one in a row. */
+let latest: { readonly chunk: Uint8Array; readonly framed: Uint8Array } | undefined
+
+function framed(chunk: Uint8Array): Uint8Array {
+  if (latest?.chunk !== chunk) {
+    const size = Buffer.from(chunk.length.toString(16))
+    latest = { chunk, framed: Buffer.concat([size, LINE_END, chunk, LINE_END]) }
+  }
+  return latest.framed
+}
+
+/** Completes an upgrade, and pipes the two connections together until one closes. */
+async function join(response: ApiResponse, client: Duplex, backend: Duplex): Promise<void> {
+  const { status, headers } = response
+  const lines = Object.entries(headers).flatMap(([name, values = []]) => {
+    return [values].flat().map((value) => `${name}: ${value}\r\n`)
+  })
+  client.write(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${lines.join('')}\r\n`, 'latin1')
+  await pipeline(client, backend, client).catch(() => undefined)
+}

@@ -1,0 +1,98 @@
+import { errorText, Fifo } from '../../../base/index.ts'
+import { TransportError, type HeaderMap, type Transport } from '../../client/transport.ts'
+import { authenticatedUser, type User } from '../authn/user.ts'
+import type { BodySink, RequestHandler, RequestHeaders, StreamBody } from '../http/message.ts'
+
+const NO_BODY = new Uint8Array(0)
+/** A stream pauses while this much is unread. */
+const UNREAD_BYTES_MAX = 256 << 10
+
+/**
+ * A transport to an API server in this thread, as if `user` had shown a client certificate. It uses
+ * only promises, so it runs in the simulator. It cannot carry a protocol upgrade.
+ */
+export function inMemoryTransport(api: RequestHandler, user: User): Transport {
+  const peer = { type: 'identified', user: authenticatedUser(user) } as const
+  return async ({ method, path, headers: given, body: sent = NO_BODY, signal }) => {
+    signal.throwIfAborted()
+    const request = { method, url: path, headers: joined(given), body: sent, peer, signal }
+    const { status, headers, body } = await api.handle(request)
+    if (body.type === 'upgrade') {
+      body.backend.destroy()
+      throw new Error('an in-memory transport cannot upgrade its protocol')
+    }
+    const chunks = body.type === 'whole' ? eachOf(body.pieces) : new Pipe(body).read(signal)
+    signal.throwIfAborted()
+    return { status, headers, body: chunks }
+  }
+}
+
+function joined(headers: HeaderMap): RequestHeaders {
+  const result: Record<string, string> = {}
+  for (const [name, value] of Object.entries(headers)) {
+    if (value !== undefined) result[name] = typeof value === 'string' ? value : value.join(', ')
+  }
+  return result
+}
+
+async function* eachOf(pieces: readonly Uint8Array[]): AsyncGenerator<Uint8Array, void, void> {
+  for (const piece of pieces) yield piece
+}
+
+/** A bounded buffer between a streamed body and its reader. */
+class Pipe implements BodySink {
+  readonly #unread = new Fifo<Uint8Array>()
+  #unreadBytes = 0
+  #outcome: 'open' | 'complete' | TransportError = 'open'
+  #wakeReader = (): void => {}
+  #wakeWriter = (): void => {}
+
+  constructor(body: StreamBody) {
+    body.run(this).then(
+      () => this.#close('complete'),
+      (error: unknown) => {
+        const message = `the response broke off: ${errorText(error)}`
+        this.#close(new TransportError('ECONNRESET', message))
+      },
+    )
+  }
+
+  write(chunk: Uint8Array): void {
+    this.#unread.push(chunk)
+    this.#unreadBytes += chunk.length
+    this.#wakeReader()
+  }
+
+  isFull(): boolean {
+    return this.#unreadBytes >= UNREAD_BYTES_MAX
+  }
+
+  onDrain(listener: () => void): void {
+    this.#wakeWriter = listener
+  }
+
+  /** An abort ends the body, which in turn wakes this reader. */
+  async *read(signal: AbortSignal): AsyncGenerator<Uint8Array, void, void> {
+    for (;;) {
+      signal.throwIfAborted()
+      const chunk = this.#take()
+      if (chunk !== undefined) yield chunk
+      else if (this.#outcome === 'complete') return
+      else if (this.#outcome !== 'open') throw this.#outcome
+      else await new Promise<void>((resolve) => (this.#wakeReader = resolve))
+    }
+  }
+
+  #take(): Uint8Array | undefined {
+    const wasFull = this.isFull()
+    const chunk = this.#unread.shift()
+    this.#unreadBytes -= chunk?.length ?? 0
+    if (wasFull && !this.isFull()) this.#wakeWriter()
+    return chunk
+  }
+
+  #close(outcome: 'complete' | TransportError): void {
+    this.#outcome = outcome
+    this.#wakeReader()
+  }
+}

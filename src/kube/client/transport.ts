@@ -1,0 +1,32 @@
+import { KeelsonError } from '../../base/index.ts'
+
+/** HTTP headers by lower-case name. */
+export type HeaderMap = Readonly<Record<string, string | readonly string[] | undefined>>
+
+/** A request to a Kubernetes API server. */
+export interface TransportRequest {
+  readonly method: string
+  /** The path and the query. */
+  readonly path: string
+  readonly headers: HeaderMap
+  readonly body?: Uint8Array | undefined
+  /** Ends the request, and the body of its response. */
+  readonly signal: AbortSignal
+}
+
+/** A response of any status. The caller reads `body` to its end, or aborts the request. */
+export interface TransportResponse {
+  readonly status: number
+  readonly headers: HeaderMap
+  /** Throws if the response breaks off. Chunks may be shared, and must not be modified. */
+  readonly body: AsyncIterable<Uint8Array>
+}
+
+/**
+ * Carries a request to an API server as some user, and resolves when the response begins. A
+ * function that wraps a transport can delay, drop or cut its calls.
+ */
+export type Transport = (request: TransportRequest) => Promise<TransportResponse>
+
+/** A request got no complete response, so a write may have been applied. The codes are Node's. */
+export class TransportError extends KeelsonError<'ECONNRESET' | 'ETIMEDOUT'> {}
