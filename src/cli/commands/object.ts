@@ -1,21 +1,19 @@
 import { once } from 'node:events'
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { printable } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
+import {
+  controllersOption,
+  loadControllers,
+  noSchedulerOption,
+} from '../flags/component-options.ts'
 import { directory, duration } from '../flags/read-argument.ts'
-import { stderrLog } from '../local/stderr-log.ts'
 import { tlsSanOption } from '../local/tls-san-option.ts'
+import { objectClientCommands } from './object-clients.ts'
 
 /** kube-apiserver's default port. */
 const LISTEN = 'https://127.0.0.1:6443'
 /** The timeout of a call to the store, with its retries. It outlasts an election. */
 const TIMEOUT_MS = 10_000
-
-interface FakeNodeFlags {
-  readonly kubeconfig?: string
-  readonly context?: string
-  readonly name: string
-}
 
 interface ServeFlags {
   readonly etcdServers: readonly string[]
@@ -30,50 +28,20 @@ interface ServeFlags {
   readonly kubeconfig?: string
   readonly eventTtl: number
   readonly etcdCompactionInterval: number
-  readonly controllers: boolean
+  /** False for `--no-controllers`. */
+  readonly controllers: readonly string[] | false
+  readonly scheduler: boolean
   readonly serviceClusterIpRange?: string
   readonly serviceNodePortRange?: string
 }
 
-/** `keelson object`: the Kubernetes API as a separate process, and a fake node to try it with. */
+/** `keelson object`: the parts of Kubernetes as separate processes. */
 export function objectCommand(): Command {
-  return new Command('object')
-    .description('run the Kubernetes API over any etcd v3, or a fake node')
+  const command = new Command('object')
+    .description('run the Kubernetes API, controllers, scheduler or nodes alone')
     .addCommand(serveCommand())
-    .addCommand(fakeNodeCommand())
-}
-
-function fakeNodeCommand(): Command {
-  return new Command('fake-node')
-    .description('register a node that reports pods as running without starting containers')
-    .option('--kubeconfig <file>', 'kubeconfig file (default: $KUBECONFIG, or ~/.kube/config)')
-    .option('--context <name>', 'kubeconfig context (default: the current context)')
-    .option('--name <name>', 'name of the node', 'fake')
-    .action(fakeNode)
-}
-
-async function fakeNode({ kubeconfig, context, name }: FakeNodeFlags): Promise<void> {
-  const { loadKubeconfig } = await import('../../kube/client/kubeconfig/index.ts')
-  const { ApiClient } = await import('../../kube/client/api-client.ts')
-  const { httpTransport } = await import('../../kube/client/http/http-transport.ts')
-  const { runFakeNode } = await import('../../kube/node/fake-node.ts')
-  const { realClock } = await import('../../member/real-world/index.ts')
-  const access = await loadKubeconfig({ file: kubeconfig, context, env: process.env })
-  const api = new ApiClient({
-    transport: httpTransport(access),
-    clock: realClock,
-    name: 'fake-node',
-  })
-  const log = stderrLog('keelson object fake-node')
-  const signal = abortOnSignals()
-  console.log(printable(`node ${name} takes pods from ${access.url}; Ctrl-C stops it`))
-  await runFakeNode({ api, clock: realClock, log, signal }, name)
-}
-
-function abortOnSignals(): AbortSignal {
-  const closing = new AbortController()
-  for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => closing.abort())
-  return closing.signal
+  for (const client of objectClientCommands()) command.addCommand(client)
+  return command
 }
 
 /** The `--etcd-*` flags have kube-apiserver's names and meanings. */
@@ -115,14 +83,18 @@ function serveCommand(): Command {
     )
     .option('--service-cluster-ip-range <networks>', 'CIDRs of Services (default: 10.0.0.0/24)')
     .option('--service-node-port-range <ports>', 'node ports of Services (default: 30000-32767)')
-    .option('--no-controllers', 'run no built-in controllers and create no system namespaces')
+    .addOption(controllersOption())
+    .addOption(noSchedulerOption())
+    .option('--no-controllers', 'run only the API: no controllers, scheduler or system namespaces')
     .action(serve)
 }
 
 /** Imports the API server here, because every command loads this file. */
 async function serve(flags: ServeFlags): Promise<void> {
-  const { serverDefaults } = await import('../flags/parse-server-flags.ts')
-  const { createServerLog } = await import('../server/server-log.ts')
+  const controllers =
+    flags.controllers === false ? undefined : await loadControllers(flags.controllers)
+  const { abortOnSignals, objectLog, uniqueHolder } =
+    await import('../control-plane/remote-world.ts')
   const { notifyReady } = await import('../server/notify-ready.ts')
   const { ApiListener } = await import('../../kube/control-plane/listener.ts')
   const { startControlPlane } = await import('../../kube/control-plane/control-plane.ts')
@@ -130,7 +102,7 @@ async function serve(flags: ServeFlags): Promise<void> {
   const { realClock } = await import('../../member/real-world/index.ts')
   const { tuneEngineForObjects } = await import('../tune-engine.ts')
   tuneEngineForObjects()
-  const log = createServerLog(serverDefaults()).with({ caller: 'keelson/object' })
+  const log = objectLog()
   const { keysDir, kubeconfig } = flags
   const ranges = readRanges(flags.serviceClusterIpRange, flags.serviceNodePortRange)
   const main = await openStore(flags.etcdServers, flags)
@@ -155,7 +127,11 @@ async function serve(flags: ServeFlags): Promise<void> {
         main,
         overrides,
         root: `${flags.etcdPrefix.replace(/\/$/, '')}/`,
-        runsControllers: flags.controllers,
+        components: controllers && {
+          holder: uniqueHolder(),
+          controllers,
+          runsScheduler: flags.scheduler,
+        },
         eventTtlMs: flags.eventTtl,
         compactionMs: flags.etcdCompactionInterval,
         ranges,

@@ -40,6 +40,7 @@ import { countCalls, createMetrics, startHttpServer } from '../../server/http/in
 import { createServices, API_VERSION, CLUSTER_VERSION, WorkTimes } from '../../server/index.ts'
 import { announce, publishMember } from '../server/announce.ts'
 import { authOptions } from '../flags/auth-flags.ts'
+import { checkControllers } from '../flags/component-options.ts'
 import { clientEngine, loadEngine } from '../server/client-engine.ts'
 import { openClientSite } from '../server/client-http.ts'
 import { crashPointWrappers } from '../server/crash-points.ts'
@@ -89,7 +90,8 @@ export async function runServer(args: readonly string[]): Promise<number> {
 }
 
 async function run(flags: ServerFlags, warnings: readonly string[]): Promise<number> {
-  const wrong = refuseFlags(flags)
+  const wrong =
+    refuseFlags(flags) ?? (await checkControllers(flags.list('controllers')).catch(errorText))
   if (wrong !== undefined) {
     console.error(`keelson server: ${wrong}`)
     return EXIT_USAGE
@@ -263,13 +265,14 @@ async function serve(
   await listenAll(rpc, flags.list('listen-client-urls'), log)
   // Closed before the client listeners, so clients can still call while leadership moves.
   opened.push({ close: () => member.resign() })
-  opened.push(...(await listenForObjects(flags, clients.services, log)))
+  opened.push(...(await listenForObjects(flags, member.identity.id, clients.services, log)))
   void announce(member, published.done, log)
 }
 
 /** The Kubernetes API is imported only if a flag asks for it. */
 async function listenForObjects(
   flags: ServerFlags,
+  id: bigint,
   services: ServiceTable,
   log: Log,
 ): Promise<readonly Closable[]> {
@@ -277,7 +280,7 @@ async function listenForObjects(
   const { serveOwnObjects } = await import('../server/member-objects.ts')
   const keysDir = flags.text('object-keys-dir') || join(dataDirOf(flags), 'object-keys')
   const { receiveBytesMax } = serverOptions(flags)
-  return [await serveOwnObjects(flags, { keysDir, services, receiveBytesMax }, log)]
+  return [await serveOwnObjects(flags, { id, keysDir, services, receiveBytesMax }, log)]
 }
 
 function dataDirOf(flags: ServerFlags): string {

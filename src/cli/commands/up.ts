@@ -4,6 +4,11 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { Command, Option } from 'commander'
 import { errorText, printable } from '../../base/index.ts'
 import { ENDING_SIGNALS, LocalCluster, readRecord } from '../../member/supervisor/index.ts'
+import {
+  checkControllers,
+  controllersOption,
+  noSchedulerOption,
+} from '../flags/component-options.ts'
 import { directory } from '../flags/read-argument.ts'
 import { awaitStart, type Started } from '../local/await-start.ts'
 import { ClusterWatcher } from '../local/cluster-watcher.ts'
@@ -25,6 +30,8 @@ interface UpOptions {
   readonly members: string
   readonly json?: boolean
   readonly objects: boolean
+  readonly controllers: readonly string[]
+  readonly scheduler: boolean
   readonly tlsSan: readonly string[]
 }
 
@@ -47,10 +54,13 @@ export function upCommand(): Command {
       .option('--members <count>', 'number of members, from 1 to 9', '3')
       .option('--json', 'use free ports, and print one line of JSON once the cluster serves')
       .option('--no-objects', 'do not serve the Kubernetes API')
+      .addOption(controllersOption())
+      .addOption(noSchedulerOption())
       .addOption(tlsSanOption())
       // The default now; still accepted for older scripts.
       .addOption(new Option('--objects').default(true).hideHelp())
       .action(async (options: UpOptions) => {
+        await checkControllers(options.controllers)
         process.exitCode = await up(options).catch((error: unknown) => {
           warn(errorText(error))
           return 1
@@ -100,7 +110,13 @@ async function up(options: UpOptions): Promise<number> {
 async function planObjects(options: UpOptions, count: number): Promise<UpObjects> {
   const { UpObjects } = await import('../local/up-objects.ts')
   const dir = resolve(options.dataDir)
-  return UpObjects.plan({ dir, count, anyPort: options.json === true, tlsSans: options.tlsSan })
+  const controllers = options.controllers.join()
+  const flags = [
+    ...(controllers === '*' ? [] : [`--controllers=${controllers}`]),
+    ...(options.scheduler ? [] : ['--scheduler=false']),
+    ...(options.tlsSan.length === 0 ? [] : [`--tls-san=${options.tlsSan.join()}`]),
+  ]
+  return UpObjects.plan({ dir, count, anyPort: options.json === true, flags })
 }
 
 async function assertNotRunning(dataDir: string): Promise<void> {

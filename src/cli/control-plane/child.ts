@@ -4,6 +4,7 @@ import { assert, deferred, errorText } from '../../base/index.ts'
 import { connect } from '../../client/index.ts'
 import { readRanges } from '../../kube/apiserver/index.ts'
 import { startControlPlane, type ControlPlane } from '../../kube/control-plane/control-plane.ts'
+import { selectControllers } from '../../kube/control-plane/controller-selection.ts'
 import type { ApiPort } from '../../kube/control-plane/listener.ts'
 import { realClock } from '../../member/real-world/index.ts'
 import { socketPairChannel } from '../../rpc/http2/index.ts'
@@ -68,10 +69,11 @@ function start(setup: Setup, acceptors: Acceptors, stopping: Promise<void>): Pro
     return { ...address, handOver: (accept) => (acceptors[at] = accept) }
   })
   assert(first !== undefined, 'the Kubernetes API has a URL')
-  const { keysDir, tlsSans } = setup
+  const { keysDir, tlsSans, holder, runsScheduler } = setup
+  const components = { holder, controllers: selectControllers(setup.controllers), runsScheduler }
   const ranges = readRanges(setup.serviceNetworks, setup.nodePorts)
   return startControlPlane(
-    { listeners: [first, ...others], keysDir, tlsSans, runsControllers: true, main, ranges },
+    { listeners: [first, ...others], keysDir, tlsSans, components, main, ranges },
     { clock: realClock, log },
   )
 }

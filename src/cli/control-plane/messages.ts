@@ -14,6 +14,10 @@ export interface Setup {
   readonly tlsSans: readonly string[]
   readonly serviceNetworks: string
   readonly nodePorts: string
+  /** The entries of `--controllers`. */
+  readonly controllers: readonly string[]
+  readonly runsScheduler: boolean
+  readonly holder: string
   readonly logsDebug: boolean
 }
 

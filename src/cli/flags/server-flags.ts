@@ -1,4 +1,5 @@
 import { availableParallelism } from 'node:os'
+import { CONTROLLERS_HELP } from './component-options.ts'
 import type { FeatureGate, FeatureGates } from './feature-gates.ts'
 import type { FlagKind, FlagValue } from './flag-value.ts'
 
@@ -36,8 +37,9 @@ const CA_SUBJECT = "a certificate with its CA's subject and no key identifiers i
 /**
  * etcd's server flags, and Keelson's own: `auto-compaction-near-quota`, `auto-disarm-nospace`,
  * `auto-promote-learners`, `client-cert-allowed-cn` (in etcd only a config file key),
- * `listen-object-urls`, `object-keys-dir`, `prefix-quota`, `read-mode`, `rpc-engine`,
- * `rpc-threads`, `service-cluster-ip-range`, `service-node-port-range` and `tls-san`.
+ * `controllers`, `listen-object-urls`, `object-keys-dir`, `prefix-quota`, `read-mode`,
+ * `rpc-engine`, `rpc-threads`, `scheduler`, `service-cluster-ip-range`, `service-node-port-range`
+ * and `tls-san`.
  */
 export const SERVER_FLAGS = {
   'advertise-client-urls': ['urls', 'http://localhost:2379', 'used'],
@@ -92,6 +94,7 @@ export const SERVER_FLAGS = {
   'compaction-sleep-interval': ['duration', '0s', 'ignored', TIME_SLICES],
   'config-file': ['text', '', 'used'],
   'corrupt-check-time': ['duration', '0s', 'used'],
+  controllers: ['list', '*', 'used', CONTROLLERS_HELP],
   cors: ['list', '*', 'used'],
   'data-dir': ['text', '', 'used'],
   'discovery-cacert': ['text', '', 'used'],
@@ -218,6 +221,7 @@ export const SERVER_FLAGS = {
     'used',
     'number of worker threads for client connections; 0 handles them on the main thread',
   ],
+  scheduler: ['bool', 'true', 'used', 'runs the Kubernetes scheduler'],
   'self-signed-cert-validity': ['count', '1', 'used'],
   'service-cluster-ip-range': [
     'text',

@@ -20,7 +20,8 @@ export interface UpObjectsOptions {
   readonly count: number
   /** A new cluster takes any free port instead of 6443. */
   readonly anyPort: boolean
-  readonly tlsSans: readonly string[]
+  /** More server flags for every member. */
+  readonly flags: readonly string[]
 }
 
 /** The Kubernetes API of a local cluster: an API server in each member, behind one gateway. */
@@ -28,7 +29,7 @@ export class UpObjects {
   /** The path of the administrator's kubeconfig. */
   readonly kubeconfig: string
   readonly #keysDir: string
-  readonly #tlsSans: readonly string[]
+  readonly #flags: readonly string[]
   readonly #wantedPort: number
   readonly #port: number
   readonly #servers: readonly Place[]
@@ -37,14 +38,14 @@ export class UpObjects {
   #views: readonly MemberView[] = []
 
   private constructor(
-    { dir, tlsSans }: UpObjectsOptions,
+    { dir, flags }: UpObjectsOptions,
     wantedPort: number,
     port: number,
     servers: readonly Place[],
   ) {
     this.kubeconfig = join(dir, 'kubeconfig')
     this.#keysDir = join(dir, 'object-keys')
-    this.#tlsSans = tlsSans
+    this.#flags = flags
     this.#wantedPort = wantedPort
     this.#port = port
     this.#servers = servers
@@ -68,8 +69,7 @@ export class UpObjects {
   /** The server flags of the member at a position. */
   flagsOf(at: number): readonly string[] {
     const url = `https://${HOST}:${this.#servers[at]?.port ?? 0}`
-    const names = this.#tlsSans.length === 0 ? [] : [`--tls-san=${this.#tlsSans.join()}`]
-    return [`--listen-object-urls=${url}`, `--object-keys-dir=${this.#keysDir}`, ...names]
+    return [`--listen-object-urls=${url}`, `--object-keys-dir=${this.#keysDir}`, ...this.#flags]
   }
 
   /** Opens the gateway and writes the kubeconfig, whose certificate is renewed until `close`. */

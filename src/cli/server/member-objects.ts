@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import { hostname } from 'node:os'
 import { aborted, sleep, type Log } from '../../base/index.ts'
 import { connect } from '../../client/index.ts'
 import { checkTlsSans } from '../../kube/apiserver/pki/tls-san.ts'
@@ -17,6 +18,7 @@ const LOAD_DELAY_MS = 3000
 
 /** What the control plane needs of its member. */
 export interface OwnMember {
+  readonly id: bigint
   readonly keysDir: string
   readonly services: ServiceTable
   readonly receiveBytesMax: number
@@ -28,7 +30,7 @@ export interface OwnMember {
  */
 export async function serveOwnObjects(
   flags: ServerFlags,
-  { keysDir, services, receiveBytesMax }: OwnMember,
+  { id, keysDir, services, receiveBytesMax }: OwnMember,
   log: Log,
 ): Promise<{ close(): Promise<void> }> {
   const settings = await readSettings(flags)
@@ -36,7 +38,9 @@ export async function serveOwnObjects(
   const listeners = await Promise.all(urls.map((url) => ApiListener.listen(url)))
   for (const { url } of listeners) log.info('listening for objects', { address: url })
   const addresses = listeners.map(({ url, boundUrl }) => ({ url, boundUrl }))
-  const setup = { ...settings, addresses, keysDir }
+  // A member has one control plane at a time, so a restarted one may resume its Leases at once.
+  const holder = `${hostname()}_${id.toString(16)}`
+  const setup = { ...settings, addresses, keysDir, holder }
   // A trusted client bypasses etcd's authentication, which is safe only if the API server
   // authenticates every request, that is, serves HTTPS only.
   const isTrusted = urls.every((url) => url.startsWith('https:'))
@@ -66,7 +70,9 @@ export async function serveOwnObjects(
 }
 
 /** Checks values other than the defaults now, so that a bad one stops the member's start. */
-async function readSettings(flags: ServerFlags): Promise<Omit<Setup, 'addresses' | 'keysDir'>> {
+async function readSettings(
+  flags: ServerFlags,
+): Promise<Omit<Setup, 'addresses' | 'keysDir' | 'holder'>> {
   const defaults = serverDefaults()
   const serviceNetworks = flags.text('service-cluster-ip-range')
   const nodePorts = flags.text('service-node-port-range')
@@ -76,5 +82,12 @@ async function readSettings(flags: ServerFlags): Promise<Omit<Setup, 'addresses'
     readRanges(serviceNetworks, nodePorts)
   }
   const tlsSans = checkTlsSans(flags.list('tls-san'))
-  return { tlsSans, serviceNetworks, nodePorts, logsDebug: flags.text('log-level') === 'debug' }
+  return {
+    tlsSans,
+    serviceNetworks,
+    nodePorts,
+    controllers: flags.list('controllers'),
+    runsScheduler: flags.bool('scheduler'),
+    logsDebug: flags.text('log-level') === 'debug',
+  }
 }

@@ -12,7 +12,7 @@ import { FLOW_LIMITS, FlowControl } from './flow/flow-control.ts'
 import type { FlowLimits } from './flow/seats.ts'
 import { Health } from './http/health.ts'
 import type { ApiRequest, ApiResponse, RequestHandler, StreamBody } from './http/message.ts'
-import { cacheMetrics, metricsAnswer } from './http/metrics.ts'
+import { cacheMetrics, metricsAnswer, type Metric } from './http/metrics.ts'
 import { readRequestInfo, type RequestInfo } from './http/request-info.ts'
 import { timeoutIn } from './http/request.ts'
 import { refuse, respond } from './http/respond.ts'
@@ -24,6 +24,8 @@ export interface ObjectApiOptions {
   readonly log: Log
   /** Resolves when a resource request may be served. Called only after authorization. */
   readonly prepare?: ((request: ApiRequest, user: User) => Promise<void>) | undefined
+  /** More metrics for `/metrics`, such as those of controllers in the same process. */
+  readonly metrics?: (() => readonly Metric[]) | undefined
   readonly limits?: FlowLimits | undefined
 }
 
@@ -78,7 +80,8 @@ export class ObjectApi implements RequestHandler {
       if (url.pathname !== '/metrics') {
         return await this.#dispatcher.dispatch({ request, info, user, deadline })
       }
-      const metrics = [...cacheMetrics(this.#places), ...this.#flow.metrics()]
+      const others = this.#options.metrics?.() ?? []
+      const metrics = [...cacheMetrics(this.#places), ...this.#flow.metrics(), ...others]
       return respond(request, deadline, metricsAnswer(metrics))
     })
   }

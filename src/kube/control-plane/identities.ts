@@ -1,16 +1,12 @@
 import { FRONT_PROXY } from '../api/request-headers.ts'
-import { MASTERS } from '../apiserver/authn/user.ts'
 import type { ObjectTls } from '../apiserver/index.ts'
 import { ObjectAuthority, type KeyPair } from '../apiserver/pki/authority.ts'
 import type { Authorities } from '../controllers/root-ca-publisher.ts'
-import { CONTROLLER_USER } from './controller-manager.ts'
 
 /** The certificates that one control plane presents. */
 export interface Identities {
   readonly authorities: Authorities
   readonly serving: ObjectTls
-  /** For the built-in controllers, which authenticate like any other client. */
-  readonly controllers: KeyPair
   /** For requests to extension API servers. */
   readonly frontProxy: KeyPair
 }
@@ -24,15 +20,13 @@ export async function issueIdentities(
     ObjectAuthority.open(keysDir),
     ObjectAuthority.frontProxy(keysDir),
   ])
-  const [serving, controllers, frontProxy] = await Promise.all([
+  const [serving, frontProxy] = await Promise.all([
     main.issue({ name: 'keelson', hosts: [...new Set(hosts)] }),
-    main.issue({ name: CONTROLLER_USER, groups: [MASTERS] }),
     proxy.issue({ name: FRONT_PROXY }),
   ])
   return {
     authorities: { clients: main.cert, frontProxy: proxy.cert },
     serving: { ...serving, ca: main.cert },
-    controllers,
     frontProxy,
   }
 }

@@ -64,7 +64,8 @@ async function prepare(t: Test, options: RigOptions = {}) {
   const access = await loadKubeconfig({ file, env: {} })
   const start = async (): Promise<void> => {
     const tlsSans = ['api.example.com', '192.0.2.7']
-    const chosen = { keysDir, tlsSans, main, ranges: readRanges(), runsControllers: true }
+    const components = { holder: 'test', controllers: [], runsScheduler: false }
+    const chosen = { keysDir, tlsSans, main, ranges: readRanges(), components }
     const running = await startControlPlane({ ...chosen, listeners: [listener] }, world)
     t.teardown(() => running.close())
     await running.ready

@@ -1,0 +1,47 @@
+import { Command } from 'commander'
+import { printable } from '../../base/index.ts'
+import type { KubeconfigFlags } from '../control-plane/remote-world.ts'
+import { controllersOption, loadControllers } from '../flags/component-options.ts'
+import { stderrLog } from '../local/stderr-log.ts'
+
+/** The subcommands of `keelson object` that are clients of any Kubernetes API server. */
+export function objectClientCommands(): readonly Command[] {
+  return [
+    clientCommand('controllers', "run Keelson's controllers against any Kubernetes")
+      .addOption(controllersOption())
+      .action(controllers),
+    clientCommand(
+      'fake-node',
+      'register a node that reports pods as running without starting containers',
+    )
+      .option('--name <name>', 'name of the node', 'fake')
+      .action(fakeNode),
+  ]
+}
+
+function clientCommand(name: string, description: string): Command {
+  return new Command(name)
+    .description(description)
+    .option('--kubeconfig <file>', 'kubeconfig file (default: $KUBECONFIG, or ~/.kube/config)')
+    .option('--context <name>', 'kubeconfig context (default: the current context)')
+}
+
+// The actions import what they need, because every command loads this file.
+
+async function controllers(flags: KubeconfigFlags & { controllers: string[] }): Promise<void> {
+  const chosen = await loadControllers(flags.controllers)
+  if (chosen.length === 0) throw new Error('--controllers chooses no controller')
+  const { openComponent } = await import('../control-plane/remote-world.ts')
+  const { runControllerManager } = await import('../../kube/controllers/index.ts')
+  const { world, holder } = await openComponent(flags, 'kube-controller-manager')
+  await runControllerManager(world, { holder, controllers: chosen }).stopped
+}
+
+async function fakeNode(flags: KubeconfigFlags & { name: string }): Promise<void> {
+  const { openKubeconfig } = await import('../control-plane/remote-world.ts')
+  const { runFakeNode } = await import('../../kube/node/fake-node.ts')
+  const log = stderrLog('keelson object fake-node')
+  const { world, access } = await openKubeconfig(flags, 'fake-node', log)
+  console.log(printable(`node ${flags.name} takes pods from ${access.url}; Ctrl-C stops it`))
+  await runFakeNode(world, flags.name)
+}

@@ -1,0 +1,80 @@
+import { errorText, sleep, ThrottledLog } from '../../base/index.ts'
+import {
+  createApiServer,
+  type ApiServer,
+  type ApiServerOptions,
+  type ObjectStorage,
+} from '../apiserver/index.ts'
+import {
+  API_SERVER_USER,
+  Components,
+  type ComponentOptions,
+  type ComponentWorld,
+} from './components.ts'
+import { FirstUse } from './first-use.ts'
+
+const RETRY_MS = 500
+
+/** Options of {@link assembleControlPlane}. */
+export interface AssemblyOptions extends Omit<ApiServerOptions, 'prepare' | 'metrics'> {
+  /** Without it only the API server runs, and not even the system namespaces are created. */
+  readonly components: ComponentOptions | undefined
+}
+
+/** A control plane without a port. `inMemoryTransport` and `serveObjects` take its `api`. */
+export interface Assembly extends ApiServer {
+  /** Resolves with true once all objects are loaded, or with false if it is closed before. */
+  readonly ready: Promise<boolean>
+  /** Releases the Leases, and then closes the caches and the clients of the stores. */
+  close(): Promise<void>
+}
+
+/**
+ * Runs the API server on an etcd client and, once the API is in use, the bootstrap, the controllers
+ * and the scheduler. It uses no file, socket or real time, so it also runs in the simulator.
+ */
+export function assembleControlPlane(options: AssemblyOptions): Assembly {
+  const { clock, random, log } = options
+  const closing = new AbortController()
+  const world = { clock, random, log, signal: closing.signal }
+  const server = createApiServer({
+    ...options,
+    prepare: async (_, user): Promise<void> => {
+      if (user.name !== API_SERVER_USER) await firstUse?.waitForBootstrap()
+    },
+    metrics: () => components?.metrics() ?? [],
+  })
+  const components: Components | undefined =
+    options.components && new Components(server.api, options.components, world)
+  const firstUse = components && new FirstUse(server.main.registry, clock, () => components.start())
+  const ready = Promise.all(server.places.map((place) => loadObjects(place, world))).then(() => {
+    if (closing.signal.aborted) return false
+    log.info('objects are ready')
+    firstUse?.startOnceObjectsExist(closing.signal)
+    return true
+  })
+  const close = async (): Promise<void> => {
+    closing.abort()
+    await components?.stopped()
+    for (const { registry, client } of server.places) {
+      registry.close()
+      client.close()
+    }
+  }
+  return { ...server, ready, close }
+}
+
+/** Retries until the store answers: a member that has just started has no leader yet. */
+async function loadObjects({ registry }: ObjectStorage, world: ComponentWorld): Promise<void> {
+  const { clock, log, signal } = world
+  const warnings = new ThrottledLog(clock, log)
+  while (!signal.aborted) {
+    try {
+      return await registry.open()
+    } catch (error) {
+      if (signal.aborted) return
+      warnings.warn('cannot load objects from the store; retrying', { error: errorText(error) })
+      await sleep(clock, RETRY_MS, signal).catch(() => undefined)
+    }
+  }
+}

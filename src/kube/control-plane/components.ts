@@ -1,0 +1,86 @@
+import { MASTERS } from '../apiserver/authn/user.ts'
+import { inMemoryTransport, type Metric, type ObjectApi } from '../apiserver/index.ts'
+import { ApiClient } from '../client/api-client.ts'
+import { Informers, type KubeWorld } from '../client/cache/informers.ts'
+import { KubeClient } from '../client/kube-client.ts'
+import type { Controller } from '../client/runner/controller.ts'
+import type { Transport } from '../client/transport.ts'
+import type { ClientWorld } from '../client/world.ts'
+import { announceServer } from '../controllers/apiserver-identity.ts'
+import { bootstrapCluster, type ClusterAddresses } from '../controllers/bootstrap.ts'
+import { runControllerManager, type ControllerManager } from '../controllers/index.ts'
+import type { Authorities } from '../controllers/root-ca-publisher.ts'
+import { controllerMetrics } from './controller-metrics.ts'
+import { runControllers } from './controllers.ts'
+
+/** The user of the bootstrap, and of the controllers that upstream runs inside kube-apiserver. */
+export const API_SERVER_USER = 'keelson-controllers'
+
+/** Which components run beside an API server, and how. */
+export interface ComponentOptions {
+  /** Identifies this control plane in the Leases. No other running one may have the same. */
+  readonly holder: string
+  /** Without any, the Lease stays free for another controller manager. */
+  readonly controllers: readonly Controller[]
+  readonly runsScheduler: boolean
+  readonly addresses: ClusterAddresses
+  /** The CA certificates that are published to the cluster. */
+  readonly authorities: Authorities
+  /** Wraps the transport of each user, so that a test can delay or cut its requests. */
+  readonly wrapTransport?: (transport: Transport, user: string) => Transport
+}
+
+/** The clock, randomness and log of the components. The signal stops them. */
+export type ComponentWorld = Omit<ClientWorld, 'client'>
+
+/** The built-in clients of an API server: bootstrap, controllers and scheduler. */
+export class Components {
+  readonly #api: ObjectApi
+  readonly #options: ComponentOptions
+  readonly #world: ComponentWorld
+  readonly #informers: Informers
+  #manager: ControllerManager | undefined
+  #running: readonly Promise<void>[] = []
+
+  constructor(api: ObjectApi, options: ComponentOptions, world: ComponentWorld) {
+    this.#api = api
+    this.#options = options
+    this.#world = world
+    const client = new KubeClient(this.#clientOf('system:kube-controller-manager'))
+    this.#informers = new Informers({ ...world, client })
+  }
+
+  /** Resolves when the cluster is bootstrapped and the components compete for their Leases. */
+  async start(): Promise<void> {
+    const { holder, controllers, addresses, authorities } = this.#options
+    const own = this.#worldOf(API_SERVER_USER)
+    await bootstrapCluster(own, addresses)
+    if (own.signal.aborted) return
+    if (addresses.address !== undefined) void announceServer(own, addresses.address, addresses.port)
+    const managing = this.#worldOf('system:kube-controller-manager')
+    this.#manager = runControllerManager(managing, { holder, controllers })
+    this.#running = [runControllers(own, holder, authorities), this.#manager.stopped]
+  }
+
+  metrics(): readonly Metric[] {
+    return controllerMetrics(this.#manager?.metrics() ?? [])
+  }
+
+  /** After the world's signal has aborted, resolves when the Leases are released. */
+  async stopped(): Promise<void> {
+    await Promise.all(this.#running)
+  }
+
+  #worldOf(user: string): KubeWorld & { readonly api: ApiClient } {
+    const api = this.#clientOf(user)
+    return { ...this.#world, api, client: new KubeClient(api), informers: this.#informers }
+  }
+
+  /** The name without `system:` is the user agent, and so the field manager, as upstream's is. */
+  #clientOf(user: string): ApiClient {
+    const direct = inMemoryTransport(this.#api, { name: user, groups: [MASTERS] })
+    const transport = this.#options.wrapTransport?.(direct, user) ?? direct
+    const name = user.replace(/^system:/, '')
+    return new ApiClient({ transport, clock: this.#world.clock, name })
+  }
+}

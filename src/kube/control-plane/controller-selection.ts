@@ -1,0 +1,47 @@
+import type { Controller } from '../client/runner/controller.ts'
+import { CONTROLLERS } from '../controllers/index.ts'
+
+/** The older names that kube-controller-manager still takes. */
+const ALIASES: ReadonlyMap<string, string> = new Map([
+  ['cronjob', 'cronjob-controller'],
+  ['daemonset', 'daemonset-controller'],
+  ['deployment', 'deployment-controller'],
+  ['disruption', 'disruption-controller'],
+  ['endpoint', 'endpoints-controller'],
+  ['endpointslice', 'endpointslice-controller'],
+  ['endpointslicemirroring', 'endpointslice-mirroring-controller'],
+  ['garbagecollector', 'garbage-collector-controller'],
+  ['job', 'job-controller'],
+  ['namespace', 'namespace-controller'],
+  ['nodeipam', 'node-ipam-controller'],
+  ['nodelifecycle', 'node-lifecycle-controller'],
+  ['persistentvolume-binder', 'persistentvolume-binder-controller'],
+  ['podgc', 'pod-garbage-collector-controller'],
+  ['pv-protection', 'persistentvolume-protection-controller'],
+  ['pvc-protection', 'persistentvolumeclaim-protection-controller'],
+  ['replicaset', 'replicaset-controller'],
+  ['replicationcontroller', 'replicationcontroller-controller'],
+  ['root-ca-cert-publisher', 'root-ca-certificate-publisher-controller'],
+  ['serviceaccount', 'serviceaccount-controller'],
+  ['statefulset', 'statefulset-controller'],
+  ['ttl-after-finished', 'ttl-after-finished-controller'],
+])
+
+/**
+ * Chooses as kube-controller-manager's `--controllers` does: the first entry that names a
+ * controller decides, and `*` turns on the rest. Throws for an unknown name.
+ */
+export function selectControllers(entries: readonly string[]): readonly Controller[] {
+  const names = [...new Set(CONTROLLERS.map(({ name }) => name))].toSorted()
+  const chosen = new Map<string, boolean>()
+  for (const entry of entries.filter((each) => each !== '*')) {
+    const given = entry.replace(/^-/, '')
+    const name = ALIASES.get(given) ?? given
+    if (!names.includes(name)) {
+      const known = `the controllers are ${names.join(', ')}`
+      throw new Error(`there is no controller ${JSON.stringify(given)}; ${known}`)
+    }
+    if (!chosen.has(name)) chosen.set(name, given === entry)
+  }
+  return CONTROLLERS.filter(({ name }) => chosen.get(name) ?? entries.includes('*'))
+}
