@@ -17,6 +17,8 @@ export interface CanonicalOptions {
   readonly unknown?: ((path: string) => void) | undefined
   /** For apply configurations: neither adds zero values nor omits empty ones. */
   readonly isPart?: boolean
+  /** A canonical version of the object. Parts that are shared with it are kept as they are. */
+  readonly known?: JsonObject | undefined
 }
 
 /**
@@ -31,7 +33,7 @@ export function canonicalObject(
   value: JsonValue,
   options: CanonicalOptions = {},
 ): JsonObject {
-  return new Reader(options).object(type, value)
+  return new Reader(options).object(type, value, options.known)
 }
 
 class Reader {
@@ -45,8 +47,10 @@ class Reader {
     this.#isPart = isPart
   }
 
-  object(type: TypeSchema, value: JsonValue): JsonObject {
+  object(type: TypeSchema, value: JsonValue, canonical?: JsonValue): JsonObject {
     const given = this.#fields(value, type.name)
+    if (given === canonical) return given
+    const before = isObject(canonical) ? canonical : undefined
     const out: { [name: string]: JsonValue } = {}
     let known = 0
     if (type.isKind) {
@@ -59,8 +63,10 @@ class Reader {
     }
     for (const field of type.byName.values()) {
       const inner = given[field.name]
+      if (inner === undefined && !field.isKept) continue
       if (inner !== undefined) known++
-      const kept = this.#field(field, inner)
+      const old = before?.[field.name]
+      const kept = inner !== undefined && inner === old ? inner : this.#field(field, inner, old)
       if (kept !== undefined) out[field.name] = kept
     }
     if (Object.keys(given).length === known) return out
@@ -79,13 +85,17 @@ class Reader {
     }
   }
 
-  #field(field: FieldSchema, value: JsonValue | undefined): JsonValue | undefined {
+  #field(
+    field: FieldSchema,
+    value: JsonValue | undefined,
+    canonical: JsonValue | undefined,
+  ): JsonValue | undefined {
     if (value === null && field.keepsNull) return null
     if (value === undefined || value === null) {
       return field.isKept && !this.#isPart ? this.#zero(field) : undefined
     }
     this.#path.push(field.name)
-    const read = this.#shaped(field, value)
+    const read = this.#shaped(field, value, canonical)
     this.#path.pop()
     if (field.isKept || field.isPointer || this.#isPart) return read
     return isEmpty(read) ? undefined : read
@@ -97,23 +107,24 @@ class Reader {
     return field.scalar === undefined ? null : jsonForms[field.scalar].zero
   }
 
-  #shaped(field: FieldSchema, value: JsonValue): JsonValue {
+  #shaped(field: FieldSchema, value: JsonValue, canonical?: JsonValue): JsonValue {
     switch (field.shape) {
       case 'single':
-        return this.#value(field, value)
+        return this.#value(field, value, canonical)
       case 'list':
-        return this.#list(field, value)
+        return this.#list(field, value, canonical)
       default:
         return this.#map(field, value)
     }
   }
 
-  #list(field: FieldSchema, value: JsonValue): JsonValue {
+  #list(field: FieldSchema, value: JsonValue, canonical?: JsonValue): JsonValue {
     if (!Array.isArray(value)) throw this.#mismatch(value, `[]${goType(field)}`)
     const items: readonly JsonValue[] = value
+    const before: readonly JsonValue[] = Array.isArray(canonical) ? canonical : []
     return items.map((item, at) => {
       this.#path.push(at)
-      const read = this.#value(field, item)
+      const read = this.#value(field, item, before[at])
       this.#path.pop()
       return read
     })
@@ -135,11 +146,11 @@ class Reader {
     return Object.fromEntries(entries)
   }
 
-  #value(field: FieldSchema, value: JsonValue): JsonValue {
+  #value(field: FieldSchema, value: JsonValue, canonical?: JsonValue): JsonValue {
     const { scalar, object, nested } = field
     if (value === null && field.nullItems === 'kept') return null
     if (nested !== undefined) return this.#shaped(nested, value)
-    if (object !== undefined) return this.object(object(), value ?? {})
+    if (object !== undefined) return this.object(object(), value ?? {}, canonical)
     if (scalar !== undefined && SCHEMA_OR.has(scalar)) return this.#schemaOr(value)
     const form = jsonForms[scalar ?? 'json']
     const read = value === null ? form.zero : form.read(value)

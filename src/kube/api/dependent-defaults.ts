@@ -42,6 +42,8 @@ export const dependentDefaults: Readonly<Record<string, Derive>> = {
   'core.v1.Container': pullPolicy,
   'core.v1.EphemeralContainer': pullPolicy,
   'core.v1.LimitRangeItem': limits,
+  'core.v1.NodeStatus': ({ allocatable, capacity }) =>
+    allocatable === undefined && capacity !== undefined ? { allocatable: capacity } : {},
   // These defaults apply to pods, but not to pod templates.
   'core.v1.Pod': ({ spec }) => ({ spec: ownPod(isObject(spec) ? spec : {}) }),
   'core.v1.PodSpec': podSpec,
@@ -73,12 +75,15 @@ function pullPolicy(container: JsonObject): JsonObject {
   return absent('imagePullPolicy', () => policy)(container)
 }
 
+/** Splits an image reference into its tag and its digest. */
+const IMAGE = /^(?:[\w.[\]:-]+\/)?[a-z0-9][a-z0-9._/-]*(?::(\w[\w.-]*))?(@[\w+.-]+:[0-9a-f]+)?$/
+
 /** Whether an image has the tag `latest`, or neither a tag nor a digest. */
 function isLatest(image: JsonValue | undefined): boolean {
-  const name = typeof image === 'string' ? image : ''
-  if (name.includes('@')) return false
-  const tag = /:([^:/]+)$/.exec(name)?.[1]
-  return tag === undefined || tag === 'latest'
+  const parts = IMAGE.exec(textOf(image))
+  if (parts === null) return false
+  const [, tag, digest] = parts
+  return tag === 'latest' || (tag === undefined && digest === undefined)
 }
 
 function podSpec({ serviceAccountName, serviceAccount }: JsonObject): JsonObject {

@@ -55,3 +55,17 @@ export function valueAt(object: JsonObject, path: string): JsonValue | undefined
   for (const step of path.split('.')) value = isObject(value) ? value[step] : undefined
   return value
 }
+
+/** Whether two JSON values are equal. Parts that they share are not visited. */
+export function isSameJson(a: JsonValue | undefined, b: JsonValue | undefined): boolean {
+  if (a === b) return true
+  if (isObject(a)) {
+    if (!isObject(b)) return false
+    const names = Object.keys(a)
+    if (names.length !== Object.keys(b).length) return false
+    return names.every((name) => Object.hasOwn(b, name) && isSameJson(a[name], b[name]))
+  }
+  if (!Array.isArray(a) || !Array.isArray(b) || a.length !== b.length) return false
+  const others: readonly JsonValue[] = b
+  return a.every((item: JsonValue, at) => isSameJson(item, others[at]))
+}

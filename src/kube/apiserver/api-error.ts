@@ -98,6 +98,18 @@ export function conflict(kind: Kind, name: string, why: string): ApiError {
   return new ApiError('Conflict', message, detailsOf(kind, name))
 }
 
+/** The 403 for a write that is refused for what it is, not for its user. */
+export function forbidden(
+  kind: Kind,
+  name: string,
+  why: string,
+  causes: readonly JsonObject[] = [],
+): ApiError {
+  const message = `${resourceName(kind)} "${name}" is forbidden: ${why}`
+  const details = detailsOf(kind, name)
+  return new ApiError('Forbidden', message, causes.length === 0 ? details : { ...details, causes })
+}
+
 /** Kubernetes' message for a stale `resourceVersion`. */
 export const OUTDATED =
   'the object has been modified; please apply your changes to the latest version and try again'

@@ -1,32 +1,25 @@
-import { sleep, type Clock, type Random } from '../../base/index.ts'
 import type { JsonObject } from '../../proto/index.ts'
+import type { AdmissionPlugin } from './admission/plugin.ts'
+import { ADMISSION_PLUGINS } from './admission/plugins.ts'
 import type { FrontProxy } from './aggregation/remote-user.ts'
 import { ServiceAllocator } from './allocation/service-allocator.ts'
 import type { ServiceRanges } from './allocation/service-ranges.ts'
 import type { ServiceAccountTokens } from './authn/tokens.ts'
-import type { CreateInfo } from './registry/prepare.ts'
 import { viewOf } from './registry/subresources.ts'
 import type { Kind } from '../api/kinds.ts'
 import { timeText } from '../api/times.ts'
-import type { ObjectStorage } from './storage/object-storage.ts'
 import type { Allocator } from './allocation/allocator.ts'
 import { objectAnswer, type Answer } from './http/response.ts'
 import { isDryRun, managerOf, pathOf, type Call } from './http/request.ts'
-import type { Convert } from './crd/converting-store.ts'
-import { newUid } from '../api/objects/generate-name.ts'
 import { listObjects, type Listed, type ListOptions } from './verbs/list-objects.ts'
-import type { WriteTarget } from './verbs/write-object.ts'
+import type { WriteContext, WriteTarget } from './write/target.ts'
 
 /** What the verb handlers work with: the storage of the requested resource, and shared services. */
-export interface ApiContext extends ObjectStorage {
-  /** The storage of all resources that `--etcd-servers-overrides` does not name. */
-  readonly main: ObjectStorage
-  readonly clock: Clock
-  readonly random: Random
+export interface ApiContext extends WriteContext {
   readonly tokens: ServiceAccountTokens
   readonly ranges: ServiceRanges
-  /** Set for a custom resource with a conversion webhook. */
-  readonly convert?: Convert | undefined
+  /** The admission chain; the built-in one by default. */
+  readonly admission?: readonly AdmissionPlugin[]
   /** The credentials for requests to aggregated API servers. */
   readonly frontProxy: FrontProxy
 }
@@ -69,31 +62,28 @@ export async function listConverted(
 /** The object that a request writes, and its field manager. */
 export function writeTarget(context: ApiContext, call: Call): WriteTarget {
   const { kind, target } = call
-  const { name, subresource } = target
+  const { namespace, name, subresource } = target
   const { apiVersion } = kind
   const writer = { name: managerOf(call), apiVersion, subresource, time: timeIn(context, 0) }
   return {
     kind,
     storedAs: call.storedAs,
     path: pathOf(call),
+    namespace,
     name,
     subresource,
+    user: call.user,
     writer,
     isDryRun: isDryRun(call),
-    pause: (msMax) => sleep(context.clock, context.random.below(msMax)),
+    plugins: context.admission ?? ADMISSION_PLUGINS,
     allocator: subresource === '' ? allocatorOf(context, kind) : undefined,
   }
 }
 
 /** The allocator of a kind; only Services have one. */
-export function allocatorOf(context: ApiContext, kind: Kind): Allocator | undefined {
+function allocatorOf(context: ApiContext, kind: Kind): Allocator | undefined {
   const isService = kind.apiVersion === 'v1' && kind.kind === 'Service'
   return isService ? new ServiceAllocator(kind, context) : undefined
-}
-
-/** Generates the UID and creation timestamp of a new object. */
-export function newIdentity(context: ApiContext): CreateInfo {
-  return { uid: newUid(context.random), time: timeIn(context, 0) }
 }
 
 /** The RFC 3339 timestamp `seconds` from now. */

@@ -4,9 +4,9 @@
  * - `object-api.ts` turns a plain request into a plain response. `transport/` connects it to
  *   HTTP/1.1, HTTP/2 and in-memory clients, and `flow/` bounds requests in number and in time.
  * - `http/` parses requests and writes responses; `authn/`, `authz/` and `pki/` secure them.
- * - `verbs/` has the handlers. A write passes `admission/`, `merge/` (patches and server-side
- *   apply), `registry/` (per-kind preparation), `validation/` and `allocation/` (Service IPs and
- *   node ports).
+ * - `verbs/` has the handlers. Every write takes the path in `write/`, through `merge/` (patches
+ *   and server-side apply), `registry/` (per-kind preparation), `admission/`, `validation/` and
+ *   `allocation/` (Service IPs and node ports).
  * - `storage/` writes by compare-and-swap, and holds the watch cache.
  * - `crd/` and `cel/` serve custom resources; `aggregation/` proxies to extension servers.
  * - `tables/` prints for `kubectl get`; `openapi/` serves discovery and schemas.

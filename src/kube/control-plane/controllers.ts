@@ -11,7 +11,6 @@ import { whileLeading } from '../client/leader-election.ts'
 import { runNamespaces } from '../controllers/namespace.ts'
 import { ServiceClaims } from '../apiserver/allocation/repair-claims.ts'
 import { ServiceNetworks } from '../apiserver/allocation/service-cidrs.ts'
-import { runUnscheduled } from '../controllers/unscheduled.ts'
 
 /**
  * Runs the built-in controllers whenever this process is their leader, until the signal aborts.
@@ -30,7 +29,6 @@ export async function runControllers(
       runCustomResources(leading),
       runRootCaPublisher(leading, authorities),
       new Availability(leading).run(),
-      runUnscheduled(leading),
       runApiServers(leading),
       new ServiceClaims(leading).run(),
       new ServiceNetworks(leading).run(),

@@ -1,6 +1,7 @@
 import { errorText, sleep, ThrottledLog } from '../../base/index.ts'
 import type { JsonObject } from '../../proto/index.ts'
 import { nameOf } from '../api/metadata.ts'
+import { SYSTEM_PRIORITY_CLASSES } from '../api/system-priority-classes.ts'
 import { ApiRefusal, type ApiClient } from '../client/api-client.ts'
 import type { InformerWorld } from '../client/informer.ts'
 
@@ -19,8 +20,8 @@ export interface ClusterAddresses {
 }
 
 /**
- * Creates the system namespaces, the default ServiceCIDR and the Service `kubernetes` where they
- * are missing. Retries until that is done or the signal aborts.
+ * Creates the system namespaces and PriorityClasses, the default ServiceCIDR and the Service
+ * `kubernetes` where they are missing. Retries until that is done or the signal aborts.
  */
 export async function bootstrapCluster(
   world: InformerWorld,
@@ -44,6 +45,9 @@ export async function bootstrapCluster(
   await Promise.all([
     ...NAMESPACES.map((name) =>
       ensure('/api/v1/namespaces', { kind: 'Namespace', apiVersion: 'v1', metadata: { name } }),
+    ),
+    ...SYSTEM_PRIORITY_CLASSES.map((one) =>
+      ensure('/apis/scheduling.k8s.io/v1/priorityclasses', one),
     ),
     ensure('/apis/networking.k8s.io/v1/servicecidrs', {
       kind: 'ServiceCIDR',

@@ -30,7 +30,7 @@ async function finalize({ api }: InformerWorld, namespace: JsonObject): Promise<
       const { items } = await api.call('GET', `${path}?limit=1`)
       if (!Array.isArray(items) || items.length === 0) continue
       left++
-      await api.call('DELETE', path)
+      await api.call('DELETE', `${path}?propagationPolicy=Background`)
     } catch (error) {
       // One failing resource does not hold up the others.
       failed.push(`${resource.plural}: ${errorText(error)}`)

@@ -98,21 +98,10 @@ void t.test('controllers', async (t) => {
     await until('it is gone', () => isGone(place))
   })
 
-  await t.test('a pod says why it waits, and a fake node takes it', async (t) => {
+  await t.test('a fake node takes a pod', async (t) => {
     const spec = { containers: [{ name: 'c', image: 'i' }] }
     await api.call('POST', `${SPACE}/pods`, { metadata: { name: 'p' }, spec })
     const pod = async (): Promise<JsonObject> => api.call('GET', `${SPACE}/pods/p`)
-    await until('a condition', async () => {
-      return JSON.stringify((await pod())['status']).includes('Unschedulable')
-    })
-    t.match(await pod(), { status: { phase: 'Pending' } })
-    await until('an event', async () => {
-      const { items } = await api.call(
-        'GET',
-        `${SPACE}/events?fieldSelector=involvedObject.name%3Dp`,
-      )
-      return JSON.stringify(items).includes('FailedScheduling')
-    })
     const schedulingGates = [{ name: 'test/gate' }]
     const held = { metadata: { name: 'held' }, spec: { ...spec, schedulingGates } }
     t.match(await api.call('POST', `${SPACE}/pods`, held), {
@@ -120,10 +109,6 @@ void t.test('controllers', async (t) => {
     })
     const free = { spec: { schedulingGates: null } }
     await api.call('PATCH', `${SPACE}/pods/held`, free, 'application/merge-patch+json')
-    await until('what was held back waits like the others', async () => {
-      const { status } = await api.call('GET', `${SPACE}/pods/held`)
-      return JSON.stringify(status).includes('Unschedulable')
-    })
     const kubeconfig = `${temporaryDir(t)}/kubeconfig`
     writeFileSync(kubeconfig, `clusters: [{cluster: {server: "${url}"}}]\nusers: [{user: {}}]\n`)
     startKeelson(t, ['object', 'fake-node', `--kubeconfig=${kubeconfig}`, '--name=n1'])

@@ -146,9 +146,9 @@ async function checkKind(t: Test, api: ApiCaller, kind: Kind): Promise<void> {
     const told = { type: 'MODIFIED', object: { metadata: { labels: { [type]: 'y' } } } }
     t.match(event, told, `${what}: watchers hear of ${type}`)
   }
-  await api.call('DELETE', subject.path)
-  // Somebody must empty them first, and no controller runs here.
-  if (['CustomResourceDefinition', 'Namespace'].includes(kind.kind)) return
+  await api.call('DELETE', `${subject.path}?propagationPolicy=Background`)
+  // These have a finalizer, and no controller runs here.
+  if (/^(CustomResourceDefinition|Namespace|PersistentVolume(Claim)?)$/.test(kind.kind)) return
   const { name, uid } = last['metadata'] as JsonObject
   t.match(await next(), { type: 'DELETED', object: { metadata: { name, uid } } })
   t.equal((await subject.read()).code, 404, `${what} is deleted`)

@@ -8,7 +8,12 @@ import { conflictText } from '../../../src/kube/apiserver/merge/apply/conflicts.
 import { canonicalObject } from '../../../src/kube/api/canonical.ts'
 import { strategicMerge } from '../../../src/kube/apiserver/merge/patch/strategic-merge.ts'
 import { metadataOf, withMetadata } from '../../../src/kube/api/metadata.ts'
-import { prepareForCreate, prepareForUpdate } from '../../../src/kube/apiserver/registry/prepare.ts'
+import { OWNER } from '../../../src/kube/apiserver/authn/user.ts'
+import {
+  draftForCreate,
+  finishCreate,
+  prepareForUpdate,
+} from '../../../src/kube/apiserver/registry/prepare.ts'
 import { validate } from '../../../src/kube/apiserver/validation/validate.ts'
 import { builtInKinds, type Kind } from '../../../src/kube/api/kinds.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
@@ -54,9 +59,11 @@ export class ObjectScript {
   #act(command: string, object: JsonObject, who: string): readonly string[] {
     const type = this.#of.schema()
     switch (command) {
-      case 'new':
-        this.#live = prepareForCreate(this.#of, named(object), { uid: 'u', time: TIME })
+      case 'new': {
+        const draft = draftForCreate(this.#of, named(object), { uid: 'u', time: TIME })
+        this.#live = finishCreate(this.#of, draft, draft, OWNER)
         return this.#problems(this.#live, undefined)
+      }
       case 'change':
         return this.#problems(prepareForUpdate(this.#of, this.#live, named(object), ''), this.#live)
       case 'status': {

@@ -1,62 +1,30 @@
 import t from 'tap'
-import type { AdmissionInfo } from '../../../src/kube/apiserver/registry/prepare-for-create.ts'
-import { prepareForCreate } from '../../../src/kube/apiserver/registry/prepare.ts'
+import { OWNER, type User } from '../../../src/kube/apiserver/authn/user.ts'
+import { draftForCreate, finishCreate } from '../../../src/kube/apiserver/registry/prepare.ts'
 import { validate } from '../../../src/kube/apiserver/validation/validate.ts'
-import { objectsOf, partOf } from '../../../src/kube/api/json.ts'
+import { partOf } from '../../../src/kube/api/json.ts'
 import { builtInKinds } from '../../../src/kube/api/kinds.ts'
-import type { JsonObject, JsonValue } from '../../../src/proto/index.ts'
+import type { JsonObject } from '../../../src/proto/index.ts'
 import { startApi } from './api-rig.ts'
 import { SIGNING_REQUEST } from '../api/sample-object.ts'
 
 /** A new object's spec, and the fields that are wrong. */
-function born(name: string, given: JsonObject, origin: AdmissionInfo = {}) {
+function born(name: string, given: JsonObject, user: User = OWNER) {
   const kind = builtInKinds().find((one) => one.kind === name)
   if (kind === undefined) throw new Error(`no kind is called ${name}`)
-  const birth = { uid: '12345678', time: '2026-01-02T03:04:05Z', ...origin }
-  const object = prepareForCreate(kind, { metadata: { name: 'a' }, ...given }, birth)
+  const info = { uid: '12345678', time: '2026-01-02T03:04:05Z' }
+  const draft = draftForCreate(kind, { metadata: { name: 'a' }, ...given }, info)
+  const object = finishCreate(kind, draft, draft, user)
   const wrong = validate(kind, object, undefined).map(({ field }) => field)
   return { spec: partOf(object, 'spec'), wrong }
 }
 
-const names = (list: JsonValue | undefined) => objectsOf(list).map(({ name }) => name)
 const containers = [{ name: 'c', image: 'i' }]
-
-void t.test('a pod has the token of its account, unless either says no', async (t) => {
-  const yes = { automountServiceAccountToken: true }
-  const no = { automountServiceAccountToken: false }
-  const volumeMounts = [{ name: 'own', mountPath: '/var/run/secrets/kubernetes.io/serviceaccount' }]
-  const cases: readonly (readonly [pod: JsonObject, account: JsonObject, mounted: string[]])[] = [
-    [{}, {}, ['kube-api-access-12345']],
-    [yes, no, ['kube-api-access-12345']],
-    [no, yes, []],
-    [{}, no, []],
-    [{ volumes: [{ name: 'kube-api-access-a' }] }, {}, ['kube-api-access-a']],
-    [{ volumes: [{ name: 'own' }], containers: [{ ...containers[0], volumeMounts }] }, {}, ['own']],
-  ]
-  for (const [pod, account, mounted] of cases) {
-    const { spec, wrong } = born('Pod', { spec: { containers, ...pod } }, { account })
-    const mounts = objectsOf(spec['containers'])[0]?.['volumeMounts']
-    t.same([names(spec['volumes']), names(mounts), wrong], [mounted, mounted, []])
-  }
-  const metadata = { name: 'a', annotations: { 'kubernetes.io/config.mirror': '' } }
-  t.notOk(born('Pod', { metadata, spec: { containers } }, { account: {} }).spec['volumes'])
-})
-
-void t.test('a pod pulls images as its account does, unless it knows better', async (t) => {
-  const account = { imagePullSecrets: [{ name: 'theirs' }] }
-  for (const [imagePullSecrets, name] of [
-    [[], 'theirs'],
-    [[{ name: 'own' }], 'own'],
-  ] as const) {
-    const { spec } = born('Pod', { spec: { containers, imagePullSecrets } }, { account })
-    t.same(names(spec['imagePullSecrets']), [name])
-  }
-})
 
 void t.test('nobody asks for a certificate in the name of another', async (t) => {
   const forged = { spec: { ...SIGNING_REQUEST, username: 'admin', uid: '0', groups: ['all'] } }
   const more = { groups: ['few'], extra: { a: ['b'] } }
-  const { spec } = born('CertificateSigningRequest', forged, { user: { name: 'ann', ...more } })
+  const { spec } = born('CertificateSigningRequest', forged, { name: 'ann', ...more })
   t.same(spec, { ...SIGNING_REQUEST, username: 'ann', ...more })
 })
 

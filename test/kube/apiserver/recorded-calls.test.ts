@@ -32,6 +32,7 @@ const PARAMETERS = new Set([
   'timeoutSeconds',
   'fieldManager',
   'force',
+  'propagationPolicy',
 ])
 const HEADERS = new Set([
   'accept',

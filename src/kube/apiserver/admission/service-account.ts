@@ -1,29 +1,89 @@
 import type { JsonObject } from '../../../proto/index.ts'
-import { nameOf } from '../../api/metadata.ts'
-import { DEFAULT_ACCOUNT } from '../registry/prepare-for-create.ts'
-import { ApiError } from '../api-error.ts'
-import type { Call } from '../http/request.ts'
-import { partOf, textIn } from '../../api/json.ts'
-import type { ObjectStorage } from '../storage/object-storage.ts'
+import { isObject, objectsOf, partOf, textIn } from '../../api/json.ts'
+import { metadataOf, uidOf } from '../../api/metadata.ts'
+import { isWriteOf, refusal, type AdmissionPlugin } from './plugin.ts'
 
-/** Returns the service account of a new pod. Throws `ApiError` if it does not exist. */
-export async function admitServiceAccount(
-  { registry, store }: ObjectStorage,
-  { kind, target: { namespace } }: Call,
-  object: JsonObject,
-): Promise<JsonObject | undefined> {
-  if (kind.kind !== 'Pod' || kind.group !== '') return undefined
-  const spec = partOf(object, 'spec')
-  const account =
-    textIn(spec, 'serviceAccountName') || textIn(spec, 'serviceAccount') || DEFAULT_ACCOUNT
-  const path = `serviceaccounts/${namespace}/${account}`
-  const stored = registry.index.get(path)?.stored ?? (await store.read(path))
-  if (stored !== undefined) return stored.read()
-  // In a new namespace the controller may not have created the default account yet.
-  if (account === DEFAULT_ACCOUNT) return {}
-  const name = nameOf(object)
-  const why = `error looking up service account ${namespace}/${account}`
-  const what = `serviceaccount "${account}" not found`
-  const details = { name, kind: 'pods' }
-  throw new ApiError('Forbidden', `pods "${name}" is forbidden: ${why}: ${what}`, details)
+const DEFAULT_ACCOUNT = 'default'
+const VOLUME_PREFIX = 'kube-api-access-'
+const MOUNT_PATH = '/var/run/secrets/kubernetes.io/serviceaccount'
+
+/** The sources of the projected volume with which a pod calls the API. */
+const SOURCES: readonly JsonObject[] = [
+  { serviceAccountToken: { path: 'token', expirationSeconds: 3607 } },
+  { configMap: { name: 'kube-root-ca.crt', items: [{ key: 'ca.crt', path: 'ca.crt' }] } },
+  {
+    downwardAPI: { items: [{ path: 'namespace', fieldRef: { fieldPath: 'metadata.namespace' } }] },
+  },
+]
+
+/** Gives a new pod its service account, with that account's token and image pull secrets. */
+export const serviceAccount: AdmissionPlugin = {
+  name: 'ServiceAccount',
+  reads: ['serviceaccounts/'],
+  handles: (attributes) => isWriteOf(attributes, '/pods', 'CREATE'),
+
+  async mutate(attributes, lookup) {
+    const { object: pod, namespace } = attributes
+    const spec = partOf(pod, 'spec')
+    // A mirror pod only reflects a static pod of its node, which must not gain credentials by it.
+    if ('kubernetes.io/config.mirror' in partOf(metadataOf(pod), 'annotations')) {
+      const credentials = credentialsOf(spec)
+      if (credentials === undefined) return pod
+      throw refusal(attributes, `a mirror pod may not ${credentials}`)
+    }
+    const name = textIn(spec, 'serviceAccountName') || DEFAULT_ACCOUNT
+    const account = await lookup.get(`serviceaccounts/${namespace}/${name}`)
+    // In a new namespace the controller may not have created the default account yet.
+    if (account === undefined && name !== DEFAULT_ACCOUNT) {
+      const why = `error looking up service account ${namespace}/${name}`
+      throw refusal(attributes, `${why}: serviceaccount "${name}" not found`)
+    }
+    const { imagePullSecrets = [], automountServiceAccountToken } = account ?? {}
+    const named = { imagePullSecrets, ...spec, serviceAccountName: name, serviceAccount: name }
+    const isMounted = spec['automountServiceAccountToken'] ?? automountServiceAccountToken ?? true
+    return { ...pod, spec: isMounted === true ? withToken(named, uidOf(pod).slice(0, 5)) : named }
+  },
+}
+
+function withToken(spec: JsonObject, suffix: string): JsonObject {
+  const first = objectsOf(spec['initContainers'])
+  const main = objectsOf(spec['containers'])
+  if (first.every(hasToken) && main.every(hasToken)) return spec
+  const volumes = objectsOf(spec['volumes'])
+  const given = volumes.find((volume) => textIn(volume, 'name').startsWith(VOLUME_PREFIX))
+  const name = given?.['name'] ?? VOLUME_PREFIX + suffix
+  const mount = { name, readOnly: true, mountPath: MOUNT_PATH }
+  const mounting = (one: JsonObject): JsonObject =>
+    hasToken(one) ? one : { ...one, volumeMounts: [...objectsOf(one['volumeMounts']), mount] }
+  return {
+    ...spec,
+    volumes: given ? volumes : [...volumes, { name, projected: { sources: SOURCES } }],
+    initContainers: first.map(mounting),
+    containers: main.map(mounting),
+  }
+}
+
+function hasToken({ volumeMounts }: JsonObject): boolean {
+  return objectsOf(volumeMounts).some(({ mountPath }) => mountPath === MOUNT_PATH)
+}
+
+/** How a pod asks for credentials, as the end of a refusal; undefined if it asks for none. */
+function credentialsOf(spec: JsonObject): string | undefined {
+  if (textIn(spec, 'serviceAccountName') !== '') return 'reference service accounts'
+  if (namesSecret(spec)) return 'reference secrets'
+  const hasProjection = objectsOf(spec['volumes'])
+    .flatMap((volume) => objectsOf(partOf(volume, 'projected')['sources']))
+    .some((source) => 'serviceAccountToken' in source)
+  return hasProjection ? 'use ServiceAccountToken volume projections' : undefined
+}
+
+const SECRET_FIELD = /^(secret|imagePullSecrets|secretKeyRef|(\w+S|s)ecretRef)$/
+
+/** Only structured values count: a string may be an entry of a map such as `nodeSelector`. */
+function namesSecret(object: JsonObject): boolean {
+  return Object.entries(object).some(([name, value]) => {
+    if (name === 'azureFile') return isObject(value)
+    const parts = isObject(value) ? [value] : objectsOf(value)
+    return parts.some((part) => SECRET_FIELD.test(name) || namesSecret(part))
+  })
 }

@@ -1,17 +1,12 @@
 import type { Clock, Random } from '../../../base/index.ts'
-import type { JsonObject } from '../../../proto/index.ts'
-import { newUid } from '../../api/objects/generate-name.ts'
 import { ApiError } from '../api-error.ts'
-import { createObject, type WriteTarget } from '../verbs/write-object.ts'
+import { creation } from '../write/changes.ts'
+import { serverTarget } from '../write/server-target.ts'
+import { write } from '../write/write.ts'
 import { canonicalObject } from '../../api/canonical.ts'
-import { textOf } from '../../api/json.ts'
-import { builtInKinds, type Kind } from '../../api/kinds.ts'
-import { timeText } from '../../api/times.ts'
 import { holderOf, type Claim } from './claims.ts'
 import type { ObjectStorage } from '../storage/object-storage.ts'
 import type { ServiceRanges } from './service-ranges.ts'
-
-let kinds: ReadonlyMap<string, Kind> | undefined
 
 /** What the allocation of Service IPs and node ports depends on. */
 export interface AllocationContext {
@@ -35,22 +30,10 @@ export class Claimant {
   /** Returns false if the claim already exists. */
   async take(claim: Claim): Promise<boolean> {
     const { main, clock, random } = this.#context
-    const time = timeText(clock.wallTime())
-    const kind = kindOf(claim.object)
-    const writer = { name: 'keelson', apiVersion: kind.apiVersion, subresource: '', time }
-    const target: WriteTarget = {
-      kind,
-      storedAs: kind,
-      path: claim.path,
-      name: claim.name,
-      subresource: '',
-      writer,
-      isDryRun: this.#isDryRun,
-    }
+    const target = serverTarget(claim.path, claim.object, '', clock, this.#isDryRun)
     try {
-      const object = canonicalObject(kind.schema(), claim.object)
-      const info = { uid: newUid(random), time, within: [] }
-      await createObject(main.store, target, object, async () => info)
+      const object = canonicalObject(target.kind.schema(), claim.object)
+      await write({ ...main, main, clock, random }, target, creation(target, object, random))
       if (!this.#isDryRun) this.#taken.push(claim)
       return true
     } catch (error) {
@@ -82,11 +65,4 @@ export class Claimant {
     const isOurs = stored !== undefined && holderOf(stored.read()) === holderOf(object)
     if (isOurs) await store.remove(path, stored)
   }
-}
-
-function kindOf({ kind, apiVersion }: JsonObject): Kind {
-  kinds ??= new Map(builtInKinds().map((one) => [`${one.apiVersion}/${one.kind}`, one]))
-  const found = kinds.get(`${textOf(apiVersion)}/${textOf(kind)}`)
-  if (found === undefined) throw new Error(`no built-in kind for the claim ${textOf(kind)}`)
-  return found
 }

@@ -1,6 +1,6 @@
-import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+import type { JsonObject } from '../../../proto/index.ts'
 import type { User } from '../authn/user.ts'
-import { isObject, objectsOf, partOf, textIn, textOf, textsOf, withFields } from '../../api/json.ts'
+import { isObject, partOf, withFields } from '../../api/json.ts'
 import {
   contentFinalizersOf,
   finalizersOf,
@@ -8,29 +8,12 @@ import {
   nameOf,
   withMetadata,
 } from '../../api/metadata.ts'
-import { specWithServiceAccount } from './pod-service-account.ts'
-import { withAddressList, withAllocatedValues } from './service-values.ts'
-
-/** Sets the derived fields of an object. */
-type Complete = (object: JsonObject) => JsonObject
-
-/** What admission determined about a new object. */
-export interface AdmissionInfo {
-  /** The requesting user. */
-  readonly user?: User
-  /** The service account of a pod. */
-  readonly account?: JsonObject | undefined
-}
-
-/** The service account of a pod that names none. */
-export const DEFAULT_ACCOUNT = 'default'
-
-const NAMESPACE_LABEL = 'kubernetes.io/metadata.name'
+import { newPod } from './new-pod.ts'
+import { withAddressList } from './service-values.ts'
+import { newTemplateGeneration } from './template-generation.ts'
 
 /** Sets the server-owned fields of a new object, by `apiVersion/Kind`. */
-export const onCreate: Readonly<
-  Record<string, (draft: JsonObject, origin: AdmissionInfo) => JsonObject>
-> = {
+export const onCreate: Readonly<Record<string, (draft: JsonObject, user: User) => JsonObject>> = {
   'v1/Namespace': (namespace) => {
     // This finalizer blocks deletion until the namespace controller has emptied the namespace.
     const finalizers = [...new Set([...contentFinalizersOf(namespace), 'kubernetes'])]
@@ -38,44 +21,21 @@ export const onCreate: Readonly<
   },
   'apiextensions.k8s.io/v1/CustomResourceDefinition': established,
   'apiregistration.k8s.io/v1/APIService': available,
+  'apps/v1/DaemonSet': newTemplateGeneration,
   'batch/v1/Job': withOwnSelector,
   'certificates.k8s.io/v1/CertificateSigningRequest': withRequestor,
   'networking.k8s.io/v1/ServiceCIDR': readyNetwork,
-  'v1/Pod': (pod, { account }) => {
-    const conditions = initialConditions(pod)
-    const spec = withAccount(specWithServiceAccount(pod, account), DEFAULT_ACCOUNT)
-    return { ...pod, spec, status: { phase: 'Pending', conditions, qosClass: qosClass(pod) } }
+  'v1/PersistentVolume': (volume) => {
+    const lastPhaseTransitionTime = metadataOf(volume)['creationTimestamp'] ?? null
+    return { ...volume, status: { phase: 'Pending', lastPhaseTransitionTime } }
   },
+  'v1/Pod': newPod,
   'v1/Service': (service) => ({ ...service, spec: withAddressList(partOf(service, 'spec')) }),
 }
 
-/** Carries over the fields that an update omits or may not change, by `apiVersion/Kind`. */
-export const onUpdate: Readonly<
-  Record<string, (next: JsonObject, live: JsonObject) => JsonObject>
-> = {
-  'certificates.k8s.io/v1/CertificateSigningRequest': withLastSpec,
-  // `spec.finalizers` changes only through the `finalize` subresource.
-  'v1/Namespace': withLastSpec,
-  'v1/Pod': (pod, live) => {
-    const account = partOf(live, 'spec')['serviceAccountName']
-    return { ...pod, spec: withAccount(partOf(pod, 'spec'), account) }
-  },
-  'v1/Service': withAllocatedValues,
-}
-
-function withLastSpec(next: JsonObject, live: JsonObject): JsonObject {
-  return { ...next, spec: partOf(live, 'spec') }
-}
-
-/** Sets both `serviceAccountName` and its deprecated alias `serviceAccount`. */
-function withAccount(spec: JsonObject, account: JsonValue | undefined): JsonObject {
-  const { serviceAccount = account, serviceAccountName = serviceAccount } = spec
-  return withFields(spec, { serviceAccountName, serviceAccount: serviceAccountName })
-}
-
 /** Approvers rely on the requestor's identity, so the server sets it. */
-function withRequestor(request: JsonObject, { user }: AdmissionInfo): JsonObject {
-  const who = { username: user?.name, uid: user?.uid, groups: user?.groups, extra: user?.extra }
+function withRequestor(request: JsonObject, user: User): JsonObject {
+  const who = { username: user.name, uid: user.uid, groups: user.groups, extra: user.extra }
   return { ...request, spec: withFields(partOf(request, 'spec'), who) }
 }
 
@@ -114,15 +74,6 @@ function available(apiService: JsonObject): JsonObject {
   return { ...apiService, status: { conditions: [{ ...condition, lastTransitionTime }] } }
 }
 
-/** The initial conditions of a pod: `SchedulingGated` if it has scheduling gates. */
-function initialConditions(pod: JsonObject): readonly JsonObject[] {
-  if (objectsOf(partOf(pod, 'spec')['schedulingGates']).length === 0) return []
-  const { creationTimestamp: lastTransitionTime = null } = metadataOf(pod)
-  const message = 'Scheduling is blocked due to non-empty scheduling gates'
-  const condition = { type: 'PodScheduled', status: 'False', reason: 'SchedulingGated', message }
-  return [{ ...condition, lastTransitionTime }]
-}
-
 /** Generates a Job's selector and pod labels from its UID, unless `manualSelector` is set. */
 function withOwnSelector(job: JsonObject): JsonObject {
   const spec = partOf(job, 'spec')
@@ -149,74 +100,4 @@ function withOwnSelector(job: JsonObject): JsonObject {
       template: { ...template, metadata: { ...metadata, labels } },
     },
   }
-}
-
-/** Adds the current storage version to `status.storedVersions`. */
-function withStoredVersions(definition: JsonObject): JsonObject {
-  const status = partOf(definition, 'status')
-  const { storedVersions } = status
-  const before = Array.isArray(storedVersions) ? (storedVersions as readonly JsonValue[]) : []
-  const now = objectsOf(partOf(definition, 'spec')['versions'])
-    .filter(({ storage }) => storage === true)
-    .map(({ name }) => name ?? '')
-  return {
-    ...definition,
-    status: { ...status, storedVersions: [...new Set([...before, ...now])] },
-  }
-}
-
-/** Normalizes an object on every write, by `apiVersion/Kind`. */
-export const onWrite: Readonly<Record<string, Complete>> = {
-  'apiextensions.k8s.io/v1/CustomResourceDefinition': withStoredVersions,
-  'v1/Namespace': (namespace) => {
-    const labels = partOf(metadataOf(namespace), 'labels')
-    return withMetadata(namespace, { labels: { ...labels, [NAMESPACE_LABEL]: nameOf(namespace) } })
-  },
-  'v1/Node': (node) => {
-    const spec = partOf(node, 'spec')
-    const podCIDRs = withPrimary(textIn(spec, 'podCIDR'), textsOf(spec['podCIDRs']))
-    return { ...node, spec: withFields(spec, { podCIDR: podCIDRs[0], podCIDRs }) }
-  },
-  'v1/Pod': (pod) => {
-    const status = partOf(pod, 'status')
-    const listed = objectsOf(status['podIPs']).map((one) => textIn(one, 'ip'))
-    const podIPs = withPrimary(textIn(status, 'podIP'), listed).map((ip) => ({ ip }))
-    return { ...pod, status: withFields(status, { podIP: podIPs[0]?.ip, podIPs }) }
-  },
-  // `stringData` is write-only: it is merged into `data`.
-  'v1/Secret': ({ stringData, ...secret }) => {
-    if (!isObject(stringData)) return secret
-    const written = Object.entries(stringData).map(([key, value]) => {
-      return [key, Buffer.from(textOf(value)).toString('base64')] as const
-    })
-    const data = isObject(secret['data']) ? secret['data'] : {}
-    return { ...secret, data: { ...data, ...Object.fromEntries(written) } }
-  },
-}
-
-/** Reconciles a plural field with its older singular form, which wins if they differ. */
-function withPrimary(first: string, all: readonly string[]): readonly string[] {
-  return first === '' || first === all[0] ? all : [first]
-}
-
-/** A pod's QoS class, from the requests and limits of its containers. */
-function qosClass({ spec }: JsonObject): string {
-  const all = isObject(spec) ? [spec['containers'], spec['initContainers']] : []
-  const containers = all.flatMap((list) =>
-    Array.isArray(list) ? (list as readonly JsonValue[]) : [],
-  )
-  const needs = containers.filter(isObject).map(({ resources }) => {
-    const { limits, requests } = isObject(resources) ? resources : {}
-    return { limits: isObject(limits) ? limits : {}, requests: isObject(requests) ? requests : {} }
-  })
-  const isNothing = needs.every(({ limits, requests }) => {
-    return Object.keys(limits).length === 0 && Object.keys(requests).length === 0
-  })
-  if (isNothing) return 'BestEffort'
-  const isAll = needs.every(({ limits, requests }) =>
-    ['cpu', 'memory'].every((name) => {
-      return limits[name] !== undefined && limits[name] === (requests[name] ?? limits[name])
-    }),
-  )
-  return isAll ? 'Guaranteed' : 'Burstable'
 }

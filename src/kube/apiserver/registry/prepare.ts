@@ -1,11 +1,12 @@
-import { isDeepStrictEqual } from 'node:util'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { canonicalObject } from '../../api/canonical.ts'
 import { withDefaults } from '../../api/defaults.ts'
-import { partOf } from '../../api/json.ts'
+import { isSameJson, partOf } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { metadataOf, withMetadata } from '../../api/metadata.ts'
-import { onCreate, onUpdate, onWrite, type AdmissionInfo } from './prepare-for-create.ts'
+import type { User } from '../authn/user.ts'
+import { onCreate } from './prepare-for-create.ts'
+import { onStatusUpdate, onUpdate, onWrite } from './prepare-for-update.ts'
 
 /** The built-in kinds that have `metadata.generation`. */
 const WITH_GENERATION: ReadonlySet<string> = new Set([
@@ -42,15 +43,10 @@ const WITH_GENERATION: ReadonlySet<string> = new Set([
 ])
 
 /** The server-assigned data of a new object. */
-export interface CreateInfo extends AdmissionInfo {
+export interface CreateInfo {
   readonly uid: string
   /** RFC 3339, in seconds. */
   readonly time: string
-}
-
-/** Prepares a new object for storage. */
-export function prepareForCreate(kind: Kind, object: JsonObject, info: CreateInfo): JsonObject {
-  return finishCreate(kind, draftForCreate(kind, object, info), info)
 }
 
 /** The client's part of a new object: defaulted, with the fields that clients cannot set reset. */
@@ -73,15 +69,22 @@ export function draftForCreate(
   return complete(kind, isWhole ? named : without(named, 'status'))
 }
 
-/** Adds the server-set fields to a draft. No field manager owns them. */
-export function finishCreate(kind: Kind, draft: JsonObject, admission: AdmissionInfo): JsonObject {
-  const finish = onCreate[nameOf(kind)]
-  return finish === undefined ? draft : complete(kind, finish(draft, admission))
+/** Adds the server-set fields to what admission made of a draft. No field manager owns either. */
+export function finishCreate(
+  kind: Kind,
+  draft: JsonObject,
+  mutated: JsonObject,
+  user: User,
+): JsonObject {
+  const admitted = mutated === draft ? draft : withServerMetadata(mutated, draft)
+  const finished = onCreate[nameOf(kind)]?.(admitted, user) ?? admitted
+  return finished === draft ? draft : complete(kind, finished, draft)
 }
 
 /**
  * Prepares an update for storage. A write to the main resource keeps the status, and a write to
- * `status` keeps the spec. Server-owned metadata is always kept.
+ * `status` keeps the spec. Top-level fields that stay equal are shared with `live`, which lets the
+ * later stages skip them.
  */
 export function prepareForUpdate(
   kind: Kind,
@@ -89,8 +92,24 @@ export function prepareForUpdate(
   next: JsonObject,
   subresource: string,
 ): JsonObject {
-  const kept = metadataOf(live)
-  const named = withMetadata(next, {
+  const writable = writablePart(kind, live, withServerMetadata(next, live), subresource)
+  const part = complete(kind, writable, live)
+  const rules = subresource === 'status' ? onStatusUpdate : subresource === '' ? onUpdate : {}
+  const continued = rules[nameOf(kind)]?.(part, live) ?? part
+  const whole = { ...canonicalObject(kind.schema(), continued, { known: part }) }
+  for (const [name, value] of Object.entries(live)) {
+    if (name !== 'metadata' && isSameJson(whole[name], value)) whole[name] = value
+  }
+  const generation = Number(metadataOf(live)['generation'] ?? 0)
+  if (generation === 0 || subresource === 'status' || !raisesGeneration(kind, live, whole))
+    return whole
+  return withMetadata(whole, { generation: generation + 1 })
+}
+
+function withServerMetadata(object: JsonObject, from: JsonObject): JsonObject {
+  const kept = metadataOf(from)
+  if (metadataOf(object) === kept) return object
+  return withMetadata(object, {
     name: kept['name'],
     namespace: kept['namespace'],
     uid: kept['uid'],
@@ -101,14 +120,6 @@ export function prepareForUpdate(
     resourceVersion: kept['resourceVersion'],
     selfLink: undefined,
   })
-  const part = complete(kind, writablePart(kind, live, named, subresource))
-  const continues = subresource === '' ? onUpdate[nameOf(kind)] : undefined
-  const whole =
-    continues === undefined ? part : canonicalObject(kind.schema(), continues(part, live))
-  const generation = Number(kept['generation'] ?? 0)
-  if (generation === 0 || isDeepStrictEqual(desiredState(kind, live), desiredState(kind, whole)))
-    return whole
-  return withMetadata(whole, { generation: generation + 1 })
 }
 
 /** Takes from `next` what the subresource may change, and the rest from `live`. */
@@ -126,8 +137,7 @@ function writablePart(
     return { ...live, metadata: metadataOf(next), status }
   }
   if (subresource === 'finalize') return withPart(live, 'spec', next)
-  const isWhole = subresource === 'binding' || !hasStatus(kind)
-  return isWhole ? next : withPart(next, 'status', live)
+  return hasStatus(kind) ? withPart(next, 'status', live) : next
 }
 
 /**
@@ -145,16 +155,26 @@ function withPart(object: JsonObject, name: string, from: JsonObject): JsonObjec
   return value === undefined ? without(object, name) : { ...object, [name]: value }
 }
 
-/** The desired state, whose changes raise `generation`: the object without metadata and status. */
-function desiredState(kind: Kind, object: JsonObject): JsonObject {
-  const { metadata: _, ...rest } = object
-  return isCustom(kind) && !hasStatus(kind) ? rest : without(rest, 'status')
+/** Whether the desired state changed: anything but metadata and status. */
+function raisesGeneration(kind: Kind, live: JsonObject, next: JsonObject): boolean {
+  const isStatusDesired = isCustom(kind) && !hasStatus(kind)
+  const isChanged = Object.keys({ ...live, ...next }).some((name) => {
+    if (name === 'metadata' || (name === 'status' && !isStatusDesired)) return false
+    return live[name] !== next[name]
+  })
+  // A Deployment's annotations are copied to its ReplicaSets.
+  if (isChanged || nameOf(kind) !== 'apps/v1/Deployment') return isChanged
+  return !isSameJson(metadataOf(live)['annotations'], metadataOf(next)['annotations'])
 }
 
-function complete(kind: Kind, object: JsonObject): JsonObject {
+/** Defaults and canonicalizes an object, except for the parts that it shares with `base`. */
+function complete(kind: Kind, object: JsonObject, base?: JsonObject): JsonObject {
   const type = kind.schema()
+  // The schema of a stored custom resource may have changed since it was written.
+  const known = isCustom(kind) ? undefined : base
   const whole = onWrite[nameOf(kind)]?.(object) ?? object
-  return canonicalObject(type, withDefaults(type, canonicalObject(type, whole)))
+  const canonical = canonicalObject(type, whole, { known })
+  return canonicalObject(type, withDefaults(type, canonical, known), { known: canonical })
 }
 
 function nameOf({ apiVersion, kind }: Kind): string {

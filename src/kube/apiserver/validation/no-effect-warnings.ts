@@ -5,16 +5,8 @@ import { metadataOf } from '../../api/metadata.ts'
 
 /** Kinds that are stored and served, but that no Keelson component acts on yet. */
 const KINDS: Readonly<Record<string, readonly string[]>> = {
-  '': [
-    'LimitRange',
-    'PersistentVolume',
-    'PersistentVolumeClaim',
-    'ReplicationController',
-    'ResourceQuota',
-  ],
-  apps: ['DaemonSet', 'Deployment', 'ReplicaSet', 'StatefulSet'],
+  '': ['ResourceQuota'],
   autoscaling: ['HorizontalPodAutoscaler'],
-  batch: ['CronJob', 'Job'],
   'admissionregistration.k8s.io': [
     'MutatingAdmissionPolicy',
     'MutatingAdmissionPolicyBinding',
@@ -29,8 +21,8 @@ const KINDS: Readonly<Record<string, readonly string[]>> = {
   'node.k8s.io': ['RuntimeClass'],
   'rbac.authorization.k8s.io': ['ClusterRole', 'ClusterRoleBinding', 'Role', 'RoleBinding'],
   'resource.k8s.io': ['DeviceTaintRule', 'ResourceClaim', 'ResourceClaimTemplate'],
-  'scheduling.k8s.io': ['CompositePodGroup', 'PodGroup', 'PriorityClass', 'Workload'],
-  'storage.k8s.io': ['StorageClass', 'VolumeAttachment'],
+  'scheduling.k8s.io': ['CompositePodGroup', 'PodGroup', 'Workload'],
+  'storage.k8s.io': ['VolumeAttachment'],
   'storagemigration.k8s.io': ['StorageVersionMigration'],
 }
 
@@ -40,14 +32,14 @@ const FEATURES: Readonly<Record<string, (object: JsonObject) => readonly string[
     Object.keys(partOf(metadataOf(namespace), 'labels'))
       .filter((key) => /^pod-security\.kubernetes\.io\/(enforce|audit|warn)$/.test(key))
       .map((key) => `metadata.labels[${key}]`),
-  'v1/Pod': (pod) =>
-    ['priorityClassName', 'runtimeClassName']
-      .filter((name) => name in partOf(pod, 'spec'))
-      .map((name) => `spec.${name}`),
+  'v1/Pod': (pod) => ('runtimeClassName' in partOf(pod, 'spec') ? ['spec.runtimeClassName'] : []),
   'v1/Secret': ({ type }) =>
     type === 'kubernetes.io/service-account-token' ? [`type ${type}`] : [],
   'v1/Service': (service) =>
     partOf(service, 'spec')['type'] === 'LoadBalancer' ? ['spec.type LoadBalancer'] : [],
+  // Claims are bound to existing volumes of a class, but no volume is provisioned.
+  'storage.k8s.io/v1/StorageClass': ({ provisioner }) =>
+    provisioner === 'kubernetes.io/no-provisioner' ? [] : ['provisioner'],
 }
 
 /** Warns when an object first uses an unimplemented feature, so that users do not rely on it. */

@@ -12,16 +12,23 @@ const VALIDATED_SEPARATELY = new Set(['metadata', 'status'])
 
 /**
  * Validates an object at the path `at`, recursively. Rules belong to types, so a PodSpec is checked
- * the same way wherever it is embedded.
+ * the same way wherever it is embedded. Fields that it shares with `accepted` are skipped.
  */
-export function typeProblems(type: TypeSchema, given: JsonObject, at = ''): readonly Problem[] {
+export function typeProblems(
+  type: TypeSchema,
+  given: JsonObject,
+  at = '',
+  accepted?: JsonObject,
+): readonly Problem[] {
   const name = rulesOf(type)
   const object = name === 'apps.StatefulSetSpec' ? withEffectiveTemplate(given) : given
   const found: Problem[] = []
   for (const field of type.byName.values()) {
     if (type.isKind && VALIDATED_SEPARATELY.has(field.name)) continue
+    const value = object[field.name]
+    if (value !== undefined && value === accepted?.[field.name]) continue
     const place = at === '' ? field.name : `${at}.${field.name}`
-    found.push(...fieldProblems(`${name}.${field.name}`, field, object[field.name], place))
+    found.push(...fieldProblems(`${name}.${field.name}`, field, value, place))
   }
   return [...found, ...(typeRules[name]?.(object, at) ?? [])]
 }

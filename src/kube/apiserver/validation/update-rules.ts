@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
-import { isObject, partOf } from '../../api/json.ts'
+import { isObject, partOf, withFields } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { nodeUpdateProblems } from './kinds/nodes.ts'
 import { podUpdateProblems } from './kinds/pod-updates.ts'
@@ -33,7 +33,6 @@ const IMMUTABLE: Readonly<Record<string, readonly string[]>> = {
   ],
   'batch/Job': [
     'spec.selector',
-    'spec.template',
     'spec.completionMode',
     'spec.podFailurePolicy',
     'spec.backoffLimitPerIndex',
@@ -65,7 +64,7 @@ const RULES: Readonly<Record<string, UpdateRule>> = {
   '/PersistentVolumeClaim': claimUpdateProblems,
   '/Pod': podUpdateProblems,
   '/Service': serviceUpdateProblems,
-  'batch/Job': completionsProblems,
+  'batch/Job': (job, live) => [...templateProblems(job, live), ...completionsProblems(job, live)],
   'scheduling.k8s.io/PriorityClass': (object, live) =>
     object['value'] === live['value']
       ? []
@@ -99,6 +98,24 @@ function immutableDataProblems(object: JsonObject, live: JsonObject): readonly P
   return ['immutable', 'data', 'binaryData']
     .filter((name) => !isDeepStrictEqual(object[name], live[name]))
     .map((name) => forbidden(name, 'field is immutable when `immutable` is set'))
+}
+
+/** A Job's template is immutable, except for its placement while the Job has never been resumed. */
+function templateProblems(job: JsonObject, live: JsonObject): readonly Problem[] {
+  const isQueued = valueAt(live, 'spec.suspend') === true && !valueAt(live, 'status.startTime')
+  const templateOf = (one: JsonObject): JsonObject => partOf(partOf(one, 'spec'), 'template')
+  const fixed = (one: JsonObject): JsonObject => {
+    if (!isQueued) return templateOf(one)
+    const spec = partOf(templateOf(one), 'spec')
+    return withFields(spec, {
+      affinity: withFields(partOf(spec, 'affinity'), { nodeAffinity: undefined }),
+      nodeSelector: undefined,
+      tolerations: undefined,
+      schedulingGates: undefined,
+    })
+  }
+  if (isDeepStrictEqual(fixed(job), fixed(live))) return []
+  return [invalidValue('spec.template', templateOf(job), 'field is immutable')]
 }
 
 /** `completions` may change only in an indexed Job, and only to equal `parallelism`. */

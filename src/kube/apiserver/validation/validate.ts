@@ -12,18 +12,33 @@ import { typeProblems } from './type-problems.ts'
 
 const STANDARD_FINALIZERS = new Set(['foregroundDeletion', 'kubernetes', 'orphan'])
 
-/** Validates an object and, for an update, its change from `live`. */
+/** Pod subresources that may change otherwise immutable fields. */
+const POD_SUBRESOURCES = new Set(['ephemeralcontainers', 'resize'])
+
+/**
+ * Validates an object and, for an update, its change from `live`. A spec that is shared with `live`
+ * is not validated again, so an object that a newer rule refuses can still be finalized.
+ */
 export function validate(
   kind: Kind,
   object: JsonObject,
   live: JsonObject | undefined,
+  subresource = '',
 ): readonly Problem[] {
-  return [
+  const isSpecKept = live?.['spec'] !== undefined && live['spec'] === object['spec']
+  // A Binding sets only the node name, and was validated itself.
+  const isSpecValid = subresource === 'binding' || (isSpecKept && subresource === 'status')
+  const problems = [
     ...metadataProblems(kind, object),
-    ...typeProblems(kind.schema(), object),
+    ...(isSpecValid ? [] : typeProblems(kind.schema(), object, '', live)),
     ...statusProblems(kind, object, live),
-    ...(live === undefined ? [] : updateProblems(kind, object, live)),
-    ...(live === undefined ? [] : lateFinalizerProblems(object, live)),
+  ]
+  if (live === undefined) return problems
+  const isFree = isSpecValid || POD_SUBRESOURCES.has(subresource)
+  return [
+    ...problems,
+    ...(isFree ? [] : updateProblems(kind, object, live)),
+    ...lateFinalizerProblems(object, live),
   ]
 }
 

@@ -132,10 +132,20 @@ export function timeZoneProblem(name: string): string | undefined {
   if (name.toLowerCase() === 'local') {
     return 'timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones'
   }
+  return isIanaZone(name) ? undefined : `unknown time zone ${name}`
+}
+
+/** The only IANA names of three letters. `Intl` also knows Java's abbreviations, such as `PST`. */
+const SHORT_ZONES = new Set('CET EET EST GMT HST MET MST PRC ROC ROK UCT UTC WET'.split(' '))
+
+/** Stricter than `Intl`, which ignores case and takes offsets and names that only ICU has. */
+function isIanaZone(name: string): boolean {
+  if (!/^[A-Z][\w+-]*(\/[A-Z][\w+-]*)*$/.test(name) || name.startsWith('SystemV/')) return false
+  if (name.length === 3) return SHORT_ZONES.has(name)
   try {
-    Intl.DateTimeFormat('en', { timeZone: name })
-    return undefined
+    const known = Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions().timeZone
+    return known === name || known.toLowerCase() !== name.toLowerCase()
   } catch {
-    return `unknown time zone ${name}`
+    return false
   }
 }

@@ -1,34 +1,58 @@
-import type { JsonObject } from '../../../proto/index.ts'
+import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+import { canonicalObject } from '../../api/canonical.ts'
 import { metadataOf, nameOf, uidOf, withMetadata } from '../../api/metadata.ts'
 import { subdomainProblem } from '../validation/names.ts'
 import { invalidValue, required, unsupported, type Problem } from '../validation/problem.ts'
 import { objectsOf, partOf, textIn, textOf } from '../../api/json.ts'
-import { ApiError } from '../api-error.ts'
+import { ApiError, invalid, notFound } from '../api-error.ts'
+import { withPodCondition } from '../registry/pod-conditions.ts'
+import { admitAction } from '../write/admit.ts'
+import type { WriteContext, WriteTarget } from '../write/target.ts'
+import { write } from '../write/write.ts'
 
-/** Assigns a pod to the node of a Binding. Throws `ApiError` if the pod cannot be bound. */
-export function bound(pod: JsonObject, binding: JsonObject, time: string): JsonObject {
+/**
+ * Assigns a pod to the node of a Binding. The pod keeps its generation and its `managedFields`, as
+ * in Kubernetes. Rejects with `ApiError`.
+ */
+export async function bindPod(
+  context: WriteContext,
+  target: WriteTarget,
+  posted: JsonObject,
+): Promise<void> {
+  const { kind, name, writer } = target
+  const binding = await admitAction(context, target, posted, (object) => {
+    const problems = bindingProblems(object)
+    if (problems.length > 0) throw invalid({ group: '', kind: 'Binding' }, name, problems)
+  })
+  const propose = (pod: JsonObject | undefined): JsonObject => {
+    if (pod === undefined) throw notFound(kind, name)
+    return canonicalObject(kind.schema(), bound(pod, binding, writer.time), { known: pod })
+  }
+  await write(context, { ...target, plugins: [] }, { startsFrom: 'cache', propose })
+}
+
+function bound(pod: JsonObject, binding: JsonObject, time: string): JsonObject {
   const why = obstacle(pod, binding)
   const name = nameOf(pod)
   if (why !== undefined) {
     const message = `Operation cannot be fulfilled on pods/binding "${name}": ${why}`
     throw new ApiError('Conflict', message, { name, kind: 'pods/binding' })
   }
-  const status = partOf(pod, 'status')
-  const others = objectsOf(status['conditions']).filter(({ type }) => type !== 'PodScheduled')
-  const scheduled = { type: 'PodScheduled', status: 'True', lastProbeTime: null }
-  const { nominatedNodeName: _, ...kept } = status
+  const { nominatedNodeName: _, ...status } = partOf(pod, 'status')
   const own = metadataOf(pod)
   const given = metadataOf(binding)
-  const merged = (name: string): JsonObject => ({ ...partOf(own, name), ...partOf(given, name) })
-  return {
+  const merged = (field: string): JsonValue | undefined =>
+    field in given ? { ...partOf(own, field), ...partOf(given, field) } : own[field]
+  const assigned = {
     ...withMetadata(pod, { labels: merged('labels'), annotations: merged('annotations') }),
     spec: { ...partOf(pod, 'spec'), nodeName: textIn(partOf(binding, 'target'), 'name') },
-    status: { ...kept, conditions: [...others, { ...scheduled, lastTransitionTime: time }] },
+    status,
   }
+  return withPodCondition(assigned, { type: 'PodScheduled', status: 'True' }, time)
 }
 
 /** Validates a Binding by itself, without its pod. */
-export function bindingProblems(binding: JsonObject): readonly Problem[] {
+function bindingProblems(binding: JsonObject): readonly Problem[] {
   const { kind = 'Node', name = '' } = partOf(binding, 'target')
   const why = name === '' ? undefined : subdomainProblem(textOf(name))
   return [
@@ -45,6 +69,11 @@ function obstacle(pod: JsonObject, binding: JsonObject): string | undefined {
   const node = textIn(spec, 'nodeName')
   if (uid !== '' && uid !== uidOf(pod)) {
     return `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${uidOf(pod)}`
+  }
+  const version = textIn(metadataOf(binding), 'resourceVersion')
+  const current = textIn(metadataOf(pod), 'resourceVersion')
+  if (version !== '' && version !== current) {
+    return `Precondition failed: ResourceVersion in precondition: ${version}, ResourceVersion in object meta: ${current}`
   }
   if (metadataOf(pod)['deletionTimestamp'] !== undefined) {
     return `pod ${name} is being deleted, cannot be assigned to a host`

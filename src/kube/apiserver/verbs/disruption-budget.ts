@@ -1,27 +1,28 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { labelsMatch } from '../../api/label-selector.ts'
 import { metadataOf, nameOf } from '../../api/metadata.ts'
-import { partOf, textIn, textOf } from '../../api/json.ts'
-import { builtInKinds, type Kind } from '../../api/kinds.ts'
+import { objectsOf, partOf, textIn, textOf } from '../../api/json.ts'
 import { ApiError } from '../api-error.ts'
 import { isTrue } from '../tables/cells.ts'
-import { timeIn, type ApiContext } from '../context.ts'
-import { changeObject, type WriteTarget } from './write-object.ts'
+import { modification } from '../write/changes.ts'
+import { serverTarget } from '../write/server-target.ts'
+import type { WriteContext } from '../write/target.ts'
+import { write } from '../write/write.ts'
 
 const RETRY_SECONDS = 10
+/** The most evictions that may wait for the disruption controller to see them. */
+const DISRUPTED_MAX = 2000
 /** Pods in these phases can be evicted regardless of any budget. */
 const IDLE = new Set(['Succeeded', 'Failed', 'Pending'])
-
-let kind: Kind | undefined
 
 /**
  * Charges an eviction to the pod's PodDisruptionBudget. Returns false if no budget is charged.
  * Throws `ApiError` if the budget forbids the eviction.
  */
 export async function spendBudget(
-  context: ApiContext,
+  context: WriteContext,
   pod: JsonObject,
-  { writer, isDryRun }: Pick<WriteTarget, 'writer' | 'isDryRun'>,
+  isDryRun: boolean,
 ): Promise<boolean> {
   const isTerminating = metadataOf(pod)['deletionTimestamp'] !== undefined
   if (isTerminating || IDLE.has(textIn(partOf(pod, 'status'), 'phase'))) return false
@@ -34,18 +35,14 @@ export async function spendBudget(
     throw new ApiError('InternalError', `This pod has more than one PodDisruptionBudget, ${why}`)
   }
   if (isSpare(pod, found.budget)) return false
-  kind ??= builtInKinds().find((one) => one.kind === 'PodDisruptionBudget')
-  if (kind === undefined) throw new Error('PodDisruptionBudget is not a built-in kind')
-  const name = nameOf(found.budget)
-  const target = { kind, storedAs: kind, path: found.path, name, subresource: 'status' }
-  const time = timeIn(context, 0)
-  const next = (budget: JsonObject): JsonObject => spent(budget, nameOf(pod), time)
-  await changeObject(context.main.store, { ...target, writer, isDryRun }, undefined, next)
+  const target = serverTarget(found.path, found.budget, 'status', context.clock, isDryRun)
+  const spend = modification(target, (budget) => spent(budget, nameOf(pod), target.writer.time))
+  await write({ ...context, ...context.main }, target, spend)
   return true
 }
 
 function budgetsOf(
-  { main }: ApiContext,
+  { main }: WriteContext,
   pod: JsonObject,
 ): readonly { readonly path: string; readonly budget: JsonObject }[] {
   const { labels, namespace } = metadataOf(pod)
@@ -84,8 +81,30 @@ function spent(budget: JsonObject, pod: string, time: string): JsonObject {
     const needs = `needs ${textOf(desiredHealthy)} healthy pods and has ${textOf(currentHealthy)} currently`
     throw refused(`The disruption budget ${name} ${needs}`, 0)
   }
-  const disruptedPods = { ...partOf(status, 'disruptedPods'), [pod]: time }
-  return { ...budget, status: { ...status, disruptionsAllowed: allowed - 1, disruptedPods } }
+  const pending = partOf(status, 'disruptedPods')
+  if (Object.keys(pending).length > DISRUPTED_MAX) {
+    const why = 'DisruptedPods map too big - too many evictions not confirmed by PDB controller'
+    const details = { name, group: 'policy', kind: 'poddisruptionbudget' }
+    const message = `poddisruptionbudget.policy "${name}" is forbidden: ${why}`
+    throw new ApiError('Forbidden', message, details)
+  }
+  const left = { ...status, disruptionsAllowed: allowed - 1 }
+  const disruptedPods = { ...pending, [pod]: time }
+  return { ...budget, status: { ...(allowed === 1 ? exhausted(left, time) : left), disruptedPods } }
+}
+
+/** Sets the condition of a budget that allows no further disruption. */
+function exhausted(status: JsonObject, time: string): JsonObject {
+  const type = 'DisruptionAllowed'
+  const others = objectsOf(status['conditions']).filter((one) => one['type'] !== type)
+  const condition = {
+    type,
+    status: 'False',
+    observedGeneration: status['observedGeneration'] ?? 0,
+    lastTransitionTime: time,
+    reason: 'InsufficientPods',
+  }
+  return { ...status, conditions: [...others, condition] }
 }
 
 function refused(why: string, retryAfterSeconds: number): ApiError {

@@ -1,27 +1,24 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { onlyMasters } from '../authz/authorize.ts'
-import { nameOf, uidOf } from '../../api/metadata.ts'
+import { nameOf } from '../../api/metadata.ts'
 import { partOf } from '../../api/json.ts'
 import { metaAnswer } from '../http/response.ts'
-import { ApiError, invalid, notFound } from '../api-error.ts'
-import { bindingProblems, bound } from './bind-pod.ts'
+import { ApiError, notFound } from '../api-error.ts'
+import { bindPod } from './bind-pod.ts'
 import { pathOf, type Call } from '../http/request.ts'
-import { deleteObject } from './delete-object.ts'
 import { readDeleteOptions } from './delete-verbs.ts'
-import { spendBudget } from './disruption-budget.ts'
+import { evictPod } from './evict-pod.ts'
 import { requestObject, inNamespace } from './request-object.ts'
 import { callKubelet } from './node-calls.ts'
 import { reviews } from './reviews.ts'
 import { requestToken } from './token-request.ts'
 import {
   withoutWarnings,
-  timeIn,
   writeTarget,
   objectResponse,
   type Outcome,
   type ApiContext,
 } from '../context.ts'
-import { changeObject } from './write-object.ts'
 
 type Action = (context: ApiContext, call: Call) => Promise<Outcome>
 
@@ -40,7 +37,16 @@ const ACTIONS: Readonly<Record<string, Action>> = { binding: bind, eviction: evi
 export async function act(context: ApiContext, call: Call): Promise<Outcome> {
   const known = ACTIONS[call.target.subresource]
   if (known !== undefined) return known(context, call)
-  return withoutWarnings(await callKubelet(context, call, await existing(context, call)))
+  const plain = call.target.subresource === 'proxy' ? withoutPort(call) : call
+  return withoutWarnings(await callKubelet(context, plain, await existing(context, plain)))
+}
+
+/** The name in a proxy path has the form `[SCHEME:]NAME[:PORT]`. Throws `ApiError`. */
+function withoutPort(call: Call): Call {
+  const { target, kind } = call
+  const [, name] = /^(?:(?:https?)?:(?=.*:))?([^:]+)(?::[^:]*)?$/.exec(target.name) ?? []
+  if (name !== undefined) return { ...call, target: { ...target, name } }
+  throw new ApiError('BadRequest', `invalid ${kind.singular} request "${target.name}"`)
 }
 
 async function bind(context: ApiContext, asked: Call): Promise<Outcome> {
@@ -50,25 +56,16 @@ async function bind(context: ApiContext, asked: Call): Promise<Outcome> {
   if (name === '') throw new ApiError('BadRequest', 'Name parameter required.')
   const call = { ...asked, target: { ...asked.target, name } }
   checkName(call, binding)
-  const problems = bindingProblems(binding)
-  if (problems.length > 0) throw invalid({ group: '', kind: 'Binding' }, name, problems)
-  const time = timeIn(context, 0)
-  const next = (pod: JsonObject): JsonObject => bound(pod, binding, time)
-  await changeObject(context.store, writeTarget(context, call), undefined, next)
+  await bindPod(context, writeTarget(context, call), binding)
   return withoutWarnings(metaAnswer(201, DONE, call.form))
 }
 
 async function evict(context: ApiContext, call: Call): Promise<Outcome> {
   const { object } = await requestObject(call)
   checkName(call, object)
-  const options = readDeleteOptions(context, call, partOf(object, 'deleteOptions'))
+  const options = readDeleteOptions(call, partOf(object, 'deleteOptions'))
   const target = { ...writeTarget(context, call), isDryRun: options.isDryRun }
-  let counted = ''
-  const admit = async (pod: JsonObject): Promise<void> => {
-    // On a retry the pod may have become subject to a budget, or been replaced under the same name.
-    if (counted !== uidOf(pod) && (await spendBudget(context, pod, target))) counted = uidOf(pod)
-  }
-  await deleteObject(context.store, target, options, admit)
+  await evictPod(context, target, object, options)
   return withoutWarnings(metaAnswer(201, DONE, call.form))
 }
 

@@ -1,6 +1,4 @@
 import type { JsonObject } from '../../../proto/index.ts'
-import { admitCreate } from '../admission/lifecycle.ts'
-import { admitServiceAccount } from '../admission/service-account.ts'
 import { metadataOf, nameOf, withMetadata } from '../../api/metadata.ts'
 import { viewOf } from '../registry/subresources.ts'
 import { warningsOf } from '../validation/warnings.ts'
@@ -16,23 +14,21 @@ import { listResponse } from './list-response.ts'
 import { readVersion, waitFor } from './list-objects.ts'
 import { readPatch, readPatchType } from './patch-object.ts'
 import { checkFields, readObject } from './read-object.ts'
-import { replaceObject } from './replace-object.ts'
 import {
   withoutWarnings,
-  newIdentity,
   listConverted,
   writeTarget,
   objectResponse,
   type Outcome,
   type ApiContext,
 } from '../context.ts'
-import {
-  applyObject,
-  changeObject,
-  createObject,
-  type Admitted,
-  type Written,
-} from './write-object.ts'
+import { application, creation, modification } from '../write/changes.ts'
+import { replacement } from '../write/replacement.ts'
+import type { Written } from '../write/target.ts'
+import { write } from '../write/write.ts'
+
+/** How many generated names a create tries before it reports that the name is taken. */
+const NAMES_MAX = 8
 
 /** The `get` verb. */
 export async function get(context: ApiContext, call: Call): Promise<Outcome> {
@@ -66,19 +62,26 @@ export async function list(context: ApiContext, call: Call): Promise<Outcome> {
 export async function create(context: ApiContext, call: Call): Promise<Outcome> {
   const { kind } = call
   const { object, warnings } = await requestObject(call)
-  const { generateName } = metadataOf(object)
-  const given = nameOf(object)
-  const isNamed = given !== '' || typeof generateName !== 'string'
-  const name = isNamed ? given : generatedName(context.random, generateName)
-  const named = inNamespace(call, withMetadata(object, { name }))
-  const written = await createObject(
-    context.store,
-    { ...writeTarget(context, call), name, path: pathOf(call, name) },
-    named,
-    admission(context, call),
-  )
+  const written = await createNamed(context, call, inNamespace(call, object))
   const answer = objectAnswer(201, kind, written.object, call.form, context.clock.wallTime())
   return withWarnings(call, answer, written, warnings)
+}
+
+async function createNamed(context: ApiContext, call: Call, object: JsonObject): Promise<Written> {
+  const { random } = context
+  const { generateName } = metadataOf(object)
+  const isNameGenerated = nameOf(object) === '' && typeof generateName === 'string'
+  for (let attempt = 1; ; attempt++) {
+    const name = isNameGenerated ? generatedName(random, generateName) : nameOf(object)
+    const path = pathOf(call, name)
+    const target = { ...writeTarget(context, call), name, path, isNameGenerated }
+    try {
+      return await write(context, target, creation(target, withMetadata(object, { name }), random))
+    } catch (error) {
+      const isTaken = error instanceof ApiError && error.code === 'AlreadyExists'
+      if (!isTaken || !isNameGenerated || attempt === NAMES_MAX) throw error
+    }
+  }
 }
 
 /** Adds the warnings about the written object to those from decoding the request. */
@@ -92,22 +95,6 @@ function withWarnings(
   return { answer, warnings: [...warnings, ...own, ...precisionWarnings(object)] }
 }
 
-/**
- * Builds the admission step of a create. Its first call checks the namespace and CRD in the cache,
- * and retries read them from the store. Rejects with `ApiError`.
- */
-function admission(context: ApiContext, call: Call): (object: JsonObject) => Promise<Admitted> {
-  let isOutdated = false
-  return async (object) => {
-    const admitting = await admitCreate(context.main, call, isOutdated)
-    const account = await admitServiceAccount(context.main, call, object)
-    isOutdated = true
-    // A transaction cannot compare keys in another store.
-    const within = context.client === context.main.client ? admitting : []
-    return { ...newIdentity(context), within, account, user: call.user }
-  }
-}
-
 /** The `update` verb. */
 export async function update(context: ApiContext, call: Call): Promise<Outcome> {
   const { object, warnings } = await requestObject(call)
@@ -115,10 +102,11 @@ export async function update(context: ApiContext, call: Call): Promise<Outcome> 
   const target = writeTarget(context, call)
   const whole = inNamespace(call, object)
   const view = viewOf(call.kind, call.target.subresource)
-  const written =
+  const change =
     view === undefined
-      ? await replaceObject(context.store, target, whole, admission(context, call))
-      : await changeObject(context.store, target, undefined, (live) => view.write(live, whole))
+      ? replacement(target, whole, context.random)
+      : modification(target, (live) => view.write(live, whole))
+  const written = await write(context, target, change)
   const answer = objectResponse(context, call, written.object, written.before === undefined)
   return withWarnings(call, answer, written, warnings)
 }
@@ -129,7 +117,7 @@ export async function patch(context: ApiContext, call: Call): Promise<Outcome> {
   const type = readPatchType(kind, request.headers['content-type'])
   const body = await call.body()
   const target = writeTarget(context, call)
-  if (type !== 'apply') return change(context, call, readPatch(kind, type, body))
+  if (type !== 'apply') return applyPatch(context, call, readPatch(kind, type, body))
   if (query.get('fieldManager') === null) {
     throw new ApiError('BadRequest', 'fieldManager is required for apply patch')
   }
@@ -141,7 +129,7 @@ export async function patch(context: ApiContext, call: Call): Promise<Outcome> {
   checkName(call, nameOf(object) || call.target.name)
   const stated = ofWhole(call, object)
   const config = inNamespace(call, withMetadata(stated, { name: call.target.name }))
-  const written = await applyObject(context.store, target, config, force, admission(context, call))
+  const written = await write(context, target, application(target, config, force, context.random))
   const answer = objectResponse(context, call, written.object, written.before === undefined)
   return withWarnings(call, answer, written, warnings)
 }
@@ -155,7 +143,7 @@ function ofWhole({ kind, target }: Call, config: JsonObject): JsonObject {
 }
 
 /** Patches an object, or the view of it that the subresource presents. */
-async function change(
+async function applyPatch(
   context: ApiContext,
   call: Call,
   patch: (live: JsonObject) => JsonObject,
@@ -171,6 +159,7 @@ async function change(
   }
   const next = (live: JsonObject): JsonObject =>
     view === undefined ? changed(live) : view.write(live, changed(view.read(live)))
-  const written = await changeObject(context.store, writeTarget(context, call), undefined, next)
+  const target = writeTarget(context, call)
+  const written = await write(context, target, modification(target, next))
   return withWarnings(call, objectResponse(context, call, written.object, false), written, warnings)
 }

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util'
 import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
 import { canonicalObject } from '../../../api/canonical.ts'
 import type { TypeSchema } from '../../../api/schema.ts'
@@ -8,7 +7,7 @@ import { difference, intersection, isEmptyTree, NO_FIELDS, sameTree, union } fro
 import { managersToJson, ownable, readManagers, statedManagers, type Manager } from './managers.ts'
 import { mergeValues, removeFields } from './merge-values.ts'
 import { rootTopology } from './topology.ts'
-import { isObject } from '../../../api/json.ts'
+import { isObject, isSameJson } from '../../../api/json.ts'
 
 /** The field manager of a write. */
 export interface FieldManager {
@@ -140,7 +139,8 @@ function withManagers(object: JsonObject, managers: readonly Manager[]): JsonObj
 
 /** Whether two objects are equal, ignoring the timestamps in `managedFields`. */
 export function equalIgnoringTimestamps(a: JsonObject, b: JsonObject): boolean {
-  return isDeepStrictEqual(timeless(a), timeless(b))
+  if (!isSameJson(withoutManagers(a), withoutManagers(b))) return false
+  return isSameJson(a, b) || isSameJson(timeless(a), timeless(b))
 }
 
 function timeless(object: JsonObject): JsonObject {

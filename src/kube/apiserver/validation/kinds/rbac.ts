@@ -1,5 +1,7 @@
 import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
-import { objectsOf, partOf, textIn } from '../../../api/json.ts'
+import { objectsOf, partOf, textIn, textOf } from '../../../api/json.ts'
+import { nameOf } from '../../../api/metadata.ts'
+import { SYSTEM_PRIORITY_CLASSES } from '../../../api/system-priority-classes.ts'
 import {
   forbidden,
   invalidValue,
@@ -59,9 +61,14 @@ function clusterBindingProblems({ subjects }: JsonObject): readonly Problem[] {
 
 function priorityProblems(priority: JsonObject): readonly Problem[] {
   const name = textIn(partOf(priority, 'metadata'), 'name')
-  // The two built-in priority classes.
-  if (/^system-(cluster|node)-critical$/.test(name)) return []
+  const system = SYSTEM_PRIORITY_CLASSES.find((one) => nameOf(one) === name)
   const reserved = "priority class names with 'system-' prefix are reserved for system use only"
+  if (system !== undefined) {
+    const wrong = ['value', 'globalDefault'].find((field) => priority[field] !== system[field])
+    if (wrong === undefined) return []
+    const error = `${wrong} of ${name} PriorityClass must be ${textOf(system[wrong] ?? false)}`
+    return [forbidden('metadata.name', `${reserved}. error: ${error}`)]
+  }
   const why = `maximum allowed value of a user defined priority is ${PRIORITY_MAX}`
   return [
     ...(name.startsWith('system-') ? [forbidden('metadata.name', reserved)] : []),

@@ -48,15 +48,44 @@ function renamed(affinity: JsonValue): JsonValue {
   }) as JsonValue
 }
 
-/** Validates a claim update: `volumeName` may be set once, and a bound claim may be resized. */
+const CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class'
+
+/**
+ * Validates a claim update: `volumeName` and `storageClassName` may be set once, and a bound claim
+ * may be resized.
+ */
 export function claimUpdateProblems(claim: JsonObject, live: JsonObject): readonly Problem[] {
+  const before = partOf(live, 'spec')
+  const annotated = classAnnotationOf(live)
+  const { storageClassName: name } = partOf(claim, 'spec')
+  // A class that the older annotation names may only move into the field.
+  const isClassSet =
+    !('storageClassName' in before) && name !== undefined && (annotated ?? name) === name
+  const annotation = classAnnotationOf(claim)
+  const isAnnotationKept = annotation === annotated || (isClassSet && (annotation ?? name) === name)
+  const field = `metadata.annotations.${CLASS_ANNOTATION}`
+  return [
+    ...claimSpecProblems(claim, live, isClassSet),
+    ...(isAnnotationKept ? [] : [invalidValue(field, annotation ?? '', 'field is immutable')]),
+  ]
+}
+
+function classAnnotationOf(claim: JsonObject): JsonValue | undefined {
+  return partOf(partOf(claim, 'metadata'), 'annotations')[CLASS_ANNOTATION]
+}
+
+function claimSpecProblems(
+  claim: JsonObject,
+  live: JsonObject,
+  isClassSet: boolean,
+): readonly Problem[] {
   const isBound = partOf(live, 'status')['phase'] === 'Bound'
-  const fixed = (object: JsonObject): JsonObject => {
-    const { volumeName, resources, volumeAttributesClassName, ...spec } = partOf(object, 'spec')
-    const named = textOf(partOf(live, 'spec')['volumeName']) === '' ? '' : (volumeName ?? '')
-    const free = isBound ? {} : { resources, volumeAttributesClassName }
-    return { ...spec, ...free, volumeName: named } as JsonObject
-  }
+  const fixed = (object: JsonObject): JsonObject =>
+    withFields(partOf(object, 'spec'), {
+      ...('volumeName' in partOf(live, 'spec') ? {} : { volumeName: undefined }),
+      ...(isClassSet ? { storageClassName: undefined } : {}),
+      ...(isBound ? { resources: undefined, volumeAttributesClassName: undefined } : {}),
+    })
   if (isDeepStrictEqual(fixed(claim), fixed(live))) return []
   const why =
     'spec is immutable after creation except resources.requests and ' +

@@ -1,0 +1,67 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import { metadataOf } from '../../api/metadata.ts'
+import type { ObjectStorage } from '../storage/object-storage.ts'
+import type { StoredObject } from '../storage/stored-object.ts'
+import type { Lifecycle, Lookup } from './plugin.ts'
+
+/** Every pod create reads the same few objects, so each version is parsed once. */
+const parsed = new WeakMap<StoredObject, JsonObject>()
+/** Kept apart from `parsed`, because CRDs are too large to keep. */
+const lifecycles = new WeakMap<StoredObject, Lifecycle>()
+
+/** The lookups of one attempt to write. */
+export class CacheLookup implements Lookup {
+  /** The objects that must be unchanged when the write commits. */
+  readonly guarded: StoredObject[] = []
+  readonly #storage: ObjectStorage
+  readonly #isRetry: boolean
+
+  /** A retry reads guarded objects from the store: a stale one may have failed the last attempt. */
+  constructor(storage: ObjectStorage, isRetry: boolean) {
+    this.#storage = storage
+    this.#isRetry = isRetry
+  }
+
+  async get(path: string): Promise<JsonObject | undefined> {
+    const stored = this.#cached(path) ?? (await this.#storage.store.read(path))
+    return stored === undefined ? undefined : objectOf(stored)
+  }
+
+  list(prefix: string): readonly JsonObject[] {
+    const found: JsonObject[] = []
+    this.#storage.registry.index.visit({ prefix }, ({ stored }) => {
+      found.push(objectOf(stored))
+      return true
+    })
+    return found
+  }
+
+  async guard(path: string): Promise<Lifecycle> {
+    const cached = this.#isRetry ? undefined : this.#cached(path)
+    // The commit checks only an active object, so a refusal must come from the store.
+    const isActive = cached !== undefined && lifecycleOf(cached) === 'active'
+    const stored = isActive ? cached : await this.#storage.store.read(path)
+    if (stored === undefined) return 'missing'
+    this.guarded.push(stored)
+    return lifecycleOf(stored)
+  }
+
+  #cached(path: string): StoredObject | undefined {
+    return this.#storage.registry.index.get(path)?.stored
+  }
+}
+
+function objectOf(stored: StoredObject): JsonObject {
+  const object = parsed.get(stored) ?? stored.read()
+  parsed.set(stored, object)
+  return object
+}
+
+function lifecycleOf(stored: StoredObject): Lifecycle {
+  const known = lifecycles.get(stored)
+  if (known !== undefined) return known
+  const isActive = metadataOf(stored.read())['deletionTimestamp'] === undefined
+  const lifecycle = isActive ? 'active' : 'terminating'
+  lifecycles.set(stored, lifecycle)
+  return lifecycle
+}

@@ -1,0 +1,75 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import { textIn } from '../../api/json.ts'
+import type { Kind } from '../../api/kinds.ts'
+import { metadataOf } from '../../api/metadata.ts'
+import { forbidden, type ApiError } from '../api-error.ts'
+import type { User } from '../authn/user.ts'
+
+/** What a write does, in the words of an AdmissionReview. */
+export type Operation = 'CREATE' | 'UPDATE' | 'DELETE'
+
+/** A write, as admission plugins see it. */
+export interface Attributes {
+  readonly operation: Operation
+  /** The resource in the URL. The objects of a subresource may have another kind. */
+  readonly kind: Kind
+  readonly subresource: string
+  readonly namespace: string
+  /** Empty in `mutate` if the name comes from `generateName`. */
+  readonly name: string
+  /** Empty for a delete. */
+  readonly object: JsonObject
+  /** Undefined for a create. */
+  readonly oldObject: JsonObject | undefined
+  readonly user: User
+  readonly isDryRun: boolean
+}
+
+/** The state of an object that contains others: a namespace or a CRD. */
+export type Lifecycle = 'missing' | 'active' | 'terminating'
+
+/** Reads other objects by storage path, such as `serviceaccounts/default/builder`. */
+export interface Lookup {
+  /** Reads the cache, and the store only on a miss. */
+  get(path: string): Promise<JsonObject | undefined>
+  /** The cached objects below a prefix. */
+  list(prefix: string): readonly JsonObject[]
+  /** Reports an object's state. If that is active, the write commits only while it is unchanged. */
+  guard(path: string): Promise<Lifecycle>
+}
+
+/**
+ * One step of the admission chain. Both methods refuse a write by rejecting with `ApiError`, and
+ * are called again if the write loses its compare-and-swap.
+ */
+export interface AdmissionPlugin {
+  /** The name that kube-apiserver gives the plugin. */
+  readonly name: string
+  /** The storage prefixes that it reads. Writes to them are answered once the cache has them. */
+  readonly reads?: readonly string[]
+  /** Whether the plugin takes part in a write. */
+  handles(attributes: Attributes): boolean
+  /** Runs before validation. Resolves with a changed copy, or with the same object. */
+  mutate?(attributes: Attributes, lookup: Lookup): Promise<JsonObject>
+  /** Runs after validation, on the object as it will be stored. */
+  validate?(attributes: Attributes, lookup: Lookup): Promise<void>
+}
+
+/** Whether a write is one of `operations` on the main resource `group/plural`, such as `/pods`. */
+export function isWriteOf(
+  { kind, subresource, operation }: Attributes,
+  resource: string,
+  ...operations: readonly Operation[]
+): boolean {
+  if (subresource !== '' || !operations.includes(operation)) return false
+  return `${kind.group}/${kind.plural}` === resource
+}
+
+/** The 403 with which a plugin refuses a write. */
+export function refusal(
+  { kind, name, object }: Attributes,
+  why: string,
+  causes: readonly JsonObject[] = [],
+): ApiError {
+  return forbidden(kind, name || textIn(metadataOf(object), 'generateName'), why, causes)
+}

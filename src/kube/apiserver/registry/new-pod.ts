@@ -1,0 +1,61 @@
+import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+import { entryOf, isObject, objectsOf, partOf, textIn, textsOf } from '../../api/json.ts'
+import { metadataOf } from '../../api/metadata.ts'
+import { nanoOf } from '../../api/quantity.ts'
+import { withPodCondition } from './pod-conditions.ts'
+
+const GATED = {
+  type: 'PodScheduled',
+  status: 'False',
+  reason: 'SchedulingGated',
+  message: 'Scheduling is blocked due to non-empty scheduling gates',
+}
+const OPERATORS = { matchLabelKeys: 'In', mismatchLabelKeys: 'NotIn' }
+
+/** Gives an admitted pod its first status, and resolves the label keys in its selectors. */
+export function newPod(draft: JsonObject): JsonObject {
+  const metadata = metadataOf(draft)
+  const spec = { ...partOf(draft, 'spec') }
+  for (const field of ['affinity', 'topologySpreadConstraints']) {
+    const value = spec[field]
+    if (value !== undefined) spec[field] = withLabelKeys(value, partOf(metadata, 'labels'))
+  }
+  const pod = { ...draft, spec, status: { phase: 'Pending', qosClass: qosClass(spec) } }
+  if (objectsOf(spec['schedulingGates']).length === 0) return pod
+  return withPodCondition(pod, GATED, textIn(metadata, 'creationTimestamp'))
+}
+
+/** Adds the pod's values of `matchLabelKeys` and `mismatchLabelKeys` to their selector. */
+function withLabelKeys(value: JsonValue, labels: JsonObject): JsonValue {
+  if (Array.isArray(value)) return value.map((item: JsonValue) => withLabelKeys(item, labels))
+  if (!isObject(value)) return value
+  const { labelSelector } = value
+  if (!isObject(labelSelector)) {
+    const parts = Object.entries(value).map(([name, part]) => [name, withLabelKeys(part, labels)])
+    return Object.fromEntries(parts) as JsonObject
+  }
+  const added = Object.entries(OPERATORS).flatMap(([field, operator]) =>
+    textsOf(value[field]).flatMap((key) => {
+      const label = entryOf(labels, key)
+      return label === undefined ? [] : [{ key, operator, values: [label] }]
+    }),
+  )
+  const matchExpressions = [...objectsOf(labelSelector['matchExpressions']), ...added]
+  return { ...value, labelSelector: { ...labelSelector, matchExpressions } }
+}
+
+/** Only CPU and memory count, and zero counts as unset. The pod's own resources come first. */
+function qosClass(spec: JsonObject): string {
+  const containers = [...objectsOf(spec['containers']), ...objectsOf(spec['initContainers'])]
+  const owners = Object.keys(partOf(spec, 'resources')).length > 0 ? [spec] : containers
+  const amounts = owners.flatMap((owner) => {
+    const resources = partOf(owner, 'resources')
+    return ['cpu', 'memory'].map((name) => {
+      const limit = partOf(resources, 'limits')[name] ?? '0'
+      return { limit: nanoOf(limit), request: nanoOf(partOf(resources, 'requests')[name] ?? limit) }
+    })
+  })
+  if (amounts.every(({ limit, request }) => limit === 0n && request === 0n)) return 'BestEffort'
+  const isGuaranteed = amounts.every(({ limit, request }) => limit > 0n && request === limit)
+  return isGuaranteed ? 'Guaranteed' : 'Burstable'
+}

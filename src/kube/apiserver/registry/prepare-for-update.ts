@@ -1,0 +1,100 @@
+import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+import { isObject, objectsOf, partOf, textIn, textOf, textsOf, withFields } from '../../api/json.ts'
+import { metadataOf, nameOf, withMetadata } from '../../api/metadata.ts'
+import { withAllocatedValues } from './service-values.ts'
+import { nextTemplateGeneration } from './template-generation.ts'
+
+/** Sets the derived fields of an object. */
+type Complete = (object: JsonObject) => JsonObject
+
+/** Completes the next version of an object from the live one. */
+type Continue = (next: JsonObject, live: JsonObject) => JsonObject
+
+const NAMESPACE_LABEL = 'kubernetes.io/metadata.name'
+
+/** Carries over the fields that an update omits or may not change, by `apiVersion/Kind`. */
+export const onUpdate: Readonly<Record<string, Continue>> = {
+  'apps/v1/DaemonSet': nextTemplateGeneration,
+  'certificates.k8s.io/v1/CertificateSigningRequest': withLastSpec,
+  // `spec.finalizers` changes only through the `finalize` subresource.
+  'v1/Namespace': withLastSpec,
+  'v1/Pod': (pod, live) => withKept(pod, live, 'spec', ['serviceAccountName', 'serviceAccount']),
+  'v1/Service': withAllocatedValues,
+}
+
+/** The same for a write to `status`. */
+export const onStatusUpdate: Readonly<Record<string, Continue>> = {
+  'apps/v1/DaemonSet': nextTemplateGeneration,
+  'v1/Pod': (pod, live) => {
+    // A kubelet's stale copy must not undo an adoption or an orphaning.
+    const owned = withMetadata(pod, { ownerReferences: metadataOf(live)['ownerReferences'] })
+    return withKept(owned, live, 'status', ['qosClass', 'observedGeneration'])
+  },
+}
+
+function withLastSpec(next: JsonObject, live: JsonObject): JsonObject {
+  return { ...next, spec: partOf(live, 'spec') }
+}
+
+/** Takes those of the named fields from `live` that `next` omits. */
+function withKept(
+  next: JsonObject,
+  live: JsonObject,
+  part: string,
+  fields: readonly string[],
+): JsonObject {
+  const now = partOf(next, part)
+  const before = partOf(live, part)
+  const omitted = fields.filter((name) => name in before && !(name in now))
+  if (omitted.length === 0) return next
+  const kept = Object.fromEntries(omitted.map((name) => [name, before[name]]))
+  return { ...next, [part]: withFields(now, kept) }
+}
+
+/** Adds the current storage version to `status.storedVersions`. */
+function withStoredVersions(definition: JsonObject): JsonObject {
+  const status = partOf(definition, 'status')
+  const { storedVersions } = status
+  const before = Array.isArray(storedVersions) ? (storedVersions as readonly JsonValue[]) : []
+  const now = objectsOf(partOf(definition, 'spec')['versions'])
+    .filter(({ storage }) => storage === true)
+    .map(({ name }) => name ?? '')
+  return {
+    ...definition,
+    status: { ...status, storedVersions: [...new Set([...before, ...now])] },
+  }
+}
+
+/** Normalizes an object on every write, by `apiVersion/Kind`. */
+export const onWrite: Readonly<Record<string, Complete>> = {
+  'apiextensions.k8s.io/v1/CustomResourceDefinition': withStoredVersions,
+  'v1/Namespace': (namespace) => {
+    const labels = partOf(metadataOf(namespace), 'labels')
+    return withMetadata(namespace, { labels: { ...labels, [NAMESPACE_LABEL]: nameOf(namespace) } })
+  },
+  'v1/Node': (node) => {
+    const spec = partOf(node, 'spec')
+    const podCIDRs = withPrimary(textIn(spec, 'podCIDR'), textsOf(spec['podCIDRs']))
+    return { ...node, spec: withFields(spec, { podCIDR: podCIDRs[0], podCIDRs }) }
+  },
+  'v1/Pod': (pod) => {
+    const status = partOf(pod, 'status')
+    const listed = objectsOf(status['podIPs']).map((one) => textIn(one, 'ip'))
+    const podIPs = withPrimary(textIn(status, 'podIP'), listed).map((ip) => ({ ip }))
+    return { ...pod, status: withFields(status, { podIP: podIPs[0]?.ip, podIPs }) }
+  },
+  // `stringData` is write-only: it is merged into `data`.
+  'v1/Secret': ({ stringData, ...secret }) => {
+    if (!isObject(stringData)) return secret
+    const written = Object.entries(stringData).map(([key, value]) => {
+      return [key, Buffer.from(textOf(value)).toString('base64')] as const
+    })
+    const data = isObject(secret['data']) ? secret['data'] : {}
+    return { ...secret, data: { ...data, ...Object.fromEntries(written) } }
+  },
+}
+
+/** Reconciles a plural field with its older singular form, which wins if they differ. */
+function withPrimary(first: string, all: readonly string[]): readonly string[] {
+  return first === '' || first === all[0] ? all : [first]
+}

@@ -1,0 +1,94 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import { convertObject } from '../../api/convert.ts'
+import { CacheLookup } from '../admission/cache-lookup.ts'
+import { runMutating, runValidating } from '../admission/chain.ts'
+import type { Attributes, Lookup, Operation } from '../admission/plugin.ts'
+import { invalid } from '../api-error.ts'
+import type { CustomKind } from '../crd/custom-kinds.ts'
+import { defaultProblems } from '../crd/default-rules.ts'
+import { customProblems } from '../crd/validate-custom.ts'
+import { finishCreate, prepareForUpdate } from '../registry/prepare.ts'
+import { viewOf } from '../registry/subresources.ts'
+import { validate } from '../validation/validate.ts'
+import type { WriteContext, WriteTarget } from './target.ts'
+
+/**
+ * Takes a proposed version through mutating admission, validation and validating admission, and
+ * returns the version to store. Rejects with `ApiError`.
+ */
+export async function admitVersion(
+  target: WriteTarget,
+  live: JsonObject | undefined,
+  proposed: JsonObject,
+  lookup: Lookup,
+): Promise<JsonObject> {
+  const { kind, subresource, plugins, user } = target
+  // Plugins see a subresource such as `scale` as its client does.
+  const view = viewOf(kind, subresource)
+  const shown = (object: JsonObject): JsonObject => view?.read(object) ?? object
+  const operation = live === undefined ? 'CREATE' : 'UPDATE'
+  const attributes = attributesOf(target, operation, shown(proposed), live && shown(live))
+  // A refusal that names no random suffix stays the same when a controller tries again.
+  const unnamed = target.isNameGenerated === true ? { ...attributes, name: '' } : attributes
+  const mutated = await runMutating(plugins, unnamed, lookup)
+
+  let prepared = proposed
+  if (live === undefined) prepared = finishCreate(kind, proposed, mutated, user)
+  else if (mutated !== attributes.object) {
+    prepared = prepareForUpdate(kind, live, view?.write(proposed, mutated) ?? mutated, subresource)
+  }
+  const planned = target.allocator?.plan(prepared, live) ?? prepared
+  check(target, planned, live)
+  await runValidating(plugins, { ...attributes, object: shown(planned) }, lookup)
+  return planned
+}
+
+/** Runs the admission chain for a delete. Rejects with `ApiError`. */
+export async function admitDeletion(
+  target: WriteTarget,
+  live: JsonObject | undefined,
+  lookup: Lookup,
+): Promise<void> {
+  const attributes = attributesOf(target, 'DELETE', {}, live && convertObject(live, target.kind))
+  await runMutating(target.plugins, attributes, lookup)
+  await runValidating(target.plugins, attributes, lookup)
+}
+
+/**
+ * Runs the admission chain for an object that is posted but not stored, such as a Binding. `check`
+ * validates it between the two phases. Rejects with `ApiError`.
+ */
+export async function admitAction(
+  context: WriteContext,
+  target: WriteTarget,
+  posted: JsonObject,
+  check: (object: JsonObject) => void = () => {},
+): Promise<JsonObject> {
+  const lookup = new CacheLookup(context.main, false)
+  const attributes = attributesOf(target, 'CREATE', posted, undefined)
+  const object = await runMutating(target.plugins, attributes, lookup)
+  check(object)
+  await runValidating(target.plugins, { ...attributes, object }, lookup)
+  return object
+}
+
+function attributesOf(
+  { kind, subresource, namespace, name, user, isDryRun }: WriteTarget,
+  operation: Operation,
+  object: JsonObject,
+  oldObject: JsonObject | undefined,
+): Attributes {
+  return { operation, kind, subresource, namespace, name, object, oldObject, user, isDryRun }
+}
+
+function check(
+  { kind, name, subresource }: WriteTarget,
+  object: JsonObject,
+  live: JsonObject | undefined,
+): void {
+  const own = 'openApi' in kind ? customProblems(kind as CustomKind, object, live) : []
+  const causes = [...validate(kind, object, live, subresource), ...own]
+  const isSoundDefinition = kind.group === 'apiextensions.k8s.io' && causes.length === 0
+  if (isSoundDefinition) causes.push(...defaultProblems(object, live))
+  if (causes.length > 0) throw invalid(kind, name, causes)
+}

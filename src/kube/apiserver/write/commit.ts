@@ -1,0 +1,103 @@
+import { assert } from '../../../base/index.ts'
+import type { JsonObject } from '../../../proto/index.ts'
+import { canonicalObject } from '../../api/canonical.ts'
+import { convertObject } from '../../api/convert.ts'
+import { contentFinalizersOf, finalizersOf, metadataOf, withMetadata } from '../../api/metadata.ts'
+import { equalIgnoringTimestamps } from '../merge/apply/apply.ts'
+import { textToStore, type StoredObject } from '../storage/stored-object.ts'
+import type { WriteContext, WriteTarget, Written } from './target.ts'
+
+/** How long a write that admission depends on waits for the cache. */
+const CACHE_WAIT_MS = 1000
+
+/** An admitted step from one version of an object to the next. */
+export interface Step {
+  readonly seen: StoredObject | undefined
+  /** The object in `seen`. */
+  readonly live: JsonObject | undefined
+  /** Undefined removes the object. */
+  readonly next: JsonObject | undefined
+  /** Other objects that must be unchanged. */
+  readonly guarded: readonly StoredObject[]
+  /** Whether `live` and `next` are in the stored version. */
+  readonly isDeletion: boolean
+}
+
+/** `unchanged`: there was nothing to write. `changed`: another write came first. */
+export type Committed =
+  | { readonly type: 'done' | 'unchanged'; readonly written: Written }
+  | { readonly type: 'changed'; readonly stored: StoredObject | undefined }
+
+/** Claims the IPs and ports that a step needs, stores it, and releases those that it frees. */
+export async function commit(
+  context: WriteContext,
+  target: WriteTarget,
+  step: Step,
+): Promise<Committed> {
+  const { kind, allocator, isDryRun } = target
+  if (allocator === undefined) return swap(context, target, step)
+  const { live } = step
+  let { next } = step
+  if (next !== undefined && !step.isDeletion) {
+    next = canonicalObject(kind.schema(), await allocator.allocate(next, live, isDryRun))
+  }
+  // If the write throws, all claims are kept: a leaked claim is safer than a missing one.
+  const result = await swap(context, target, { ...step, next })
+  if (isDryRun) return result
+  if (result.type === 'changed') await allocator.release(next, live)
+  else await allocator.release(live, result.written.isGone ? undefined : next)
+  return result
+}
+
+async function swap(context: WriteContext, target: WriteTarget, step: Step): Promise<Committed> {
+  const { store } = context
+  const { path, storedAs } = target
+  const { seen, live, next, isDeletion } = step
+  const isGone = next === undefined || isFinalized(next)
+  const done = (object: JsonObject | undefined, type: 'done' | 'unchanged' = 'done'): Committed => {
+    assert(object !== undefined, 'a write has an old or a new version')
+    return { type, written: { object, before: live, isGone } }
+  }
+  // Such an update keeps its resourceVersion and causes no watch event.
+  if (!isGone && live !== undefined && equalIgnoringTimestamps(live, next)) {
+    return done(live, 'unchanged')
+  }
+  if (target.isDryRun) {
+    const stored = seen === undefined ? await store.read(path) : undefined
+    return stored === undefined ? done(next ?? live) : { type: 'changed', stored }
+  }
+  if (isGone) {
+    assert(seen !== undefined, 'only a stored object is removed')
+    const result = await store.remove(path, seen)
+    if (result.type === 'changed') return result
+    await showToAdmission(context, target, result.stored.revision)
+    return done(next ?? result.stored.read())
+  }
+  const kept = isDeletion ? next : convertObject(next, storedAs)
+  const result = await store.write(path, seen, textToStore(kept), step.guarded)
+  if (result.type === 'changed') return result
+  const { stored } = result
+  await showToAdmission(context, target, stored.revision)
+  // A conversion may lose fields, and the response must show what was stored.
+  if (kept !== next || context.convert !== undefined) {
+    return done(convertObject(stored.read(), target.kind))
+  }
+  return done(withMetadata(next, { resourceVersion: String(stored.revision) }))
+}
+
+/** Waits for the cache, so that a new LimitRange, for one, applies to its client's next pod. */
+function showToAdmission(
+  { registry }: WriteContext,
+  { plugins, path }: WriteTarget,
+  revision: number,
+): Promise<unknown> | undefined {
+  const isRead = plugins.some(({ reads }) => reads?.some((prefix) => path.startsWith(prefix)))
+  return isRead ? registry.reachedWithin(revision, CACHE_WAIT_MS) : undefined
+}
+
+/** Whether an object is marked for deletion and nothing delays its removal any longer. */
+function isFinalized(object: JsonObject): boolean {
+  const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = metadataOf(object)
+  if (deletionTimestamp === undefined || deletionGracePeriodSeconds !== 0) return false
+  return finalizersOf(object).length === 0 && contentFinalizersOf(object).length === 0
+}

@@ -1,0 +1,62 @@
+import type { Clock, Random } from '../../../base/index.ts'
+import type { JsonObject } from '../../../proto/index.ts'
+import type { Kind } from '../../api/kinds.ts'
+import type { AdmissionPlugin } from '../admission/plugin.ts'
+import type { Allocator } from '../allocation/allocator.ts'
+import type { User } from '../authn/user.ts'
+import type { Convert } from '../crd/converting-store.ts'
+import type { FieldManager } from '../merge/apply/apply.ts'
+import type { ObjectStorage } from '../storage/object-storage.ts'
+
+/** What a write works with: the storage of its resource, and shared services. */
+export interface WriteContext extends ObjectStorage {
+  /** The storage of all resources that `--etcd-servers-overrides` does not name. */
+  readonly main: ObjectStorage
+  readonly clock: Clock
+  readonly random: Random
+  /** Set for a custom resource with a conversion webhook. */
+  readonly convert?: Convert | undefined
+}
+
+/** The object that a write addresses, and how it is written. */
+export interface WriteTarget {
+  readonly kind: Kind
+  readonly storedAs: Kind
+  readonly path: string
+  readonly namespace: string
+  readonly name: string
+  /** Whether the server made the name from `generateName`. */
+  readonly isNameGenerated?: boolean
+  readonly subresource: string
+  readonly user: User
+  readonly writer: FieldManager
+  readonly isDryRun: boolean
+  /** The admission chain; empty for a write that the server makes as part of another. */
+  readonly plugins: readonly AdmissionPlugin[]
+  readonly allocator?: Allocator | undefined
+}
+
+/** What one verb contributes to the write path. */
+export interface Change {
+  /**
+   * The version that the first attempt builds on. `cache` saves a read, but may be stale, so it
+   * suits only a `propose` without side effects.
+   */
+  readonly startsFrom: 'nothing' | 'cache' | 'store'
+  /** A deletion sees the object in its stored version, and skips defaults and validation. */
+  readonly isDeletion?: boolean
+  /**
+   * Computes the next version, with defaults and `managedFields`; undefined removes the object.
+   * It is called again after a conflict. Throws `ApiError`.
+   */
+  propose(live: JsonObject | undefined): JsonObject | undefined | Promise<JsonObject | undefined>
+}
+
+/** The result of a write. */
+export interface Written {
+  /** The new version, or the last one of an object that is gone. */
+  readonly object: JsonObject
+  /** The replaced version; undefined for a create. */
+  readonly before: JsonObject | undefined
+  readonly isGone: boolean
+}

@@ -1,0 +1,86 @@
+import { sleep } from '../../../base/index.ts'
+import type { JsonObject } from '../../../proto/index.ts'
+import { convertObject } from '../../api/convert.ts'
+import { CacheLookup } from '../admission/cache-lookup.ts'
+import { ApiError, conflict, OUTDATED } from '../api-error.ts'
+import type { StoredObject } from '../storage/stored-object.ts'
+import { admitDeletion, admitVersion } from './admit.ts'
+import { commit, type Committed } from './commit.ts'
+import type { Change, WriteContext, WriteTarget, Written } from './target.ts'
+
+/** The attempts on a contended object, which add up to about Kubernetes' one-minute timeout. */
+const ATTEMPTS_MAX = 60
+/** The backoff between attempts starts here and doubles up to the maximum. */
+const PAUSE_MS = 10
+const PAUSE_MS_MAX = 2000
+
+/**
+ * The path of every write: the verb proposes a defaulted version, admission mutates it, it is
+ * validated and admitted, and a compare-and-swap stores it. After a conflict all of that runs again
+ * on the newer version. Rejects with `ApiError`.
+ */
+export async function write(
+  context: WriteContext,
+  target: WriteTarget,
+  change: Change,
+): Promise<Written> {
+  const { store, clock, random } = context
+  let result = await firstAttempt(context, target, change)
+  for (let retry = 0; result.type === 'changed'; retry++) {
+    if (retry === ATTEMPTS_MAX) throw conflict(target.kind, target.name, OUTDATED)
+    let { stored } = result
+    // Only one of several concurrent retries wins, so the later ones back off.
+    if (retry > 0) {
+      await sleep(clock, random.below(Math.min(PAUSE_MS * 2 ** (retry - 1), PAUSE_MS_MAX)))
+      stored = await store.read(target.path)
+    }
+    result = await attempt(context, target, change, stored, true)
+  }
+  return result.written
+}
+
+/**
+ * Tries the cached version if the change allows it. The compare-and-swap finds out if that was
+ * stale. A refusal or a write that changes nothing has no such check, so a read confirms it.
+ */
+async function firstAttempt(
+  context: WriteContext,
+  target: WriteTarget,
+  change: Change,
+): Promise<Committed> {
+  const { store, registry, convert } = context
+  const { path, isDryRun, allocator } = target
+  if (change.startsFrom === 'nothing') return attempt(context, target, change, undefined, false)
+  const isCacheUsable =
+    change.startsFrom === 'cache' && !isDryRun && convert === undefined && allocator === undefined
+  const cached = isCacheUsable ? registry.index.get(path)?.stored : undefined
+  if (cached === undefined) return attempt(context, target, change, await store.read(path), false)
+  const result = await attempt(context, target, change, cached, false).catch((error: unknown) => {
+    if (error instanceof ApiError) return error
+    throw error
+  })
+  if (!(result instanceof ApiError) && result.type !== 'unchanged') return result
+  const stored = await store.read(path)
+  if (stored?.revision !== cached.revision) return { type: 'changed', stored }
+  if (result instanceof ApiError) throw result
+  return result
+}
+
+async function attempt(
+  context: WriteContext,
+  target: WriteTarget,
+  change: Change,
+  seen: StoredObject | undefined,
+  isRetry: boolean,
+): Promise<Committed> {
+  const isDeletion = change.isDeletion === true
+  const lookup = new CacheLookup(context.main, isRetry)
+  let live: JsonObject | undefined = seen?.read()
+  if (live !== undefined && !isDeletion) live = convertObject(live, target.kind)
+  let next = await change.propose(live)
+  if (isDeletion) await admitDeletion(target, live, lookup)
+  else if (next !== undefined) next = await admitVersion(target, live, next, lookup)
+  // A transaction cannot compare keys in another store.
+  const guarded = context.client === context.main.client ? lookup.guarded : []
+  return commit(context, target, { seen, live, next, guarded, isDeletion })
+}
