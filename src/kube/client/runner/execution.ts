@@ -182,7 +182,7 @@ function nameIn({ object: { metadata } }: ObjectWrite): ObjectName {
 }
 
 /** The plan saw old data, the namespace is going away, or the API server is unavailable. */
-function isTransientError(error: unknown): boolean {
+export function isTransientError(error: unknown): boolean {
   if (!(error instanceof ApiRefusal)) return true
   if ([404, 409, 429, 503, 504].includes(error.status)) return true
   return error.status === 403 && error.message.includes('because it is being terminated')

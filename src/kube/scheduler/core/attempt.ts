@@ -1,0 +1,53 @@
+import type { View } from '../../client/cache/view.ts'
+import type { NodeState } from './node-state.ts'
+import type { PodInfo } from './pod-info.ts'
+
+/** All that the decision about one pod depends on. */
+export interface Attempt {
+  readonly info: PodInfo
+  readonly nodes: readonly NodeState[]
+  readonly nominatedTo: (nodeName: string) => readonly PodInfo[]
+  /** The node on which room was made or kept for the pod. It is tried first. */
+  readonly expectedNode: string | undefined
+  /** The uid of the claim for which a volume was chosen, while the cache does not show that yet. */
+  readonly reservations: ReadonlyMap<string, string>
+  /** Namespaces, workloads, storage and disruption budgets. */
+  readonly view: View
+}
+
+/**
+ * A kind of change that may let a pod fit. `room` is a pod leaving a node or shrinking, and
+ * `neighbours` is a pod arriving, leaving or changing its labels or those of its namespace.
+ */
+export type Change = 'nodes' | 'room' | 'neighbours' | 'storage'
+
+/** Why a pod cannot run on a node. */
+export interface Rejection {
+  /** In kube-scheduler's words. */
+  readonly reasons: readonly string[]
+  readonly waitsFor: Change
+  /** Whether removing pods from the node might help. */
+  readonly isPreemptible: boolean
+}
+
+/** Judges a node, or a trial copy of it, for the pod of one attempt. */
+export type Filter = (node: NodeState) => Rejection | undefined
+
+/** Prepares a filter. It gives nothing if all nodes pass, and a rejection if none can. */
+export type FilterRule = (attempt: Attempt) => Filter | Rejection | undefined
+
+/** Rates each of the nodes that fit from 0 to 100, or gives nothing if it has no preference. */
+export type ScoreRule = (
+  attempt: Attempt,
+  nodes: readonly NodeState[],
+) => readonly number[] | undefined
+
+/** A rejection that other pods on the node cause. */
+export function crowded(reason: string, waitsFor: Change): Rejection {
+  return { reasons: [reason], waitsFor, isPreemptible: true }
+}
+
+/** A rejection that no preemption can lift. */
+export function unsuitable(reason: string, waitsFor: Change = 'nodes'): Rejection {
+  return { reasons: [reason], waitsFor, isPreemptible: false }
+}

@@ -1,0 +1,117 @@
+import type { Random } from '../../../base/index.ts'
+import type { Attempt, Change, Filter, FilterRule, Rejection, ScoreRule } from './attempt.ts'
+import { unavailableText } from './explain.ts'
+import { namedNodeFilter, nodeAffinityScore, nodeFilter, taintScore } from './node-rules.ts'
+import type { NodeState } from './node-state.ts'
+import type { PodInfo } from './pod-info.ts'
+import { preempt } from './preemption.ts'
+import {
+  balanceScore,
+  hostPortFilter,
+  leastAllocatedScore,
+  resourceFilter,
+} from './resource-rules.ts'
+
+/** The verdict on a pod that fits no node now. */
+export interface Unschedulable {
+  readonly message: string
+  /** The changes, besides those of nodes, after which it is worth another attempt. */
+  readonly waitsFor: readonly Change[]
+  readonly nominatedNode?: string | undefined
+  readonly victims: readonly PodInfo[]
+}
+
+/** In kube-scheduler's order, since a node is reported with the first rule that it fails. */
+const FILTERS: readonly FilterRule[] = [namedNodeFilter, nodeFilter, hostPortFilter, resourceFilter]
+
+/** With kube-scheduler's default weights. */
+const SCORES: readonly (readonly [ScoreRule, number])[] = [
+  [taintScore, 3],
+  [nodeAffinityScore, 2],
+  [leastAllocatedScore, 1],
+  [balanceScore, 1],
+]
+
+/** The search ends when this many nodes fit, or a twentieth of all if that is more. */
+const ENOUGH_NODES = 100
+
+/** Chooses the best node for a pod, or says why there is none and which pods must make room. */
+export function decide(attempt: Attempt, random: Random): NodeState | Unschedulable {
+  const { nodes, expectedNode } = attempt
+  if (nodes.length === 0) {
+    return { message: 'no nodes available to schedule pods', waitsFor: [], victims: [] }
+  }
+  const filter = filterOf(attempt)
+  if (typeof filter !== 'function') {
+    const message = `0/${nodes.length} nodes are available: ${filter.reasons.join(', ')}.`
+    return { message, waitsFor: [filter.waitsFor], victims: [] }
+  }
+  const expected = expectedNode && nodes.find(({ name }) => name === expectedNode)
+  if (expected && filter(expected) === undefined) return expected
+  const enough = Math.max(ENOUGH_NODES, nodes.length / 20)
+  const start = nodes.length > enough ? random.below(nodes.length) : 0
+  const fitting: NodeState[] = []
+  const rejections = new Map<NodeState, Rejection>()
+  for (const node of [...nodes.slice(start), ...nodes.slice(0, start)]) {
+    const rejection = filter(node)
+    if (rejection !== undefined) rejections.set(node, rejection)
+    else if (fitting.push(node) >= enough) break
+  }
+  const best = fitting.length > 1 ? bestOf(attempt, fitting) : fitting
+  return best[random.below(best.length)] ?? unschedulable(attempt, filter, rejections)
+}
+
+/** All filters as one. A pod must fit both with and without the pods that are nominated. */
+function filterOf(attempt: Attempt): Filter | Rejection {
+  const { info, nominatedTo } = attempt
+  const filters: Filter[] = []
+  for (const rule of FILTERS) {
+    const prepared = rule(attempt)
+    if (typeof prepared === 'function') filters.push(prepared)
+    else if (prepared !== undefined) return prepared
+  }
+  const firstRejection: Filter = (node) => {
+    for (const filter of filters) {
+      const rejection = filter(node)
+      if (rejection !== undefined) return rejection
+    }
+    return undefined
+  }
+  const goesFirst = ({ uid, priority }: PodInfo): boolean =>
+    uid !== info.uid && priority >= info.priority
+  return (node) => {
+    const ahead = nominatedTo(node.name).filter(goesFirst)
+    if (ahead.length === 0) return firstRejection(node)
+    return firstRejection(node.trial([...node.pods.values(), ...ahead])) ?? firstRejection(node)
+  }
+}
+
+function bestOf(attempt: Attempt, nodes: readonly NodeState[]): readonly NodeState[] {
+  let totals = nodes.map(() => 0)
+  for (const [rule, weight] of SCORES) {
+    const scores = rule(attempt, nodes)
+    if (scores !== undefined) totals = totals.map((sum, at) => sum + weight * (scores[at] ?? 0))
+  }
+  const top = Math.max(...totals)
+  return nodes.filter((_, at) => totals[at] === top)
+}
+
+function unschedulable(
+  attempt: Attempt,
+  filter: Filter,
+  rejections: ReadonlyMap<NodeState, Rejection>,
+): Unschedulable {
+  const waitsFor = new Set<Change>()
+  // A trial without the victims may fail a later rule, whose cause then matters too.
+  const noting: Filter = (node) => {
+    const rejection = filter(node)
+    if (rejection !== undefined) waitsFor.add(rejection.waitsFor)
+    return rejection
+  }
+  const { nominatedNode, victims, obstacle } = preempt(attempt, noting, rejections)
+  for (const rejection of rejections.values()) waitsFor.add(rejection.waitsFor)
+  const reasons = [...rejections.values()].flatMap((rejection) => rejection.reasons)
+  const why = unavailableText(rejections.size, reasons)
+  const message = obstacle === undefined ? why : `${why} preemption: ${obstacle}`
+  return { message, waitsFor: [...waitsFor], nominatedNode, victims }
+}

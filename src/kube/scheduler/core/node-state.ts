@@ -1,0 +1,74 @@
+import type { Node, Pod } from '../../api/generated/core.ts'
+import { addAmounts, allocatableOf, type Amounts } from '../../api/objects/requests.ts'
+import type { PodInfo } from './pod-info.ts'
+
+/** A set of pods. Two queries with the same key match the same pods. */
+export interface PodQuery {
+  readonly key: string
+  readonly matches: (pod: Pod) => boolean
+}
+
+const QUERIES_MAX = 64
+
+/** A node and the pods that take room on it, with sums that are kept current. */
+export class NodeState {
+  readonly name: string
+  node: Node
+  allocatable: Amounts
+  /** The state of which this one is a trial copy. */
+  readonly original: NodeState | undefined
+  readonly pods: Map<string, PodInfo> = new Map()
+  /** The pods that have affinity or anti-affinity to other pods. */
+  readonly podsWithTerms: Set<PodInfo> = new Set()
+  readonly used: Map<string, number> = new Map()
+  readonly weight: Map<string, number> = new Map()
+  readonly #counts = new Map<string, number>()
+
+  constructor(node: Node, pods: Iterable<PodInfo>, original?: NodeState) {
+    this.name = node.metadata.name
+    this.node = node
+    this.allocatable = original?.allocatable ?? allocatableOf(node)
+    this.original = original
+    for (const pod of pods) this.add(pod)
+  }
+
+  add(info: PodInfo): void {
+    const { podAffinity, podAntiAffinity } = info.pod.spec.affinity ?? {}
+    if (podAffinity !== undefined || podAntiAffinity !== undefined) this.podsWithTerms.add(info)
+    this.pods.set(info.uid, info)
+    addAmounts(this.used, info.requests)
+    addAmounts(this.weight, info.weight)
+    this.#counts.clear()
+  }
+
+  remove(info: PodInfo): void {
+    this.podsWithTerms.delete(info)
+    this.pods.delete(info.uid)
+    this.#subtract(this.used, info, ({ requests }) => requests)
+    this.#subtract(this.weight, info, ({ weight }) => weight)
+    this.#counts.clear()
+  }
+
+  /** How many of the pods match. Replicas ask the same question, so the answer is kept. */
+  count({ key, matches }: PodQuery): number {
+    let count = this.#counts.get(key)
+    if (count !== undefined) return count
+    count = 0
+    for (const { pod } of this.pods.values()) if (matches(pod)) count++
+    if (this.#counts.size >= QUERIES_MAX) this.#counts.clear()
+    this.#counts.set(key, count)
+    return count
+  }
+
+  /** A copy with other pods, to ask whether a pod would fit then. */
+  trial(pods: Iterable<PodInfo>): NodeState {
+    return new NodeState(this.node, pods, this.original ?? this)
+  }
+
+  #subtract(sum: Map<string, number>, info: PodInfo, amountsOf: (info: PodInfo) => Amounts): void {
+    if ([...sum.values()].every(Number.isSafeInteger)) return addAmounts(sum, amountsOf(info), -1)
+    // An absurdly large request has rounded the others away.
+    sum.clear()
+    for (const other of this.pods.values()) addAmounts(sum, amountsOf(other))
+  }
+}

@@ -1,0 +1,67 @@
+/**
+ * The scheduler: it binds each pending pod to a node, as kube-scheduler's default profile does.
+ *
+ * core/ decides, without I/O: filters, scores and preemption over a picture of the cluster. The
+ * files beside this one keep that picture current, queue the pods and write the decisions.
+ */
+import { ReplicaSet, StatefulSet } from '../api/generated/apps.ts'
+import {
+  Namespace,
+  Node,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+  ReplicationController,
+  Service,
+} from '../api/generated/core.ts'
+import { PodDisruptionBudget } from '../api/generated/policy.ts'
+import { StorageClass } from '../api/generated/storage.ts'
+import type { Resource } from '../api/objects/resource.ts'
+import type { KubeWorld } from '../client/cache/informers.ts'
+import { EventRecorder } from '../client/events.ts'
+import { whileLeading } from '../client/leader-election.ts'
+import { Term } from './term.ts'
+
+/** Options of {@link runScheduler}. */
+export interface SchedulerOptions {
+  /** Identifies this process in the Lease. */
+  readonly holder: string
+  /** The `spec.schedulerName` of the pods to schedule; `default-scheduler` by default. */
+  readonly schedulerName?: string | undefined
+}
+
+const DEFAULT_NAME = 'default-scheduler'
+/** Holding the same Lease as kube-scheduler keeps the two from both acting. */
+const DEFAULT_LEASE = 'kube-scheduler'
+
+const READS: readonly Resource[] = [
+  Pod,
+  Node,
+  Namespace,
+  Service,
+  ReplicationController,
+  ReplicaSet,
+  StatefulSet,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  StorageClass,
+  PodDisruptionBudget,
+]
+
+/**
+ * Schedules pods whenever this process holds the Lease, until the world's signal aborts. One with
+ * another name holds a Lease of that name, so that it can run beside the default one.
+ */
+export function runScheduler(
+  world: KubeWorld,
+  { holder, schedulerName = DEFAULT_NAME }: SchedulerOptions,
+): Promise<void> {
+  const name = schedulerName === DEFAULT_NAME ? DEFAULT_LEASE : schedulerName
+  const events = new EventRecorder(world, { component: schedulerName })
+  const log = world.log.with({ scheduler: schedulerName })
+  return whileLeading(world, { name, holder }, async (leading) => {
+    await Promise.all(READS.map((resource) => world.informers.of(resource).synced))
+    if (leading.aborted) return
+    await new Term({ ...world, log, signal: leading }, schedulerName, events).start()
+  })
+}

@@ -1,0 +1,141 @@
+import { errorText } from '../../base/index.ts'
+import type { Pod } from '../api/generated/core.ts'
+import { isDeleting, keyOf } from '../api/objects/resource.ts'
+import type { KubeWorld } from '../client/cache/informers.ts'
+import { viewOf, type View } from '../client/cache/view.ts'
+import { normal, warning, type EventRecorder } from '../client/events.ts'
+import { hasStatus, isOutcomeUnknown } from '../client/kube-client.ts'
+import { isTransientError } from '../client/runner/execution.ts'
+import type { Attempt } from './core/attempt.ts'
+import { decide, type Unschedulable } from './core/decide.ts'
+import { fence } from './fence.ts'
+import { bind, evict, writeVerdict } from './pod-writes.ts'
+import { SchedulingQueue, type Ticket } from './queue.ts'
+import { Tracker } from './tracker.ts'
+
+/** Carries out decisions for one term of leadership, which ends with the world's signal. */
+export class Term {
+  readonly #world: KubeWorld
+  readonly #schedulerName: string
+  readonly #events: EventRecorder
+  readonly #view: View
+  readonly #queue: SchedulingQueue
+  readonly #tracker: Tracker
+  readonly #reservations = new Map<string, string>()
+
+  constructor(world: KubeWorld, schedulerName: string, events: EventRecorder) {
+    this.#world = world
+    this.#schedulerName = schedulerName
+    this.#events = events
+    this.#view = viewOf((resource) => world.informers.of(resource).cache)
+    this.#queue = new SchedulingQueue(world, (ticket) => this.#handle(ticket))
+    this.#tracker = new Tracker(this.#queue, schedulerName)
+  }
+
+  /** The informers must have synced. */
+  async start(): Promise<void> {
+    this.#tracker.follow(this.#world.informers, this.#world.signal)
+    await fence(this.#world, this.#tracker.cluster, this.#queue.pods())
+    this.#queue.start()
+  }
+
+  async #handle(ticket: Ticket): Promise<boolean> {
+    let writes: Promise<void>
+    try {
+      writes = this.#schedule(ticket)
+    } catch (error) {
+      await this.#report(ticket, error)
+      return false
+    }
+    try {
+      await writes
+      return true
+    } catch (error) {
+      if (!isTransientError(error) && !this.#world.signal.aborted) await this.#report(ticket, error)
+      return false
+    }
+  }
+
+  /** Decides and takes the room at once, so that the next pod sees it. Only the writes wait. */
+  #schedule({ pod, waitFor }: Ticket): Promise<void> {
+    const { cluster, unsettled } = this.#tracker
+    const { uid } = pod.metadata
+    const placement = cluster.placementOf(uid)
+    if (placement !== undefined && unsettled.has(uid)) return this.#bind(pod, placement)
+    // A pod that waits for its volumes must not be in its own way.
+    if (placement !== undefined) cluster.nominate(pod, placement)
+    const attempt = this.#attemptFor(pod)
+    const decision = decide(attempt, this.#world.random)
+    if ('message' in decision) {
+      this.#tracker.nominate(pod, decision.nominatedNode)
+      waitFor(['nodes', ...decision.waitsFor])
+      return this.#refuse(pod, decision)
+    }
+    this.#tracker.place(pod, decision.name)
+    return this.#bind(pod, decision.name)
+  }
+
+  #attemptFor(pod: Pod): Attempt {
+    const { cluster } = this.#tracker
+    return {
+      info: cluster.describe(pod),
+      nodes: cluster.nodes(),
+      nominatedTo: (nodeName) => cluster.nominatedTo(nodeName),
+      expectedNode: this.#tracker.nodeOf(pod),
+      reservations: this.#reservations,
+      view: this.#view,
+    }
+  }
+
+  async #bind(pod: Pod, nodeName: string): Promise<void> {
+    const { unsettled } = this.#tracker
+    const { uid } = pod.metadata
+    const isRepeat = unsettled.has(uid)
+    unsettled.add(uid)
+    try {
+      await bind(this.#world, pod, nodeName)
+    } catch (error) {
+      // After a conflict the cache is behind, and the pod may well be on this node.
+      const isRefused = !isRepeat && !isOutcomeUnknown(error) && !hasStatus(error, 404, 409)
+      if (isRefused && unsettled.delete(uid))
+        this.#tracker.nominate(pod, pod.status.nominatedNodeName)
+      throw error
+    }
+    const message = `Successfully assigned ${keyOf(pod.metadata)} to ${nodeName}`
+    this.#events.record(pod, normal('Scheduled', message))
+  }
+
+  /** The nomination is stored first, so that no pod dies for one that is gone or bound. */
+  async #refuse(pod: Pod, { message, nominatedNode, victims }: Unschedulable): Promise<void> {
+    const verdict = { reason: 'Unschedulable', message, nominatedNode } as const
+    const isNew = await writeVerdict(this.#world, pod, verdict)
+    if (isNew) this.#events.record(pod, warning('FailedScheduling', message))
+    if (nominatedNode === undefined || victims.length === 0) return
+    // The pods of lower priority that wait for this node may have lost their room.
+    for (const { uid, priority } of this.#tracker.cluster.nominatedTo(nominatedNode)) {
+      if (priority < (pod.spec.priority ?? 0)) this.#queue.retry(uid)
+    }
+    const notice = normal(
+      'Preempted',
+      `Preempted by pod ${pod.metadata.uid} on node ${nominatedNode}`,
+    )
+    const evictions = victims.map(async ({ pod: victim }) => {
+      if (isDeleting(victim)) return
+      await evict(this.#world, victim, this.#schedulerName)
+      this.#events.record(victim, notice)
+    })
+    await Promise.all(evictions)
+  }
+
+  async #report({ pod, failures }: Ticket, error: unknown): Promise<void> {
+    const message = errorText(error)
+    const fields = { pod: keyOf(pod.metadata), error: message }
+    const level = failures === 0 ? 'warn' : 'debug'
+    this.#world.log[level]('cannot schedule a pod; retrying with back-off', fields)
+    this.#events.record(pod, warning('FailedScheduling', message))
+    const nominatedNode = pod.status.nominatedNodeName
+    const verdict = { reason: 'SchedulerError', message, nominatedNode } as const
+    // The retry reports the error again if this write fails too.
+    await writeVerdict(this.#world, pod, verdict).catch(() => undefined)
+  }
+}

@@ -1,0 +1,135 @@
+import {
+  Namespace,
+  Node,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+} from '../api/generated/core.ts'
+import { StorageClass } from '../api/generated/storage.ts'
+import { isTerminal } from '../api/objects/pods.ts'
+import { isDeleting, type KubeObject } from '../api/objects/resource.ts'
+import { isSame } from '../api/objects/same.ts'
+import { hasLabels } from '../api/objects/selectors.ts'
+import type { Informers } from '../client/cache/informers.ts'
+import { Cluster } from './core/cluster.ts'
+import type { SchedulingQueue } from './queue.ts'
+
+/** Keeps the picture of the cluster current, and wakes the pods that a change may help. */
+export class Tracker {
+  readonly cluster: Cluster = new Cluster()
+  /**
+   * The uids of pods whose binding was sent and may be stored. Such a pod keeps its room until the
+   * cache shows a later version. A binding names the version, so it cannot be stored after that.
+   */
+  readonly unsettled: Set<string> = new Set()
+  readonly #queue: SchedulingQueue
+  readonly #schedulerName: string
+
+  constructor(queue: SchedulingQueue, schedulerName: string) {
+    this.#queue = queue
+    this.#schedulerName = schedulerName
+  }
+
+  /** Follows the informers until the signal aborts. */
+  follow(informers: Informers, signal: AbortSignal): void {
+    const onStorage = (): void => this.#queue.wake('storage')
+    const subscriptions = [
+      informers.of(Node).subscribe((now, before) => this.#onNode(now, before)),
+      informers.of(Pod).subscribe((now, before) => this.#onPod(now, before)),
+      informers.of(Namespace).subscribe((now, before) => {
+        if (!hasSameLabels(now, before)) this.#queue.wake('neighbours')
+      }),
+      informers.of(PersistentVolumeClaim).subscribe(onStorage),
+      informers.of(PersistentVolume).subscribe(onStorage),
+      informers.of(StorageClass).subscribe(onStorage),
+    ]
+    signal.addEventListener('abort', () => subscriptions.forEach((unsubscribe) => unsubscribe()))
+  }
+
+  /** Lets a pod take room on a node. */
+  place(pod: Pod, nodeName: string): void {
+    const isNew = this.cluster.placementOf(pod.metadata.uid) !== nodeName
+    this.#move(pod, nodeName, () => this.cluster.place(pod, nodeName))
+    if (isNew) this.#queue.wake('neighbours')
+  }
+
+  /** Keeps room for a pod on a node, or on none. That ends a placement. */
+  nominate(pod: Pod, nodeName: string | undefined): void {
+    this.#move(pod, nodeName, () => {
+      if (nodeName === undefined) this.cluster.release(pod.metadata.uid)
+      else this.cluster.nominate(pod, nodeName)
+    })
+  }
+
+  /** The node on which a pod takes room or is nominated. */
+  nodeOf({ metadata: { uid } }: Pod): string | undefined {
+    return this.cluster.placementOf(uid) ?? this.cluster.nominationOf(uid)
+  }
+
+  #move(pod: Pod, to: string | undefined, move: () => void): void {
+    const from = this.nodeOf(pod)
+    move()
+    if (from !== undefined && from !== to) this.#wakeForRoom()
+  }
+
+  #wakeForRoom(): void {
+    this.#queue.wake('room')
+    this.#queue.wake('neighbours')
+  }
+
+  #onNode(now: Node | undefined, before: Node | undefined): void {
+    if (now !== undefined) this.cluster.setNode(now)
+    else if (before !== undefined) this.cluster.removeNode(before.metadata.name)
+    const isUnchanged =
+      hasSameLabels(now, before) &&
+      isSame(now?.spec, before?.spec) &&
+      isSame(now?.status.allocatable, before?.status.allocatable)
+    if (!isUnchanged) this.#queue.wake('nodes')
+  }
+
+  #onPod(now: Pod | undefined, before: Pod | undefined): void {
+    if (before !== undefined) {
+      this.unsettled.delete(before.metadata.uid)
+      if (before.metadata.uid !== now?.metadata.uid) this.#forget(before)
+    }
+    if (now === undefined) return
+    const { nodeName } = now.spec
+    if (isTerminal(now) || (nodeName === undefined && isDeleting(now))) this.#forget(now)
+    else if (nodeName === undefined) this.#onPending(now, before)
+    else this.#onBound(now, before, nodeName)
+  }
+
+  #onPending(now: Pod, before: Pod | undefined): void {
+    const { metadata, spec, status } = now
+    if (spec.schedulerName === this.#schedulerName && !spec.schedulingGates?.length) {
+      this.#queue.set(now)
+      const wasPlaced = this.cluster.placementOf(metadata.uid) !== undefined
+      const isEdited = !hasSameLabels(now, before) || !isSame(spec, before?.spec)
+      if (wasPlaced || isEdited) this.#queue.retry(metadata.uid)
+    }
+    this.nominate(now, status.nominatedNodeName)
+  }
+
+  #onBound(now: Pod, before: Pod | undefined, nodeName: string): void {
+    const oldRequests = before && this.cluster.describe(before).requests
+    this.#queue.delete(now.metadata.uid)
+    this.place(now, nodeName)
+    if (before === undefined) return
+    if (this.cluster.describe(now).requests !== oldRequests) this.#queue.wake('room')
+    if (!hasSameLabels(now, before) || isDeleting(now) !== isDeleting(before)) {
+      this.#queue.wake('neighbours')
+    }
+  }
+
+  #forget(pod: Pod): void {
+    this.#queue.delete(pod.metadata.uid)
+    this.#move(pod, undefined, () => this.cluster.forget(pod.metadata.uid))
+  }
+}
+
+/** False if either object is absent. */
+function hasSameLabels(a: KubeObject | undefined, b: KubeObject | undefined): boolean {
+  if (a === undefined || b === undefined) return false
+  const { labels } = a.metadata
+  return hasLabels(labels, b.metadata.labels) && hasLabels(b.metadata.labels, labels)
+}
