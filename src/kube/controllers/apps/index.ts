@@ -1,4 +1,14 @@
+/**
+ * The controllers of workloads that keep running: ReplicaSet, ReplicationController, Deployment,
+ * StatefulSet and DaemonSet. Each has a folder; the files beside this one hold what they share.
+ */
 import type { Controller } from '../../client/runner/controller.ts'
+import { deployments } from './deployment/controller.ts'
+import { replicaSets, replicationControllers } from './replica-set/controllers.ts'
 
 /** The controllers of this folder. */
-export const APPS_CONTROLLERS: readonly Controller[] = []
+export const APPS_CONTROLLERS: readonly Controller[] = [
+  replicaSets,
+  replicationControllers,
+  deployments,
+]

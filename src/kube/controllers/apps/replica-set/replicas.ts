@@ -1,0 +1,72 @@
+import type { ReplicaSetCondition, ReplicaSetStatus } from '../../../api/generated/apps.ts'
+import { Pod, type PodTemplateSpec } from '../../../api/generated/core.ts'
+import { conditionOf, withCondition, withoutCondition } from '../../../api/objects/conditions.ts'
+import { isActive, isReady } from '../../../api/objects/pods.ts'
+import { isDeleting, type KubeObject } from '../../../api/objects/resource.ts'
+import { hasLabels } from '../../../api/objects/selectors.ts'
+import type { Context, Plan } from '../../../client/runner/controller.ts'
+import type { Write } from '../../../client/runner/writes.ts'
+import { claim, podFromTemplate, type Claimant } from '../../claim.ts'
+import { availabilityOf } from '../availability.ts'
+import { createPod, deletePod, POD_WRITES_MAX } from '../pod-writes.ts'
+import { inDeletionOrder } from './deletion-order.ts'
+
+/** What a ReplicaSet and a ReplicationController have in common. */
+interface Replicated extends KubeObject {
+  readonly spec: { readonly replicas: number; readonly minReadySeconds?: number | undefined }
+  readonly status: ReplicaSetStatus
+}
+
+/** An object that keeps a number of equal pods. */
+export interface Replicator extends Claimant<Pod> {
+  readonly object: Replicated
+  readonly template: PodTemplateSpec
+  /** The pods of all sets with the same owner. Called only to scale down. */
+  readonly relatedPods?: () => readonly Pod[]
+}
+
+/** Plans a ReplicaSet or a ReplicationController. */
+export function planReplicas(owner: Replicator, context: Context): Plan<never, ReplicaSetStatus> {
+  const { object, template } = owner
+  const claimed = claim(Pod, owner, context)
+  if (claimed.writes.length > 0) return { writes: [claimed.writes] }
+
+  const active = claimed.owned.filter(isActive)
+  const missing = isDeleting(object) ? 0 : object.spec.replicas - active.length
+  const { isAvailable, nextAt } = availabilityOf(object.spec, context.now)
+  const isFullyLabeled = (pod: Pod): boolean =>
+    hasLabels(pod.metadata.labels, template.metadata.labels)
+  const deletions = (): readonly Write[] => {
+    const around = { now: context.now, isAvailable, related: owner.relatedPods?.() ?? [] }
+    const surplus = inDeletionOrder(active, around).slice(0, Math.min(-missing, POD_WRITES_MAX))
+    return surplus.map(deletePod)
+  }
+  const creation = createPod(podFromTemplate(template, object))
+  const length = Math.min(missing, POD_WRITES_MAX)
+  return {
+    writes: [missing < 0 ? deletions() : Array.from({ length }, () => creation)],
+    status: {
+      replicas: active.length,
+      fullyLabeledReplicas: active.filter(isFullyLabeled).length,
+      readyReplicas: active.filter(isReady).length,
+      availableReplicas: active.filter(isAvailable).length,
+      observedGeneration: object.metadata.generation,
+      conditions: conditionsOf(object.status, missing, context),
+    },
+    wakeAt: nextAt(active),
+  }
+}
+
+/** `ReplicaFailure` keeps its first message until the count is right, so retries write nothing. */
+function conditionsOf(
+  { conditions = [] }: ReplicaSetStatus,
+  missing: number,
+  { refused, now }: Context,
+): readonly ReplicaSetCondition[] {
+  const type = 'ReplicaFailure'
+  const verb = missing > 0 ? 'create' : 'delete'
+  const reason = missing > 0 ? 'FailedCreate' : 'FailedDelete'
+  if (missing !== 0 && conditionOf(conditions, type)?.reason === reason) return conditions
+  if (missing === 0 || refused?.write.verb !== verb) return withoutCondition(conditions, type)
+  return withCondition(conditions, { type, status: 'True', reason, message: refused.message }, now)
+}
