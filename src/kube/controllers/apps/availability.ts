@@ -1,13 +1,18 @@
 import type { Pod } from '../../api/generated/core.ts'
-import { availableAt } from '../../api/objects/pods.ts'
-import { isDeleting } from '../../api/objects/resource.ts'
+import { availableAt, isActive } from '../../api/objects/pods.ts'
 
 /** Applies a workload's `minReadySeconds` at one moment. */
 export interface Availability {
-  /** Whether the pod has been ready for long enough, and is not being deleted. */
+  /** Whether the pod is active and has been ready for long enough. */
   readonly isAvailable: (pod: Pod) => boolean
   /** When the next of these pods becomes available by waiting alone. Infinity if none does. */
   readonly nextAt: (pods: readonly Pod[]) => number
+}
+
+/** What a rolling update asks about a pod. */
+export interface PodTests {
+  readonly isAvailable: (pod: Pod) => boolean
+  readonly isUpdated: (pod: Pod) => boolean
 }
 
 /** The {@link Availability} of a workload's pods at `now`. */
@@ -20,7 +25,7 @@ export function availabilityOf(
     return at > now ? Math.min(next, at) : next
   }
   return {
-    isAvailable: (pod) => !isDeleting(pod) && availableAt(pod, minReadySeconds) <= now,
+    isAvailable: (pod) => isActive(pod) && availableAt(pod, minReadySeconds) <= now,
     nextAt: (pods) => (minReadySeconds === 0 ? Infinity : pods.reduce(earlier, Infinity)),
   }
 }

@@ -1,0 +1,144 @@
+import {
+  ControllerRevision,
+  StatefulSet,
+  type StatefulSetStatus,
+} from '../../../api/generated/apps.ts'
+import { PersistentVolumeClaim, Pod } from '../../../api/generated/core.ts'
+import { controllerOf } from '../../../api/objects/owners.ts'
+import { isActive, isReady } from '../../../api/objects/pods.ts'
+import { isDeleting, keyOf, type KubeObject } from '../../../api/objects/resource.ts'
+import type { View } from '../../../client/cache/view.ts'
+import {
+  defineController,
+  watch,
+  type Context,
+  type Controller,
+  type PlanFor,
+} from '../../../client/runner/controller.ts'
+import { claim } from '../../claim.ts'
+import { availabilityOf, type PodTests } from '../availability.ts'
+import {
+  historyOf,
+  revisionLabelOf,
+  templateIn,
+  type History,
+  type HistoryKind,
+} from '../history.ts'
+import { claimName, splitOrdinal, type Version } from './identity.ts'
+import { planMembers } from './member-writes.ts'
+import { nextChanges, rosterOf, type Roster } from './members.ts'
+
+const HISTORY: HistoryKind = {
+  resource: StatefulSet,
+  hashLabel: 'controller.kubernetes.io/hash',
+  podLabelOf: ({ metadata }) => metadata.name,
+}
+
+/** Keeps one pod for each ordinal of a StatefulSet. A pod's name ensures that there is only one. */
+export const statefulSets: Controller = defineController({
+  name: 'statefulset-controller',
+  for: StatefulSet,
+  owns: [Pod, ControllerRevision],
+  adoptsBy: ({ spec }) => spec.selector,
+  watches: [watch(Pod, waitingForName), watch(PersistentVolumeClaim, usingClaim)],
+  minIntervalMs: 50,
+  plan(set, context) {
+    const accepts = ({ metadata }: Pod): boolean =>
+      splitOrdinal(metadata.name)?.prefix === set.metadata.name
+    const owner = { resource: StatefulSet, object: set, selector: set.spec.selector, accepts }
+    const { owned, writes } = claim(Pod, owner, context)
+    if (writes.length > 0) return { writes: [writes] }
+    const history = historyOf(HISTORY, set, context)
+    return 'plan' in history ? history.plan : planSet(set, owned, history, context)
+  },
+})
+
+function planSet(
+  set: StatefulSet,
+  pods: readonly Pod[],
+  history: History,
+  context: Context,
+): PlanFor<StatefulSet> {
+  const roster = rosterOf(set, pods)
+  const { isAvailable, nextAt } = availabilityOf(set.spec, context.now)
+  const tests = { isAvailable, isUpdated: history.isUpdated }
+  const recorded = history.all.find(({ metadata }) => metadata.name === set.status.currentRevision)
+  const template = recorded && !isRolledOut(roster, tests) ? templateIn(recorded) : undefined
+  const latest: Version = { name: history.latest.metadata.name, template: set.spec.template }
+  const current = recorded && template ? { name: recorded.metadata.name, template } : latest
+  const status = statusOf(set, pods, tests, {
+    currentRevision: current.name,
+    updateRevision: latest.name,
+  })
+  if (isDeleting(set)) return { status }
+
+  const versionFor = (ordinal: number): Version => (ordinal < roster.updatedFrom ? current : latest)
+  const { writes = [], events } = planMembers(
+    roster,
+    nextChanges(roster, tests),
+    versionFor,
+    context,
+  )
+  return {
+    writes: [...writes, history.prune(pods, recorded)],
+    events,
+    status,
+    wakeAt: nextAt(pods),
+  }
+}
+
+/** Whether the latest revision becomes the current one. As upstream, it never does by OnDelete. */
+function isRolledOut({ set, wanted, vacant }: Roster, { isUpdated }: PodTests): boolean {
+  if (set.spec.updateStrategy.type === 'OnDelete' || vacant.length > 0) return false
+  return wanted.every(({ pod }) => isUpdated(pod) && isActive(pod) && isReady(pod))
+}
+
+function statusOf(
+  { metadata, status }: StatefulSet,
+  pods: readonly Pod[],
+  { isAvailable, isUpdated }: PodTests,
+  revisions: { readonly currentRevision: string; readonly updateRevision: string },
+): StatefulSetStatus {
+  const { currentRevision, updateRevision } = revisions
+  const staying = pods.filter((pod) => !isDeleting(pod))
+  const isCurrent = (pod: Pod): boolean =>
+    currentRevision === updateRevision ? isUpdated(pod) : revisionLabelOf(pod) === currentRevision
+  return {
+    ...revisions,
+    observedGeneration: metadata.generation,
+    replicas: pods.length,
+    readyReplicas: pods.filter((pod) => isActive(pod) && isReady(pod)).length,
+    availableReplicas: pods.filter(isAvailable).length,
+    currentReplicas: staying.filter(isCurrent).length,
+    updatedReplicas: staying.filter(isUpdated).length,
+    collisionCount: status.collisionCount ?? 0,
+    conditions: status.conditions,
+  }
+}
+
+/** A set waits for a pod that has the name of a member but belongs to something else. */
+function waitingForName(now: Pod | undefined, before: Pod | undefined, view: View): string[] {
+  if (before === undefined || (now && controllerOf(now)?.uid === controllerOf(before)?.uid))
+    return []
+  const name = splitOrdinal(before.metadata.name)?.prefix ?? ''
+  const set = view.get(StatefulSet, { namespace: before.metadata.namespace, name })
+  return set === undefined ? [] : [keyOf(set.metadata)]
+}
+
+function usingClaim(
+  now: KubeObject | undefined,
+  before: KubeObject | undefined,
+  view: View,
+): string[] {
+  const { namespace, name = '' } = (now ?? before)?.metadata ?? {}
+  const ordinal = splitOrdinal(name)?.ordinal
+  if (ordinal === undefined) return []
+  const uses = (set: StatefulSet): boolean =>
+    (set.spec.volumeClaimTemplates ?? []).some(
+      ({ metadata }) => claimName(set, metadata.name, ordinal) === name,
+    )
+  return view
+    .list(StatefulSet, namespace)
+    .filter(uses)
+    .map((set) => keyOf(set.metadata))
+}
