@@ -10,6 +10,7 @@ export function objectClientCommands(): readonly Command[] {
     clientCommand('controllers', "run Keelson's controllers against any Kubernetes")
       .addOption(controllersOption())
       .action(controllers),
+    clientCommand('scheduler', "run Keelson's scheduler against any Kubernetes").action(scheduler),
     clientCommand(
       'fake-node',
       'register a node that reports pods as running without starting containers',
@@ -35,6 +36,13 @@ async function controllers(flags: KubeconfigFlags & { controllers: string[] }): 
   const { runControllerManager } = await import('../../kube/controllers/index.ts')
   const { world, holder } = await openComponent(flags, 'kube-controller-manager')
   await runControllerManager(world, { holder, controllers: chosen }).stopped
+}
+
+async function scheduler(flags: KubeconfigFlags): Promise<void> {
+  const { openComponent } = await import('../control-plane/remote-world.ts')
+  const { runScheduler } = await import('../../kube/scheduler/scheduler.ts')
+  const { world, holder } = await openComponent(flags, 'kube-scheduler')
+  await runScheduler(world, { holder })
 }
 
 async function fakeNode(flags: KubeconfigFlags & { name: string }): Promise<void> {

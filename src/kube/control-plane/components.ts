@@ -10,6 +10,7 @@ import { announceServer } from '../controllers/apiserver-identity.ts'
 import { bootstrapCluster, type ClusterAddresses } from '../controllers/bootstrap.ts'
 import { runControllerManager, type ControllerManager } from '../controllers/index.ts'
 import type { Authorities } from '../controllers/root-ca-publisher.ts'
+import { runScheduler } from '../scheduler/scheduler.ts'
 import { controllerMetrics } from './controller-metrics.ts'
 import { runControllers } from './controllers.ts'
 
@@ -39,8 +40,8 @@ export class Components {
   readonly #options: ComponentOptions
   readonly #world: ComponentWorld
   readonly #informers: Informers
+  readonly #running: Promise<void>[] = []
   #manager: ControllerManager | undefined
-  #running: readonly Promise<void>[] = []
 
   constructor(api: ObjectApi, options: ComponentOptions, world: ComponentWorld) {
     this.#api = api
@@ -52,14 +53,16 @@ export class Components {
 
   /** Resolves when the cluster is bootstrapped and the components compete for their Leases. */
   async start(): Promise<void> {
-    const { holder, controllers, addresses, authorities } = this.#options
+    const { holder, controllers, runsScheduler, addresses, authorities } = this.#options
     const own = this.#worldOf(API_SERVER_USER)
     await bootstrapCluster(own, addresses)
     if (own.signal.aborted) return
     if (addresses.address !== undefined) void announceServer(own, addresses.address, addresses.port)
     const managing = this.#worldOf('system:kube-controller-manager')
     this.#manager = runControllerManager(managing, { holder, controllers })
-    this.#running = [runControllers(own, holder, authorities), this.#manager.stopped]
+    this.#running.push(runControllers(own, holder, authorities), this.#manager.stopped)
+    if (!runsScheduler) return
+    this.#running.push(runScheduler(this.#worldOf('system:kube-scheduler'), { holder }))
   }
 
   metrics(): readonly Metric[] {
