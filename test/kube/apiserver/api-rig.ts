@@ -1,6 +1,12 @@
 import { generateKeyPairSync } from 'node:crypto'
 import type { Test } from 'tap'
-import { SILENT_LOG, splitLines, type Network } from '../../../src/base/index.ts'
+import {
+  SILENT_LOG,
+  splitLines,
+  type Clock,
+  type Network,
+  type Random,
+} from '../../../src/base/index.ts'
 import { connect } from '../../../src/client/index.ts'
 import { MEMBER_DEFAULTS, realClock, realRandom, startMember } from '../../../src/member/index.ts'
 import { sha1 } from '../../../src/member/real-world/index.ts'
@@ -129,7 +135,8 @@ type OpenStore = (isTrusted?: boolean) => Channel
 
 async function startStore(t: Test, program: string | undefined): Promise<OpenStore> {
   if (program === undefined) {
-    const services = await startServices(t)
+    const { services, stop } = await startLoneMember(realClock, realRandom())
+    t.teardown(stop)
     return (isTrusted) => localChannel(services, isTrusted)
   }
   const hasty = ['--heartbeat-interval=20', '--election-timeout=100']
@@ -141,9 +148,11 @@ async function startStore(t: Test, program: string | undefined): Promise<OpenSto
   }
 }
 
-async function startServices(t: Test): Promise<ServiceTable> {
-  const clock = realClock
-  const random = realRandom()
+/** Starts a store of one member, whose disk is memory. */
+export async function startLoneMember(
+  clock: Clock,
+  random: Random,
+): Promise<{ readonly services: ServiceTable; readonly stop: () => Promise<void> }> {
   const log = SILENT_LOG
   const disk = new MemoryDisk({ clock, random, writeMs: AT_ONCE, syncMs: AT_ONCE })
   const world = { clock, random, log, disk, network: ALONE, sha1 }
@@ -160,8 +169,7 @@ async function startServices(t: Test): Promise<ServiceTable> {
     advertiseClientUrls: [],
   }
   const member = await startMember(world, options, fail)
-  t.teardown(() => member.stop())
-  return createServices(member, {
+  const services = createServices(member, {
     clock,
     random,
     log,
@@ -175,6 +183,7 @@ async function startServices(t: Test): Promise<ServiceTable> {
     passwordHasher: { hash: async (word) => word, matches: async (word, hash) => word === hash },
     callers: { signedTokens: undefined, certificateNames: false },
   })
+  return { services, stop: () => member.stop() }
 }
 
 /** An object, or the `Status` that came instead. */

@@ -135,14 +135,14 @@ t.test('who is too far behind is sent away, and nobody else', (t) => {
 t.test('a change is encoded and read once for all, as long as it is new', (t) => {
   const cache = new ObjectCache()
   cache.restart(new ObjectIndex(), 1)
-  const watching = (node: string): WatchFeed => {
-    const fields = parseFieldSelector(`spec.nodeName=${node}`)
+  const watching = (scheduler: string): WatchFeed => {
+    const fields = parseFieldSelector(`spec.schedulerName=${scheduler}`)
     const query = new URLSearchParams({ resourceVersion: '1' })
     return new WatchFeed(cache, readWatchOptions(query, { prefix: 'pods/', labels: [], fields }, 9))
   }
   let reads = 0
   const change = (revision: number): void => {
-    const object = { kind: 'Pod', apiVersion: 'v1', metadata: {}, spec: { nodeName: 'a' } }
+    const object = { kind: 'Pod', apiVersion: 'v1', metadata: {}, spec: { schedulerName: 'a' } }
     const stored = new StoredObject('pods/a/a', revision, textToStore(object))
     const { text } = stored
     text.toString = () => {
@@ -215,5 +215,42 @@ t.test('names and fields of any script are found, replaced and deleted', (t) => 
   t.equal(index.get(path)?.stored.path, path)
   index.delete(path)
   t.equal(index.count(''), 0)
+  t.end()
+})
+
+t.test('a watch by node is woken only by its own pods, and outlasts the changes of others', (t) => {
+  const cache = new ObjectCache()
+  cache.restart(new ObjectIndex(), 1)
+  const put = (name: string, nodeName: string, fill = ''): void => {
+    const revision = cache.revision + 1
+    const object = { kind: 'Pod', apiVersion: 'v1', metadata: {}, spec: { nodeName }, fill }
+    const stored = new StoredObject(`pods/a/${name}`, revision, textToStore(object))
+    cache.change(revision, [{ path: stored.path, now: indexed(stored, object) }])
+  }
+  const selection = { prefix: 'pods/', labels: [], fields: parseFieldSelector('spec.nodeName=n') }
+  const query = new URLSearchParams({ resourceVersion: '1' })
+  const feed = new WatchFeed(cache, readWatchOptions(query, selection, 1000))
+  let wakes = 0
+  const forget = feed.listen(() => wakes++)
+  const drain = (): readonly string[] => {
+    const types: string[] = []
+    for (let event = feed.next(); event !== undefined; event = feed.next()) types.push(event.type)
+    return types
+  }
+  put('own', '')
+  t.same(drain(), [])
+  const large = 'x'.repeat(1 << 20)
+  for (let count = 0; count < 40; count++) put('other', 'm', large)
+  t.ok(cache.logs.of('pods/').forgotten > 2, 'the log has dropped the position of the watch')
+  t.same([wakes, drain()], [0, []])
+  put('own', 'n')
+  put('other', 'm')
+  put('own', 'n', 'changed')
+  t.same([wakes, drain()], [2, ['ADDED', 'MODIFIED']])
+  put('own', 'm')
+  t.same([wakes, drain()], [3, ['DELETED']])
+  forget()
+  put('own', 'n')
+  t.equal(wakes, 3)
   t.end()
 })

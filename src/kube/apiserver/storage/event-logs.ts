@@ -8,6 +8,7 @@ export class EventLogs {
   readonly #startRevision: number
   readonly #bytesMax: number
   readonly #logs = new Map<string, EventLog>()
+  #bytes = 0
 
   constructor(startRevision: number, bytesMax: number) {
     this.#startRevision = startRevision
@@ -26,9 +27,13 @@ export class EventLogs {
   }
 
   add(event: ObjectEvent): void {
-    this.of(event.path).add(event)
+    const log = this.of(event.path)
+    this.#bytes -= log.bytes
+    log.add(event)
+    this.#bytes += log.bytes
+    if (this.#bytes <= this.#bytesMax) return
     const logs = [...this.#logs.values()]
-    if (logs.reduce((sum, { bytes }) => sum + bytes, 0) <= this.#bytesMax) return
-    logs.reduce((longest, log) => (log.bytes > longest.bytes ? log : longest)).forgetHalf()
+    logs.reduce((longest, one) => (one.bytes > longest.bytes ? one : longest)).forgetHalf()
+    this.#bytes = logs.reduce((sum, { bytes }) => sum + bytes, 0)
   }
 }

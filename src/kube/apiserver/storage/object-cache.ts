@@ -1,5 +1,6 @@
 import { EventLogs } from './event-logs.ts'
 import type { Indexed } from './indexed.ts'
+import { Listeners } from './listeners.ts'
 import { ObjectIndex } from './object-index.ts'
 
 const HISTORY_BYTES = 64 << 20
@@ -24,7 +25,7 @@ interface Waiting {
 export class ObjectCache {
   /** How many objects lists have scanned and returned. */
   readonly counts = { visited: 0, returned: 0 }
-  readonly #listeners = new Map<string, Set<() => void>>()
+  readonly #listeners = new Listeners()
   #index = new ObjectIndex()
   #logs = new EventLogs(0, HISTORY_BYTES)
   #revision = 0
@@ -61,16 +62,11 @@ export class ObjectCache {
   }
 
   /**
-   * Calls `listener` after changes to objects below `path`. Returns a function that unsubscribes.
+   * Calls `listener` after changes to objects below `path`; with `term`, only to those that have or
+   * had this index term. Returns a function that unsubscribes.
    */
-  listen(path: string, listener: () => void): () => void {
-    const listeners = this.#listeners.get(path) ?? new Set()
-    this.#listeners.set(path, listeners)
-    listeners.add(listener)
-    return () => {
-      listeners.delete(listener)
-      if (listeners.size === 0) this.#listeners.delete(path)
-    }
+  listen(path: string, listener: () => void, term?: string): () => void {
+    return this.#listeners.add(path, listener, term)
   }
 
   /** Resolves once the cache has reached `revision`. Never settles if the signal aborts first. */
@@ -91,7 +87,7 @@ export class ObjectCache {
     this.#revision = 0
     this.#logs = new EventLogs(revision, HISTORY_BYTES)
     this.advance(revision)
-    for (const listeners of this.#listeners.values()) for (const listener of listeners) listener()
+    for (const listener of this.#listeners.all()) listener()
   }
 
   /** Applies all changes of one revision. */
@@ -100,8 +96,9 @@ export class ObjectCache {
     for (const { path, now } of changes) {
       const before = now === undefined ? this.#index.delete(path) : this.#index.set(now)
       if (now === undefined && before === undefined) continue
-      this.#logs.add({ revision, path, now, before })
-      for (const listener of this.#listenersOf(path)) notified.add(listener)
+      const event = { revision, path, now, before }
+      this.#logs.add(event)
+      this.#listeners.collect(event, notified)
     }
     this.advance(revision)
     for (const listener of notified) listener()
@@ -119,12 +116,5 @@ export class ObjectCache {
       if (one.revision > revision) waiting.push(one)
       else one.resolve()
     }
-  }
-
-  *#listenersOf(path: string): Generator<() => void, void, void> {
-    for (let end = path.indexOf('/'); end >= 0; end = path.indexOf('/', end + 1)) {
-      yield* this.#listeners.get(path.slice(0, end + 1)) ?? []
-    }
-    yield* this.#listeners.get(path) ?? []
   }
 }

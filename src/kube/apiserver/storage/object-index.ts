@@ -5,18 +5,8 @@ import type { Indexed } from './indexed.ts'
 import { isSelected, type Selection } from './selection.ts'
 import type { Requirement } from '../../api/selector.ts'
 import type { StoredObject } from './stored-object.ts'
+import { END, FIELDS, fieldTerm, fieldTermsOf } from './terms.ts'
 
-/** Terminates a term; no label, name or path contains it. */
-const END = '\u0000'
-
-/**
- * The indexed fields (for a node's pods and an object's events) and their term prefixes. A prefix
- * is short because it is stored per object, and no label can start with it.
- */
-const FIELDS = new Map([
-  ['spec.nodeName', '@'],
-  ['involvedObject.name', '#'],
-])
 const OWNER = '^'
 
 /**
@@ -97,20 +87,14 @@ export function indexed(stored: StoredObject, object: JsonObject): Indexed {
   return { stored, labels, terms: [...terms, ''].join(END) }
 }
 
-function termsOf({ labels, terms }: Indexed): ReadonlySet<string> {
-  const all = new Set(keyOf(terms).split(END).slice(0, -1))
-  for (const [key, value] of Object.entries(labels)) all.add(keyOf(`${key}=${value}`))
+function termsOf(found: Indexed): ReadonlySet<string> {
+  const all = new Set(fieldTermsOf(found).map(keyOf))
+  for (const [key, value] of Object.entries(found.labels)) all.add(keyOf(`${key}=${value}`))
   return all
 }
 
 function labelTerm({ key, operator, values }: Requirement): string | undefined {
   return operator === 'in' && values.length === 1 ? `${key}=${values[0]}` : undefined
-}
-
-function fieldTerm({ key, operator, values }: Requirement): string | undefined {
-  const isOne = operator === 'in' && values.length === 1 && values[0] !== ''
-  const sign = FIELDS.get(key)
-  return isOne && sign !== undefined ? `${sign}${values[0]}` : undefined
 }
 
 /**

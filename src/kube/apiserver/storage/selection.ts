@@ -3,6 +3,7 @@ import type { ObjectEvent } from './event-log.ts'
 import type { Indexed } from './indexed.ts'
 import { selects, type Requirement } from '../../api/selector.ts'
 import { StoredObject } from './stored-object.ts'
+import { indexedField } from './terms.ts'
 import { entryOf, textOf, valueAt } from '../../api/json.ts'
 
 /** The objects that a list or watch selects: those below a path that match both selectors. */
@@ -64,7 +65,7 @@ function fieldOf(found: Indexed, field: string): string {
   const { path } = found.stored
   // Taken from the path, so that a watch by name parses no objects.
   if (field === 'metadata.name') return path.slice(path.lastIndexOf('/') + 1)
-  const value = valueAt(readOnce(found), field)
+  const value = indexedField(found, field) ?? valueAt(readOnce(found), field)
   // A selector treats an absent field as empty.
   return value === null || value === undefined ? (EMPTY[field] ?? '') : textOf(value)
 }

@@ -1,4 +1,4 @@
-import { createServer, ServerResponse, type IncomingMessage } from 'node:http'
+import { createServer, ServerResponse, type IncomingMessage, type Server } from 'node:http'
 import { Server as SecureServer } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
@@ -6,6 +6,7 @@ import { VERIFY_CLIENTS_OPTIONS, verifyClients } from '../../../rpc/index.ts'
 import { deferred, endpointUrl, errorText, type Log } from '../../../base/index.ts'
 import type { RequestHandler } from '../http/message.ts'
 import { serveHttp1 } from './http1.ts'
+import { Http2Connections } from './http2.ts'
 import { peerOf } from './peer.ts'
 
 /** Certificates as PEM. */
@@ -40,63 +41,101 @@ export interface ObjectServer {
 const IDLE_MS = 180_000
 /** Go's limit on the request line and headers. Node's 16 KiB is too small for long selectors. */
 const HEADER_BYTES_MAX = (1 << 20) + 4096
+/** TCP probes find a client that has vanished, whose idle watches would stay open otherwise. */
+const PROBE_AFTER_MS = 30_000
 
-/** Serves the API until it is closed. Rejects if the port cannot be bound. */
+/**
+ * Serves the API until it is closed: HTTP/2 and HTTP/1.1 over TLS, or plain HTTP/1.1. Rejects if
+ * the port cannot be bound.
+ */
 export async function serveObjects(
   api: RequestHandler,
   { at, tls, log }: ObjectServerOptions,
 ): Promise<ObjectServer> {
-  const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
-    // An unexpected error ends this request, not the process.
-    serveHttp1(api, peerOf(request.socket), request, response).catch((error: unknown) => {
-      log.error('cannot answer a Kubernetes API request', { error: errorText(error) })
-    })
+  // An unexpected error ends its request, not the process.
+  const onError = (error: unknown): void => {
+    log.error('cannot answer a Kubernetes API request', { error: errorText(error) })
   }
-  const limits = { maxHeaderSize: HEADER_BYTES_MAX }
+  const http2 = new Http2Connections(api, IDLE_MS, onError)
+  const secure = tls && secureServer(tls, http2)
+  const server = secure?.server ?? createServer({ maxHeaderSize: HEADER_BYTES_MAX })
+  handleHttp1(server, (request, response) => {
+    serveHttp1(api, peerOf(request.socket), request, response).catch(onError)
+  })
+  const sockets = new Set<Socket>()
+  server.on('connection', (socket: Socket) => {
+    sockets.add(socket.setNoDelay().setKeepAlive(true, PROBE_AFTER_MS))
+    socket.once('close', () => sockets.delete(socket))
+  })
+  const bound = await listen(server, at)
+  return {
+    url: bound === null ? '' : endpointUrl(bound.address, bound.port, tls !== undefined),
+    accept: (socket) => void server.emit('connection', socket),
+    replaceTls: (next) => secure?.replaceTls(next),
+    close: () => {
+      const closed = deferred<void>()
+      server.close(() => closed.resolve())
+      http2.close()
+      server.closeAllConnections()
+      for (const socket of sockets) socket.destroy()
+      return closed.promise
+    },
+  }
+}
+
+/** An HTTPS server that passes a connection to `http2` if its client chooses that by ALPN. */
+function secureServer(
+  tls: ObjectTls,
+  http2: Http2Connections,
+): Pick<ObjectServer, 'replaceTls'> & { readonly server: Server } {
   const secureOptions = VERIFY_CLIENTS_OPTIONS
-  let ca = tls?.ca
-  const server =
-    tls === undefined
-      ? createServer(limits, onRequest)
-      : new SecureServer(
-          { ...limits, ...tls, secureOptions, requestCert: true, rejectUnauthorized: false },
-          onRequest,
-        )
-  if (server instanceof SecureServer) verifyClients(server, () => ca)
-  // Without a data listener, Node's parser reads TLS sockets directly. It then drops a request
-  // whose body arrives while the previous response still counts as unsent.
-  server.on('secureConnection', (socket: TLSSocket) => socket.on('data', () => {}))
+  const server = new SecureServer({
+    ...tls,
+    secureOptions,
+    requestCert: true,
+    rejectUnauthorized: false,
+    ALPNProtocols: ['h2', 'http/1.1'],
+    maxHeaderSize: HEADER_BYTES_MAX,
+  })
+  const http1 = server.listeners('secureConnection')
+  server.removeAllListeners('secureConnection').on('secureConnection', (socket: TLSSocket) => {
+    if (socket.alpnProtocol === 'h2') return http2.accept(socket)
+    for (const listener of http1) listener.call(server, socket)
+    // Without a data listener, Node's parser reads TLS sockets directly. It then drops a request
+    // whose body arrives while the previous response still counts as unsent.
+    socket.on('data', () => {})
+  })
+  let { ca } = tls
+  verifyClients(server, () => ca)
+  const replaceTls = (next: ObjectTls): void => {
+    server.setSecureContext({ ...next, secureOptions })
+    ca = next.ca
+  }
+  return { server, replaceTls }
+}
+
+function handleHttp1(
+  server: Server,
+  onRequest: (request: IncomingMessage, response: ServerResponse) => void,
+): void {
   server.keepAliveTimeout = IDLE_MS
-  const upgraded = new Set<Socket>()
+  server.on('request', onRequest)
   server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
-    upgraded.add(socket)
-    socket.on('error', () => {}).once('close', () => upgraded.delete(socket))
+    socket.on('error', () => {})
     // The handler of the upgrade reads these bytes.
     socket.pause().unshift(head)
     onRequest(request, lastAnswer(request, socket))
   })
+}
+
+async function listen(server: Server, at: ObjectServerOptions['at']): Promise<AddressInfo | null> {
   const listening = deferred<void>()
   server.once('error', listening.reject).once('listening', listening.resolve)
   // Node tracks connections and enforces its timeouts only after this event.
   if (at === undefined) server.emit('listening')
   else server.listen(at)
   await listening.promise
-  const bound = server.address() as AddressInfo | null
-  return {
-    url: bound === null ? '' : endpointUrl(bound.address, bound.port, tls !== undefined),
-    accept: (socket) => void server.emit('connection', socket),
-    replaceTls: (next) => {
-      if (server instanceof SecureServer) server.setSecureContext({ ...next, secureOptions })
-      ca = next.ca
-    },
-    close: () => {
-      const closed = deferred<void>()
-      server.close(() => closed.resolve())
-      server.closeAllConnections()
-      for (const socket of upgraded) socket.destroy()
-      return closed.promise
-    },
-  }
+  return server.address() as AddressInfo | null
 }
 
 /**

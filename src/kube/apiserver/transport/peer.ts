@@ -3,22 +3,33 @@ import { TLSSocket } from 'node:tls'
 import { authenticatedUser } from '../authn/user.ts'
 import type { Peer } from '../http/message.ts'
 
-/** Reading a certificate costs more than serving a small request, and it cannot change. */
-const PEERS = new WeakMap<Socket, Peer>()
-
-/** The client of a connection. In a verified certificate CN is the name, and each O is a group. */
-export function peerOf(socket: Socket): Peer {
-  const peer = PEERS.get(socket) ?? readPeer(socket)
-  PEERS.set(socket, peer)
-  return peer
+/** A peer, and the time at which its certificate expires. */
+interface KnownPeer {
+  readonly peer: Peer
+  readonly validUntil: number
 }
 
-function readPeer(socket: Socket): Peer {
+const UNIDENTIFIED: Peer = { type: 'unidentified' }
+
+/** Reading a certificate costs more than serving a small request, and it cannot change. */
+const PEERS = new WeakMap<Socket, KnownPeer>()
+
+/** The client of a connection. Call it for each request: a connection may outlive a certificate. */
+export function peerOf(socket: Socket): Peer {
   if (!(socket instanceof TLSSocket)) return { type: 'insecure' }
-  const subject = socket.authorized ? socket.getPeerCertificate()?.subject : undefined
-  if (subject?.CN === undefined) return { type: 'unidentified' }
+  const known = PEERS.get(socket) ?? readPeer(socket)
+  PEERS.set(socket, known)
+  // The system's time, by which the handshake has checked the certificate too.
+  return Date.now() <= known.validUntil ? known.peer : UNIDENTIFIED
+}
+
+/** In a verified certificate CN is the name, and each O is a group. */
+function readPeer(socket: TLSSocket): KnownPeer {
+  const certificate = socket.authorized ? socket.getPeerCertificate() : undefined
+  if (certificate?.subject?.CN === undefined) return { peer: UNIDENTIFIED, validUntil: Infinity }
+  const { subject, valid_to: validTo } = certificate
   // Node returns an array for a repeated attribute, contrary to its types.
   const groups = [subject.O ?? []].flat()
-  const name = [subject.CN].flat()[0] ?? ''
-  return { type: 'identified', user: authenticatedUser({ name, groups }) }
+  const user = authenticatedUser({ name: [subject.CN].flat()[0] ?? '', groups })
+  return { peer: { type: 'identified', user }, validUntil: Date.parse(validTo) }
 }

@@ -1,32 +1,56 @@
 import { request as plainRequest, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http'
 import { Agent, request as secureRequest, type RequestOptions } from 'node:https'
 import { tlsClientOptions, type TlsClientOptions } from '../../../rpc/index.ts'
-import type { ApiAccess } from '../access.ts'
+import type { ApiAccess, Credentials } from '../access.ts'
 import type { HeaderMap, Transport, TransportRequest, TransportResponse } from '../transport.ts'
+import { Http2Pool } from './http2-pool.ts'
 
 /** How long an unused HTTP/1.1 connection is kept. */
 const IDLE_MS = 5000
+/** A dead HTTP/2 connection is noticed within twice this time. */
+const PING_MS = 15_000
+/** A longer URL goes over HTTP/1.1, because servers may not take it over HTTP/2. */
+const HTTP2_PATH_MAX = 48 << 10
 
-/** A transport to an API server on the network. Idle connections do not keep the process alive. */
-export function httpTransport(access: ApiAccess): Transport {
+/**
+ * A transport to an API server on the network: over one HTTP/2 connection if the server offers
+ * that, else over HTTP/1.1. Idle connections close by themselves, and keep no process alive.
+ */
+export function httpTransport(access: ApiAccess, pingMs: number = PING_MS): Transport {
   const { credentials } = access
   const url = new URL(access.url)
   const prefix = url.pathname.replace(/\/+$/, '')
-  const trust = trustOptions(access)
-  // Not the global agent, which would reuse connections that were verified under other rules.
-  const agent = new Agent({ keepAlive: true, timeout: IDLE_MS })
+  const send: Send =
+    url.protocol === 'https:'
+      ? secureSender(url, trustOptions(access), pingMs)
+      : (request) => sendHttp1(url, request, undefined)
   return async (given) => {
-    const { cert, key, authorization } = (await credentials?.get()) ?? {}
+    const current = (await credentials?.get()) ?? {}
     // Node omits the body of a DELETE unless its length is set.
     const length = given.body === undefined ? undefined : String(given.body.length)
-    const own = { 'content-length': length, authorization }
+    const own = { 'content-length': length, authorization: current.authorization }
     const headers = mergeHeaders(access.headers ?? {}, given.headers, own)
     const { pathname, search } = new URL(url.origin + prefix + given.path)
-    const request = { ...given, path: pathname + search, headers }
-    const tls = url.protocol === 'https:' ? { ...trust, cert, key, agent } : undefined
-    const response = await sendHttp1(url, request, tls)
+    const response = await send({ ...given, path: pathname + search, headers }, current)
     if (response.status === 401) credentials?.invalidate?.()
     return response
+  }
+}
+
+type Send = (request: TransportRequest, credentials: Credentials) => Promise<TransportResponse>
+
+function secureSender(url: URL, trust: TlsClientOptions, pingMs: number): Send {
+  // Not the global agent, which would reuse connections that were verified under other rules.
+  const agent = new Agent({ keepAlive: true, timeout: IDLE_MS })
+  let http2: { readonly cert: string | undefined; readonly pool: Http2Pool } | undefined
+  return async (request, { cert, key }) => {
+    // A renewed certificate needs a new connection. The old one closes after its last request.
+    if (http2 === undefined || http2.cert !== cert) {
+      http2 = { cert, pool: new Http2Pool(url, { ...trust, cert, key }, pingMs) }
+    }
+    const response =
+      request.path.length > HTTP2_PATH_MAX ? undefined : await http2.pool.send(request)
+    return response ?? sendHttp1(url, request, { ...trust, cert, key, agent })
   }
 }
 

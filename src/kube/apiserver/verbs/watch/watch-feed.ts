@@ -3,6 +3,7 @@ import type { EventLogs } from '../../storage/event-logs.ts'
 import type { ObjectCache } from '../../storage/object-cache.ts'
 import { seenChange, type Selection } from '../../storage/selection.ts'
 import type { StoredObject } from '../../storage/stored-object.ts'
+import { fieldTerm } from '../../storage/terms.ts'
 import { ApiError } from '../../api-error.ts'
 import type { WatchOptions } from './watch-options.ts'
 
@@ -32,6 +33,9 @@ export class WatchFeed {
   /** The revision up to which events were delivered. */
   #revision: number
   #owesBookmark: boolean
+  #isListening = false
+  /** The feed has reached the end of the log, and has been told of no change since. */
+  #isIdle = false
 
   /** The cache must have reached the start revision. Throws `ApiError` if that has expired. */
   constructor(cache: ObjectCache, { selection, from, sendsState, marksState }: WatchOptions) {
@@ -45,6 +49,22 @@ export class WatchFeed {
     this.#owesBookmark = marksState
   }
 
+  /**
+   * Calls `wake` after each change that may concern this watch, and returns a function that stops
+   * it. The feed then skips all other changes, so they neither cost it time nor make it expire.
+   */
+  listen(wake: () => void): () => void {
+    const { prefix, fields } = this.#selection
+    const term = fields.map(fieldTerm).find((one) => one !== undefined)
+    const onChange = (): void => {
+      if (this.#isIdle) this.#skipTo(this.#cache.revision - 1)
+      this.#isIdle = false
+      wake()
+    }
+    this.#isListening = true
+    return this.#cache.listen(prefix, onChange, term)
+  }
+
   /** The next event, or undefined if there is none yet. Throws `ApiError` if the watch expired. */
   next(): WatchEvent | undefined {
     const stored = this.#state.pop()
@@ -54,6 +74,7 @@ export class WatchFeed {
       return { type: 'BOOKMARK', revision: this.#revision, endsInitial: true }
     }
     if (this.#cache.logs !== this.#logs) this.#expire()
+    if (this.#isIdle) return undefined
     while (this.#position < this.#log.end) {
       const position = this.#position++
       const event = this.#log.at(position) ?? this.#expire()
@@ -64,12 +85,19 @@ export class WatchFeed {
       // Not a spread: Node 20 creates a hidden class each time a field is added to a copy.
       return { type: change.type, stored: change.stored, encoded: this.#log.encodedAt(position) }
     }
+    this.#isIdle = this.#isListening
     return undefined
   }
 
   /** A bookmark at the cache's revision. Valid only right after `next` returned undefined. */
   bookmark(): WatchEvent {
     return { type: 'BOOKMARK', revision: this.#cache.revision, endsInitial: false }
+  }
+
+  #skipTo(revision: number): void {
+    if (revision <= this.#revision || this.#cache.logs !== this.#logs) return
+    this.#revision = revision
+    this.#position = this.#log.after(revision) ?? this.#position
   }
 
   #expire(): never {

@@ -52,7 +52,7 @@ export async function watchObjects(
       await inVersion(stateOf(registry, selection))
     }
     const feed = new WatchFeed(registry, options)
-    forget = registry.listen(selection.prefix, () => waker.wake())
+    forget = feed.listen(() => waker.wake())
     const next = (): WatchEvent | undefined => {
       if (sink.isFull()) return undefined
       const event = feed.next()

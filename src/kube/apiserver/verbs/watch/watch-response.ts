@@ -7,8 +7,11 @@ import { encoded, formed } from '../../http/response.ts'
 import type { BodySink } from '../../http/message.ts'
 import type { Call } from '../../http/request.ts'
 import { MEDIA_TYPES, type Form } from '../../http/negotiate.ts'
+import type { StoredObject } from '../../storage/stored-object.ts'
 import type { WatchEvent } from './watch-feed.ts'
 import type { WatchSink } from './watch-objects.ts'
+
+const LINE_END = Buffer.from('}\n')
 
 type Change = Exclude<WatchEvent, { readonly type: 'BOOKMARK' }>
 
@@ -60,13 +63,20 @@ function eventChunk(
   const name = names[event.type]
   const known = shared?.get(name)
   if (known !== undefined) return known
-  const bytes = frame(
-    event.type,
-    formed(kind, convertObject(event.stored.read(), kind), form, clock.wallTime(), isFirst),
-    form,
-  )
+  const { type, stored } = event
+  const read = (): JsonObject => convertObject(stored.read(), kind)
+  const bytes = isStoredAs(stored, kind, form)
+    ? jsonLine(type, stored.pieces())
+    : frame(type, formed(kind, read(), form, clock.wallTime(), isFirst), form)
   shared?.set(name, bytes)
   return bytes
+}
+
+/** Whether the stored JSON can be sent without parsing it. */
+function isStoredAs(stored: StoredObject, kind: Kind, { encoding, as }: Form): boolean {
+  if (encoding !== 'json' || as !== 'object' || kind.filled !== undefined) return false
+  const start = `{"kind":"${kind.kind}","apiVersion":"${kind.apiVersion}",`
+  return stored.text.toString('latin1', 0, start.length) === start
 }
 
 function bookmark(
@@ -80,7 +90,10 @@ function bookmark(
 
 /** Frames an event as a line of JSON, or a length-prefixed protobuf message. */
 export function frame(type: string, object: JsonObject, form: Form): Uint8Array {
-  const bytes = encoded(object, { ...form, as: 'object' })
-  if (form.encoding === 'protobuf') return encodeWatchEvent(type, bytes)
-  return Buffer.concat([Buffer.from(`{"type":"${type}","object":`), bytes, Buffer.from('}\n')])
+  if (form.encoding === 'protobuf') return encodeWatchEvent(type, encoded(object, form))
+  return jsonLine(type, [Buffer.from(JSON.stringify(object))])
+}
+
+function jsonLine(type: string, object: readonly Uint8Array[]): Uint8Array {
+  return Buffer.concat([Buffer.from(`{"type":"${type}","object":`), ...object, LINE_END])
 }

@@ -1,0 +1,80 @@
+import { once } from 'node:events'
+import { isIP } from 'node:net'
+import { connect, type ConnectionOptions } from 'node:tls'
+import { TransportError, type TransportRequest, type TransportResponse } from '../transport.ts'
+import { Http2Connection } from './http2-connection.ts'
+
+/** The timeout of a TCP connect and a TLS handshake. It is long, for servers that lack CPU. */
+const CONNECT_MS = 30_000
+/** How often a request is sent that the server turns away unprocessed, as when it shuts down. */
+const ATTEMPTS_MAX = 3
+
+/**
+ * The HTTP/2 connections to one server with one client certificate. There is one, unless more
+ * requests are open than the server allows on a connection.
+ */
+export class Http2Pool {
+  readonly #url: URL
+  readonly #tls: ConnectionOptions
+  readonly #pingMs: number
+  #connections: readonly Http2Connection[] = []
+  /** The attempt that all waiting requests share. */
+  #connecting: Promise<void> | undefined
+  #isOffered = true
+
+  constructor(url: URL, tls: ConnectionOptions, pingMs: number) {
+    this.#url = url
+    this.#tls = tls
+    this.#pingMs = pingMs
+  }
+
+  /** Resolves with undefined, and sends nothing, if the server does not offer HTTP/2. */
+  async send(request: TransportRequest): Promise<TransportResponse | undefined> {
+    for (let attempts = 0; this.#isOffered;) {
+      request.signal.throwIfAborted()
+      const connection = this.#connections.find(({ isOpen, hasRoom }) => isOpen && hasRoom)
+      if (connection === undefined) {
+        this.#connecting ??= this.#connect().finally(() => (this.#connecting = undefined))
+        await this.#connecting
+        continue
+      }
+      const response = await connection.send(request)
+      if (response !== undefined) return response
+      if (++attempts === ATTEMPTS_MAX) throw refused()
+    }
+    return undefined
+  }
+
+  async #connect(): Promise<void> {
+    const host = this.#url.hostname.replace(/^\[(.*)\]$/, '$1')
+    const socket = connect({
+      host,
+      port: Number(this.#url.port || 443),
+      ...(isIP(host) === 0 ? { servername: host } : {}),
+      ...this.#tls,
+      ALPNProtocols: ['h2', 'http/1.1'],
+    })
+    const giveUp = (): void => {
+      socket.destroy(new TransportError('ETIMEDOUT', `cannot connect to ${this.#url.host} in time`))
+    }
+    const timer = setTimeout(giveUp, CONNECT_MS)
+    try {
+      await once(socket.setNoDelay().setKeepAlive(true, this.#pingMs), 'secureConnect')
+      this.#isOffered = socket.alpnProtocol === 'h2'
+      if (!this.#isOffered) return void socket.on('error', () => {}).destroy()
+      const connection = new Http2Connection(this.#url, socket, this.#pingMs)
+      await connection.ready
+      // The requests that wait for this connection take it before the event loop continues.
+      socket.unref()
+      // Otherwise they would connect again and again without a pause.
+      if (!connection.isOpen || !connection.hasRoom) throw refused()
+      this.#connections = [...this.#connections.filter(({ isOpen }) => isOpen), connection]
+    } finally {
+      clearTimeout(timer)
+    }
+  }
+}
+
+function refused(): TransportError {
+  return new TransportError('ECONNRESET', 'the server accepts no requests on its connection')
+}
