@@ -5,6 +5,10 @@ import { entryOf } from '../json.ts'
 /** The labels of an object. */
 export type Labels = Readonly<Record<string, string>>
 
+interface Labelled {
+  readonly metadata: { readonly labels?: Labels | undefined }
+}
+
 interface Expression {
   readonly key: string
   readonly operator: string
@@ -64,4 +68,10 @@ function holds({ operator, values = [] }: Expression, value: string | undefined)
     default:
       return operator === 'Exists'
   }
+}
+
+/** Whether two objects have the same labels. Unlike `isSame`, it tells '' from no label. */
+export function hasSameLabels(a: Labelled, b: Labelled | undefined): boolean {
+  const { labels } = a.metadata
+  return hasLabels(labels, b?.metadata.labels) && hasLabels(b?.metadata.labels, labels)
 }
