@@ -5,8 +5,9 @@
  * explains how, and job.ts puts the steps in order.
  */
 import type { Controller } from '../../client/runner/controller.ts'
+import { cronJobs } from './cron-job.ts'
 import { jobs } from './job.ts'
 import { ttlAfterFinished } from './ttl-after-finished.ts'
 
 /** The controllers of Jobs and CronJobs. */
-export const BATCH_CONTROLLERS: readonly Controller[] = [jobs, ttlAfterFinished]
+export const BATCH_CONTROLLERS: readonly Controller[] = [cronJobs, jobs, ttlAfterFinished]
