@@ -25,7 +25,7 @@ export interface Progress {
   readonly failedIndexes: IndexSet
   /**
    * Under `backoffLimitPerIndex`, the last failed pod of each index that awaits a retry. It stays
-   * tracked until it is replaced, since its annotations are the only record of the index's failures.
+   * tracked until it is replaced, since only its annotations record the index's failures.
    */
   readonly awaitingRetry: ReadonlyMap<number, Pod>
 }

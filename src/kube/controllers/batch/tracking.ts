@@ -11,7 +11,8 @@ import { confirm } from '../confirm.ts'
 
 /**
  * Keeps a pod until its Job has counted it. Counting takes three writes, each safe to repeat: the
- * pod's uid enters `uncountedTerminatedPods`, the finalizer goes, the uid leaves as a counter rises.
+ * pod's uid enters `uncountedTerminatedPods`, the finalizer is removed, and the uid leaves the
+ * list as a counter rises.
  */
 export const TRACKING_FINALIZER = 'batch.kubernetes.io/job-tracking'
 

@@ -20,7 +20,7 @@ import {
   type History,
   type HistoryKind,
 } from '../history.ts'
-import { createPod, deletePod, POD_WRITES_MAX } from '../pod-writes.ts'
+import { createPod, deletePod, POD_WRITES_MAX } from '../../pod-writes.ts'
 import { nextChanges } from './daemons.ts'
 import { endedPods, type Failures } from './ended-pods.ts'
 import { newDaemon, sitesOf, type Site } from './placement.ts'

@@ -8,7 +8,7 @@ import type { Context, Plan } from '../../../client/runner/controller.ts'
 import type { Write } from '../../../client/runner/writes.ts'
 import { claim, podFromTemplate, type Claimant } from '../../claim.ts'
 import { availabilityOf } from '../availability.ts'
-import { createPod, deletePod, POD_WRITES_MAX } from '../pod-writes.ts'
+import { createPod, deletePod, POD_WRITES_MAX } from '../../pod-writes.ts'
 import { inDeletionOrder } from './deletion-order.ts'
 
 /** What a ReplicaSet and a ReplicationController have in common. */

@@ -4,7 +4,7 @@ import { scaledCount } from '../../../api/objects/int-or-percent.ts'
 import { isActive, isTerminal } from '../../../api/objects/pods.ts'
 import { isDeleting } from '../../../api/objects/resource.ts'
 import type { PodTests } from '../availability.ts'
-import { POD_WRITES_MAX } from '../pod-writes.ts'
+import { POD_WRITES_MAX } from '../../pod-writes.ts'
 import { splitOrdinal } from './identity.ts'
 
 /** A pod of a StatefulSet. */
