@@ -1,4 +1,5 @@
 import type { JsonObject } from '../../../proto/index.ts'
+import { KUBERNETES_VERSION } from '../../api/version.ts'
 import { ForeignAnswers } from '../aggregation/discovery-cache.ts'
 import { describe, type ForeignDescription } from '../aggregation/remote-discovery.ts'
 import type { ForeignServers } from '../aggregation/remote-servers.ts'
@@ -16,7 +17,7 @@ import type { ApiContext } from '../context.ts'
 const VERSION: JsonObject = {
   major: '1',
   minor: '37',
-  gitVersion: 'v1.37.2+keelson',
+  gitVersion: KUBERNETES_VERSION,
   gitCommit: '',
   gitTreeState: 'clean',
   buildDate: '2026-11-23T00:00:00Z',

@@ -1,5 +1,6 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { isObject, partOf, textIn } from '../../api/json.ts'
+import { SIMULATED_LABEL } from '../../api/objects/simulated.ts'
 import type { Answer } from '../http/response.ts'
 import { ApiError } from '../api-error.ts'
 import type { Call } from '../http/request.ts'
@@ -45,6 +46,10 @@ function checkContainer({ query, target }: Call, pod: JsonObject): void {
 function unreachable(name: string, node: JsonObject | undefined): never {
   if (node === undefined) {
     throw new ApiError('NotFound', `nodes "${name}" not found`, { name, kind: 'nodes' })
+  }
+  if (textIn(partOf(partOf(node, 'metadata'), 'labels'), SIMULATED_LABEL) === 'true') {
+    const message = `the node "${name}" is simulated: nothing executes on it, so its pods have no logs, processes or ports`
+    throw new ApiError('BadRequest', message)
   }
   const [first] = objectsAt(node, 'status.addresses')
   if (!isObject(first)) {

@@ -1,0 +1,78 @@
+import { errorText } from '../../base/index.ts'
+import { Node } from '../api/generated/core.ts'
+import { isSame } from '../api/objects/same.ts'
+import { hasLabels } from '../api/objects/selectors.ts'
+import { hasStatus } from '../client/kube-client.ts'
+import { WorkQueue, type Turn } from '../client/runner/work-queue.ts'
+import type { ClientWorld } from '../client/world.ts'
+import { keepLease } from './node-lease.ts'
+import { healthyStatus, type NodeProfile } from './node-status.ts'
+
+const RETRY_MAX_MS = 5000
+
+/** Creates the Node, or takes over the one that has its name, and reports it as ready. */
+export async function registerNode(world: ClientWorld, profile: NodeProfile): Promise<Node> {
+  const { client, clock } = world
+  const { name, labels } = profile
+  try {
+    const found = await client.get(Node, { name })
+    if (found === undefined) {
+      const status = healthyStatus(profile, undefined, clock.wallTime())
+      return await client.create(Node, { metadata: { name, labels }, status })
+    }
+    const isLabelled = hasLabels(found.metadata.labels, labels)
+    const node = isLabelled ? found : await client.patch(Node, { name }, { metadata: { labels } })
+    return await reportHealthy(world, profile, node)
+  } catch (error) {
+    if (!hasStatus(error, 409)) throw error
+    return registerNode(world, profile)
+  }
+}
+
+async function reportHealthy(world: ClientWorld, profile: NodeProfile, node: Node): Promise<Node> {
+  const status = healthyStatus(profile, node.status, world.clock.wallTime()) as Node['status']
+  if (isSame(status, node.status)) return node
+  return world.client.update(Node, { ...node, status }, 'status')
+}
+
+/**
+ * Keeps a registered node alive: it renews the Lease, and writes the status only when the stored
+ * one differs. As with a kubelet, a Node that is deleted stays deleted until the agent restarts.
+ */
+export class NodeKeeper {
+  readonly #world: ClientWorld
+  readonly #profile: NodeProfile
+  readonly #queue: WorkQueue
+  #node: Node | undefined
+
+  constructor(world: ClientWorld, profile: NodeProfile, registered: Node) {
+    this.#world = world
+    this.#profile = profile
+    this.#node = registered
+    this.#queue = new WorkQueue(() => this.#report(), world)
+  }
+
+  /** Resolves when the world's signal aborts. */
+  run(): Promise<void> {
+    this.#queue.add(this.#profile.name)
+    this.#queue.run(this.#world.signal)
+    return keepLease(this.#world, () => this.#node)
+  }
+
+  onNode(node: Node | undefined): void {
+    if (node === undefined) this.#world.log.warn('the Node was deleted; a restart registers it')
+    this.#node = node
+    this.#queue.add(this.#profile.name)
+  }
+
+  async #report(): Promise<Turn> {
+    try {
+      if (this.#node !== undefined) await reportHealthy(this.#world, this.#profile, this.#node)
+      return { hasFailed: false }
+    } catch (error) {
+      const level = hasStatus(error, 400, 401, 403, 422) ? 'warn' : 'debug'
+      this.#world.log[level]('cannot write the node status; retrying', { error: errorText(error) })
+      return { hasFailed: true, againInMs: level === 'debug' ? RETRY_MAX_MS : Infinity }
+    }
+  }
+}

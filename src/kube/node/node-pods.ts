@@ -1,0 +1,153 @@
+import { errorText } from '../../base/index.ts'
+import { Node, Pod } from '../api/generated/core.ts'
+import { isTerminal } from '../api/objects/pods.ts'
+import { isDeleting } from '../api/objects/resource.ts'
+import { isSame } from '../api/objects/same.ts'
+import { EventRecorder } from '../client/events.ts'
+import { hasStatus, isOutcomeUnknown } from '../client/kube-client.ts'
+import { WorkQueue, type Turn } from '../client/runner/work-queue.ts'
+import type { ClientWorld } from '../client/world.ts'
+import { cleanUp } from './perform.ts'
+import { PodWorker, type WorkerHost } from './pod-worker.ts'
+import { rejectionOf } from './pods/admission.ts'
+import { removalActions } from './pods/stopping.ts'
+import type { Runtime } from './runtime/runtime.ts'
+
+const REPORTERS = 16
+/** The longest pause between two attempts, so that statuses follow soon after an outage. */
+const RETRY_MAX_MS = 5000
+const DONE: Turn = { hasFailed: false }
+
+/**
+ * Runs the pods of one node. Containers and statuses have a queue each, keyed by the pod's uid, so
+ * that containers are still restarted and probed while the API server does not answer.
+ */
+export class NodePods {
+  readonly #world: ClientWorld
+  readonly #host: WorkerHost
+  readonly #workers = new Map<string, PodWorker>()
+  readonly #syncs: WorkQueue
+  readonly #reports: WorkQueue
+  #node: Node
+
+  constructor(world: ClientWorld, node: Node, runtime: Runtime) {
+    const { clock, signal } = world
+    const events = new EventRecorder(world, { component: 'kubelet', host: node.metadata.name })
+    this.#world = world
+    this.#node = node
+    this.#syncs = new WorkQueue((uid) => this.#turn(uid, this.#sync(uid)), world, Infinity)
+    this.#reports = new WorkQueue((uid) => this.#turn(uid, this.#report(uid)), world, REPORTERS)
+    this.#host = {
+      runtime,
+      clock,
+      signal,
+      report: (pod, notice) => events.record(pod, notice),
+      wake: (uid) => this.#syncs.add(uid),
+      network: (pod) => ({
+        podCidr: this.#node.spec.podCIDR,
+        takenIps: new Set(this.#neighbours(pod).flatMap(({ status }) => status.podIP ?? [])),
+      }),
+    }
+  }
+
+  /** Call it once all pods of the node are known: whatever else the runtime has is removed. */
+  async start(): Promise<void> {
+    const { runtime, wake, signal } = this.#host
+    runtime.watch(wake, signal)
+    for (const uid of await runtime.listPods()) {
+      const worker = this.#workers.get(uid)
+      if (worker !== undefined) worker.admission = { rejection: undefined }
+      wake(uid)
+    }
+    this.#syncs.run(signal)
+    this.#reports.run(signal)
+  }
+
+  onNode(node: Node): void {
+    this.#node = node
+  }
+
+  onPod(now: Pod | undefined, before: Pod | undefined): void {
+    if (before !== undefined && before.metadata.uid !== now?.metadata.uid) {
+      this.#workers.delete(before.metadata.uid)
+      this.#syncs.add(before.metadata.uid)
+    }
+    if (now === undefined) return
+    const known = this.#workers.get(now.metadata.uid)
+    if (known !== undefined) return this.#update(known, now)
+    const worker = new PodWorker(now, this.#host)
+    if (now.status.startTime !== undefined) worker.admission = { rejection: undefined }
+    this.#workers.set(now.metadata.uid, worker)
+    this.#syncs.add(now.metadata.uid)
+  }
+
+  /** The response to a write may be ahead of the watch. */
+  #update(worker: PodWorker, pod: Pod): void {
+    if (Number(pod.metadata.resourceVersion) <= Number(worker.pod.metadata.resourceVersion)) return
+    worker.pod = pod
+    this.#syncs.add(pod.metadata.uid)
+  }
+
+  async #turn(uid: string, work: Promise<number | void>): Promise<Turn> {
+    try {
+      return { hasFailed: false, againInMs: (await work) ?? Infinity }
+    } catch (error) {
+      if (this.#world.signal.aborted) return DONE
+      const isExpected = isOutcomeUnknown(error) || hasStatus(error, 404, 409, 429)
+      const fields = { pod: this.#workers.get(uid)?.pod.metadata.name, error: errorText(error) }
+      this.#world.log[isExpected ? 'debug' : 'warn']('cannot sync a pod; retrying', fields)
+      return { hasFailed: true, againInMs: isExpected ? RETRY_MAX_MS : Infinity }
+    }
+  }
+
+  async #sync(uid: string): Promise<number | void> {
+    const worker = this.#workers.get(uid)
+    if (worker === undefined) return this.#remove(uid)
+    if (worker.admission === undefined) await this.#admit(worker)
+    const delayMs = await worker.sync()
+    if (worker.planned !== undefined) this.#reports.add(uid)
+    return delayMs
+  }
+
+  /** A rejection is final, so it never rests on a cached Node, which may lag the scheduler's. */
+  async #admit(worker: PodWorker): Promise<void> {
+    const { pod } = worker
+    const mayRun = !isTerminal(pod) && !isDeleting(pod)
+    let rejection = mayRun ? rejectionOf(pod, this.#node, this.#neighbours(pod)) : undefined
+    if (rejection !== undefined) {
+      const node = await this.#world.client.get(Node, this.#node.metadata)
+      rejection = rejectionOf(pod, node ?? this.#node, this.#neighbours(pod))
+    }
+    worker.admission = { rejection }
+  }
+
+  /** The other pods that hold resources of the node. */
+  #neighbours({ metadata }: Pod): readonly Pod[] {
+    return [...this.#workers.values()]
+      .filter(({ admission }) => admission !== undefined && admission.rejection === undefined)
+      .map(({ pod }) => pod)
+      .filter((pod) => pod.metadata.uid !== metadata.uid && !isTerminal(pod))
+  }
+
+  async #remove(uid: string): Promise<void> {
+    const { runtime, wake } = this.#host
+    const actions = removalActions(await runtime.podState(uid))
+    await Promise.all(actions.map((action) => cleanUp(action, runtime)))
+    if (actions.length > 0) wake(uid)
+  }
+
+  /** Writes the status, and deletes a terminating pod once its final status is stored. */
+  async #report(uid: string): Promise<void> {
+    const { client } = this.#world
+    const worker = this.#workers.get(uid)
+    if (worker?.planned === undefined || worker.planned.pod !== worker.pod) return
+    const { pod, status } = worker.planned
+    if (!isSame(status, pod.status)) {
+      return this.#update(worker, await client.update(Pod, { ...pod, status }, 'status'))
+    }
+    const { deletionGracePeriodSeconds, finalizers = [] } = pod.metadata
+    const awaitsOthers = deletionGracePeriodSeconds === 0 && finalizers.length > 0
+    if (!isDeleting(pod) || !isTerminal(pod) || awaitsOthers) return
+    await client.delete(Pod, pod.metadata, { gracePeriodSeconds: 0, preconditions: { uid } })
+  }
+}

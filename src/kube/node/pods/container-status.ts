@@ -1,0 +1,70 @@
+import type { ContainerState, ContainerStatus } from '../../api/generated/core.ts'
+import { timeText } from '../../api/times.ts'
+import type { Run } from '../runtime/runtime.ts'
+import { hasSucceeded, type ContainerView } from './containers.ts'
+import type { Ending } from './ending.ts'
+import { LOST } from './history.ts'
+import type { Observation } from './model.ts'
+import { waitOf } from './waiting.ts'
+
+/** What the status of each container needs to know of the whole pod. */
+export interface Progress {
+  readonly ending: Ending | undefined
+  readonly isInitialized: boolean
+}
+
+/** A container's status as the kubelet reports it. */
+export function containerStatus(
+  view: ContainerView,
+  progress: Progress,
+  seen: Observation,
+): ContainerStatus {
+  const { spec, role, run } = view
+  return {
+    name: spec.name,
+    image: run?.image ?? spec.image ?? '',
+    imageID: run?.imageId ?? '',
+    containerID: run?.id,
+    restartCount: run?.attempt ?? 0,
+    ready: role === 'init' ? hasSucceeded(view) : view.isReady,
+    started: view.isStarted,
+    ...statesOf(view, progress, seen),
+  }
+}
+
+function statesOf(
+  view: ContainerView,
+  { ending, isInitialized }: Progress,
+  seen: Observation,
+): Pick<ContainerStatus, 'state' | 'lastState'> {
+  const [run, previous] = view.runs
+  const lastState = terminated(previous)
+  if (run?.state === 'running') {
+    return { state: { running: { startedAt: optionalTime(run.startedAt) } }, lastState }
+  }
+  if (run?.state === 'exited' && (view.isFinished || ending !== undefined)) {
+    return { state: terminated(run), lastState }
+  }
+  if (ending?.isOver === true && isInitialized) {
+    const { code: exitCode, reason, message } = LOST
+    return { state: { terminated: { exitCode, reason, message } }, lastState }
+  }
+  const hasInits = (seen.pod.spec.initContainers ?? []).length > 0
+  const usual = hasInits ? 'PodInitializing' : 'ContainerCreating'
+  const { reason = usual, message } = waitOf(view, seen) ?? {}
+  return {
+    state: { waiting: { reason, message } },
+    lastState: run?.state === 'exited' ? terminated(run) : lastState,
+  }
+}
+
+function terminated(run: Run | undefined): ContainerState {
+  if (run?.exit === undefined) return {}
+  const { code: exitCode, reason, message, at } = run.exit
+  const times = { startedAt: optionalTime(run.startedAt), finishedAt: timeText(at) }
+  return { terminated: { exitCode, reason, message, ...times, containerID: run.id } }
+}
+
+function optionalTime(ms: number | undefined): string | undefined {
+  return ms === undefined ? undefined : timeText(ms)
+}

@@ -1,0 +1,78 @@
+import type { Container, ContainerStatus, Pod } from '../../api/generated/core.ts'
+import { isSidecar } from '../../api/objects/pods.ts'
+import type { ProbeKind, Run, Sandbox } from '../runtime/runtime.ts'
+import { historyOf } from './history.ts'
+import type { Memory, Observation } from './model.ts'
+
+/** One container of a pod, with all that is known about it. */
+export interface ContainerView {
+  readonly spec: Container
+  readonly role: 'init' | 'sidecar' | 'main'
+  /** Newest first. */
+  readonly runs: readonly Run[]
+  /** The newest run. */
+  readonly run: Run | undefined
+  /** Whether it runs and has passed its startup probe. */
+  readonly isStarted: boolean
+  readonly isReady: boolean
+  /** Whether it has exited and its restart policy leaves it so. */
+  readonly isFinished: boolean
+}
+
+/** The init containers and then the others, each in the order of the spec. */
+export function viewContainers(seen: Observation): readonly ContainerView[] {
+  const { spec, status } = seen.pod
+  const inits = (spec.initContainers ?? []).map((one) => {
+    return viewOf(seen, one, isSidecar(one) ? 'sidecar' : 'init', status.initContainerStatuses)
+  })
+  const mains = spec.containers.map((one) => viewOf(seen, one, 'main', status.containerStatuses))
+  return [...inits, ...mains]
+}
+
+/** The sandbox in which containers can start. */
+export function readySandbox({ state }: Observation): Sandbox | undefined {
+  return state.sandboxes.find(({ isReady }) => isReady)
+}
+
+/** Whether a container has finished with the exit code 0. */
+export function hasSucceeded({ isFinished, run }: ContainerView): boolean {
+  return isFinished && run?.exit?.code === 0
+}
+
+/** The key of a probe's action and of its results. */
+export function probeKey(id: string, kind: ProbeKind): string {
+  return `probe ${id} ${kind}`
+}
+
+function viewOf(
+  { pod, state, memory }: Observation,
+  spec: Container,
+  role: ContainerView['role'],
+  statuses: readonly ContainerStatus[] | undefined,
+): ContainerView {
+  const reported = statuses?.find(({ name }) => name === spec.name)
+  const own = state.runs.filter(({ name }) => name === spec.name)
+  const runs = historyOf(own, reported, memory.firstSeenAt)
+  const [run] = runs
+  const view = { spec, role, runs, run, isStarted: false, isReady: false, isFinished: false }
+  if (run?.state !== 'running') return { ...view, isFinished: !willRun(pod, view, memory) }
+  // Until a probe has a verdict the reported one holds, so an agent's restart changes nothing.
+  const known = reported?.containerID === run.id ? reported : undefined
+  const passes = (kind: ProbeKind, before = false): boolean =>
+    memory.probes.get(probeKey(run.id, kind))?.verdict ?? before
+  const isStarted = spec.startupProbe === undefined || passes('startup', known?.started)
+  const isServing = spec.readinessProbe ? passes('readiness', known?.ready) : run.isUnready !== true
+  return { ...view, isStarted, isReady: isStarted && isServing }
+}
+
+function willRun(pod: Pod, { spec, role, run }: ContainerView, memory: Memory): boolean {
+  if (run?.exit === undefined || role === 'sidecar' || memory.replaced.has(run.id)) return true
+  const { code } = run.exit
+  if (role === 'init' && code === 0) return false
+  const hasRule = spec.restartPolicyRules?.some(({ action, exitCodes }) => {
+    const isListed = exitCodes?.values?.includes(code) === true
+    return action === 'Restart' && isListed === (exitCodes?.operator === 'In')
+  })
+  const policy = spec.restartPolicy ?? pod.spec.restartPolicy
+  return hasRule === true || policy === 'Always' || (policy === 'OnFailure' && code !== 0)
+}

@@ -1,0 +1,53 @@
+import { isTerminal } from '../../api/objects/pods.ts'
+import { isDeleting } from '../../api/objects/resource.ts'
+import { timeText } from '../../api/times.ts'
+import { hasSucceeded, type ContainerView } from './containers.ts'
+import type { Cause, Observation } from './model.ts'
+
+const DEADLINE_EXCEEDED: Cause = {
+  reason: 'DeadlineExceeded',
+  message: 'Pod was active on the node longer than the specified deadline',
+}
+
+/** Says that no container of a pod starts again. */
+export interface Ending {
+  /** Why the node fails the pod, whatever its containers return. */
+  readonly failure?: Cause | undefined
+  /** Whether nothing of the pod runs any more, so that its phase is final. */
+  readonly isOver: boolean
+}
+
+/** When the node took the pod on, as its status says or will say. */
+export function startTimeOf({ pod, memory }: Observation): string {
+  return pod.status.startTime ?? timeText(memory.firstSeenAt)
+}
+
+/** When `activeDeadlineSeconds` runs out, in Unix milliseconds. */
+export function deadlineOf(seen: Observation): number {
+  const seconds = seen.pod.spec.activeDeadlineSeconds
+  return seconds === undefined ? Infinity : Date.parse(startTimeOf(seen)) + seconds * 1000
+}
+
+/** Undefined while the pod shall run. */
+export function endingOf(views: readonly ContainerView[], seen: Observation): Ending | undefined {
+  const { pod, state, memory, pending, now } = seen
+  const isOver =
+    !pending.has('run-sandbox') &&
+    !state.sandboxes.some(({ isReady }) => isReady) &&
+    !state.runs.some((run) => run.state === 'running')
+  if (isTerminal(pod)) return { isOver }
+  if (memory.rejection !== undefined) return { isOver, failure: memory.rejection }
+  const finishedAt = finishTime(views)
+  const deadline = deadlineOf(seen)
+  if (now >= deadline && finishedAt >= deadline) return { isOver, failure: DEADLINE_EXCEEDED }
+  return finishedAt < Infinity || isDeleting(pod) ? { isOver } : undefined
+}
+
+/** When an init container failed for good or the last container finished. Infinity if neither. */
+function finishTime(views: readonly ContainerView[]): number {
+  const endOf = ({ isFinished, run }: ContainerView): number =>
+    (isFinished ? run?.exit?.at : undefined) ?? Infinity
+  const failedInits = views.filter((view) => view.role === 'init' && !hasSucceeded(view))
+  const mains = views.filter(({ role }) => role === 'main')
+  return Math.min(...failedInits.map(endOf), Math.max(...mains.map(endOf)))
+}

@@ -1,0 +1,113 @@
+import type { Container, Pod, PodStatus, Probe } from '../../api/generated/core.ts'
+import type { Notice } from '../../client/events.ts'
+import type { PodState, ProbeKind } from '../runtime/runtime.ts'
+
+/** All that the plan for a pod depends on. Times are Unix milliseconds. */
+export interface Observation {
+  readonly pod: Pod
+  readonly state: PodState
+  readonly memory: Memory
+  /** The keys of the actions that are under way. */
+  readonly pending: ReadonlySet<string>
+  readonly hostIp: string
+  readonly now: number
+}
+
+/** What the agent remembers of a pod. A restart of the agent loses it, and no container suffers. */
+export interface Memory {
+  readonly firstSeenAt: number
+  /** Why the node did not admit the pod. */
+  readonly rejection?: Cause | undefined
+  /** When the agent began to stop the pod. */
+  readonly stoppingSince?: number | undefined
+  /** By the key of the probe's action. */
+  readonly probes: ReadonlyMap<string, ProbeState>
+  /** By the key of the action. */
+  readonly failures: ReadonlyMap<string, Failure>
+  /** The runs that the agent stopped in order to restart them. */
+  readonly replaced: ReadonlySet<string>
+}
+
+/** A reason and a message, as statuses and Events have them. */
+export interface Cause {
+  readonly reason: string
+  readonly message: string
+}
+
+/** The last of several failures of an action in a row. */
+export interface Failure extends Cause {
+  readonly count: number
+  readonly at: number
+}
+
+/** The results of one probe of one run. */
+export interface ProbeState {
+  readonly at: number
+  readonly didPass: boolean
+  /** How often in a row the result was the same. */
+  readonly count: number
+  /** The last result that reached its threshold. */
+  readonly verdict: boolean | undefined
+}
+
+/** A step for the runtime. No two actions with the same key are under way at once. */
+export type Action = { readonly key: string } & (
+  | { readonly type: 'run-sandbox'; readonly attempt: number; readonly dead: readonly string[] }
+  | { readonly type: 'stop-sandbox' | 'remove-sandbox' | 'remove-container'; readonly id: string }
+  | StartAction
+  | StopAction
+  | ProbeAction
+)
+
+/** Pulls the image, and creates and starts a run. With an `id`, the run only needs to start. */
+export interface StartAction {
+  readonly type: 'start'
+  readonly container: Container
+  readonly sandboxId: string
+  readonly attempt: number
+  readonly streak: number
+  readonly id: string | undefined
+}
+
+/** Stops a run. `message` is that of the `Killing` Event. */
+export interface StopAction {
+  readonly type: 'stop'
+  readonly id: string
+  readonly name: string
+  readonly graceMs: number
+  readonly message: string
+  readonly willRestart: boolean
+}
+
+/** Runs a probe once. */
+export interface ProbeAction {
+  readonly type: 'probe'
+  readonly id: string
+  readonly name: string
+  readonly kind: ProbeKind
+  readonly probe: Probe
+}
+
+/** An action, and the time from which it is due. */
+export interface Step {
+  readonly action: Action
+  readonly at: number
+}
+
+/** What shall be done for a pod. */
+export interface PodPlan {
+  readonly actions: readonly Action[]
+  readonly status: PodStatus
+  /** Notices that hold now, by a key. Each is recorded when its key first appears. */
+  readonly notices: ReadonlyMap<string, Notice>
+  /** Whether the pod's containers are being stopped for good. */
+  readonly isEnding: boolean
+  /** When to plan again if nothing changes. */
+  readonly wakeAt: number
+}
+
+/** Makes a notice refer to one container of the pod. */
+export function aboutContainer({ spec }: Pod, name: string, notice: Notice): Notice {
+  const list = spec.containers.some((one) => one.name === name) ? 'containers' : 'initContainers'
+  return { ...notice, fieldPath: `spec.${list}{${name}}` }
+}

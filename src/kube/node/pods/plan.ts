@@ -1,0 +1,61 @@
+import { normal, warning, type Notice } from '../../client/events.ts'
+import { viewContainers, type ContainerView } from './containers.ts'
+import { deadlineOf, endingOf, type Ending } from './ending.ts'
+import { aboutContainer, type Observation, type PodPlan, type Step } from './model.ts'
+import { runningSteps } from './running.ts'
+import { podStatus } from './status.ts'
+import { stoppingSteps } from './stopping.ts'
+import { retryAt, startKey, waitOf } from './waiting.ts'
+
+/**
+ * The pod state machine: from a pod, the runtime's state, probe results and the time to the next
+ * actions and the status. It is planned again after each action, so it never looks further ahead.
+ */
+export function planPod(seen: Observation): PodPlan {
+  const { now } = seen
+  const views = viewContainers(seen)
+  const ending = endingOf(views, seen)
+  const steps = (ending === undefined ? runningSteps(views, seen) : stoppingSteps(views, seen))
+    .filter(({ action }) => !seen.pending.has(action.key))
+    .map((step) => delayedByFailure(step, seen))
+  const times = [
+    ...steps.map(({ at }) => at),
+    ...views.map((view) => (ending ? 0 : (waitOf(view, seen)?.until ?? 0))),
+    ending ? 0 : deadlineOf(seen),
+  ]
+  return {
+    actions: steps.filter(({ at }) => at <= now).map(({ action }) => action),
+    status: podStatus(views, ending, seen),
+    notices: new Map(ending ? endingNotices(ending, seen) : backoffNotices(views, seen)),
+    isEnding: ending !== undefined,
+    wakeAt: Math.min(...times.filter((at) => at > now)),
+  }
+}
+
+function delayedByFailure({ action, at }: Step, { memory }: Observation): Step {
+  const failure = memory.failures.get(action.key)
+  return { action, at: failure === undefined ? at : Math.max(at, retryAt(failure)) }
+}
+
+function endingNotices({ failure }: Ending, { memory }: Observation): [string, Notice][] {
+  if (failure === undefined) return []
+  const notice = memory.rejection === undefined ? normal : warning
+  return [[failure.reason, notice(failure.reason, failure.message)]]
+}
+
+function backoffNotices(views: readonly ContainerView[], seen: Observation): [string, Notice][] {
+  const { pod, memory } = seen
+  const { name, namespace, uid } = pod.metadata
+  return views.flatMap((view): [string, Notice][] => {
+    const { spec, run } = view
+    const reason = view.isFinished ? undefined : waitOf(view, seen)?.reason
+    if (reason === 'CrashLoopBackOff') {
+      const message = `Back-off restarting failed container ${spec.name} in pod ${name}_${namespace}(${uid})`
+      return [[`crash ${run?.id}`, aboutContainer(pod, spec.name, warning('BackOff', message))]]
+    }
+    if (reason !== 'ImagePullBackOff') return []
+    const key = `pull ${spec.name} ${memory.failures.get(startKey(spec))?.count}`
+    const notice = normal('BackOff', `Back-off pulling image "${spec.image}"`)
+    return [[key, aboutContainer(pod, spec.name, notice)]]
+  })
+}

@@ -1,0 +1,41 @@
+import type { Probe } from '../../api/generated/core.ts'
+import type { ProbeKind } from '../runtime/runtime.ts'
+import { probeKey, type ContainerView } from './containers.ts'
+import type { Memory, ProbeState, Step } from './model.ts'
+
+/** Adds one result. The verdict changes when enough results in a row agree. */
+export function afterProbe(
+  before: ProbeState | undefined,
+  { successThreshold, failureThreshold }: Probe,
+  didPass: boolean,
+  at: number,
+): ProbeState {
+  const count = before?.didPass === didPass ? before.count + 1 : 1
+  const isDecided = count >= (didPass ? successThreshold : failureThreshold)
+  return { at, didPass, count, verdict: isDecided ? didPass : before?.verdict }
+}
+
+/** The next run of each probe of `kinds`. The startup probe holds back the other two. */
+export function probeSteps(
+  { spec, run, isStarted }: ContainerView,
+  { probes }: Memory,
+  kinds: readonly ProbeKind[],
+): readonly Step[] {
+  if (run?.state !== 'running') return []
+  const { id, name, startedAt = 0 } = run
+  return kinds.flatMap((kind) => {
+    const probe = spec[`${kind}Probe`]
+    if (probe === undefined || isStarted === (kind === 'startup')) return []
+    const key = probeKey(id, kind)
+    const last = probes.get(key)
+    const firstAt = startedAt + (probe.initialDelaySeconds ?? 0) * 1000
+    const at = last === undefined ? firstAt : last.at + probe.periodSeconds * 1000
+    return [{ action: { type: 'probe', key, id, name, kind, probe }, at }]
+  })
+}
+
+/** The probe whose failure condemns a run. */
+export function failedProbe(id: string, { probes }: Memory): ProbeKind | undefined {
+  const fatal = ['startup', 'liveness'] as const
+  return fatal.find((kind) => probes.get(probeKey(id, kind))?.verdict === false)
+}

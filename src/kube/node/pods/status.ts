@@ -1,0 +1,117 @@
+import type { Pod, PodCondition, PodStatus } from '../../api/generated/core.ts'
+import { conditionOf, withCondition } from '../../api/objects/conditions.ts'
+import { isTerminal } from '../../api/objects/pods.ts'
+import { containerStatus } from './container-status.ts'
+import { hasSucceeded, readySandbox, type ContainerView } from './containers.ts'
+import { startTimeOf, type Ending } from './ending.ts'
+import type { Cause, Observation } from './model.ts'
+
+type Views = readonly ContainerView[]
+type Verdict = Pick<PodCondition, 'status' | 'reason' | 'message'>
+
+const TRUE: Verdict = { status: 'True' }
+
+/** The pod's whole status. Fields and conditions that others own are kept. */
+export function podStatus(views: Views, ending: Ending | undefined, seen: Observation): PodStatus {
+  const { pod, memory, hostIp } = seen
+  if (isTerminal(pod)) return pod.status
+  const kept = {
+    ...pod.status,
+    observedGeneration: pod.metadata.generation,
+    startTime: startTimeOf(seen),
+  }
+  if (memory.rejection !== undefined) {
+    const { reason, message } = memory.rejection
+    return { ...kept, phase: 'Failed', reason, message: `Pod was rejected: ${message}` }
+  }
+  const phase = phaseOf(views, ending)
+  const progress = { ending, isInitialized: uninitialized(views).length === 0 }
+  const statuses = views.map((view) => containerStatus(view, progress, seen))
+  const inits = pod.spec.initContainers?.length ?? 0
+  const podIP = podIpOf(seen)
+  return {
+    ...kept,
+    ...(ending?.isOver === true ? ending.failure : undefined),
+    phase,
+    conditions: conditionsOf(views, phase, seen),
+    hostIP: hostIp,
+    hostIPs: [{ ip: hostIp }],
+    podIP,
+    podIPs: podIP === undefined ? undefined : [{ ip: podIP }],
+    initContainerStatuses: statuses.slice(0, inits),
+    containerStatuses: statuses.slice(inits),
+  }
+}
+
+/** A final phase is reported only when nothing runs, since it frees the pod's resources. */
+function phaseOf(views: Views, ending: Ending | undefined): PodStatus['phase'] {
+  const mains = views.filter(({ role }) => role === 'main')
+  if (ending?.isOver !== true) return mains.every(hasBegun) ? 'Running' : 'Pending'
+  const isClean = ending.failure === undefined && mains.every(({ run }) => run?.exit?.code === 0)
+  return isClean ? 'Succeeded' : 'Failed'
+}
+
+function hasBegun({ runs }: ContainerView): boolean {
+  return runs.some(({ state }) => state !== 'created')
+}
+
+function podIpOf(seen: Observation): string | undefined {
+  const { pod, state, hostIp } = seen
+  if (pod.spec.hostNetwork === true) return hostIp
+  return readySandbox(seen)?.ip ?? pod.status.podIP ?? state.sandboxes.at(-1)?.ip
+}
+
+/** The init containers that the pod still waits for. None once a main container exists. */
+function uninitialized(views: Views): Views {
+  if (views.some(({ role, run }) => role === 'main' && run !== undefined)) return []
+  return views.filter((view) => {
+    return view.role === 'init' ? !hasSucceeded(view) : view.role === 'sidecar' && !view.isStarted
+  })
+}
+
+function conditionsOf(
+  views: Views,
+  phase: PodStatus['phase'],
+  seen: Observation,
+): readonly PodCondition[] {
+  const { pod, now } = seen
+  const unready = views.filter(({ role, isReady }) => role !== 'init' && !isReady)
+  const initialized = unless(uninitialized(views), 'ContainersNotInitialized', 'incomplete')
+  const isFinal = phase === 'Succeeded' || phase === 'Failed'
+  const containersReady = isFinal
+    ? { status: 'False', reason: phase === 'Succeeded' ? 'PodCompleted' : 'PodFailed' }
+    : unless(unready, 'ContainersNotReady', 'unready')
+  const verdicts: Readonly<Record<string, Verdict>> = {
+    PodReadyToStartContainers: { status: readySandbox(seen) === undefined ? 'False' : 'True' },
+    Initialized: phase === 'Succeeded' ? { ...TRUE, reason: 'PodCompleted' } : initialized,
+    Ready: containersReady === TRUE ? gatesVerdict(pod) : containersReady,
+    ContainersReady: containersReady,
+    PodScheduled: TRUE,
+  }
+  const observedGeneration = pod.metadata.generation
+  return Object.entries(verdicts).reduce(
+    (all, [type, verdict]) => withCondition(all, { type, ...verdict, observedGeneration }, now),
+    pod.status.conditions ?? [],
+  )
+}
+
+function unless(lacking: Views, reason: string, adjective: string): Verdict {
+  if (lacking.length === 0) return TRUE
+  const names = lacking.map(({ spec }) => spec.name).join(' ')
+  return falseFor({ reason, message: `containers with ${adjective} status: [${names}]` })
+}
+
+function gatesVerdict({ spec, status }: Pod): Verdict {
+  const problems = (spec.readinessGates ?? []).flatMap(({ conditionType }) => {
+    const gate = `pod readiness gate "${conditionType}"`
+    const found = conditionOf(status.conditions, conditionType)?.status
+    if (found === undefined) return [`corresponding condition of ${gate} does not exist.`]
+    return found === 'True' ? [] : [`the status of ${gate} is not "True", but ${found}`]
+  })
+  if (problems.length === 0) return TRUE
+  return falseFor({ reason: 'ReadinessGatesNotReady', message: problems.join(', ') })
+}
+
+function falseFor(cause: Cause): Verdict {
+  return { status: 'False', ...cause }
+}

@@ -1,0 +1,56 @@
+import { durationText } from '../../../base/index.ts'
+import type { Container } from '../../api/generated/core.ts'
+import type { ContainerView } from './containers.ts'
+import type { Cause, Failure, Observation } from './model.ts'
+
+/** The kubelet's back-off for restarts and pulls: 10 s, doubling up to 5 minutes. */
+const BACKOFF_FIRST_MS = 10_000
+const BACKOFF_MAX_MS = 300_000
+/** A run that lasts this long resets the back-off. */
+const STABLE_MS = 600_000
+/** How long the status shows the error of a pull before it shows the back-off. */
+const PULL_ERROR_MS = 2000
+
+/** Why a container is not started yet, and when that reason ends. */
+export interface Wait extends Cause {
+  readonly until: number
+}
+
+/** The key of the action that starts a container. A new image starts without back-off. */
+export function startKey({ name, image }: Container): string {
+  return `start ${name} ${image}`
+}
+
+/** When a failed action is tried again. */
+export function retryAt({ count, at }: Failure): number {
+  return at + backoffMs(count)
+}
+
+/** The number of quick restarts so far that count against the container's next run. */
+export function streakOf({ spec, run }: ContainerView): number {
+  if (run?.exit === undefined || run.image !== spec.image) return 0
+  return run.exit.at - (run.startedAt ?? run.exit.at) >= STABLE_MS ? 0 : run.streak
+}
+
+/** The back-off that holds a container back, or else the failure that is being retried. */
+export function waitOf(view: ContainerView, { pod, memory, now }: Observation): Wait | undefined {
+  const { spec, run } = view
+  const delayMs = backoffMs(streakOf(view))
+  if (run?.exit !== undefined && delayMs > 0 && now < run.exit.at + delayMs) {
+    const { name, namespace, uid } = pod.metadata
+    const subject = `container=${spec.name} pod=${name}_${namespace}(${uid})`
+    const message = `back-off ${durationText(delayMs)} restarting failed ${subject}`
+    return { reason: 'CrashLoopBackOff', message, until: run.exit.at + delayMs }
+  }
+  const failure = memory.failures.get(startKey(spec))
+  if (failure === undefined) return undefined
+  const { reason, message, at } = failure
+  if (reason !== 'ErrImagePull') return { reason, message, until: retryAt(failure) }
+  if (now < at + PULL_ERROR_MS) return { reason, message, until: at + PULL_ERROR_MS }
+  const backoff = `Back-off pulling image "${spec.image}": ${reason}: ${message}`
+  return { reason: 'ImagePullBackOff', message: backoff, until: retryAt(failure) }
+}
+
+function backoffMs(failures: number): number {
+  return failures === 0 ? 0 : Math.min(BACKOFF_FIRST_MS * 2 ** (failures - 1), BACKOFF_MAX_MS)
+}

@@ -1,0 +1,109 @@
+import type { Container, Pod, Probe } from '../../api/generated/core.ts'
+import type { Notice } from '../../client/events.ts'
+
+/** The namespaces and the address that the containers of a pod share. */
+export interface Sandbox {
+  readonly id: string
+  readonly attempt: number
+  readonly isReady: boolean
+  /** Absent for a pod on the host's network. */
+  readonly ip: string | undefined
+}
+
+/** One run of a container. A restart is a new run. Times are Unix milliseconds. */
+export interface Run {
+  /** With the runtime's scheme, as a pod's status shows it. */
+  readonly id: string
+  readonly sandboxId: string
+  readonly name: string
+  /** The restart count. */
+  readonly attempt: number
+  /** The restarts in quick succession that led to this run. They set the back-off. */
+  readonly streak: number
+  /** As the pod's spec named it. */
+  readonly image: string
+  readonly imageId: string
+  readonly state: 'created' | 'running' | 'exited'
+  readonly startedAt?: number | undefined
+  readonly exit?: Exit | undefined
+  /** The runtime's own verdict, which counts if the container has no readiness probe. */
+  readonly isUnready?: boolean | undefined
+}
+
+/** How a run ended. */
+export interface Exit {
+  readonly code: number
+  readonly at: number
+  readonly reason: string
+  readonly message?: string | undefined
+}
+
+/** All that a runtime holds for one pod. */
+export interface PodState {
+  readonly sandboxes: readonly Sandbox[]
+  readonly runs: readonly Run[]
+}
+
+/** What a new sandbox is made from. */
+export interface SandboxConfig {
+  readonly pod: Pod
+  readonly attempt: number
+  /** The node's range, if it has one. */
+  readonly podCidr: string | undefined
+  /** The addresses that the node's other pods report, which a new runtime cannot know. */
+  readonly takenIps: ReadonlySet<string>
+}
+
+/** What a new run is made from. */
+export interface RunConfig extends Pick<Run, 'sandboxId' | 'attempt' | 'streak' | 'imageId'> {
+  readonly pod: Pod
+  readonly container: Container
+}
+
+/** The probes of a container, by the prefix of their field. */
+export type ProbeKind = 'startup' | 'liveness' | 'readiness'
+
+/** What a runtime contributes to the Node and to the statuses of its pods. */
+export interface RuntimeInfo {
+  /** Such as `containerd://2.1.0`. */
+  readonly version: string
+  readonly osImage: string
+  readonly architecture: string
+  readonly labels: Readonly<Record<string, string>>
+  readonly hostIp: string
+}
+
+/**
+ * A container runtime, after CRI's runtime and image services. It outlives the agent, which keeps
+ * nothing that it cannot read back from here or from the API. Stopping and removing are idempotent.
+ */
+export interface Runtime {
+  readonly info: RuntimeInfo
+  /** Reports the uid of each pod whose state changes, until the signal aborts. */
+  watch(onChange: (podUid: string) => void, signal: AbortSignal): void
+  /** The uids of the pods that have a sandbox. */
+  listPods(): Promise<readonly string[]>
+  podState(podUid: string): Promise<PodState>
+  /** Takes note of a pod's current version, and returns what the user should be told about it. */
+  review(pod: Pod): readonly Notice[]
+
+  runSandbox(config: SandboxConfig): Promise<void>
+  /** Kills what still runs in the sandbox, and frees its address. */
+  stopSandbox(id: string): Promise<void>
+  /** Removes a stopped sandbox and its runs. */
+  removeSandbox(id: string): Promise<void>
+
+  /** The id of the container's image, if the node has it. */
+  findImage(pod: Pod, container: Container): Promise<string | undefined>
+  /** Resolves with the image's id. */
+  pullImage(pod: Pod, container: Container): Promise<string>
+
+  /** Resolves with the run's id. */
+  createContainer(config: RunConfig): Promise<string>
+  startContainer(id: string): Promise<void>
+  /** Asks the container to end, kills it after `graceMs`, and resolves when it has exited. */
+  stopContainer(id: string, graceMs: number): Promise<void>
+  removeContainer(id: string): Promise<void>
+  /** Runs a probe's command or request once. Resolves with the reason if it fails. */
+  probe(id: string, kind: ProbeKind, probe: Probe): Promise<string | undefined>
+}

@@ -1,0 +1,173 @@
+import type { Clock } from '../../../base/index.ts'
+import type { Container, Pod } from '../../api/generated/core.ts'
+import { SIMULATED_LABEL } from '../../api/objects/simulated.ts'
+import { normal, warning, type Notice } from '../../client/events.ts'
+import type {
+  PodState,
+  ProbeKind,
+  RunConfig,
+  Runtime,
+  RuntimeInfo,
+  Sandbox,
+  SandboxConfig,
+} from './runtime.ts'
+import { scriptOf, scriptProblems } from './script.ts'
+import { SimulatedContainer } from './simulated-container.ts'
+import { SimulatedNetwork } from './simulated-network.ts'
+
+const SIMULATED = normal('Simulated', 'The node is simulated: no container of this pod executes')
+
+interface SimulatedPod {
+  readonly uid: string
+  readonly sandboxes: Map<string, Sandbox>
+  readonly containers: Map<string, SimulatedContainer>
+}
+
+/** A runtime in which nothing executes. A pod's annotations say how its containers behave. */
+export class SimulatedRuntime implements Runtime {
+  readonly info: RuntimeInfo
+  readonly #clock: Clock
+  readonly #network: SimulatedNetwork
+  readonly #pods = new Map<string, SimulatedPod>()
+  /** The pod of each sandbox and container, by their ids. */
+  readonly #owners = new Map<string, SimulatedPod>()
+  readonly #watchers = new Set<(podUid: string) => void>()
+
+  constructor(clock: Clock, nodeName: string) {
+    this.#clock = clock
+    this.#network = new SimulatedNetwork(nodeName)
+    this.info = {
+      version: 'simulated://1',
+      osImage: 'Simulated (nothing executes)',
+      architecture: 'amd64',
+      labels: { [SIMULATED_LABEL]: 'true' },
+      hostIp: this.#network.hostIp,
+    }
+  }
+
+  /** Kills all containers, so that no timer is left. */
+  close(): void {
+    for (const pod of this.#pods.values()) for (const one of pod.containers.values()) one.kill()
+  }
+
+  watch(onChange: (podUid: string) => void, signal: AbortSignal): void {
+    if (signal.aborted) return
+    this.#watchers.add(onChange)
+    signal.addEventListener('abort', () => this.#watchers.delete(onChange), { once: true })
+  }
+
+  async listPods(): Promise<readonly string[]> {
+    return [...this.#pods.keys()]
+  }
+
+  async podState(podUid: string): Promise<PodState> {
+    const pod = this.#pods.get(podUid)
+    return {
+      sandboxes: [...(pod?.sandboxes.values() ?? [])],
+      runs: [...(pod?.containers.values() ?? [])].map(({ run }) => run),
+    }
+  }
+
+  review(pod: Pod): readonly Notice[] {
+    for (const one of this.#pods.get(pod.metadata.uid)?.containers.values() ?? []) one.reread(pod)
+    const problems = scriptProblems(pod).map((message) => warning('InvalidAnnotation', message))
+    return pod.status.startTime === undefined ? [SIMULATED, ...problems] : problems
+  }
+
+  async runSandbox(config: SandboxConfig): Promise<void> {
+    const { attempt } = config
+    const { uid } = config.pod.metadata
+    const id = `${uid}-${attempt}`
+    if (this.#owners.has(id)) throw new Error(`the sandbox ${id} exists already`)
+    const ip = config.pod.spec.hostNetwork === true ? undefined : this.#network.allocate(config)
+    const pod = this.#pods.get(uid) ?? { uid, sandboxes: new Map(), containers: new Map() }
+    this.#pods.set(uid, pod)
+    this.#owners.set(id, pod)
+    pod.sandboxes.set(id, { id, attempt, ip, isReady: true })
+    this.#changed(uid)
+  }
+
+  async stopSandbox(id: string): Promise<void> {
+    const pod = this.#owners.get(id)
+    const sandbox = pod?.sandboxes.get(id)
+    if (pod === undefined || sandbox?.isReady !== true) return
+    for (const one of pod.containers.values()) if (one.run.sandboxId === id) one.kill()
+    if (sandbox.ip !== undefined) this.#network.release(sandbox.ip)
+    pod.sandboxes.set(id, { ...sandbox, isReady: false })
+    this.#changed(pod.uid)
+  }
+
+  async removeSandbox(id: string): Promise<void> {
+    const pod = this.#owners.get(id)
+    if (pod === undefined) return
+    for (const { run } of pod.containers.values()) if (run.sandboxId === id) this.#remove(run.id)
+    this.#remove(id)
+    if (pod.sandboxes.size === 0) this.#pods.delete(pod.uid)
+  }
+
+  /** The node has every image, except one whose pull shall fail. */
+  async findImage(pod: Pod, container: Container): Promise<string | undefined> {
+    return scriptOf(pod, container).canPull ? `simulated://${container.image}` : undefined
+  }
+
+  async pullImage(pod: Pod, container: Container): Promise<string> {
+    const id = await this.findImage(pod, container)
+    if (id === undefined) throw new Error(simulatedFailure('pull'))
+    return id
+  }
+
+  async createContainer(config: RunConfig): Promise<string> {
+    const pod = this.#owners.get(config.sandboxId)
+    if (pod?.sandboxes.get(config.sandboxId)?.isReady !== true) {
+      throw new Error(`the sandbox ${config.sandboxId} is not running`)
+    }
+    const container = new SimulatedContainer(config, this.#clock, () => this.#changed(pod.uid))
+    const { id } = container.run
+    if (this.#owners.has(id)) throw new Error(`the container ${id} exists already`)
+    pod.containers.set(id, container)
+    this.#owners.set(id, pod)
+    this.#changed(pod.uid)
+    return id
+  }
+
+  async startContainer(id: string): Promise<void> {
+    const container = this.#container(id)
+    await container?.start()
+    if (container?.run.startedAt === undefined) throw new Error('the container was stopped')
+  }
+
+  async stopContainer(id: string, graceMs: number): Promise<void> {
+    await this.#container(id)?.stop(graceMs)
+  }
+
+  async removeContainer(id: string): Promise<void> {
+    this.#remove(id)
+  }
+
+  async probe(id: string, kind: ProbeKind): Promise<string | undefined> {
+    const container = this.#container(id)
+    if (container?.run.state !== 'running') return 'the container is not running'
+    if (kind === 'readiness' && !container.script.isReady) return simulatedFailure('ready')
+    return kind === 'liveness' && !container.script.isLive ? simulatedFailure('live') : undefined
+  }
+
+  #container(id: string): SimulatedContainer | undefined {
+    return this.#owners.get(id)?.containers.get(id)
+  }
+
+  #remove(id: string): void {
+    const pod = this.#owners.get(id)
+    pod?.containers.get(id)?.kill()
+    pod?.containers.delete(id)
+    pod?.sandboxes.delete(id)
+    this.#owners.delete(id)
+  }
+
+  #changed(podUid: string): void {
+    for (const onChange of this.#watchers) onChange(podUid)
+  }
+}
+
+function simulatedFailure(setting: string): string {
+  return `the annotation simulated.keelson.io/${setting} says so`
+}

@@ -1,0 +1,171 @@
+import t, { type Test } from 'tap'
+import { Lease } from '../../../src/kube/api/generated/coordination.ts'
+import { Event, Namespace, Node, Pod } from '../../../src/kube/api/generated/core.ts'
+import { withCondition } from '../../../src/kube/api/objects/conditions.ts'
+import { isReady } from '../../../src/kube/api/objects/pods.ts'
+import type { Draft } from '../../../src/kube/api/objects/resource.ts'
+import { withInformers, type KubeWorld } from '../../../src/kube/client/cache/informers.ts'
+import type { Api } from '../../../src/kube/client/kube-client.ts'
+import { runNodeAgent } from '../../../src/kube/node/agent.ts'
+import { SimulatedRuntime } from '../../../src/kube/node/runtime/simulated-runtime.ts'
+import { runSimulatedNodes } from '../../../src/kube/node/simulated-nodes.ts'
+import { eventually, startWorld } from '../client/world-rig.ts'
+
+const at = (name: string) => ({ namespace: 'default', name })
+
+async function startCluster(t: Test, through?: (api: Api) => Api): Promise<KubeWorld> {
+  const world = await startWorld(t, through && { through })
+  await world.client.create(Namespace, { metadata: { name: 'kube-node-lease' } })
+  return world
+}
+
+/** Runs something in a world of its own. The result stops it. */
+function launch(t: Test, world: KubeWorld, run: (world: KubeWorld) => Promise<void>) {
+  const ending = new AbortController()
+  const running = run(withInformers({ ...world, signal: ending.signal }))
+  const stop = (): Promise<void> => (ending.abort(), running)
+  t.teardown(stop)
+  return stop
+}
+
+function createPod({ client }: KubeWorld, name: string, draft: Draft<Pod> = {}): Promise<Pod> {
+  return client.create(Pod, {
+    metadata: { ...at(name), ...draft.metadata },
+    spec: { nodeName: 'n1', containers: [{ name: 'app', image: 'app:1' }], ...draft.spec },
+  })
+}
+
+function podWhen({ client }: KubeWorld, name: string, holds: (pod: Pod) => unknown): Promise<Pod> {
+  return eventually(`${name} satisfies ${String(holds)}`, async () => {
+    const pod = await client.get(Pod, at(name))
+    return pod !== undefined && holds(pod) ? pod : undefined
+  })
+}
+
+void t.test(
+  'simulated nodes register, run pods with one write each, and delete them',
+  async (t) => {
+    const writes: string[] = []
+    const world = await startCluster(t, (api) => ({
+      watch: (...args) => api.watch(...args),
+      call: (method, path, ...rest) => {
+        if (path.endsWith('/status')) writes.push(path.split('/').at(-2) ?? '')
+        return api.call(method, path, ...rest)
+      },
+    }))
+    const { client } = world
+    launch(t, world, (own) =>
+      runSimulatedNodes(own, { names: ['n1', 'n2'], capacity: { cpu: '2' } }),
+    )
+    const lease = await eventually('n2 has a Lease', () => {
+      return client.get(Lease, { namespace: 'kube-node-lease', name: 'n2' })
+    })
+    t.match(lease, {
+      spec: { holderIdentity: 'n2' },
+      metadata: { ownerReferences: [{ name: 'n2' }] },
+    })
+    const node = await client.get(Node, { name: 'n2' })
+    t.match(node?.metadata.labels, { 'keelson.io/simulated': 'true' })
+    t.match(node?.status, { allocatable: { cpu: '2' }, addresses: undefined })
+
+    const big = { name: 'app', image: 'app:1', resources: { requests: { cpu: '3' } } }
+    await createPod(world, 'web')
+    await createPod(world, 'task', { spec: { nodeName: 'n2', restartPolicy: 'Never' } })
+    await createPod(world, 'big', { spec: { containers: [big] } })
+    await podWhen(world, 'web', isReady)
+    await podWhen(world, 'task', ({ status }) => status.phase === 'Succeeded')
+    await podWhen(world, 'big', ({ status }) => status.reason === 'OutOfcpu')
+    const reasons = await eventually('the Events are stored', async () => {
+      const { items } = await client.list(Event, { fieldSelector: 'involvedObject.name=web' })
+      return items.length === 4 ? items.map(({ reason }) => reason ?? '') : undefined
+    })
+    t.same(reasons.toSorted(), ['Created', 'Pulled', 'Simulated', 'Started'])
+    t.same(writes.toSorted(), ['big', 'task', 'web'])
+    await t.rejects(client.api.call('GET', '/api/v1/namespaces/default/pods/web/log'), {
+      message: /is simulated/,
+    })
+
+    await client.delete(Pod, at('web'))
+    await eventually('web is gone', async () => (await client.get(Pod, at('web'))) === undefined)
+  },
+)
+
+void t.test('an agent restores what the node controller marked as lost', async (t) => {
+  const world = await startCluster(t)
+  const { client } = world
+  launch(t, world, (own) => runSimulatedNodes(own, { names: ['n1'] }))
+  await createPod(world, 'web')
+  const pod = await podWhen(world, 'web', isReady)
+  const conditions = withCondition(pod.status.conditions, { type: 'Ready', status: 'False' }, 0)
+  await client.update(Pod, { ...pod, status: { ...pod.status, conditions } }, 'status')
+  const status = { conditions: [{ type: 'Ready', status: 'Unknown' }] }
+  await client.patch(Node, { name: 'n1' }, { status }, { subresource: 'status' })
+  await podWhen(world, 'web', isReady)
+  const ready = await eventually('the node is ready', async () => {
+    const node = await client.get(Node, { name: 'n1' })
+    return node?.status.conditions?.find((one) => one.type === 'Ready' && one.status === 'True')
+  })
+  t.equal(ready.reason, 'KubeletReady')
+})
+
+void t.test('a restarted agent adopts what runs, and removes what the API lacks', async (t) => {
+  const world = await startCluster(t)
+  const runtime = new SimulatedRuntime(world.clock, 'n1')
+  const run = (own: KubeWorld) => runNodeAgent(own, { name: 'n1', runtime })
+  const stop = launch(t, world, run)
+  for (const name of ['kept', 'gone']) await createPod(world, name)
+  const kept = await podWhen(world, 'kept', isReady)
+  await podWhen(world, 'gone', isReady)
+  await stop()
+  await world.client.delete(Pod, at('gone'), { gracePeriodSeconds: 0 })
+  launch(t, world, run)
+  await eventually('one pod is left', async () => (await runtime.listPods()).length === 1)
+  await createPod(world, 'later')
+  await podWhen(world, 'later', isReady)
+  t.same(await world.client.get(Pod, at('kept')), kept)
+})
+
+void t.test(
+  'on a new runtime pods restart with their addresses, and no other takes one',
+  async (t) => {
+    const world = await startCluster(t)
+    await world.client.create(Node, {
+      metadata: { name: 'n1' },
+      spec: { podCIDR: '10.244.7.0/24' },
+    })
+    const run = (own: KubeWorld) => runSimulatedNodes(own, { names: ['n1'] })
+    const stop = launch(t, world, run)
+    await createPod(world, 'old')
+    t.equal((await podWhen(world, 'old', isReady)).status.podIP, '10.244.7.2')
+    await stop()
+    await createPod(world, 'new')
+    launch(t, world, run)
+    const old = await podWhen(
+      world,
+      'old',
+      (pod) => pod.status.containerStatuses?.[0]?.restartCount,
+    )
+    t.match(old.status, { phase: 'Running', podIP: '10.244.7.2' })
+    t.equal((await podWhen(world, 'new', isReady)).status.podIP, '10.244.7.3')
+  },
+)
+
+void t.test('containers restart while the API server is away, and statuses follow', async (t) => {
+  let isAway = false
+  const world = await startCluster(t, (api) => ({
+    watch: (...args) => api.watch(...args),
+    call: (...args) => (isAway ? Promise.reject(new Error('refused')) : api.call(...args)),
+  }))
+  const runtime = new SimulatedRuntime(world.clock, 'n1')
+  launch(t, world, (own) => runNodeAgent(own, { name: 'n1', runtime }))
+  await createPod(world, 'web')
+  const { metadata, status } = await podWhen(world, 'web', isReady)
+  isAway = true
+  await runtime.stopContainer(status.containerStatuses?.[0]?.containerID ?? '', 0)
+  await eventually('it has restarted', async () => {
+    return (await runtime.podState(metadata.uid)).runs[1]?.state === 'running'
+  })
+  isAway = false
+  const pod = await podWhen(world, 'web', (now) => now.status.containerStatuses?.[0]?.restartCount)
+  t.ok(isReady(pod))
+})
