@@ -69,3 +69,13 @@ export function isSameJson(a: JsonValue | undefined, b: JsonValue | undefined): 
   const others: readonly JsonValue[] = b
   return a.every((item: JsonValue, at) => isSameJson(item, others[at]))
 }
+
+/**
+ * JSON with the escapes that Go writes. Upstream compares a ControllerRevision's `data` by its
+ * bytes, so `&&` in a command must come out as it would there.
+ */
+export function goJson(value: unknown): string {
+  return JSON.stringify(value).replace(/[<>&\u2028\u2029]/g, (character) => {
+    return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
+  })
+}

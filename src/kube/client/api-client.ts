@@ -1,6 +1,6 @@
 import { KeelsonError, sleep, splitLines, type Clock } from '../../base/index.ts'
 import type { JsonObject } from '../../proto/index.ts'
-import { partOf, textIn } from '../api/json.ts'
+import { goJson, partOf, textIn } from '../api/json.ts'
 import {
   TransportError,
   type Transport,
@@ -83,7 +83,7 @@ export class ApiClient {
       method,
       path,
       headers: { 'user-agent': this.#userAgent, accept: JSON_TYPE, 'content-type': contentType },
-      body: body === undefined ? undefined : Buffer.from(JSON.stringify(body)),
+      body: body === undefined ? undefined : Buffer.from(goJson(body)),
       signal: ending.signal,
     }
     const text = await this.#inTime(request, ending, this.#send(request, true).then(readText))

@@ -2,7 +2,7 @@ import type { JsonObject, JsonValue, WireReader } from '../../../proto/index.ts'
 import type { BackWriter } from './back-writer.ts'
 import type { Scalar } from '../schema.ts'
 import { formatTime, parseTime } from '../times.ts'
-import { textOf } from '../json.ts'
+import { goJson, textOf } from '../json.ts'
 import { parseJson } from '../nesting.ts'
 
 /** The protobuf encoding of a scalar. */
@@ -146,7 +146,7 @@ export const wireForms: { readonly [S in Scalar]?: WireForm } = {
   microTime: moment(6),
   quantity: textMessage('0', textOf, (text) => text),
   intOrString,
-  raw: jsonText,
+  raw: textMessage(null, goJson, parseJson),
   json: jsonText,
   fieldsV1: jsonText,
 }
