@@ -10,7 +10,7 @@ import {
 } from '../../api/objects/resource.ts'
 import type { View } from '../../client/cache/view.ts'
 import type { Plan } from '../../client/runner/controller.ts'
-import { create, remove, update, type Write } from '../../client/runner/writes.ts'
+import { create, patch, remove, type Write } from '../../client/runner/writes.ts'
 import { claim } from '../claim.ts'
 import { isSameTemplate, sortingFields, templateHash } from './template.ts'
 
@@ -69,7 +69,8 @@ export function historyOf<Owner extends Revised>(
     const revision = (all.at(-1)?.revision ?? 0) + 1
     if (isDeleting(object)) return { plan: {} }
     if (latest === undefined) return { plan: planRevision(kind, object, revision, view) }
-    return { plan: { writes: [update(ControllerRevision, { ...latest, revision })] } }
+    // An update would encode `data` anew, which kube-apiserver may refuse as a change.
+    return { plan: { writes: [patch(ControllerRevision, latest, { revision })] } }
   }
   const labels = new Set(equal.map(kind.podLabelOf))
   return {
@@ -117,7 +118,7 @@ function planRevision<Owner extends Revised>(
   const ownerReferences = [controllerReference(owner)]
   const metadata = { namespace, name, labels, annotations, ownerReferences }
   // `kubectl rollout undo` applies this as a patch. Upstream compares it byte by byte.
-  const patch = { spec: { template: { ...template, $patch: 'replace' } } }
-  const data: unknown = JSON.parse(JSON.stringify(patch, sortingFields))
+  const undo = { spec: { template: { ...template, $patch: 'replace' } } }
+  const data: unknown = JSON.parse(JSON.stringify(undo, sortingFields))
   return { writes: [create(ControllerRevision, { metadata, data, revision })] }
 }

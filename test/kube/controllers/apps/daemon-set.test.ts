@@ -1,9 +1,12 @@
 import t from 'tap'
 import { ControllerRevision, DaemonSet } from '../../../../src/kube/api/generated/apps.ts'
 import { Node, Pod, type Taint } from '../../../../src/kube/api/generated/core.ts'
+import { kindSchema } from '../../../../src/kube/api/kind-schema.ts'
 import type { Draft, KubeObject } from '../../../../src/kube/api/objects/resource.ts'
+import { encodeObject } from '../../../../src/kube/api/protobuf/protobuf.ts'
 import type { Plan } from '../../../../src/kube/client/runner/controller.ts'
 import { daemonSets } from '../../../../src/kube/controllers/apps/daemon-set/controller.ts'
+import type { JsonObject } from '../../../../src/proto/index.ts'
 import { actionsOf, NOW, planOf, stored, wokenBy } from '../plan-rig.ts'
 import {
   eventsOf,
@@ -33,7 +36,7 @@ function nodeOf(name: string, more: Draft<Node> = {}): Node {
   return stored(Node, { ...more, metadata: { name, ...more.metadata } })
 }
 
-/** One word for each node `a`, `b`...: `-`, or its pods as in `old,new:unready`, named `a0`, `a1`. */
+/** A word for each node `a`, `b`...: `-`, or pods as in `old,new:unready`, named `a0`, `a1`. */
 function clusterOf(words: string): readonly KubeObject[] {
   return words.split(' ').flatMap((word, at) => {
     const nodeName = 'abcd'.charAt(at)
@@ -199,4 +202,16 @@ t.test("a node's labels and taints wake DaemonSets, and its status does not", as
   t.same(wokenFor({ metadata: { labels: { role: '' } } }), ['default/web'])
   t.same(wokenFor({ spec: { taints: [{ key: 'mine', effect: 'NoExecute' }] } }), ['default/web'])
   t.same(wokenFor({ status: { conditions: [{ type: 'Ready', status: 'True' }] } }), [])
+})
+
+t.test("a revision's data is stored with the bytes that upstream compares", async (t) => {
+  const containers = [{ name: 'c', image: 'i', args: ['a && b > c'] }]
+  const set = setOf({ template: templateOf('i', { containers }) })
+  const [{ data } = {}] = written(planOf(daemonSets, [set]), ControllerRevision)
+  const type = kindSchema('apps/v1', 'ControllerRevision')
+  const bytes = type && encodeObject(type, { data } as JsonObject)
+  t.match(
+    new TextDecoder().decode(bytes),
+    String.raw`"containers":[{"args":["a \u0026\u0026 b \u003e c"],"image":"i",`,
+  )
 })

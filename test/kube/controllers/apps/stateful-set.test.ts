@@ -5,7 +5,7 @@ import { controllerReference } from '../../../../src/kube/api/objects/owners.ts'
 import type { Draft, KubeObject } from '../../../../src/kube/api/objects/resource.ts'
 import type { Plan } from '../../../../src/kube/client/runner/controller.ts'
 import { statefulSets } from '../../../../src/kube/controllers/apps/stateful-set/controller.ts'
-import { actionsOf, ago, NOW, planOf, stored, wokenBy } from '../plan-rig.ts'
+import { actionsOf, ago, NOW, planOf, stored, wokenBy, writesOf } from '../plan-rig.ts'
 import {
   eventsOf,
   labels,
@@ -235,8 +235,8 @@ t.test('a new template is recorded as a patch, with the next number', async (t) 
 
 t.test('an earlier template reuses its revision', async (t) => {
   const planned = plan({ template: templateOf('old') }, 'new')
-  t.same(actionsOf(planned), ['update controllerrevisions default/web-old'])
-  t.equal(written(planned, ControllerRevision)[0]?.revision, 3)
+  t.same(actionsOf(planned), ['patch controllerrevisions default/web-old'])
+  t.has(writesOf(planned), [{ patch: { revision: 3 } }])
 })
 
 t.test('revisions beyond the limit are pruned, unless they are in use', async (t) => {

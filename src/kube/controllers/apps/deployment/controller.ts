@@ -52,10 +52,12 @@ function planRollout(rollout: Rollout, context: Context): PlanFor<Deployment> {
   // Old sets shrink only once the new one exists: the API server may refuse it.
   const scaling = isCreating ? [createSet(rollout, createWith)] : updateSets(rollout, sizes)
   const numbering = isCreating || rollout.current ? numberDeployment(rollout, status) : []
+  const deadline = deadlineOf(deployment, conditionOf(status.conditions, PROGRESSING))
   return {
     writes: [...scaling, ...numbering, isAtRest ? pruneSets(rollout, sizes) : []],
     status,
-    wakeAt: deadlineOf(deployment, conditionOf(status.conditions, PROGRESSING)),
+    // A create that keeps failing is retried with back-off, even after the deadline.
+    wakeAt: isCreating ? undefined : deadline,
   }
 }
 
