@@ -1,69 +1,14 @@
-import t, { type Test } from 'tap'
+import t from 'tap'
 import { deferred, SILENT_LOG, type Log } from '../../../src/base/index.ts'
-import { Event, Node, Pod } from '../../../src/kube/api/generated/core.ts'
+import { Node, PersistentVolumeClaim, Pod } from '../../../src/kube/api/generated/core.ts'
 import { PriorityClass } from '../../../src/kube/api/generated/scheduling.ts'
 import { conditionOf } from '../../../src/kube/api/objects/conditions.ts'
-import type { KubeObject } from '../../../src/kube/api/objects/resource.ts'
 import { ApiRefusal } from '../../../src/kube/client/api-client.ts'
-import { withInformers } from '../../../src/kube/client/cache/informers.ts'
-import { KubeClient, type Api } from '../../../src/kube/client/kube-client.ts'
-import { runScheduler } from '../../../src/kube/scheduler/scheduler.ts'
-import { eventually, startWorld } from '../client/world-rig.ts'
-import { node, pod } from './objects.ts'
-
-type Send = () => ReturnType<Api['call']>
-type Intercept = (request: string, send: Send) => ReturnType<Send>
-
-const at = (name: string) => ({ namespace: 'default', name })
-
-async function startCluster(t: Test) {
-  const world = await startWorld(t)
-  const { client } = world
-  const read = (name: string) => client.get(Pod, at(name))
-  return {
-    world,
-    client,
-    read,
-    /** Starts a scheduler with its own caches, and returns the function that stops it. */
-    schedule(holder = 'one', intercept: Intercept = (_, send) => send(), log: Log = SILENT_LOG) {
-      const ending = new AbortController()
-      const { api } = client
-      const through: Api = {
-        call: (...all) => intercept(`${all[0]} ${all[1]}`, () => api.call(...all)),
-        watch: (...all) => api.watch(...all),
-      }
-      const signal = AbortSignal.any([ending.signal, world.signal])
-      const own = withInformers({ ...world, client: new KubeClient(through), log, signal })
-      const stopped = runScheduler(own, { holder })
-      return () => (ending.abort(), stopped)
-    },
-    async add(...objects: KubeObject[]) {
-      for (const object of objects) {
-        const { apiVersion, kind } = object
-        const { name, namespace, labels } = object.metadata
-        const plural = `${kind.toLowerCase()}${kind.endsWith('s') ? 'es' : 's'}`
-        const resource = { apiVersion, kind, plural, isNamespaced: namespace !== undefined }
-        await client.create(resource, { ...object, metadata: { name, namespace, labels } })
-        // Admission taints a new node as not ready.
-        const spec = { taints: null }
-        if (kind === 'Node') await client.patch(Node, { name }, { spec })
-      }
-    },
-    nodeOf: (name: string) =>
-      eventually(`${name} is bound`, async () => (await read(name))?.spec.nodeName),
-    verdictOn: (name: string) =>
-      eventually(`${name} is refused`, async () => {
-        return conditionOf((await read(name))?.status.conditions, 'PodScheduled')?.message
-      }),
-    eventOf: (name: string, reason: string) =>
-      eventually(`${name} has the Event ${reason}`, async () => {
-        const { items } = await client.list(Event)
-        return items.find((one) => one.involvedObject.name === name && one.reason === reason)
-          ?.message
-      }),
-    remove: (name: string) => client.delete(Pod, at(name), { gracePeriodSeconds: 0 }),
-  }
-}
+import { runControllerManager } from '../../../src/kube/controllers/manager.ts'
+import { STORAGE_CONTROLLERS } from '../../../src/kube/controllers/storage/index.ts'
+import { eventually } from '../client/world-rig.ts'
+import { at, startCluster, type Send } from './cluster-rig.ts'
+import { claim, HOST, mounting, node, pod, storageClass, volume } from './objects.ts'
 
 t.test('a pod that does not fit says why once, and is bound when room appears', async (t) => {
   const { client, schedule, add, nodeOf, verdictOn, eventOf, remove } = await startCluster(t)
@@ -148,4 +93,127 @@ t.test('a binding that an earlier leader left in flight cannot overcommit a node
   })
   t.equal(await nodeOf('b'), 'n1')
   t.match(await verdictOn('a'), 'Insufficient cpu')
+})
+
+t.test('a pod waits for a matching node and for its partner', async (t) => {
+  const { client, schedule, add, nodeOf, verdictOn } = await startCluster(t)
+  const term = { topologyKey: HOST, labelSelector: { matchLabels: { app: 'db' } } }
+  const affinity = { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } }
+  schedule()
+  await add(node('n1'), node('n2'), pod('web', { affinity }))
+  await add(pod('db', { labels: { app: 'db' }, nodeSelector: { disk: 'ssd' } }))
+  await verdictOn('db')
+  await client.patch(Node, { name: 'n2' }, { metadata: { labels: { disk: 'ssd' } } })
+  t.strictSame([await nodeOf('db'), await nodeOf('web')], ['n2', 'n2'])
+})
+
+t.test('a critical pod preempts, and its room is kept while the victim terminates', async (t) => {
+  const { schedule, add, read, nodeOf, verdictOn, eventOf, remove, client } = await startCluster(t)
+  const critical = { metadata: { name: 'system-cluster-critical' }, value: 2_000_000_000 }
+  if (!(await client.get(PriorityClass, critical.metadata)))
+    await client.create(PriorityClass, critical)
+  await add(node('n1'), pod('victim', { cpu: '1', nodeName: 'n1' }))
+  schedule()
+  await add(pod('critical', { cpu: '2', priorityClassName: critical.metadata.name }))
+  t.match(await eventOf('victim', 'Preempted'), /^Preempted by pod \S+ on node n1$/)
+  const victim = await read('victim')
+  t.ok(victim?.metadata.deletionTimestamp)
+  t.has(conditionOf(victim?.status.conditions, 'DisruptionTarget'), {
+    status: 'True',
+    reason: 'PreemptionByScheduler',
+  })
+  t.equal((await read('critical'))?.status.nominatedNodeName, 'n1')
+  await add(pod('small', { cpu: '1' }))
+  t.match(await verdictOn('small'), 'Insufficient cpu')
+  await remove('victim')
+  t.equal(await nodeOf('critical'), 'n1')
+})
+
+t.test('preemption among four priorities settles on the most important pods', async (t) => {
+  const { world, client, schedule, add, remove } = await startCluster(t)
+  const pods = world.informers.of(Pod)
+  // Stands in for the node agent and for the controller that replaces a victim.
+  const replacements: Promise<void>[] = []
+  pods.subscribe((now, before) => {
+    if (!now?.metadata.deletionTimestamp || before?.metadata.deletionTimestamp) return
+    const { name } = now.metadata
+    const next = pod(`${name}-again`, { cpu: '1', priorityClassName: now.spec.priorityClassName })
+    replacements.push(remove(name).then(() => add(next)))
+  })
+  const bound = () => pods.cache.list().filter(({ spec }) => spec.nodeName)
+  await add(node('n1'), node('n2'))
+  schedule()
+  for (const [value, expected] of [
+    [1, '1,1'],
+    [2, '1,1,2,2'],
+    [3, '2,2,3,3'],
+    [4, '3,3,4,4'],
+  ] as const) {
+    const name = `p${value}`
+    await client.create(PriorityClass, { metadata: { name }, value })
+    await add(...['a', 'b'].map((one) => pod(name + one, { cpu: '1', priorityClassName: name })))
+    await eventually(`the bound pods have the priorities ${expected}`, () => {
+      return (
+        bound()
+          .map(({ spec }) => String(spec.priority))
+          .sort()
+          .join() === expected
+      )
+    })
+  }
+  await Promise.all(replacements)
+  t.equal(replacements.length, 4, 'no pod is preempted needlessly')
+})
+
+t.test('pods that wait for their first volume each get one that their node reaches', async (t) => {
+  const { world, client, schedule, add, nodeOf } = await startCluster(t)
+  const local = { storageClassName: 'local' }
+  const names = ['n1', 'n2', 'n3']
+  await add(storageClass('local'), ...names.map((name) => node(name)))
+  for (const on of names) await add(volume(on, { ...local, on }), claim(`for-${on}`, local))
+  await add(...names.map((name) => pod(`for-${name}`, mounting(`for-${name}`))))
+  runControllerManager(world, { holder: 'one', controllers: STORAGE_CONTROLLERS })
+  schedule()
+  const used = new Set<string>()
+  for (const name of names) {
+    const nodeName = await nodeOf(`for-${name}`)
+    t.equal((await client.get(PersistentVolumeClaim, at(`for-${name}`)))?.spec.volumeName, nodeName)
+    used.add(nodeName)
+  }
+  t.equal(used.size, 3)
+})
+
+t.test('a pod keeps its room while a provisioner makes its volume', async (t) => {
+  const { world, client, schedule, add, nodeOf, verdictOn, eventOf } = await startCluster(t)
+  const disk = { storageClassName: 'disk' }
+  runControllerManager(world, { holder: 'one', controllers: STORAGE_CONTROLLERS })
+  schedule()
+  await add(node('n1'), storageClass('disk', { provisioner: 'example.com/disk' }), claim('c', disk))
+  await add(pod('a', { cpu: '2', ...mounting('c') }))
+  await eventOf('c', 'ExternalProvisioning')
+  const { annotations, uid } = (await client.get(PersistentVolumeClaim, at('c')))?.metadata ?? {}
+  t.equal(annotations?.['volume.kubernetes.io/selected-node'], 'n1')
+  await add(pod('b', { cpu: '2' }))
+  t.match(await verdictOn('b'), 'Insufficient cpu')
+  await add(volume('v', { ...disk, claimRef: { ...at('c'), uid } }))
+  t.equal(await nodeOf('a'), 'n1')
+})
+
+t.test('a pod that makes the core throw is reported and retried while others go on', async (t) => {
+  const { schedule, add, nodeOf, eventOf } = await startCluster(t)
+  const warnings: string[] = []
+  const log: Log = { ...SILENT_LOG, with: () => log, warn: (text) => void warnings.push(text) }
+  await add(node('n1'), pod('broken'), pod('sound'))
+  // The list has a container without `resources`. The pod's next version is whole again.
+  const intercept = async (request: string, send: Send) => {
+    const response = await send()
+    if (!request.startsWith('GET /api/v1/pods?')) return response
+    const [broken] = response['items'] as { spec: { containers: object[] } }[]
+    broken?.spec.containers.push({ name: 'odd' })
+    return response
+  }
+  schedule('one', intercept, log)
+  t.match(await eventOf('broken', 'FailedScheduling'), 'requests')
+  t.strictSame(warnings, ['cannot schedule a pod; retrying with back-off'])
+  t.strictSame([await nodeOf('sound'), await nodeOf('broken')], ['n1', 'n1'])
 })

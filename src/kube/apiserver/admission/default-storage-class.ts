@@ -1,13 +1,10 @@
-import type { JsonObject } from '../../../proto/index.ts'
-import { partOf, textIn } from '../../api/json.ts'
-import { metadataOf, nameOf } from '../../api/metadata.ts'
+import type { PersistentVolumeClaim } from '../../api/generated/core.ts'
+import type { StorageClass } from '../../api/generated/storage.ts'
+import { partOf } from '../../api/json.ts'
+import { classNameOf, defaultClassName } from '../../api/objects/volumes.ts'
 import { isWriteOf, type AdmissionPlugin } from './plugin.ts'
 
 const CLASSES = 'storageclasses/'
-const DEFAULT_ANNOTATIONS = [
-  'storageclass.kubernetes.io/is-default-class',
-  'storageclass.beta.kubernetes.io/is-default-class',
-]
 
 /** Gives a new claim without a class the newest default StorageClass. An empty class is kept. */
 export const defaultStorageClass: AdmissionPlugin = {
@@ -17,22 +14,9 @@ export const defaultStorageClass: AdmissionPlugin = {
 
   async mutate({ object: claim }, lookup) {
     const spec = partOf(claim, 'spec')
-    const isAnnotated = 'volume.beta.kubernetes.io/storage-class' in annotationsOf(claim)
-    if (isAnnotated || 'storageClassName' in spec) return claim
-    // The list is sorted by name, which breaks a tie.
-    const [newest] = lookup
-      .list(CLASSES)
-      .filter((one) => DEFAULT_ANNOTATIONS.some((key) => annotationsOf(one)[key] === 'true'))
-      .toSorted((a, b) => createdAt(b) - createdAt(a))
-    if (newest === undefined) return claim
-    return { ...claim, spec: { ...spec, storageClassName: nameOf(newest) } }
+    const typed = { metadata: partOf(claim, 'metadata'), spec } as unknown as PersistentVolumeClaim
+    if (classNameOf(typed) !== undefined) return claim
+    const storageClassName = defaultClassName(lookup.list(CLASSES) as unknown as StorageClass[])
+    return storageClassName === undefined ? claim : { ...claim, spec: { ...spec, storageClassName } }
   },
-}
-
-function annotationsOf(object: JsonObject): JsonObject {
-  return partOf(metadataOf(object), 'annotations')
-}
-
-function createdAt(object: JsonObject): number {
-  return Date.parse(textIn(metadataOf(object), 'creationTimestamp'))
 }

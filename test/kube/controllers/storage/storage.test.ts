@@ -1,0 +1,156 @@
+import t from 'tap'
+import { PersistentVolume, PersistentVolumeClaim } from '../../../../src/kube/api/generated/core.ts'
+import type { KubeObject } from '../../../../src/kube/api/objects/resource.ts'
+import { runControllerManager } from '../../../../src/kube/controllers/manager.ts'
+import { volumeBinder } from '../../../../src/kube/controllers/storage/binder.ts'
+import { STORAGE_CONTROLLERS } from '../../../../src/kube/controllers/storage/index.ts'
+import { eventually } from '../../client/world-rig.ts'
+import { at, startCluster } from '../../scheduler/cluster-rig.ts'
+import { claim, mounting, pod, storageClass, volume } from '../../scheduler/objects.ts'
+import { actionsOf, planOf, writesOf } from '../plan-rig.ts'
+
+const ours = { claimRef: { ...at('c'), uid: 'c-uid' } }
+const theirs = { claimRef: { ...at('other'), uid: 'other-uid' } }
+const local = { storageClassName: 'local' }
+const immediate = { provisioner: 'example.com/disk', volumeBindingMode: 'Immediate' as const }
+const takes = (name: string) => `update persistentvolumes ${name}`
+
+/** The writes, Event reasons and phase of the plan for the first object. */
+function outcomeOf(objects: readonly KubeObject[]): string {
+  const plan = planOf(volumeBinder, objects)
+  const { phase } = (plan.status ?? {}) as { phase?: string }
+  const reasons = (plan.events ?? []).map(({ reason }) => reason)
+  return [...actionsOf(plan), ...reasons, ...(phase ? [phase] : [])].join(', ')
+}
+
+/** The object of the plan's last write. */
+function writtenBy(...objects: KubeObject[]): unknown {
+  const write = writesOf(planOf(volumeBinder, objects)).at(-1)
+  return write?.verb === 'update' ? write.object : undefined
+}
+
+t.test('a claim takes the best volume that serves it, or says why there is none', (t) => {
+  const gold = { tier: 'gold' }
+  const large = { size: '9Gi' }
+  // prettier-ignore
+  const cases: [string, KubeObject[], string][] = [
+    ['the smallest that is large enough',
+      [claim('c'), volume('a', large), volume('b', { size: '2Gi' }), volume('d', { size: '1G' })],
+      takes('b')],
+    ['its class', [claim('c', local), volume('a'), volume('b', { ...local, ...large })],
+      takes('b')],
+    ['its access modes', [claim('c', { accessModes: ['ReadWriteMany'] }), volume('a')],
+      'FailedBinding'],
+    ['its volume mode', [claim('c', { volumeMode: 'Block' }), volume('a')], 'FailedBinding'],
+    ['its selector',
+      [claim('c', { selector: { matchLabels: gold } }), volume('a'), volume('b', { labels: gold })],
+      takes('b')],
+    ["not another claim's", [claim('c'), volume('a', theirs)], 'FailedBinding'],
+    ['not that of an earlier claim of its name',
+      [claim('c'), volume('a', { claimRef: { ...at('c'), uid: 'old' } })], 'FailedBinding'],
+    ['one reserved for it, whatever the class',
+      [claim('c'), volume('a'), volume('b', { claimRef: at('c'), ...large, ...local })],
+      takes('b')],
+    ['the one that it names',
+      [claim('c', { volumeName: 'b', isBound: false }), volume('a'), volume('b', large)],
+      takes('b')],
+    ['a named one that is too small',
+      [claim('c', { volumeName: 'a', isBound: false, ...large }), volume('a')], 'VolumeMismatch'],
+    ['a named one that is taken',
+      [claim('c', { volumeName: 'a', isBound: false }), volume('a', theirs)], 'FailedBinding'],
+    ['no consumer', [claim('c', local), storageClass('local'), volume('a', local)],
+      'WaitForFirstConsumer'],
+    ['an unscheduled consumer', [claim('c', local), storageClass('local'), pod('p', mounting('c'))],
+      'WaitForPodScheduled'],
+    ['an unknown class', [claim('c', local)], 'ProvisioningFailed'],
+    ['a volume that is gone', [claim('c', { volumeName: 'a' })], 'ClaimLost, Lost'],
+    ['a volume that another claim has', [claim('c', { volumeName: 'a' }), volume('a', theirs)],
+      'ClaimMisbound, Lost'],
+  ]
+  for (const [name, objects, expected] of cases) t.equal(outcomeOf(objects), expected, name)
+  t.end()
+})
+
+t.test('a binding that was interrupted goes on with the same volume', (t) => {
+  t.has(writtenBy(claim('c'), volume('a'), volume('b', { ...ours, size: '9Gi' })), {
+    metadata: {
+      annotations: {
+        'pv.kubernetes.io/bind-completed': 'yes',
+        'pv.kubernetes.io/bound-by-controller': 'yes',
+      },
+    },
+    spec: { volumeName: 'b' },
+  })
+  t.end()
+})
+
+t.test('a claim without a volume gets the default class and then its provisioner', (t) => {
+  const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' }
+  const standard = storageClass('local', { ...immediate, metadata: { annotations } })
+  t.has(writtenBy(claim('c'), standard), { spec: local })
+  t.equal(outcomeOf([claim('c', { storageClassName: '' }), standard]), 'FailedBinding')
+  t.has(writtenBy(claim('c', local), standard), {
+    metadata: { annotations: { 'volume.kubernetes.io/storage-provisioner': 'example.com/disk' } },
+  })
+  t.end()
+})
+
+t.test('a waiting claim does not repeat its Event', (t) => {
+  const { memory } = planOf(volumeBinder, [claim('c')])
+  t.strictSame(planOf(volumeBinder, [claim('c')], { memory }).events, [])
+  t.end()
+})
+
+t.test('a volume follows what became of its claim', (t) => {
+  const elsewhere = claim('c', { volumeName: 'b' })
+  const chosen = { ...ours, annotations: { 'pv.kubernetes.io/bound-by-controller': 'yes' } }
+  const specOf = (...objects: KubeObject[]) => (writtenBy(...objects) as PersistentVolume).spec
+  t.equal(specOf(volume('a', chosen), elsewhere).claimRef, undefined)
+  t.strictSame(specOf(volume('a', ours), elsewhere).claimRef, { ...at('c'), uid: undefined })
+  const released = { ...ours, phase: 'Released', persistentVolumeReclaimPolicy: 'Delete' } as const
+  t.has(writtenBy(volume('a', released)), { status: { phase: 'Failed' } })
+  const annotations = { 'pv.kubernetes.io/provisioned-by': 'example.com/disk' }
+  t.equal(outcomeOf([volume('a', { ...released, annotations })]), '')
+  t.end()
+})
+
+t.test('of five claims, two get the two volumes', async (t) => {
+  const { world, add } = await startCluster(t)
+  await add(...['a', 'b', 'c', 'd', 'e'].map((name) => claim(name)), volume('v'), volume('w'))
+  // Two leaders, as during a takeover.
+  for (const lease of ['one', 'two']) {
+    runControllerManager(world, { holder: lease, lease, controllers: STORAGE_CONTROLLERS })
+  }
+  const claims = world.informers.of(PersistentVolumeClaim).cache
+  const bound = () => claims.list().filter(({ status }) => status.phase === 'Bound')
+  await eventually('two claims are bound', () => bound().length === 2)
+  t.strictSame(
+    claims
+      .list()
+      .flatMap(({ spec }) => spec.volumeName ?? [])
+      .sort(),
+    ['v', 'w'],
+  )
+  t.has(bound()[0]?.status, { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' } })
+})
+
+t.test('a claim outlives its deletion while a pod uses it, and a volume its claim', async (t) => {
+  const { world, client, add, remove } = await startCluster(t)
+  const readClaim = () => client.get(PersistentVolumeClaim, at('c'))
+  const phaseOf = async (name: string) =>
+    (await client.get(PersistentVolume, { name }))?.status.phase
+  runControllerManager(world, { holder: 'one', controllers: STORAGE_CONTROLLERS })
+  await add(volume('v'), claim('c'), pod('p', { nodeName: 'n1', ...mounting('c') }))
+  await eventually('c is bound', async () => (await readClaim())?.status.phase === 'Bound')
+  await client.delete(PersistentVolume, { name: 'v' })
+  await client.delete(PersistentVolumeClaim, at('c'))
+  await add(volume('w'), claim('unused'))
+  await eventually('w is bound', async () => (await phaseOf('w')) === 'Bound')
+  await client.delete(PersistentVolumeClaim, at('unused'))
+  await eventually('w is released', async () => (await phaseOf('w')) === 'Released')
+  t.ok(await readClaim())
+  t.equal(await phaseOf('v'), 'Bound')
+  await remove('p')
+  await eventually('v is gone', async () => (await phaseOf('v')) === undefined)
+  t.equal(await readClaim(), undefined)
+})
