@@ -1,5 +1,5 @@
 import { errorText } from '../../base/index.ts'
-import type { Pod } from '../api/generated/core.ts'
+import { Pod } from '../api/generated/core.ts'
 import { isDeleting, keyOf } from '../api/objects/resource.ts'
 import type { KubeWorld } from '../client/cache/informers.ts'
 import { viewOf, type View } from '../client/cache/view.ts'
@@ -8,10 +8,12 @@ import { hasStatus, isOutcomeUnknown } from '../client/kube-client.ts'
 import { isTransientError } from '../client/runner/execution.ts'
 import type { Attempt } from './core/attempt.ts'
 import { decide, type Unschedulable } from './core/decide.ts'
+import { volumeChoices, type VolumeChoice } from './core/volume-rules.ts'
 import { fence } from './fence.ts'
 import { bind, evict, writeVerdict } from './pod-writes.ts'
 import { SchedulingQueue, type Ticket } from './queue.ts'
 import { Tracker } from './tracker.ts'
+import { VolumeWriter } from './volume-writes.ts'
 
 /** Carries out decisions for one term of leadership, which ends with the world's signal. */
 export class Term {
@@ -21,7 +23,7 @@ export class Term {
   readonly #view: View
   readonly #queue: SchedulingQueue
   readonly #tracker: Tracker
-  readonly #reservations = new Map<string, string>()
+  readonly #volumes: VolumeWriter
 
   constructor(world: KubeWorld, schedulerName: string, events: EventRecorder) {
     this.#world = world
@@ -29,7 +31,11 @@ export class Term {
     this.#events = events
     this.#view = viewOf((resource) => world.informers.of(resource).cache)
     this.#queue = new SchedulingQueue(world, (ticket) => this.#handle(ticket))
-    this.#tracker = new Tracker(this.#queue, schedulerName)
+    this.#volumes = new VolumeWriter(world)
+    this.#tracker = new Tracker(this.#queue, schedulerName, (pod, nodeName) => {
+      const message = `Successfully assigned ${keyOf(pod.metadata)} to ${nodeName}`
+      events.record(pod, normal('Scheduled', message))
+    })
   }
 
   /** The informers must have synced. */
@@ -62,27 +68,47 @@ export class Term {
     const { uid } = pod.metadata
     const placement = cluster.placementOf(uid)
     if (placement !== undefined && unsettled.has(uid)) return this.#bind(pod, placement)
+    const expectedNode = cluster.nominationOf(uid)
     // A pod that waits for its volumes must not be in its own way.
     if (placement !== undefined) cluster.nominate(pod, placement)
-    const attempt = this.#attemptFor(pod)
+    const attempt = this.#attemptFor(pod, expectedNode)
     const decision = decide(attempt, this.#world.random)
     if ('message' in decision) {
       this.#tracker.nominate(pod, decision.nominatedNode)
       waitFor(['nodes', ...decision.waitsFor])
       return this.#refuse(pod, decision)
     }
+    const choices = volumeChoices(attempt, decision)
     this.#tracker.place(pod, decision.name)
-    return this.#bind(pod, decision.name)
+    if (choices.length === 0) return this.#bind(pod, decision.name)
+    waitFor(['nodes', 'storage'])
+    return this.#chooseVolumes(pod, choices, decision.name)
   }
 
-  #attemptFor(pod: Pod): Attempt {
+  /** The pod keeps its room while it waits. The attempt that finds its claims bound binds it. */
+  async #chooseVolumes(
+    pod: Pod,
+    choices: readonly VolumeChoice[],
+    nodeName: string,
+  ): Promise<void> {
+    try {
+      await this.#volumes.write(choices, nodeName)
+    } catch (error) {
+      const isCurrent = this.#view.get(Pod, pod.metadata) === pod
+      if (isCurrent) this.#tracker.nominate(pod, pod.status.nominatedNodeName)
+      this.#queue.wake('storage')
+      throw error
+    }
+  }
+
+  #attemptFor(pod: Pod, expectedNode: string | undefined): Attempt {
     const { cluster } = this.#tracker
     return {
       info: cluster.describe(pod),
       nodes: cluster.nodes(),
       nominatedTo: (nodeName) => cluster.nominatedTo(nodeName),
-      expectedNode: this.#tracker.nodeOf(pod),
-      reservations: this.#reservations,
+      expectedNode,
+      reservations: this.#volumes.reservations,
       view: this.#view,
     }
   }
@@ -101,8 +127,6 @@ export class Term {
         this.#tracker.nominate(pod, pod.status.nominatedNodeName)
       throw error
     }
-    const message = `Successfully assigned ${keyOf(pod.metadata)} to ${nodeName}`
-    this.#events.record(pod, normal('Scheduled', message))
   }
 
   /** The nomination is stored first, so that no pod dies for one that is gone or bound. */

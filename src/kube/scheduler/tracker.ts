@@ -7,12 +7,15 @@ import {
 } from '../api/generated/core.ts'
 import { StorageClass } from '../api/generated/storage.ts'
 import { isTerminal } from '../api/objects/pods.ts'
-import { isDeleting, type KubeObject } from '../api/objects/resource.ts'
+import { isDeleting } from '../api/objects/resource.ts'
 import { isSame } from '../api/objects/same.ts'
-import { hasLabels } from '../api/objects/selectors.ts'
+import { hasSameLabels } from '../api/objects/selectors.ts'
 import type { Informers } from '../client/cache/informers.ts'
 import { Cluster } from './core/cluster.ts'
 import type { SchedulingQueue } from './queue.ts'
+
+/** Told when the cache shows a binding of this scheduler, whether or not its response came. */
+type OnScheduled = (pod: Pod, nodeName: string) => void
 
 /** Keeps the picture of the cluster current, and wakes the pods that a change may help. */
 export class Tracker {
@@ -24,8 +27,10 @@ export class Tracker {
   readonly unsettled: Set<string> = new Set()
   readonly #queue: SchedulingQueue
   readonly #schedulerName: string
+  readonly #onScheduled: OnScheduled
 
-  constructor(queue: SchedulingQueue, schedulerName: string) {
+  constructor(queue: SchedulingQueue, schedulerName: string, onScheduled: OnScheduled) {
+    this.#onScheduled = onScheduled
     this.#queue = queue
     this.#schedulerName = schedulerName
   }
@@ -37,7 +42,7 @@ export class Tracker {
       informers.of(Node).subscribe((now, before) => this.#onNode(now, before)),
       informers.of(Pod).subscribe((now, before) => this.#onPod(now, before)),
       informers.of(Namespace).subscribe((now, before) => {
-        if (!hasSameLabels(now, before)) this.#queue.wake('neighbours')
+        if (now && !hasSameLabels(now, before)) this.#queue.wake('neighbours')
       }),
       informers.of(PersistentVolumeClaim).subscribe(onStorage),
       informers.of(PersistentVolume).subscribe(onStorage),
@@ -61,18 +66,10 @@ export class Tracker {
     })
   }
 
-  /** The node on which a pod takes room or is nominated. */
-  nodeOf({ metadata: { uid } }: Pod): string | undefined {
-    return this.cluster.placementOf(uid) ?? this.cluster.nominationOf(uid)
-  }
-
-  #move(pod: Pod, to: string | undefined, move: () => void): void {
-    const from = this.nodeOf(pod)
+  #move({ metadata: { uid } }: Pod, to: string | undefined, move: () => void): void {
+    const from = this.cluster.placementOf(uid) ?? this.cluster.nominationOf(uid)
     move()
-    if (from !== undefined && from !== to) this.#wakeForRoom()
-  }
-
-  #wakeForRoom(): void {
+    if (from === undefined || from === to) return
     this.#queue.wake('room')
     this.#queue.wake('neighbours')
   }
@@ -81,16 +78,20 @@ export class Tracker {
     if (now !== undefined) this.cluster.setNode(now)
     else if (before !== undefined) this.cluster.removeNode(before.metadata.name)
     const isUnchanged =
+      now !== undefined &&
+      before !== undefined &&
       hasSameLabels(now, before) &&
-      isSame(now?.spec, before?.spec) &&
-      isSame(now?.status.allocatable, before?.status.allocatable)
+      isSame(now.spec, before.spec) &&
+      isSame(now.status.allocatable, before.status.allocatable)
     if (!isUnchanged) this.#queue.wake('nodes')
   }
 
   #onPod(now: Pod | undefined, before: Pod | undefined): void {
     if (before !== undefined) {
-      this.unsettled.delete(before.metadata.uid)
-      if (before.metadata.uid !== now?.metadata.uid) this.#forget(before)
+      const { uid } = before.metadata
+      const sentTo = this.unsettled.delete(uid) ? this.cluster.placementOf(uid) : undefined
+      if (now?.metadata.uid !== uid) this.#forget(before)
+      else if (sentTo !== undefined && now.spec.nodeName === sentTo) this.#onScheduled(now, sentTo)
     }
     if (now === undefined) return
     const { nodeName } = now.spec
@@ -125,11 +126,4 @@ export class Tracker {
     this.#queue.delete(pod.metadata.uid)
     this.#move(pod, undefined, () => this.cluster.forget(pod.metadata.uid))
   }
-}
-
-/** False if either object is absent. */
-function hasSameLabels(a: KubeObject | undefined, b: KubeObject | undefined): boolean {
-  if (a === undefined || b === undefined) return false
-  const { labels } = a.metadata
-  return hasLabels(labels, b.metadata.labels) && hasLabels(b.metadata.labels, labels)
 }

@@ -23,7 +23,11 @@ export async function startCluster(t: Test) {
     client,
     read,
     /** Starts a scheduler with its own caches, and returns the function that stops it. */
-    schedule(holder = 'one', intercept: Intercept = (_, send) => send(), log: Log = SILENT_LOG) {
+    schedule: (
+      holder = 'one',
+      intercept: Intercept = (_, send) => send(),
+      log: Log = SILENT_LOG,
+    ) => {
       const ending = new AbortController()
       const { api } = client
       const through: Api = {
@@ -35,7 +39,7 @@ export async function startCluster(t: Test) {
       const stopped = runScheduler(own, { holder })
       return () => (ending.abort(), stopped)
     },
-    async add(...objects: KubeObject[]) {
+    add: async (...objects: KubeObject[]) => {
       for (const object of objects) {
         const { apiVersion, kind } = object
         const { name, namespace, labels } = object.metadata

@@ -17,6 +17,8 @@ export const defaultStorageClass: AdmissionPlugin = {
     const typed = { metadata: partOf(claim, 'metadata'), spec } as unknown as PersistentVolumeClaim
     if (classNameOf(typed) !== undefined) return claim
     const storageClassName = defaultClassName(lookup.list(CLASSES) as unknown as StorageClass[])
-    return storageClassName === undefined ? claim : { ...claim, spec: { ...spec, storageClassName } }
+    return storageClassName === undefined
+      ? claim
+      : { ...claim, spec: { ...spec, storageClassName } }
   },
 }

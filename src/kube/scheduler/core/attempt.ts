@@ -7,7 +7,7 @@ export interface Attempt {
   readonly info: PodInfo
   readonly nodes: readonly NodeState[]
   readonly nominatedTo: (nodeName: string) => readonly PodInfo[]
-  /** The node on which room was made or kept for the pod. It is tried first. */
+  /** The node on which room was made for the pod. It is tried first. */
   readonly expectedNode: string | undefined
   /** The uid of the claim for which a volume was chosen, while the cache does not show that yet. */
   readonly reservations: ReadonlyMap<string, string>

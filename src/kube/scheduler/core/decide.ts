@@ -1,4 +1,10 @@
 import type { Random } from '../../../base/index.ts'
+import {
+  affinityFilter,
+  affinityScore,
+  antiAffinityFilter,
+  existingAntiAffinityFilter,
+} from './affinity-rules.ts'
 import type { Attempt, Change, Filter, FilterRule, Rejection, ScoreRule } from './attempt.ts'
 import { unavailableText } from './explain.ts'
 import { namedNodeFilter, nodeAffinityScore, nodeFilter, taintScore } from './node-rules.ts'
@@ -11,6 +17,8 @@ import {
   leastAllocatedScore,
   resourceFilter,
 } from './resource-rules.ts'
+import { spreadFilter, spreadScore } from './spread-rules.ts'
+import { volumeFilter } from './volume-rules.ts'
 
 /** The verdict on a pod that fits no node now. */
 export interface Unschedulable {
@@ -22,16 +30,30 @@ export interface Unschedulable {
 }
 
 /** In kube-scheduler's order, since a node is reported with the first rule that it fails. */
-const FILTERS: readonly FilterRule[] = [namedNodeFilter, nodeFilter, hostPortFilter, resourceFilter]
+const FILTERS: readonly FilterRule[] = [
+  namedNodeFilter,
+  nodeFilter,
+  hostPortFilter,
+  resourceFilter,
+  volumeFilter,
+  spreadFilter,
+  affinityFilter,
+  antiAffinityFilter,
+  existingAntiAffinityFilter,
+]
 
 /** With kube-scheduler's default weights. */
 const SCORES: readonly (readonly [ScoreRule, number])[] = [
   [taintScore, 3],
   [nodeAffinityScore, 2],
+  [spreadScore, 2],
+  [affinityScore, 2],
   [leastAllocatedScore, 1],
   [balanceScore, 1],
 ]
 
+/** What kube-scheduler says before it turns to preemption, about a pod without device claims. */
+const NO_DEVICES = 'no new claims to deallocate'
 /** The search ends when this many nodes fit, or a twentieth of all if that is more. */
 const ENOUGH_NODES = 100
 
@@ -112,6 +134,6 @@ function unschedulable(
   for (const rejection of rejections.values()) waitsFor.add(rejection.waitsFor)
   const reasons = [...rejections.values()].flatMap((rejection) => rejection.reasons)
   const why = unavailableText(rejections.size, reasons)
-  const message = obstacle === undefined ? why : `${why} preemption: ${obstacle}`
+  const message = obstacle === undefined ? why : `${why} ${NO_DEVICES}, preemption: ${obstacle}`
   return { message, waitsFor: [...waitsFor], nominatedNode, victims }
 }

@@ -1,0 +1,90 @@
+import { preferredTerms, queryOf, requiredTerms, termMatches } from './affinity-terms.ts'
+import { crowded, unsuitable, type FilterRule, type ScoreRule } from './attempt.ts'
+import { DomainCounts, domainOf } from './domains.ts'
+import type { NodeState } from './node-state.ts'
+import type { PodInfo } from './pod-info.ts'
+
+const NO_PARTNER = unsuitable("node(s) didn't match pod affinity rules", 'neighbours')
+const AVOIDS = crowded("node(s) didn't match pod anti-affinity rules", 'neighbours')
+const IS_AVOIDED = crowded("node(s) didn't satisfy existing pods anti-affinity rules", 'neighbours')
+/** What another pod's required affinity to the new pod adds to a score. */
+const REQUIRED_WEIGHT = 1
+
+/** For each required affinity term, the node's domain has a pod that matches all of them. */
+export const affinityFilter: FilterRule = ({ info: { pod }, nodes, view }) => {
+  const terms = requiredTerms(pod.spec.affinity?.podAffinity)
+  if (terms.length === 0) return undefined
+  const query = queryOf(terms, pod, view)
+  const counts = terms.map(({ topologyKey }) => {
+    return new DomainCounts(nodes, topologyKey, (node) => node.count(query))
+  })
+  const matchesItself = query.matches(pod)
+  return (node) => {
+    const around = counts.map((one) => one.around(node))
+    if (around.includes(undefined)) return NO_PARTNER
+    // The first of a group of pods that want each other may go anywhere.
+    const isFirst = matchesItself && counts.every((one) => one.total(node) === 0)
+    return isFirst || !around.includes(0) ? undefined : NO_PARTNER
+  }
+}
+
+/** The node's domains have no pod that the new pod's required anti-affinity means. */
+export const antiAffinityFilter: FilterRule = ({ info: { pod }, nodes, view }) => {
+  const counts = requiredTerms(pod.spec.affinity?.podAntiAffinity).map((term) => {
+    const query = queryOf([term], pod, view)
+    return new DomainCounts(nodes, term.topologyKey, (node) => node.count(query))
+  })
+  if (counts.length === 0) return undefined
+  return (node) => (counts.some((one) => one.around(node)) ? AVOIDS : undefined)
+}
+
+/** The node's domains have no pod whose required anti-affinity means the new pod. */
+export const existingAntiAffinityFilter: FilterRule = ({ info, nodes, nominatedTo, view }) => {
+  const avoidedKeys = ({ pod }: PodInfo): readonly string[] =>
+    requiredTerms(pod.spec.affinity?.podAntiAffinity)
+      .filter((term) => termMatches(term, pod, info.pod, view))
+      .map(({ topologyKey }) => topologyKey)
+  const keys = new Set<string>()
+  for (const { name, podsWithTerms } of nodes) {
+    for (const other of podsWithTerms) for (const key of avoidedKeys(other)) keys.add(key)
+    for (const other of nominatedTo(name)) for (const key of avoidedKeys(other)) keys.add(key)
+  }
+  if (keys.size === 0) return undefined
+  const counts = [...keys].map((key) => {
+    return new DomainCounts(nodes, key, ({ podsWithTerms }) => {
+      return [...podsWithTerms].filter((other) => avoidedKeys(other).includes(key)).length
+    })
+  })
+  return (node) => (counts.some((one) => one.around(node)) ? IS_AVOIDED : undefined)
+}
+
+/** Prefers domains by the pod's preferences for other pods, and by theirs for it. */
+export const affinityScore: ScoreRule = ({ info: { pod }, nodes: all, view }, nodes) => {
+  const points = new Map<string, Map<string | undefined, number>>()
+  const add = (node: NodeState, key: string, weight: number): void => {
+    const domain = domainOf(node, key)
+    if (domain === undefined || weight === 0) return
+    const sums = points.get(key) ?? new Map<string | undefined, number>()
+    points.set(key, sums.set(domain, (sums.get(domain) ?? 0) + weight))
+  }
+  for (const { term, weight } of preferredTerms(pod)) {
+    const query = queryOf([term], pod, view)
+    for (const node of all) add(node, term.topologyKey, weight * node.count(query))
+  }
+  for (const node of all) {
+    for (const { pod: other } of node.podsWithTerms) {
+      const required = requiredTerms(other.spec.affinity?.podAffinity)
+      const weighted = required.map((term) => ({ term, weight: REQUIRED_WEIGHT }))
+      for (const { term, weight } of [...weighted, ...preferredTerms(other)]) {
+        if (termMatches(term, other, pod, view)) add(node, term.topologyKey, weight)
+      }
+    }
+  }
+  if (points.size === 0) return undefined
+  const totals = nodes.map((node) => {
+    return [...points].reduce((sum, [key, sums]) => sum + (sums.get(domainOf(node, key)) ?? 0), 0)
+  })
+  const min = Math.min(...totals)
+  const range = Math.max(1, Math.max(...totals) - min)
+  return totals.map((total) => Math.floor((100 * (total - min)) / range))
+}

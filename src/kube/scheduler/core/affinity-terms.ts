@@ -1,0 +1,78 @@
+import {
+  Namespace,
+  type Pod,
+  type PodAffinity,
+  type PodAffinityTerm,
+} from '../../api/generated/core.ts'
+import type { LabelSelector } from '../../api/generated/meta.ts'
+import { entryOf } from '../../api/json.ts'
+import { selectorMatches } from '../../api/objects/selectors.ts'
+import type { View } from '../../client/cache/view.ts'
+import type { PodQuery } from './node-state.ts'
+
+/** A term with what it adds to a node's score. Anti-affinity subtracts. */
+export interface WeightedTerm {
+  readonly term: PodAffinityTerm
+  readonly weight: number
+}
+
+/** The required terms of a pod's affinity or anti-affinity. */
+export function requiredTerms(affinity: PodAffinity | undefined): readonly PodAffinityTerm[] {
+  return affinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []
+}
+
+/** The preferred terms of a pod's affinity and anti-affinity. */
+export function preferredTerms({ spec: { affinity } }: Pod): readonly WeightedTerm[] {
+  const signed = (terms: PodAffinity | undefined, sign: number): readonly WeightedTerm[] =>
+    (terms?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map((one) => {
+      return { term: one.podAffinityTerm, weight: sign * one.weight }
+    })
+  return [...signed(affinity?.podAffinity, 1), ...signed(affinity?.podAntiAffinity, -1)]
+}
+
+/** The selector, narrowed by the owner's values of `matchLabelKeys` and `mismatchLabelKeys`. */
+export function selectorOf(
+  rule: Pick<PodAffinityTerm, 'labelSelector' | 'matchLabelKeys' | 'mismatchLabelKeys'>,
+  owner: Pod,
+): LabelSelector | undefined {
+  const { labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] } = rule
+  if (labelSelector === undefined) return undefined
+  if (matchLabelKeys.length + mismatchLabelKeys.length === 0) return labelSelector
+  const matchExpressions = [...(labelSelector.matchExpressions ?? [])]
+  for (const key of [...matchLabelKeys, ...mismatchLabelKeys]) {
+    const value = entryOf(owner.metadata.labels ?? {}, key)
+    const operator = matchLabelKeys.includes(key) ? 'In' : 'NotIn'
+    if (value !== undefined) matchExpressions.push({ key, operator, values: [value] })
+  }
+  return { ...labelSelector, matchExpressions }
+}
+
+/** Whether a term of `owner` means `pod`. */
+export function termMatches(term: PodAffinityTerm, owner: Pod, pod: Pod, view: View): boolean {
+  const { namespaces = [], namespaceSelector } = term
+  const { namespace, labels } = pod.metadata
+  if (!selectorMatches(selectorOf(term, owner), labels)) return false
+  if (namespaces.includes(namespace)) return true
+  if (namespaceSelector === undefined) {
+    return namespaces.length === 0 && namespace === owner.metadata.namespace
+  }
+  return selectorMatches(
+    namespaceSelector,
+    view.get(Namespace, { name: namespace })?.metadata.labels,
+  )
+}
+
+/** The pods that all of these terms of `owner` mean. */
+export function queryOf(terms: readonly PodAffinityTerm[], owner: Pod, view: View): PodQuery {
+  const inputs = terms.map((term) => {
+    const { namespaces, namespaceSelector } = term
+    const selected = (namespaceSelector === undefined ? [] : view.list(Namespace))
+      .filter(({ metadata }) => selectorMatches(namespaceSelector, metadata.labels))
+      .map(({ metadata }) => metadata.name)
+    return [selectorOf(term, owner), namespaces, namespaceSelector, selected]
+  })
+  return {
+    key: `affinity ${owner.metadata.namespace} ${JSON.stringify(inputs)}`,
+    matches: (pod) => terms.every((term) => termMatches(term, owner, pod, view)),
+  }
+}

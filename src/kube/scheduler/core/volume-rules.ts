@@ -1,0 +1,101 @@
+import type { PersistentVolume, PersistentVolumeClaim } from '../../api/generated/core.ts'
+import type { StorageClass } from '../../api/generated/storage.ts'
+import { keyOf } from '../../api/objects/resource.ts'
+import { nodeSelectorMatches } from '../../api/objects/selectors.ts'
+import { claimNamesOf, SELECTED_NODE } from '../../api/objects/volumes.ts'
+import { crowded, unsuitable, type Attempt, type FilterRule } from './attempt.ts'
+import { domainOf } from './domains.ts'
+import type { NodeState, PodQuery } from './node-state.ts'
+import { claimsOf, type DelayedClaim } from './pod-claims.ts'
+
+/** How a claim gets its volume on the chosen node. Without `volume`, one is provisioned. */
+export interface VolumeChoice {
+  readonly claim: PersistentVolumeClaim
+  readonly volume?: PersistentVolume | undefined
+}
+
+const IN_USE = crowded(
+  'node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode ' +
+    'already in-use by another pod',
+  'room',
+)
+const OUT_OF_REACH = "node(s) didn't match PersistentVolume's node affinity"
+const NO_VOLUME = "node(s) didn't find available persistent volumes to bind"
+const MISSING = 'node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)'
+const NO_PROVISIONER = 'kubernetes.io/no-provisioner'
+
+/** The pod's claims are free to use, and each has or can get a volume that the node reaches. */
+export const volumeFilter: FilterRule = (attempt) => {
+  const claims = claimsOf(attempt)
+  if (typeof claims === 'string') return unsuitable(claims, 'storage')
+  const { all, bound, delayed } = claims
+  if (all.length === 0) return undefined
+  const isInUse = exclusiveUse(all, attempt.nodes)
+  return (node) => {
+    if (isInUse(node)) return IN_USE
+    const reasons = [
+      bound.some((volume) => volume !== undefined && !reaches(node, volume)) && OUT_OF_REACH,
+      choose(delayed, node) === undefined && NO_VOLUME,
+      bound.includes(undefined) && MISSING,
+    ].filter((reason) => reason !== false)
+    return reasons.length === 0 ? undefined : { reasons, waitsFor: 'storage', isPreemptible: false }
+  }
+}
+
+/** The choices for the claims that must be bound before the pod is, on a node that fits. */
+export function volumeChoices(attempt: Attempt, node: NodeState): readonly VolumeChoice[] {
+  const claims = claimsOf(attempt)
+  return typeof claims === 'string' ? [] : (choose(claims.delayed, node) ?? [])
+}
+
+/** Whether a pod uses any of the `ReadWriteOncePod` claims. A trial copy replaces its original. */
+function exclusiveUse(
+  claims: readonly PersistentVolumeClaim[],
+  nodes: readonly NodeState[],
+): (node: NodeState) => boolean {
+  const keys = claims
+    .filter(({ spec }) => spec.accessModes?.includes('ReadWriteOncePod'))
+    .map(({ metadata }) => keyOf(metadata))
+  if (keys.length === 0) return () => false
+  const query: PodQuery = {
+    key: `claims ${keys.join()}`,
+    matches: (pod) =>
+      claimNamesOf(pod).some((name) => keys.includes(keyOf({ ...pod.metadata, name }))),
+  }
+  const hosts = nodes.filter((node) => node.count(query) > 0)
+  return (node) => node.count(query) > 0 || hosts.some(({ name }) => name !== node.name)
+}
+
+function choose(
+  delayed: readonly DelayedClaim[],
+  node: NodeState,
+): readonly VolumeChoice[] | undefined {
+  const choices: VolumeChoice[] = []
+  for (const { claim, storageClass, volumes } of delayed) {
+    const selected = claim.metadata.annotations?.[SELECTED_NODE]
+    if (selected !== undefined && selected !== node.name) return undefined
+    // Once provisioning has begun, the claim waits for that volume.
+    const volume = (selected === undefined ? volumes : []).find((one) => {
+      return reaches(node, one) && choices.every((choice) => choice.volume !== one)
+    })
+    const isReserved = selected === undefined && volumes[0]?.spec.claimRef !== undefined
+    if (volume === undefined && (isReserved || !canProvision(storageClass, node))) return undefined
+    choices.push({ claim, volume })
+  }
+  return choices
+}
+
+function reaches({ node }: NodeState, { spec }: PersistentVolume): boolean {
+  const required = spec.nodeAffinity?.required
+  return required === undefined || nodeSelectorMatches(required, node)
+}
+
+function canProvision({ provisioner, allowedTopologies }: StorageClass, node: NodeState): boolean {
+  if (provisioner === NO_PROVISIONER) return false
+  if (allowedTopologies === undefined) return true
+  return allowedTopologies.some(({ matchLabelExpressions }) => {
+    return matchLabelExpressions?.every(({ key, values }) => {
+      return values.some((value) => value === domainOf(node, key))
+    })
+  })
+}
