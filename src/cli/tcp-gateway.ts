@@ -9,6 +9,14 @@ export interface Place {
   readonly port: number
 }
 
+/** Optional behaviour of a {@link TcpGateway}. */
+export interface GatewayRules {
+  /** Backends of a lower rank are tried first. */
+  readonly rankOf?: (place: Place) => number
+  /** A connection waits for this before it is forwarded. */
+  readonly admit?: (socket: Socket) => Promise<void>
+}
+
 /** Connect timeout, after which the next backend is tried. */
 const DIAL_MS = 5_000
 
@@ -20,26 +28,25 @@ export class TcpGateway {
   readonly #clock: Clock
   readonly #log: Log
   readonly #rankOf: (place: Place) => number
+  readonly #admit: GatewayRules['admit']
   /** When each failed backend returns to the rotation. */
   readonly #backAt = new Map<Place, number>()
   #turn = 0
 
-  /**
-   * `retryMs`: how long a failed backend is tried last. `rankOf`: backends of a lower rank are
-   * tried first.
-   */
+  /** `retryMs`: how long a failed backend is tried last. */
   constructor(
     places: readonly Place[],
     retryMs: number,
     clock: Clock,
     log: Log,
-    rankOf: (place: Place) => number = () => 0,
+    { rankOf = () => 0, admit }: GatewayRules = {},
   ) {
     this.#places = places
     this.#retryMs = retryMs
     this.#clock = clock
     this.#log = log
     this.#rankOf = rankOf
+    this.#admit = admit
     this.#server = createServer({ noDelay: true }, (near) => void this.#serve(near))
   }
 
@@ -55,6 +62,7 @@ export class TcpGateway {
 
   async #serve(near: Socket): Promise<void> {
     near.on('error', () => {})
+    await this.#admit?.(near)
     for (const place of this.#inTurn()) {
       try {
         const far = await dial(place)

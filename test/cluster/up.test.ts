@@ -67,7 +67,7 @@ t.test('up --json: one line, in the foreground; SIGTERM ends all; the data stays
   const record = await printed(up)
   t.teardown(() => endAll(record))
 
-  t.strictSame(Object.keys(record), ['members', 'leader', 'kubeconfig'])
+  t.strictSame(Object.keys(record), ['members', 'leader', 'kubeconfig', 'nodes', 'runtime'])
   t.strictSame(
     record.members.map((member) => Object.keys(member)),
     record.members.map(() => ['name', 'pid', 'client', 'peer', 'metrics']),

@@ -2,6 +2,7 @@ import { Command } from 'commander'
 import { printable } from '../../base/index.ts'
 import type { KubeconfigFlags } from '../control-plane/remote-world.ts'
 import { controllersOption, loadControllers } from '../flags/component-options.ts'
+import { nodeCount, nodeNames } from '../local/node-names.ts'
 import { stderrLog } from '../local/stderr-log.ts'
 
 /** The subcommands of `keelson object` that are clients of any Kubernetes API server. */
@@ -11,6 +12,10 @@ export function objectClientCommands(): readonly Command[] {
       .addOption(controllersOption())
       .action(controllers),
     clientCommand('scheduler', "run Keelson's scheduler against any Kubernetes").action(scheduler),
+    clientCommand('nodes', 'run simulated nodes, which execute nothing, against any Kubernetes')
+      .option('--count <count>', 'number of nodes', nodeCount(1), 1)
+      .option('--prefix <prefix>', 'start of the node names, which end in 1, 2, ...', 'node-')
+      .action(nodes),
     clientCommand(
       'fake-node',
       'register a node that reports pods as running without starting containers',
@@ -43,6 +48,15 @@ async function scheduler(flags: KubeconfigFlags): Promise<void> {
   const { runScheduler } = await import('../../kube/scheduler/scheduler.ts')
   const { world, holder } = await openComponent(flags, 'kube-scheduler')
   await runScheduler(world, { holder })
+}
+
+async function nodes(flags: KubeconfigFlags & { count: number; prefix: string }): Promise<void> {
+  const { objectLog, openKubeconfig } = await import('../control-plane/remote-world.ts')
+  const { runSimulatedNodes } = await import('../../kube/node/simulated-nodes.ts')
+  const log = objectLog()
+  const { world, access } = await openKubeconfig(flags, 'kubelet', log)
+  log.info('starting simulated nodes; nothing executes', { count: flags.count, server: access.url })
+  await runSimulatedNodes(world, { names: nodeNames(flags.prefix, flags.count) })
 }
 
 async function fakeNode(flags: KubeconfigFlags & { name: string }): Promise<void> {

@@ -1,7 +1,7 @@
 import { constants } from 'node:os'
 import { resolve } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
-import { Command, Option } from 'commander'
+import { Command, InvalidArgumentError, Option } from 'commander'
 import { errorText, printable } from '../../base/index.ts'
 import { ENDING_SIGNALS, LocalCluster, readRecord } from '../../member/supervisor/index.ts'
 import {
@@ -14,6 +14,7 @@ import { awaitStart, type Started } from '../local/await-start.ts'
 import { ClusterWatcher } from '../local/cluster-watcher.ts'
 import { serveControlSocket } from '../local/control-socket.ts'
 import { findMembers } from '../local/member-pid.ts'
+import { nodeCount, nodeNames, UP_NODE_PREFIX } from '../local/node-names.ts'
 import { tlsSanOption } from '../local/tls-san-option.ts'
 import type { UpObjects } from '../local/up-objects.ts'
 import { UpScreen, type MemberView } from '../local/up-screen.ts'
@@ -30,6 +31,8 @@ interface UpOptions {
   readonly members: string
   readonly json?: boolean
   readonly objects: boolean
+  readonly nodes: number
+  readonly runtime: string
   readonly controllers: readonly string[]
   readonly scheduler: boolean
   readonly tlsSan: readonly string[]
@@ -40,6 +43,7 @@ interface Session {
   readonly cluster: LocalCluster
   readonly watcher: ClusterWatcher
   readonly objects: UpObjects | undefined
+  readonly runtime: string
   readonly isJson: boolean
   /** Resolves with the first signal that asks the process to stop. */
   readonly signalled: Promise<NodeJS.Signals>
@@ -54,12 +58,25 @@ export function upCommand(): Command {
       .option('--members <count>', 'number of members, from 1 to 9', '3')
       .option('--json', 'use free ports, and print one line of JSON once the cluster serves')
       .option('--no-objects', 'do not serve the Kubernetes API')
+      .option('--nodes <count>', 'number of Kubernetes nodes; 0 for none', nodeCount(0), 1)
+      .addOption(
+        new Option('--runtime <name>', 'what runs the pods; simulated executes nothing')
+          .choices(['simulated'])
+          .default('simulated'),
+      )
       .addOption(controllersOption())
       .addOption(noSchedulerOption())
       .addOption(tlsSanOption())
       // The default now; still accepted for older scripts.
       .addOption(new Option('--objects').default(true).hideHelp())
-      .action(async (options: UpOptions) => {
+      .action(async (options: UpOptions, command: Command) => {
+        if (
+          !options.objects &&
+          options.nodes > 0 &&
+          command.getOptionValueSource('nodes') === 'cli'
+        ) {
+          throw new InvalidArgumentError('--nodes needs the Kubernetes API: remove --no-objects')
+        }
         await checkControllers(options.controllers)
         process.exitCode = await up(options).catch((error: unknown) => {
           warn(errorText(error))
@@ -97,7 +114,14 @@ async function up(options: UpOptions): Promise<number> {
   process.once('exit', () => void cluster.stop(STOP_GRACE_MS))
   const watcher = new ClusterWatcher(cluster)
   try {
-    const signal = await run({ cluster, watcher, objects, isJson, signalled })
+    const signal = await run({
+      cluster,
+      watcher,
+      objects,
+      runtime: options.runtime,
+      isJson,
+      signalled,
+    })
     // Ctrl-C and `keelson down` ask for a clean stop, which is a success.
     return signal === 'SIGINT' ? 0 : 128 + constants.signals[signal]
   } finally {
@@ -116,7 +140,8 @@ async function planObjects(options: UpOptions, count: number): Promise<UpObjects
     ...(options.scheduler ? [] : ['--scheduler=false']),
     ...(options.tlsSan.length === 0 ? [] : [`--tls-san=${options.tlsSan.join()}`]),
   ]
-  return UpObjects.plan({ dir, count, anyPort: options.json === true, flags })
+  const nodes = nodeNames(UP_NODE_PREFIX, options.nodes)
+  return UpObjects.plan({ dir, count, anyPort: options.json === true, flags, nodes })
 }
 
 async function assertNotRunning(dataDir: string): Promise<void> {
@@ -131,7 +156,7 @@ async function assertNotRunning(dataDir: string): Promise<void> {
 /** Starts the members, shows their status until a signal arrives, and stops them. */
 async function run(session: Session): Promise<NodeJS.Signals> {
   const { cluster, watcher, objects, isJson, signalled } = session
-  const screen = new UpScreen(cluster.dir, isJson, objects?.kubeconfig)
+  const screen = new UpScreen(cluster.dir, isJson, objects)
   const stopping = new AbortController()
   let control: { close(): Promise<void> } | undefined
   let signal: NodeJS.Signals
@@ -145,6 +170,7 @@ async function run(session: Session): Promise<NodeJS.Signals> {
     screen.stopping()
   } finally {
     stopping.abort()
+    objects?.close()
     await control?.close()
     await cluster.stop(STOP_GRACE_MS)
     await cluster.writeRecord('')
@@ -154,7 +180,7 @@ async function run(session: Session): Promise<NodeJS.Signals> {
 }
 
 async function showStatus(
-  { cluster, watcher, objects, isJson, signalled }: Session,
+  { cluster, watcher, objects, runtime, isJson, signalled }: Session,
   screen: UpScreen,
   { views: firstViews, report }: Started,
 ): Promise<NodeJS.Signals> {
@@ -164,7 +190,9 @@ async function showStatus(
     screen.show(views, report, isJson || objects === undefined ? 0 : await watcher.countObjects())
   }
   await update(firstViews)
-  const record = { ...cluster.record(leaderOf(firstViews)), kubeconfig: objects?.kubeconfig }
+  objects?.startNodesOnceUsed(firstViews.map(({ client }) => client))
+  const kubernetes = objects && { kubeconfig: objects.kubeconfig, nodes: objects.nodes, runtime }
+  const record = { ...cluster.record(leaderOf(firstViews)), ...kubernetes }
   if (isJson) console.log(JSON.stringify(record))
   for (;;) {
     const signal = await Promise.race([signalled, wait(REFRESH_MS, undefined)])

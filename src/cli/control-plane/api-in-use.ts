@@ -1,5 +1,5 @@
 import { sleep } from '../../base/index.ts'
-import type { Client } from '../../client/index.ts'
+import { ClientError, type Client } from '../../client/index.ts'
 import { realClock } from '../../member/real-world/index.ts'
 
 /**
@@ -9,17 +9,22 @@ import { realClock } from '../../member/real-world/index.ts'
 const OWN_LEASE = '/registry/leases/kube-system/keelson-controllers'
 const RETRY_MS = 500
 
-/** Resolves once Keelson's Kubernetes API has been used on the store, or when the signal aborts. */
-export async function untilApiIsUsed(store: Client, signal: AbortSignal): Promise<void> {
+/**
+ * Resolves with true once Keelson's Kubernetes API has been used on the store. Resolves with false
+ * when the signal aborts, or if the store's authentication refuses the client.
+ */
+export async function untilApiIsUsed(store: Client, signal: AbortSignal): Promise<boolean> {
   while (!signal.aborted) {
     try {
       const { kvs, revision } = await store.range(OWN_LEASE, { keysOnly: true })
-      if (kvs.length > 0) return
+      if (kvs.length > 0) return true
       const watch = store.watch(OWN_LEASE, { startRevision: revision + 1, signal })
-      for await (const _ of watch) return
-    } catch {
+      for await (const _ of watch) return true
+    } catch (error) {
+      if (error instanceof ClientError && error.code === 'refused') return false
       // There is no leader yet, or the revision was compacted.
       await sleep(realClock, RETRY_MS, signal).catch(() => undefined)
     }
   }
+  return false
 }

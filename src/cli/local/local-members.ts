@@ -7,6 +7,7 @@ import { CONTROL_SOCKET } from './control-socket.ts'
 import { isDataLocked } from '../data-lock.ts'
 import { JsonSocketError, tell } from '../json-socket.ts'
 import { findMembers, memberState, type LocalMember } from './member-pid.ts'
+import { NODES_LOG } from './node-names.ts'
 
 /** `noUp`: no `keelson up` runs in the directory. */
 export type LocalMembersErrorCode = 'unknownMember' | 'notRunning' | 'running' | 'noUp' | 'noLeader'
@@ -98,7 +99,7 @@ export class LocalMembers {
     await this.#assertUnlocked()
     const names = this.members.flatMap(({ name }) => [name, `${name}.log`])
     // The record goes last, so that a failed wipe can be repeated.
-    const objects = ['kubeconfig', 'object-keys']
+    const objects = ['kubeconfig', 'object-keys', NODES_LOG]
     for (const name of [...names, ...objects, CONTROL_SOCKET, 'cluster.json']) {
       await rm(join(this.dir, name), { recursive: true, force: true })
     }

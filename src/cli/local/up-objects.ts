@@ -3,7 +3,8 @@ import { join } from 'node:path'
 import { SILENT_LOG } from '../../base/index.ts'
 import { realClock } from '../../member/real-world/index.ts'
 import { freePort, freePorts } from '../../member/supervisor/index.ts'
-import { TcpGateway, type Place } from '../tcp-gateway.ts'
+import { TcpGateway, type GatewayRules, type Place } from '../tcp-gateway.ts'
+import { LazyNodes } from './lazy-nodes.ts'
 import { stderrLog } from './stderr-log.ts'
 import type { MemberView } from './up-screen.ts'
 
@@ -20,6 +21,8 @@ export interface UpObjectsOptions {
   readonly count: number
   /** A new cluster takes any free port instead of 6443. */
   readonly anyPort: boolean
+  /** The names of the simulated nodes. */
+  readonly nodes: readonly string[]
   /** More server flags for every member. */
   readonly flags: readonly string[]
 }
@@ -28,29 +31,37 @@ export interface UpObjectsOptions {
 export class UpObjects {
   /** The path of the administrator's kubeconfig. */
   readonly kubeconfig: string
+  /** The names of the simulated nodes. */
+  readonly nodes: readonly string[]
   readonly #keysDir: string
   readonly #flags: readonly string[]
   readonly #wantedPort: number
   readonly #port: number
   readonly #servers: readonly Place[]
   readonly #gateway: TcpGateway
+  readonly #lazyNodes: LazyNodes
   readonly #closing = new AbortController()
   #views: readonly MemberView[] = []
 
   private constructor(
-    { dir, flags }: UpObjectsOptions,
+    { dir, flags, nodes }: UpObjectsOptions,
     wantedPort: number,
     port: number,
     servers: readonly Place[],
   ) {
     this.kubeconfig = join(dir, 'kubeconfig')
+    this.nodes = nodes
     this.#keysDir = join(dir, 'object-keys')
     this.#flags = flags
     this.#wantedPort = wantedPort
     this.#port = port
     this.#servers = servers
     const rankOf = (server: Place): number => this.#rankOf(server)
-    this.#gateway = new TcpGateway(servers, RETRY_MS, realClock, SILENT_LOG, rankOf)
+    const gateway = (rules: GatewayRules): TcpGateway =>
+      new TcpGateway(servers, RETRY_MS, realClock, SILENT_LOG, rules)
+    const options = { dir, keysDir: this.#keysDir, names: nodes }
+    this.#lazyNodes = new LazyNodes(options, gateway({ rankOf }), this.#closing.signal)
+    this.#gateway = gateway({ rankOf, admit: (socket) => this.#lazyNodes.admit(socket) })
   }
 
   /** Chooses the ports. Writes nothing yet. */
@@ -88,11 +99,17 @@ export class UpObjects {
     )
   }
 
+  /** Starts the nodes once the store at these client URLs shows that the API is in use. */
+  startNodesOnceUsed(endpoints: readonly string[]): void {
+    void this.#lazyNodes.startOnceUsed(endpoints)
+  }
+
   /** Routes new connections by this status of the members. */
   updateRouting(views: readonly MemberView[]): void {
     this.#views = views
   }
 
+  /** Closes the gateway and stops the nodes. */
   close(): void {
     this.#closing.abort()
     this.#gateway.close()

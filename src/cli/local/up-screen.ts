@@ -39,6 +39,13 @@ export interface MemberView {
   readonly state: 'serves' | 'no leader' | 'silent' | 'paused' | 'down'
 }
 
+/** The Kubernetes side of the cluster. */
+export interface ObjectsView {
+  readonly kubeconfig: string
+  /** The names of the simulated nodes. */
+  readonly nodes: readonly string[]
+}
+
 /**
  * Shows the cluster's status. A terminal is redrawn in place; other outputs get one line for each
  * change of leader or state. In quiet mode only the exits of members are reported, on stderr.
@@ -46,23 +53,23 @@ export interface MemberView {
 export class UpScreen {
   readonly #dir: string
   readonly #quiet: boolean
-  readonly #kubeconfig: string | undefined
+  readonly #objects: ObjectsView | undefined
   readonly #down = new Set<string>()
   #drawn = 0
   #last = ''
 
-  /** `kubeconfig` is undefined if the Kubernetes API is not served. */
-  constructor(dir: string, quiet: boolean, kubeconfig: string | undefined) {
+  /** `objects` is undefined if the Kubernetes API is not served. */
+  constructor(dir: string, quiet: boolean, objects: ObjectsView | undefined) {
     this.#dir = printable(dir)
     this.#quiet = quiet
-    this.#kubeconfig = kubeconfig
+    this.#objects = objects
   }
 
   /** `objects` is the number of Kubernetes objects. */
   show(views: readonly MemberView[], report: SmokeReport, objects: number): void {
     if (this.#quiet) this.#reportExits(views)
     else if (process.stdout.isTTY) {
-      const lines = this.#kubeconfig === undefined ? [] : objectLines(this.#kubeconfig, objects)
+      const lines = this.#objects === undefined ? [] : objectLines(this.#objects, objects)
       this.#draw([clusterPicture(views, report, this.#dir), ...lines].join('\n'))
     } else this.#print(views, report)
   }
@@ -106,8 +113,11 @@ export class UpScreen {
         console.log(printable(`${name} serves ${urls}`))
       }
       for (const line of report.lines) console.log(printable(line))
-      if (this.#kubeconfig !== undefined) {
-        console.log(`objects: kubectl --kubeconfig ${printable(this.#kubeconfig)} get all -A`)
+      if (this.#objects !== undefined) {
+        console.log(
+          `objects: kubectl --kubeconfig ${printable(this.#objects.kubeconfig)} get all -A`,
+        )
+        console.log(`nodes: ${nodesText(this.#objects.nodes)}`)
       }
       console.log(`data and logs are in ${this.#dir}; Ctrl-C stops the cluster`)
     }
@@ -152,11 +162,18 @@ export function clusterPicture(
 }
 
 /** The lines about the Kubernetes API. */
-function objectLines(kubeconfig: string, count: number): readonly string[] {
+function objectLines({ kubeconfig, nodes }: ObjectsView, count: number): readonly string[] {
   return [
     `kube  ${count === 0 ? 'no objects yet' : `${count} objects`}; each member serves them`,
     `      kubectl --kubeconfig ${printable(relative('.', kubeconfig))} get all -A`,
+    `nodes ${nodesText(nodes)}`,
   ]
+}
+
+function nodesText(names: readonly string[]): string {
+  if (names.length === 0) return 'none; pods stay pending'
+  const which = names.length === 1 ? names[0] : `${names[0]} to ${names.at(-1)}`
+  return `${which}; pods are simulated: no container runs, nothing executes`
 }
 
 function shortUrl(url: string): string {

@@ -52,10 +52,9 @@ export async function serveOwnObjects(
   const store = connect({ endpoints: ['127.0.0.1:1'], openChannel, log })
   const supervised = Promise.race([
     ...listeners.map(({ firstConnection }) => firstConnection),
-    untilApiIsUsed(store, closing.signal).then(() =>
-      sleep(realClock, LOAD_DELAY_MS, closing.signal),
-    ),
-    aborted(closing.signal),
+    untilApiIsUsed(store, closing.signal).then((isUsed) => {
+      return isUsed ? sleep(realClock, LOAD_DELAY_MS, closing.signal) : aborted(closing.signal)
+    }),
   ])
     .catch(() => undefined)
     .then(() => superviseControlPlane(listeners, { setup, serveStore, log }, closing.signal))

@@ -1,4 +1,4 @@
-import { pino, type DestinationStream, type Logger } from 'pino'
+import { pino, type DestinationStream, type Level, type Logger, type StreamEntry } from 'pino'
 import { errorText, type Log, type LogFields } from '../../base/index.ts'
 import { parseRotation, RotatingFile, type Rotation } from './rotating-file.ts'
 import type { ServerFlags } from '../flags/server-flags.ts'
@@ -42,6 +42,15 @@ export function createServerLog(flags: ServerFlags): Log {
     const stream = openOutput(output, rotation)
     return { level, stream: isConsole ? consoleFormat(stream) : stream }
   })
+  return logTo(streams, level)
+}
+
+/** A log in the server's JSON format that appends to one file. Throws if that cannot be opened. */
+export function createFileLog(file: string): Log {
+  return logTo([{ level: 'info', stream: pino.destination({ dest: file, sync: true }) }], 'info')
+}
+
+function logTo(streams: StreamEntry[], level: Level): Log {
   const logger = pino(
     {
       level,

@@ -56,9 +56,10 @@ export function placeOf(dir: string, kubeconfig: string): ObjectPlace {
   }
 }
 
-/** Runs `keelson up`, and returns the path of its kubeconfig. */
+/** Runs `keelson up` without nodes, and returns the path of its kubeconfig. */
 export async function startMembers(t: Test, dir: string, members: number): Promise<string> {
-  const up = startKeelson(t, ['up', `--members=${members}`, `--data-dir=${dir}`, '--json'])
+  const flags = [`--members=${members}`, `--data-dir=${dir}`, '--nodes=0']
+  const up = startKeelson(t, ['up', ...flags, '--json'])
   await until('it serves', () => up.stdout.includes('\n') || up.ending !== undefined, 60_000)
   if (up.ending !== undefined) throw new Error(`it ended at start: ${up.stderr}`)
   return (JSON.parse(up.stdout) as { readonly kubeconfig: string }).kubeconfig

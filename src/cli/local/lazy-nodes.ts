@@ -1,0 +1,68 @@
+import type { Socket } from 'node:net'
+import { errorText, sleep } from '../../base/index.ts'
+import { connect } from '../../client/index.ts'
+import { realClock } from '../../member/real-world/index.ts'
+import { sniff } from '../../rpc/index.ts'
+import { untilApiIsUsed } from '../control-plane/api-in-use.ts'
+import type { TcpGateway } from '../tcp-gateway.ts'
+import { stderrLog } from './stderr-log.ts'
+import type { UpNodesOptions } from './up-nodes.ts'
+
+const HOST = '127.0.0.1'
+/** The longest wait of a client for the nodes. Go's clients give a TLS handshake ten seconds. */
+const HOLD_MS = 5000
+
+/**
+ * Starts the nodes of `keelson up` once its Kubernetes API is used. Nodes write to the store, which
+ * must stay untouched for a user who wants only etcd.
+ */
+export class LazyNodes {
+  readonly #options: Omit<UpNodesOptions, 'url'>
+  readonly #gateway: TcpGateway
+  readonly #signal: AbortSignal
+  #started: Promise<void> | undefined
+
+  /** The nodes get a `gateway` of their own, because the public one waits for them. */
+  constructor(options: Omit<UpNodesOptions, 'url'>, gateway: TcpGateway, signal: AbortSignal) {
+    this.#options = options
+    this.#gateway = gateway
+    this.#signal = signal
+  }
+
+  /** Starts if the store shows that the API is or was in use, as after a restart of `up`. */
+  async startOnceUsed(endpoints: readonly string[]): Promise<void> {
+    const store = connect({ endpoints })
+    const isUsed = await untilApiIsUsed(store, this.#signal)
+    store.close()
+    if (isUsed) await this.#start()
+  }
+
+  /**
+   * Starts on a client's TLS handshake, which a port scan does not send. Resolves when the client
+   * may go on, so that even the first `kubectl get nodes` lists the nodes.
+   */
+  async admit(socket: Socket): Promise<void> {
+    if (this.#options.names.length === 0) return
+    if (this.#started !== undefined) return this.#started
+    const protocol = await new Promise((resolve) => sniff(socket, resolve))
+    if (protocol === 'tls') await this.#start()
+  }
+
+  #start(): Promise<void> {
+    this.#started ??= Promise.race([
+      this.#run().catch((error: unknown) => {
+        stderrLog('keelson up').error('cannot start the nodes', { error: errorText(error) })
+      }),
+      sleep(realClock, HOLD_MS, this.#signal).catch(() => undefined),
+    ])
+    return this.#started
+  }
+
+  async #run(): Promise<void> {
+    const port = await this.#gateway.listen({ host: HOST, port: 0 })
+    if (this.#signal.aborted) return this.#gateway.close()
+    this.#signal.addEventListener('abort', () => this.#gateway.close())
+    const { startUpNodes } = await import('./up-nodes.ts')
+    await startUpNodes({ ...this.#options, url: `https://${HOST}:${port}` }, this.#signal)
+  }
+}

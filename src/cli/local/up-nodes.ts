@@ -1,0 +1,92 @@
+import { join } from 'node:path'
+import { errorText, sleep, type Log } from '../../base/index.ts'
+import { Node } from '../../kube/api/generated/core.ts'
+import { MASTERS } from '../../kube/apiserver/authn/user.ts'
+import { ObjectAuthority } from '../../kube/apiserver/pki/authority.ts'
+import { keepRenewed } from '../../kube/apiserver/pki/renewal.ts'
+import type { ApiAccess } from '../../kube/client/access.ts'
+import { backoffMs } from '../../kube/client/backoff.ts'
+import type { KubeWorld } from '../../kube/client/cache/informers.ts'
+import { hasStatus } from '../../kube/client/kube-client.ts'
+import { runSimulatedNodes } from '../../kube/node/simulated-nodes.ts'
+import { realClock } from '../../member/real-world/index.ts'
+import { remoteWorld } from '../control-plane/remote-world.ts'
+import { createFileLog } from '../server/server-log.ts'
+import { NODES_LOG, UP_NODE_PREFIX } from './node-names.ts'
+import { stderrLog } from './stderr-log.ts'
+
+const OWN_NAME = new RegExp(`^${UP_NODE_PREFIX}[1-9]\\d*$`)
+const RETRY = { firstMs: 250, maxMs: 10_000 }
+
+/** Options of {@link startUpNodes}. */
+export interface UpNodesOptions {
+  /** The cluster's directory. */
+  readonly dir: string
+  readonly keysDir: string
+  /** The URL of the API. */
+  readonly url: string
+  readonly names: readonly string[]
+}
+
+/**
+ * Runs the simulated nodes of `keelson up` until the signal aborts, and deletes the other nodes of
+ * earlier runs. Resolves when the API lists exactly these nodes, and each is ready.
+ */
+export async function startUpNodes(options: UpNodesOptions, signal: AbortSignal): Promise<void> {
+  const { dir, names } = options
+  const log = createFileLog(join(dir, NODES_LOG)).with({ caller: 'keelson/nodes' })
+  const world = remoteWorld(await issueAccess(options, log, signal), 'kubelet', { log, signal })
+  runSimulatedNodes(world, { names }).catch((error: unknown) => {
+    stderrLog('keelson up').error('the nodes have stopped', { error: errorText(error) })
+  })
+  await Promise.all([deleteSurplus(world, new Set(names)), untilReady(world, names)])
+}
+
+async function issueAccess(
+  { keysDir, url }: UpNodesOptions,
+  log: Log,
+  signal: AbortSignal,
+): Promise<ApiAccess> {
+  const authority = await ObjectAuthority.open(keysDir)
+  const user = { name: 'keelson-nodes', groups: [MASTERS] }
+  let keyPair = await authority.issue(user)
+  const renew = async (): Promise<void> => {
+    keyPair = await authority.issue(user)
+  }
+  void keepRenewed('simulated nodes', renew, { clock: realClock, log, signal })
+  return { url, ca: authority.cert, credentials: { get: async () => keyPair } }
+}
+
+/** The pod garbage collector then removes the pods of the deleted nodes. */
+async function deleteSurplus(world: KubeWorld, wanted: ReadonlySet<string>): Promise<void> {
+  const { client, clock, random, log, signal } = world
+  for (let failures = 1; !signal.aborted; failures++) {
+    try {
+      for (const { metadata } of (await client.list(Node)).items) {
+        if (!OWN_NAME.test(metadata.name) || wanted.has(metadata.name)) continue
+        await client.delete(Node, metadata)
+        log.info('deleted a node of an earlier run', { node: metadata.name })
+      }
+      return
+    } catch (error) {
+      if (failures === 1 && !hasStatus(error, 404)) {
+        log.warn('cannot delete the nodes of earlier runs; retrying', { error: errorText(error) })
+      }
+      await sleep(clock, backoffMs(RETRY, failures, random), signal).catch(() => undefined)
+    }
+  }
+}
+
+async function untilReady({ informers }: KubeWorld, names: readonly string[]): Promise<void> {
+  if (names.length === 0) return
+  const missing = new Set(names)
+  let unsubscribe = (): void => {}
+  await new Promise<void>((resolve) => {
+    unsubscribe = informers.of(Node).subscribe((node) => {
+      const ready = node?.status?.conditions?.find(({ type }) => type === 'Ready')
+      if (node !== undefined && ready?.status === 'True') missing.delete(node.metadata.name)
+      if (missing.size === 0) resolve()
+    })
+  })
+  unsubscribe()
+}

@@ -1,0 +1,109 @@
+import { generateKeyPairSync } from 'node:crypto'
+import { text } from 'node:stream/consumers'
+import t, { type Test } from 'tap'
+import { SILENT_LOG } from '../../../src/base/index.ts'
+import { connect } from '../../../src/client/index.ts'
+import { Deployment } from '../../../src/kube/api/generated/apps.ts'
+import { Lease } from '../../../src/kube/api/generated/coordination.ts'
+import { Pod } from '../../../src/kube/api/generated/core.ts'
+import { inMemoryTransport } from '../../../src/kube/apiserver/index.ts'
+import { ApiClient } from '../../../src/kube/client/api-client.ts'
+import { KubeClient } from '../../../src/kube/client/kube-client.ts'
+import { assembleControlPlane } from '../../../src/kube/control-plane/assembly.ts'
+import type { ComponentOptions } from '../../../src/kube/control-plane/components.ts'
+import { selectControllers } from '../../../src/kube/control-plane/controller-selection.ts'
+import { realClock as clock, realRandom } from '../../../src/member/real-world/index.ts'
+import type { Channel } from '../../../src/rpc/index.ts'
+import { startUnloaded } from '../apiserver/api-rig.ts'
+import { eventually } from '../client/world-rig.ts'
+
+t.setTimeout(120_000)
+
+const OWN = 'keelson-controllers'
+const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+const tokenKey = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
+
+type Choice = Pick<ComponentOptions, 'holder' | 'controllers' | 'runsScheduler'>
+
+function assemble(t: Test, openChannel: () => Channel, choice?: Choice) {
+  const addresses = { serviceAddress: '10.0.0.1', networks: ['10.0.0.0/24'], port: 6443 }
+  const assembly = assembleControlPlane({
+    client: connect({ endpoints: ['127.0.0.1:1'], openChannel }),
+    clock,
+    random: realRandom(),
+    log: SILENT_LOG,
+    tokenKey,
+    components: choice && {
+      ...choice,
+      addresses: { ...addresses, address: undefined },
+      authorities: { clients: 'ca', frontProxy: 'ca' },
+    },
+  })
+  t.teardown(assembly.close)
+  const transport = inMemoryTransport(assembly.api, { name: 'admin', groups: ['system:masters'] })
+  const client = new KubeClient(new ApiClient({ transport, clock, name: 'test' }))
+  return { ...assembly, transport, client }
+}
+
+async function holders(client: KubeClient): Promise<Record<string, string>> {
+  const { items } = await client.list(Lease, { namespace: 'kube-system' })
+  return Object.fromEntries(items.map((one) => [one.metadata.name, one.spec.holderIdentity ?? '']))
+}
+
+void t.test("--controllers chooses as kube-controller-manager's flag does", async (t) => {
+  const names = (list: string): readonly string[] => {
+    return [...new Set(selectControllers(list.split(',').filter(Boolean)).map(({ name }) => name))]
+  }
+  const all = names('*')
+  const others = all.filter((name) => name !== 'deployment-controller')
+  t.equal(others.length, all.length - 1)
+  t.same(names('*,-deployment-controller'), others)
+  t.same(names('-deployment,*'), others, 'an alias, in any order')
+  t.same(names('replicaset'), ['replicaset-controller'])
+  t.same(names('replicaset,-replicaset'), ['replicaset-controller'], 'the first entry decides')
+  t.same(names('-replicaset'), [], 'without * nothing else is on')
+  t.same(names(''), [])
+  t.throws(() => names('*,-deploy'), /no controller "deploy"; the controllers are .*replicaset-c/)
+})
+
+void t.test("the components act under upstream's Leases, and release them", async (t) => {
+  const { openStore } = await startUnloaded(t)
+  const open = (): Channel => openStore(true)
+  const choice = { holder: 'a', controllers: selectControllers(['*']), runsScheduler: true }
+  const { client, transport, close } = assemble(t, open, choice)
+  const labels = { app: 'web' }
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'i' }] } }
+  const spec = { selector: { matchLabels: labels }, template }
+  await client.create(Deployment, { metadata: { namespace: 'default', name: 'web' }, spec })
+  const pod = await eventually('the scheduler has tried the pod', async () => {
+    const { items } = await client.list(Pod)
+    return items.find(({ status }) => status?.conditions?.[0]?.reason === 'Unschedulable')
+  })
+  const managers = pod.metadata.managedFields?.map(({ manager }) => manager)
+  t.same(managers?.toSorted(), ['kube-controller-manager', 'kube-scheduler'])
+  const leases = (holder: string): Record<string, string> => {
+    return { [OWN]: holder, 'kube-controller-manager': holder, 'kube-scheduler': holder }
+  }
+  t.same(await holders(client), leases('a'))
+
+  const signal = new AbortController().signal
+  const { body } = await transport({ method: 'GET', path: '/metrics', headers: {}, signal })
+  const written = /^keelson_controller_writes_total\{controller="replicaset-controller"\} [1-9]/m
+  t.match(await text(body), written)
+
+  await close()
+  t.same(await holders(assemble(t, open).client), leases(''))
+})
+
+void t.test("without controllers and scheduler, upstream's Leases stay free", async (t) => {
+  const { openStore } = await startUnloaded(t)
+  const open = (): Channel => openStore(true)
+  const { client, close } = assemble(t, open, {
+    holder: 'a',
+    controllers: [],
+    runsScheduler: false,
+  })
+  await eventually('its own Lease is held', async () => (await holders(client))[OWN])
+  await close()
+  t.same(await holders(assemble(t, open).client), { [OWN]: '' })
+})
