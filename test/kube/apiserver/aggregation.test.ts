@@ -4,8 +4,11 @@ import { SILENT_LOG, sleep } from '../../../src/base/index.ts'
 import { realClock } from '../../../src/member/index.ts'
 import { locate } from '../../../src/kube/apiserver/aggregation/service-endpoints.ts'
 import { Availability } from '../../../src/kube/apiserver/aggregation/availability.ts'
+import { serveObjects } from '../../../src/kube/apiserver/index.ts'
+import { ObjectAuthority } from '../../../src/kube/apiserver/pki/authority.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
-import { startApi, type ApiCaller } from './api-rig.ts'
+import { temporaryDir } from '../../cluster/processes.ts'
+import { startApi, type ApiCaller, type RigCaller } from './api-rig.ts'
 import { ForeignServer, GROUP, VERSION } from './foreign-server.ts'
 import { httpClient } from '../client/http-client.ts'
 
@@ -44,7 +47,7 @@ async function told(api: ApiCaller, reason: string, message = /^/): Promise<Json
 }
 
 interface Rig {
-  readonly api: ApiCaller
+  readonly api: RigCaller
   readonly foreign: ForeignServer
 }
 
@@ -135,6 +138,27 @@ void t.test('a watch is passed on event by event, and ends on both sides', async
   const next = await api.watch(`${FLUNDERS}?watch=true`)
   t.match(await next(), { type: 'ADDED', object: { kind: 'Flunder' } })
   t.match(await next(), { type: 'DELETED' })
+})
+
+void t.test('extension servers are reached over HTTP/2 and in memory too', async (t) => {
+  const { api } = await withServer(t)
+  const authority = await ObjectAuthority.open(temporaryDir(t))
+  const ca = authority.cert
+  const tls = { ...(await authority.issue({ name: 'api', hosts: ['127.0.0.1'] })), ca }
+  const at = { host: '127.0.0.1', port: 0 }
+  const server = await serveObjects(api.server, { at, tls, log: SILENT_LOG })
+  t.teardown(() => server.close())
+  const credentials = { get: () => authority.issue({ name: 'ann', groups: ['system:masters'] }) }
+  for (const client of [
+    httpClient({ url: server.url, ca, credentials, name: 'a' }),
+    api.client(),
+  ]) {
+    t.same(await client.call('POST', FLUNDERS, { kind: 'Flunder' }), { kind: 'Flunder' })
+    const events = client.watch(`${FLUNDERS}?watch=true`, new AbortController().signal)
+    t.match((await events.next()).value, { type: 'ADDED', object: { kind: 'Flunder' } })
+    await events.return()
+    await t.rejects(client.call('GET', `${FLUNDERS}?broken`), { code: 'ECONNRESET' })
+  }
 })
 
 void t.test('another protocol is between the client and who speaks it', async (t) => {

@@ -45,8 +45,8 @@ export interface StreamBody {
   /** Each chunk must reach the client at once, as in a watch, so it is not compressed. */
   readonly isLive: boolean
   /**
-   * Writes the body, and rejects if that breaks off. A transport calls this exactly once, even if
-   * the client has gone, because the request holds its resources until then.
+   * Writes the body, and rejects if that breaks off. A transport calls this once, or aborts the
+   * request: until then the request holds its resources.
    */
   readonly run: (sink: BodySink) => Promise<void>
 }

@@ -39,8 +39,10 @@ export async function serveHttp1(
     await send(request, response, outgoing, socket)
     incoming.resume()
   } catch (error) {
+    const isUnexpected = !gone.signal.aborted
+    leave()
     outgoing.destroy()
-    if (!gone.signal.aborted) throw error
+    if (isUnexpected) throw error
   } finally {
     socket.off('close', leave)
   }

@@ -97,6 +97,7 @@ async function serveStream(
     stream.resume()
   } catch (error) {
     const isUnexpected = !signal.aborted
+    leave()
     stream.destroy(new Error('the response broke off'))
     if (isUnexpected) throw error
   } finally {

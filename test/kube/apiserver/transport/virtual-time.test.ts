@@ -174,6 +174,26 @@ void t.test('the timeout ends a write with a 504, and no write starts after it',
   t.match(await world.settle(once(`${MAPS}/slow`)), { status: 200 })
 })
 
+void t.test('a client that leaves frees its place in the queue, and its watch', async (t) => {
+  const limits = { seats: 2, seatsPerUser: 1, queueLength: 5 }
+  const { world, admin, transportOf, once, release } = await start(8, limits)
+  const slow = admin.call('POST', MAPS, named('slow'))
+  const leaving = new AbortController()
+  const request = { path: MAPS, headers: {}, signal: leaving.signal }
+  const send = transportOf('admin')
+  const queued = send({ ...request, method: 'POST', body: Buffer.from(JSON.stringify(named('a'))) })
+  await world.runFor(10)
+  const watch = send({ ...request, method: 'GET', path: `${MAPS}?watch=true` })
+  leaving.abort()
+  await Promise.all([queued, watch].map((one) => t.rejects(one, { name: 'AbortError' })))
+  const { text } = await world.settle(once('/metrics'))
+  t.match(text, 'current_inqueue_requests{priority_level="limited"} 0\n')
+  t.match(text, 'apiserver_longrunning_requests 0\n')
+  release()
+  await world.settle(slow)
+  t.match(await world.settle(once(`${MAPS}/a`)), { status: 404 })
+})
+
 void t.test('the client obeys Retry-After a few times, and times out by its clock', async (t) => {
   const world = createWorld(6)
   const { clock } = world
