@@ -24,6 +24,11 @@ export interface WatchCacheOptions {
 
 const RETRY_MS = 500
 const ASK_AGAIN_MS = 100
+/**
+ * How many revisions are applied without yielding. This is a count and not a time slice: it must
+ * exceed what one turn of the event loop can write, or the cache would fall behind under load.
+ */
+const REVISIONS_PER_TURN = 500
 
 /**
  * The watch cache: a copy of all objects, kept current by one etcd watch. It serves lists and
@@ -140,8 +145,9 @@ export class WatchCache extends ObjectCache {
         if (this.revision === 0) await this.#load()
         const from = this.revision + 1
         this.#watch = client.watch(prefix(root), { startRevision: from, progress: true, signal })
+        let count = 0
         for await (const message of this.#watch) {
-          await this.turn()
+          if (++count % REVISIONS_PER_TURN === 0) await new Promise<void>((go) => clock.defer(go))
           if (this.revision === 0) break
           if (message.type === 'events') this.#take(message)
           else this.advance(message.revision)

@@ -275,3 +275,22 @@ void t.test('over HTTP/2 a body that does not end gets a 504, and others go on',
   t.match(await once(slow, 'response'), [{ ':status': 504 }])
   t.match(await text(session.request({ ':path': '/version' })), /gitVersion/)
 })
+
+void t.test('watches keep up with writers that fill every turn of the event loop', async (t) => {
+  const api = (await startApi(t)).client()
+  const [writers, rounds] = [64, 10]
+  const events = api.watch(`${MAPS}?watch=true`, NEVER)
+  let seen = 0
+  const reading = (async () => {
+    while (seen < writers * rounds && (await events.next()).done !== true) seen++
+  })()
+  const write = async (): Promise<void> => {
+    for (let round = 0; round < rounds; round++) {
+      await api.call('POST', MAPS, { metadata: { generateName: 'm-' } })
+    }
+  }
+  await Promise.all(Array.from({ length: writers }, write))
+  t.ok(seen >= writers * (rounds - 3), `${seen} events had arrived with the last response`)
+  await reading
+  await events.return()
+})
