@@ -1,0 +1,62 @@
+import type { Lease } from '../../api/generated/coordination.ts'
+import type { Node, NodeCondition } from '../../api/generated/core.ts'
+import { conditionOf, withCondition } from '../../api/objects/conditions.ts'
+
+/** Upstream's `--node-monitor-grace-period` and `--node-startup-grace-period`. */
+const GRACE_MS = 50_000
+const STARTUP_GRACE_MS = 60_000
+/** Longer than the 10 s between renewals, so that a healthy node is never checked by a timer. */
+const CHECK_MS = 15_000
+/** A check that comes later than this means that the controller was not watching. */
+const LATE_MS = 5000
+
+const REPORTED = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure']
+
+/** For how long this process has seen no sign of life from a node. */
+export interface Silence {
+  /** The last sign of life. Its times are compared as text, since the node's clock may be off. */
+  readonly sign: string
+  readonly since: number
+  /** When to look again. */
+  readonly checkAt: number
+  readonly isTooLong: boolean
+}
+
+/**
+ * Continues or restarts the count. It restarts too after a check that was missed, as when the API
+ * was down, another process led, or the clock jumped: the node may have had no chance to be heard.
+ */
+export function silenceOf(
+  node: Node,
+  lease: Lease | undefined,
+  before: Silence | undefined,
+  now: number,
+): Silence {
+  const ready = conditionOf(node.status.conditions, 'Ready')
+  const sign = [node.metadata.uid, lease?.spec.renewTime, ready?.lastHeartbeatTime].join()
+  const goesOn = before?.sign === sign && now >= before.since && now <= before.checkAt + LATE_MS
+  const since = goesOn ? before.since : now
+  const endsAt = since + (ready === undefined ? STARTUP_GRACE_MS : GRACE_MS)
+  const isTooLong = now >= endsAt
+  return {
+    sign,
+    since,
+    isTooLong,
+    checkAt: Math.min(now + CHECK_MS, isTooLong ? Infinity : endsAt),
+  }
+}
+
+/** The node with `Unknown` for each condition that its agent reports. */
+export function withUnknownConditions(node: Node, now: number): Node {
+  const conditions = REPORTED.reduce((all, type) => {
+    const old = conditionOf(all, type)
+    if (old?.status === 'Unknown') return all
+    const cause: Partial<NodeCondition> =
+      old === undefined
+        ? { reason: 'NodeStatusNeverUpdated', message: 'Kubelet never posted node status.' }
+        : { reason: 'NodeStatusUnknown', message: 'Kubelet stopped posting node status.' }
+    const lastHeartbeatTime = old?.lastHeartbeatTime ?? node.metadata.creationTimestamp
+    return withCondition(all, { type, status: 'Unknown', lastHeartbeatTime, ...cause }, now)
+  }, node.status.conditions ?? [])
+  return { ...node, status: { ...node.status, conditions } }
+}
