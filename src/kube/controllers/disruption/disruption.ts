@@ -50,12 +50,11 @@ export const disruption: Controller = defineController({
     const evictions = openEvictions(budget, pods)
     const expired = evictions.filter(({ expiresAt }) => expiresAt <= context.now)
     const message = `Pod was expected by PDB ${keyOf(budget.metadata)} to be deleted but it wasn't`
-    const { events = [], ...plan } = planStatus(budget, pods, context)
     return {
-      ...plan,
+      ...planStatus(budget, pods, context),
       events: [
         ...noticesOnPods(budget, pods),
-        ...events,
+        ...noticesOnFailure(budget),
         ...expired.map(({ pod }) => ({ ...warning('NotDeleted', message), about: pod })),
       ],
       wakeAt: Math.min(...evictions.map((one) => one.expiresAt).filter((at) => at > context.now)),
@@ -68,9 +67,7 @@ function planStatus(budget: Budget, pods: readonly Pod[], context: Context): Pla
   const owners = needsScale(budget) ? ownersOf(pods, context) : []
   const scale = totalScale(owners.filter(isCached).map((owner) => cachedScale(owner, context)))
   if (typeof scale !== 'number') {
-    const message = `Failed to calculate the number of expected pods: ${scale.problem}`
-    const events = [warning('CalculateExpectedPodCountFailed', message)]
-    return { status: failedStatus(budget, scale.problem, now), events }
+    return { status: failedStatus(budget, scale.problem, now) }
   }
   const others = owners.filter((owner) => !isCached(owner))
   if (others.length > 0) return { writes: [updateFromLiveScales(budget, scale, others, now)] }
@@ -105,11 +102,20 @@ function updateFromLiveScales(
   })
 }
 
+/** Read from the stored status, since a plan does not learn the outcome of its live reads. */
+function noticesOnFailure({ status }: Budget): readonly Notice[] {
+  const failure = status.conditions?.find(({ reason }) => reason === 'SyncFailed')
+  if (failure === undefined) return []
+  const message = `Failed to calculate the number of expected pods: ${failure.message}`
+  return [warning('CalculateExpectedPodCountFailed', message)]
+}
+
 function noticesOnPods(budget: Budget, pods: readonly Pod[]): readonly Notice[] {
   if (pods.length === 0) return [normal('NoPods', 'No matching pods found')]
   if (!needsScale(budget) || pods.every((pod) => controllerOf(pod) !== undefined)) return []
+  const selector = JSON.stringify(budget.spec.selector)
   const message =
-    `Pods selected by this PodDisruptionBudget (selector: ${JSON.stringify(budget.spec.selector)})` +
+    `Pods selected by this PodDisruptionBudget (selector: ${selector})` +
     ' were found to be unmanaged. As a result, the status of the PDB cannot be calculated' +
     ' correctly, which may result in undefined behavior. To account for these pods please set' +
     ' ".spec.minAvailable" field of the PDB to an integer value.'

@@ -76,12 +76,13 @@ function noticesOnSkipped(
   mirrored: number,
 ): readonly Notice[] {
   const all = subsets.flatMap((one) => [one.addresses ?? [], one.notReadyAddresses ?? []]).flat()
-  const invalid = `Skipped ${all.length - valid} invalid IP addresses when mirroring to EndpointSlices`
+  const skipped = all.length - valid
+  const invalid = `Skipped ${skipped} invalid IP addresses when mirroring to EndpointSlices`
   const tooMany =
     `A max of ${ADDRESSES_PER_SUBSET} addresses can be mirrored to EndpointSlices per Endpoints` +
     ` subset. ${valid - mirrored} addresses were skipped`
   return [
-    ...(valid < all.length ? [warning('InvalidIPAddress', invalid)] : []),
+    ...(skipped > 0 ? [warning('InvalidIPAddress', invalid)] : []),
     ...(mirrored < valid ? [warning('TooManyAddressesToMirror', tooMany)] : []),
   ]
 }
