@@ -39,8 +39,8 @@ async function controllers(flags: KubeconfigFlags & { controllers: string[] }): 
   if (chosen.length === 0) throw new Error('--controllers chooses no controller')
   const { openComponent } = await import('../control-plane/remote-world.ts')
   const { runControllerManager } = await import('../../kube/controllers/index.ts')
-  const { world, holder } = await openComponent(flags, 'kube-controller-manager')
-  await runControllerManager(world, { holder, controllers: chosen }).stopped
+  const { world, holder, access } = await openComponent(flags, 'kube-controller-manager')
+  await runControllerManager(world, { holder, controllers: chosen, rootCa: access.ca }).stopped
 }
 
 async function scheduler(flags: KubeconfigFlags): Promise<void> {

@@ -1,59 +1,53 @@
-import type { JsonObject } from '../../proto/index.ts'
-import { versionPath } from '../api/kinds.ts'
-import { ApiRefusal, type ApiClient } from './api-client.ts'
-import { objectsOf, textIn } from '../api/json.ts'
-
-/** A resource as the API's discovery describes it. */
-export interface Resource {
-  readonly apiVersion: string
-  readonly kind: string
-  readonly plural: string
-  readonly isNamespaced: boolean
-}
+import { objectsOf, partOf, textIn, textsOf } from '../api/json.ts'
+import { groupVersion, versionPath } from '../api/kinds.ts'
+import type { Resource } from '../api/objects/resource.ts'
+import { ApiRefusal } from './api-client.ts'
+import type { Api } from './kube-client.ts'
 
 /** The result of discovery. */
-interface Discovered {
+export interface Discovered {
   readonly resources: readonly Resource[]
   /** Group versions whose discovery failed, usually because their extension API server is down. */
   readonly unavailable: readonly string[]
 }
 
-/** Finds every resource that supports list, watch and delete, in its preferred version. */
-export async function discoverResources(api: ApiClient): Promise<Discovered> {
+const VERBS = ['list', 'watch', 'delete']
+
+/** Finds every resource that supports list, watch and delete, in its most preferred version. */
+export async function discoverResources(api: Api): Promise<Discovered> {
   const { groups } = await api.call('GET', '/apis')
-  const preferred = objectsOf(groups).map(({ preferredVersion }) => {
-    return textIn((preferredVersion ?? {}) as JsonObject, 'groupVersion')
-  })
-  const unavailable: string[] = []
-  const lists = await Promise.all(
-    ['v1', ...preferred].map(async (apiVersion) => {
-      const { resources } = await api
-        .call('GET', versionPath(apiVersion))
-        .catch((error: unknown): JsonObject => {
-          if (!(error instanceof ApiRefusal)) throw error
-          unavailable.push(apiVersion)
-          return {}
-        })
-      return objectsOf(resources).map((resource) => ({ apiVersion, resource }))
-    }),
-  )
-  const resources = lists
-    .flat()
-    .filter(({ resource }) => {
-      const verbs = (resource['verbs'] ?? []) as readonly string[]
-      return ['list', 'watch', 'delete'].every((verb) => verbs.includes(verb))
-    })
-    .map(({ apiVersion, resource }) => ({
-      apiVersion,
-      kind: textIn(resource, 'kind'),
-      plural: textIn(resource, 'name'),
-      isNamespaced: resource['namespaced'] === true,
-    }))
-  return { resources, unavailable }
+  const named = objectsOf(groups)
+    .flatMap((group) => [partOf(group, 'preferredVersion'), ...objectsOf(group['versions'])])
+    .map((version) => textIn(version, 'groupVersion'))
+  const versions = [...new Set(['v1', ...named])].filter((version) => version !== '')
+  const lists = await Promise.all(versions.map((version) => resourcesOf(api, version)))
+  const byName = new Map<string, Resource>()
+  for (const resource of lists.flatMap((list) => list ?? [])) {
+    if (!byName.has(groupResource(resource))) byName.set(groupResource(resource), resource)
+  }
+  const unavailable = versions.filter((_, at) => lists[at] === undefined)
+  return { resources: [...byName.values()], unavailable }
 }
 
-/** The path of a resource's collection or of one object, optionally within a namespace. */
-export function resourceUrl({ apiVersion, plural }: Resource, namespace = '', name = ''): string {
-  const scope = namespace === '' ? '' : `/namespaces/${namespace}`
-  return `${versionPath(apiVersion)}${scope}/${plural}${name === '' ? '' : `/${name}`}`
+/** Names a resource in all its versions, such as `deployments.apps` or `pods.`. */
+export function groupResource({ apiVersion, plural }: Resource): string {
+  return `${plural}.${groupVersion(apiVersion).group}`
+}
+
+/** Undefined if the server refuses. A version that has just been removed has no resources. */
+async function resourcesOf(api: Api, apiVersion: string): Promise<readonly Resource[] | undefined> {
+  try {
+    const { resources } = await api.call('GET', versionPath(apiVersion))
+    return objectsOf(resources)
+      .filter(({ verbs }) => VERBS.every((verb) => textsOf(verbs).includes(verb)))
+      .map((resource) => ({
+        apiVersion,
+        kind: textIn(resource, 'kind'),
+        plural: textIn(resource, 'name'),
+        isNamespaced: resource['namespaced'] === true,
+      }))
+  } catch (error) {
+    if (!(error instanceof ApiRefusal)) throw error
+    return error.status === 404 ? [] : undefined
+  }
 }

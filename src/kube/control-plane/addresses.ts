@@ -2,7 +2,7 @@ import { isIPv4 } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { addressText } from '../api/addresses.ts'
 import type { ServiceRanges } from '../apiserver/index.ts'
-import type { ClusterAddresses } from '../controllers/bootstrap.ts'
+import type { ClusterAddresses } from '../controllers/apiserver/bootstrap.ts'
 
 /** The DNS names of the Service `kubernetes`. */
 const SERVICE_NAMES = [

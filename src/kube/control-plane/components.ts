@@ -6,10 +6,10 @@ import { KubeClient } from '../client/kube-client.ts'
 import type { Controller } from '../client/runner/controller.ts'
 import type { Transport } from '../client/transport.ts'
 import type { ClientWorld } from '../client/world.ts'
-import { announceServer } from '../controllers/apiserver-identity.ts'
-import { bootstrapCluster, type ClusterAddresses } from '../controllers/bootstrap.ts'
+import { announceServer } from '../controllers/apiserver/identity.ts'
+import { bootstrapCluster, type ClusterAddresses } from '../controllers/apiserver/bootstrap.ts'
 import { runControllerManager, type ControllerManager } from '../controllers/index.ts'
-import type { Authorities } from '../controllers/root-ca-publisher.ts'
+import type { Authorities } from '../controllers/apiserver/authentication-trust.ts'
 import { runScheduler } from '../scheduler/scheduler.ts'
 import { controllerMetrics } from './controller-metrics.ts'
 import { runControllers } from './controllers.ts'
@@ -59,7 +59,11 @@ export class Components {
     if (own.signal.aborted) return
     if (addresses.address !== undefined) void announceServer(own, addresses.address, addresses.port)
     const managing = this.#worldOf('system:kube-controller-manager')
-    this.#manager = runControllerManager(managing, { holder, controllers })
+    this.#manager = runControllerManager(managing, {
+      holder,
+      controllers,
+      rootCa: authorities.clients,
+    })
     this.#running.push(runControllers(own, holder, authorities), this.#manager.stopped)
     if (!runsScheduler) return
     this.#running.push(runScheduler(this.#worldOf('system:kube-scheduler'), { holder }))

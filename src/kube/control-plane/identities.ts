@@ -1,7 +1,7 @@
 import { FRONT_PROXY } from '../api/request-headers.ts'
 import type { ObjectTls } from '../apiserver/index.ts'
 import { ObjectAuthority, type KeyPair } from '../apiserver/pki/authority.ts'
-import type { Authorities } from '../controllers/root-ca-publisher.ts'
+import type { Authorities } from '../controllers/apiserver/authentication-trust.ts'
 
 /** The certificates that one control plane presents. */
 export interface Identities {

@@ -13,6 +13,8 @@ export interface ControllerManagerOptions {
   readonly controllers: readonly Controller[]
   /** Another Lease, for controllers that upstream does not run in its controller manager. */
   readonly lease?: string
+  /** The CA of the API server, as PEM, which is published to every namespace. */
+  readonly rootCa?: string | undefined
 }
 
 /** A running set of controllers. */
@@ -26,11 +28,11 @@ export interface ControllerManager {
 /** Runs controllers whenever this process holds the Lease. The caches load on first leading. */
 export function runControllerManager(
   world: KubeWorld,
-  { holder, controllers, lease = LEASE }: ControllerManagerOptions,
+  { holder, controllers, lease = LEASE, rootCa }: ControllerManagerOptions,
 ): ControllerManager {
   let runners: readonly Runner[] | undefined
   const lead = async (leading: AbortSignal): Promise<void> => {
-    runners ??= controllers.map((controller) => new Runner(controller, world))
+    runners ??= controllers.map((controller) => new Runner(controller, world, rootCa))
     await Promise.all(runners.map((runner) => runner.run(leading)))
   }
   return {

@@ -3,14 +3,15 @@ import t, { type Test } from 'tap'
 import { SILENT_LOG, sleep } from '../../../src/base/index.ts'
 import { realClock } from '../../../src/member/index.ts'
 import { locate } from '../../../src/kube/apiserver/aggregation/service-endpoints.ts'
-import { Availability } from '../../../src/kube/apiserver/aggregation/availability.ts'
 import { serveObjects } from '../../../src/kube/apiserver/index.ts'
 import { ObjectAuthority } from '../../../src/kube/apiserver/pki/authority.ts'
+import { availability } from '../../../src/kube/apiserver/aggregation/availability.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
 import { temporaryDir } from '../../cluster/processes.ts'
 import { startApi, type ApiCaller, type RigCaller } from './api-rig.ts'
 import { ForeignServer, GROUP, VERSION } from './foreign-server.ts'
 import { httpClient } from '../client/http-client.ts'
+import { runEach, worldOf } from '../client/world-rig.ts'
 
 t.setTimeout(60_000)
 
@@ -55,11 +56,7 @@ interface Rig {
 async function startRig(t: Test): Promise<Rig> {
   const foreign = await ForeignServer.start(t)
   const api = await startApi(t, undefined, { frontProxy: foreign.frontProxy })
-  const ending = new AbortController()
-  t.teardown(() => ending.abort())
-  const client = httpClient({ url: api.url, name: 'controllers' })
-  const world = { api: client, clock: realClock, log: SILENT_LOG, signal: ending.signal }
-  void new Availability(world).run()
+  runEach(worldOf(t, httpClient({ url: api.url, name: 'controllers' })), availability)
   return { api, foreign }
 }
 

@@ -1,14 +1,17 @@
 import t from 'tap'
-import { SILENT_LOG, sleep } from '../../../src/base/index.ts'
+import { sleep } from '../../../src/base/index.ts'
 import { realClock } from '../../../src/member/index.ts'
-import { announceServer } from '../../../src/kube/controllers/apiserver-identity.ts'
-import { bootstrapCluster } from '../../../src/kube/controllers/bootstrap.ts'
+import { announceServer } from '../../../src/kube/controllers/apiserver/identity.ts'
+import { bootstrapCluster } from '../../../src/kube/controllers/apiserver/bootstrap.ts'
+import { CLUSTER_CONTROLLERS } from '../../../src/kube/controllers/cluster/index.ts'
+import { runControllerManager } from '../../../src/kube/controllers/index.ts'
 import { runControllers } from '../../../src/kube/control-plane/controllers.ts'
 import { runFakeNode } from '../../../src/kube/node/fake-node.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
 import { startApi, type ApiCaller } from './api-rig.ts'
 import { RecordingProxy, type Recorded } from './recording-proxy.ts'
 import { httpClient } from '../client/http-client.ts'
+import { worldOf } from '../client/world-rig.ts'
 
 // No hidden mechanism: whatever our controllers do, anybody else's can do as well.
 t.setTimeout(60_000)
@@ -126,13 +129,12 @@ void t.test('our controllers have nothing but what everybody has', async (t) => 
   const api = await startApi(t)
   const proxy = await RecordingProxy.start(t, api.url)
   const client = httpClient({ url: proxy.url, name: 'anybody' })
-  const ending = new AbortController()
-  t.teardown(() => ending.abort())
-  const world = { api: client, clock: realClock, log: SILENT_LOG, signal: ending.signal }
+  const world = { ...worldOf(t, client), api: client }
   const place = { serviceAddress: '10.96.0.1', networks: ['10.96.0.0/16'], port: 6443 }
   await bootstrapCluster(world, { ...place, address: undefined })
   void announceServer(world, '10.0.0.1', place.port)
   void runControllers(world, 'anybody', { clients: 'ca', frontProxy: 'ca' })
+  runControllerManager(world, { holder: 'anybody', controllers: CLUSTER_CONTROLLERS, rootCa: 'ca' })
   void runFakeNode(world, 'node')
   await keepBusy(api)
 

@@ -1,13 +1,14 @@
 import t, { type Test } from 'tap'
-import { SILENT_LOG, sleep, type Clock } from '../../../src/base/index.ts'
+import { sleep, type Clock } from '../../../src/base/index.ts'
 import { realClock } from '../../../src/member/index.ts'
-import type { InformerWorld } from '../../../src/kube/client/informer.ts'
-import { ServiceClaims } from '../../../src/kube/apiserver/allocation/repair-claims.ts'
-import { ServiceNetworks } from '../../../src/kube/apiserver/allocation/service-cidrs.ts'
+import { CLAIM_REPAIRS } from '../../../src/kube/apiserver/allocation/repair-claims.ts'
+import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
+import { serviceCidrController } from '../../../src/kube/controllers/cluster/service-cidr.ts'
 import { method, type JsonObject } from '../../../src/proto/index.ts'
 import type { Channel } from '../../../src/rpc/index.ts'
 import { startUnloaded, type ApiCaller, type Reply } from './api-rig.ts'
 import { httpClient } from '../client/http-client.ts'
+import { runEach, worldOf } from '../client/world-rig.ts'
 
 t.setTimeout(60_000)
 
@@ -240,17 +241,14 @@ void t.test('nodes have a port for each service that is to be reached there', as
 })
 
 /** For controllers that live an hour later: nothing has come or gone just now. */
-function worldLater(t: Test, { url }: ApiCaller): InformerWorld {
-  const ending = new AbortController()
-  t.teardown(() => ending.abort())
+function worldLater(t: Test, { url }: ApiCaller): KubeWorld {
   const clock: Clock = {
     now: () => realClock.now(),
     wallTime: () => realClock.wallTime() + 3_600_000,
     after: (milliseconds, fire) => realClock.after(milliseconds, fire),
     defer: (fire) => realClock.defer(fire),
   }
-  const api = httpClient({ url, name: 'controllers' })
-  return { api, clock, log: SILENT_LOG, signal: ending.signal }
+  return worldOf(t, httpClient({ url, name: 'controllers' }), { clock })
 }
 
 void t.test('what a server that ended has left behind is mended', async (t) => {
@@ -268,7 +266,7 @@ void t.test('what a server that ended has left behind is mended', async (t) => {
   const key = Buffer.from('/registry/services/specs/default/old')
   await services.store.unary(method('etcdserverpb.KV', 'Put'), { key, value })
 
-  void new ServiceClaims(worldLater(t, api)).run()
+  runEach(worldLater(t, api), ...CLAIM_REPAIRS)
   const isMended = async (): Promise<boolean> => {
     const { clusterIP: given } = specOf(await api.call('GET', `${SPACE}/old`))
     return String(await services.claimed()) === [clusterIP, given].map(String).toSorted().join()
@@ -279,7 +277,7 @@ void t.test('what a server that ended has left behind is mended', async (t) => {
 void t.test('a network stays while a service has an address that is in no other', async (t) => {
   const services = await start(t)
   const { api } = services
-  void new ServiceNetworks(worldLater(t, api)).run()
+  runEach(worldLater(t, api), serviceCidrController)
   const networks = '/apis/networking.k8s.io/v1/servicecidrs'
   const add = (name: string, cidr: string): Promise<Reply> =>
     api.call('POST', networks, { metadata: { name }, spec: { cidrs: [cidr] } })

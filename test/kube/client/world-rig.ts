@@ -3,6 +3,9 @@ import { SILENT_LOG, sleep, type Log } from '../../../src/base/index.ts'
 import { Namespace, ServiceAccount } from '../../../src/kube/api/generated/core.ts'
 import { withInformers, type KubeWorld } from '../../../src/kube/client/cache/informers.ts'
 import { KubeClient, type Api } from '../../../src/kube/client/kube-client.ts'
+import type { Controller } from '../../../src/kube/client/runner/controller.ts'
+import { Runner } from '../../../src/kube/client/runner/runner.ts'
+import type { ClientWorld } from '../../../src/kube/client/world.ts'
 import { realClock, realRandom } from '../../../src/member/index.ts'
 import { startApi } from '../apiserver/api-rig.ts'
 import { httpClient } from './http-client.ts'
@@ -22,16 +25,26 @@ export async function startWorld(t: Test, options: WorldOptions = {}): Promise<K
   const direct = new KubeClient(api)
   await direct.create(Namespace, { metadata: { name: 'kube-system' } })
   await direct.create(ServiceAccount, { metadata: { namespace: 'default', name: 'default' } })
+  return worldOf(t, through(api), { log })
+}
+
+/** A world that sends its requests through `api`, and ends with the test. */
+export function worldOf(t: Test, api: Api, own: Partial<ClientWorld> = {}): KubeWorld {
   const ending = new AbortController()
   t.teardown(() => ending.abort())
-  const client = new KubeClient(through(api))
   return withInformers({
-    client,
+    client: new KubeClient(api),
     clock: realClock,
     random: realRandom(),
-    log,
+    log: SILENT_LOG,
     signal: ending.signal,
+    ...own,
   })
+}
+
+/** Runs controllers without a Lease. */
+export function runEach(world: KubeWorld, ...controllers: readonly Controller[]): void {
+  for (const controller of controllers) void new Runner(controller, world).run(world.signal)
 }
 
 /** Waits until `read` returns a truthy value. Throws after 20 seconds. */

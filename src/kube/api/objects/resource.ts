@@ -1,3 +1,4 @@
+import type { JsonObject } from '../../../proto/index.ts'
 import type { ObjectMeta } from '../generated/meta.ts'
 
 /** The metadata of an object that the API server has stored. */
@@ -52,6 +53,11 @@ export function keyOf({ namespace, name }: ObjectName): string {
 export function splitKey(key: string): ObjectName {
   const slash = key.indexOf('/')
   return slash < 0 ? { name: key } : { namespace: key.slice(0, slash), name: key.slice(slash + 1) }
+}
+
+/** An object for code that is about any kind. */
+export function asJson(object: KubeObject): JsonObject {
+  return object as unknown as JsonObject
 }
 
 /** Whether the object's deletion has begun. */

@@ -10,8 +10,7 @@ import { isObject, objectsOf, partOf, textIn, textOf } from '../../api/json.ts'
 export interface Claim {
   /** The storage path, such as `ipaddresses/10.0.0.1`. */
   readonly path: string
-  /** The API path of the claim's collection. */
-  readonly url: string
+  readonly namespace?: string
   readonly name: string
   readonly object: JsonObject
 }
@@ -22,8 +21,8 @@ export const MANAGED = {
   ports: { 'app.kubernetes.io/managed-by': 'keelson-node-ports' },
 } as const
 
-export const ADDRESSES_URL = '/apis/networking.k8s.io/v1/ipaddresses'
-export const PORTS_URL = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases'
+/** The namespace of the Leases that claim node ports. */
+export const PORTS_NAMESPACE = 'kube-system'
 
 /** Claims an IP with an IPAddress object, as kube-apiserver does. */
 export function addressClaim(address: string, service: JsonObject): Claim {
@@ -37,7 +36,7 @@ export function addressClaim(address: string, service: JsonObject): Claim {
     metadata: { name: address, labels },
     spec: { parentRef },
   }
-  return { path: `ipaddresses/${address}`, url: ADDRESSES_URL, name: address, object }
+  return { path: `ipaddresses/${address}`, name: address, object }
 }
 
 /**
@@ -49,10 +48,10 @@ export function portClaim(port: number, service: JsonObject): Claim {
   const object = {
     kind: 'Lease',
     apiVersion: 'coordination.k8s.io/v1',
-    metadata: { name, namespace: 'kube-system', labels: MANAGED.ports },
+    metadata: { name, namespace: PORTS_NAMESPACE, labels: MANAGED.ports },
     spec: { holderIdentity: keyOf(service) },
   }
-  return { path: `leases/kube-system/${name}`, url: PORTS_URL, name, object }
+  return { path: `leases/${PORTS_NAMESPACE}/${name}`, namespace: PORTS_NAMESPACE, name, object }
 }
 
 /** The claims for all IPs and node ports of a Service. */
@@ -72,7 +71,7 @@ export function holderOf({ spec }: JsonObject): string {
     : textIn(spec, 'holderIdentity')
 }
 
-export function keyOf(service: JsonObject): string {
+function keyOf(service: JsonObject): string {
   return `${textIn(metadataOf(service), 'namespace')}/${nameOf(service)}`
 }
 

@@ -1,119 +1,100 @@
-import type { JsonObject } from '../../../proto/index.ts'
+import { Lease } from '../../api/generated/coordination.ts'
+import { Service } from '../../api/generated/core.ts'
+import { IPAddress } from '../../api/generated/networking.ts'
 import {
-  ADDRESSES_URL,
-  addressesOf,
-  claimsOf,
-  holderOf,
+  asJson,
+  isDeleting,
   keyOf,
-  MANAGED,
-  PORTS_URL,
-} from './claims.ts'
-import { metadataOf, nameOf, uidOf } from '../../api/metadata.ts'
-import { partOf, textIn, textOf } from '../../api/json.ts'
-import { ApiRefusal } from '../../client/api-client.ts'
-import { Informer, type InformerWorld, type OnChange } from '../../client/informer.ts'
-import { WorkQueue } from '../../client/work-queue.ts'
+  splitKey,
+  type KubeObject,
+  type Resource,
+} from '../../api/objects/resource.ts'
+import { narrowed } from '../../client/cache/informers.ts'
+import { warning } from '../../client/events.ts'
+import { defineController, watch, type Controller } from '../../client/runner/controller.ts'
+import { create, patch, remove } from '../../client/runner/writes.ts'
+import { addressesOf, claimsOf, holderOf, MANAGED, PORTS_NAMESPACE, type Claim } from './claims.ts'
 
 /** The longest expected time between a request's claim and the write of its Service. */
 const GRACE_MS = 60_000
+/** The time that a request gets to release the claims of the Service that it changed. */
+const RELEASE_MS = 1000
+
+const ADDRESSES = narrowed(IPAddress, { labelSelector: selectorOf(MANAGED.addresses) })
+const PORTS = narrowed(Lease, {
+  namespace: PORTS_NAMESPACE,
+  labelSelector: selectorOf(MANAGED.ports),
+})
+
+const missingClaims = defineController({
+  name: 'service-claims-repair-controller',
+  for: Service,
+  watches: [ADDRESSES, PORTS].map((resource) =>
+    watch<KubeObject>(resource, (now, before) =>
+      now === undefined && before !== undefined ? [holderOf(asJson(before))] : [],
+    ),
+  ),
+  plan(service, { get }) {
+    if (isDeleting(service)) return {}
+    // Any write allocates the missing cluster IP.
+    if (lacksAddress(service)) return { writes: [patch(Service, service, {})] }
+    const requires = { resource: Service, object: service }
+    const writes = claimsOf(asJson(service))
+      .filter((claim) => get(resourceOf(claim), claim) === undefined)
+      .map((claim) => create(resourceOf(claim), claim.object, { requires }))
+    return { writes }
+  },
+})
+
+/** Its memory is the time from which a claim may be deleted. */
+function leakedClaims(name: string, resource: Resource): Controller {
+  const heldBy = (service: Service | undefined): readonly Claim[] =>
+    claimsOf(service === undefined ? {} : asJson(service)).filter(
+      (one) => resourceOf(one) === resource,
+    )
+  return defineController<KubeObject, number>({
+    name,
+    for: resource,
+    watches: [watch(Service, (_, before) => heldBy(before).map(keyOf))],
+    plan(claim, { get, now, memory }) {
+      const { name, creationTimestamp, resourceVersion } = claim.metadata
+      const holder = holderOf(asJson(claim))
+      if (heldBy(get(Service, splitKey(holder))).some((one) => one.name === name)) return {}
+      const dueAt = Math.max(memory ?? now + RELEASE_MS, Date.parse(creationTimestamp) + GRACE_MS)
+      if (dueAt > now) return { wakeAt: dueAt, memory: dueAt }
+      const leaked = warning(
+        'ClaimLeaked',
+        `Released, because the Service ${holder} does not use it`,
+      )
+      const options = { preconditions: { resourceVersion }, onSuccess: () => leaked }
+      return { writes: [remove(resource, claim, options)] }
+    },
+  })
+}
 
 /**
- * Creates missing claims and deletes leaked ones. They arise when a server crashes between writing
- * a claim and its Service, or when another API server wrote the Services.
+ * Create missing claims and delete leaked ones. Both arise when a server crashes between writing a
+ * claim and its Service, or when another API server wrote the Services.
  */
-export class ServiceClaims {
-  readonly #world: InformerWorld
-  /** By `namespace/name`. */
-  readonly #services = new Map<string, JsonObject>()
-  /** By API path. */
-  readonly #claims = new Map<string, JsonObject>()
-  readonly #incomplete: WorkQueue
-  readonly #maybeLeaked: WorkQueue
-  #synced: Promise<unknown> = Promise.resolve()
+export const CLAIM_REPAIRS: readonly Controller[] = [
+  missingClaims,
+  leakedClaims('ipallocator-repair-controller', ADDRESSES),
+  leakedClaims('portallocator-repair-controller', PORTS),
+]
 
-  constructor(world: InformerWorld) {
-    this.#world = world
-    this.#incomplete = new WorkQueue((key) => this.#complete(key), world)
-    this.#maybeLeaked = new WorkQueue((place) => this.#release(place), world)
-  }
-
-  /** Runs until the signal aborts. */
-  async run(): Promise<void> {
-    const informers = [
-      new Informer('/api/v1/services', this.#onService, this.#world),
-      this.#claimsAt(ADDRESSES_URL, MANAGED.addresses),
-      this.#claimsAt(PORTS_URL, MANAGED.ports),
-    ]
-    this.#synced = Promise.all(informers.map((informer) => informer.synced))
-    await Promise.all(informers.map((informer) => informer.run()))
-  }
-
-  #claimsAt(url: string, labels: Readonly<Record<string, string>>): Informer {
-    const labelSelector = Object.entries(labels)
-      .map((one) => one.join('='))
-      .join()
-    const onClaim: OnChange = (now, before) => {
-      const place = `${url}/${nameOf(now ?? before ?? {})}`
-      if (now === undefined) this.#claims.delete(place)
-      else this.#claims.set(place, now)
-      this.#maybeLeaked.add(place)
-      // Recreate the claim if its Service still needs it.
-      if (now === undefined && before !== undefined) this.#incomplete.add(holderOf(before))
-    }
-    return new Informer(url, onClaim, this.#world, { query: { labelSelector } })
-  }
-
-  readonly #onService: OnChange = (now, before) => {
-    const key = keyOf(now ?? before ?? {})
-    if (now === undefined) this.#services.delete(key)
-    else this.#services.set(key, now)
-    this.#incomplete.add(key)
-    for (const { url, name } of claimsOf(before ?? {})) this.#maybeLeaked.add(`${url}/${name}`)
-  }
-
-  /** Creates the missing claims of a Service. */
-  async #complete(key: string): Promise<void> {
-    await this.#synced
-    const { api } = this.#world
-    const service = this.#services.get(key)
-    if (service === undefined) return
-    // Any write allocates the missing cluster IP.
-    if (lacksAddress(service)) await api.call('PATCH', urlOf(service), {}, 'merge-patch+json')
-    for (const { url, name, object } of claimsOf(service)) {
-      if (this.#claims.has(`${url}/${name}`)) continue
-      // Throws if the Service was deleted with its claims; the queue then retries the key.
-      await api.call('GET', urlOf(service))
-      await api.call('POST', url, object).catch((error: unknown) => {
-        if (!(error instanceof ApiRefusal) || error.code !== 'AlreadyExists') throw error
-      })
-    }
-  }
-
-  /** Deletes a claim that no Service uses. */
-  async #release(place: string): Promise<void> {
-    await this.#synced
-    const { api, clock, log } = this.#world
-    const claim = this.#claims.get(place)
-    if (claim === undefined) return
-    const service = this.#services.get(holderOf(claim)) ?? {}
-    if (claimsOf(service).some(({ url, name }) => `${url}/${name}` === place)) return
-    const { creationTimestamp, resourceVersion = '' } = metadataOf(claim)
-    const age = clock.wallTime() - Date.parse(textOf(creationTimestamp))
-    if (age < GRACE_MS) throw new Error('the claim is recent, and its Service may still be created')
-    log.warn('releasing an IP or node port claim that no Service uses', {
-      place,
-      service: holderOf(claim),
-    })
-    await api.call('DELETE', place, { preconditions: { uid: uidOf(claim), resourceVersion } })
-  }
+function resourceOf({ object }: Claim): Resource {
+  return object['kind'] === Lease.kind ? PORTS : ADDRESSES
 }
 
-function lacksAddress(service: JsonObject): boolean {
-  const { type, clusterIP } = partOf(service, 'spec')
-  return type !== 'ExternalName' && clusterIP !== 'None' && addressesOf(service).length === 0
+function selectorOf(labels: Readonly<Record<string, string>>): string {
+  return Object.entries(labels)
+    .map((label) => label.join('='))
+    .join()
 }
 
-function urlOf(service: JsonObject): string {
-  const namespace = textIn(metadataOf(service), 'namespace')
-  return `/api/v1/namespaces/${namespace}/services/${nameOf(service)}`
+function lacksAddress(service: Service): boolean {
+  const { type, clusterIP } = service.spec
+  return (
+    type !== 'ExternalName' && clusterIP !== 'None' && addressesOf(asJson(service)).length === 0
+  )
 }

@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import type { KubeObject, Resource } from '../../api/objects/resource.ts'
+import type { Selection } from '../kube-client.ts'
 import type { ClientWorld } from '../world.ts'
 import { Informer } from './informer.ts'
 
@@ -23,7 +24,7 @@ export class Informers {
   of<Type extends KubeObject>(resource: Resource<Type>): Informer<Type> {
     const running = this.running(resource)
     if (running !== undefined) return running
-    const started = new Informer(resource, this.#world)
+    const started = new Informer(resource, this.#world, selectionOf(resource))
     this.#running.set(idOf(resource), started)
     return started
   }
@@ -45,6 +46,29 @@ export function withInformers(world: ClientWorld): KubeWorld {
   return { ...world, informers: new Informers(world) }
 }
 
-function idOf({ apiVersion, plural }: Resource): string {
-  return `${apiVersion}/${plural}`
+/** A resource of which only the selected objects are cached. */
+interface Narrowed<Type extends KubeObject> extends Resource<Type> {
+  readonly selection?: Selection
+}
+
+/**
+ * A resource with an informer of its own, which holds only the selected objects. Declare it once,
+ * as a constant, and write through it only objects that it selects.
+ */
+export function narrowed<Type extends KubeObject>(
+  resource: Resource<Type>,
+  selection: Selection,
+): Resource<Type> {
+  const part: Narrowed<Type> = { ...resource, selection }
+  return part
+}
+
+function selectionOf(resource: Narrowed<KubeObject>): Selection | undefined {
+  return resource.selection
+}
+
+function idOf(resource: Resource): string {
+  const id = `${resource.apiVersion}/${resource.plural}`
+  const selection = selectionOf(resource)
+  return selection === undefined ? id : `${id} ${JSON.stringify(selection)}`
 }

@@ -11,6 +11,7 @@ import {
 import { isSame } from '../../api/objects/same.ts'
 import { selectorMatches } from '../../api/objects/selectors.ts'
 import { byController, controllerTerm } from '../cache/indexes.ts'
+import type { KubeWorld } from '../cache/informers.ts'
 import type { View } from '../cache/view.ts'
 import type { Notice } from '../events.ts'
 import type { Write } from './writes.ts'
@@ -34,8 +35,15 @@ export interface Controller {
   readonly concurrency?: number | undefined
   /** The least time between two plans of one key, so that a burst of changes is planned once. */
   readonly minIntervalMs?: number | undefined
+  readonly source?: Source<unknown> | undefined
   readonly plan: (key: string, context: Context<unknown>) => Plan<unknown>
 }
+
+/**
+ * Observes resources that are known only at run time, and wakes keys. It is called once, and plans
+ * get its result as `observed`. The runner does not wait until it shows a plan's writes.
+ */
+export type Source<Observed> = (world: KubeWorld, wake: (key: string) => void) => Observed
 
 /** All that a plan may depend on. */
 export interface Context<Memory = never> extends View {
@@ -45,6 +53,10 @@ export interface Context<Memory = never> extends View {
   readonly refused: { readonly write: Write; readonly message: string } | undefined
   /** The `memory` of this key's last plan. A restart loses it, so it must never be needed. */
   readonly memory: Memory | undefined
+  /** The result of the controller's `source`. */
+  readonly observed?: unknown
+  /** The CA of the API server, as PEM, if the controller manager knows it. */
+  readonly rootCa?: string | undefined
 }
 
 /** A context with the objects that the reconciled one controls. */
@@ -96,7 +108,11 @@ export function watch<Type extends KubeObject>(
 type Settings = Pick<Controller, 'name' | 'component' | 'concurrency' | 'minIntervalMs'>
 
 /** The declaration of a controller that reconciles each object of one resource. */
-export interface ObjectController<Type extends KubeObject, Memory> extends Settings {
+export interface ObjectController<
+  Type extends KubeObject,
+  Memory,
+  Observed = unknown,
+> extends Settings {
   readonly for: Resource<Type>
   /** Which changes of the object itself wake it; all by default. A deletion always does. */
   readonly wakesOn?: (now: Type, before: Type | undefined) => boolean
@@ -105,14 +121,18 @@ export interface ObjectController<Type extends KubeObject, Memory> extends Setti
   /** The selector by which the object adopts orphans of `owns`, which then wake it too. */
   readonly adoptsBy?: (object: Type) => LabelSelector | null | undefined
   readonly watches?: readonly Watch[]
-  readonly plan: (object: Type, context: ObjectContext<Memory>) => PlanFor<Type, Memory>
+  readonly source?: Source<Observed>
+  readonly plan: (
+    object: Type,
+    context: ObjectContext<Memory> & { readonly observed: Observed },
+  ) => PlanFor<Type, Memory>
   /** Plans for a key whose object does not exist. By default nothing is done. */
   readonly planAbsent?: (at: ObjectName, context: Context<Memory>) => Plan<Memory, never>
 }
 
 /** Defines a controller that reconciles each object of one resource. */
-export function defineController<Type extends KubeObject, Memory = never>(
-  declared: ObjectController<Type, Memory>,
+export function defineController<Type extends KubeObject, Memory = never, Observed = unknown>(
+  declared: ObjectController<Type, Memory, Observed>,
 ): Controller {
   const { wakesOn = () => true, owns = [], watches = [], plan, planAbsent } = declared
   const self = watch(declared.for, (now, before) => {
@@ -129,7 +149,12 @@ export function defineController<Type extends KubeObject, Memory = never>(
       const object = context.get(declared.for, at)
       if (object === undefined) return planAbsent?.(at, context) ?? {}
       const term = controllerTerm(at.namespace, object.metadata.uid)
-      return plan(object, { ...context, owned: (owned) => context.find(byController(owned), term) })
+      const observed = context.observed as Observed
+      return plan(object, {
+        ...context,
+        observed,
+        owned: (owned) => context.find(byController(owned), term),
+      })
     },
   }
 }

@@ -39,11 +39,14 @@ export class Runner {
   readonly #states = new Map<string, KeyState>()
   readonly #counts = { plans: 0, writes: 0, errors: 0, planSeconds: 0 }
   readonly #subscribed: Promise<void>
+  readonly #rootCa: string | undefined
+  #observed: unknown
 
   /** Starts the informers. Nothing is planned before {@link Runner.run}. */
-  constructor(controller: Controller, world: KubeWorld) {
+  constructor(controller: Controller, world: KubeWorld, rootCa?: string) {
     const { name, component = name, concurrency = CONCURRENCY, watches } = controller
     this.#controller = controller
+    this.#rootCa = rootCa
     this.#world = { ...world, log: world.log.with({ controller: name }) }
     const informers = new Map(
       watches.map(({ resource }) => [resource, world.informers.of(resource)]),
@@ -69,6 +72,7 @@ export class Runner {
   }
 
   #subscribe(): void {
+    this.#observed = this.#controller.source?.(this.#world, (key) => this.#queue.add(key))
     if (this.#controller.for === undefined) this.#queue.add(SINGLETON_KEY)
     for (const { resource, keysOf } of this.#controller.watches) {
       this.#world.informers.of(resource).subscribe((now, before) => {
@@ -116,7 +120,14 @@ export class Runner {
     const startedAt = clock.now()
     const now = clock.wallTime()
     this.#counts.plans++
-    const context = { ...this.#view, now, memory: state?.memory, refused: state?.refused }
+    const context = {
+      ...this.#view,
+      now,
+      memory: state?.memory,
+      refused: state?.refused,
+      observed: this.#observed,
+      rootCa: this.#rootCa,
+    }
     const plan = this.#controller.plan(key, context)
     this.#counts.planSeconds += (clock.now() - startedAt) / 1000
     return plan

@@ -1,4 +1,16 @@
+/** The controllers that every cluster needs, whatever runs on it. */
 import type { Controller } from '../../client/runner/controller.ts'
+import { garbageCollector } from './garbage-collector.ts'
+import { namespaceController } from './namespace.ts'
+import { rootCaPublisher } from './root-ca-publisher.ts'
+import { serviceAccountController } from './service-account.ts'
+import { serviceCidrController } from './service-cidr.ts'
 
 /** The controllers of this folder. */
-export const CLUSTER_CONTROLLERS: readonly Controller[] = []
+export const CLUSTER_CONTROLLERS: readonly Controller[] = [
+  garbageCollector,
+  namespaceController,
+  rootCaPublisher,
+  serviceAccountController,
+  serviceCidrController,
+]

@@ -1,9 +1,11 @@
-import { errorText, sleep, ThrottledLog } from '../../base/index.ts'
-import type { JsonObject } from '../../proto/index.ts'
-import { nameOf } from '../api/metadata.ts'
-import { SYSTEM_PRIORITY_CLASSES } from '../api/system-priority-classes.ts'
-import { ApiRefusal, type ApiClient } from '../client/api-client.ts'
-import type { InformerWorld } from '../client/informer.ts'
+import { errorText, sleep, ThrottledLog } from '../../../base/index.ts'
+import { Namespace, Service } from '../../api/generated/core.ts'
+import { ServiceCIDR } from '../../api/generated/networking.ts'
+import { PriorityClass } from '../../api/generated/scheduling.ts'
+import type { Draft, KubeObject, ObjectName, Resource } from '../../api/objects/resource.ts'
+import { SYSTEM_PRIORITY_CLASSES } from '../../api/system-priority-classes.ts'
+import { ApiRefusal } from '../../client/api-client.ts'
+import type { ClientWorld } from '../../client/world.ts'
 
 const RETRY_MS = 500
 const NAMESPACES = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
@@ -24,18 +26,21 @@ export interface ClusterAddresses {
  * `kubernetes` where they are missing. Retries until that is done or the signal aborts.
  */
 export async function bootstrapCluster(
-  world: InformerWorld,
+  world: ClientWorld,
   addresses: ClusterAddresses,
 ): Promise<void> {
   const { clock, log, signal } = world
   const warnings = new ThrottledLog(clock, log)
-  const ensure = async (path: string, object: JsonObject): Promise<void> => {
+  const ensure = async <Type extends KubeObject>(
+    resource: Resource<Type>,
+    object: NoInfer<Draft<Type>>,
+  ): Promise<void> => {
     while (!signal.aborted) {
       try {
-        return await createIfMissing(world, path, object)
+        return await createIfMissing(world, resource, object)
       } catch (error) {
         if (signal.aborted) return
-        const fields = { kind: object['kind'], name: nameOf(object), error: errorText(error) }
+        const fields = { kind: resource.kind, name: nameIn(object).name, error: errorText(error) }
         warnings.warn('cannot create a system object; retrying', fields)
         await sleep(clock, RETRY_MS, signal).catch(() => undefined)
       }
@@ -43,28 +48,17 @@ export async function bootstrapCluster(
   }
   // In parallel, because the first request waits for this.
   await Promise.all([
-    ...NAMESPACES.map((name) =>
-      ensure('/api/v1/namespaces', { kind: 'Namespace', apiVersion: 'v1', metadata: { name } }),
-    ),
-    ...SYSTEM_PRIORITY_CLASSES.map((one) =>
-      ensure('/apis/scheduling.k8s.io/v1/priorityclasses', one),
-    ),
-    ensure('/apis/networking.k8s.io/v1/servicecidrs', {
-      kind: 'ServiceCIDR',
-      apiVersion: 'networking.k8s.io/v1',
-      metadata: { name: 'kubernetes' },
-      spec: { cidrs: addresses.networks },
-    }),
+    ...NAMESPACES.map((name) => ensure(Namespace, { metadata: { name } })),
+    ...SYSTEM_PRIORITY_CLASSES.map((priorityClass) => ensure(PriorityClass, priorityClass)),
+    ensure(ServiceCIDR, { metadata: { name: 'kubernetes' }, spec: { cidrs: addresses.networks } }),
   ])
-  await ensure('/api/v1/namespaces/default/services', kubernetesService(addresses))
+  await ensure(Service, kubernetesService(addresses))
 }
 
-function kubernetesService({ serviceAddress, port }: ClusterAddresses): JsonObject {
+function kubernetesService({ serviceAddress, port }: ClusterAddresses): Draft<Service> {
   const labels = { component: 'apiserver', provider: 'kubernetes' }
   return {
-    kind: 'Service',
-    apiVersion: 'v1',
-    metadata: { name: 'kubernetes', labels },
+    metadata: { namespace: 'default', name: 'kubernetes', labels },
     spec: {
       clusterIP: serviceAddress,
       ipFamilyPolicy: 'SingleStack',
@@ -74,26 +68,23 @@ function kubernetesService({ serviceAddress, port }: ClusterAddresses): JsonObje
 }
 
 /** Rejects if another attempt may succeed. */
-async function createIfMissing(
-  { api, log }: InformerWorld,
-  path: string,
-  object: JsonObject,
+async function createIfMissing<Type extends KubeObject>(
+  { client, log }: ClientWorld,
+  resource: Resource<Type>,
+  object: Draft<Type>,
 ): Promise<void> {
   try {
-    await api.call('POST', path, object)
+    await client.create(resource, object)
   } catch (error) {
     if (!(error instanceof ApiRefusal)) throw error
     if (error.code === 'AlreadyExists') return
     if (error.code !== 'Invalid') throw error
     // The Service's address is taken: by the Service itself, or by another that a user created.
-    if (await exists(api, `${path}/${nameOf(object)}`)) return
+    if ((await client.get(resource, nameIn(object))) !== undefined) return
     log.warn('a system object is missing and cannot be created', { error: error.message })
   }
 }
 
-function exists(api: ApiClient, path: string): Promise<boolean> {
-  return api.call('GET', path).then(
-    () => true,
-    () => false,
-  )
+function nameIn(object: unknown): ObjectName {
+  return (object as KubeObject).metadata
 }
