@@ -12,7 +12,7 @@ const NODES = ['n1', 'n2', 'n3', 'n4']
 /** Each pod requests half a CPU. */
 const PODS_PER_NODE = 4
 
-t.test(`no node is overcommitted while writes are lost or late (seed ${SEED})`, async (t) => {
+t.test(`preemption settles despite late writes and new leaders (seed ${SEED})`, async (t) => {
   const { world, client, schedule, add, remove } = await startCluster(t)
   const random = seededRandom(SEED)
   const pods = world.informers.of(Pod)

@@ -86,9 +86,13 @@ t.test('a binding that an earlier leader left in flight cannot overcommit a node
   const deliver = await late.promise
   await stop()
   await add(pod('b', { cpu: '2', priorityClassName: 'high' }))
+  // The old binding arrives once the room is given to `b`, before any later write can void it.
+  let delivered: Promise<unknown> | undefined
   schedule('two', async (request, send) => {
-    if (!request.endsWith('/pods/b/binding')) return send()
-    await t.rejects(deliver(), /ResourceVersion in precondition/)
+    if (request.endsWith('/pods/b/binding')) {
+      delivered ??= t.rejects(deliver(), /ResourceVersion in precondition/)
+    }
+    await delivered
     return send()
   })
   t.equal(await nodeOf('b'), 'n1')
