@@ -36,8 +36,11 @@ export interface Case {
   readonly prepare: (reference: Subject, times: BenchTimes) => Promise<Measure>
 }
 
+/** What a report needs of a case. */
+export type Titled = Pick<Case, 'name' | 'members' | 'keys' | 'marks'>
+
 /** A case's title. The key count is shown only if it is not the default. */
-export function title({ keys, members, name }: Case): string {
+export function title({ keys, members, name }: Titled): string {
   const held = keys === KEYS ? '' : `, ${keys.toLocaleString('en')} keys`
   return `${name}, ${members} member${members === 1 ? '' : 's'}${held}`
 }

@@ -1,6 +1,13 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { errorText } from '../../base/index.ts'
-import { SkippedError, title, type BenchTimes, type Case, type Subject } from './case.ts'
+import {
+  SkippedError,
+  title,
+  type BenchTimes,
+  type Case,
+  type Subject,
+  type Titled,
+} from './case.ts'
 import type { Contender } from './contender.ts'
 import { middle, type Figures } from './figures.ts'
 import { startFilled } from './filled-cluster.ts'
@@ -14,7 +21,7 @@ const STAGE_WARMTH = 4
 
 /** A case's results, in contender order. Undefined for a contender that was not measured. */
 export interface Comparison {
-  readonly on: Case
+  readonly on: Titled
   readonly figures: readonly (Figures | undefined)[]
 }
 

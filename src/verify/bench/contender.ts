@@ -17,7 +17,12 @@ const PACKAGE = new URL('../../../../package.json', import.meta.url)
 /** Keelson from this checkout. */
 export function keelson(...flags: readonly string[]): Contender {
   const { version } = JSON.parse(readFileSync(PACKAGE, 'utf8')) as { version: string }
-  return { name: 'keelson', version, command: [process.execPath, MAIN, 'server', ...flags] }
+  return { name: 'keelson', version, command: keelsonCommand('server', ...flags) }
+}
+
+/** A command line of `keelson` from this checkout. */
+export function keelsonCommand(...args: readonly string[]): Contender['command'] {
+  return [process.execPath, MAIN, ...args]
 }
 
 /** The etcd at `binary`, or undefined if it does not run. */

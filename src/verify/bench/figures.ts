@@ -13,6 +13,8 @@ export const METRICS = {
   gap: { title: 'gap ms', digits: 0, moreIsBetter: false },
   stall: { title: 'longest put, ms', digits: 1, moreIsBetter: false },
   sync: { title: "the disk's longest sync, ms", digits: 1, moreIsBetter: false },
+  available: { title: 'seconds to available', digits: 2, moreIsBetter: false },
+  cpuSeconds: { title: 'CPU seconds', digits: 2, moreIsBetter: false },
   growth: { title: 'CPU per put, times', digits: 2, moreIsBetter: false },
 } as const satisfies Readonly<Record<string, Metric>>
 
@@ -39,7 +41,7 @@ export function middle(rounds: readonly Figures[]): Figures {
 }
 
 /** The median, or NaN for an empty list. */
-function median(numbers: readonly number[]): number {
+export function median(numbers: readonly number[]): number {
   const sorted = numbers.toSorted((a, b) => a - b)
   const half = sorted.length >> 1
   const upper = sorted[half] ?? Number.NaN

@@ -2,6 +2,7 @@
  * Benchmarks Keelson and etcd on this machine under the same load: `npm run bench`.
  *
  * `cases.ts` lists the cases with their targets ("marks"), and `load/` holds the load generators.
+ * `cluster/` starts control planes of Keelson's and Kubernetes' parts, and compares them.
  *
  * Servers are real processes with synced disks and production defaults, started with the same
  * flags. They are measured alternately, so that ratios hold even on a noisy machine. The
@@ -10,6 +11,8 @@
  */
 export { title, type BenchTimes, type Case, type Measure } from './case.ts'
 export { CASES } from './cases.ts'
+export { upstreamVersion } from './cluster/commands.ts'
+export { Stack, type Parts } from './cluster/stack.ts'
 export { compare, type BenchResult, type Comparison } from './compare.ts'
 export { etcd, keelson, type Contender } from './contender.ts'
 export { probeSyncs } from './disk-syncs.ts'

@@ -1,4 +1,4 @@
-import { title, type Case } from './case.ts'
+import { title, type Titled } from './case.ts'
 import type { Comparison } from './compare.ts'
 import type { Contender } from './contender.ts'
 import { METRIC_NAMES, METRICS, type MetricName } from './figures.ts'
@@ -28,7 +28,7 @@ export function judge(
 }
 
 function judgeOne(
-  on: Case,
+  on: Titled,
   metric: MetricName,
   [ours, theirs]: readonly [number | undefined, number | undefined],
   against = '',

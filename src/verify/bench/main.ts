@@ -1,19 +1,22 @@
 #!/usr/bin/env node
 import { closeSync, existsSync, openSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { Command, InvalidArgumentError } from 'commander'
+import { Command, InvalidArgumentError, Option } from 'commander'
 import { exitOnSignals } from '../../member/supervisor/index.ts'
 import { title, type BenchTimes } from './case.ts'
 import { CASES } from './cases.ts'
 import { chart } from './chart.ts'
-import { compare } from './compare.ts'
-import { etcd, keelson } from './contender.ts'
+import { upstreamVersion } from './cluster/commands.ts'
+import { compareClusters } from './cluster/compare.ts'
+import { compare, type BenchResult } from './compare.ts'
+import { etcd, keelson, type Contender } from './contender.ts'
 import { judge } from './judge.ts'
-import { resultJson, showResult } from './report.ts'
+import { resultJson, showClusterResult, showResult } from './report.ts'
 import { isInMemory } from './usage.ts'
 
 interface Flags {
   readonly quick?: true
+  readonly cluster?: true
   readonly only?: RegExp
   readonly peerBin?: string
   readonly json?: string
@@ -36,6 +39,12 @@ const flags: Flags = new Command('bench')
     'run only the cases whose title matches this regular expression',
     pattern,
   )
+  .addOption(
+    new Option(
+      '--cluster',
+      'benchmark the control plane instead, beside the Kubernetes on PATH',
+    ).conflicts(['only', 'chart']),
+  )
   .option('--peer-bin <path>', 'the etcd to compare with (default: the one on PATH, if any)')
   .option('--json <file>', 'also write all results to this file')
   .option('--chart <file.svg>', 'draw a chart of the results relative to etcd')
@@ -46,15 +55,6 @@ const flags: Flags = new Command('bench')
 await main()
 
 async function main(): Promise<void> {
-  const cases = CASES.filter((one) => flags.only?.test(title(one)) ?? true)
-  const chosen = flags.quick === true ? cases.filter(({ quick }) => quick) : cases
-  if (chosen.length === 0) return refuse(titles())
-  if (chosen.length < cases.length) {
-    const count = `${cases.length - chosen.length} of ${cases.length} cases`
-    say(
-      `--quick leaves out ${count}: start-up, stores of 100,000 keys or more, and cases without a target`,
-    )
-  }
   if (isInMemory(tmpdir())) {
     say(`${tmpdir()} is in memory, where a sync costs nothing: set TMPDIR to a directory on a disk`)
   }
@@ -64,23 +64,58 @@ async function main(): Promise<void> {
   }
   const file = [flags.json, flags.chart].find((path) => path !== undefined && !isWritable(path))
   if (file !== undefined) return refuse(`${file} cannot be written`)
+  exitOnSignals()
+  return flags.cluster === true ? benchCluster(other) : benchStore(other)
+}
+
+async function benchCluster(store: Contender | undefined): Promise<void> {
+  const version = store && upstreamVersion()
+  const contenders = [keelson()]
+  if (store === undefined || version === undefined) {
+    say('etcd or a server of Kubernetes is not on PATH: measuring Keelson alone')
+  } else {
+    contenders.push({
+      ...store,
+      name: 'kubernetes',
+      version: `${version} on etcd ${store.version}`,
+    })
+  }
+  const begin = performance.now()
+  const { rounds } = flags.quick === true ? QUICK : WHOLE
+  const peer = version === undefined ? undefined : store
+  const result = await compareClusters(peer, rounds, (text) => progress(text, begin))
+  finish(contenders, result, showClusterResult(contenders, result))
+}
+
+async function benchStore(other: Contender | undefined): Promise<void> {
+  const cases = CASES.filter((one) => flags.only?.test(title(one)) ?? true)
+  const chosen = flags.quick === true ? cases.filter(({ quick }) => quick) : cases
+  if (chosen.length === 0) return refuse(titles())
+  if (chosen.length < cases.length) {
+    const count = `${cases.length - chosen.length} of ${cases.length} cases`
+    say(
+      `--quick leaves out ${count}: start-up, stores of 100,000 keys or more, and cases without a target`,
+    )
+  }
   if (other === undefined) {
     const none = 'no etcd on PATH, and no --peer-bin'
     if (flags.chart !== undefined) return refuse(`${none}: --chart has nothing to compare with`)
     say(`${none}: measuring Keelson alone`)
   }
   const contenders = [keelson(), ...(other === undefined ? [] : [other])]
-
-  exitOnSignals()
   const begin = performance.now()
   const times = flags.quick === true ? QUICK : WHOLE
   const result = await compare(contenders, chosen, times, (text) => progress(text, begin))
-  if (process.stderr.isTTY) process.stderr.write(CLEAR_LINE)
-  process.stdout.write(`${showResult(contenders, result)}\n`)
-  if (flags.json !== undefined) writeFileSync(flags.json, resultJson(contenders, result))
+  finish(contenders, result, showResult(contenders, result))
   if (flags.chart !== undefined) {
     writeFileSync(flags.chart, chart(contenders, judge(contenders, result.comparisons)))
   }
+}
+
+function finish(contenders: readonly Contender[], result: BenchResult, shown: string): void {
+  if (process.stderr.isTTY) process.stderr.write(CLEAR_LINE)
+  process.stdout.write(`${shown}\n`)
+  if (flags.json !== undefined) writeFileSync(flags.json, resultJson(contenders, result))
   if (result.failed.length > 0) process.exitCode = EXIT_FAILED
 }
 

@@ -14,17 +14,25 @@ const OTHERS: readonly MetricName[] = ['disk', 'serving', 'gap', 'stall', 'sync'
 /** Formats the result as two tables: the loads, then targets and other metrics. */
 export function showResult(contenders: readonly Contender[], result: BenchResult): string {
   const { comparisons, failed, skipped } = result
-  const names = contenders.map(({ name, version }) => `${name} ${version}`).join(', ')
-  const { cores, node } = machine()
   const judged = judge(contenders, comparisons)
   const shown = judged.filter(({ mark, metric }) => mark !== undefined || OTHERS.includes(metric))
   return [
-    `${names}; ${cores} cores, Node ${node}. CPU, memory and disk cover all server processes.`,
+    heading(contenders),
     `${KEYS.toLocaleString('en')} keys unless a case says otherwise. Values are the median of all rounds.`,
     ...tableOfLoads(contenders, comparisons),
     ...tableOfMarks(contenders, shown),
     ...skipped.map((text) => `skipped: ${text}`),
     ...failed.map((text) => `FAILED: ${text}`),
+  ].join('\n')
+}
+
+/** Formats the result of `--cluster` as one table. */
+export function showClusterResult(contenders: readonly Contender[], result: BenchResult): string {
+  return [
+    heading(contenders),
+    'The nodes are simulated, and their CPU is not counted. Client rate limits are lifted.',
+    ...tableOfMarks(contenders, judge(contenders, result.comparisons)),
+    ...result.failed.map((text) => `FAILED: ${text}`),
   ].join('\n')
 }
 
@@ -38,6 +46,12 @@ export function resultJson(contenders: readonly Contender[], result: BenchResult
   })
   const judged = judge(contenders, comparisons)
   return JSON.stringify({ servers, machine: machine(), cases, judged, skipped, failed })
+}
+
+function heading(contenders: readonly Contender[]): string {
+  const names = contenders.map(({ name, version }) => `${name} ${version}`).join(', ')
+  const { cores, node } = machine()
+  return `${names}; ${cores} cores, Node ${node}. CPU, memory and disk cover all server processes.`
 }
 
 function machine(): { readonly cores: number; readonly cpu: string; readonly node: string } {

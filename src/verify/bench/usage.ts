@@ -13,6 +13,14 @@ export function cpuMs(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + ticks(pid, 11) + ticks(pid, 12), 0) * TICK_MS
 }
 
+/** These processes and all that they have started. */
+export function withDescendants(pids: readonly number[]): readonly number[] {
+  return pids.flatMap((pid) => {
+    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? []
+    return [pid, ...withDescendants(children.map(Number))]
+  })
+}
+
 /** The resources that server processes have used so far. */
 export interface Usage {
   readonly cpuMs: number

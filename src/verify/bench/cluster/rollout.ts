@@ -1,0 +1,90 @@
+import { setTimeout as wait } from 'node:timers/promises'
+import { deferred } from '../../../base/index.ts'
+import { Deployment } from '../../../kube/api/generated/apps.ts'
+import { Node, Pod } from '../../../kube/api/generated/core.ts'
+import type { KubeObject, Resource } from '../../../kube/api/objects/resource.ts'
+import type { KubeWorld } from '../../../kube/client/cache/informers.ts'
+import { runSimulatedNodes } from '../../../kube/node/simulated-nodes.ts'
+import { median, type Figures } from '../figures.ts'
+import { cpuMs, residentMb } from '../usage.ts'
+import type { Stack } from './stack.ts'
+
+const namespace = 'default'
+const TIMEOUT_MS = 600_000
+/** Events are written after the change that they report, and their cost belongs to it. */
+const TAIL_MS = 2000
+const SINGLE_PODS = 100
+
+const spec = {
+  containers: [
+    { name: 'app', image: 'app:1', resources: { requests: { cpu: '10m', memory: '16Mi' } } },
+  ],
+}
+
+/** Runs simulated nodes in this process, whose CPU time counts for neither side. */
+export async function addNodes(world: KubeWorld, count: number): Promise<void> {
+  const names = Array.from({ length: count }, (_, at) => `node-${at + 1}`)
+  void runSimulatedNodes(world, { names })
+  const { cache } = world.informers.of(Node)
+  await until(world, Node, () => cache.list().filter((node) => !node.spec.taints).length === count)
+  await wait(TAIL_MS)
+}
+
+/** Measures a Deployment from its creation until all its pods are available, and deletes it. */
+export async function measureRollout(
+  stack: Stack,
+  world: KubeWorld,
+  replicas: number,
+): Promise<Figures> {
+  const { client, informers } = world
+  const metadata = { namespace, name: 'web' }
+  const labels = { app: 'web' }
+  const template = { metadata: { labels }, spec }
+  const { pids } = stack
+  const cpuBefore = cpuMs(pids)
+  const begin = performance.now()
+  await client.create(Deployment, {
+    metadata,
+    spec: { replicas, selector: { matchLabels: labels }, template },
+  })
+  await until(world, Deployment, (web) => web?.status.availableReplicas === replicas)
+  const available = (performance.now() - begin) / 1000
+  await wait(TAIL_MS)
+  const figures = { available, cpuSeconds: (cpuMs(pids) - cpuBefore) / 1000, rss: residentMb(pids) }
+  await client.delete(Deployment, metadata)
+  await until(world, Pod, () => informers.of(Pod).cache.list().length === 0)
+  await wait(TAIL_MS)
+  return figures
+}
+
+/** Creates pods one at a time, and measures the time until a watch shows each on a node. */
+export async function measureBinding(world: KubeWorld): Promise<Figures> {
+  const times: number[] = []
+  for (let at = 0; at < SINGLE_PODS; at++) {
+    const name = `single-${at}`
+    const isBound = (pod: Pod | undefined): boolean =>
+      pod?.metadata.name === name && !!pod.spec.nodeName
+    const bound = until(world, Pod, isBound).then(() => performance.now())
+    const begin = performance.now()
+    await world.client.create(Pod, { metadata: { namespace, name }, spec })
+    times.push((await bound) - begin)
+    await until(world, Pod, (pod) => isBound(pod) && pod?.status.phase === 'Running')
+  }
+  return { p50: median(times) }
+}
+
+/** Resolves at the first cached object or change for which `holds` is true. */
+async function until<Type extends KubeObject>(
+  { informers, clock }: KubeWorld,
+  resource: Resource<Type>,
+  holds: (now: Type | undefined) => boolean,
+): Promise<void> {
+  const { promise, resolve, reject } = deferred<void>()
+  const late = new Error(`the ${resource.plural} did not reach their state in time`)
+  const timer = clock.after(TIMEOUT_MS, () => reject(late))
+  const unsubscribe = informers.of(resource).subscribe((now) => holds(now) && resolve())
+  await promise.finally(() => {
+    timer.cancel()
+    unsubscribe()
+  })
+}

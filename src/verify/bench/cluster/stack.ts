@@ -1,0 +1,134 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as wait } from 'node:timers/promises'
+import { SILENT_LOG } from '../../../base/index.ts'
+import { ServiceAccount } from '../../../kube/api/generated/core.ts'
+import { ApiClient } from '../../../kube/client/api-client.ts'
+import { withInformers, type KubeWorld } from '../../../kube/client/cache/informers.ts'
+import { httpTransport } from '../../../kube/client/http/http-transport.ts'
+import { KubeClient } from '../../../kube/client/kube-client.ts'
+import { loadKubeconfig } from '../../../kube/client/kubeconfig/index.ts'
+import { maintainAdminKubeconfig } from '../../../kube/control-plane/admin-kubeconfig.ts'
+import { realClock, realRandom } from '../../../member/index.ts'
+import { freePorts } from '../../../member/supervisor/index.ts'
+import { keelson, keelsonCommand, type Contender } from '../contender.ts'
+import { RunningCluster } from '../running-cluster.ts'
+import { ServerProcess } from '../server-process.ts'
+import { withDescendants } from '../usage.ts'
+import { apiServerCommand, controllerCommands, type Place } from './commands.ts'
+
+const READY_MS = 180_000
+const POLL_MS = 200
+
+/** Whose parts a control plane is made of. Upstream's programs are taken from PATH. */
+export interface Parts {
+  /** With a store: kube-apiserver over it. Without: Keelson's API in a member. */
+  readonly upstreamApiOn?: Contender | undefined
+  /** The controller manager and the scheduler. */
+  readonly controllers: 'keelson' | 'upstream'
+}
+
+/** A temporary control plane on loopback, of Keelson's and Kubernetes' parts in any combination. */
+export class Stack {
+  readonly place: Place
+  readonly #processes: ServerProcess[] = []
+  readonly #ending = new AbortController()
+  #store: RunningCluster | undefined
+  readonly #onExit = (): void => {
+    for (const one of this.#processes) one.killNow()
+    rmSync(this.place.dir, { recursive: true, force: true })
+  }
+
+  private constructor(dir: string, port: number) {
+    this.place = { dir, port, keysDir: join(dir, 'keys'), kubeconfig: join(dir, 'kubeconfig') }
+    process.once('exit', this.#onExit)
+  }
+
+  /** Resolves when the controllers are at work. */
+  static async start(parts: Parts): Promise<Stack> {
+    const [port = 0] = await freePorts(1)
+    const stack = new Stack(mkdtempSync(join(tmpdir(), 'keelson-stack-')), port)
+    try {
+      await stack.#start(parts)
+      return stack
+    } catch (error) {
+      await stack.stop()
+      throw error
+    }
+  }
+
+  /** All processes, the store's too. Throws if one has ended. */
+  get pids(): readonly number[] {
+    const own = this.#processes.map(({ pid }) => pid)
+    return withDescendants([...(this.#store?.pids ?? []), ...own])
+  }
+
+  /** A world with an administrator's client and a connection of its own. */
+  async connect(name: string, signal: AbortSignal = this.#ending.signal): Promise<KubeWorld> {
+    const access = await loadKubeconfig({ file: this.place.kubeconfig, env: {} })
+    const client = new KubeClient(
+      new ApiClient({ transport: httpTransport(access), clock: realClock, name }),
+    )
+    return withInformers({
+      client,
+      clock: realClock,
+      random: realRandom(),
+      log: SILENT_LOG,
+      signal,
+    })
+  }
+
+  /** Ends the worlds and the processes, and deletes the data. */
+  async stop(): Promise<void> {
+    this.#ending.abort()
+    await Promise.all(this.#processes.map((one) => one.end('SIGKILL')))
+    await this.#store?.stop()
+    process.off('exit', this.#onExit)
+    this.#onExit()
+  }
+
+  async #start({ upstreamApiOn, controllers }: Parts): Promise<void> {
+    const { keysDir, kubeconfig, port } = this.place
+    const server = `https://127.0.0.1:${port}`
+    const world = { clock: realClock, log: SILENT_LOG, signal: this.#ending.signal }
+    await maintainAdminKubeconfig({ file: kubeconfig, keysDir, server }, world)
+    const flags = [`--listen-object-urls=${server}`, `--object-keys-dir=${keysDir}`]
+    if (controllers === 'upstream') flags.push('--controllers=', '--scheduler=false')
+    this.#store = await RunningCluster.start(upstreamApiOn ?? keelson(...flags), 1)
+    if (upstreamApiOn !== undefined) {
+      this.#launch(await apiServerCommand(this.place, this.#store.members[0]?.endpoint ?? ''))
+    }
+    const { client } = await this.connect('stack')
+    await this.#until('the API serves', () => client.api.call('GET', '/api/v1/namespaces/default'))
+    if (controllers === 'upstream') {
+      for (const command of controllerCommands(this.place)) this.#launch(command)
+    } else if (upstreamApiOn !== undefined) {
+      for (const part of ['controllers', 'scheduler']) {
+        this.#launch(keelsonCommand('object', part, '--kubeconfig', kubeconfig))
+      }
+    }
+    const account = { namespace: 'default', name: 'default' }
+    await this.#until('the controllers work', () => client.get(ServiceAccount, account))
+  }
+
+  #launch(command: readonly string[]): void {
+    const { dir } = this.place
+    const logFile = join(dir, `${this.#processes.length}.log`)
+    const started = new ServerProcess(command, { endpoint: '', dataDir: dir, logFile })
+    this.#processes.push(started)
+    started.launch()
+  }
+
+  async #until(what: string, read: () => Promise<unknown>): Promise<void> {
+    // Reading `pids` throws with the last log line of a process that has ended.
+    for (
+      const end = performance.now() + READY_MS;
+      performance.now() < end && this.pids.length > 0;
+    ) {
+      if ((await read().catch(() => undefined)) !== undefined) return
+      await wait(POLL_MS)
+    }
+    throw new Error(`timed out waiting until ${what}`)
+  }
+}
