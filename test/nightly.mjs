@@ -22,6 +22,7 @@ const PARTS = [
     'test/run.mjs kubectl helm -client client-node object',
     { OBJECT_STORE: 'etcd' },
   ],
+  ['workload scenarios on Kubernetes itself', 'test/run.mjs workloads/all-upstream'],
   ['fuzz, a million inputs each', 'test/run.mjs fuzz', { FUZZ_EACH: '1000000' }],
   [
     'generated requests',

@@ -35,8 +35,12 @@ export const SMOKE = [
   'cli/bundle',
 ]
 
-/** These need a program that takes minutes to build. `npm run nightly` builds and runs them. */
-export const NIGHTLY = ['cluster/kube/sample-apiserver', 'conformance/beside-etcd']
+/** `npm run nightly`: they need a program that takes minutes to build, or check only a test. */
+export const NIGHTLY = [
+  'cluster/kube/sample-apiserver',
+  'conformance/beside-etcd',
+  'cluster/workloads/all-upstream',
+]
 
 /** These load every core or measure the machine, so no other file runs beside them. */
 export const ALONE = [

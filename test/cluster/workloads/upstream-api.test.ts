@@ -1,0 +1,4 @@
+import t from 'tap'
+import { runSuite } from './suite.ts'
+
+runSuite(t, 'upstream', 'keelson')
