@@ -20,7 +20,8 @@ export async function keepLease(
       await renew(world, node)
       isFailing = false
     } catch (error) {
-      if (isFailing || signal.aborted) return
+      // A conflict means that an overlapping renewal has created the Lease.
+      if (isFailing || signal.aborted || hasStatus(error, 409)) return
       isFailing = true
       log.warn('cannot renew the node lease; retrying', { error: errorText(error) })
     }

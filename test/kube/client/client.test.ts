@@ -16,8 +16,9 @@ import {
   loadKubeconfig,
   type KubeconfigOptions,
 } from '../../../src/kube/client/kubeconfig/index.ts'
+import { KubeClient } from '../../../src/kube/client/kube-client.ts'
 import { runFakeNode } from '../../../src/kube/node/fake-node.ts'
-import { realClock } from '../../../src/member/real-world/index.ts'
+import { realClock, realRandom } from '../../../src/member/real-world/index.ts'
 import { freePort } from '../../../src/member/supervisor/index.ts'
 import { temporaryDir, until } from '../../cluster/processes.ts'
 import { httpClient } from './http-client.ts'
@@ -82,12 +83,14 @@ void t.test('fake-node waits for an unavailable server, but not for a 403', asyn
   const warnings: unknown[] = []
   const log = { ...SILENT_LOG, warn: (_: string, fields?: object) => warnings.push(fields) }
   const api = httpClient({ url: `http://127.0.0.1:${port}`, name: 'test' })
-  const world = { api, clock: realClock, log, signal: closing.signal }
+  const base = { clock: realClock, random: realRandom(), log }
+  const world = { ...base, client: new KubeClient(api), signal: closing.signal }
   const running = runFakeNode(world, 'n')
   await until('it has tried', () => warnings.length > 0)
   const paths: string[] = []
   const server = createServer((request, response) => {
-    response.writeHead(paths.push(request.url ?? '') === 1 ? 503 : 200).end('{}')
+    const node = JSON.stringify({ metadata: { name: 'n' } })
+    response.writeHead(paths.push(request.url ?? '') === 1 ? 503 : 200).end(node)
   })
   await listen(t, server, port)
   await until('it watches pods', () => paths.some((path) => path.startsWith('/api/v1/pods?')))
@@ -98,7 +101,9 @@ void t.test('fake-node waits for an unavailable server, but not for a 403', asyn
 
   const forbidden = await plainClient(t, (_, response) => response.writeHead(403).end('{}'))
   const { signal } = new AbortController()
-  await t.rejects(runFakeNode({ ...world, api: forbidden, signal }, 'n'), { message: /HTTP 403/ })
+  await t.rejects(runFakeNode({ ...base, client: new KubeClient(forbidden), signal }, 'n'), {
+    message: /HTTP 403/,
+  })
 })
 
 void t.test('kubeconfigs', async (t) => {

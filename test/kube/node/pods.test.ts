@@ -1,0 +1,386 @@
+import { setImmediate } from 'node:timers/promises'
+import t from 'tap'
+import { seededRandom } from '../../../src/base/index.ts'
+import {
+  Node,
+  Pod,
+  type Container,
+  type ContainerStatus,
+} from '../../../src/kube/api/generated/core.ts'
+import { conditionOf } from '../../../src/kube/api/objects/conditions.ts'
+import { isReady } from '../../../src/kube/api/objects/pods.ts'
+import type { Draft } from '../../../src/kube/api/objects/resource.ts'
+import { isSame } from '../../../src/kube/api/objects/same.ts'
+import { WorkQueue } from '../../../src/kube/client/runner/work-queue.ts'
+import { PodWorker } from '../../../src/kube/node/pod-worker.ts'
+import { rejectionOf } from '../../../src/kube/node/pods/admission.ts'
+import { scriptOf, scriptProblems } from '../../../src/kube/node/runtime/script.ts'
+import { SimulatedRuntime } from '../../../src/kube/node/runtime/simulated-runtime.ts'
+import { ManualClock } from '../../base/manual-clock.ts'
+import { stored } from '../controllers/plan-rig.ts'
+
+type Settings = Readonly<Record<string, string>>
+
+const container = (name: string, more: Draft<Container> = {}) => ({ name, image: 'app:1', ...more })
+const sidecar = (name: string, more: Draft<Container> = {}) => {
+  return container(name, { restartPolicy: 'Always', ...more })
+}
+const probe = { exec: { command: ['true'] }, periodSeconds: 2, failureThreshold: 2 }
+
+function annotationsOf(settings: Settings): Settings {
+  const entries = Object.entries(settings)
+  return Object.fromEntries(entries.map(([key, text]) => [`simulated.keelson.io/${key}`, text]))
+}
+
+function podWith(settings: Settings, spec: Draft<Pod['spec']> = {}): Pod {
+  return stored(Pod, {
+    metadata: { name: 'p', annotations: annotationsOf(settings) },
+    spec: { containers: [container('app')], ...spec },
+    status: { phase: 'Pending' },
+  })
+}
+
+function stateText({ name, state, restartCount }: ContainerStatus): string {
+  const text = state.waiting?.reason ?? (state.running ? 'up' : `exit${state.terminated?.exitCode}`)
+  return `${name}=${text}${restartCount > 0 ? `#${restartCount}` : ''}`
+}
+
+/** One pod on the simulated runtime and virtual time. Each status that it reports is a line. */
+class Bench {
+  readonly lines: string[] = []
+  readonly events: string[] = []
+  readonly #clock = new ManualClock()
+  readonly #queue: WorkQueue
+  #runtime = new SimulatedRuntime(this.#clock, 'n')
+  #worker: PodWorker
+
+  constructor(pod: Pod) {
+    const world = {
+      clock: this.#clock,
+      random: seededRandom(1),
+      signal: new AbortController().signal,
+    }
+    this.#queue = new WorkQueue(
+      async () => ({ hasFailed: false, againInMs: await this.#sync() }),
+      world,
+    )
+    this.#queue.run(world.signal)
+    this.#worker = this.#startAgent(pod)
+  }
+
+  get pod(): Pod {
+    return this.#worker.pod
+  }
+
+  async pass(seconds: number): Promise<this> {
+    await this.#clock.advanceAtRest(seconds * 1000)
+    await setImmediate()
+    return this
+  }
+
+  change({ metadata, spec, status }: Draft<Pod>): this {
+    const { pod } = this
+    this.#worker.pod = {
+      ...pod,
+      metadata: { ...pod.metadata, ...metadata },
+      spec: { ...pod.spec, ...spec },
+      status: { ...pod.status, ...status },
+    } as Pod
+    this.#queue.add('p')
+    return this
+  }
+
+  delete(deletionGracePeriodSeconds: number): this {
+    const deletionTimestamp = '2026-01-01T00:00:00Z'
+    return this.change({ metadata: { deletionTimestamp, deletionGracePeriodSeconds } })
+  }
+
+  restart(what: 'agent' | 'runtime'): this {
+    if (what === 'runtime') this.#runtime = new SimulatedRuntime(this.#clock, 'n')
+    this.#worker = this.#startAgent(this.pod)
+    return this
+  }
+
+  #startAgent(pod: Pod): PodWorker {
+    const { signal } = new AbortController()
+    const wake = (): void => this.#queue.add('p')
+    this.#runtime.watch(wake, signal)
+    wake()
+    return new PodWorker(pod, {
+      runtime: this.#runtime,
+      clock: this.#clock,
+      signal,
+      wake,
+      network: () => ({ podCidr: '10.244.1.0/24', takenIps: new Set() }),
+      report: (_, { reason, message }) => void this.events.push(`${reason}: ${message}`),
+    })
+  }
+
+  async #sync(): Promise<number> {
+    const delayMs = await this.#worker.sync()
+    const status = this.#worker.planned?.status
+    if (status === undefined || isSame(status, this.pod.status)) return delayMs
+    this.change({ status })
+    const { phase, initContainerStatuses = [], containerStatuses = [] } = status
+    const states = [...initContainerStatuses, ...containerStatuses].map(stateText).join(' ')
+    this.lines.push(`${this.#clock.now() / 1000} ${phase}${isReady(this.pod) ? '+' : ''} ${states}`)
+    return delayMs
+  }
+}
+
+/** A line is the second, the phase with `+` if ready, and each container with its restart count. */
+const TIMELINES: [string, Pod, number, string[]][] = [
+  ['a server', podWith({}), 999, ['0 Running+ app=up']],
+  ['a task', podWith({}, { restartPolicy: 'Never' }), 999, ['0 Succeeded app=exit0']],
+  [
+    'a slow start',
+    podWith({ 'start-delay': '3s' }),
+    9,
+    ['0.1 Pending app=ContainerCreating', '3 Running+ app=up'],
+  ],
+  [
+    'a failing task',
+    podWith({ 'exit-code': '3', 'run-for': '5s' }, { restartPolicy: 'Never' }),
+    99,
+    ['0 Running+ app=up', '5 Failed app=exit3'],
+  ],
+  [
+    'a crash loop',
+    podWith({ 'exit-code': '1' }),
+    620,
+    [0, 10, 30, 70, 150, 310, 610].map((at, n) => `${at} Running app=CrashLoopBackOff#${n + 1}`),
+  ],
+  [
+    'a long run resets the back-off',
+    podWith({ 'run-for': '10m' }),
+    1300,
+    ['0 Running+ app=up', '600 Running+ app=up#1', '1200 Running+ app=up#2'],
+  ],
+  [
+    'OnFailure ends with the first success',
+    podWith({ 'exit-code': '1,1,0' }, { restartPolicy: 'OnFailure' }),
+    99,
+    ['0 Running app=CrashLoopBackOff#1', '10 Succeeded app=exit0#2'],
+  ],
+  [
+    'a restart rule overrides Never',
+    podWith(
+      { 'exit-code': '42,1' },
+      {
+        restartPolicy: 'Never',
+        containers: [
+          container('app', {
+            restartPolicy: 'Never',
+            restartPolicyRules: [
+              { action: 'Restart', exitCodes: { operator: 'In', values: [42] } },
+            ],
+          }),
+        ],
+      },
+    ),
+    99,
+    ['0 Failed app=exit1#1'],
+  ],
+  [
+    'init containers run in order',
+    podWith(
+      { 'run-for.a': '2s', 'run-for.b': '3s' },
+      { initContainers: [container('a'), container('b')] },
+    ),
+    99,
+    [
+      '0 Pending a=up b=PodInitializing app=PodInitializing',
+      '2 Pending a=exit0 b=up app=PodInitializing',
+      '5 Running+ a=exit0 b=exit0 app=up',
+    ],
+  ],
+  [
+    'a failed init container fails the pod',
+    podWith({ 'exit-code.a': '1' }, { restartPolicy: 'Never', initContainers: [container('a')] }),
+    99,
+    ['0 Failed a=exit1 app=PodInitializing'],
+  ],
+  [
+    'a sidecar starts before a task and stops after it',
+    podWith(
+      { 'run-for.app': '5s', 'stop-delay.s': '1s' },
+      {
+        restartPolicy: 'Never',
+        initContainers: [sidecar('s', { startupProbe: { ...probe, initialDelaySeconds: 3 } })],
+      },
+    ),
+    99,
+    [
+      '0 Pending s=up app=PodInitializing',
+      '3 Running+ s=up app=up',
+      '8.1 Running s=up app=exit0',
+      '9 Succeeded s=exit0 app=exit0',
+    ],
+  ],
+  [
+    'a pull backs off',
+    podWith({ pull: 'fail' }),
+    15,
+    [
+      '0 Pending app=ErrImagePull',
+      '2 Pending app=ImagePullBackOff',
+      '10 Pending app=ErrImagePull',
+      '12 Pending app=ImagePullBackOff',
+    ],
+  ],
+  [
+    'a failed liveness probe restarts',
+    podWith({ live: 'false' }, { containers: [container('app', { livenessProbe: probe })] }),
+    5,
+    ['0 Running+ app=up', '2 Running+ app=up#1', '4 Running app=CrashLoopBackOff#1'],
+  ],
+  [
+    'the deadline fails a pod',
+    podWith({}, { activeDeadlineSeconds: 7 }),
+    99,
+    ['0 Running+ app=up', '7 Failed app=exit0'],
+  ],
+]
+
+void t.test('a pod goes through the states that a kubelet reports', async (t) => {
+  for (const [title, pod, seconds, lines] of TIMELINES) {
+    t.same((await new Bench(pod).pass(seconds)).lines, lines, title)
+  }
+})
+
+void t.test('a crash loop shows the last state, and an Event for each back-off', async (t) => {
+  const { pod, events } = await new Bench(podWith({ 'exit-code': '1,2,3' })).pass(15)
+  t.match(pod.status.containerStatuses, [
+    {
+      state: {
+        waiting: { message: /^back-off 20s restarting failed container=app pod=p_default/ },
+      },
+      lastState: { terminated: { exitCode: 3, reason: 'Error' } },
+    },
+  ])
+  t.equal(events.filter((event) => event.startsWith('BackOff')).length, 2)
+})
+
+void t.test(
+  'deletion stops sidecars last and in reverse, and keeps DisruptionTarget',
+  async (t) => {
+    const pod = podWith({ 'stop-delay': '3s' }, { initContainers: [sidecar('a'), sidecar('b')] })
+    const bench = await new Bench(pod).pass(1)
+    const mark = { type: 'DisruptionTarget', status: 'True' }
+    bench.change({ status: { conditions: [...(bench.pod.status.conditions ?? []), mark] } })
+    await bench.delete(30).pass(99)
+    t.same(bench.lines.slice(1), [
+      '4.1 Running a=up b=up app=exit0',
+      '7.1 Running a=up b=exit0 app=exit0',
+      '10 Succeeded a=exit0 b=exit0 app=exit0',
+    ])
+    t.same(conditionOf(bench.pod.status.conditions, 'DisruptionTarget'), mark)
+  },
+)
+
+void t.test('a container is killed when the grace period ends, also a shortened one', async (t) => {
+  const bench = await new Bench(podWith({ 'stop-delay': '1h' })).pass(1)
+  await bench.delete(300).pass(4)
+  await bench.delete(10).pass(99)
+  t.same(bench.lines, ['0 Running+ app=up', '11 Failed app=exit137'])
+  const starting = await new Bench(podWith({ 'start-delay': '1h' })).pass(1)
+  t.equal((await starting.delete(30).pass(1)).lines.at(-1), '1 Failed app=exit137')
+})
+
+void t.test('readiness follows the annotation, the probe and the gates', async (t) => {
+  const metadata = { annotations: annotationsOf({ ready: 'false' }) }
+  const plain = await new Bench(podWith({})).pass(1)
+  t.equal((await plain.change({ metadata }).pass(9)).lines.at(-1), '1 Running app=up')
+  const containers = [container('app', { readinessProbe: probe })]
+  const probed = await new Bench(podWith({}, { containers })).pass(1)
+  await probed.change({ metadata }).pass(4)
+  await probed.change({ metadata: { annotations: {} } }).pass(9)
+  t.same(probed.lines, ['0 Running+ app=up', '4 Running app=up', '6 Running+ app=up'])
+  t.match(probed.events.at(-1), /^Unhealthy: Readiness probe failed/)
+
+  const gated = await new Bench(podWith({}, { readinessGates: [{ conditionType: 'g' }] })).pass(1)
+  const { conditions = [] } = gated.pod.status
+  t.equal(conditionOf(conditions, 'Ready')?.reason, 'ReadinessGatesNotReady')
+  gated.change({ status: { conditions: [...conditions, { type: 'g', status: 'True' }] } })
+  t.ok(isReady((await gated.pass(1)).pod))
+})
+
+void t.test('a changed image restarts the container at once', async (t) => {
+  const bench = await new Bench(podWith({})).pass(1)
+  const containers = [container('app', { image: 'app:2' })]
+  const { pod, lines } = await bench
+    .change({ metadata: { generation: 2 }, spec: { containers } })
+    .pass(9)
+  t.same(lines, ['0 Running+ app=up', '1 Running+ app=up#1'])
+  t.match(pod.status, { observedGeneration: 2, containerStatuses: [{ image: 'app:2' }] })
+})
+
+void t.test(
+  'a new agent changes nothing; on a new runtime the restart policy decides',
+  async (t) => {
+    const initContainers = [container('a')]
+    const containers = [container('app', { readinessProbe: probe, startupProbe: probe })]
+    const after = async (
+      what: 'agent' | 'runtime',
+      restartPolicy: Pod['spec']['restartPolicy'],
+    ) => {
+      const pod = podWith({ 'run-for.app': '1h' }, { restartPolicy, initContainers, containers })
+      const bench = await new Bench(pod).pass(5)
+      return (await bench.restart(what).pass(30)).lines.slice(1)
+    }
+    t.same(await after('agent', 'Always'), [])
+    t.same(await after('runtime', 'Always'), ['5 Running+ a=exit0#1 app=up#1'])
+    t.same(await after('runtime', 'OnFailure'), ['5 Running+ a=exit0 app=up#1'])
+    t.same(await after('runtime', 'Never'), ['5 Failed a=exit0 app=exit137'])
+    const looping = await new Bench(podWith({ 'exit-code': '1' })).pass(15)
+    t.equal(
+      (await looping.restart('agent').pass(20)).lines.at(-1),
+      '30 Running app=CrashLoopBackOff#3',
+    )
+  },
+)
+
+void t.test('exit codes can be per Job index, and a bad annotation is named', async (t) => {
+  const codesAt = (index: string): readonly number[] => {
+    const pod = podWith({ 'exit-code': '1=42, 0' })
+    const annotations = {
+      ...pod.metadata.annotations,
+      'batch.kubernetes.io/job-completion-index': index,
+    }
+    const indexed = { ...pod, metadata: { ...pod.metadata, annotations } }
+    return pod.spec.containers.flatMap((one) => scriptOf(indexed, one).exitCodes)
+  }
+  t.same([codesAt('0'), codesAt('1')], [[0], [42, 0]])
+  const bad = { 'run-for': '5', 'exit-code': '256', ready: 'no', 'live.db': 'false', redy: 'true' }
+  for (const [key, text] of Object.entries(bad)) {
+    t.match(scriptProblems(podWith({ [key]: text })), [`simulated.keelson.io/${key} is ignored`])
+  }
+  const { events, lines } = await new Bench(podWith({ 'run-for': 'soon' })).pass(9)
+  t.equal(events.filter((event) => event.startsWith('InvalidAnnotation')).length, 1)
+  t.same(lines, ['0 Running+ app=up'])
+})
+
+void t.test('a node rejects a pod that does not fit', async (t) => {
+  const node = stored(Node, {
+    metadata: { name: 'n' },
+    spec: { taints: [{ key: 'k', effect: 'NoExecute' }] },
+    status: { allocatable: { cpu: '1', pods: '9' } },
+  })
+  const tolerations = [{ operator: 'Exists' as const }]
+  const running = (more: Draft<Container>): Pod => {
+    return podWith({}, { tolerations, containers: [container('app', more)] })
+  }
+  const heavy = running({ resources: { requests: { cpu: '600m' } } })
+  const listening = running({ ports: [{ containerPort: 80, hostPort: 80 }] })
+  t.same(rejectionOf(heavy, node, [heavy]), {
+    reason: 'OutOfcpu',
+    message: "Node didn't have enough resource: cpu, requested: 600, used: 600, capacity: 1000",
+  })
+  const picky = podWith({}, { tolerations, nodeSelector: { disk: 'ssd' } })
+  t.same(
+    [heavy, listening, picky, podWith({})].map(
+      (pod) => rejectionOf(pod, node, [listening])?.reason,
+    ),
+    [undefined, 'NodePorts', 'NodeAffinity', 'TaintToleration'],
+  )
+})
