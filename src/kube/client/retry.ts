@@ -1,6 +1,6 @@
 import { sleep } from '../../base/index.ts'
 import { ApiRefusal } from './api-client.ts'
-import type { QueueWorld } from './work-queue.ts'
+import type { ClientWorld } from './world.ts'
 
 const RETRY_FIRST_MS = 250
 const RETRY_MAX_MS = 5000
@@ -23,7 +23,7 @@ const NETWORK_CODES = new Set([
  * certificate. `attempt` must be idempotent.
  */
 export async function retryWhileUnavailable(
-  { clock, log, signal }: QueueWorld,
+  { clock, log, signal }: Pick<ClientWorld, 'clock' | 'log' | 'signal'>,
   attempt: () => Promise<void>,
 ): Promise<void> {
   for (let waitMs = RETRY_FIRST_MS; !signal.aborted; waitMs = Math.min(waitMs * 2, RETRY_MAX_MS)) {
