@@ -26,8 +26,28 @@ export function withFields(
   object: JsonObject,
   changes: Readonly<Record<string, JsonValue | undefined>>,
 ): JsonObject {
-  const kept = Object.entries({ ...object, ...changes }).filter(([, value]) => value !== undefined)
-  return Object.fromEntries(kept) as JsonObject
+  const copy: { [name: string]: JsonValue } = {}
+  for (const name of Object.keys(object)) {
+    const value = Object.hasOwn(changes, name) ? changes[name] : object[name]
+    if (value !== undefined) setField(copy, name, value)
+  }
+  for (const name of Object.keys(changes)) {
+    const value = changes[name]
+    if (value !== undefined && !Object.hasOwn(object, name)) setField(copy, name, value)
+  }
+  return copy
+}
+
+/** An assignment to `__proto__` would change the prototype instead. */
+function setField(object: { [name: string]: JsonValue }, name: string, value: JsonValue): void {
+  if (name !== '__proto__') object[name] = value
+  else
+    Object.defineProperty(object, name, {
+      value,
+      enumerable: true,
+      writable: true,
+      configurable: true,
+    })
 }
 
 /** Looks up an own property. Use it for client-supplied keys, which may be `constructor`. */

@@ -26,10 +26,16 @@ function whole(bits: 32 | 64): JsonForm {
   }
 }
 
+/** A `Time` that is certainly valid and canonical: whole seconds in UTC, on a day that exists. */
+const PLAIN_TIME =
+  /^\d{4}-(?!02-(29|30))(0[1-9]|1[0-2])-(0[1-9]|[12]\d|30)T([01]\d|2[0-3]):[0-5]\d:[0-5]\dZ$/
+
 function moment(digits: 0 | 6, goType: string): JsonForm {
   return {
     read: (value) => {
-      const at = typeof value === 'string' ? parseTime(value) : undefined
+      if (typeof value !== 'string') return undefined
+      if (digits === 0 && PLAIN_TIME.test(value)) return value
+      const at = parseTime(value)
       return at === undefined ? undefined : formatTime(at, digits)
     },
     zero: null,

@@ -92,12 +92,13 @@ function readField(words: readonly string[], home: string): FieldSchema {
   const enumName = valueOf(flags, 'enum')
   const filled = valueOf(flags, 'default')
   const mergeKey = valueOf(flags, 'merge')
+  let resolved: TypeSchema | undefined
   return {
     name,
     number: Number(number),
     shape,
     scalar: isObject ? undefined : (type as Scalar),
-    object: isObject ? () => typeSchema(absolute(type, home)) : undefined,
+    object: isObject ? () => (resolved ??= typeSchema(absolute(type, home))) : undefined,
     isPointer: flags.includes('ptr'),
     keepsNull: false,
     isKept: flags.includes('keep') || (isStruct && !flags.includes('omitZero')),

@@ -56,19 +56,27 @@ export class ObjectScript {
     return canonicalObject(schema(), { kind, apiVersion, ...object })
   }
 
+  #named(object: JsonObject): JsonObject {
+    const named = { ...object, metadata: { name: 'x', ...metadataOf(object) } }
+    return canonicalObject(this.#of.schema(), named)
+  }
+
   #act(command: string, object: JsonObject, who: string): readonly string[] {
     const type = this.#of.schema()
     switch (command) {
       case 'new': {
-        const draft = draftForCreate(this.#of, named(object), { uid: 'u', time: TIME })
+        const draft = draftForCreate(this.#of, this.#named(object), { uid: 'u', time: TIME })
         this.#live = finishCreate(this.#of, draft, draft, OWNER)
         return this.#problems(this.#live, undefined)
       }
       case 'change':
-        return this.#problems(prepareForUpdate(this.#of, this.#live, named(object), ''), this.#live)
+        return this.#problems(
+          prepareForUpdate(this.#of, this.#live, this.#named(object), ''),
+          this.#live,
+        )
       case 'status': {
         const before = this.#live
-        const next = prepareForUpdate(this.#of, before, named({ status: object }), 'status')
+        const next = prepareForUpdate(this.#of, before, this.#named({ status: object }), 'status')
         const problems = this.#problems(next, before)
         if (problems.length === 0) this.#live = next
         return problems
@@ -122,8 +130,4 @@ export class ObjectScript {
   #problems(object: JsonObject, live: JsonObject | undefined): readonly string[] {
     return validate(this.#of, object, live).map(({ field, message }) => `${field}: ${message}`)
   }
-}
-
-function named(object: JsonObject): JsonObject {
-  return { ...object, metadata: { name: 'x', ...metadataOf(object) } }
 }

@@ -2,6 +2,7 @@ import t from 'tap'
 import { OWNER, type User } from '../../../src/kube/apiserver/authn/user.ts'
 import { draftForCreate, finishCreate } from '../../../src/kube/apiserver/registry/prepare.ts'
 import { validate } from '../../../src/kube/apiserver/validation/validate.ts'
+import { canonicalObject } from '../../../src/kube/api/canonical.ts'
 import { partOf } from '../../../src/kube/api/json.ts'
 import { builtInKinds } from '../../../src/kube/api/kinds.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
@@ -13,7 +14,8 @@ function born(name: string, given: JsonObject, user: User = OWNER) {
   const kind = builtInKinds().find((one) => one.kind === name)
   if (kind === undefined) throw new Error(`no kind is called ${name}`)
   const info = { uid: '12345678', time: '2026-01-02T03:04:05Z' }
-  const draft = draftForCreate(kind, { metadata: { name: 'a' }, ...given }, info)
+  const canonical = canonicalObject(kind.schema(), { metadata: { name: 'a' }, ...given })
+  const draft = draftForCreate(kind, canonical, info)
   const object = finishCreate(kind, draft, draft, user)
   const wrong = validate(kind, object, undefined).map(({ field }) => field)
   return { spec: partOf(object, 'spec'), wrong }

@@ -49,7 +49,7 @@ export interface CreateInfo {
   readonly time: string
 }
 
-/** The client's part of a new object: defaulted, with the fields that clients cannot set reset. */
+/** Defaults a new object, which must be canonical, and resets what clients cannot set. */
 export function draftForCreate(
   kind: Kind,
   object: JsonObject,
@@ -78,13 +78,15 @@ export function finishCreate(
 ): JsonObject {
   const admitted = mutated === draft ? draft : withServerMetadata(mutated, draft)
   const finished = onCreate[nameOf(kind)]?.(admitted, user) ?? admitted
-  return finished === draft ? draft : complete(kind, finished, draft)
+  return finished === draft
+    ? draft
+    : complete(kind, canonicalObject(kind.schema(), finished, { known: draft }), draft)
 }
 
 /**
- * Prepares an update for storage. A write to the main resource keeps the status, and a write to
- * `status` keeps the spec. Top-level fields that stay equal are shared with `live`, which lets the
- * later stages skip them.
+ * Prepares an update for storage; `next` must be canonical. A write to the main resource keeps the
+ * status, and a write to `status` keeps the spec. Top-level fields that stay equal are shared with
+ * `live`, which lets the later stages skip them.
  */
 export function prepareForUpdate(
   kind: Kind,
@@ -167,14 +169,18 @@ function raisesGeneration(kind: Kind, live: JsonObject, next: JsonObject): boole
   return !isSameJson(metadataOf(live)['annotations'], metadataOf(next)['annotations'])
 }
 
-/** Defaults and canonicalizes an object, except for the parts that it shares with `base`. */
+/**
+ * Defaults an object, except for the parts that it shares with `base`. The object is canonical but
+ * for the order of its own fields and those of its metadata, and the result is canonical.
+ */
 function complete(kind: Kind, object: JsonObject, base?: JsonObject): JsonObject {
   const type = kind.schema()
   // The schema of a stored custom resource may have changed since it was written.
-  const known = isCustom(kind) ? undefined : base
-  const whole = onWrite[nameOf(kind)]?.(object) ?? object
-  const canonical = canonicalObject(type, whole, { known })
-  return canonicalObject(type, withDefaults(type, canonical, known), { known: canonical })
+  const isTrusted = !isCustom(kind)
+  const known = isTrusted ? { ...object, metadata: { ...metadataOf(object) } } : undefined
+  const canonical = canonicalObject(type, onWrite[nameOf(kind)]?.(object) ?? object, { known })
+  const defaulted = withDefaults(type, canonical, isTrusted ? base : undefined)
+  return canonicalObject(type, defaulted, { known: canonical })
 }
 
 function nameOf({ apiVersion, kind }: Kind): string {

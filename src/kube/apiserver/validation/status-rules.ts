@@ -1,7 +1,6 @@
 import { isIP } from 'node:net'
-import { isDeepStrictEqual } from 'node:util'
 import type { JsonObject } from '../../../proto/index.ts'
-import { objectsOf, partOf, textIn } from '../../api/json.ts'
+import { isSameJson, objectsOf, partOf, textIn } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { addressProblem, familyProblems } from './kinds/addresses.ts'
 import { csrStatusProblems } from './kinds/certificates.ts'
@@ -41,7 +40,7 @@ export function statusProblems(
   const rules = RULES[`${group}/${kind}`]
   const status = partOf(object, 'status')
   const before = partOf(live, 'status')
-  if (rules === undefined || isDeepStrictEqual(status, before)) return []
+  if (rules === undefined || isSameJson(status, before)) return []
   return rules.flatMap((rule) => rule(status, before, object))
 }
 

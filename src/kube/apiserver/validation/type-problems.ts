@@ -10,6 +10,24 @@ import { withEffectiveTemplate } from './kinds/workloads.ts'
 /** Top-level fields that are validated separately. */
 const VALIDATED_SEPARATELY = new Set(['metadata', 'status'])
 
+/** The rules of one field. */
+interface FieldCheck {
+  readonly field: FieldSchema
+  readonly isNeeded: boolean
+  /** Why a field that its schema does not require is needed. For such a field 0 counts as unset. */
+  readonly why: string | undefined
+  readonly rule: (typeof fieldRules)[string] | undefined
+  readonly known: readonly string[] | undefined
+}
+
+/** The rules of one type, without the fields that have none. */
+interface TypeCheck {
+  readonly name: string
+  readonly fields: readonly FieldCheck[]
+}
+
+const checks = new WeakMap<TypeSchema, TypeCheck>()
+
 /**
  * Validates an object at the path `at`, recursively. Rules belong to types, so a PodSpec is checked
  * the same way wherever it is embedded. Fields that it shares with `accepted` are skipped.
@@ -20,45 +38,67 @@ export function typeProblems(
   at = '',
   accepted?: JsonObject,
 ): readonly Problem[] {
-  const name = rulesOf(type)
+  const { name, fields } = checkOf(type)
   const object = name === 'apps.StatefulSetSpec' ? withEffectiveTemplate(given) : given
   const found: Problem[] = []
-  for (const field of type.byName.values()) {
-    if (type.isKind && VALIDATED_SEPARATELY.has(field.name)) continue
-    const value = object[field.name]
-    if (value !== undefined && value === accepted?.[field.name]) continue
-    const place = at === '' ? field.name : `${at}.${field.name}`
-    found.push(...fieldProblems(`${name}.${field.name}`, field, value, place))
+  for (const check of fields) {
+    const value = object[check.field.name]
+    if (value === undefined ? !check.isNeeded : value === accepted?.[check.field.name]) continue
+    const place = at === '' ? check.field.name : `${at}.${check.field.name}`
+    for (const problem of fieldProblems(check, value, place)) found.push(problem)
   }
-  return [...found, ...(typeRules[name]?.(object, at) ?? [])]
+  const own = typeRules[name]?.(object, at)
+  return own === undefined ? found : found.concat(own)
 }
 
 /** The key of a type's rules, which all versions share: `core.Pod` for `core.v1.Pod`. */
-export function rulesOf({ name }: TypeSchema): string {
-  return name.replace(/\.v[^.]+\./, '.')
+export function rulesOf(type: TypeSchema): string {
+  return checkOf(type).name
+}
+
+function checkOf(type: TypeSchema): TypeCheck {
+  const made = checks.get(type)
+  if (made !== undefined) return made
+  const name = type.name.replace(/\.v[^.]+\./, '.')
+  const fields = [...type.byName.values()]
+    .filter((field) => !type.isKind || !VALIDATED_SEPARATELY.has(field.name))
+    .map((field): FieldCheck => {
+      const key = `${name}.${field.name}`
+      const why = alsoRequired[key]
+      const isNeeded = why !== undefined || (field.isRequired && !mayBeEmpty.has(key))
+      const known = field.enumName === undefined ? undefined : enumValues(field.enumName)
+      return { field, isNeeded, why, rule: fieldRules[key], known }
+    })
+    .filter(({ field, isNeeded, rule, known }) => isNeeded || (rule ?? known ?? field.object))
+  const check = { name, fields }
+  checks.set(type, check)
+  return check
 }
 
 function fieldProblems(
-  name: string,
-  field: FieldSchema,
+  check: FieldCheck,
   value: JsonValue | undefined,
   at: string,
 ): readonly Problem[] {
-  const why = alsoRequired[name]
+  const { field, isNeeded, why } = check
   if (isMissing(value) || (value === 0 && why !== undefined)) {
-    const isNeeded = why !== undefined || (field.isRequired && !mayBeEmpty.has(name))
     return isNeeded ? [required(at, why)] : []
   }
-  const rule = fieldRules[name]
-  const known = field.enumName === undefined ? undefined : enumValues(field.enumName)
-  return valuesOf(field, value, at).flatMap(([place, one]) => {
-    const wrong = rule?.(one)
-    if (wrong !== undefined) return [invalidValue(place, one, wrong)]
-    if (known?.includes(textOf(one)) === false) return [unsupported(place, textOf(one), known)]
-    return field.object !== undefined && isObject(one)
-      ? typeProblems(field.object(), one, place)
-      : []
-  })
+  if (field.shape === 'single') return valueProblems(check, value ?? null, at)
+  return valuesOf(field, value, at).flatMap(([place, one]) => valueProblems(check, one, place))
+}
+
+function valueProblems(
+  { field, rule, known }: FieldCheck,
+  value: JsonValue,
+  at: string,
+): readonly Problem[] {
+  const wrong = rule?.(value)
+  if (wrong !== undefined) return [invalidValue(at, value, wrong)]
+  if (known?.includes(textOf(value)) === false) return [unsupported(at, textOf(value), known)]
+  return field.object !== undefined && isObject(value)
+    ? typeProblems(field.object(), value, at)
+    : []
 }
 
 function isMissing(value: JsonValue | undefined): boolean {

@@ -1,4 +1,4 @@
-import type { JsonObject } from '../../../proto/index.ts'
+import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { objectsOf, textIn } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { typeSchema } from '../../api/types.ts'
@@ -29,7 +29,7 @@ export function validate(
   // A Binding sets only the node name, and was validated itself.
   const isSpecValid = subresource === 'binding' || (isSpecKept && subresource === 'status')
   const problems = [
-    ...metadataProblems(kind, object),
+    ...metadataProblems(kind, object, live),
     ...(isSpecValid ? [] : typeProblems(kind.schema(), object, '', live)),
     ...statusProblems(kind, object, live),
   ]
@@ -89,22 +89,30 @@ function ownershipProblems(object: JsonObject): readonly Problem[] {
   return found
 }
 
-function metadataProblems(kind: Kind, object: JsonObject): readonly Problem[] {
+/** Skips the parts that `live` shares. */
+function metadataProblems(
+  kind: Kind,
+  object: JsonObject,
+  live: JsonObject = {},
+): readonly Problem[] {
   const metadata = metadataOf(object)
+  const before = metadataOf(live)
+  const changed = (field: string): JsonValue | undefined =>
+    metadata[field] === before[field] ? undefined : metadata[field]
   const name = textIn(metadata, 'name')
   if (name === '') return [required('metadata.name', 'name or generateName is required')]
-  const why = nameProblem(kind, name)
+  const why = changed('name') === undefined ? undefined : nameProblem(kind, name)
   const owner = typeSchema('meta.v1.OwnerReference')
   return [
     ...(why === undefined ? [] : [invalidValue('metadata.name', name, why)]),
-    ...labelProblems('metadata.labels', metadata['labels']),
-    ...annotationProblems('metadata.annotations', metadata['annotations']),
+    ...labelProblems('metadata.labels', changed('labels')),
+    ...annotationProblems('metadata.annotations', changed('annotations')),
     ...finalizersOf(object).flatMap((one) =>
       invalidIf('metadata.finalizers', one, labelKeyProblem(one)),
     ),
     ...(isExtension(kind) ? [] : finalizerProblems(object)),
     ...ownershipProblems(object),
-    ...objectsOf(metadata['ownerReferences']).flatMap((reference, at) => {
+    ...objectsOf(changed('ownerReferences')).flatMap((reference, at) => {
       return typeProblems(owner, reference, `metadata.ownerReferences[${at}]`)
     }),
   ]

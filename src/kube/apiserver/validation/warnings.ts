@@ -48,16 +48,20 @@ function nameWarnings({ kind }: Kind, object: JsonObject): readonly string[] {
   return [`metadata.name: ${what}; a DNS label is recommended: [${why}]`]
 }
 
-function nestedWarnings(type: TypeSchema, object: JsonObject, at = ''): readonly string[] {
-  const own = typeWarnings[rulesOf(type)]?.(object, at) ?? []
-  const parts = [...type.byName.values()].flatMap((field) => {
-    const value = object[field.name]
-    const { object: partType } = field
-    if (value === undefined || partType === undefined) return []
-    const place = at === '' ? field.name : `${at}.${field.name}`
-    return valuesOf(field, value, place).flatMap(([where, one]) => {
-      return isObject(one) ? nestedWarnings(partType(), one, where) : []
-    })
-  })
-  return [...own, ...parts]
+/** Adds the warnings of an object and of its parts to `found`. */
+function nestedWarnings(
+  type: TypeSchema,
+  object: JsonObject,
+  at = '',
+  found: string[] = [],
+): readonly string[] {
+  for (const warning of typeWarnings[rulesOf(type)]?.(object, at) ?? []) found.push(warning)
+  for (const name of Object.keys(object)) {
+    const field = type.byName.get(name)
+    if (field?.object === undefined) continue
+    for (const [place, part] of valuesOf(field, object[name], at === '' ? name : `${at}.${name}`)) {
+      if (isObject(part)) nestedWarnings(field.object(), part, place, found)
+    }
+  }
+  return found
 }

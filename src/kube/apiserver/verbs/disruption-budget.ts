@@ -4,7 +4,7 @@ import { metadataOf, nameOf } from '../../api/metadata.ts'
 import { objectsOf, partOf, textIn, textOf } from '../../api/json.ts'
 import { ApiError } from '../api-error.ts'
 import { isTrue } from '../tables/cells.ts'
-import { modification } from '../write/changes.ts'
+import { adjustment } from '../write/changes.ts'
 import { serverTarget } from '../write/server-target.ts'
 import type { WriteContext } from '../write/target.ts'
 import { write } from '../write/write.ts'
@@ -36,7 +36,7 @@ export async function spendBudget(
   }
   if (isSpare(pod, found.budget)) return false
   const target = serverTarget(found.path, found.budget, 'status', context.clock, isDryRun)
-  const spend = modification(target, (budget) => spent(budget, nameOf(pod), target.writer.time))
+  const spend = adjustment(target, (budget) => spent(budget, nameOf(pod), target.writer.time))
   await write({ ...context, ...context.main }, target, spend)
   return true
 }

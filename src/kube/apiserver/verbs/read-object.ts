@@ -1,6 +1,6 @@
 import { errorText } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
-import { canonicalObject } from '../../api/canonical.ts'
+import { canonicalObject, type CanonicalOptions } from '../../api/canonical.ts'
 import { MalformedObjectError } from '../../api/errors.ts'
 import { parseJson } from '../../api/nesting.ts'
 import { decodeObject, openEnvelope } from '../../api/protobuf/protobuf.ts'
@@ -51,7 +51,7 @@ export function checkFields(
   value: JsonObject,
   expected: Expected,
   validation: FieldValidation,
-  { isPart = false, doubles = [] }: { isPart?: boolean; doubles?: readonly string[] } = {},
+  { doubles = [], ...options }: CanonicalOptions & { readonly doubles?: readonly string[] } = {},
 ): ReadObject {
   const { apiVersion, kind, schema } = expected
   const problems = doubles.map((path) => `duplicate field "${path}"`)
@@ -60,7 +60,7 @@ export function checkFields(
       ? undefined
       : (path: string): unknown => problems.push(`unknown field "${path}"`)
   try {
-    const object = canonicalObject(schema, { ...value, apiVersion, kind }, { unknown, isPart })
+    const object = canonicalObject(schema, { ...value, apiVersion, kind }, { ...options, unknown })
     if (validation !== 'Strict' || problems.length === 0) return { object, warnings: problems }
   } catch (error) {
     throw unreadable(expected, error)

@@ -5,7 +5,7 @@ import { warningsOf } from '../validation/warnings.ts'
 import { convertObject } from '../../api/convert.ts'
 import { partOf } from '../../api/json.ts'
 import { precisionWarnings } from '../../api/rounded-numbers.ts'
-import { objectAnswer, type Answer } from '../http/response.ts'
+import { MEDIA_TYPES } from '../http/negotiate.ts'
 import { ApiError, notFound } from '../api-error.ts'
 import { numberIn, pathOf, selectionOf, validationOf, type Call } from '../http/request.ts'
 import { checkName, expected, requestObject, inNamespace } from './request-object.ts'
@@ -22,7 +22,7 @@ import {
   type Outcome,
   type ApiContext,
 } from '../context.ts'
-import { application, creation, modification } from '../write/changes.ts'
+import { adjustment, application, creation, modification } from '../write/changes.ts'
 import { replacement } from '../write/replacement.ts'
 import type { Written } from '../write/target.ts'
 import { write } from '../write/write.ts'
@@ -60,11 +60,9 @@ export async function list(context: ApiContext, call: Call): Promise<Outcome> {
 
 /** The `create` verb, with support for `generateName`. */
 export async function create(context: ApiContext, call: Call): Promise<Outcome> {
-  const { kind } = call
   const { object, warnings } = await requestObject(call)
   const written = await createNamed(context, call, inNamespace(call, object))
-  const answer = objectAnswer(201, kind, written.object, call.form, context.clock.wallTime())
-  return withWarnings(call, answer, written, warnings)
+  return writeOutcome(context, call, written, warnings)
 }
 
 async function createNamed(context: ApiContext, call: Call, object: JsonObject): Promise<Written> {
@@ -84,13 +82,28 @@ async function createNamed(context: ApiContext, call: Call, object: JsonObject):
   }
 }
 
-/** Adds the warnings about the written object to those from decoding the request. */
-function withWarnings(
-  { kind, target }: Call,
-  answer: Answer,
-  { object, before }: Written,
+/** The response to a write. Warnings about the object follow those from decoding the request. */
+function writeOutcome(
+  context: ApiContext,
+  call: Call,
+  { object, before, stored }: Written,
   warnings: readonly string[],
 ): Outcome {
+  const { kind, target, form } = call
+  const isNew = before === undefined
+  const isAsStored =
+    form.encoding === 'json' &&
+    form.as === 'object' &&
+    !form.isPretty &&
+    target.subresource !== 'scale'
+  const answer =
+    stored !== undefined && isAsStored
+      ? {
+          status: isNew ? 201 : 200,
+          type: MEDIA_TYPES.json,
+          pieces: [Buffer.concat(stored.pieces())],
+        }
+      : objectResponse(context, call, object, isNew)
   const own = target.subresource === '' ? warningsOf(kind, object, before) : []
   return { answer, warnings: [...warnings, ...own, ...precisionWarnings(object)] }
 }
@@ -105,10 +118,9 @@ export async function update(context: ApiContext, call: Call): Promise<Outcome> 
   const change =
     view === undefined
       ? replacement(target, whole, context.random)
-      : modification(target, (live) => view.write(live, whole))
+      : adjustment(target, (live) => view.write(live, whole))
   const written = await write(context, target, change)
-  const answer = objectResponse(context, call, written.object, written.before === undefined)
-  return withWarnings(call, answer, written, warnings)
+  return writeOutcome(context, call, written, warnings)
 }
 
 /** The `patch` verb: JSON patch, merge patch, strategic merge patch or server-side apply. */
@@ -130,8 +142,7 @@ export async function patch(context: ApiContext, call: Call): Promise<Outcome> {
   const stated = ofWhole(call, object)
   const config = inNamespace(call, withMetadata(stated, { name: call.target.name }))
   const written = await write(context, target, application(target, config, force, context.random))
-  const answer = objectResponse(context, call, written.object, written.before === undefined)
-  return withWarnings(call, answer, written, warnings)
+  return writeOutcome(context, call, written, warnings)
 }
 
 /** Translates a configuration applied to `scale` into one for the object itself. */
@@ -151,15 +162,18 @@ async function applyPatch(
   const view = viewOf(call.kind, call.target.subresource)
   const validation = validationOf(call)
   let warnings: readonly string[] = []
-  const changed = (seen: JsonObject): JsonObject => {
-    const read = checkFields(patch(seen), expected(call), validation)
+  const changed = (seen: JsonObject, known?: JsonObject): JsonObject => {
+    const read = checkFields(patch(seen), expected(call), validation, { known })
     warnings = read.warnings
     checkName(call, nameOf(read.object) || call.target.name)
     return inNamespace(call, read.object)
   }
-  const next = (live: JsonObject): JsonObject =>
-    view === undefined ? changed(live) : view.write(live, changed(view.read(live)))
   const target = writeTarget(context, call)
-  const written = await write(context, target, modification(target, next))
-  return withWarnings(call, objectResponse(context, call, written.object, false), written, warnings)
+  // The schema of a stored custom resource may have changed since it was written.
+  const isTrusted = !('definition' in call.kind)
+  const change =
+    view === undefined
+      ? modification(target, (live) => changed(live, isTrusted ? live : undefined))
+      : adjustment(target, (live) => view.write(live, changed(view.read(live))))
+  return writeOutcome(context, call, await write(context, target, change), warnings)
 }

@@ -1,4 +1,5 @@
 import type { JsonObject } from '../../../proto/index.ts'
+import { canonicalObject } from '../../api/canonical.ts'
 import { convertObject } from '../../api/convert.ts'
 import { CacheLookup } from '../admission/cache-lookup.ts'
 import { runMutating, runValidating } from '../admission/chain.ts'
@@ -35,7 +36,9 @@ export async function admitVersion(
   let prepared = proposed
   if (live === undefined) prepared = finishCreate(kind, proposed, mutated, user)
   else if (mutated !== attributes.object) {
-    prepared = prepareForUpdate(kind, live, view?.write(proposed, mutated) ?? mutated, subresource)
+    const whole = view?.write(proposed, mutated) ?? mutated
+    const canonical = canonicalObject(kind.schema(), whole, { known: proposed })
+    prepared = prepareForUpdate(kind, live, canonical, subresource)
   }
   const planned = target.allocator?.plan(prepared, live) ?? prepared
   check(target, planned, live)

@@ -13,7 +13,7 @@ import { applicablePart, draftForCreate, prepareForUpdate } from '../registry/pr
 import { newUid } from '../../api/objects/generate-name.ts'
 import type { Change, WriteTarget } from './target.ts'
 
-/** Creates an object. */
+/** Creates an object from its canonical form. */
 export function creation(target: WriteTarget, given: JsonObject, random: Random): Change {
   const { kind, name, writer } = target
   return {
@@ -26,7 +26,7 @@ export function creation(target: WriteTarget, given: JsonObject, random: Random)
   }
 }
 
-/** Updates an object to what `edit` makes of it. */
+/** Updates an object to what `edit` makes of it, which must be canonical. */
 export function modification(target: WriteTarget, edit: (live: JsonObject) => JsonObject): Change {
   const { kind, name, subresource, writer } = target
   return {
@@ -39,6 +39,12 @@ export function modification(target: WriteTarget, edit: (live: JsonObject) => Js
       return recordUpdate(kind.schema(), live, prepared, writer)
     },
   }
+}
+
+/** Updates an object by an edit of the server's own, whose result need not be canonical. */
+export function adjustment(target: WriteTarget, edit: (live: JsonObject) => JsonObject): Change {
+  const type = target.kind.schema()
+  return modification(target, (live) => canonicalObject(type, edit(live), { known: live }))
 }
 
 /** Server-side apply, which creates a missing object. Throws `ApiError`. */
@@ -65,9 +71,10 @@ export function application(
         const causes = conflictCauses(result.conflicts).map((cause) => ({ ...cause }))
         throw new ApiError('Conflict', conflictText(result.conflicts), { causes })
       }
+      const merged = canonicalObject(type, result.object, { known: base })
       const prepared = isNew
-        ? draftForCreate(kind, result.object, { uid: newUid(random), time: writer.time })
-        : prepareForUpdate(kind, live, result.object, subresource)
+        ? draftForCreate(kind, merged, { uid: newUid(random), time: writer.time })
+        : prepareForUpdate(kind, live, merged, subresource)
       return withMetadata(prepared, { managedFields: metadataOf(result.object)['managedFields'] })
     },
   }

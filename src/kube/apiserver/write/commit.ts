@@ -82,7 +82,8 @@ async function swap(context: WriteContext, target: WriteTarget, step: Step): Pro
   if (kept !== next || context.convert !== undefined) {
     return done(convertObject(stored.read(), target.kind))
   }
-  return done(withMetadata(next, { resourceVersion: String(stored.revision) }))
+  const object = withMetadata(next, { resourceVersion: String(stored.revision) })
+  return { type: 'done', written: { object, before: live, isGone, stored } }
 }
 
 /** Waits for the cache, so that a new LimitRange, for one, applies to its client's next pod. */

@@ -7,6 +7,7 @@ import type { User } from '../authn/user.ts'
 import type { Convert } from '../crd/converting-store.ts'
 import type { FieldManager } from '../merge/apply/apply.ts'
 import type { ObjectStorage } from '../storage/object-storage.ts'
+import type { StoredObject } from '../storage/stored-object.ts'
 
 /** What a write works with: the storage of its resource, and shared services. */
 export interface WriteContext extends ObjectStorage {
@@ -59,4 +60,6 @@ export interface Written {
   /** The replaced version; undefined for a create. */
   readonly before: JsonObject | undefined
   readonly isGone: boolean
+  /** The JSON of `object`, if the write stored exactly that. */
+  readonly stored?: StoredObject
 }

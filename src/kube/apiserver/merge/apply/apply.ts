@@ -7,7 +7,7 @@ import { difference, intersection, isEmptyTree, NO_FIELDS, sameTree, union } fro
 import { managersToJson, ownable, readManagers, statedManagers, type Manager } from './managers.ts'
 import { mergeValues, removeFields } from './merge-values.ts'
 import { rootTopology } from './topology.ts'
-import { isObject, isSameJson } from '../../../api/json.ts'
+import { isObject, isSameJson, partOf } from '../../../api/json.ts'
 
 /** The field manager of a write. */
 export interface FieldManager {
@@ -72,7 +72,8 @@ export function recordUpdate(
   const changes = compareValues(rootTopology(type), withoutManagers(live), withoutManagers(object))
   const written = ownable(changes.written)
   // A subresource write cannot set `managedFields`.
-  const stated = writer.subresource === '' ? statedManagers(object) : undefined
+  const isStated = writer.subresource === '' && entriesOf(object) !== entriesOf(live)
+  const stated = isStated ? statedManagers(object) : undefined
   const managers = stated ?? readManagers(live)
   // A write that changes no field, even in another API version, takes no ownership.
   if (isEmptyTree(written) && isEmptyTree(changes.removed)) return withManagers(object, managers)
@@ -120,6 +121,10 @@ function knownManagers(
   const nothing = canonicalObject(type, {})
   const fields = ownable(compareValues(rootTopology(type), nothing, withoutManagers(live)).written)
   return [{ ...writer, name: BEFORE, subresource: '', operation: 'Update', fields }]
+}
+
+function entriesOf(object: JsonObject): JsonValue | undefined {
+  return partOf(object, 'metadata')['managedFields']
 }
 
 function withoutManagers(object: JsonObject): JsonObject {

@@ -1,6 +1,5 @@
-import { isDeepStrictEqual } from 'node:util'
 import type { JsonValue } from '../../../../proto/index.ts'
-import { isObject } from '../../../api/json.ts'
+import { isObject, isSameJson } from '../../../api/json.ts'
 import { NO_FIELDS, treeOf, union, WHOLE, type FieldTree } from './field-tree.ts'
 import { partsOf, type Topology } from './topology.ts'
 
@@ -19,28 +18,24 @@ export function compareValues(
   before: JsonValue | undefined,
   after: JsonValue | undefined,
 ): Changes {
-  if (before === after) return NO_CHANGE
+  if (isSameJson(before, after)) return NO_CHANGE
   const old = partsOf(topology, before)
   const now = partsOf(topology, after)
   // Two empty values have no parts to compare, but one may be null or absent.
   if (old === undefined || now === undefined || (old.size === 0 && now.size === 0)) {
-    if (before !== undefined && after !== undefined && isDeepStrictEqual(before, after)) {
-      return NO_CHANGE
-    }
     return after === undefined
       ? { written: NO_FIELDS, removed: WHOLE }
       : { written: WHOLE, removed: NO_FIELDS }
   }
   const written: [string, FieldTree][] = []
   const removed: [string, FieldTree][] = []
-  for (const step of new Set([...old.keys(), ...now.keys()])) {
-    const left = old.get(step)
-    const right = now.get(step)
-    const inner = (right ?? left)?.topology ?? topology
-    const changes = compareValues(inner, left?.value, right?.value)
-    written.push([step, changes.written])
-    removed.push([step, changes.removed])
+  const compare = (step: string, inner: Topology): void => {
+    const changes = compareValues(inner, old.get(step)?.value, now.get(step)?.value)
+    if (changes.written !== NO_FIELDS) written.push([step, changes.written])
+    if (changes.removed !== NO_FIELDS) removed.push([step, changes.removed])
   }
+  for (const [step, part] of now) compare(step, part.topology)
+  for (const [step, part] of old) if (!now.has(step)) compare(step, part.topology)
   return {
     written: treeOf(before === undefined, written),
     removed: treeOf(after === undefined, removed),

@@ -1,4 +1,5 @@
 import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
+import { isObject } from '../../../api/json.ts'
 
 /**
  * An immutable set of field paths, as in `managedFields`. Each path element has a prefix: `f:` for
@@ -8,6 +9,8 @@ export interface FieldTree {
   /** Whether this path itself is in the set, as opposed to only paths below it. */
   readonly isMember: boolean
   readonly inner: ReadonlyMap<string, FieldTree>
+  /** The `fieldsV1` that it was parsed from, so that an unchanged branch is not written anew. */
+  readonly json?: JsonObject
 }
 
 /** The empty set. */
@@ -21,7 +24,8 @@ export function treeOf(
   isMember: boolean,
   inner: Iterable<readonly [string, FieldTree]>,
 ): FieldTree {
-  const kept = new Map([...inner].filter(([, tree]) => !isEmptyTree(tree)))
+  const kept = new Map<string, FieldTree>()
+  for (const [step, tree] of inner) if (!isEmptyTree(tree)) kept.set(step, tree)
   if (kept.size > 0) return { isMember, inner: kept }
   return isMember ? WHOLE : NO_FIELDS
 }
@@ -33,19 +37,26 @@ export function isEmptyTree({ isMember, inner }: FieldTree): boolean {
 export function union(a: FieldTree, b: FieldTree): FieldTree {
   if (isEmptyTree(a)) return b
   if (isEmptyTree(b)) return a
-  const inner = new Map(a.inner)
-  for (const [step, tree] of b.inner) inner.set(step, union(inner.get(step) ?? NO_FIELDS, tree))
-  return { isMember: a.isMember || b.isMember, inner }
+  let inner: Map<string, FieldTree> | undefined
+  for (const [step, tree] of b.inner) {
+    const own = a.inner.get(step)
+    const both = own === undefined ? tree : union(own, tree)
+    if (both !== own) inner = (inner ?? new Map(a.inner)).set(step, both)
+  }
+  const isMember = a.isMember || b.isMember
+  return inner === undefined && isMember === a.isMember ? a : { isMember, inner: inner ?? a.inner }
 }
 
 /** The paths in `a` and not in `b`. */
 export function difference(a: FieldTree, b: FieldTree): FieldTree {
-  if (isEmptyTree(b)) return a
-  const inner = [...a.inner].map(([step, tree]): [string, FieldTree] => {
-    const other = b.inner.get(step)
-    return [step, other === undefined ? tree : difference(tree, other)]
-  })
-  return treeOf(a.isMember && !b.isMember, inner)
+  let inner: Map<string, FieldTree> | undefined
+  for (const [step, tree] of b.inner) {
+    const own = a.inner.get(step)
+    const left = own && difference(own, tree)
+    if (left !== undefined && left !== own) inner = (inner ?? new Map(a.inner)).set(step, left)
+  }
+  const isMember = a.isMember && !b.isMember
+  return inner === undefined && isMember === a.isMember ? a : treeOf(isMember, inner ?? a.inner)
 }
 
 export function intersection(a: FieldTree, b: FieldTree): FieldTree {
@@ -87,7 +98,8 @@ export function* membersOf(
 }
 
 /** Serializes to `fieldsV1`. */
-export function treeToJson({ isMember, inner }: FieldTree): JsonObject {
+export function treeToJson({ isMember, inner, json: parsed }: FieldTree): JsonObject {
+  if (parsed !== undefined) return parsed
   const json: { [step: string]: JsonValue } = isMember && inner.size > 0 ? { '.': {} } : {}
   for (const step of [...inner.keys()].toSorted()) {
     json[step] = treeToJson(inner.get(step) ?? NO_FIELDS)
@@ -102,10 +114,15 @@ export function treeFromJson(json: JsonValue | undefined): FieldTree {
 }
 
 function inside(json: JsonObject, isNamed: boolean): FieldTree {
-  const steps = Object.entries(json)
+  const steps = Object.keys(json)
   if (steps.length === 0) return isNamed ? WHOLE : NO_FIELDS
-  const inner = steps
-    .filter(([step, value]) => step !== '.' && typeof value === 'object' && value !== null)
-    .map(([step, value]): [string, FieldTree] => [step, inside(value as JsonObject, true)])
-  return treeOf('.' in json, inner)
+  const isMember = '.' in json
+  const inner = new Map<string, FieldTree>()
+  for (const step of steps) {
+    const value = json[step]
+    const tree = step !== '.' && isObject(value) ? inside(value, true) : NO_FIELDS
+    if (!isEmptyTree(tree)) inner.set(step, tree)
+  }
+  const isWellFormed = inner.size > 0 && inner.size + Number(isMember) === steps.length
+  return isWellFormed ? { isMember, inner, json } : treeOf(isMember, inner)
 }

@@ -53,8 +53,8 @@ function withoutBareMetadata(fields: FieldTree): FieldTree {
   if (metadata === undefined || !metadata.isMember) return fields
   const inner = new Map(fields.inner)
   if (metadata.inner.size === 0) inner.delete('f:metadata')
-  else inner.set('f:metadata', { ...metadata, isMember: false })
-  return { ...fields, inner }
+  else inner.set('f:metadata', { isMember: false, inner: metadata.inner })
+  return { isMember: fields.isMember, inner }
 }
 
 /** Parses an object's `managedFields`. */

@@ -53,8 +53,32 @@ export function partsOf(
   topology: Topology,
   value: JsonValue | undefined,
 ): ReadonlyMap<string, Part> | undefined {
+  if (topology.type === 'fields' && isObject(value)) return fieldsOf(topology, value)
   const parts = allPartsOf(topology, value)
   return parts === undefined ? undefined : new Map(parts)
+}
+
+type Steps = ReadonlyMap<string, { readonly step: string; readonly topology: Topology }>
+
+const stepsByType = new WeakMap<TypeSchema, Steps>()
+
+/** The common case of `partsOf`, with the path elements and topologies of each type made once. */
+function fieldsOf(
+  of: Topology & { type: 'fields' },
+  object: JsonObject,
+): ReadonlyMap<string, Part> {
+  const stepOf = (name: string) => ({ step: `f:${name}`, topology: innerTopology(of, name) })
+  let steps = stepsByType.get(of.fields)
+  if (steps === undefined) {
+    steps = new Map([...of.fields.byName.keys()].map((name) => [name, stepOf(name)]))
+    stepsByType.set(of.fields, steps)
+  }
+  const parts = new Map<string, Part>()
+  for (const name of Object.keys(object)) {
+    const { step, topology } = steps.get(name) ?? stepOf(name)
+    parts.set(step, { topology, value: object[name] ?? null })
+  }
+  return parts
 }
 
 /** Like `partsOf`, but keeps list items that have the same path element. */
