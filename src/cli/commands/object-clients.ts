@@ -2,7 +2,7 @@ import { Command } from 'commander'
 import { printable } from '../../base/index.ts'
 import type { KubeconfigFlags } from '../control-plane/remote-world.ts'
 import { controllersOption, loadControllers } from '../flags/component-options.ts'
-import { nodeCount, nodeNames } from '../local/node-names.ts'
+import { nodeCount, nodeNames, nodePrefix } from '../local/node-names.ts'
 import { stderrLog } from '../local/stderr-log.ts'
 
 /** The subcommands of `keelson object` that are clients of any Kubernetes API server. */
@@ -14,7 +14,12 @@ export function objectClientCommands(): readonly Command[] {
     clientCommand('scheduler', "run Keelson's scheduler against any Kubernetes").action(scheduler),
     clientCommand('nodes', 'run simulated nodes, which execute nothing, against any Kubernetes')
       .option('--count <count>', 'number of nodes', nodeCount(1), 1)
-      .option('--prefix <prefix>', 'start of the node names, which end in 1, 2, ...', 'node-')
+      .option(
+        '--prefix <prefix>',
+        'start of the node names, which end in 1, 2, ...',
+        nodePrefix,
+        'node-',
+      )
       .action(nodes),
     clientCommand(
       'fake-node',

@@ -8,6 +8,8 @@ export const NODES_LOG = 'nodes.log'
 
 /** The largest cluster that Kubernetes supports. */
 const NODES_MAX = 5000
+/** A node's name is also a label value, which has at most 63 characters. */
+const PREFIX_LENGTH_MAX = 59
 
 /** The names of `count` nodes, numbered from 1. */
 export function nodeNames(prefix: string, count: number): readonly string[] {
@@ -21,4 +23,11 @@ export function nodeCount(least: number): (text: string) => number {
     if (count >= least && count <= NODES_MAX) return count
     throw new InvalidArgumentError(`want a number from ${least} to ${NODES_MAX}`)
   }
+}
+
+/** Parses the start of node names, which must be valid once a number follows. */
+export function nodePrefix(text: string): string {
+  if (text.length <= PREFIX_LENGTH_MAX && /^[a-z0-9][-a-z0-9]*$/.test(text)) return text
+  const form = `at most ${PREFIX_LENGTH_MAX} lower-case letters, digits and dashes`
+  throw new InvalidArgumentError(`want ${form}, such as node-`)
 }
