@@ -64,10 +64,12 @@ async function lead(
     clock.after(Math.max(0, askedAt + RENEW_DEADLINE_MS - clock.now()), end)
   let deadline = endAfter(heldAt)
   let outcome: boolean | Error = true
-  while (!leading.aborted) {
-    await sleep(clock, outcome === true ? RENEW_MS : RETRY_MS, leading).catch(() => undefined)
+  for (let askedAt = heldAt; !leading.aborted;) {
+    // Counted from the request, as the deadline is, so a slow renewal leaves time for the next.
+    const dueInMs = Math.max(0, askedAt + RENEW_MS - clock.now())
+    await sleep(clock, outcome === true ? dueInMs : RETRY_MS, leading).catch(() => undefined)
     if (leading.aborted) break
-    const askedAt = clock.now()
+    askedAt = clock.now()
     outcome = await within(clock, ATTEMPT_MS, lease.hold())
     if (outcome === false || lease.hasSeenAnother) end()
     if (outcome !== true) continue

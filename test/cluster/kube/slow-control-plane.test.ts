@@ -13,7 +13,7 @@ t.setTimeout(900_000)
 
 const RUN_MS = 20
 const STOP_MS = 180
-const REPLICAS = Number(process.env['SLOW_REPLICAS'] ?? 50)
+const REPLICAS = 50
 const WEB = { namespace: 'default', name: 'web' }
 
 /** Gives a process a tenth of the time until the test ends, by stopping and continuing it. */

@@ -3,6 +3,7 @@ import { tooManyRequests } from '../api-error.ts'
 import type { Action } from '../authz/authorize.ts'
 import type { Metric } from '../http/metrics.ts'
 import type { Deadline } from './deadline.ts'
+import { Pacer } from './pacer.ts'
 import { Seats, type Applicant, type FlowLimits } from './seats.ts'
 
 /**
@@ -19,6 +20,7 @@ export class FlowControl {
   readonly #clock: Clock
   readonly #warnings: ThrottledLog
   readonly #seats: Seats
+  readonly #pacer: Pacer
   readonly #unseated = { exempt: 0, long: 0 }
   readonly #dispatched = { exempt: 0, limited: 0 }
   readonly #rejected = { 'queue-full': 0, 'time-out': 0 }
@@ -28,6 +30,7 @@ export class FlowControl {
     this.#clock = clock
     this.#warnings = new ThrottledLog(clock, log)
     this.#seats = new Seats(limits)
+    this.#pacer = new Pacer(clock)
   }
 
   /**
@@ -47,6 +50,7 @@ export class FlowControl {
     else if (isExempt(action)) release = this.#runUnseated('exempt')
     else {
       if (!this.#seats.tryTake(user)) await this.#wait(user, deadline, timeoutMs * WAIT_SHARE)
+      await this.#pacer.next()
       this.#dispatched.limited++
     }
     deadline.onEnd(() => (this.#timeouts += Number(deadline.isExceeded)))
