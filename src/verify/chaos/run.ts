@@ -98,6 +98,7 @@ class ChaosRun {
     const dir = join(this.#artifacts.dir, 'cluster')
     const { auth = program === undefined && seed % 2 === 0 } = this.#options
     const { ObjectLoad } = await import('../workloads/objects/index.ts')
+    const { RolloutLoad } = await import('./rollout-load.ts')
     const cluster = await ChaosCluster.start(dir, { members, program, ownGroup }, auth)
     let ids = 0
     const context: WorkloadContext = {
@@ -117,6 +118,8 @@ class ChaosRun {
     const known = program === undefined ? [cluster.urls, cluster.urls.slice(0, 1)] : []
     const servers = known.map((urls) => cluster.client(seed, urls))
     const objectLoad = new ObjectLoad(servers, SILENT_LOG, seededRandom(seed), slowly)
+    const rollout =
+      program === undefined ? new RolloutLoad(() => cluster.client(seed), seed) : undefined
     try {
       const observer = cluster.client(seed)
       const faults = new FaultRunner(cluster, this.#options.other, observer, context.zero)
@@ -125,6 +128,7 @@ class ChaosRun {
       this.#monitor = monitor
       this.#watches = new Watches(cluster, seed, context.zero)
       const side = await this.#load(cluster, faults, objectLoad, context)
+      await rollout?.finish()
       faults.note('all clients stopped')
       const revision = await settle(cluster.processes, observer)
       faults.note(`every member is at revision ${revision}`)
@@ -138,6 +142,7 @@ class ChaosRun {
       faults.note('history checked')
     } finally {
       objectLoad.close()
+      await rollout?.close()
       this.#faults?.lookForDeaths()
       this.problems.push(...(this.#faults?.deaths ?? []))
       await this.#monitor?.end().catch(() => undefined)

@@ -11,6 +11,7 @@ import { judgeObjects } from './object-judge.ts'
 import { judgeRecovery } from './recovery-judge.ts'
 import { judgeByRevision } from './revision-order.ts'
 import { judgeRevisions } from './revisions-judge.ts'
+import { judgeRollout } from './rollout-judge.ts'
 import type { RunEvidence } from './run-evidence.ts'
 import { judgeWatch } from './watch-judge.ts'
 
@@ -48,5 +49,6 @@ export function judgeRun(evidence: RunEvidence): RunVerdict {
     ...(recovery === undefined ? [] : judgeRecovery(recovery, recovery.boundMs)),
   ]
   const judged = countJudged(evidence)
-  return { violations: all.map(({ rule, text }) => `${rule}: ${text}`), judged, keysUndecided }
+  const texts = [...all.map(({ rule, text }) => `${rule}: ${text}`), ...judgeRollout(events)]
+  return { violations: texts, judged, keysUndecided }
 }

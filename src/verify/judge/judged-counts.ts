@@ -1,4 +1,5 @@
 import type { HashRecord } from './hash-judge.ts'
+import { isRolloutKey } from './rollout-judge.ts'
 import type { RunEvidence } from './run-evidence.ts'
 
 /** The counts, keyed by their label in reports. */
@@ -16,6 +17,7 @@ const COUNTS = {
   'object writes': ({ objects }) => objects?.writes.length ?? 0,
   'object lists': ({ objects }) => objects?.lists.length ?? 0,
   'object events': ({ objects }) => objects?.watches.flatMap(({ told }) => told).length ?? 0,
+  'rollout changes': ({ members }) => members[0]?.events.filter(isRolloutKey).length ?? 0,
 } satisfies Record<string, (evidence: RunEvidence) => number>
 
 /** How much evidence each judge had, so that a report reveals a judge that had none. */

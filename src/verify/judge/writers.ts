@@ -9,13 +9,14 @@ import {
 } from './history.ts'
 import { largestMatching } from './match.ts'
 import { changesOf, conditionsHold, isEffect, mayDelete } from './operation-effect.ts'
+import { isRolloutKey } from './rollout-judge.ts'
 import { showRecord } from './show-record.ts'
 import { violation, type Violation } from './violation.ts'
 
 /**
  * Attributes every revision of the final history to an operation. Acknowledged writes name their
  * revision. Writes of unknown outcome are matched by content, each at most once. A revision that is
- * left over is a violation.
+ * left over is a violation, unless the rollout load wrote it.
  */
 export function judgeWriters(
   records: readonly OperationRecord[],
@@ -151,7 +152,10 @@ class WriterSearch {
   }
 
   #unclaimed(): number[] {
-    return [...this.#history.revisions()].filter((revision) => !this.#writerOf.has(revision))
+    return [...this.#history.revisions()].filter(
+      (revision) =>
+        !this.#writerOf.has(revision) && !this.#history.eventsAt(revision).every(isRolloutKey),
+    )
   }
 
   #claim(revision: number, record: OperationRecord): void {

@@ -3,6 +3,8 @@
  *
  * - `members/`: whole members and clients, in a world (`createWorld`) that implements the Clock,
  *   Disk, Network and Random interfaces of base.
+ * - `cluster/`: control planes, node agents and users on top of those members. It loads the
+ *   Kubernetes API, and so has an entry point of its own.
  * - `disk/` and `network/`: that world's disks and network, with their faults.
  * - `raft/`: Raft cores alone (`runRaftSeed`), about a thousand times faster, with a checker that
  *   sees all members and fails a run at the step that breaks an invariant.
@@ -23,7 +25,7 @@ export {
   type MemberFault,
 } from './members/fault-kinds.ts'
 export { drawMemberRun } from './members/profile.ts'
-export { runMemberSeeds, type MemberRunsSummary, type SeedReport } from './members/runs.ts'
+export { runMemberSeeds } from './members/runs.ts'
 export {
   divergenceReports,
   runMemberSeed,
@@ -35,6 +37,7 @@ export { runSim } from './program.ts'
 export type { RaftProfile } from './raft/profile.ts'
 export * from './raft/run.ts'
 export * from './raft/runs.ts'
+export type { RunsSummary, SeedReport } from './seed-threads.ts'
 export * from './sim-failure.ts'
 export type { SimMember } from './members/sim-member.ts'
 export * from './trace.ts'

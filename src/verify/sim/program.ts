@@ -17,16 +17,21 @@ interface Flags {
   readonly from?: number
   readonly threads: number
   readonly cores?: true
+  readonly cluster?: true
   readonly trace?: true
   readonly output: 'text' | 'json'
 }
 
-/** Runs `keelson sim`. Resolves with the exit status: 0 passed, 1 failed, 2 invalid arguments. */
+/**
+ * Runs `keelson sim`. Resolves with the exit status: 0 passed, 1 failed, 2 invalid arguments,
+ * 3 inconclusive.
+ */
 export async function runSim(args: readonly string[]): Promise<number> {
   try {
     const command = program().parse(args, { from: 'user' })
     const flags: Flags = command.opts()
     if (flags.trace === true && flags.seed === undefined) command.error('--trace needs --seed')
+    if (flags.cluster === true) return await runCluster(flags)
     return (await run(flags)) ? 0 : 1
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error
@@ -53,11 +58,21 @@ function program(): Command {
         .default(availableParallelism(), 'one per CPU'),
     )
     .option('--cores', 'simulate only the Raft cores, without clients: about 1000 times faster')
+    .addOption(
+      new Option(
+        '--cluster',
+        'also simulate API servers, controllers, schedulers, node agents and their users',
+      ).conflicts('cores'),
+    )
     .option('--trace', 'with --seed: print the full trace')
     .addOption(
       new Option('--output <format>', 'output format').choices(['text', 'json']).default('text'),
     )
-    .addHelpText('after', '\nExits with 1 when a seed fails, and prints how to replay it.')
+    .addHelpText(
+      'after',
+      '\nExits with 1 when a seed fails, and prints how to replay it.' +
+        '\nWith --cluster, exits with 3 when a seed judged too little to pass.',
+    )
 }
 
 async function run({ cores, seed, output, seeds, threads, trace, ...flags }: Flags) {
@@ -69,6 +84,22 @@ async function run({ cores, seed, output, seeds, threads, trace, ...flags }: Fla
   const from = flags.from ?? randomInt(SEEDS)
   if (!json) print(`${seeds} seeds from ${from}`)
   return cores === true ? runCores(from, seeds, json) : runMembers(from, seeds, threads, json)
+}
+
+async function runCluster({
+  seed,
+  output,
+  seeds,
+  threads,
+  trace,
+  ...flags
+}: Flags): Promise<number> {
+  const { replayCluster, runClusters } = await import('./cluster/index.ts')
+  const json = output === 'json'
+  if (seed !== undefined) return replayCluster(seed, trace === true, json)
+  const from = flags.from ?? randomInt(SEEDS)
+  if (!json) print(`${seeds} seeds from ${from}`)
+  return runClusters({ from, count: seeds, threads }, json)
 }
 
 function parseSeed(text: string): number {

@@ -1,0 +1,65 @@
+import { Pod } from '../../../kube/api/generated/core.ts'
+import { PodDisruptionBudget } from '../../../kube/api/generated/policy.ts'
+import { isReady } from '../../../kube/api/objects/pods.ts'
+import { selectorMatches } from '../../../kube/api/objects/selectors.ts'
+import { beginsDeletion, type Check } from './check.ts'
+import { exists, type ClusterHistory, type Lifetime, type Step } from './history.ts'
+import { atDeletion, disruptionOf, isHealthy } from './pod-facts.ts'
+
+/** No cache of a run lags by more than this. */
+const STALE_MS = 45_000
+
+/**
+ * The eviction of a ready pod leaves as many healthy pods as its budget demands. Pods that were
+ * lost in another way still count if the budget's last status may have been computed before that.
+ */
+export function* judgeEviction(step: Step<Pod>, history: ClusterHistory): Iterable<Check> {
+  if (!beginsDeletion(step) || !isEvictedWhileReady(step.lifetime)) return
+  const pod = step.lifetime.object
+  for (const lifetime of history.ever(PodDisruptionBudget).filter(exists)) {
+    const budget = lifetime.object
+    const covers = ({ metadata }: Pod): boolean =>
+      metadata.namespace === budget.metadata.namespace &&
+      selectorMatches(budget.spec.selector, metadata.labels)
+    // A budget that is not processed yet may be younger than the eviction's check.
+    if (!covers(pod) || budget.status.observedGeneration === undefined) continue
+    const { computedAt, desired } = basisOf(lifetime, pod)
+    const left = history
+      .ever(Pod)
+      .filter((one) => covers(one.object) && !isEvictedWhileReady(one))
+      .filter((one) => healthyUntil(one) >= computedAt - STALE_MS)
+      .map(({ object }) => object)
+    const text = `an eviction left ${left.length} healthy pods, and the budget demands ${desired}`
+    yield { rule: 'budget', holds: left.length >= desired, text, objects: [budget, pod, ...left] }
+  }
+}
+
+/** The controller's last status before the eviction was charged, or before now if it was not. */
+function basisOf(
+  { versions, object: budget }: Lifetime<PodDisruptionBudget>,
+  { metadata: { name } }: Pod,
+): { readonly computedAt: number; readonly desired: number } {
+  const charged = versions.map(({ object }, at) => {
+    const earlier = versions[at - 1]?.object.status.disruptedPods ?? {}
+    const entries = Object.entries(object.status.disruptedPods ?? {})
+    return entries.find(([pod, time]) => earlier[pod] !== time)?.[0]
+  })
+  const end = charged.includes(name) ? charged.lastIndexOf(name) : versions.length
+  const basis = versions.findLast((_, at) => at < end && charged[at] === undefined)
+  const { minAvailable } = budget.spec
+  return {
+    computedAt: basis?.at ?? 0,
+    desired:
+      typeof minAvailable === 'number' ? minAvailable : (basis?.object.status.desiredHealthy ?? 0),
+  }
+}
+
+function isEvictedWhileReady(lifetime: Lifetime<Pod>): boolean {
+  const pod = atDeletion(lifetime)
+  return isReady(pod) && disruptionOf(pod) === 'EvictionByEvictionAPI'
+}
+
+function healthyUntil({ versions, goneAt }: Lifetime<Pod>): number {
+  const last = versions.findLastIndex(({ object }) => isHealthy(object))
+  return last < 0 ? -Infinity : (versions[last + 1]?.at ?? goneAt ?? Infinity)
+}

@@ -1,0 +1,79 @@
+import { ReplicaSet } from '../../../kube/api/generated/apps.ts'
+import { Job } from '../../../kube/api/generated/batch.ts'
+import { Pod } from '../../../kube/api/generated/core.ts'
+import { judgeEviction } from './budget-rules.ts'
+import { judgeOf, type Check, type ClusterRule, type StepJudge } from './check.ts'
+import { judgeDaemons } from './daemon-set-rules.ts'
+import { judgeReplicas, judgeResize } from './deployment-rules.ts'
+import { ClusterHistory, type StoreChange } from './history.ts'
+import { judgeJobCounts, judgeJobPods, judgeSchedule } from './job-rules.ts'
+import { judgeBinding, judgeTaintEviction } from './node-rules.ts'
+import { judgeCollection } from './owner-rules.ts'
+import { judgeSettled } from './settled.ts'
+import { showObject } from './show-object.ts'
+import { judgeOrdinals } from './stateful-set-rules.ts'
+
+const JUDGES: readonly StepJudge[] = [
+  judgeOf(Pod, judgeReplicas),
+  judgeOf(ReplicaSet, judgeResize),
+  judgeOf(Pod, judgeOrdinals),
+  judgeOf(Pod, judgeDaemons),
+  judgeOf(Job, judgeJobCounts),
+  judgeOf(Pod, judgeJobPods),
+  judgeOf(Job, judgeSchedule),
+  judgeOf(Pod, judgeBinding),
+  judgeOf(Pod, judgeTaintEviction),
+  judgeOf(Pod, judgeEviction),
+  judgeCollection,
+]
+
+/** The most objects that one violation shows, and the most violations of the final state. */
+const SHOWN_MAX = 6
+
+/** Judges a cluster by the changes of its store, which it must be given completely and in order. */
+export class ClusterJudge {
+  readonly history: ClusterHistory = new ClusterHistory()
+  /** Each names the rule and the revision, followed by one line per object. */
+  readonly violations: string[] = []
+  /** How often each rule was applied. */
+  readonly checks: Map<ClusterRule, number> = new Map()
+  /** When something other than a Lease was last written. */
+  lastWriteAt = 0
+  #revision = 0
+  #isQuiet = false
+
+  see(change: StoreChange): void {
+    this.#revision = change.revision
+    const isLease = change.path.startsWith('leases/')
+    if (this.#isQuiet) {
+      const text = `the settled cluster wrote ${change.path}`
+      const objects = change.object === undefined ? [] : [change.object]
+      this.#apply({ rule: 'quiet', holds: isLease, text, objects })
+    }
+    if (isLease) return
+    this.lastWriteAt = change.at
+    const step = change.path.startsWith('events/') ? undefined : this.history.add(change)
+    if (step === undefined) return
+    for (const judge of JUDGES) for (const check of judge(step, this.history)) this.#apply(check)
+  }
+
+  /** Whether the cluster is in its declared state now. */
+  isSettled(): boolean {
+    return judgeSettled(this.history).every(({ holds }) => holds)
+  }
+
+  /** Reports each difference from the declared state. From now on only Leases may change. */
+  expectSettled(): void {
+    const checks = judgeSettled(this.history)
+    const failed = checks.filter(({ holds }) => !holds).slice(0, SHOWN_MAX)
+    for (const check of failed.length > 0 ? failed : checks) this.#apply(check)
+    this.#isQuiet = true
+  }
+
+  #apply({ rule, holds, text, objects }: Check): void {
+    this.checks.set(rule, (this.checks.get(rule) ?? 0) + 1)
+    if (holds) return
+    const shown = objects.slice(0, SHOWN_MAX).map((object) => `\n  ${showObject(object)}`)
+    this.violations.push(`${rule}: ${text}, at revision ${this.#revision}${shown.join('')}`)
+  }
+}

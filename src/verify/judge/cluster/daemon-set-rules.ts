@@ -1,0 +1,50 @@
+import { DaemonSet } from '../../../kube/api/generated/apps.ts'
+import { Pod } from '../../../kube/api/generated/core.ts'
+import { isActive } from '../../../kube/api/objects/pods.ts'
+import { beginsDeletion, isLiving, versionsInUse, type Check } from './check.ts'
+import type { ClusterHistory, Lifetime, Step } from './history.ts'
+import { isDeletedByOwner, isKnownAvailable, wasReady } from './pod-facts.ts'
+
+/** A DaemonSet has one pod per node, or two in a surge, and updates only a few nodes at once. */
+export function* judgeDaemons(step: Step<Pod>, history: ClusterHistory): Iterable<Check> {
+  const pod = step.lifetime.object
+  const set = history.ownerOf(DaemonSet, pod)
+  if (set === undefined) return
+  const updates = versionsInUse(set).map(({ spec }) => spec.updateStrategy.rollingUpdate)
+  if (step.before === undefined) {
+    const most = updates.some((update) => Number(update?.maxSurge) > 0) ? 2 : 1
+    const pods = history
+      .owned(Pod, set.object)
+      .filter((one) => isActive(one) && nodeOf(one) === nodeOf(pod))
+    const text = `a DaemonSet created active pod number ${pods.length} for ${nodeOf(pod)}`
+    yield { rule: 'surge', holds: pods.length <= most, text, objects: [set.object, ...pods] }
+  } else if (beginsDeletion(step) && isLiving(set) && isDeletedByOwner(step.lifetime)) {
+    const most = Math.max(...updates.map((update) => Number(update?.maxUnavailable ?? 0)))
+    const down = takenDown(set, history)
+    const text = `a DaemonSet took down ${down.length} nodes at once, and may take ${most}`
+    yield { rule: 'unavailable', holds: down.length <= most, text, objects: [set.object, ...down] }
+  }
+}
+
+/** The node that a DaemonSet's pod is meant for, whether or not it is bound yet. */
+export function nodeOf({ spec }: Pod): string | undefined {
+  const required = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
+  return spec.nodeName ?? required?.nodeSelectorTerms[0]?.matchFields?.[0]?.values?.[0]
+}
+
+/** The available pods that the controller deleted, and whose node has had no ready one since. */
+function takenDown(set: Lifetime<DaemonSet>, history: ClusterHistory): readonly Pod[] {
+  const pods = history.everOwned(Pod, set.object)
+  const isReplaced = (old: Lifetime<Pod>): boolean =>
+    pods.some(
+      (other) =>
+        nodeOf(other.object) === nodeOf(old.object) &&
+        wasReady(other) &&
+        (pods.indexOf(other) > pods.indexOf(old) || isLiving(other)),
+    )
+  return pods
+    .filter(
+      (pod) => isDeletedByOwner(pod) && isKnownAvailable(pod, set, history) && !isReplaced(pod),
+    )
+    .map(({ object }) => object)
+}

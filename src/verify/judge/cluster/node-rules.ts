@@ -1,0 +1,53 @@
+import { Node, Pod } from '../../../kube/api/generated/core.ts'
+import { isTerminal } from '../../../kube/api/objects/pods.ts'
+import { tolerates } from '../../../kube/api/objects/taints.ts'
+import { nanoOf } from '../../../kube/api/quantity.ts'
+import { beginsDeletion, sumOf, type Check } from './check.ts'
+import type { ClusterHistory, Step } from './history.ts'
+import { disruptionOf } from './pod-facts.ts'
+
+/** The pods on a node fit it after each binding. A pod holds its share until it has stopped. */
+export function* judgeBinding(
+  { before, now }: Step<Pod>,
+  history: ClusterHistory,
+): Iterable<Check> {
+  const name = now?.spec.nodeName
+  if (name === undefined || before === undefined || before.spec.nodeName !== undefined) return
+  const node = history.named(Node, name).at(-1)?.object
+  if (node === undefined) return
+  const pods = history.list(Pod).filter((pod) => pod.spec.nodeName === name && !isTerminal(pod))
+  // Not the scheduler's own arithmetic, which would hide its mistakes.
+  const containers = pods.flatMap(({ spec }) => spec.containers)
+  const requested = sumOf(containers, ({ resources }) => milliOf(resources.requests?.['cpu']))
+  const room = milliOf(node.status.allocatable?.['cpu'])
+  const text = `the pods on ${name} request ${requested}m of CPU, and it has ${room}m`
+  yield { rule: 'overcommit', holds: requested <= room, text, objects: [node, ...pods] }
+}
+
+/**
+ * A pod is evicted for a taint only after its toleration has run out. A stale cache may miss that a
+ * taint was lifted, so the time counts from the node's first `NoExecute` taint.
+ */
+export function* judgeTaintEviction(step: Step<Pod>, history: ClusterHistory): Iterable<Check> {
+  const pod = step.now
+  if (pod === undefined || !beginsDeletion(step)) return
+  if (disruptionOf(pod) !== 'DeletionByTaintManager') return
+  const node = history.named(Node, pod.spec.nodeName ?? '').at(-1)
+  const dueTimes = (node?.versions ?? [])
+    .flatMap(({ object }) => object.spec.taints ?? [])
+    .filter(({ effect }) => effect === 'NoExecute')
+    .map((taint) => {
+      const toleration = pod.spec.tolerations?.find((one) => tolerates(one, taint))
+      const seconds = toleration === undefined ? 0 : (toleration.tolerationSeconds ?? Infinity)
+      return Date.parse(taint.timeAdded ?? pod.metadata.creationTimestamp) + seconds * 1000
+    })
+  const { deletionTimestamp = '', deletionGracePeriodSeconds = 0 } = pod.metadata
+  const holds =
+    Date.parse(deletionTimestamp) - deletionGracePeriodSeconds * 1000 >= Math.min(...dueTimes)
+  const text = 'a pod was evicted for a taint that it still tolerated'
+  yield { rule: 'toleration', holds, text, objects: node ? [pod, node.object] : [pod] }
+}
+
+function milliOf(quantity: string | undefined): number {
+  return Number(nanoOf(quantity ?? '0') / 1_000_000n)
+}

@@ -1,0 +1,93 @@
+import { Endpoints, Node, Pod, Service } from '../../../kube/api/generated/core.ts'
+import { EndpointSlice } from '../../../kube/api/generated/discovery.ts'
+import { PodDisruptionBudget } from '../../../kube/api/generated/policy.ts'
+import { isTrue } from '../../../kube/api/objects/conditions.ts'
+import { isDeleting, keyOf, type KubeObject } from '../../../kube/api/objects/resource.ts'
+import { hasLabels, selectorMatches } from '../../../kube/api/objects/selectors.ts'
+import { expectations, type Check, type Expected } from './check.ts'
+import { exists, type ClusterHistory } from './history.ts'
+import { isHealthy } from './pod-facts.ts'
+import { settledWorkloads } from './settled-workloads.ts'
+
+/**
+ * Checks that the cluster is in its declared state. That assumes room for all pods, no broken
+ * template, no paused or suspended workload, and only suspended CronJobs.
+ */
+export function judgeSettled(history: ClusterHistory): readonly Check[] {
+  return [
+    ...expectations(history, Node, node),
+    ...expectations(history, Pod, pod),
+    ...settledWorkloads(history),
+    ...expectations(history, Service, service),
+    ...expectations(history, PodDisruptionBudget, budget),
+    ...history.all().flatMap((object) => leftover(object, history)),
+  ]
+}
+
+function node({ spec, status }: Node): Expected {
+  return {
+    'condition Ready': [isTrue(status.conditions, 'Ready'), true],
+    taints: [(spec.taints ?? []).map(({ key }) => key).join(), ''],
+  }
+}
+
+function pod({ metadata, spec }: Pod): Expected {
+  return {
+    'a node': [spec.nodeName !== undefined, true],
+    finalizers: [(metadata.finalizers ?? []).join(), ''],
+  }
+}
+
+function service(owner: Service, history: ClusterHistory): Expected {
+  const { metadata, spec } = owner
+  if (spec.selector === undefined) return {}
+  const wanted = healthyPods(history, owner)
+    .filter((one) => hasLabels(one.metadata.labels, spec.selector))
+    .map(({ status }) => status.podIP ?? '')
+  const sliced = history
+    .owned(EndpointSlice, owner)
+    .flatMap(({ endpoints }) => endpoints ?? [])
+    .flatMap(({ addresses, conditions }) => (conditions.ready === true ? addresses : []))
+  const endpoints = history.named(Endpoints, keyOf(metadata)).find(exists)?.object
+  const listed = (endpoints?.subsets ?? []).flatMap(({ addresses = [] }) => addresses)
+  return {
+    'addresses in EndpointSlices': [sorted(sliced), sorted(wanted)],
+    'addresses in Endpoints': [sorted(listed.map(({ ip }) => ip)), sorted(wanted)],
+  }
+}
+
+function budget(owner: PodDisruptionBudget, history: ClusterHistory): Expected {
+  const { metadata, spec, status } = owner
+  const healthy = healthyPods(history, owner).filter((one) =>
+    selectorMatches(spec.selector, one.metadata.labels),
+  ).length
+  const disrupted = Object.keys(status.disruptedPods ?? {}).join()
+  // Without a living owner of each pod, the number that maxUnavailable refers to is unknown.
+  if (typeof spec.minAvailable !== 'number') return { 'disrupted pods': [disrupted, ''] }
+  return {
+    'observed generation': [status.observedGeneration, metadata.generation],
+    'status.currentHealthy': [status.currentHealthy, healthy],
+    'allowed disruptions': [status.disruptionsAllowed, Math.max(0, healthy - spec.minAvailable)],
+    'disrupted pods': [disrupted, ''],
+  }
+}
+
+function leftover(object: KubeObject, history: ClusterHistory): readonly Check[] {
+  const { name, ownerReferences = [], finalizers = [] } = object.metadata
+  const failed = (what: string): readonly Check[] => {
+    const text = `${object.kind} ${name} ${what}`
+    return [{ rule: 'settled', holds: false, text, objects: [object] }]
+  }
+  if (isDeleting(object)) return failed(`is still being deleted; finalizers: ${finalizers.join()}`)
+  const gone = ownerReferences.find(({ uid }) => history.withUid(uid)?.goneAt !== undefined)
+  return gone === undefined ? [] : failed(`is owned by ${gone.kind} ${gone.name}, which is gone`)
+}
+
+function healthyPods(history: ClusterHistory, { metadata }: KubeObject): readonly Pod[] {
+  const pods = history.list(Pod)
+  return pods.filter((one) => one.metadata.namespace === metadata.namespace && isHealthy(one))
+}
+
+function sorted(addresses: readonly string[]): string {
+  return `[${addresses.toSorted().join()}]`
+}

@@ -1,0 +1,29 @@
+import type { KubeObject } from '../../kube/api/objects/resource.ts'
+import { ClusterJudge } from './cluster/index.ts'
+import type { HistoryEvent } from './event-history.ts'
+
+/** The key prefix of a Kubernetes cluster that shares the store with the other workloads. */
+export const ROLLOUT_ROOT = '/rollout/'
+
+/** Whether a key belongs to that cluster, whose requests to the store are not recorded. */
+export function isRolloutKey({ key }: { readonly key: string }): boolean {
+  return key.startsWith(ROLLOUT_ROOT)
+}
+
+/** Replays that cluster's part of a history. `at` is unknown, and only budgets would need it. */
+export function replayRollout(events: readonly HistoryEvent[]): ClusterJudge {
+  const judge = new ClusterJudge()
+  for (const event of events.filter(isRolloutKey)) {
+    const { revision, key } = event
+    const object = event.type === 'put' ? (JSON.parse(event.value) as KubeObject) : undefined
+    judge.see({ revision, at: 0, path: key.slice(ROLLOUT_ROOT.length), object })
+  }
+  return judge
+}
+
+/** Judges every revision of that cluster, and that it ends in its declared state. */
+export function judgeRollout(events: readonly HistoryEvent[]): readonly string[] {
+  const judge = replayRollout(events)
+  judge.expectSettled()
+  return judge.violations
+}

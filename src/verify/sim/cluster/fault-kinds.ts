@@ -1,0 +1,134 @@
+import { between, chance, pick } from '../draw.ts'
+import { strike, type MemberFault, type Undo } from '../members/fault-kinds.ts'
+import type { World } from '../world.ts'
+import type { KubeCluster } from './kube-cluster.ts'
+import type { KubeProcess } from './kube-process.ts'
+import type { Link } from './link.ts'
+
+/** The context in which a fault is injected. */
+export interface ClusterScene {
+  readonly world: World
+  readonly cluster: KubeCluster
+  /** A control plane, most often the one that runs the controllers or the scheduler. */
+  readonly plane: KubeProcess
+  readonly node: KubeProcess
+  /** Ends a fault after a random time within these bounds, or when the cluster is healed. */
+  readonly lasts: (minMs: number, maxMs: number, undo: Undo | undefined) => void
+}
+
+/** The faults that a run can draw. */
+export const CLUSTER_FAULTS = [
+  'crashBetweenWrites',
+  'crashControlPlane',
+  'cutControllers',
+  'cutFromStore',
+  'lagWatch',
+  'breakWatch',
+  'expireWatch',
+  'loseResponses',
+  'crashNode',
+  'cutNode',
+  'crashStoreLeader',
+  'isolateStoreLeader',
+] as const
+
+/** One of {@link CLUSTER_FAULTS}. */
+export type ClusterFault = (typeof CLUSTER_FAULTS)[number]
+
+/** The resources whose watches suffer. Pods matter most. */
+const WATCHED = [
+  'pods',
+  'pods',
+  'pods',
+  'pods',
+  'replicasets',
+  'replicasets',
+  'deployments',
+  'statefulsets',
+  'daemonsets',
+  'controllerrevisions',
+  'jobs',
+  'cronjobs',
+  'poddisruptionbudgets',
+  'nodes',
+  'leases',
+  'services',
+  'endpointslices',
+  'configmaps',
+]
+
+/** Injects each kind of fault. One that does not apply now never calls `lasts`. */
+export const STRIKES: Readonly<Record<ClusterFault, (scene: ClusterScene) => void>> = {
+  crashBetweenWrites: (scene) => {
+    const { world, plane } = scene
+    let writes = between(world.random, 1, 8)
+    const disarm = plane.link?.afterWrite.change(() => {
+      if (--writes === 0) crashPlane(scene)
+    })
+    scene.lasts(10_000, 20_000, disarm)
+  },
+  crashControlPlane: (scene) => crashPlane(scene),
+  /** The controllers lose their Lease if this lasts, and keep their caches. */
+  cutControllers: ({ plane, lasts }) => lasts(1000, 25_000, cutOff(plane)),
+  /** The API server goes on serving a watch cache that no longer advances. */
+  cutFromStore: ({ world, cluster, plane, lasts }) => {
+    const { names } = cluster.store
+    for (const member of names) world.cut(member, plane.name)
+    lasts(500, 6000, () => names.forEach((member) => world.mend(member, plane.name)))
+  },
+  lagWatch: (scene) => {
+    const { link, plural } = drawWatch(scene)
+    const lagMs = between(scene.world.random, 1000, 8000)
+    scene.lasts(3000, 15_000, link?.lagOf(plural).change(lagMs))
+  },
+  breakWatch: (scene) => {
+    const { link, plural } = drawWatch(scene)
+    scene.lasts(0, 3000, link && (() => link.breakWatches(plural)))
+  },
+  /** Holds events back and then drops them, so that the states in between are never seen. */
+  expireWatch: (scene) => {
+    const { link, plural } = drawWatch(scene)
+    if (link === undefined) return
+    const release = link.lagOf(plural).change(10_000)
+    scene.lasts(2000, 9000, () => {
+      release()
+      link.expireWatches(plural)
+    })
+  },
+  loseResponses: ({ world: { random }, plane, node, lasts }) => {
+    const { link } = chance(random, 0.75) ? plane : node
+    lasts(2000, 10_000, link?.lossRate.change(pick(random, [0.1, 0.3, 0.6])))
+  },
+  crashNode: ({ node, lasts }) => lasts(100, 10_000, node.crash()),
+  cutNode: ({ node, lasts }) => lasts(2000, 80_000, cutOff(node)),
+  crashStoreLeader: (scene) => strikeStoreLeader('crash', scene),
+  isolateStoreLeader: (scene) => strikeStoreLeader('isolate', scene),
+}
+
+/** Cuts a process off from the API servers. Undefined if it is down. */
+export function cutOff({ link }: KubeProcess): Undo | undefined {
+  link?.reset()
+  return link?.isCut.change(true)
+}
+
+/** After a quick restart the process resumes its Leases; otherwise another one takes them. */
+function crashPlane({ world, plane, lasts }: ClusterScene): void {
+  const downMs = chance(world.random, 0.75) ? 1000 : 20_000
+  lasts(downMs / 2, downMs, plane.crash())
+}
+
+function drawWatch({ world: { random }, plane, node }: ClusterScene): {
+  readonly link: Link | undefined
+  readonly plural: string
+} {
+  if (chance(random, 0.15)) return { link: node.link, plural: 'pods' }
+  return { link: plane.link, plural: pick(random, WATCHED) }
+}
+
+function strikeStoreLeader(kind: MemberFault, { world, cluster, lasts }: ClusterScene): void {
+  const { store } = cluster
+  const victim = store.leader()
+  const others = store.names.filter((name) => name !== victim)
+  if (victim === undefined || (kind === 'isolate' && others.length === 0)) return
+  lasts(500, 5000, strike(kind, { world, cluster: store, victim, others, lastsMs: 0 }))
+}

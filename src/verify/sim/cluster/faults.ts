@@ -1,0 +1,63 @@
+import { between, chance, pick } from '../draw.ts'
+import type { Undo } from '../members/fault-kinds.ts'
+import type { World } from '../world.ts'
+import { STRIKES, type ClusterFault, type ClusterScene } from './fault-kinds.ts'
+import type { KubeCluster } from './kube-cluster.ts'
+import type { ClusterRunOptions } from './profile.ts'
+
+/** Injects random faults into a simulated Kubernetes cluster until `heal` is called. */
+export class ClusterFaults {
+  /** The number of injected faults, by kind. */
+  readonly counts: Map<string, number> = new Map()
+  readonly #world: World
+  readonly #cluster: KubeCluster
+  readonly #undo = new Set<Undo>()
+  #isHealed = false
+
+  constructor(world: World, cluster: KubeCluster) {
+    this.#world = world
+    this.#cluster = cluster
+  }
+
+  /** Begins to inject faults. */
+  start(plan: Pick<ClusterRunOptions, 'faults' | 'faultEveryMs'>): void {
+    const { clock, random } = this.#world
+    if (plan.faults.length === 0) return
+    clock.after(2 * plan.faultEveryMs * random.next(), () => {
+      if (this.#isHealed) return
+      this.#strike(pick(random, plan.faults))
+      this.start(plan)
+    })
+  }
+
+  /** Undoes all faults and injects no more. */
+  heal(): void {
+    this.#isHealed = true
+    for (const undo of this.#undo) undo()
+    this.#undo.clear()
+    this.#world.heal()
+  }
+
+  #strike(kind: ClusterFault): void {
+    const world = this.#world
+    const { random } = world
+    const cluster = this.#cluster
+    const leader = chance(random, 0.85) ? cluster.lastWriter() : undefined
+    const plane = leader ?? pick(random, cluster.controlPlanes)
+    // The first node is left to `losesNode`, and a restart would end its cut.
+    const node = pick(random, cluster.nodes.slice(1))
+    let isCounted = false
+    const lasts: ClusterScene['lasts'] = (minMs, maxMs, undo) => {
+      if (undo === undefined) return
+      const lastsMs = between(random, minMs, maxMs)
+      world.note(`fault ${kind} at ${plane.name} or ${node.name} for ${lastsMs} ms`)
+      if (!isCounted) this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1)
+      isCounted = true
+      this.#undo.add(undo)
+      world.clock.after(lastsMs, () => {
+        if (this.#undo.delete(undo)) undo()
+      })
+    }
+    STRIKES[kind]({ world, cluster, plane, node, lasts })
+  }
+}

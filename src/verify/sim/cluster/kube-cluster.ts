@@ -1,0 +1,125 @@
+import { connect, type Client } from '../../../client/index.ts'
+import type { ObjectApi } from '../../../kube/apiserver/index.ts'
+import type { Transport } from '../../../kube/client/transport.ts'
+import type { ClientWorld } from '../../../kube/client/world.ts'
+import { runNodeAgent } from '../../../kube/node/agent.ts'
+import { SimulatedRuntime } from '../../../kube/node/runtime/simulated-runtime.ts'
+import { clientWorld, directTransport, startControlPlane } from '../../workloads/cluster/index.ts'
+import { chance, pick } from '../draw.ts'
+import type { SimHost } from '../host.ts'
+import { MemberCluster } from '../members/cluster.ts'
+import { SimChannel } from '../network/rpc-channel.ts'
+import type { World } from '../world.ts'
+import { KubeProcess } from './kube-process.ts'
+import type { Link, Route } from './link.ts'
+
+/** What a cluster consists of. */
+export interface ClusterShape {
+  readonly members: number
+  /** Each is an API server with a controller manager and a scheduler, as in production. */
+  readonly controlPlanes: number
+  readonly nodes: number
+  /** Without it, Events are acknowledged and dropped before they reach an API server. */
+  readonly storesEvents: boolean
+}
+
+/** Runs last minutes, in which heartbeats at the default rate would be most of the work. */
+const STORE_SETTINGS = { heartbeatMs: 500, electionMs: 2500 }
+const REBOOT_RATE = 0.3
+
+/** Store members, control planes and node agents that run the production code. */
+export class KubeCluster {
+  readonly store: MemberCluster
+  readonly controlPlanes: readonly KubeProcess[]
+  readonly nodes: readonly KubeProcess[]
+  /** What the processes logged as errors. */
+  readonly errors: string[] = []
+  readonly #world: World
+  readonly #filter: (transport: Transport) => Transport
+  readonly #apis = new Map<string, ObjectApi>()
+  readonly #processes: KubeProcess[] = []
+
+  constructor(world: World, { members, controlPlanes, nodes, storesEvents }: ClusterShape) {
+    this.#world = world
+    this.#filter = storesEvents ? (transport) => transport : withoutEvents
+    this.store = new MemberCluster(world, { members, settings: STORE_SETTINGS })
+    this.controlPlanes = Array.from({ length: controlPlanes }, (_, at) =>
+      this.#start(`plane-${at + 1}`, (host, link) => this.#bootControlPlane(host, link)),
+    )
+    this.nodes = Array.from({ length: nodes }, (_, at) => this.#startNode(`node-${at + 1}`))
+  }
+
+  /** Starts a process that keeps to one API server for as long as that runs. */
+  addClient(
+    name: string,
+    run: (world: ClientWorld, host: SimHost) => void | Promise<void>,
+  ): KubeProcess {
+    return this.#start(name, (host, link) => {
+      let server = ''
+      const transport = link.transport((): Route | undefined => {
+        const running = [...this.#apis.keys()]
+        if (!running.includes(server) && running.length > 0) server = pick(host.random, running)
+        const api = this.#apis.get(server)
+        return api && { server, transport: directTransport(api, name) }
+      })
+      return run(clientWorld(host, this.#filter(transport), link.crashed), host)
+    })
+  }
+
+  /** The running control plane that wrote last, and so leads the controllers or the scheduler. */
+  lastWriter(): KubeProcess | undefined {
+    const wroteAt = ({ link }: KubeProcess): number => link?.wroteAt ?? -1
+    return this.controlPlanes.toSorted((a, b) => wroteAt(b) - wroteAt(a))[0]
+  }
+
+  /** A client of the store for a process. */
+  connect(host: SimHost): Client {
+    const endpoints = this.store.names.map((name) => this.store.url(name))
+    const { clock, random } = host
+    return connect({ endpoints, openChannel: (url) => new SimChannel(host, url), clock, random })
+  }
+
+  #start(name: string, boot: (host: SimHost, link: Link) => void | Promise<void>): KubeProcess {
+    const process = new KubeProcess(this.#world, name, boot, {
+      onError: (text) => void this.errors.push(text),
+      onCrash: () => {
+        if (this.#apis.delete(name)) for (const { link } of this.#processes) link?.reset(name)
+      },
+    })
+    this.#processes.push(process)
+    return process
+  }
+
+  /** Containers outlive their agent, unless the whole machine restarts. */
+  #startNode(name: string): KubeProcess {
+    const { clock, random } = this.#world
+    let runtime: SimulatedRuntime | undefined
+    return this.addClient(name, (world) => {
+      if (runtime === undefined || chance(random, REBOOT_RATE)) {
+        runtime?.close()
+        runtime = new SimulatedRuntime(clock, name)
+      }
+      return runNodeAgent(world, { name, runtime })
+    })
+  }
+
+  async #bootControlPlane(host: SimHost, link: Link): Promise<void> {
+    const { name } = host
+    const { api, ready } = startControlPlane(host, { client: this.connect(host) }, (transport) =>
+      this.#filter(link.transport(() => ({ server: name, transport }))),
+    )
+    await ready
+    this.#apis.set(name, api)
+  }
+}
+
+function withoutEvents(transport: Transport): Transport {
+  return async (request) =>
+    request.method !== 'GET' && /\/events\b/.test(request.path)
+      ? { status: 201, headers: {}, body: emptyObject() }
+      : transport(request)
+}
+
+async function* emptyObject(): AsyncGenerator<Uint8Array, void, void> {
+  yield Buffer.from('{}')
+}

@@ -1,0 +1,59 @@
+import type { Log, LogFields } from '../../../base/index.ts'
+import type { SimHost } from '../host.ts'
+import type { SimMember } from '../members/sim-member.ts'
+import type { World } from '../world.ts'
+import { Link } from './link.ts'
+
+/** A simulated process that uses the Kubernetes API: a control plane, a node agent or the users. */
+export class KubeProcess {
+  readonly name: string
+  readonly #member: SimMember
+  readonly #onCrash: () => void
+  #link: Link | undefined
+
+  /** Starts `boot`, now and at each restart. `onError` receives what it logs as an error. */
+  constructor(
+    world: World,
+    name: string,
+    boot: (host: SimHost, link: Link) => void | Promise<void>,
+    { onError, onCrash = () => {} }: { onError: (text: string) => void; onCrash?: () => void },
+  ) {
+    this.name = name
+    this.#onCrash = onCrash
+    this.#member = world.addMember(name)
+    this.#member.start((host) => {
+      const link = (this.#link = new Link(host))
+      const log = reporting(host.log, {}, (text) => {
+        if (this.#link === link) onError(`${name} logged an error: ${text}`)
+      })
+      return boot({ ...host, log }, link)
+    })
+  }
+
+  /** Undefined while the process is down. */
+  get link(): Link | undefined {
+    return this.#link
+  }
+
+  /** Kills the process. Returns a function that restarts it, or undefined if it was down. */
+  crash(): (() => void) | undefined {
+    const link = this.#link
+    if (link === undefined) return undefined
+    this.#link = undefined
+    this.#member.crash()
+    link.close()
+    this.#onCrash()
+    return () => this.#member.restart()
+  }
+}
+
+function reporting(log: Log, fields: LogFields, report: (text: string) => void): Log {
+  return {
+    ...log,
+    error: (message, own) => {
+      log.error(message, own)
+      report(`${message} ${JSON.stringify({ ...fields, ...own })}`)
+    },
+    with: (more) => reporting(log.with(more), { ...fields, ...more }, report),
+  }
+}

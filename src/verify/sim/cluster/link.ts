@@ -1,0 +1,142 @@
+import { chance, pick, sleep } from '../../../base/index.ts'
+import {
+  TransportError,
+  type Transport,
+  type TransportRequest,
+  type TransportResponse,
+} from '../../../kube/client/transport.ts'
+import type { SimHost } from '../host.ts'
+import { Setting } from '../setting.ts'
+import { EXPIRED, lagging } from './lagging-watch.ts'
+
+const LATENCY_MS = 2
+/** How long a request takes to fail while the link is cut. */
+const CONNECT_MS = 3000
+/** Each watched resource draws one of these for the life of its process. */
+const USUAL_LAGS_MS = [1, 1, 1, 10, 50, 400]
+
+/** An API server as one user reaches it. */
+export interface Route {
+  readonly server: string
+  readonly transport: Transport
+}
+
+interface Exchange {
+  readonly server: string
+  /** The plural of the resource, if this is a watch. */
+  readonly watched: string | undefined
+  readonly ending: AbortController
+}
+
+/** The requests of one process to the API servers, with the faults that they can suffer. */
+export class Link {
+  /** While it is set, no request reaches a server. */
+  readonly isCut: Setting<boolean> = new Setting(false)
+  /** The share of requests whose response is lost after the server has handled them. */
+  readonly lossRate: Setting<number> = new Setting(0)
+  /** Called when the server has handled a write, before the process learns the outcome. */
+  readonly afterWrite: Setting<() => void> = new Setting(() => {})
+  /** When a server last handled a write of a workload, by this machine's clock. */
+  wroteAt = 0
+  readonly #host: SimHost
+  readonly #crash = new AbortController()
+  readonly #open = new Set<Exchange>()
+  readonly #lags = new Map<string, Setting<number>>()
+
+  constructor(host: SimHost) {
+    this.#host = host
+  }
+
+  /** Aborts when the process crashes, so that it leaves alone what outlives it. */
+  get crashed(): AbortSignal {
+    return this.#crash.signal
+  }
+
+  /** Ends the link with its process. */
+  close(): void {
+    this.#crash.abort()
+    this.reset()
+  }
+
+  /** A transport over this link. `route` gives undefined if no server is running. */
+  transport(route: () => Route | undefined): Transport {
+    return (request) => this.#send(route, request)
+  }
+
+  /** By how many milliseconds the watches of a resource lag. */
+  lagOf(plural: string): Setting<number> {
+    const lag = this.#lags.get(plural) ?? new Setting(pick(this.#host.random, USUAL_LAGS_MS))
+    this.#lags.set(plural, lag)
+    return lag
+  }
+
+  /** Resets the open requests to one server, or all. */
+  reset(server?: string): void {
+    this.#end((exchange) => server === undefined || exchange.server === server, connectionReset())
+  }
+
+  /** Resets the watches of a resource. They can resume. */
+  breakWatches(plural: string): void {
+    this.#end(({ watched }) => watched === plural, connectionReset())
+  }
+
+  /** Ends the watches of a resource with 410 Gone, and drops the events that they still hold. */
+  expireWatches(plural: string): void {
+    this.#end(({ watched }) => watched === plural, EXPIRED)
+  }
+
+  #end(isMeant: (exchange: Exchange) => boolean, reason: Error): void {
+    for (const { ending } of [...this.#open].filter(isMeant)) ending.abort(reason)
+  }
+
+  async #send(
+    routeOf: () => Route | undefined,
+    request: TransportRequest,
+  ): Promise<TransportResponse> {
+    const { clock, random } = this.#host
+    await sleep(clock, this.isCut.value ? CONNECT_MS : LATENCY_MS * random.next(), request.signal)
+    const route = routeOf()
+    if (route === undefined || this.isCut.value) throw connectionReset()
+    const watched = /([a-z]+)\?(?:.*&)?watch=/.exec(request.path)?.[1]
+    const exchange = { server: route.server, watched, ending: new AbortController() }
+    const { signal } = exchange.ending
+    const ended = this.#track(exchange, request.signal)
+    let isStreaming = false
+    try {
+      const response = await Promise.race([route.transport({ ...request, signal }), ended])
+      if (isWorkloadWrite(request)) {
+        this.wroteAt = clock.now()
+        this.afterWrite.value()
+      }
+      await sleep(clock, LATENCY_MS * random.next(), signal)
+      if (chance(random, this.lossRate.value)) exchange.ending.abort(connectionReset())
+      signal.throwIfAborted()
+      if (watched === undefined || response.status >= 300) return response
+      isStreaming = true
+      return { ...response, body: lagging(response.body, this.lagOf(watched), clock, signal) }
+    } finally {
+      if (!isStreaming) this.#open.delete(exchange)
+    }
+  }
+
+  /** Rejects when the exchange is ended, since a crashed server never answers. */
+  #track(exchange: Exchange, caller: AbortSignal): Promise<never> {
+    const { ending } = exchange
+    this.#open.add(exchange)
+    caller.addEventListener('abort', () => ending.abort(caller.reason), { once: true })
+    return new Promise((_, reject) => {
+      ending.signal.addEventListener('abort', () => {
+        this.#open.delete(exchange)
+        reject(ending.signal.reason as Error)
+      })
+    })
+  }
+}
+
+function isWorkloadWrite({ method, path }: TransportRequest): boolean {
+  return method !== 'GET' && !/\/(leases|events)\b/.test(path)
+}
+
+function connectionReset(): TransportError {
+  return new TransportError('ECONNRESET', 'the connection was reset')
+}

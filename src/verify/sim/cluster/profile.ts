@@ -1,0 +1,44 @@
+import { seededRandom } from '../../../base/index.ts'
+import { ACTIVITIES, type Activity, type UsersPlan } from '../../workloads/cluster/index.ts'
+import { between, chance, pick } from '../draw.ts'
+import { CLUSTER_FAULTS, type ClusterFault } from './fault-kinds.ts'
+import type { ClusterShape } from './kube-cluster.ts'
+
+/** The options of one run of the whole cluster. Times are virtual milliseconds. */
+export interface ClusterRunOptions extends ClusterShape {
+  /** How long users and faults are active, at least. */
+  readonly lifeMs: number
+  /** How long the settled cluster is watched for writes. */
+  readonly quietMs: number
+  readonly users: UsersPlan
+  readonly faults: readonly ClusterFault[]
+  /** The mean time between two faults. */
+  readonly faultEveryMs: number
+  /** Whether one node is cut off from the middle of the faults until its pods are evicted. */
+  readonly losesNode: boolean
+}
+
+/** Each run has at least one of these, which make pods all the time. */
+const MAIN: readonly Activity[] = ['deployments', 'deployments', 'statefulSets', 'jobs']
+
+/** Draws a seed's options. Each seed enables only some activities and faults (swarm testing). */
+export function drawClusterRun(seed: number): ClusterRunOptions {
+  const random = seededRandom(seed)
+  const main = pick(random, MAIN)
+  const activities = ACTIVITIES.filter((activity) => activity === main || chance(random, 0.4))
+  const certain = pick(random, ['crashBetweenWrites', 'lagWatch', 'expireWatch'] as const)
+  // Events and Lease renewals are half of a run's cost, so only some runs have all of them.
+  const isThorough = chance(random, 0.125)
+  return {
+    members: pick(random, [1, 1, 1, 3]),
+    controlPlanes: pick(random, [2, 2, 2, 2, 2, 3]),
+    nodes: between(random, 3, 4),
+    storesEvents: isThorough,
+    lifeMs: between(random, 30, 50) * 1000,
+    users: { activities, thinkMs: pick(random, [4000, 8000]) },
+    faults: CLUSTER_FAULTS.filter((kind) => kind === certain || chance(random, 0.5)),
+    faultEveryMs: pick(random, [2000, 4000, 8000]),
+    losesNode: chance(random, 0.15),
+    quietMs: isThorough ? 180_000 : 5000,
+  }
+}

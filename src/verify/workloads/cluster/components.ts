@@ -1,0 +1,71 @@
+import { generateKeyPairSync } from 'node:crypto'
+import { errorText, type Log } from '../../../base/index.ts'
+import { MASTERS } from '../../../kube/apiserver/authn/user.ts'
+import { inMemoryTransport, type ObjectApi } from '../../../kube/apiserver/index.ts'
+import { ApiClient } from '../../../kube/client/api-client.ts'
+import { KubeClient } from '../../../kube/client/kube-client.ts'
+import type { Controller } from '../../../kube/client/runner/controller.ts'
+import type { Transport } from '../../../kube/client/transport.ts'
+import type { ClientWorld } from '../../../kube/client/world.ts'
+import {
+  assembleControlPlane,
+  type Assembly,
+  type AssemblyOptions,
+} from '../../../kube/control-plane/assembly.ts'
+import { selectControllers } from '../../../kube/control-plane/controller-selection.ts'
+
+/** The name, clock, randomness and log of a process. */
+export type Host = Pick<ClientWorld, 'clock' | 'random' | 'log'> & { readonly name: string }
+
+const ADDRESSES = {
+  serviceAddress: '10.0.0.1',
+  networks: ['10.0.0.0/24'],
+  address: undefined,
+  port: 6443,
+}
+/** No run issues a token, so the key does not affect it. */
+const TOKEN_KEY = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  .privateKey.export({ type: 'pkcs8', format: 'pem' })
+  .toString()
+
+/** Starts an API server with all controllers and the scheduler, whose requests `wrap` can fault. */
+export function startControlPlane(
+  { name, clock, random, log }: Host,
+  store: Pick<AssemblyOptions, 'client' | 'root' | 'eventTtlMs'>,
+  wrap: (transport: Transport) => Transport = (transport) => transport,
+): Assembly {
+  const components = {
+    holder: name,
+    controllers: selectControllers(['*']).map((controller) => watched(controller, log)),
+    runsScheduler: true,
+    addresses: ADDRESSES,
+    authorities: { clients: 'ca', frontProxy: 'ca' },
+    wrapTransport: wrap,
+  }
+  return assembleControlPlane({ ...store, clock, random, log, tokenKey: TOKEN_KEY, components })
+}
+
+/** An administrator's transport to an API server. */
+export function directTransport(api: ObjectApi, name: string): Transport {
+  return inMemoryTransport(api, { name, groups: [MASTERS] })
+}
+
+/** The world of a client that sends its requests through `transport`. */
+export function clientWorld(host: Host, transport: Transport, signal: AbortSignal): ClientWorld {
+  const { name, clock, random, log } = host
+  const client = new KubeClient(new ApiClient({ transport, clock, name }))
+  return { client, clock, random, log, signal }
+}
+
+/** The runner survives a plan that throws, but no object of a run excuses one. */
+function watched(controller: Controller, log: Log): Controller {
+  const plan: Controller['plan'] = (key, context) => {
+    try {
+      return controller.plan(key, context)
+    } catch (error) {
+      log.error('a plan threw', { controller: controller.name, key, error: errorText(error) })
+      throw error
+    }
+  }
+  return { ...controller, plan }
+}

@@ -1,0 +1,91 @@
+import { chance, pick } from '../../../base/index.ts'
+import { Deployment } from '../../../kube/api/generated/apps.ts'
+import { Node, Pod } from '../../../kube/api/generated/core.ts'
+import { PodDisruptionBudget } from '../../../kube/api/generated/policy.ts'
+import { controllerOf } from '../../../kube/api/objects/owners.ts'
+import { isActive } from '../../../kube/api/objects/pods.ts'
+import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
+import { podTemplate } from './templates.ts'
+import { anyOf, listOf, NAMESPACE, type Behaviour } from './user.ts'
+
+const BALLAST = { namespace: NAMESPACE, name: 'ballast' }
+
+/** Evicts several pods of one app at once, and gives most apps a budget first. */
+export const EVICTIONS: Behaviour = {
+  async act({ client, random }) {
+    const pods = await evictable(client)
+    const app = anyOf(random, pods)?.metadata.labels?.['app']
+    if (app === undefined) return
+    const metadata = { namespace: NAMESPACE, name: app }
+    const budget = await client.get(PodDisruptionBudget, metadata)
+    if (budget === undefined && app !== 'batch' && app !== 'agent') {
+      const bound = pick(random, [{ minAvailable: 1 }, { minAvailable: 2 }, { maxUnavailable: 1 }])
+      const spec = { ...bound, selector: { matchLabels: { app } } }
+      await client.create(PodDisruptionBudget, { metadata, spec })
+    } else if (budget !== undefined && chance(random, 0.1)) {
+      await client.delete(PodDisruptionBudget, metadata)
+    } else {
+      const victims = pods.filter((pod) => pod.metadata.labels?.['app'] === app)
+      await evictAll(client, victims.slice(random.below(victims.length)))
+    }
+  },
+}
+
+/** Cordons a node and evicts its pods as `kubectl drain` does, or lifts the cordon again. */
+export const DRAINS: Behaviour = {
+  async act({ client, random }) {
+    const nodes = await listOf(client, Node)
+    const node = nodes.find(({ spec }) => spec.unschedulable) ?? anyOf(random, nodes)
+    if (node === undefined) return
+    const unschedulable = node.spec.unschedulable !== true || chance(random, 0.4)
+    await client.patch(Node, node.metadata, { spec: { unschedulable } })
+    const pods = (await evictable(client)).filter(
+      (pod) => pod.spec.nodeName === node.metadata.name && controllerOf(pod)?.kind !== 'DaemonSet',
+    )
+    if (unschedulable) await evictAll(client, pods)
+  },
+  async finish({ client }) {
+    for (const { metadata } of await listOf(client, Node)) {
+      await client.patch(Node, metadata, { spec: { unschedulable: false } })
+    }
+  },
+}
+
+/** Scales a Deployment of large pods, so that pods compete for room. It is gone at the end. */
+export const SCARCITY: Behaviour = {
+  async act({ client, random }) {
+    const replicas = random.below(10)
+    if ((await client.get(Deployment, BALLAST)) !== undefined) {
+      return void (await client.patch(Deployment, BALLAST, { spec: { replicas } }))
+    }
+    const template = podTemplate({ app: BALLAST.name, version: 0, share: 0.45, startSeconds: 0 })
+    const spec = { replicas, selector: { matchLabels: { app: BALLAST.name } }, template }
+    await client.create(Deployment, { metadata: BALLAST, spec })
+  },
+  async finish({ client }) {
+    if ((await client.get(Deployment, BALLAST)) !== undefined) {
+      await client.delete(Deployment, BALLAST)
+    }
+  },
+}
+
+/** An unbound pod would vanish without the condition by which the judges know an eviction. */
+async function evictable(client: KubeClient): Promise<readonly Pod[]> {
+  const pods = await listOf(client, Pod)
+  return pods.filter((pod) => isActive(pod) && pod.spec.nodeName !== undefined)
+}
+
+async function evictAll(client: KubeClient, pods: readonly Pod[]): Promise<void> {
+  for (const { metadata } of pods) {
+    const { namespace, name, uid } = metadata
+    const eviction = {
+      apiVersion: 'policy/v1',
+      kind: 'Eviction',
+      metadata: { namespace, name },
+      deleteOptions: { preconditions: { uid } },
+    }
+    await client.post(Pod, metadata, 'eviction', eviction).catch((error: unknown) => {
+      if (!hasStatus(error, 404, 409, 429)) throw error
+    })
+  }
+}

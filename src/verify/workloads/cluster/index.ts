@@ -1,0 +1,10 @@
+/**
+ * A Kubernetes cluster as a load for simulated and real members: its control planes, its seeded
+ * users, and the feed of store changes for its judges.
+ *
+ * Like objects/, it has its own entry point because it loads the API server's code.
+ */
+export { ACTIVITIES, type Activity } from './activities.ts'
+export { ClusterUsers, type UsersPlan } from './cluster-users.ts'
+export { clientWorld, directTransport, startControlPlane } from './components.ts'
+export { followStore } from './store-feed.ts'

@@ -1,0 +1,25 @@
+import type { Clock } from '../../../base/index.ts'
+import { prefix, type Client } from '../../../client/index.ts'
+import type { KubeObject } from '../../../kube/api/objects/resource.ts'
+import { storedObject } from '../../../kube/apiserver/storage/stored-value.ts'
+import type { StoreChange } from '../../judge/cluster/index.ts'
+
+const ROOT = '/registry/'
+
+/** Reports every change of an object from the first revision on, until `signal` aborts. */
+export async function followStore(
+  client: Client,
+  clock: Clock,
+  signal: AbortSignal,
+  see: (change: StoreChange) => void,
+): Promise<void> {
+  for await (const message of client.watch(prefix(ROOT), { startRevision: 1, signal })) {
+    if (message.type !== 'events') continue
+    for (const { type, kv } of message.events) {
+      const path = kv.keyText.slice(ROOT.length)
+      const object = type === 'put' ? storedObject(path, kv).read() : undefined
+      const { revision } = message
+      see({ revision, at: clock.wallTime(), path, object: object as KubeObject | undefined })
+    }
+  }
+}

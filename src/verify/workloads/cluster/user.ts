@@ -1,0 +1,44 @@
+import { pick, type Random } from '../../../base/index.ts'
+import type { KubeObject, Resource } from '../../../kube/api/objects/resource.ts'
+import type { KubeClient } from '../../../kube/client/kube-client.ts'
+import type { ClientWorld } from '../../../kube/client/world.ts'
+
+/** The namespace of all workloads. */
+export const NAMESPACE = 'default'
+
+/** What an action needs. */
+export interface User extends Pick<ClientWorld, 'client' | 'random'> {
+  /** A name that no object of the run has had. */
+  readonly freshName: (prefix: string) => string
+}
+
+/** One kind of thing that users do. */
+export interface Behaviour {
+  /** Takes one random step. */
+  readonly act: (user: User) => Promise<void>
+  /** Removes whatever would keep the cluster from settling. It may be called repeatedly. */
+  readonly finish?: (user: User) => Promise<void>
+}
+
+/** The objects of a resource in the workloads' namespace. */
+export async function listOf<Type extends KubeObject>(
+  client: KubeClient,
+  resource: Resource<Type>,
+): Promise<readonly Type[]> {
+  return (await client.list(resource, { namespace: NAMESPACE })).items
+}
+
+/** One of the items, or undefined if there are none. */
+export function anyOf<Item>(random: Random, items: readonly Item[]): Item | undefined {
+  return items.length === 0 ? undefined : pick(random, items)
+}
+
+/** Deletes an object with any of the three propagation policies. */
+export async function deleteAnyhow(
+  { client, random }: User,
+  resource: Resource,
+  { metadata }: KubeObject,
+): Promise<void> {
+  const propagationPolicy = pick(random, ['Background', 'Foreground', 'Orphan'] as const)
+  await client.delete(resource, metadata, { propagationPolicy })
+}

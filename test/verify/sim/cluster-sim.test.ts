@@ -1,0 +1,36 @@
+import { spawnSync } from 'node:child_process'
+import t from 'tap'
+import { drawClusterRun, runClusterSeed } from '../../../src/verify/sim/cluster/index.ts'
+import { ACTIVITIES } from '../../../src/verify/workloads/cluster/index.ts'
+
+t.setTimeout(300_000)
+
+t.test('a run with every activity passes, and applies every rule', async (t) => {
+  const users = { activities: ACTIVITIES, thinkMs: 4000 }
+  const options = {
+    ...drawClusterRun(1),
+    users,
+    lifeMs: 120_000,
+    losesNode: true,
+    storesEvents: true,
+  }
+  const { problem, inconclusive, checks } = await runClusterSeed(1, options)
+  t.strictSame({ problem, inconclusive }, { problem: undefined, inconclusive: undefined })
+  t.equal(checks.size, 12, [...checks].join(' '))
+})
+
+t.test('a seed gives the same run in this process and in a new one', async (t) => {
+  const { digest } = await runClusterSeed(2, drawClusterRun(2))
+  const args = ['dist/src/verify/sim/main.js', '--cluster', '--seed', '2']
+  const { status, stdout } = spawnSync(process.execPath, args, { encoding: 'utf8' })
+  t.equal(status, 0)
+  t.match(stdout, `digest ${digest},`)
+})
+
+t.test('a run in which no pod is bound is inconclusive', async (t) => {
+  const users = { activities: [], thinkMs: 4000 }
+  const options = { ...drawClusterRun(3), members: 1, users, faults: [], losesNode: false }
+  const { problem, inconclusive } = await runClusterSeed(3, options)
+  t.equal(problem, undefined)
+  t.equal(inconclusive, 'only 0 pods were bound')
+})
