@@ -1,6 +1,5 @@
 import type { JsonObject } from '../../proto/index.ts'
 import type { AdmissionPlugin } from './admission/plugin.ts'
-import { ADMISSION_PLUGINS } from './admission/plugins.ts'
 import type { FrontProxy } from './aggregation/remote-user.ts'
 import { ServiceAllocator } from './allocation/service-allocator.ts'
 import type { ServiceRanges } from './allocation/service-ranges.ts'
@@ -18,8 +17,7 @@ import type { WriteContext, WriteTarget } from './write/target.ts'
 export interface ApiContext extends WriteContext {
   readonly tokens: ServiceAccountTokens
   readonly ranges: ServiceRanges
-  /** The admission chain; the built-in one by default. */
-  readonly admission?: readonly AdmissionPlugin[]
+  readonly admission: readonly AdmissionPlugin[]
   /** The credentials for requests to aggregated API servers. */
   readonly frontProxy: FrontProxy
 }
@@ -75,7 +73,7 @@ export function writeTarget(context: ApiContext, call: Call): WriteTarget {
     user: call.user,
     writer,
     isDryRun: isDryRun(call),
-    plugins: context.admission ?? ADMISSION_PLUGINS,
+    plugins: context.admission,
     allocator: subresource === '' ? allocatorOf(context, kind) : undefined,
   }
 }

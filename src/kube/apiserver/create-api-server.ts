@@ -1,5 +1,7 @@
 import type { Clock, Random } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
+import type { AdmissionPlugin } from './admission/plugin.ts'
+import { ADMISSION_PLUGINS } from './admission/plugins.ts'
 import type { FrontProxy } from './aggregation/remote-user.ts'
 import { readRanges, type ServiceRanges } from './allocation/service-ranges.ts'
 import { ServiceAccountTokens } from './authn/tokens.ts'
@@ -25,6 +27,8 @@ export interface ApiServerOptions extends ObjectApiOptions {
   readonly ranges?: ServiceRanges | undefined
   /** Without it, extension API servers are shown no client certificate. */
   readonly frontProxy?: FrontProxy | undefined
+  /** The admission chain; the built-in one by default. */
+  readonly admission?: readonly AdmissionPlugin[] | undefined
 }
 
 /** An API server and its storage. */
@@ -38,13 +42,13 @@ export interface ApiServer {
 /** Builds an API server on an etcd client. It does no I/O until its caches are opened. */
 export function createApiServer(options: ApiServerOptions): ApiServer {
   const { clock, random, root = ROOT, ranges = readRanges() } = options
-  const { frontProxy = () => ({ cert: '', key: '' }) } = options
+  const { frontProxy = () => ({ cert: '', key: '' }), admission = ADMISSION_PLUGINS } = options
   const placeOf = (client: Client): ObjectStorage => objectStorage(client, root, options)
   const main = placeOf(options.client)
   const overrides = [...(options.overrides ?? [])]
   const elsewhere = new Map(overrides.map(([name, client]) => [homeOf(name), placeOf(client)]))
   const tokens = new ServiceAccountTokens(options.tokenKey, clock, main.store)
-  const context = { ...main, main, clock, random, tokens, ranges, frontProxy }
+  const context = { ...main, main, clock, random, tokens, ranges, frontProxy, admission }
   const api = new ObjectApi(context, elsewhere, options)
   return { api, main, places: [main, ...elsewhere.values()] }
 }

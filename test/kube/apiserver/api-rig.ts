@@ -63,6 +63,7 @@ interface RigOptions {
   readonly host?: string
   readonly prepare?: () => Promise<void>
   readonly limits?: ApiServerOptions['limits']
+  readonly admission?: ApiServerOptions['admission']
   /** Whether its store, which is then always ours, takes it at its word for who asks. */
   readonly isTrusted?: boolean
   /** Of services: their networks and the ports of nodes. */
@@ -75,6 +76,8 @@ interface RigOptions {
 interface Unloaded {
   readonly caller: RigCaller
   readonly load: () => Promise<void>
+  /** Stops the watch cache, which is stale from then on. */
+  readonly freeze: () => void
   /** Another way to its store. */
   readonly openStore: OpenStore
 }
@@ -87,6 +90,7 @@ export async function startUnloaded(
     host = '127.0.0.1',
     prepare = async () => {},
     limits,
+    admission,
     isTrusted,
     ranges = [],
     frontProxy = { cert: '', key: '' },
@@ -120,6 +124,7 @@ export async function startUnloaded(
     frontProxy: () => frontProxy,
     prepare,
     limits,
+    admission,
   })
   const place = { at: { host, port: 0 }, tls: undefined, log }
   const server = await serveObjects(api, place)
@@ -128,7 +133,12 @@ export async function startUnloaded(
     here.registry.close()
     client.close()
   })
-  return { caller: new RigCaller(server.url, api), load: () => here.registry.open(), openStore }
+  return {
+    caller: new RigCaller(server.url, api),
+    load: () => here.registry.open(),
+    freeze: () => here.registry.close(),
+    openStore,
+  }
 }
 
 type OpenStore = (isTrusted?: boolean) => Channel

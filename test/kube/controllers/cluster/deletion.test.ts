@@ -124,7 +124,8 @@ const ownersOf = (object: JsonObject = {}) =>
 
 void t.test('each policy takes one write per pod, and the pods are watched once', async (t) => {
   const rig = await startCollector(t)
-  const count = Number(process.env['PODS'] ?? 50)
+  t.equal(rig.calls.filter((call) => call.startsWith('WATCH /api/v1/pods?')).length, 1)
+  const count = 50
   const pods = async () => objectsOf((await rig.get(`${SPACE}/pods`))?.['items'])
   for (const policy of ['Background', 'Foreground', 'Orphan']) {
     const owner = await rig.create(MAPS, 'owner')
@@ -132,16 +133,13 @@ void t.test('each policy takes one write per pod, and the pods are watched once'
       await rig.create(`${SPACE}/pods`, `p${at}`, ownedBy(owner), POD)
     await rig.collected()
     rig.calls.length = 0
-    const startedAt = realClock.now()
     await rig.delete(`${MAPS}/owner`, policy)
     await rig.gone(`${MAPS}/owner`)
-    if (policy === 'Background') await rig.gone(`${SPACE}/pods/p${count - 1}`)
     if (policy === 'Background') await eventually('no pods', async () => !(await pods()).length)
-    t.comment(`${policy}: ${count} pods in ${Math.round(realClock.now() - startedAt)} ms`)
-    t.same((await pods()).map(ownersOf), policy === 'Orphan' ? Array(count).fill([]) : [])
+    const left = await pods()
+    t.same([left.length, left.flatMap(ownersOf)], [policy === 'Orphan' ? count : 0, []])
     t.equal(rig.calls.filter((call) => call.includes('/pods/')).length, count, policy)
   }
-  t.notOk(rig.calls.some((call) => call.startsWith('WATCH /api/v1/pods')))
 })
 
 void t.test('foreground deletion waits for grandchildren, and not for a ring', async (t) => {
