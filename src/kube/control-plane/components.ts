@@ -40,8 +40,8 @@ export class Components {
   readonly #options: ComponentOptions
   readonly #world: ComponentWorld
   readonly #informers: Informers
-  readonly #running: Promise<void>[] = []
-  #manager: ControllerManager | undefined
+  readonly #managers: ControllerManager[] = []
+  #scheduling: Promise<void> | undefined
 
   constructor(api: ObjectApi, options: ComponentOptions, world: ComponentWorld) {
     this.#api = api
@@ -59,23 +59,25 @@ export class Components {
     if (own.signal.aborted) return
     if (addresses.address !== undefined) void announceServer(own, addresses.address, addresses.port)
     const managing = this.#worldOf('system:kube-controller-manager')
-    this.#manager = runControllerManager(managing, {
-      holder,
-      controllers,
-      rootCa: authorities.clients,
-    })
-    this.#running.push(runControllers(own, holder, authorities), this.#manager.stopped)
+    this.#managers.push(
+      runControllers(own, holder, authorities),
+      runControllerManager(managing, {
+        holder,
+        controllers,
+        rootCa: authorities.clients,
+      }),
+    )
     if (!runsScheduler) return
-    this.#running.push(runScheduler(this.#worldOf('system:kube-scheduler'), { holder }))
+    this.#scheduling = runScheduler(this.#worldOf('system:kube-scheduler'), { holder })
   }
 
   metrics(): readonly Metric[] {
-    return controllerMetrics(this.#manager?.metrics() ?? [])
+    return controllerMetrics(this.#managers.flatMap((manager) => manager.metrics()))
   }
 
   /** After the world's signal has aborted, resolves when the Leases are released. */
   async stopped(): Promise<void> {
-    await Promise.all(this.#running)
+    await Promise.all([...this.#managers.map(({ stopped }) => stopped), this.#scheduling])
   }
 
   #worldOf(user: string): KubeWorld & { readonly api: ApiClient } {

@@ -2,7 +2,7 @@ import { availability } from '../apiserver/aggregation/availability.ts'
 import { CLAIM_REPAIRS } from '../apiserver/allocation/repair-claims.ts'
 import type { KubeWorld } from '../client/cache/informers.ts'
 import { apiServerControllers, type Authorities } from '../controllers/apiserver/index.ts'
-import { runControllerManager } from '../controllers/manager.ts'
+import { runControllerManager, type ControllerManager } from '../controllers/manager.ts'
 
 /**
  * Runs the controllers that upstream runs inside kube-apiserver, whenever this process is their
@@ -12,7 +12,7 @@ export function runControllers(
   world: KubeWorld,
   holder: string,
   authorities: Authorities,
-): Promise<void> {
+): ControllerManager {
   const controllers = [...apiServerControllers(authorities), availability, ...CLAIM_REPAIRS]
-  return runControllerManager(world, { holder, controllers, lease: 'keelson-controllers' }).stopped
+  return runControllerManager(world, { holder, controllers, lease: 'keelson-controllers' })
 }

@@ -8,6 +8,9 @@ import { freePorts } from '../../../src/member/supervisor/index.ts'
 import { freePlace, serve } from '../lone-member.ts'
 import { startKeelson, temporaryDir, until } from '../processes.ts'
 
+/** The tests that start here write the pods and statuses of these workloads themselves. */
+const NO_WORKLOADS = '--controllers=*,-deployment,-replicaset,-job,-cronjob,-disruption'
+
 /** Where an object API is, and who may use it. */
 export interface ObjectPlace {
   readonly dir: string
@@ -58,7 +61,7 @@ export function placeOf(dir: string, kubeconfig: string): ObjectPlace {
 
 /** Runs `keelson up` without nodes, and returns the path of its kubeconfig. */
 export async function startMembers(t: Test, dir: string, members: number): Promise<string> {
-  const flags = [`--members=${members}`, `--data-dir=${dir}`, '--nodes=0']
+  const flags = [`--members=${members}`, `--data-dir=${dir}`, '--nodes=0', NO_WORKLOADS]
   const up = startKeelson(t, ['up', ...flags, '--json'])
   await until('it serves', () => up.stdout.includes('\n') || up.ending !== undefined, 60_000)
   if (up.ending !== undefined) throw new Error(`it ended at start: ${up.stderr}`)
@@ -71,7 +74,7 @@ async function startOver(t: Test, dir: string, store: string): Promise<string> {
   const kubeconfig = join(dir, 'kubeconfig')
   const own = [`--keys-dir=${join(dir, 'object-keys')}`, `--kubeconfig=${kubeconfig}`]
   const flags = [`--etcd-servers=${url}`, `--listen-url=https://127.0.0.1:${port}`, ...own]
-  const api = startKeelson(t, ['object', 'serve', ...flags])
+  const api = startKeelson(t, ['object', 'serve', ...flags, NO_WORKLOADS])
   await api.says('objects are ready')
   return kubeconfig
 }

@@ -133,7 +133,7 @@ void t.test('our controllers have nothing but what everybody has', async (t) => 
   const place = { serviceAddress: '10.96.0.1', networks: ['10.96.0.0/16'], port: 6443 }
   await bootstrapCluster(world, { ...place, address: undefined })
   void announceServer(world, '10.0.0.1', place.port)
-  void runControllers(world, 'anybody', { clients: 'ca', frontProxy: 'ca' })
+  runControllers(world, 'anybody', { clients: 'ca', frontProxy: 'ca' })
   runControllerManager(world, { holder: 'anybody', controllers: CLUSTER_CONTROLLERS, rootCa: 'ca' })
   void runFakeNode(world, 'node')
   await keepBusy(api)
