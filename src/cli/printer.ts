@@ -1,3 +1,4 @@
+import { isatty } from 'node:tty'
 import { once } from 'node:events'
 import Table from 'cli-table3'
 import pc from 'picocolors'
@@ -16,7 +17,7 @@ export interface View {
 }
 
 /** Colours, enabled only on a terminal. */
-export const colors = pc.createColors(process.stdout.isTTY === true && pc.isColorSupported)
+export const colors = pc.createColors(isatty(1) && pc.isColorSupported)
 
 /** Writes a result to stdout in the given format. */
 export async function show(view: View, form: OutputForm): Promise<void> {

@@ -1,3 +1,4 @@
+import { isatty } from 'node:tty'
 import { once } from 'node:events'
 import type { Readable } from 'node:stream'
 import type { ReadStream } from 'node:tty'
@@ -34,10 +35,10 @@ export function processIo(): Io {
   return {
     env: process.env,
     stdin: process.stdin,
-    // `isTTY` is undefined for a pipe, and picocolors then turns colours on wherever `CI` is set.
-    colors: process.stdout.isTTY === true && process.env['NO_COLOR'] === undefined,
-    stdoutIsTerminal: process.stdout.isTTY === true,
-    stderrIsTerminal: process.stderr.isTTY === true,
+    // picocolors alone would turn colours on for a pipe wherever `CI` is set.
+    colors: isatty(1) && process.env['NO_COLOR'] === undefined,
+    stdoutIsTerminal: isatty(1),
+    stderrIsTerminal: isatty(2),
     write: async (chunk) => {
       if (!process.stdout.write(chunk)) await once(process.stdout, 'drain')
     },

@@ -26,7 +26,7 @@ export interface Assembly extends ApiServer {
   /** Resolves with true once all objects are loaded, or with false if it is closed before. */
   readonly ready: Promise<boolean>
   /** Releases the Leases, and then closes the caches and the clients of the stores. */
-  close(): Promise<void>
+  readonly close: () => Promise<void>
 }
 
 /**
