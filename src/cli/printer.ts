@@ -1,5 +1,5 @@
-import { isatty } from 'node:tty'
 import { once } from 'node:events'
+import { isatty } from 'node:tty'
 import Table from 'cli-table3'
 import pc from 'picocolors'
 

@@ -1,7 +1,6 @@
-import { isatty } from 'node:tty'
 import { once } from 'node:events'
 import type { Readable } from 'node:stream'
-import type { ReadStream } from 'node:tty'
+import { isatty, type ReadStream } from 'node:tty'
 import { printable } from '../../base/index.ts'
 
 /** A command's environment and standard streams: those of the process, or of `shell`. */
