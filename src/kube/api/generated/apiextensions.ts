@@ -106,7 +106,7 @@ export interface JSONSchemaProps {
   readonly type?: string | undefined
   readonly format?: string | undefined
   readonly title?: string | undefined
-  readonly default?: unknown | undefined
+  readonly default?: unknown
   readonly maximum?: number | undefined
   readonly exclusiveMaximum?: boolean | undefined
   readonly minimum?: number | undefined
@@ -122,19 +122,19 @@ export interface JSONSchemaProps {
   readonly maxProperties?: number | undefined
   readonly minProperties?: number | undefined
   readonly required?: readonly string[] | undefined
-  readonly items?: unknown | undefined
+  readonly items?: unknown
   readonly allOf?: readonly JSONSchemaProps[] | undefined
   readonly oneOf?: readonly JSONSchemaProps[] | undefined
   readonly anyOf?: readonly JSONSchemaProps[] | undefined
   readonly not?: JSONSchemaProps | undefined
   readonly properties?: { readonly [key: string]: JSONSchemaProps } | undefined
-  readonly additionalProperties?: unknown | undefined
+  readonly additionalProperties?: unknown
   readonly patternProperties?: { readonly [key: string]: JSONSchemaProps } | undefined
   readonly dependencies?: { readonly [key: string]: unknown } | undefined
-  readonly additionalItems?: unknown | undefined
+  readonly additionalItems?: unknown
   readonly definitions?: { readonly [key: string]: JSONSchemaProps } | undefined
   readonly externalDocs?: ExternalDocumentation | undefined
-  readonly example?: unknown | undefined
+  readonly example?: unknown
   readonly nullable?: boolean | undefined
   readonly 'x-kubernetes-preserve-unknown-fields'?: boolean | undefined
   readonly 'x-kubernetes-embedded-resource'?: boolean | undefined

@@ -8,7 +8,7 @@ export interface ControllerRevision {
   readonly apiVersion: string
   readonly kind: string
   readonly metadata: NamespacedMeta
-  readonly data: unknown
+  readonly data?: unknown
   readonly revision: number
 }
 export const ControllerRevision: Resource<ControllerRevision> = {

@@ -26,7 +26,7 @@ export interface ManagedFieldsEntry {
   readonly apiVersion?: string | undefined
   readonly time?: string | undefined
   readonly fieldsType?: string | undefined
-  readonly fieldsV1?: unknown | undefined
+  readonly fieldsV1?: unknown
   readonly subresource?: string | undefined
 }
 

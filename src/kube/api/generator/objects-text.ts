@@ -99,6 +99,7 @@ function fieldText(field: FieldSchema, group: string): string {
   const isTime = scalar === 'time' || scalar === 'microTime'
   // Go writes null for a zero time, and for an empty list or pointer without `omitempty`.
   const isNullable = isKept && (isTime || (!isRequired && (isPointer || shape !== 'single')))
+  if (value === 'unknown') return `readonly ${name}?: unknown`
   if (isNullable) return `readonly ${name}?: ${value} | null | undefined`
   if (isKept || filled !== undefined) return `readonly ${name}: ${value}`
   return `readonly ${name}?: ${value} | undefined`

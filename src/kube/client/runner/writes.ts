@@ -43,7 +43,7 @@ export function create<Type extends KubeObject>(
   object: NoInfer<Draft<Type>>,
   options: WriteOptions = {},
 ): ObjectWrite {
-  return { ...options, verb: 'create', resource, object: object as Draft<KubeObject> }
+  return { ...options, verb: 'create', resource, object }
 }
 
 /** Replaces an object, or a subresource such as `status`, unless it changed since it was cached. */
