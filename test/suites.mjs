@@ -11,7 +11,9 @@ export const QUICK = [
   'cli/usage',
   'kube/apiserver/writes',
   'kube/apiserver/reads',
-  'kube/controllers/controllers',
+  'kube/controllers/',
+  'kube/scheduler/',
+  'kube/node/',
   'kube/client/',
   'state/',
   'server/',
@@ -30,6 +32,7 @@ export const QUICK = [
 /** `npm test -- --smoke`, which CI runs on a second version of Node. */
 export const SMOKE = [
   'kube/client/client',
+  'kube/apiserver/transport/transports',
   'cluster/kube/up-objects',
   'client/connect',
   'cli/bundle',
