@@ -1,3 +1,5 @@
+import { CONTROLLERS } from './controller-mutants.ts'
+import type { Mutant } from './mutant.ts'
 import type { Patch } from './patch.ts'
 import {
   BEHIND,
@@ -13,18 +15,7 @@ import {
   SCANT,
   sleepy,
   UNANSWERED,
-  type MutantWorld,
 } from './worlds.ts'
-
-/** A deliberately broken variant of the product. */
-export interface Mutant {
-  /** What it does wrong: "a member that ...". */
-  readonly name: string
-  readonly patch: Patch
-  readonly world: MutantWorld
-  /** One of so many seeds, from 1 on, finds it. */
-  readonly seedsMax: number
-}
 
 function patch(file: string, find: string, instead: string): Patch {
   return { file, find, instead }
@@ -575,6 +566,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...LEASES,
   ...CLIENT,
   ...OBJECTS,
+  ...CONTROLLERS,
 ]
 
 /** Throws when there is none of that name. */

@@ -1,7 +1,8 @@
 // Runs the seeds of one mutant until one of them fails, and says which; sound code passes them all.
 import { errorText } from '../../../src/base/index.ts'
 import { runMemberSeed, runRaftSeed } from '../../../src/verify/sim/index.ts'
-import { mutantNamed, type Mutant } from './mutants.ts'
+import type { Mutant } from './mutant.ts'
+import { mutantNamed } from './mutants.ts'
 
 /** What came of it; `seed` 0 when none failed. */
 export interface Finding {
@@ -18,6 +19,12 @@ async function search({ world }: Mutant, first: number, last: number): Promise<F
     if (world.type === 'cores') {
       const result = runRaftSeed(seed, { profile: world.profile })
       if (result.type === 'failed') return { seed, what: result.what }
+      continue
+    }
+    if (world.type === 'cluster') {
+      const { runClusterSeed } = await import('../../../src/verify/sim/cluster/index.ts')
+      const { problem } = await runClusterSeed(seed, world.options)
+      if (problem !== undefined) return { seed, what: problem }
       continue
     }
     try {

@@ -1,9 +1,11 @@
+import type { ClusterRunOptions } from '../../../src/verify/sim/cluster/index.ts'
 import type { MemberRunOptions, RaftProfile } from '../../../src/verify/sim/index.ts'
 
-/** Where a mutant is looked for: raft cores alone, or whole members. */
+/** Where a mutant is looked for: raft cores alone, whole members, or a Kubernetes cluster. */
 export type MutantWorld =
   | { readonly type: 'cores'; readonly profile?: Partial<RaftProfile> }
   | { readonly type: 'members'; readonly options: MemberRunOptions }
+  | { readonly type: 'cluster'; readonly options: ClusterRunOptions }
 
 export const CORES = { type: 'cores' } as const
 
@@ -110,4 +112,16 @@ export function members(
 ): Extract<MutantWorld, { type: 'members' }> {
   const load = { ...STORM.load, workloads }
   return { type: 'members', options: { ...STORM, load, faults: { ...STORM.faults, kinds } } }
+}
+
+/** A small Kubernetes cluster with busy users and frequent faults. */
+export function cluster(
+  activities: ClusterRunOptions['users']['activities'],
+  faults: ClusterRunOptions['faults'] = [],
+  { losesNode = false, thinkMs = 3000 } = {},
+): MutantWorld {
+  const shape = { members: 1, controlPlanes: 2, nodes: 3, storesEvents: false }
+  const times = { lifeMs: 60_000, quietMs: 5000, faultEveryMs: 2000 }
+  const users = { activities, thinkMs }
+  return { type: 'cluster', options: { ...shape, ...times, users, faults, losesNode } }
 }

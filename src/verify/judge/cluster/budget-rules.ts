@@ -3,7 +3,7 @@ import { PodDisruptionBudget } from '../../../kube/api/generated/policy.ts'
 import { isReady } from '../../../kube/api/objects/pods.ts'
 import { selectorMatches } from '../../../kube/api/objects/selectors.ts'
 import { beginsDeletion, type Check } from './check.ts'
-import { exists, type ClusterHistory, type Lifetime, type Step } from './history.ts'
+import { exists, stateAt, type ClusterHistory, type Lifetime, type Step } from './history.ts'
 import { atDeletion, disruptionOf, isHealthy } from './pod-facts.ts'
 
 /** No cache of a run lags by more than this. */
@@ -24,11 +24,10 @@ export function* judgeEviction(step: Step<Pod>, history: ClusterHistory): Iterab
     // A budget that is not processed yet may be younger than the eviction's check.
     if (!covers(pod) || budget.status.observedGeneration === undefined) continue
     const { computedAt, desired } = basisOf(lifetime, pod)
-    const left = history
+    const spared = history
       .ever(Pod)
       .filter((one) => covers(one.object) && !isEvictedWhileReady(one))
-      .filter((one) => healthyUntil(one) >= computedAt - STALE_MS)
-      .map(({ object }) => object)
+    const left = mostHealthy(spared, computedAt - STALE_MS)
     const text = `an eviction left ${left.length} healthy pods, and the budget demands ${desired}`
     yield { rule: 'budget', holds: left.length >= desired, text, objects: [budget, pod, ...left] }
   }
@@ -59,7 +58,11 @@ function isEvictedWhileReady(lifetime: Lifetime<Pod>): boolean {
   return isReady(pod) && disruptionOf(pod) === 'EvictionByEvictionAPI'
 }
 
-function healthyUntil({ versions, goneAt }: Lifetime<Pod>): number {
-  const last = versions.findLastIndex(({ object }) => isHealthy(object))
-  return last < 0 ? -Infinity : (versions[last + 1]?.at ?? goneAt ?? Infinity)
+/** The healthy ones among these pods, at the moment since `from` at which they were most. */
+function mostHealthy(pods: readonly Lifetime<Pod>[], from: number): readonly Pod[] {
+  const changes = pods.flatMap(({ versions }) => versions).filter(({ at }) => at >= from)
+  const moments = [...changes.map(({ revision }) => revision - 1), Infinity]
+  return moments
+    .map((revision) => pods.flatMap((pod) => stateAt(pod, revision) ?? []).filter(isHealthy))
+    .reduce((most, healthy) => (healthy.length > most.length ? healthy : most))
 }

@@ -126,3 +126,11 @@ export class ClusterHistory {
 export function exists({ goneAt }: Lifetime): boolean {
   return goneAt === undefined
 }
+
+/** The last state that was stored up to a revision. */
+export function stateAt<Type extends KubeObject>(
+  { versions }: Lifetime<Type>,
+  revision: number,
+): Type | undefined {
+  return versions.findLast((version) => version.revision <= revision)?.object
+}

@@ -4,7 +4,7 @@ import { conditionOf, isTrue } from '../../../kube/api/objects/conditions.ts'
 import { isReady, isTerminal } from '../../../kube/api/objects/pods.ts'
 import { isDeleting } from '../../../kube/api/objects/resource.ts'
 import { isLiving } from './check.ts'
-import type { ClusterHistory, Lifetime } from './history.ts'
+import { stateAt, type ClusterHistory, type Lifetime } from './history.ts'
 
 /** Whether the pod was ready at any time, so that a stale cache may still show it so. */
 export function wasReady({ versions }: Lifetime<Pod>): boolean {
@@ -60,7 +60,7 @@ export function isKnownAvailable(
   })
 }
 
-function wasLivingAt({ versions }: Lifetime<Pod>, revision: number): boolean {
-  const then = versions.findLast((version) => version.revision <= revision)
-  return then !== undefined && !isDeleting(then.object)
+function wasLivingAt(pod: Lifetime<Pod>, revision: number): boolean {
+  const then = stateAt(pod, revision)
+  return then !== undefined && !isDeleting(then)
 }

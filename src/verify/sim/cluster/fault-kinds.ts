@@ -26,6 +26,8 @@ export const CLUSTER_FAULTS = [
   'breakWatch',
   'expireWatch',
   'loseResponses',
+  'refuseWrites',
+  'slowRequests',
   'crashNode',
   'cutNode',
   'crashStoreLeader',
@@ -99,6 +101,9 @@ export const STRIKES: Readonly<Record<ClusterFault, (scene: ClusterScene) => voi
     const { link } = chance(random, 0.75) ? plane : node
     lasts(2000, 10_000, link?.lossRate.change(pick(random, [0.1, 0.3, 0.6])))
   },
+  refuseWrites: ({ plane, lasts }) => lasts(3000, 15_000, plane.link?.refusalRate.change(0.4)),
+  /** Requests overtake each other, and the state changes between two writes of a plan. */
+  slowRequests: ({ plane, lasts }) => lasts(3000, 15_000, plane.link?.latencyMs.change(800)),
   crashNode: ({ node, lasts }) => lasts(100, 10_000, node.crash()),
   cutNode: ({ node, lasts }) => lasts(2000, 80_000, cutOff(node)),
   crashStoreLeader: (scene) => strikeStoreLeader('crash', scene),

@@ -6,6 +6,6 @@
  * faults end, and the cluster must reach its declared state and write nothing but Leases.
  */
 export { replayCluster, runClusters } from './command.ts'
-export type { ClusterFault } from './fault-kinds.ts'
+
 export { drawClusterRun, type ClusterRunOptions } from './profile.ts'
-export { runClusterSeed, type ClusterRunResult } from './run.ts'
+export { runClusterSeed } from './run.ts'

@@ -11,7 +11,7 @@ import { MemberCluster } from '../members/cluster.ts'
 import { SimChannel } from '../network/rpc-channel.ts'
 import type { World } from '../world.ts'
 import { KubeProcess } from './kube-process.ts'
-import type { Link, Route } from './link.ts'
+import { bare, type Link, type Route } from './link.ts'
 
 /** What a cluster consists of. */
 export interface ClusterShape {
@@ -115,11 +115,5 @@ export class KubeCluster {
 
 function withoutEvents(transport: Transport): Transport {
   return async (request) =>
-    request.method !== 'GET' && /\/events\b/.test(request.path)
-      ? { status: 201, headers: {}, body: emptyObject() }
-      : transport(request)
-}
-
-async function* emptyObject(): AsyncGenerator<Uint8Array, void, void> {
-  yield Buffer.from('{}')
+    request.method !== 'GET' && /\/events\b/.test(request.path) ? bare(201) : transport(request)
 }

@@ -9,7 +9,6 @@ import type { SimHost } from '../host.ts'
 import { Setting } from '../setting.ts'
 import { EXPIRED, lagging } from './lagging-watch.ts'
 
-const LATENCY_MS = 2
 /** How long a request takes to fail while the link is cut. */
 const CONNECT_MS = 3000
 /** Each watched resource draws one of these for the life of its process. */
@@ -34,6 +33,10 @@ export class Link {
   readonly isCut: Setting<boolean> = new Setting(false)
   /** The share of requests whose response is lost after the server has handled them. */
   readonly lossRate: Setting<number> = new Setting(0)
+  /** The share of writes that get a 429, which ends a controller's plan halfway. */
+  readonly refusalRate: Setting<number> = new Setting(0)
+  /** The longest time that a request or a response takes. */
+  readonly latencyMs: Setting<number> = new Setting(2)
   /** Called when the server has handled a write, before the process learns the outcome. */
   readonly afterWrite: Setting<() => void> = new Setting(() => {})
   /** When a server last handled a write of a workload, by this machine's clock. */
@@ -94,9 +97,14 @@ export class Link {
     request: TransportRequest,
   ): Promise<TransportResponse> {
     const { clock, random } = this.#host
-    await sleep(clock, this.isCut.value ? CONNECT_MS : LATENCY_MS * random.next(), request.signal)
+    await sleep(
+      clock,
+      this.isCut.value ? CONNECT_MS : this.latencyMs.value * random.next(),
+      request.signal,
+    )
     const route = routeOf()
     if (route === undefined || this.isCut.value) throw connectionReset()
+    if (isWorkloadWrite(request) && chance(random, this.refusalRate.value)) return bare(429)
     const watched = /([a-z]+)\?(?:.*&)?watch=/.exec(request.path)?.[1]
     const exchange = { server: route.server, watched, ending: new AbortController() }
     const { signal } = exchange.ending
@@ -108,7 +116,7 @@ export class Link {
         this.wroteAt = clock.now()
         this.afterWrite.value()
       }
-      await sleep(clock, LATENCY_MS * random.next(), signal)
+      await sleep(clock, this.latencyMs.value * random.next(), signal)
       if (chance(random, this.lossRate.value)) exchange.ending.abort(connectionReset())
       signal.throwIfAborted()
       if (watched === undefined || response.status >= 300) return response
@@ -131,6 +139,14 @@ export class Link {
       })
     })
   }
+}
+
+/** A response that no API server has seen. Its body is an empty object. */
+export function bare(status: number): TransportResponse {
+  async function* body(): AsyncGenerator<Uint8Array, void, void> {
+    yield Buffer.from('{}')
+  }
+  return { status, headers: {}, body: body() }
 }
 
 function isWorkloadWrite({ method, path }: TransportRequest): boolean {

@@ -37,7 +37,7 @@ export function drawClusterRun(seed: number): ClusterRunOptions {
     lifeMs: between(random, 30, 50) * 1000,
     users: { activities, thinkMs: pick(random, [4000, 8000]) },
     faults: CLUSTER_FAULTS.filter((kind) => kind === certain || chance(random, 0.5)),
-    faultEveryMs: pick(random, [2000, 4000, 8000]),
+    faultEveryMs: pick(random, [1500, 3000, 6000]),
     losesNode: chance(random, 0.15),
     quietMs: isThorough ? 180_000 : 5000,
   }

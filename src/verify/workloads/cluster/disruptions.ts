@@ -1,4 +1,4 @@
-import { chance, pick } from '../../../base/index.ts'
+import { chance, pick, sleep } from '../../../base/index.ts'
 import { Deployment } from '../../../kube/api/generated/apps.ts'
 import { Node, Pod } from '../../../kube/api/generated/core.ts'
 import { PodDisruptionBudget } from '../../../kube/api/generated/policy.ts'
@@ -6,13 +6,15 @@ import { controllerOf } from '../../../kube/api/objects/owners.ts'
 import { isActive } from '../../../kube/api/objects/pods.ts'
 import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
 import { podTemplate } from './templates.ts'
-import { anyOf, listOf, NAMESPACE, type Behaviour } from './user.ts'
+import { anyOf, listOf, NAMESPACE, type Behaviour, type User } from './user.ts'
 
+const PAUSE_MS = 200
 const BALLAST = { namespace: NAMESPACE, name: 'ballast' }
 
 /** Evicts several pods of one app at once, and gives most apps a budget first. */
 export const EVICTIONS: Behaviour = {
-  async act({ client, random }) {
+  async act(user) {
+    const { client, random } = user
     const pods = await evictable(client)
     const app = anyOf(random, pods)?.metadata.labels?.['app']
     if (app === undefined) return
@@ -26,14 +28,15 @@ export const EVICTIONS: Behaviour = {
       await client.delete(PodDisruptionBudget, metadata)
     } else {
       const victims = pods.filter((pod) => pod.metadata.labels?.['app'] === app)
-      await evictAll(client, victims.slice(random.below(victims.length)))
+      await evictAll(user, chance(random, 0.5) ? victims : victims.slice(-1))
     }
   },
 }
 
 /** Cordons a node and evicts its pods as `kubectl drain` does, or lifts the cordon again. */
 export const DRAINS: Behaviour = {
-  async act({ client, random }) {
+  async act(user) {
+    const { client, random } = user
     const nodes = await listOf(client, Node)
     const node = nodes.find(({ spec }) => spec.unschedulable) ?? anyOf(random, nodes)
     if (node === undefined) return
@@ -42,7 +45,7 @@ export const DRAINS: Behaviour = {
     const pods = (await evictable(client)).filter(
       (pod) => pod.spec.nodeName === node.metadata.name && controllerOf(pod)?.kind !== 'DaemonSet',
     )
-    if (unschedulable) await evictAll(client, pods)
+    if (unschedulable) await evictAll(user, pods)
   },
   async finish({ client }) {
     for (const { metadata } of await listOf(client, Node)) {
@@ -75,7 +78,8 @@ async function evictable(client: KubeClient): Promise<readonly Pod[]> {
   return pods.filter((pod) => isActive(pod) && pod.spec.nodeName !== undefined)
 }
 
-async function evictAll(client: KubeClient, pods: readonly Pod[]): Promise<void> {
+/** The pauses let a budget's controller act between two evictions, on whatever it has seen. */
+async function evictAll({ client, clock, random }: User, pods: readonly Pod[]): Promise<void> {
   for (const { metadata } of pods) {
     const { namespace, name, uid } = metadata
     const eviction = {
@@ -87,5 +91,6 @@ async function evictAll(client: KubeClient, pods: readonly Pod[]): Promise<void>
     await client.post(Pod, metadata, 'eviction', eviction).catch((error: unknown) => {
       if (!hasStatus(error, 404, 409, 429)) throw error
     })
+    await sleep(clock, PAUSE_MS * random.next())
   }
 }

@@ -7,7 +7,7 @@ import type { ClientWorld } from '../../../kube/client/world.ts'
 export const NAMESPACE = 'default'
 
 /** What an action needs. */
-export interface User extends Pick<ClientWorld, 'client' | 'random'> {
+export interface User extends Pick<ClientWorld, 'client' | 'clock' | 'random'> {
   /** A name that no object of the run has had. */
   readonly freshName: (prefix: string) => string
 }

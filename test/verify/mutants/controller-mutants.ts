@@ -1,0 +1,159 @@
+import type { Mutant } from './mutant.ts'
+import { cluster } from './worlds.ts'
+
+const APPS = 'kube/controllers/apps'
+const STALE = ['lagWatch', 'expireWatch'] as const
+
+/** Several users who do the same. */
+function many<Activity extends string>(activity: Activity): readonly Activity[] {
+  return Array.from({ length: 6 }, () => activity)
+}
+
+/** Bugs of the control plane, which the simulation of the whole cluster must find. */
+export const CONTROLLERS: readonly Mutant[] = [
+  {
+    name: 'runs a controller runner that plans before it sees its own writes',
+    patch: { file: 'kube/client/runner/runner', find: 'await execution.seen();', instead: '' },
+    world: cluster(['deployments'], STALE),
+    seedsMax: 5,
+  },
+  {
+    name: 'runs an informer that keeps the objects whose deletion it missed',
+    patch: {
+      file: 'kube/client/cache/informer',
+      find: 'if (!listed.has(old.metadata.uid))',
+      instead: 'if (false)',
+    },
+    world: cluster(['statefulSets'], ['expireWatch']),
+    seedsMax: 20,
+  },
+  {
+    name: 'runs a Deployment controller that surges by one pod too many',
+    patch: {
+      file: `${APPS}/deployment/rollout`,
+      find: 'podsMax: replicas + surge,',
+      instead: 'podsMax: replicas + surge + Math.sign(surge),',
+    },
+    world: cluster(['deployments']),
+    seedsMax: 5,
+  },
+  {
+    name: 'runs a Deployment controller that takes every created pod for available',
+    patch: {
+      file: `${APPS}/deployment/strategies`,
+      find: 'Math.min(set.spec.replicas, set.status.availableReplicas ?? 0)',
+      instead: 'Math.min(set.spec.replicas, set.status.replicas)',
+    },
+    world: cluster(['deployments']),
+    seedsMax: 5,
+  },
+  {
+    name: 'runs a controller runner that creates a second pod if a response is lost',
+    patch: {
+      file: 'kube/client/runner/execution',
+      find: 'return await request(client, write);',
+      instead: `const { metadata } = write.object
+        const isRenamed = attempt > 1 && write.verb === 'create' && metadata.generateName
+        const object = { ...write.object, metadata: { ...metadata, name: undefined } }
+        return await request(client, isRenamed ? { ...write, object } : write)`,
+    },
+    world: cluster(['deployments'], ['loseResponses']),
+    seedsMax: 5,
+  },
+  {
+    name: 'runs a ReplicaSet controller that does not wake when a pod becomes available',
+    patch: { file: `${APPS}/replica-set/replicas`, find: 'wakeAt: nextAt(active),', instead: '' },
+    world: cluster(['deployments']),
+    seedsMax: 20,
+  },
+  {
+    name: 'runs a StatefulSet controller that deletes pods without waiting for their node',
+    patch: {
+      file: `${APPS}/stateful-set/member-writes`,
+      find: "remove(Pod, pod, reporting(set, ordinal, 'Delete'))",
+      instead: 'remove(Pod, pod, { gracePeriodSeconds: 0 })',
+    },
+    world: cluster(['statefulSets']),
+    seedsMax: 5,
+  },
+  {
+    name: 'runs a StatefulSet controller that creates the next pod before the last is ready',
+    patch: {
+      file: `${APPS}/stateful-set/members`,
+      find: 'firstVacant < (down?.ordinal ?? Infinity)',
+      instead: 'firstVacant < Infinity',
+    },
+    world: cluster(['statefulSets']),
+    seedsMax: 5,
+  },
+  {
+    name: 'runs a DaemonSet controller that overlooks nodes which are already down',
+    patch: {
+      file: `${APPS}/daemon-set/daemons`,
+      find: 'maxUnavailable - unserved.length',
+      instead: 'maxUnavailable',
+    },
+    world: cluster(['daemonSets']),
+    seedsMax: 20,
+  },
+  {
+    name: 'runs a Job controller that counts a pod before it has released it',
+    patch: {
+      file: 'kube/controllers/batch/job-counting',
+      find: 'succeeded.length - succeededBefore.length',
+      instead: 'succeeded.length',
+    },
+    world: cluster(['jobs'], ['crashBetweenWrites', 'refuseWrites']),
+    seedsMax: 20,
+  },
+  {
+    name: 'runs a budget controller that counts evicted pods as healthy until it sees them go',
+    patch: {
+      file: 'kube/controllers/disruption/budget-status',
+      find: '&& !evicted.has(pod)',
+      instead: '',
+    },
+    world: cluster(['deployments', ...many('evictions')], ['lagWatch'], { thinkMs: 20_000 }),
+    seedsMax: 40,
+  },
+  {
+    name: 'runs a scheduler that gives away the room of a pod that is still stopping',
+    patch: {
+      file: 'kube/scheduler/tracker',
+      find: '(nodeName === undefined && isDeleting(now))',
+      instead: 'isDeleting(now)',
+    },
+    world: cluster(['deployments', 'scarcity']),
+    seedsMax: 20,
+  },
+  {
+    name: 'runs a garbage collector that takes an owner it has not seen yet for gone',
+    patch: {
+      file: 'kube/controllers/cluster/garbage-collector',
+      find: '!graph.isGone(reference, namespace)',
+      instead: 'false',
+    },
+    world: cluster(['jobs', ...many('dependents')], ['lagWatch']),
+    seedsMax: 20,
+  },
+  {
+    name: 'runs a taint controller that reads seconds of toleration as milliseconds',
+    patch: {
+      file: 'kube/controllers/nodes/taint-eviction',
+      find: 'seconds * 1000',
+      instead: 'seconds',
+    },
+    world: cluster(['deployments'], [], { losesNode: true, thinkMs: 10_000 }),
+    seedsMax: 5,
+  },
+  {
+    name: 'runs a node lifecycle controller that does not wake when a Lease expires',
+    patch: {
+      file: 'kube/controllers/nodes/lifecycle',
+      find: ', wakeAt: silence?.checkAt',
+      instead: '',
+    },
+    world: cluster(['deployments'], [], { losesNode: true, thinkMs: 10_000 }),
+    seedsMax: 5,
+  },
+]

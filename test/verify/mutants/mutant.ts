@@ -1,0 +1,12 @@
+import type { Patch } from './patch.ts'
+import type { MutantWorld } from './worlds.ts'
+
+/** A deliberately broken variant of the product. */
+export interface Mutant {
+  /** What it does wrong: "a member that ...". */
+  readonly name: string
+  readonly patch: Patch
+  readonly world: MutantWorld
+  /** One of so many seeds, from 1 on, finds it. */
+  readonly seedsMax: number
+}
