@@ -129,7 +129,6 @@ t.test('every source file is used', (t) => {
   // Started by their path, not imported.
   const programs = /(^|\/)(index|main|generate|generator|put-thread|shifted-clock|sync-loop)\.ts$/
   for (const file of sources) {
-    if (file.includes('/api/generated/')) continue
     if (!programs.test(file) && !used.has(file)) t.fail(`nothing imports ${file}`)
   }
   t.pass('every file was looked at')
