@@ -12,10 +12,11 @@ import { runSimulatedNodes } from '../../kube/node/simulated-nodes.ts'
 import { realClock } from '../../member/real-world/index.ts'
 import { remoteWorld } from '../control-plane/remote-world.ts'
 import { createFileLog } from '../server/server-log.ts'
-import { NODES_LOG, UP_NODE_PREFIX } from './node-names.ts'
+import { NODES_LOG } from './node-names.ts'
 import { stderrLog } from './stderr-log.ts'
 
-const OWN_NAME = new RegExp(`^${UP_NODE_PREFIX}[1-9]\\d*$`)
+/** Marks the nodes of `up`. A user's node may have a name like theirs, and must stay. */
+const OWN_LABEL = 'keelson.io/up'
 const RETRY = { firstMs: 250, maxMs: 10_000 }
 
 /** Options of {@link startUpNodes}. */
@@ -36,7 +37,7 @@ export async function startUpNodes(options: UpNodesOptions, signal: AbortSignal)
   const { dir, names } = options
   const log = createFileLog(join(dir, NODES_LOG)).with({ caller: 'keelson/nodes' })
   const world = remoteWorld(await issueAccess(options, log, signal), 'kubelet', { log, signal })
-  runSimulatedNodes(world, { names }).catch((error: unknown) => {
+  runSimulatedNodes(world, { names, labels: { [OWN_LABEL]: 'true' } }).catch((error: unknown) => {
     stderrLog('keelson up').error('the nodes have stopped', { error: errorText(error) })
   })
   await Promise.all([deleteSurplus(world, new Set(names)), untilReady(world, names)])
@@ -62,8 +63,8 @@ async function deleteSurplus(world: KubeWorld, wanted: ReadonlySet<string>): Pro
   const { client, clock, random, log, signal } = world
   for (let failures = 1; !signal.aborted; failures++) {
     try {
-      for (const { metadata } of (await client.list(Node)).items) {
-        if (!OWN_NAME.test(metadata.name) || wanted.has(metadata.name)) continue
+      for (const { metadata } of (await client.list(Node, { labelSelector: OWN_LABEL })).items) {
+        if (wanted.has(metadata.name)) continue
         await client.delete(Node, metadata)
         log.info('deleted a node of an earlier run', { node: metadata.name })
       }

@@ -122,13 +122,14 @@ void t.test('nodes start on first use, and a restart adjusts them', needs('kubec
   const keys = async (prefix: string) => (await store.getPrefix(prefix)).kvs.length
   t.equal(await keys('/registry/'), 0, 'an unused API has no nodes')
   t.equal(await first.run('kubectl get nodes -o name'), 'node/sim-1\nnode/sim-2\nnode/sim-3')
-  const own = JSON.stringify({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'own' } })
+  // It is named like a node of `up`, but belongs to the user.
+  const own = JSON.stringify({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'sim-9' } })
   await first.run(`echo '${own}' | kubectl create -f -`)
   t.match(await first.program.end('SIGINT'), { code: 0 })
 
   const second = await Up.start(t, dir, '--members=1')
-  await until('no client is needed', async () => (await keys('/registry/minions/')) === 2)
-  t.equal(await second.run('kubectl get nodes -o name'), 'node/own\nnode/sim-1')
+  await until('no client is needed', async () => (await keys('/registry/minions/')) <= 2)
+  t.equal(await second.run('kubectl get nodes -o name'), 'node/sim-1\nnode/sim-9')
   t.equal(second.program.stderr, '')
 })
 
