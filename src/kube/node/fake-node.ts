@@ -1,6 +1,8 @@
 import { errorText } from '../../base/index.ts'
 import { Node, Pod } from '../api/generated/core.ts'
+import { controllerOf } from '../api/objects/owners.ts'
 import { isDeleting, keyOf } from '../api/objects/resource.ts'
+import { targetNodeOf } from '../api/objects/selectors.ts'
 import { Informer } from '../client/cache/informer.ts'
 import { hasStatus } from '../client/kube-client.ts'
 import { retryWhileUnavailable } from '../client/retry.ts'
@@ -59,6 +61,8 @@ async function advance({ client, clock }: ClientWorld, pod: Pod, node: string): 
   const { metadata } = pod
   const { name, uid } = metadata
   if (pod.spec.nodeName === undefined) {
+    // A DaemonSet would delete its pod for another node from here, and create it again without end.
+    if (controllerOf(pod)?.kind === 'DaemonSet' && (targetNodeOf(pod) ?? node) !== node) return
     const target = { kind: 'Node', name: node }
     const binding = { apiVersion: 'v1', kind: 'Binding', metadata: { name, uid }, target }
     await client.post(Pod, metadata, 'binding', binding)

@@ -1,9 +1,12 @@
-import type { Node, NodeSelector, NodeSelectorTerm, PodSpec } from '../generated/core.ts'
+import type { Node, NodeSelector, NodeSelectorTerm, Pod, PodSpec } from '../generated/core.ts'
 import type { LabelSelector } from '../generated/meta.ts'
 import { entryOf } from '../json.ts'
 
 /** The labels of an object. */
 export type Labels = Readonly<Record<string, string>>
+
+/** The only field of a node that a node selector can name. */
+export const NAME_FIELD = 'metadata.name'
 
 interface Labelled {
   readonly metadata: { readonly labels?: Labels | undefined }
@@ -37,6 +40,15 @@ export function fitsNodeAffinity({ nodeSelector, affinity }: PodSpec, node: Node
   return required === undefined || nodeSelectorMatches(required, node)
 }
 
+/** The node that a DaemonSet's pod is bound to, or else the one that its affinity names. */
+export function targetNodeOf({ spec }: Pod): string | undefined {
+  if (spec.nodeName !== undefined) return spec.nodeName
+  const required = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
+  return required?.nodeSelectorTerms
+    .flatMap(({ matchFields = [] }) => matchFields)
+    .find(({ key, operator }) => key === NAME_FIELD && operator === 'In')?.values?.[0]
+}
+
 /** Whether any term matches the node. */
 export function nodeSelectorMatches({ nodeSelectorTerms }: NodeSelector, node: Node): boolean {
   return nodeSelectorTerms.some((term) => nodeTermMatches(term, node))
@@ -46,7 +58,7 @@ export function nodeSelectorMatches({ nodeSelectorTerms }: NodeSelector, node: N
 export function nodeTermMatches(term: NodeSelectorTerm, { metadata }: Node): boolean {
   const { matchExpressions = [], matchFields = [] } = term
   if (matchExpressions.length + matchFields.length === 0) return false
-  const fields = { 'metadata.name': metadata.name }
+  const fields = { [NAME_FIELD]: metadata.name }
   return allHold(matchExpressions, metadata.labels) && allHold(matchFields, fields)
 }
 

@@ -2,12 +2,11 @@ import type { DaemonSet } from '../../../api/generated/apps.ts'
 import type { Node, Pod, PodSpec, Toleration } from '../../../api/generated/core.ts'
 import { isTerminal } from '../../../api/objects/pods.ts'
 import { isDeleting, oldestFirst, type Draft } from '../../../api/objects/resource.ts'
-import { fitsNodeAffinity } from '../../../api/objects/selectors.ts'
+import { fitsNodeAffinity, NAME_FIELD, targetNodeOf } from '../../../api/objects/selectors.ts'
 import { untoleratedTaints } from '../../../api/objects/taints.ts'
 import { podFromTemplate } from '../../claim.ts'
 import { REVISION_HASH } from '../history.ts'
 
-const NAME_FIELD = 'metadata.name'
 const TEMPLATE_GENERATION = 'deprecated.daemonset.template.generation'
 
 /** A daemon serves its node also when the node is cordoned, under pressure or out of reach. */
@@ -40,7 +39,7 @@ export function sitesOf(
 ): { readonly sites: readonly Site[]; readonly stranded: readonly Pod[] } {
   const byNode = new Map<string | undefined, readonly Pod[]>()
   for (const pod of pods.filter((one) => !(isDeleting(one) && isTerminal(one)))) {
-    const nodeName = targetOf(pod)
+    const nodeName = targetNodeOf(pod)
     byNode.set(nodeName, [...(byNode.get(nodeName) ?? []), pod])
   }
   const tolerations = tolerationsOf(template.spec)
@@ -86,14 +85,6 @@ export function newDaemon(set: DaemonSet, nodeName: string, hash: string): Draft
       affinity: { ...affinity, nodeAffinity },
     },
   }
-}
-
-function targetOf({ spec }: Pod): string | undefined {
-  if (spec.nodeName !== undefined) return spec.nodeName
-  const required = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
-  return required?.nodeSelectorTerms
-    .flatMap(({ matchFields = [] }) => matchFields)
-    .find(({ key, operator }) => key === NAME_FIELD && operator === 'In')?.values?.[0]
 }
 
 function isBound({ spec }: Pod): boolean {
