@@ -77,7 +77,9 @@ async function start(action: StartAction, stage: Stage): Promise<void> {
     report(normal('Created', `Created container: ${container.name}`))
   }
   await runtime.startContainer(id).catch(fail('RunContainerError'))
-  report(normal('Started', `Started container ${container.name}`))
+  const { startNote } = runtime.info
+  const note = startNote === undefined ? '' : ` (${startNote})`
+  report(normal('Started', `Started container ${container.name}${note}`))
 }
 
 async function ensureImage(container: Container, stage: Stage): Promise<string> {

@@ -75,11 +75,12 @@ void t.test(
     await podWhen(world, 'web', isReady)
     await podWhen(world, 'task', ({ status }) => status.phase === 'Succeeded')
     await podWhen(world, 'big', ({ status }) => status.reason === 'OutOfcpu')
-    const reasons = await eventually('the Events are stored', async () => {
+    const events = await eventually('the Events are stored', async () => {
       const { items } = await client.list(Event, { fieldSelector: 'involvedObject.name=web' })
-      return items.length === 4 ? items.map(({ reason }) => reason ?? '') : undefined
+      return items.length === 3 ? items : undefined
     })
-    t.same(reasons.toSorted(), ['Created', 'Pulled', 'Simulated', 'Started'])
+    t.same(events.map(({ reason }) => reason ?? '').toSorted(), ['Created', 'Pulled', 'Started'])
+    t.match(events.find(({ reason }) => reason === 'Started')?.message, /nothing executes/)
     t.same(writes.toSorted(), ['big', 'task', 'web'])
     await t.rejects(client.api.call('GET', '/api/v1/namespaces/default/pods/web/log'), {
       message: /is simulated/,

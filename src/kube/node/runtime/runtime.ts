@@ -71,6 +71,8 @@ export interface RuntimeInfo {
   readonly architecture: string
   readonly labels: Readonly<Record<string, string>>
   readonly hostIp: string
+  /** What the `Started` Event of each container adds, in parentheses. */
+  readonly startNote?: string
 }
 
 /**

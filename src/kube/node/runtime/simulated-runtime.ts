@@ -1,7 +1,7 @@
 import type { Clock } from '../../../base/index.ts'
 import type { Container, Pod } from '../../api/generated/core.ts'
 import { SIMULATED_LABEL } from '../../api/objects/simulated.ts'
-import { normal, warning, type Notice } from '../../client/events.ts'
+import { warning, type Notice } from '../../client/events.ts'
 import type {
   PodState,
   ProbeKind,
@@ -14,8 +14,6 @@ import type {
 import { scriptOf, scriptProblems } from './script.ts'
 import { SimulatedContainer } from './simulated-container.ts'
 import { SimulatedNetwork } from './simulated-network.ts'
-
-const SIMULATED = normal('Simulated', 'The node is simulated: no container of this pod executes')
 
 interface SimulatedPod {
   readonly uid: string
@@ -42,6 +40,7 @@ export class SimulatedRuntime implements Runtime {
       architecture: 'amd64',
       labels: { [SIMULATED_LABEL]: 'true' },
       hostIp: this.#network.hostIp,
+      startNote: 'simulated: nothing executes',
     }
   }
 
@@ -70,8 +69,7 @@ export class SimulatedRuntime implements Runtime {
 
   review(pod: Pod): readonly Notice[] {
     for (const one of this.#pods.get(pod.metadata.uid)?.containers.values() ?? []) one.reread(pod)
-    const problems = scriptProblems(pod).map((message) => warning('InvalidAnnotation', message))
-    return pod.status.startTime === undefined ? [SIMULATED, ...problems] : problems
+    return scriptProblems(pod).map((message) => warning('InvalidAnnotation', message))
   }
 
   async runSandbox(config: SandboxConfig): Promise<void> {
