@@ -24,8 +24,9 @@ function comparison<T>(
   target: number,
   property: (wanted: T) => Property,
 ): Comparison<T> {
+  const { key, rangeEnd } = toSpan(keys)
   const condition = (result: number) => (wanted: T) => ({
-    wire: { ...toSpan(keys), target, result, ...property(wanted) },
+    wire: { key, rangeEnd, target, result, ...property(wanted) },
   })
   return {
     equals: condition(CompareResult.EQUAL),

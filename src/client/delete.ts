@@ -21,7 +21,8 @@ export interface DeleteResult {
 
 /** Builds the protobuf request. */
 export function deleteRequest(keys: Keys, options: DeleteOptions): Init<DeleteRangeRequest> {
-  return { ...toSpan(keys), prevKv: options.previous }
+  const { key, rangeEnd } = toSpan(keys)
+  return { key, rangeEnd, prevKv: options.previous }
 }
 
 /** Deletes keys. */

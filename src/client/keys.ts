@@ -17,6 +17,7 @@ const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
 const ZERO = Uint8Array.of(0)
+const NO_END = new Uint8Array(0)
 
 /** The bytes of a key or value. */
 export function toBytes(given: Bytes): Uint8Array {
@@ -53,6 +54,6 @@ export function between(start: Bytes, end: Bytes): KeySpan {
 
 /** `keys` as the two fields of a request; a single key has an empty end. */
 export function toSpan(keys: Keys): KeySpan {
-  if (typeof keys === 'string' || keys instanceof Uint8Array) return between(keys, '')
+  if (typeof keys === 'string' || keys instanceof Uint8Array) return between(keys, NO_END)
   return keys
 }

@@ -62,8 +62,10 @@ export interface RangeResult {
 /** Builds the protobuf request. */
 export function rangeRequest(keys: Keys, options: RangeOptions): Init<RangeRequest> {
   const { order, sortBy, ...rest } = options
+  const { key, rangeEnd } = toSpan(keys)
   return {
-    ...toSpan(keys),
+    key,
+    rangeEnd,
     ...rest,
     sortOrder: ORDER[order ?? 'none'],
     sortTarget: TARGET[sortBy ?? 'key'],

@@ -69,11 +69,11 @@ export class Txn {
   }
 
   /** Sends the transaction. It is retried only if it is read-only or was never sent. */
-  commit(options: RequestOptions = {}): Promise<TxnResult> {
+  commit({ signal, timeoutMs }: RequestOptions = {}): Promise<TxnResult> {
     const { request } = this
     const kind = this.reads ? 'read' : 'write'
     return this.#caller.run(
-      { ...options, name: 'the transaction', kind },
+      { name: 'the transaction', kind, signal, timeoutMs },
       async (channel, call) => {
         const { header, succeeded, responses } = await channel.unary(txnMethod, request, call)
         const revision = header?.revision ?? 0

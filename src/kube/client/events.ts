@@ -152,8 +152,8 @@ export class EventRecorder {
     if (series.isStored) return void (await client.patch(Event, metadata, latest))
     const { apiVersion, kind } = about
     await client.create(Event, {
-      ...latest,
       metadata,
+      ...latest,
       involvedObject: { apiVersion, kind, namespace, name, uid, resourceVersion, fieldPath },
       type,
       reason,

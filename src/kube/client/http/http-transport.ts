@@ -70,9 +70,13 @@ async function sendHttp1(
 
 /** Later maps win, and headers without a value are left out. */
 function mergeHeaders(...maps: readonly HeaderMap[]): HeaderMap {
-  const entries = maps.flatMap((map) => Object.entries(map))
-  const present = entries.filter(([, value]) => value !== undefined)
-  return Object.fromEntries(present.map(([name, value]) => [name.toLowerCase(), value]))
+  const merged: Record<string, HeaderMap[string]> = {}
+  for (const map of maps) {
+    for (const [name, value] of Object.entries(map)) {
+      if (value !== undefined) merged[name.toLowerCase()] = value
+    }
+  }
+  return merged
 }
 
 function trustOptions({ ca, serverName, skipsVerification = false }: ApiAccess): TlsClientOptions {

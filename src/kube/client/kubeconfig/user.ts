@@ -4,6 +4,8 @@ import type { Credentials, CredentialSource } from '../access.ts'
 import { ExecPlugin, type PluginContext } from './exec-plugin.ts'
 import type { Section } from './section.ts'
 
+const FILE_FIELDS = ['client-certificate', 'client-key', 'tokenFile']
+
 /**
  * The credentials of a kubeconfig user. Files are read again for each request, so rotated tokens
  * and certificates take effect. Rejects with `KubeconfigError`.
@@ -15,7 +17,8 @@ export async function credentialsOf(
   if (user.value('auth-provider') !== undefined) {
     throw user.error('auth-provider is not supported; use an exec plugin')
   }
-  const { cert, key, authorization } = await staticCredentials(user)
+  const credentials = await staticCredentials(user)
+  const { cert, key, authorization } = credentials
   try {
     createSecureContext({ cert, key })
   } catch (error) {
@@ -26,7 +29,8 @@ export async function credentialsOf(
   if (needsPlugin && user.value('exec') !== undefined) {
     return new ExecPlugin(user.section('exec'), context)
   }
-  return { get: () => staticCredentials(user) }
+  const hasFiles = FILE_FIELDS.some((field) => user.value(field) !== undefined)
+  return { get: async () => (hasFiles ? staticCredentials(user) : credentials) }
 }
 
 async function staticCredentials(user: Section): Promise<Credentials> {
