@@ -24,7 +24,7 @@ const YOUNG_AT_ONCE = ['--no-parallel-scavenge', '--no-concurrent-array-buffer-s
  */
 const COMPILED_SOON = process.versions.node.startsWith('20.') ? ['--interrupt-budget=10000'] : []
 /** The size of one semi-space. The young generation has two. */
-const YOUNG_BYTES = 4 << 20
+const YOUNG_BYTES = 8 << 20
 
 /** Tunes V8 for a long-running server: earlier optimization and fewer full collections. */
 export function tuneEngine(): void {
@@ -39,7 +39,7 @@ export function collectYoungAtOnce(): void {
 }
 
 /**
- * Keeps the semi-spaces at 4 MB each, where V8 would grow them to 32 MB in total once ten thousand
+ * Keeps the semi-spaces at 8 MB each, where V8 would grow them to 32 MB in total once ten thousand
  * objects survive. A running process cannot set the limit, only the growth factor, so the factor is
  * adjusted after each collection. When idle, V8 shrinks the space to 1 MB; if it stayed there, a
  * burst would promote its short-lived objects and keep them until a full collection.
@@ -59,12 +59,12 @@ export function keepYoungSmall(): void {
 }
 
 /**
- * For a process that is mostly a cache; call it after `tuneEngine`. Lets the heap grow by 30 %
+ * For a process that is mostly a cache; call it after `tuneEngine`. Lets the heap grow by 100 %
  * between full collections instead of 300 %. An API write leaves more garbage in the old generation
- * than its object occupies.
+ * than its object occupies. With 30 %, V8 was marking for most of a burst of writes.
  */
 export function keepOldSmall(): void {
-  setFlagsFromString('--heap-growing-percent=30')
+  setFlagsFromString('--heap-growing-percent=100')
 }
 
 /** All of the above, for a process that serves the Kubernetes API. */

@@ -33,6 +33,6 @@ function youngAfterMany(...calls: readonly string[]): readonly number[] {
 t.test('the young have the same room however many objects stay, also after a rest', async (t) => {
   const [usual = 0] = youngAfterMany('tuneEngine')
   const [first, atRest = 8, again] = youngAfterMany('tuneEngine', 'keepYoungSmall')
-  t.ok(usual >= 16 && atRest < 4, `${usual} MB as a rule, ${atRest} MB at rest`)
-  t.same([first, again], [8, 8])
+  t.ok(usual >= 32 && atRest < 4, `${usual} MB as a rule, ${atRest} MB at rest`)
+  t.same([first, again], [16, 16])
 })
