@@ -89,6 +89,15 @@ export class BTree<V> {
     this.#weight = weightOf(this.#root, this.#weigh)
   }
 
+  /** Gives a key that is there another value of the same weight. */
+  replace(key: string, value: V): void {
+    let node = this.#root
+    while (node.type === 'inner') node = childAt(node, upperBound(node.keys, key))
+    const at = node.keys.find(key)
+    assert(at >= 0, 'only a key in the tree is replaced')
+    node.values[at] = value
+  }
+
   /** Returns the deleted value, or undefined if the key is absent. */
   delete(key: string): V | undefined {
     const value = this.get(key)

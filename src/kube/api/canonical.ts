@@ -12,6 +12,14 @@ const SCHEMA_OR: ReadonlySet<Scalar> = new Set<Scalar>([
   'schemaOrStringArray',
 ])
 
+/** The fields of a type in order, and their positions by name. */
+interface Layout {
+  readonly fields: readonly FieldSchema[]
+  readonly positions: ReadonlyMap<string, number>
+}
+
+const layouts = new WeakMap<TypeSchema, Layout>()
+
 export interface CanonicalOptions {
   /** Called with the path of each unknown field that is dropped. */
   readonly unknown?: ((path: string) => void) | undefined
@@ -61,19 +69,25 @@ class Reader {
         if (typeof text === 'string' && text !== '') out[name] = text
       }
     }
-    for (const field of type.byName.values()) {
-      const inner = given[field.name]
+    const { fields, positions } = layoutOf(type)
+    // Most fields of a type are absent, and looking up an absent property is slow.
+    const values: (JsonValue | undefined)[] = fields.map(() => undefined)
+    const names = Object.keys(given)
+    for (const name of names) {
+      const position = positions.get(name)
+      if (position !== undefined) values[position] = given[name]
+    }
+    let position = 0
+    for (const field of fields) {
+      const inner = values[position++]
       if (inner === undefined && !field.isKept) continue
       if (inner !== undefined) known++
       const old = before?.[field.name]
       const kept = inner !== undefined && inner === old ? inner : this.#field(field, inner, old)
       if (kept !== undefined) out[field.name] = kept
     }
-    if (Object.keys(given).length === known) return out
-    if (type.keepsUnknown) {
-      const kept = Object.entries(given).filter(([name]) => name in out || !type.byName.has(name))
-      return { ...Object.fromEntries(kept), ...out }
-    }
+    if (names.length === known) return out
+    if (type.keepsUnknown) return withUnknown(type, given, out)
     if (this.#unknown !== undefined) this.#reportUnknown(type, given)
     return out
   }
@@ -181,6 +195,21 @@ class Reader {
       `json: cannot unmarshal ${named} into Go struct field ${pathText(this.#path)} of type ${type}`,
     )
   }
+}
+
+function withUnknown(type: TypeSchema, given: JsonObject, known: JsonObject): JsonObject {
+  const kept = Object.entries(given).filter(([name]) => name in known || !type.byName.has(name))
+  return { ...Object.fromEntries(kept), ...known }
+}
+
+function layoutOf(type: TypeSchema): Layout {
+  let layout = layouts.get(type)
+  if (layout === undefined) {
+    const fields = [...type.byName.values()]
+    layout = { fields, positions: new Map(fields.map(({ name }, at) => [name, at])) }
+    layouts.set(type, layout)
+  }
+  return layout
 }
 
 function goType({ scalar, object }: FieldSchema): string {

@@ -1,7 +1,7 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { dependentDefaults } from './dependent-defaults.ts'
 import type { FieldSchema, TypeSchema } from './schema.ts'
-import { isObject, isSameJson } from './json.ts'
+import { isObject, isSameJson, withFields } from './json.ts'
 
 /**
  * Fills in the defaults of unset fields. A type has the same defaults wherever it is embedded.
@@ -25,7 +25,7 @@ function fill(
   let filled = object
   const set = (name: string, value: JsonValue | undefined): void => {
     if (value === undefined || isSameJson(value, filled[name])) return
-    if (filled === object) filled = { ...object }
+    if (filled === object) filled = withFields(object, {})
     Object.assign(filled, { [name]: value })
   }
   const dependent = isTemplate ? undefined : dependentDefaults[type.name]?.(object)

@@ -15,14 +15,21 @@ export function parseJson(text: string): JsonValue {
 
 /** Throws `MalformedObjectError` when the text is nested too deeply. */
 export function checkJsonNesting(text: string): void {
+  // Most texts have too few brackets to exceed the limit, and counting is faster than scanning.
+  if (countOf(text, '{') + countOf(text, '[') <= NESTING_MAX) return
   let depth = 0
-  // A text this short cannot exceed the limit, so it is not scanned.
-  for (let at = text.length <= NESTING_MAX ? text.length : 0; at < text.length; at++) {
+  for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at)
     if (code === 0x22) at = endOfString(text, at)
     else if (code === 0x7b || code === 0x5b) checkDepth(++depth)
     else if (code === 0x7d || code === 0x5d) depth--
   }
+}
+
+function countOf(text: string, character: string): number {
+  let count = 0
+  for (let at = text.indexOf(character); at >= 0; at = text.indexOf(character, at + 1)) count++
+  return count
 }
 
 function endOfString(text: string, start: number): number {

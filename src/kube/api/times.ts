@@ -28,6 +28,16 @@ export function microTimeText(milliseconds: number): string {
 
 /** Formats RFC 3339 in UTC, with 0 fractional digits for `Time` or 6 for `MicroTime`. */
 export function formatTime({ seconds, nanos }: Instant, digits: 0 | 6): string {
-  const text = new Date(seconds * 1000).toISOString().slice(0, 19)
+  const text = secondText(Math.floor(seconds))
   return digits === 0 ? `${text}Z` : `${text}.${nanos.toString().padStart(9, '0').slice(0, 6)}Z`
+}
+
+/** Most calls are for the current second, and `toISOString` is slow. */
+let last = { second: 0, text: '1970-01-01T00:00:00' }
+
+function secondText(second: number): string {
+  if (second !== last.second) {
+    last = { second, text: new Date(second * 1000).toISOString().slice(0, 19) }
+  }
+  return last.text
 }

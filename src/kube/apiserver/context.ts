@@ -69,6 +69,7 @@ export function writeTarget(context: ApiContext, call: Call): WriteTarget {
     path: pathOf(call),
     namespace,
     name,
+    isNameGenerated: false,
     subresource,
     user: call.user,
     writer,

@@ -1,8 +1,10 @@
 import t from 'tap'
 import { mergePatch } from '../../../src/kube/apiserver/merge/patch/merge-patch.ts'
 import { strategicMerge } from '../../../src/kube/apiserver/merge/patch/strategic-merge.ts'
-import { duplicateKeys } from '../../../src/kube/apiserver/http/duplicate-keys.ts'
-import { parseYamlStrictly } from '../../../src/kube/apiserver/http/parse-body.ts'
+import {
+  parseJsonStrictly,
+  parseYamlStrictly,
+} from '../../../src/kube/apiserver/http/parse-body.ts'
 import { kindSchema } from '../../../src/kube/api/kind-schema.ts'
 import type { JsonValue } from '../../../src/proto/index.ts'
 
@@ -51,7 +53,9 @@ t.test('JSON is read fast where YAML is expected', (t) => {
 
 t.test('fields that stand twice are found where they are', (t) => {
   const text = '{"a":1,"b":{"c":"\\"a\\":{","c":[{"d":1},{"d":1,"d" : 2}]},"a":{}}'
-  t.same(duplicateKeys(text), ['b.c', 'b.c[1].d', 'a'])
-  t.same(duplicateKeys('[{"a":1},{"a":1}]'), [])
+  t.same(parseJsonStrictly(text).doubles, ['b.c', 'b.c[1].d', 'a'])
+  t.same(parseJsonStrictly('[{"a":1},{"a":1}]').doubles, [])
+  t.same(parseJsonStrictly('{"a"\n:1,"a":2}').doubles, ['a'])
+  t.same(parseJsonStrictly('{"a":": :","b":{"c":"\\":"}}').doubles, [])
   t.end()
 })

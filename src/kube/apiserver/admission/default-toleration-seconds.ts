@@ -1,5 +1,5 @@
 import type { JsonObject } from '../../../proto/index.ts'
-import { objectsOf, partOf } from '../../api/json.ts'
+import { objectsOf, partOf, withFields } from '../../api/json.ts'
 import { isWriteOf, type AdmissionPlugin } from './plugin.ts'
 
 const TOLERATIONS = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'].map(
@@ -16,7 +16,7 @@ export const defaultTolerationSeconds: AdmissionPlugin = {
     const own = objectsOf(spec['tolerations'])
     const missing = TOLERATIONS.filter(({ key }) => !own.some((one) => covers(one, key)))
     if (missing.length === 0) return pod
-    return { ...pod, spec: { ...spec, tolerations: [...own, ...missing] } }
+    return { ...pod, spec: withFields(spec, { tolerations: [...own, ...missing] }) }
   },
 }
 

@@ -66,7 +66,8 @@ function withPriority(attributes: Attributes, priorityClass: JsonObject): JsonOb
       `controller computed ${textOf(computed[field])} from the given PriorityClass name`
     throw refusal(attributes, why)
   }
-  return { ...pod, spec: { ...spec, ...computed, priorityClassName: nameOf(priorityClass) } }
+  const priorityClassName = nameOf(priorityClass)
+  return { ...pod, spec: withFields(spec, { priority, preemptionPolicy, priorityClassName }) }
 }
 
 /** An update may omit the two fields that admission set. */

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../../../proto/index.ts'
-import { isObject, objectsOf, partOf, textIn } from '../../api/json.ts'
+import { isObject, objectsOf, partOf, textIn, withFields } from '../../api/json.ts'
 import { metadataOf, uidOf } from '../../api/metadata.ts'
 import { isWriteOf, refusal, type AdmissionPlugin } from './plugin.ts'
 
@@ -54,13 +54,14 @@ function withToken(spec: JsonObject, suffix: string): JsonObject {
   const name = given?.['name'] ?? VOLUME_PREFIX + suffix
   const mount = { name, readOnly: true, mountPath: MOUNT_PATH }
   const mounting = (one: JsonObject): JsonObject =>
-    hasToken(one) ? one : { ...one, volumeMounts: [...objectsOf(one['volumeMounts']), mount] }
-  return {
-    ...spec,
+    hasToken(one)
+      ? one
+      : withFields(one, { volumeMounts: [...objectsOf(one['volumeMounts']), mount] })
+  return withFields(spec, {
     volumes: given ? volumes : [...volumes, { name, projected: { sources: SOURCES } }],
     initContainers: first.map(mounting),
     containers: main.map(mounting),
-  }
+  })
 }
 
 function hasToken({ volumeMounts }: JsonObject): boolean {

@@ -1,9 +1,12 @@
 import { Fifo, type Clock } from '../../../base/index.ts'
 
-/** Once the requests of one event loop turn have taken this long, the rest wait for the next. */
-const SLICE_MS = 5
+/**
+ * Once the requests of one event loop turn have taken this long, the rest wait for the next. With
+ * 5 ms the store got such small batches that a burst of writes took a tenth more CPU time.
+ */
+const SLICE_MS = 25
 /** The most requests that start in one turn. Their calls to the store share a system call. */
-const BATCH_MAX = 32
+const BATCH_MAX = 96
 
 /**
  * Spreads the starts of requests over event loop turns. A burst would otherwise run as one chain of

@@ -1,4 +1,6 @@
+import type { JsonValue } from '../../../proto/index.ts'
 import { pathText } from '../../api/canonical.ts'
+import { isObject } from '../../api/json.ts'
 
 interface Level {
   /** Undefined in a list. */
@@ -9,8 +11,30 @@ interface Level {
 
 const STRING = /"(?:[^"\\]|\\.)*"/y
 
-/** The paths of duplicate fields in valid JSON. `JSON.parse` silently keeps the last of them. */
-export function duplicateKeys(text: string): readonly string[] {
+/** The paths of duplicate fields in `text`, of which its parsed `value` has only the last. */
+export function duplicateKeys(text: string, value: JsonValue): readonly string[] {
+  return namesAtMost(text) === fieldCount(value) ? [] : findDuplicates(text)
+}
+
+/** Counts the colons that may end a field name. Some of them may be inside strings. */
+function namesAtMost(text: string): number {
+  let count = 0
+  for (let at = text.indexOf(':'); at >= 0; at = text.indexOf(':', at + 1)) {
+    const before = text.charCodeAt(at - 1)
+    if (before === 0x22 || before <= 0x20) count++
+  }
+  return count
+}
+
+function fieldCount(value: JsonValue | undefined): number {
+  if (typeof value !== 'object' || value === null) return 0
+  const items: readonly JsonValue[] = isObject(value) ? Object.values(value) : value
+  let count = isObject(value) ? items.length : 0
+  for (const item of items) count += fieldCount(item)
+  return count
+}
+
+function findDuplicates(text: string): readonly string[] {
   const found: string[] = []
   const levels: Level[] = []
   for (let at = 0; at < text.length; at++) {

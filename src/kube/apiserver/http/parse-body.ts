@@ -14,7 +14,8 @@ export interface Parsed {
 /** Reads JSON and reports duplicate fields, of which `JSON.parse` silently keeps the last. */
 export function parseJsonStrictly(body: string | Buffer): Parsed {
   const text = body.toString()
-  return { value: parseJson(text), doubles: duplicateKeys(text) }
+  const value = parseJson(text)
+  return { value, doubles: duplicateKeys(text, value) }
 }
 
 /** Reads YAML as kube-apiserver does. Throws `MalformedObjectError`. */

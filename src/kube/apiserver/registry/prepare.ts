@@ -1,7 +1,7 @@
-import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+import type { JsonObject } from '../../../proto/index.ts'
 import { canonicalObject } from '../../api/canonical.ts'
 import { withDefaults } from '../../api/defaults.ts'
-import { isSameJson, partOf } from '../../api/json.ts'
+import { isSameJson, partOf, withFields } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { metadataOf, withMetadata } from '../../api/metadata.ts'
 import type { User } from '../authn/user.ts'
@@ -200,7 +200,5 @@ function isCustom(kind: Kind): boolean {
 }
 
 function without(object: JsonObject, name: string): JsonObject {
-  const rest: { [key: string]: JsonValue } = { ...object }
-  delete rest[name]
-  return rest
+  return withFields(object, { [name]: undefined })
 }

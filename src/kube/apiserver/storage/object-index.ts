@@ -23,10 +23,16 @@ export class ObjectIndex {
 
   /** Inserts or replaces an object, and returns the previous version. */
   set(next: Indexed): Indexed | undefined {
-    const before = this.delete(next.stored.path)
     const key = keyOf(next.stored.path)
-    this.#byPath.insert(key, next)
-    for (const term of termsOf(next)) this.#byTerm.insert(term + END + key, next)
+    const before = this.#byPath.get(key)
+    if (before === undefined) this.#byPath.insert(key, next)
+    else this.#byPath.replace(key, next)
+    const stale = new Set(before && termsOf(before))
+    for (const term of termsOf(next)) {
+      if (stale.delete(term)) this.#byTerm.replace(term + END + key, next)
+      else this.#byTerm.insert(term + END + key, next)
+    }
+    for (const term of stale) this.#byTerm.delete(term + END + key)
     return before
   }
 

@@ -80,7 +80,7 @@ export class ObjectStore implements ObjectAccess {
     text: Buffer | undefined,
     within: readonly StoredObject[] = [],
   ): Promise<WriteResult> {
-    const key = this.#root + path
+    const key = this.#keyOf(path)
     const lease = path.startsWith('events/') ? await this.#events.current() : undefined
     const change = text === undefined ? op.delete(key) : op.put(key, text, { lease })
     const txn = this.#client
@@ -114,7 +114,12 @@ export class ObjectStore implements ObjectAccess {
   }
 
   #isStill(path: string, seen: StoredObject | undefined): Condition {
-    return compare.modRevision(this.#root + path).equals(seen?.revision ?? 0)
+    return compare.modRevision(this.#keyOf(path)).equals(seen?.revision ?? 0)
+  }
+
+  /** Given a string, the client would allocate memory outside the heap for each use. */
+  #keyOf(path: string): Buffer {
+    return Buffer.from(this.#root + path)
   }
 
   /** Resolves an unanswered create by reading. A retry could recreate an object deleted since. */

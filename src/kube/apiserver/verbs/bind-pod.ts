@@ -3,7 +3,7 @@ import { canonicalObject } from '../../api/canonical.ts'
 import { metadataOf, nameOf, uidOf, withMetadata } from '../../api/metadata.ts'
 import { subdomainProblem } from '../validation/names.ts'
 import { invalidValue, required, unsupported, type Problem } from '../validation/problem.ts'
-import { objectsOf, partOf, textIn, textOf } from '../../api/json.ts'
+import { objectsOf, partOf, textIn, textOf, withFields } from '../../api/json.ts'
 import { ApiError, invalid, notFound } from '../api-error.ts'
 import { withPodCondition } from '../registry/pod-conditions.ts'
 import { admitAction } from '../write/admit.ts'
@@ -45,7 +45,7 @@ function bound(pod: JsonObject, binding: JsonObject, time: string): JsonObject {
     field in given ? { ...partOf(own, field), ...partOf(given, field) } : own[field]
   const assigned = {
     ...withMetadata(pod, { labels: merged('labels'), annotations: merged('annotations') }),
-    spec: { ...partOf(pod, 'spec'), nodeName: textIn(partOf(binding, 'target'), 'name') },
+    spec: withFields(partOf(pod, 'spec'), { nodeName: textIn(partOf(binding, 'target'), 'name') }),
     status,
   }
   return withPodCondition(assigned, { type: 'PodScheduled', status: 'True' }, time)

@@ -51,7 +51,11 @@ export function checkFields(
   value: JsonObject,
   expected: Expected,
   validation: FieldValidation,
-  { doubles = [], ...options }: CanonicalOptions & { readonly doubles?: readonly string[] } = {},
+  {
+    doubles = [],
+    isPart = false,
+    known,
+  }: CanonicalOptions & { readonly doubles?: readonly string[] } = {},
 ): ReadObject {
   const { apiVersion, kind, schema } = expected
   const problems = doubles.map((path) => `duplicate field "${path}"`)
@@ -60,7 +64,11 @@ export function checkFields(
       ? undefined
       : (path: string): unknown => problems.push(`unknown field "${path}"`)
   try {
-    const object = canonicalObject(schema, { ...value, apiVersion, kind }, { ...options, unknown })
+    const object = canonicalObject(
+      schema,
+      { ...value, apiVersion, kind },
+      { isPart, known, unknown },
+    )
     if (validation !== 'Strict' || problems.length === 0) return { object, warnings: problems }
   } catch (error) {
     throw unreadable(expected, error)

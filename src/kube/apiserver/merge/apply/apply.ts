@@ -1,5 +1,6 @@
 import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
 import { canonicalObject } from '../../../api/canonical.ts'
+import { withMetadata } from '../../../api/metadata.ts'
 import type { TypeSchema } from '../../../api/schema.ts'
 import { compareValues, statedFields } from './compare.ts'
 import type { Conflict } from './conflicts.ts'
@@ -99,7 +100,7 @@ function entry(
     before !== undefined &&
     before.apiVersion === writer.apiVersion &&
     sameTree(before.fields, fields)
-  return { ...writer, operation, fields, time: isUnchanged ? before.time : writer.time }
+  return { operation, fields, ...writer, time: isUnchanged ? before.time : writer.time }
 }
 
 function isSame(manager: Manager, writer: FieldManager, operation: Manager['operation']): boolean {
@@ -130,16 +131,13 @@ function entriesOf(object: JsonObject): JsonValue | undefined {
 function withoutManagers(object: JsonObject): JsonObject {
   const metadata = object['metadata']
   if (!isObject(metadata) || metadata['managedFields'] === undefined) return object
-  const { managedFields: _, ...rest } = metadata
-  return { ...object, metadata: rest }
+  return withMetadata(object, { managedFields: undefined })
 }
 
 function withManagers(object: JsonObject, managers: readonly Manager[]): JsonObject {
   const entries: readonly JsonValue[] = managersToJson(managers)
   const rest = withoutManagers(object)
-  if (entries.length === 0) return rest
-  const metadata = isObject(rest['metadata']) ? rest['metadata'] : {}
-  return { ...rest, metadata: { ...metadata, managedFields: entries } }
+  return entries.length === 0 ? rest : withMetadata(rest, { managedFields: entries })
 }
 
 /** Whether two objects are equal, ignoring the timestamps in `managedFields`. */
