@@ -1,6 +1,7 @@
 import t from 'tap'
+import { connect } from '../../../src/client/index.ts'
 import { partOf, textIn } from '../../../src/kube/api/json.ts'
-import { startApi } from './api-rig.ts'
+import { startApi, startUnloaded } from './api-rig.ts'
 
 // What clients count on when they read, though no schema tells of it.
 t.setTimeout(120_000)
@@ -39,3 +40,21 @@ void t.test('objects and lists are indented for who asks, events never', async (
   }
   t.match(await read(`${MAPS}?pretty=true&watch=1&timeoutSeconds=1`), /^(.+\n){2}$/)
 })
+
+void t.test(
+  'an object whose stored value becomes unreadable is not reported deleted',
+  async (t) => {
+    const { caller: api, load, openStore } = await startUnloaded(t)
+    await load()
+    await api.call('POST', '/api/v1/namespaces', { metadata: { name: 'default' } })
+    await api.call('POST', MAPS, { metadata })
+    const next = await api.watch(`${MAPS}?watch=1`)
+    t.match(await next(), { type: 'ADDED' })
+    const store = connect({ endpoints: ['127.0.0.1:1'], openChannel: () => openStore() })
+    t.teardown(() => store.close())
+    await store.put('/registry/configmaps/default/a', 'k8s:enc:aescbc:v1:key:bytes')
+    await api.call('POST', MAPS, { metadata: { name: 'b' } })
+    t.match(await next(), { type: 'ADDED', object: { metadata: { name: 'b' } } })
+    t.match(await api.call('GET', `${MAPS}/a`), { code: 500 }, 'nor does a read call it missing')
+  },
+)

@@ -164,9 +164,12 @@ export class WatchCache extends ObjectCache {
   }
 
   #take({ revision, events }: RevisionBatch): void {
-    const changes = events.map(({ type, kv }) => {
+    const changes = events.flatMap(({ type, kv }) => {
       const path = this.#pathOf(kv)
-      return { path, now: type === 'put' ? this.#read(path, kv) : undefined }
+      const now = type === 'put' ? this.#read(path, kv) : undefined
+      // An unreadable value, such as one that kube-apiserver encrypted, must not look like a
+      // deletion: the garbage collector would delete the object's dependents.
+      return type === 'put' && now === undefined ? [] : [{ path, now }]
     })
     this.change(revision, changes)
   }
