@@ -8,7 +8,8 @@ import {
   type Controller,
   type Plan,
 } from '../../client/runner/controller.ts'
-import { task, update } from '../../client/runner/writes.ts'
+import { task } from '../../client/runner/writes.ts'
+import { addFinalizer, hasFinalizer, removeFinalizer } from '../finalizers.ts'
 import { PODS_BY_CLAIM } from './indexes.ts'
 
 const CLAIM_FINALIZER = 'kubernetes.io/pvc-protection'
@@ -30,13 +31,12 @@ export const claimProtection: Controller = defineController({
       return protect(PersistentVolumeClaim, claim, CLAIM_FINALIZER)
     const key = keyOf(claim.metadata)
     if (find(PODS_BY_CLAIM, key).some((pod) => uses(pod, claim))) return {}
-    const unprotect = task(`unprotect persistentvolumeclaims ${key}`, async (client) => {
+    const confirm = task(`unprotect persistentvolumeclaims ${key}`, async (client) => {
       // The cache may not show a pod that was bound a moment ago.
       const { items } = await client.list(Pod, { namespace: claim.metadata.namespace })
       if (items.some((pod) => uses(pod, claim))) throw new Error('a pod uses it')
-      await client.update(PersistentVolumeClaim, without(claim, CLAIM_FINALIZER))
     })
-    return { writes: [unprotect] }
+    return { writes: [confirm, removeFinalizer(PersistentVolumeClaim, claim, CLAIM_FINALIZER)] }
   },
 })
 
@@ -48,7 +48,7 @@ export const volumeProtection: Controller = defineController({
     if (!isHeld(volume, VOLUME_FINALIZER))
       return protect(PersistentVolume, volume, VOLUME_FINALIZER)
     if (volume.status.phase === 'Bound') return {}
-    return { writes: [update(PersistentVolume, without(volume, VOLUME_FINALIZER))] }
+    return { writes: [removeFinalizer(PersistentVolume, volume, VOLUME_FINALIZER)] }
   },
 })
 
@@ -64,18 +64,11 @@ function uses(pod: Pod, claim: PersistentVolumeClaim): boolean {
 }
 
 function isHeld(object: KubeObject, finalizer: string): boolean {
-  return isDeleting(object) && object.metadata.finalizers?.includes(finalizer) === true
+  return isDeleting(object) && hasFinalizer(object, finalizer)
 }
 
 /** Admission adds the finalizer, but not to objects that are older than that rule. */
 function protect(resource: Resource, object: KubeObject, finalizer: string): Plan<never, never> {
-  const { finalizers = [] } = object.metadata
-  if (isDeleting(object) || finalizers.includes(finalizer)) return {}
-  const metadata = { ...object.metadata, finalizers: [...finalizers, finalizer] }
-  return { writes: [update(resource, { ...object, metadata })] }
-}
-
-function without<Type extends KubeObject>(object: Type, finalizer: string): Type {
-  const finalizers = object.metadata.finalizers?.filter((one) => one !== finalizer)
-  return { ...object, metadata: { ...object.metadata, finalizers } }
+  if (isDeleting(object) || hasFinalizer(object, finalizer)) return {}
+  return { writes: [addFinalizer(resource, object, finalizer)] }
 }
