@@ -41,10 +41,10 @@ export interface Batch {
  * Runs a batch in threads that load `module`, which must call {@link serveSeeds}. Stops after a few
  * failures. `reported` is called for each seed.
  */
-export async function runBatch<Report extends SeedReport>(
+export async function runBatch(
   module: string,
   { from, count, threads, options }: Batch,
-  reported: (report: Report) => void,
+  reported: (report: SeedReport) => void,
 ): Promise<RunsSummary> {
   const failures: SeedReport[] = []
   const faults = new Map<string, number>()
@@ -53,7 +53,7 @@ export async function runBatch<Report extends SeedReport>(
   const work = async (): Promise<void> => {
     const worker = new Worker(new URL(module), { workerData: module, resourceLimits: HEAP })
     while (next < count && failures.length < FAILURES_MAX) {
-      const answered = once(worker, 'message') as Promise<[Report]>
+      const answered = once(worker, 'message') as Promise<[SeedReport]>
       // oxlint-disable-next-line unicorn/require-post-message-target-origin -- of a thread
       worker.postMessage({ seed: (from + next++) % 2 ** 32, options })
       const [report] = await answered
@@ -72,12 +72,12 @@ export async function runBatch<Report extends SeedReport>(
 }
 
 /** Runs the seeds that {@link runBatch} sends, if this is one of its threads for `module`. */
-export function serveSeeds<Options>(
+export function serveSeeds(
   module: string,
-  report: (seed: number, options?: Options) => Promise<SeedReport>,
+  report: (seed: number, options?: never) => Promise<SeedReport>,
 ): void {
   if (isMainThread || workerData !== module) return
-  parentPort?.on('message', ({ seed, options }: { seed: number; options?: Options }) => {
+  parentPort?.on('message', ({ seed, options }: { seed: number; options?: never }) => {
     // oxlint-disable-next-line unicorn/require-post-message-target-origin -- of a thread
     void report(seed, options).then((done) => parentPort?.postMessage(done))
   })

@@ -548,8 +548,8 @@ const OBJECTS: readonly Mutant[] = [
     name: 'keeps the watchers of objects when its cache has lost history',
     patch: patch(
       'kube/apiserver/verbs/watch/watch-feed',
-      'this.#cache.logs !== this.#logs',
-      'false',
+      'if (this.#cache.logs !== this.#logs)',
+      'if (false)',
     ),
     world: members(['objects', 'compactions'], ['isolate', 'crash']),
     seedsMax: 10,

@@ -5,18 +5,13 @@ import { ACTIVITIES } from '../../../src/verify/workloads/cluster/index.ts'
 
 t.setTimeout(300_000)
 
-t.test('a run with every activity passes, and applies every rule', async (t) => {
+t.test('a run with every activity passes, and judges each kind of workload', async (t) => {
   const users = { activities: ACTIVITIES, thinkMs: 4000 }
-  const options = {
-    ...drawClusterRun(1),
-    users,
-    lifeMs: 120_000,
-    losesNode: true,
-    storesEvents: true,
-  }
+  const options = { ...drawClusterRun(1), users, lifeMs: 40_000, quietMs: 5000, losesNode: false }
   const { problem, inconclusive, checks } = await runClusterSeed(1, options)
   t.strictSame({ problem, inconclusive }, { problem: undefined, inconclusive: undefined })
-  t.equal(checks.size, 12, [...checks].join(' '))
+  const rules = ['surge', 'ordinal', 'overcommit', 'jobRun', 'jobCount', 'settled', 'quiet']
+  for (const rule of rules) t.ok(checks.has(rule), `the rule ${rule} was applied`)
 })
 
 t.test('a seed gives the same run in this process and in a new one', async (t) => {

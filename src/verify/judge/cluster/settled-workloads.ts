@@ -104,7 +104,7 @@ function job(owner: Job, history: ClusterHistory): Expected {
 }
 
 function cronJob(owner: CronJob, history: ClusterHistory): Expected {
-  const { successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1 } = owner.spec
+  const { successfulJobsHistoryLimit, failedJobsHistoryLimit } = owner.spec
   const beyond = (condition: string, limit: number): number => {
     const jobs = history.owned(Job, owner).filter((one) => isTrue(one.status.conditions, condition))
     return Math.max(0, jobs.length - limit)

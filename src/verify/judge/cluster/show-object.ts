@@ -2,6 +2,7 @@ import type { PodTemplateSpec } from '../../../kube/api/generated/core.ts'
 import type { Draft, KubeObject } from '../../../kube/api/objects/resource.ts'
 
 const OMITTED = new Set([
+  'apiVersion',
   'containerStatuses',
   'dnsPolicy',
   'enableServiceLinks',
@@ -25,7 +26,7 @@ const OMITTED = new Set([
 ])
 
 /** An object on one line, without the bulky fields that rarely explain a violation. */
-export function showObject({ kind, metadata, apiVersion: _, ...rest }: KubeObject): string {
+export function showObject({ kind, metadata, ...rest }: KubeObject): string {
   const { name, generation, deletionTimestamp, finalizers, ownerReferences } = metadata
   const owners = ownerReferences?.map((owner) => `${owner.kind} ${owner.name}`)
   const fields = { generation, deletionTimestamp, finalizers, owners, ...rest }

@@ -29,7 +29,8 @@ export async function runClusters(batch: Batch, json: boolean): Promise<number> 
   const checks = new Map<string, number>()
   const inconclusive: number[] = []
   let done = 0
-  const summary = await runBatch(import.meta.url, batch, (result: ClusterRunResult) => {
+  const summary = await runBatch(import.meta.url, batch, (report) => {
+    const result = report as ClusterRunResult
     showProgress(`${++done} of ${batch.count} seeds`)
     addCounts(checks, result.checks)
     if (result.inconclusive !== undefined) inconclusive.push(result.seed)

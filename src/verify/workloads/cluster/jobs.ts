@@ -11,7 +11,7 @@ export const JOBS: Behaviour = {
   act: actOnJobs,
   async finish({ client }) {
     for (const { metadata, spec } of await listOf(client, Job)) {
-      if (spec.suspend === true) await client.patch(Job, metadata, { spec: { suspend: false } })
+      if (spec.suspend) await client.patch(Job, metadata, { spec: { suspend: false } })
     }
   },
 }
