@@ -25,6 +25,7 @@ export async function whileLeading(
   const log = world.log.with({ lease: candidacy.name })
   const lease = new LeaderLease(world, candidacy)
   let isFailing = false
+  let isWaiting = false
   while (!signal.aborted) {
     const askedAt = clock.now()
     const outcome = await within(clock, ATTEMPT_MS, lease.hold())
@@ -32,6 +33,8 @@ export async function whileLeading(
       log.warn('cannot reach the Lease; retrying', { error: outcome.message })
     }
     isFailing = outcome instanceof Error
+    if (outcome === false && !isWaiting) log.info('another process holds the Lease; waiting for it')
+    if (!isFailing) isWaiting = outcome === false
     if (outcome === true) await lead({ ...world, log }, lease, askedAt, work)
     else await sleep(clock, RETRY_MS * (1 + random.next()), signal).catch(() => undefined)
   }

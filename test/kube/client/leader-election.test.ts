@@ -36,7 +36,13 @@ function compete(api: LeaseApi, holder: string, clock: Clock) {
   const ending = new AbortController()
   const terms: AbortSignal[] = []
   const warnings: unknown[] = []
-  const log = { ...SILENT_LOG, with: () => log, warn: (...line: unknown[]) => warnings.push(line) }
+  const notes: string[] = []
+  const log = {
+    ...SILENT_LOG,
+    with: () => log,
+    info: (message: string) => notes.push(message),
+    warn: (...line: unknown[]) => warnings.push(line),
+  }
   const client = new KubeClient(api as unknown as Api)
   const world = withInformers({
     client,
@@ -46,7 +52,7 @@ function compete(api: LeaseApi, holder: string, clock: Clock) {
     signal: ending.signal,
   })
   void whileLeading(world, { name: 'l', holder }, async (leading) => void terms.push(leading))
-  return { terms, warnings, stop: () => ending.abort() }
+  return { terms, notes, warnings, stop: () => ending.abort() }
 }
 
 void t.test('a leader that cannot renew stops before its Lease expires, and returns', async (t) => {
@@ -80,6 +86,7 @@ void t.test('a candidate with a fast clock does not take a Lease that is renewed
   })
   await clock.advanceAtRest(60_000)
   t.strictSame([first.terms.length, second.terms.length], [1, 0])
+  t.strictSame(second.notes, ['another process holds the Lease; waiting for it'], 'logged once')
   first.stop()
   await clock.advanceAtRest(2500)
   t.match(second.terms, [{ aborted: false }], 'a released Lease is taken without a wait')
