@@ -11,6 +11,7 @@ const tools = (...args) =>
 /** Name, arguments of Node, environment, and the argument of .ci/tools that the part needs. */
 const PARTS = [
   ['simulation of whole members', 'dist/src/verify/sim/main.js --seeds 8000'],
+  ['simulation of the whole cluster', 'dist/src/verify/sim/main.js --cluster --seeds 1000'],
   ['simulation of raft', 'dist/src/verify/sim/main.js --cores --seeds 500000'],
   ['mutants', 'dist/test/verify/mutants/main.js'],
   ['damage of every block of a disk', 'dist/src/verify/chaos/measure/main.js damage'],
