@@ -1,9 +1,11 @@
 import { DaemonSet } from '../../../kube/api/generated/apps.ts'
-import { Pod } from '../../../kube/api/generated/core.ts'
+import { Node, Pod } from '../../../kube/api/generated/core.ts'
 import { isActive } from '../../../kube/api/objects/pods.ts'
 import { beginsDeletion, isLiving, versionsInUse, type Check } from './check.ts'
 import type { ClusterHistory, Lifetime, Step } from './history.ts'
 import { isDeletedByOwner, isKnownAvailable, wasReady } from './pod-facts.ts'
+
+const UNREACHABLE = 'node.kubernetes.io/unreachable'
 
 /** A DaemonSet has one pod per node, or two in a surge, and updates only a few nodes at once. */
 export function* judgeDaemons(step: Step<Pod>, history: ClusterHistory): Iterable<Check> {
@@ -46,5 +48,15 @@ function takenDown(set: Lifetime<DaemonSet>, history: ClusterHistory): readonly 
     .filter(
       (pod) => isDeletedByOwner(pod) && isKnownAvailable(pod, set, history) && !isReplaced(pod),
     )
+    .filter((pod) => !lostItsNode(pod, history))
     .map(({ object }) => object)
+}
+
+/** An unreachable node is not to have a new pod, so it does not count toward `maxUnavailable`. */
+function lostItsNode({ object, versions }: Lifetime<Pod>, history: ClusterHistory): boolean {
+  const createdAt = versions[0]?.revision ?? 0
+  const node = history.named(Node, nodeOf(object) ?? '').at(-1)
+  return (node?.versions ?? []).some(({ object: { spec }, revision }) => {
+    return revision > createdAt && spec.taints?.some(({ key }) => key === UNREACHABLE) === true
+  })
 }

@@ -13,7 +13,7 @@ export function* judgeOrdinals(step: Step<Pod>, history: ClusterHistory): Iterab
   if (set === undefined) return
   if (step.before === undefined) {
     yield succession(pod, history)
-    if (isOrdered(set.object)) yield waited(set.object, pod, range(0, ordinalOf(pod)), history)
+    if (isOrdered(set.object)) yield waited(set, pod, range(0, ordinalOf(pod)), history)
   } else if (beginsDeletion(step) && isLiving(set) && isDeletedByOwner(step.lifetime)) {
     yield* deletion(set, step.lifetime, history)
   }
@@ -57,19 +57,23 @@ function* deletion(
   yield { rule: 'order', holds: ordinal >= Math.min(...partitions), text, objects: [set.object] }
   if (!isOrdered(set.object) && !isKnownAvailable(deleted, set, history)) return
   const above = range(ordinal + 1, Math.min(...sizes))
-  yield { ...waited(set.object, pod, above, history), rule: 'unavailable' }
+  yield { ...waited(set, pod, above, history), rule: 'unavailable' }
 }
 
-/** A stale cache may show a pod as ready that once was, unless the controller itself deleted it. */
+/**
+ * A stale cache may show a pod as ready that once was, unless the controller itself deleted it. The
+ * pods of a deleted set are deleted by the garbage collector, which the controller may not know.
+ */
 function waited(
-  set: StatefulSet,
+  lifetime: Lifetime<StatefulSet>,
   pod: Pod,
   ordinals: readonly number[],
   history: ClusterHistory,
 ): Check {
+  const set = lifetime.object
   const missing = ordinals.filter((ordinal) => {
     const last = history.named(Pod, `${keyOf(set.metadata)}-${ordinal}`).at(-1)
-    return last === undefined || !wasReady(last) || isDeletedByOwner(last)
+    return last === undefined || !wasReady(last) || (isLiving(lifetime) && isDeletedByOwner(last))
   })
   const text = `a StatefulSet went on to ${pod.metadata.name} before ordinal ${missing.join()} was ready`
   const objects = [set, ...history.owned(Pod, set)]
