@@ -42,7 +42,8 @@ export class RolloutLoad {
         { ...host, name },
         { client: connect(), root: ROLLOUT_ROOT, eventTtlMs: EVENT_TTL_MS },
       )
-    const [first, second] = [start('plane-1'), start('plane-2')]
+    const first = start('plane-1')
+    const second = start('plane-2')
     const worldOf = ({ api }: Assembly, name: string) =>
       clientWorld({ ...host, name }, directTransport(api, name), signal)
     this.#reader = connect()
