@@ -14,6 +14,7 @@ export const QUICK = [
   'kube/controllers/',
   'kube/scheduler/',
   'kube/node/',
+  'kube/host/',
   'kube/client/',
   'state/',
   'server/',
