@@ -1,13 +1,11 @@
-import { durationText, errorText, KeelsonError, type Clock } from '../../base/index.ts'
+import { durationText, errorText, type Clock } from '../../base/index.ts'
 import type { Container, Pod } from '../api/generated/core.ts'
 import { normal, warning, type Notice } from '../client/events.ts'
 import { aboutContainer, type Action, type ProbeAction, type StartAction } from './pods/model.ts'
 import type { Runtime, SandboxConfig } from './runtime/runtime.ts'
+import { StartError } from './runtime/start-error.ts'
 
 const PROBE_TITLES = { startup: 'Startup', liveness: 'Liveness', readiness: 'Readiness' } as const
-
-/** A failed step of a container's start. `code` is the reason that its status shows. */
-export class StartError extends KeelsonError {}
 
 /** What an action needs. */
 export interface Stage {

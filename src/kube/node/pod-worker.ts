@@ -1,11 +1,12 @@
 import { errorText } from '../../base/index.ts'
 import type { Pod, PodStatus } from '../api/generated/core.ts'
 import type { Notice } from '../client/events.ts'
-import { perform, StartError, type Stage } from './perform.ts'
+import { perform, type Stage } from './perform.ts'
 import type { Action, Cause, Failure, ProbeState } from './pods/model.ts'
 import { planPod } from './pods/plan.ts'
 import { afterProbe } from './pods/probes.ts'
 import type { PodState } from './runtime/runtime.ts'
+import { StartError } from './runtime/start-error.ts'
 
 /** The status waits this long for an action, so that a quick start costs one write. */
 const STATUS_DELAY_MS = 100

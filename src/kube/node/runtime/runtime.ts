@@ -1,4 +1,4 @@
-import type { Container, Pod, Probe } from '../../api/generated/core.ts'
+import type { Container, LifecycleHandler, Pod, Probe } from '../../api/generated/core.ts'
 import type { Notice } from '../../client/events.ts'
 
 /** The namespaces and the address that the containers of a pod share. */
@@ -57,8 +57,14 @@ export interface SandboxConfig {
 /** What a new run is made from. */
 export interface RunConfig extends Pick<Run, 'sandboxId' | 'attempt' | 'streak' | 'imageId'> {
   readonly pod: Pod
+  /** An ephemeral container is given as a container. */
   readonly container: Container
+  /** The run whose processes an ephemeral container shall see. */
+  readonly targetId?: string | undefined
 }
+
+/** Whether a pod's sandboxes or runs changed, or an input of its set-up, such as a ConfigMap. */
+export type ChangeCause = 'state' | 'inputs'
 
 /** The probes of a container, by the prefix of their field. */
 export type ProbeKind = 'startup' | 'liveness' | 'readiness'
@@ -78,17 +84,21 @@ export interface RuntimeInfo {
 /**
  * A container runtime, after CRI's runtime and image services. It outlives the agent, which keeps
  * nothing that it cannot read back from here or from the API. Stopping and removing are idempotent.
+ * Any call, also a probe or a hook, throws `RuntimeDownError` while the runtime does not answer.
  */
 export interface Runtime {
   readonly info: RuntimeInfo
   /** Reports the uid of each pod whose state changes, until the signal aborts. */
-  watch(onChange: (podUid: string) => void, signal: AbortSignal): void
-  /** The uids of the pods that have a sandbox. */
+  watch(onChange: (podUid: string, cause: ChangeCause) => void, signal: AbortSignal): void
+  /** The uids of the pods that have a sandbox, or anything that `releasePod` removes. */
   listPods(): Promise<readonly string[]>
   podState(podUid: string): Promise<PodState>
   /** Takes note of a pod's current version, and returns what the user should be told about it. */
   review(pod: Pod): readonly Notice[]
+  /** Removes the volumes, directories, logs and cgroup of a pod that has no sandbox. */
+  releasePod(podUid: string): Promise<void>
 
+  /** A `StartError` keeps its reason, such as `FailedMount`. */
   runSandbox(config: SandboxConfig): Promise<void>
   /** Kills what still runs in the sandbox, and frees its address. */
   stopSandbox(id: string): Promise<void>
@@ -100,12 +110,16 @@ export interface Runtime {
   /** Resolves with the image's id. */
   pullImage(pod: Pod, container: Container): Promise<string>
 
-  /** Resolves with the run's id. */
+  /** Resolves with the run's id. A `StartError` keeps its reason. */
   createContainer(config: RunConfig): Promise<string>
   startContainer(id: string): Promise<void>
   /** Asks the container to end, kills it after `graceMs`, and resolves when it has exited. */
   stopContainer(id: string, graceMs: number): Promise<void>
   removeContainer(id: string): Promise<void>
+  /** Gives a running container, and its pod's cgroup, the resources that `pod` asks for. */
+  resizeContainer(id: string, pod: Pod, container: Container): Promise<void>
+  /** Runs a lifecycle hook. Resolves with the reason if it fails. */
+  runHook(id: string, handler: LifecycleHandler, timeoutMs: number): Promise<string | undefined>
   /** Runs a probe's command or request once. Resolves with the reason if it fails. */
   probe(id: string, kind: ProbeKind, probe: Probe): Promise<string | undefined>
 }

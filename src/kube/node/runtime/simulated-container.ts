@@ -54,6 +54,12 @@ export class SimulatedContainer {
     return this.#exited.promise
   }
 
+  /** Resolves after `ms`, or when the container exits. */
+  wait(ms: number): Promise<void> {
+    if (this.run.state === 'exited') return this.#exited.promise
+    return Promise.race([this.#exited.promise, new Promise<void>((done) => this.#after(ms, done))])
+  }
+
   kill(): void {
     this.#exit(KILLED)
   }

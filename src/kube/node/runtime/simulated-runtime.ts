@@ -1,8 +1,9 @@
 import type { Clock } from '../../../base/index.ts'
-import type { Container, Pod } from '../../api/generated/core.ts'
+import type { Container, LifecycleHandler, Pod } from '../../api/generated/core.ts'
 import { SIMULATED_LABEL } from '../../api/objects/simulated.ts'
 import { warning, type Notice } from '../../client/events.ts'
 import type {
+  ChangeCause,
   PodState,
   ProbeKind,
   RunConfig,
@@ -29,7 +30,7 @@ export class SimulatedRuntime implements Runtime {
   readonly #pods = new Map<string, SimulatedPod>()
   /** The pod of each sandbox and container, by their ids. */
   readonly #owners = new Map<string, SimulatedPod>()
-  readonly #watchers = new Set<(podUid: string) => void>()
+  readonly #watchers = new Set<(podUid: string, cause: ChangeCause) => void>()
 
   constructor(clock: Clock, nodeName: string) {
     this.#clock = clock
@@ -49,7 +50,7 @@ export class SimulatedRuntime implements Runtime {
     for (const pod of this.#pods.values()) for (const one of pod.containers.values()) one.kill()
   }
 
-  watch(onChange: (podUid: string) => void, signal: AbortSignal): void {
+  watch(onChange: (podUid: string, cause: ChangeCause) => void, signal: AbortSignal): void {
     if (signal.aborted) return
     this.#watchers.add(onChange)
     signal.addEventListener('abort', () => this.#watchers.delete(onChange), { once: true })
@@ -71,6 +72,9 @@ export class SimulatedRuntime implements Runtime {
     for (const one of this.#pods.get(pod.metadata.uid)?.containers.values() ?? []) one.reread(pod)
     return scriptProblems(pod).map((message) => warning('InvalidAnnotation', message))
   }
+
+  /** A simulated pod has nothing but its sandboxes. */
+  async releasePod(): Promise<void> {}
 
   async runSandbox(config: SandboxConfig): Promise<void> {
     const { attempt } = config
@@ -142,6 +146,14 @@ export class SimulatedRuntime implements Runtime {
     this.#remove(id)
   }
 
+  /** A simulated container uses no resources. */
+  async resizeContainer(): Promise<void> {}
+
+  /** A `sleep` takes its time. Other hooks succeed at once. */
+  async runHook(id: string, { sleep }: LifecycleHandler, timeoutMs: number): Promise<undefined> {
+    await this.#container(id)?.wait(Math.min((sleep?.seconds ?? 0) * 1000, timeoutMs))
+  }
+
   async probe(id: string, kind: ProbeKind): Promise<string | undefined> {
     const container = this.#container(id)
     if (container?.run.state !== 'running') return 'the container is not running'
@@ -162,7 +174,7 @@ export class SimulatedRuntime implements Runtime {
   }
 
   #changed(podUid: string): void {
-    for (const onChange of this.#watchers) onChange(podUid)
+    for (const onChange of this.#watchers) onChange(podUid, 'state')
   }
 }
 

@@ -1,0 +1,72 @@
+import { connect, type IncomingHttpHeaders } from 'node:http2'
+import { codec } from '../../../proto/index.ts'
+import type { GRPCAction } from '../../api/generated/core.ts'
+import { dialFailure, type Endpoint } from './endpoint.ts'
+import { OUTPUT_BYTES_MAX } from './http-check.ts'
+
+const STATUS_NAMES = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN']
+const UNIMPLEMENTED = '12'
+/** A gRPC message begins with a compression flag and its length. */
+const PREFIX_BYTES = 5
+
+interface Answer {
+  readonly fields: IncomingHttpHeaders
+  readonly body: Buffer
+}
+
+/** Calls the standard gRPC health check, and resolves with the reason if it fails. */
+export async function checkGrpc(
+  { address }: Endpoint,
+  { service, mode }: GRPCAction,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const message = codec('grpc.health.v1.HealthCheckRequest').encode({ service: service ?? '' })
+  const frame = Buffer.concat([Buffer.alloc(PREFIX_BYTES), message])
+  frame.writeUInt32BE(message.length, 1)
+  try {
+    return verdictOf(await call(`${mode === 'TLS' ? 'https' : 'http'}://${address}`, frame, signal))
+  } catch (error) {
+    if (signal.aborted) return `timeout: health rpc to "${address}" did not complete in time`
+    const cause = (error as Error).cause ?? error
+    return `error: failed to connect service at "${address}": ${dialFailure(address, cause)}`
+  }
+}
+
+function verdictOf({ fields, body }: Answer): string | undefined {
+  const code = String(fields['grpc-status'])
+  if (code === UNIMPLEMENTED) {
+    return 'error: this server does not implement the grpc health protocol (grpc.health.v1.Health)'
+  }
+  if (code !== '0') {
+    return `error: health rpc probe failed: code ${code}: ${String(fields['grpc-message'] ?? '')}`
+  }
+  const { status } = codec('grpc.health.v1.HealthCheckResponse').decode(body.subarray(PREFIX_BYTES))
+  const name = STATUS_NAMES[status] ?? status
+  return name === 'SERVING' ? undefined : `service unhealthy (responded with "${name}")`
+}
+
+function call(origin: string, frame: Buffer, signal: AbortSignal): Promise<Answer> {
+  const session = connect(origin, { rejectUnauthorized: false })
+  const headers = {
+    ':method': 'POST',
+    ':path': '/grpc.health.v1.Health/Check',
+    'content-type': 'application/grpc',
+    te: 'trailers',
+  }
+  return new Promise<Answer>((resolve, reject) => {
+    const fields: IncomingHttpHeaders = {}
+    let body = Buffer.alloc(0)
+    session.on('error', reject)
+    session
+      .request(headers, { signal })
+      .on('error', reject)
+      .on('response', (more) => Object.assign(fields, more))
+      .on('trailers', (more) => Object.assign(fields, more))
+      .on('data', (chunk: Buffer) => {
+        body = Buffer.concat([body, chunk])
+        if (body.length > OUTPUT_BYTES_MAX) reject(new Error('the response is too long'))
+      })
+      .on('close', () => resolve({ fields, body }))
+      .end(frame)
+  }).finally(() => session.destroy())
+}

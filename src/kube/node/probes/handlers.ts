@@ -1,0 +1,92 @@
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import { setTimeout as delay } from 'node:timers/promises'
+import { durationText, errorText, TIMER_MS_MAX } from '../../../base/index.ts'
+import type { Container, LifecycleHandler, Probe } from '../../api/generated/core.ts'
+import { RuntimeDownError } from '../runtime/start-error.ts'
+import { dialFailure, type Endpoint } from './endpoint.ts'
+import { checkHttp, OUTPUT_BYTES_MAX } from './http-check.ts'
+
+/** The container that a probe or a hook is aimed at. */
+export interface HandlerTarget {
+  /** The pod's address, or the node's for a pod on the host's network. */
+  readonly ip: string | undefined
+  readonly container: Pick<Container, 'ports'>
+  /** Runs a command in the container. Throws if it cannot, or if the time runs out. */
+  exec(
+    command: readonly string[],
+    timeoutMs: number,
+  ): Promise<{ readonly exitCode: number; readonly output: string }>
+}
+
+/**
+ * Runs a probe or a lifecycle hook once, and resolves with the reason if it fails. Throws only
+ * `RuntimeDownError`, which is no verdict on the container.
+ */
+export async function runHandler(
+  target: HandlerTarget,
+  handler: Probe | LifecycleHandler,
+  timeoutMs: number,
+): Promise<string | undefined> {
+  const timeout = new AbortController()
+  const timer = setTimeout(() => timeout.abort(), Math.min(timeoutMs, TIMER_MS_MAX)).unref()
+  try {
+    return await dispatch(target, handler, timeoutMs, timeout.signal)
+  } catch (error) {
+    if (error instanceof RuntimeDownError) throw error
+    if (!timeout.signal.aborted) return errorText(error)
+    const what = handler.exec ? 'command timed out' : 'context deadline exceeded'
+    return `${what} after ${durationText(timeoutMs)}`
+  } finally {
+    clearTimeout(timer)
+  }
+}
+
+async function dispatch(
+  target: HandlerTarget,
+  handler: Partial<Probe> & LifecycleHandler,
+  timeoutMs: number,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { exec, httpGet, tcpSocket, grpc, sleep } = handler
+  const isProbe = handler.periodSeconds !== undefined
+  if (exec) {
+    const command = exec.command ?? []
+    const { exitCode, output } = await target.exec(command, timeoutMs)
+    if (exitCode === 0) return undefined
+    const text = output.slice(0, OUTPUT_BYTES_MAX)
+    return isProbe ? text : `command '${command.join(' ')}' exited with ${exitCode}: ${text}`
+  }
+  if (httpGet) return checkHttp(endpointOf(target, httpGet), httpGet, { isProbe, signal })
+  if (tcpSocket) return checkTcp(endpointOf(target, tcpSocket), signal)
+  if (grpc) {
+    const { checkGrpc } = await import('./grpc-check.ts')
+    return checkGrpc(endpointOf(target, grpc), grpc, signal)
+  }
+  if (sleep) return delay(sleep.seconds * 1000, undefined, { signal, ref: false })
+  return 'the handler names no action'
+}
+
+function endpointOf(
+  { ip, container }: HandlerTarget,
+  action: { readonly port: number | string; readonly host?: string | undefined },
+): Endpoint {
+  const named = container.ports?.find(({ name }) => name === action.port)
+  const port = named?.containerPort ?? Number(action.port)
+  if (!Number.isInteger(port)) throw new Error(`the container has no port named "${action.port}"`)
+  const host = action.host || ip
+  if (host === undefined) throw new Error('the pod has no address')
+  return { host, port, address: `${host.includes(':') ? `[${host}]` : host}:${port}` }
+}
+
+async function checkTcp(endpoint: Endpoint, signal: AbortSignal): Promise<string | undefined> {
+  const socket = connect({ host: endpoint.host, port: endpoint.port })
+  try {
+    await once(socket, 'connect', { signal })
+    return undefined
+  } catch (error) {
+    return dialFailure(endpoint.address, error)
+  } finally {
+    socket.destroy()
+  }
+}
