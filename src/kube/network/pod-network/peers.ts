@@ -1,0 +1,33 @@
+import { isIPv4 } from 'node:net'
+import type { Node } from '../../api/generated/core.ts'
+import { SIMULATED_LABEL } from '../../api/objects/simulated.ts'
+import { contains, parseSubnet, type Subnet } from '../ipv4.ts'
+
+/** A node's address, and the subnet of its pods. */
+export interface Peer {
+  readonly address: string
+  readonly subnet: Subnet
+}
+
+/** The IPv4 subnet of a node's pods, once it has one. */
+export function subnetOf({ spec }: Node): Subnet | undefined {
+  const texts = [spec.podCIDR ?? '', ...(spec.podCIDRs ?? [])]
+  return texts.map(parseSubnet).find((subnet) => subnet !== undefined)
+}
+
+/** Undefined for a node to which no route leads: it is simulated, or lacks address or subnet. */
+export function peerOf(node: Node): Peer | undefined {
+  if (node.metadata.labels?.[SIMULATED_LABEL] === 'true') return undefined
+  const subnet = subnetOf(node)
+  const { address } =
+    node.status.addresses?.find((each) => each.type === 'InternalIP' && isIPv4(each.address)) ?? {}
+  return subnet === undefined || address === undefined ? undefined : { address, subnet }
+}
+
+/** The nodes that `self` needs a route to. A Node cannot attract traffic for other ranges. */
+export function peersOf(nodes: readonly Node[], self: Peer, cluster: Subnet): Peer[] {
+  return nodes
+    .flatMap((node) => peerOf(node) ?? [])
+    .filter(({ address }) => address !== self.address)
+    .filter(({ subnet }) => contains(cluster, subnet) && !contains(self.subnet, subnet))
+}

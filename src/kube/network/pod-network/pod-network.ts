@@ -1,0 +1,81 @@
+import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { aborted } from '../../../base/index.ts'
+import { Node } from '../../api/generated/core.ts'
+import type { KubeWorld } from '../../client/cache/informers.ts'
+import { runProgram } from '../../host/programs.ts'
+import { parseClusterCidr, type Subnet } from '../ipv4.ts'
+import { syncOnDemand } from '../sync-on-demand.ts'
+import { prepareLinks, routeTo } from './links.ts'
+import { cniConfig, podRules } from './node-config.ts'
+import { peerOf, peersOf, subnetOf, type Peer } from './peers.ts'
+import type { Backend } from './routes.ts'
+
+/** Options of {@link runPodNetwork}. */
+export interface PodNetworkOptions {
+  readonly nodeName: string
+  readonly nodeIp: string
+  readonly clusterCidr: string
+  readonly backend: Backend
+  readonly cniConfDir: string
+  /** Called when the CNI configuration for the node's subnet is in place. */
+  readonly onReady?: (() => void) | undefined
+}
+
+/**
+ * Configures CNI for the node's subnet, and keeps routes to the other nodes' subnets. Resolves
+ * when the world's signal aborts, and leaves all in place: pods keep their network without it.
+ */
+export async function runPodNetwork(world: KubeWorld, options: PodNetworkOptions): Promise<void> {
+  const cluster = parseClusterCidr(options.clusterCidr)
+  const nodes = world.informers.of(Node)
+  let configuredCidr: string | undefined
+  const requestSync = syncOnDemand(world, 'the pod network', async () => {
+    const node = nodes.cache.get(options.nodeName)
+    const subnet = node && subnetOf(node)
+    if (subnet === undefined) return
+    const self = { address: options.nodeIp, subnet }
+    if (configuredCidr !== subnet.cidr) {
+      await configureNode(self, cluster, options)
+      configuredCidr = subnet.cidr
+      options.onReady?.()
+    }
+    await routeTo(peersOf(nodes.cache.list(), self, cluster), options.backend)
+  })
+  await nodes.synced
+  nodes.subscribe((now, before) => {
+    if (routingFacts(now) !== routingFacts(before)) requestSync()
+  })
+  await aborted(world.signal).catch(() => undefined)
+}
+
+function routingFacts(node: Node | undefined): string {
+  return node === undefined ? '' : `${subnetOf(node)?.cidr} ${peerOf(node)?.address}`
+}
+
+async function configureNode(
+  self: Peer,
+  cluster: Subnet,
+  { backend, cniConfDir }: PodNetworkOptions,
+): Promise<void> {
+  await turnOn('ipv4/ip_forward')
+  const isBridgeFiltered = await turnOn('bridge/bridge-nf-call-iptables').then(
+    () => true,
+    () => false,
+  )
+  const [mtu] = await Promise.all([
+    prepareLinks(self, backend),
+    runProgram(['nft', '-f', '-'], { input: podRules(self.subnet, cluster, isBridgeFiltered) }),
+  ])
+  // containerd loads the file at once, so it must never see a part of it.
+  const path = join(cniConfDir, '10-keelson.conflist')
+  await mkdir(cniConfDir, { recursive: true })
+  await writeFile(`${path}.new`, cniConfig(self.subnet, mtu))
+  await rename(`${path}.new`, path)
+}
+
+/** Turns on a setting of this network namespace. One that is on already may be read-only. */
+async function turnOn(setting: string): Promise<void> {
+  const path = `/proc/sys/net/${setting}`
+  if ((await readFile(path, 'utf8')).trim() !== '1') await writeFile(path, '1')
+}

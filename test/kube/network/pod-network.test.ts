@@ -1,0 +1,64 @@
+import t from 'tap'
+import type { Node } from '../../../src/kube/api/generated/core.ts'
+import { SIMULATED_LABEL } from '../../../src/kube/api/objects/simulated.ts'
+import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
+import { parseClusterCidr } from '../../../src/kube/network/ipv4.ts'
+import { peersOf } from '../../../src/kube/network/pod-network/peers.ts'
+import { runPodNetwork } from '../../../src/kube/network/pod-network/pod-network.ts'
+import { pathCommands, pathsTo } from '../../../src/kube/network/pod-network/routes.ts'
+
+const CLUSTER = parseClusterCidr('10.244.0.0/16')
+const SELF = { address: '10.243.0.11', subnet: parseClusterCidr('10.244.1.0/24') }
+
+function node(podCIDR: string | undefined, address?: string, labels = {}): Node {
+  const addresses = address === undefined ? [] : [{ type: 'InternalIP', address }]
+  return { metadata: { name: 'n', labels }, spec: { podCIDR }, status: { addresses } } as never
+}
+
+void t.test(
+  'only real nodes with an IPv4 address and a subnet of the cluster are peers',
+  async (t) => {
+    const nodes = [
+      node('10.244.1.0/24', '10.243.0.11'),
+      node('10.244.1.0/24', '10.243.0.19'),
+      node('10.244.2.7/24', '10.243.0.12'),
+      node('10.244.3.0/24'),
+      node(undefined, '10.243.0.14'),
+      node('10.244.5.0/24', '10.243.0.15', { [SIMULATED_LABEL]: 'true' }),
+      node('0.0.0.0/0', '10.243.0.16'),
+      node('fd00::/64', '10.243.0.17'),
+      node('10.244.8.0/24', '10.243.0.18\nlink del eth0'),
+    ]
+    const peers = peersOf(nodes, SELF, CLUSTER)
+    t.strictSame(
+      peers.map(({ address, subnet }) => [address, subnet.cidr]),
+      [['10.243.0.12', '10.244.2.0/24']],
+    )
+  },
+)
+
+void t.test('paths change by difference', async (t) => {
+  const peers = (...nodes: Node[]) => peersOf(nodes, SELF, CLUSTER)
+  const kept = node('10.244.2.0/24', '10.243.0.12')
+  const before = peers(kept, node('10.244.3.0/24', '10.243.0.13'))
+  const after = peers(kept, node('10.244.4.0/24', '10.243.0.14'))
+  t.strictSame(pathCommands(pathsTo(before, 'routes'), pathsTo(after, 'routes')), {
+    ip: [
+      'route del 10.244.3.0/24 proto 107',
+      'route replace 10.244.4.0/24 via 10.243.0.14 proto 107',
+    ],
+    bridge: [],
+  })
+  t.strictSame(pathCommands(pathsTo(before, 'vxlan'), pathsTo(after, 'vxlan')).bridge, [
+    'fdb del 02:6b:0a:f3:00:0d dev keelson-vxlan',
+    'fdb replace 02:6b:0a:f3:00:0e dst 10.243.0.14 dev keelson-vxlan',
+  ])
+})
+
+void t.test('a cluster range that is not IPv4 is refused', async (t) => {
+  const options = { nodeName: 'n', nodeIp: SELF.address, cniConfDir: t.testdir() }
+  await t.rejects(
+    runPodNetwork({} as KubeWorld, { ...options, backend: 'routes', clusterCidr: 'fd00::/48' }),
+    { message: 'the cluster CIDR fd00::/48 is not an IPv4 range' },
+  )
+})
