@@ -9,6 +9,7 @@ import {
 import { directory, duration } from '../flags/read-argument.ts'
 import { tlsSanOption } from '../local/tls-san-option.ts'
 import { objectClientCommands } from './object-clients.ts'
+import { ipAddress, kubeconfigCommand } from './object-kubeconfig.ts'
 
 /** kube-apiserver's default port. */
 const LISTEN = 'https://127.0.0.1:6443'
@@ -25,6 +26,8 @@ interface ServeFlags {
   readonly listenUrl: string
   readonly keysDir: string
   readonly tlsSan: readonly string[]
+  readonly advertiseObjectAddress?: string
+  readonly objectEgressSocket?: string
   readonly kubeconfig?: string
   readonly eventTtl: number
   readonly etcdCompactionInterval: number
@@ -41,7 +44,7 @@ export function objectCommand(): Command {
     .description('run the Kubernetes API, controllers, scheduler or nodes alone')
     .addCommand(serveCommand())
   for (const client of objectClientCommands()) command.addCommand(client)
-  return command
+  return command.addCommand(kubeconfigCommand())
 }
 
 /** The `--etcd-*` flags have kube-apiserver's names and meanings. */
@@ -69,6 +72,8 @@ function serveCommand(): Command {
     )
     .option('--listen-url <url>', 'URL to serve on; http gives every client full access', LISTEN)
     .addOption(tlsSanOption())
+    .option('--advertise-object-address <ip>', 'address under which pods reach the API', ipAddress)
+    .option('--object-egress-socket <path>', 'reach nodes and pods by HTTP CONNECT on this socket')
     .option(
       '--keys-dir <dir>',
       'directory of the CA and token keys; all API servers of a store must share it',
@@ -124,6 +129,8 @@ async function serve(flags: ServeFlags): Promise<void> {
         listeners: [listener],
         keysDir,
         tlsSans: flags.tlsSan,
+        advertiseAddress: flags.advertiseObjectAddress,
+        egressSocket: flags.objectEgressSocket,
         main,
         overrides,
         root: `${flags.etcdPrefix.replace(/\/$/, '')}/`,

@@ -69,11 +69,20 @@ function start(setup: Setup, acceptors: Acceptors, stopping: Promise<void>): Pro
     return { ...address, handOver: (accept) => (acceptors[at] = accept) }
   })
   assert(first !== undefined, 'the Kubernetes API has a URL')
-  const { keysDir, tlsSans, holder, runsScheduler } = setup
+  const { keysDir, tlsSans, advertiseAddress, egressSocket, holder, runsScheduler } = setup
   const components = { holder, controllers: selectControllers(setup.controllers), runsScheduler }
   const ranges = readRanges(setup.serviceNetworks, setup.nodePorts)
   return startControlPlane(
-    { listeners: [first, ...others], keysDir, tlsSans, components, main, ranges },
+    {
+      listeners: [first, ...others],
+      keysDir,
+      tlsSans,
+      advertiseAddress,
+      egressSocket,
+      components,
+      main,
+      ranges,
+    },
     { clock: realClock, log },
   )
 }

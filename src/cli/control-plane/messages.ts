@@ -12,6 +12,8 @@ export interface Setup {
   readonly addresses: readonly ApiAddress[]
   readonly keysDir: string
   readonly tlsSans: readonly string[]
+  readonly advertiseAddress: string | undefined
+  readonly egressSocket: string | undefined
   readonly serviceNetworks: string
   readonly nodePorts: string
   /** The entries of `--controllers`. */

@@ -35,14 +35,20 @@ const NO_SELF_CALLS = 'a member does not connect to its own client port'
 const CA_SUBJECT = "a certificate with its CA's subject and no key identifiers is rejected"
 
 /**
- * etcd's server flags, and Keelson's own: `auto-compaction-near-quota`, `auto-disarm-nospace`,
- * `auto-promote-learners`, `client-cert-allowed-cn` (in etcd only a config file key),
- * `controllers`, `listen-object-urls`, `object-keys-dir`, `prefix-quota`, `read-mode`,
- * `rpc-engine`, `rpc-threads`, `scheduler`, `service-cluster-ip-range`, `service-node-port-range`
- * and `tls-san`.
+ * etcd's server flags, and Keelson's own: `advertise-object-address`, `auto-compaction-near-quota`,
+ * `auto-disarm-nospace`, `auto-promote-learners`, `client-cert-allowed-cn` (in etcd only a config
+ * file key), `controllers`, `listen-object-urls`, `object-egress-socket`, `object-keys-dir`,
+ * `prefix-quota`, `read-mode`, `rpc-engine`, `rpc-threads`, `scheduler`,
+ * `service-cluster-ip-range`, `service-node-port-range` and `tls-san`.
  */
 export const SERVER_FLAGS = {
   'advertise-client-urls': ['urls', 'http://localhost:2379', 'used'],
+  'advertise-object-address': [
+    'text',
+    '',
+    'used',
+    "IP address under which pods reach this member's Kubernetes API (default: the listener's)",
+  ],
   'auth-token': ['text', 'simple', 'used', 'RSA keys for JWT must have at least 2048 bits'],
   'auth-token-ttl': ['count', '300', 'used'],
   'auto-compaction-mode': ['text', 'periodic', 'used'],
@@ -169,6 +175,12 @@ export const SERVER_FLAGS = {
   'memory-mlock': ['bool', 'false', 'ignored', NO_BBOLT],
   metrics: ['text', 'basic', 'used'],
   name: ['text', 'default', 'used'],
+  'object-egress-socket': [
+    'text',
+    '',
+    'used',
+    'unix socket through which the Kubernetes API reaches nodes and pods, by HTTP CONNECT',
+  ],
   'object-keys-dir': [
     'text',
     '',

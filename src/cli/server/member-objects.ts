@@ -1,4 +1,4 @@
-import type { Socket } from 'node:net'
+import { isIP, type Socket } from 'node:net'
 import { hostname } from 'node:os'
 import { aborted, sleep, type Log } from '../../base/index.ts'
 import { connect } from '../../client/index.ts'
@@ -81,8 +81,15 @@ async function readSettings(
     readRanges(serviceNetworks, nodePorts)
   }
   const tlsSans = checkTlsSans(flags.list('tls-san'))
+  const advertiseAddress = flags.text('advertise-object-address') || undefined
+  if (advertiseAddress !== undefined && isIP(advertiseAddress) === 0) {
+    const given = JSON.stringify(advertiseAddress)
+    throw new Error(`--advertise-object-address ${given} is not an IP address`)
+  }
   return {
     tlsSans,
+    advertiseAddress,
+    egressSocket: flags.text('object-egress-socket') || undefined,
     serviceNetworks,
     nodePorts,
     controllers: flags.list('controllers'),

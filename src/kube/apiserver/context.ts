@@ -4,6 +4,8 @@ import type { FrontProxy } from './aggregation/remote-user.ts'
 import { ServiceAllocator } from './allocation/service-allocator.ts'
 import type { ServiceRanges } from './allocation/service-ranges.ts'
 import type { ServiceAccountTokens } from './authn/tokens.ts'
+import type { Dialer } from './connect/dialer.ts'
+import type { ObjectTls } from './transport/http-server.ts'
 import { viewOf } from './registry/subresources.ts'
 import type { Kind } from '../api/kinds.ts'
 import { timeText } from '../api/times.ts'
@@ -20,6 +22,10 @@ export interface ApiContext extends WriteContext {
   readonly admission: readonly AdmissionPlugin[]
   /** The credentials for requests to aggregated API servers. */
   readonly frontProxy: FrontProxy
+  /** The credentials for requests to nodes. Undefined if no node can be called. */
+  readonly nodeClient: (() => ObjectTls) | undefined
+  /** Every connection into the cluster is made by this. */
+  readonly dial: Dialer
 }
 
 /** A handler's response and the warnings for the client. */

@@ -5,9 +5,11 @@ import { ADMISSION_PLUGINS } from './admission/plugins.ts'
 import type { FrontProxy } from './aggregation/remote-user.ts'
 import { readRanges, type ServiceRanges } from './allocation/service-ranges.ts'
 import { ServiceAccountTokens } from './authn/tokens.ts'
+import { dialDirectly, type Dialer } from './connect/dialer.ts'
 import { ObjectApi, type ObjectApiOptions } from './object-api.ts'
 import { objectStorage, type ObjectStorage } from './storage/object-storage.ts'
 import { homeOf } from './storage/registry-path.ts'
+import type { ObjectTls } from './transport/http-server.ts'
 
 /** kube-apiserver's default `--etcd-prefix`. */
 const ROOT = '/registry/'
@@ -27,6 +29,10 @@ export interface ApiServerOptions extends ObjectApiOptions {
   readonly ranges?: ServiceRanges | undefined
   /** Without it, extension API servers are shown no client certificate. */
   readonly frontProxy?: FrontProxy | undefined
+  /** The client certificate for the agents of nodes, and their CA. Without it none is called. */
+  readonly nodeClient?: (() => ObjectTls) | undefined
+  /** Connects to nodes, pods and the endpoints of Services; directly by default. */
+  readonly dial?: Dialer | undefined
   /** The admission chain; the built-in one by default. */
   readonly admission?: readonly AdmissionPlugin[] | undefined
 }
@@ -43,12 +49,24 @@ export interface ApiServer {
 export function createApiServer(options: ApiServerOptions): ApiServer {
   const { clock, random, root = ROOT, ranges = readRanges() } = options
   const { frontProxy = () => ({ cert: '', key: '' }), admission = ADMISSION_PLUGINS } = options
+  const { nodeClient, dial = dialDirectly } = options
   const placeOf = (client: Client): ObjectStorage => objectStorage(client, root, options)
   const main = placeOf(options.client)
   const overrides = [...(options.overrides ?? [])]
   const elsewhere = new Map(overrides.map(([name, client]) => [homeOf(name), placeOf(client)]))
   const tokens = new ServiceAccountTokens(options.tokenKey, clock, main.store)
-  const context = { ...main, main, clock, random, tokens, ranges, frontProxy, admission }
+  const context = {
+    ...main,
+    main,
+    clock,
+    random,
+    tokens,
+    ranges,
+    frontProxy,
+    nodeClient,
+    dial,
+    admission,
+  }
   const api = new ObjectApi(context, elsewhere, options)
   return { api, main, places: [main, ...elsewhere.values()] }
 }

@@ -46,7 +46,7 @@ export class Dispatcher {
     this.#kinds = new KindTable(context.main.registry)
     this.#others = new ForeignServers(context)
     this.#self = new SelfDescription(this.#kinds, this.#others, context)
-    this.#conversions = new Conversions(context.main.registry, context.random)
+    this.#conversions = new Conversions(context.main.registry, context.random, context.dial)
   }
 
   /** Rejects with `ApiError`, or with an error of the store. */

@@ -13,7 +13,11 @@ const SERVICE_NAMES = [
 ]
 
 /** The addresses under which the cluster knows the API server that listens at `url`. */
-export function clusterAddresses(url: string, { networks }: ServiceRanges): ClusterAddresses {
+export function clusterAddresses(
+  url: string,
+  { networks }: ServiceRanges,
+  advertised?: string,
+): ClusterAddresses {
   const { port, protocol } = new URL(url)
   const [first] = networks
   if (first === undefined) throw new Error('the service cluster IP range is empty')
@@ -21,7 +25,7 @@ export function clusterAddresses(url: string, { networks }: ServiceRanges): Clus
   return {
     serviceAddress: addressText({ family: first.family, value: first.first }),
     networks: networks.map(({ text }) => text),
-    address: advertisedAddress(hostOf(url)),
+    address: advertised ?? advertisedAddress(hostOf(url)),
     port: port === '' ? defaultPort : Number(port),
   }
 }

@@ -1,8 +1,7 @@
-import { stringify } from 'yaml'
 import { replaceFile } from '../../member/real-world/index.ts'
 import { MASTERS } from '../apiserver/authn/user.ts'
-import { ObjectAuthority } from '../apiserver/pki/authority.ts'
 import { keepRenewed, type RenewalWorld } from '../apiserver/pki/renewal.ts'
+import { kubeconfigText } from './kubeconfig-text.ts'
 
 /** Where an administrator's kubeconfig goes, and which API it is for. */
 export interface AdminKubeconfig {
@@ -25,22 +24,6 @@ export async function maintainAdminKubeconfig(
 }
 
 async function write({ file, keysDir, server }: AdminKubeconfig): Promise<void> {
-  const authority = await ObjectAuthority.open(keysDir)
-  const { cert, key } = await authority.issue({ name: 'admin', groups: [MASTERS] })
-  const data = (pem: string): string => Buffer.from(pem).toString('base64')
-  const name = 'keelson'
-  const text = stringify({
-    apiVersion: 'v1',
-    kind: 'Config',
-    'current-context': name,
-    clusters: [{ name, cluster: { server, 'certificate-authority-data': data(authority.cert) } }],
-    contexts: [{ name, context: { cluster: name, user: 'admin' } }],
-    users: [
-      {
-        name: 'admin',
-        user: { 'client-certificate-data': data(cert), 'client-key-data': data(key) },
-      },
-    ],
-  })
+  const text = await kubeconfigText(keysDir, server, { name: 'admin', groups: [MASTERS] })
   await replaceFile(file, Buffer.from(text))
 }

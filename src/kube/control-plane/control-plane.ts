@@ -1,6 +1,7 @@
 import type { Clock, Log } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import { realRandom } from '../../member/real-world/index.ts'
+import { egressDialer } from '../apiserver/connect/dialer.ts'
 import {
   compactHistory,
   serveObjects,
@@ -23,6 +24,10 @@ export interface ControlPlaneOptions {
   readonly keysDir: string
   /** Further names and addresses for the serving certificate. */
   readonly tlsSans: readonly string[]
+  /** The address under which pods reach this API server, if not the first listener's. */
+  readonly advertiseAddress?: string | undefined
+  /** A unix socket that reaches nodes and pods by HTTP CONNECT. The default is a direct dial. */
+  readonly egressSocket?: string | undefined
   readonly main: Client
   /** Other stores, by the resource that each holds: `/events`, `apps/deployments`. */
   readonly overrides?: ReadonlyMap<string, Client>
@@ -46,12 +51,14 @@ export async function startControlPlane(
   { clock, log }: { readonly clock: Clock; readonly log: Log },
 ): Promise<ControlPlane> {
   const { listeners, keysDir, components, ranges, compactionMs = 0 } = options
+  const { advertiseAddress, egressSocket } = options
   const closing = new AbortController()
   const world = { clock, log, signal: closing.signal }
   const urls = listeners.flatMap(({ url, boundUrl }) => [url, boundUrl])
   const hosts = [...urls.flatMap((url) => servingHosts(url, ranges)), ...options.tlsSans]
+  if (advertiseAddress !== undefined) hosts.push(advertiseAddress)
   let identities = await issueIdentities(keysDir, hosts)
-  const addresses = clusterAddresses(listeners[0].boundUrl, ranges)
+  const addresses = clusterAddresses(listeners[0].boundUrl, ranges, advertiseAddress)
   const { authorities } = identities
   const { api, places, ready, close } = assembleControlPlane({
     ...options,
@@ -61,6 +68,8 @@ export async function startControlPlane(
     log,
     tokenKey: await ObjectAuthority.tokenKey(keysDir),
     frontProxy: () => identities.frontProxy,
+    nodeClient: () => identities.nodeClient,
+    dial: egressSocket === undefined ? undefined : egressDialer(egressSocket),
     components: components && { ...components, addresses, authorities },
   })
   const servers: ObjectServer[] = []

@@ -1,4 +1,5 @@
 import { FRONT_PROXY } from '../api/request-headers.ts'
+import { MASTERS } from '../apiserver/authn/user.ts'
 import type { ObjectTls } from '../apiserver/index.ts'
 import { ObjectAuthority, type KeyPair } from '../apiserver/pki/authority.ts'
 import type { Authorities } from '../controllers/apiserver/authentication-trust.ts'
@@ -9,6 +10,8 @@ export interface Identities {
   readonly serving: ObjectTls
   /** For requests to extension API servers. */
   readonly frontProxy: KeyPair
+  /** For requests to the agents of nodes, with the CA that their certificates must come from. */
+  readonly nodeClient: ObjectTls
 }
 
 /** Issues fresh certificates from the CAs in `keysDir`. `hosts` go into the serving certificate. */
@@ -20,13 +23,15 @@ export async function issueIdentities(
     ObjectAuthority.open(keysDir),
     ObjectAuthority.frontProxy(keysDir),
   ])
-  const [serving, frontProxy] = await Promise.all([
+  const [serving, frontProxy, nodeClient] = await Promise.all([
     main.issue({ name: 'keelson', hosts: [...new Set(hosts)] }),
     proxy.issue({ name: FRONT_PROXY }),
+    main.issue({ name: 'kube-apiserver-kubelet-client', groups: [MASTERS] }),
   ])
   return {
     authorities: { clients: main.cert, frontProxy: proxy.cert },
     serving: { ...serving, ca: main.cert },
     frontProxy,
+    nodeClient: { ...nodeClient, ca: main.cert },
   }
 }

@@ -1,8 +1,8 @@
 import { once } from 'node:events'
-import type { ClientRequest, IncomingMessage } from 'node:http'
-import { request as open, type RequestOptions } from 'node:https'
+import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http'
 import { deferred } from '../../../base/index.ts'
 import type { HeaderMap } from '../../client/transport.ts'
+import { openRequest, type Backend } from '../connect/dialer.ts'
 import type { Deadline } from '../flow/deadline.ts'
 import type { ApiRequest, ApiResponse, RequestBody } from '../http/message.ts'
 import { streamOf } from '../http/respond.ts'
@@ -43,11 +43,15 @@ export function passedThrough({ headers }: ApiRequest): HeaderMap {
 export function relay(
   request: ApiRequest,
   deadline: Deadline,
+  to: Backend,
   options: RequestOptions,
 ): Promise<ApiResponse> {
   const { promise, resolve, reject } = deferred<ApiResponse>()
-  const sent = open(options).on('error', reject)
-  sent.once('timeout', () => sent.destroy(new Error('the request timed out')))
+  const sent = openRequest(to, options).on('error', reject)
+  if (options.timeout !== undefined) {
+    const late = setTimeout(() => sent.destroy(new Error('the request timed out')), options.timeout)
+    deadline.onEnd(() => clearTimeout(late))
+  }
   sent.once('response', (answer) => {
     const body = streamOf(answer, deadline, true)
     const status = answer.statusCode ?? 502

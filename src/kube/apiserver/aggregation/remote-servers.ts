@@ -1,10 +1,10 @@
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http'
-import { Agent, request as open, type RequestOptions } from 'node:https'
 import { tlsClientOptions } from '../../../rpc/index.ts'
 import { errorText } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { MASTERS, type User } from '../authn/user.ts'
 import { ApiError } from '../api-error.ts'
+import { openRequest, type Backend, type Endpoint } from '../connect/dialer.ts'
 import { Deadline } from '../flow/deadline.ts'
 import { BodyReader } from '../http/body-reader.ts'
 import type { ApiRequest, ApiResponse } from '../http/message.ts'
@@ -13,7 +13,7 @@ import { parseJson } from '../../api/nesting.ts'
 import { ForeignVersions, type ForeignVersion } from './api-services.ts'
 import { passedThrough, relay } from './relay.ts'
 import { withUser } from './remote-user.ts'
-import { serviceEndpoint, type Endpoint, type ServicePort } from './service-endpoints.ts'
+import { serviceEndpoint, type ServicePort } from './service-endpoints.ts'
 
 /** The timeout of discovery requests. It is short because many clients wait for them. */
 const DESCRIPTION_MS = 5000
@@ -29,15 +29,15 @@ interface Forwarded {
   readonly deadline: Deadline
 }
 
+type ForeignWorld = Pick<ApiContext, 'clock' | 'main' | 'random' | 'frontProxy' | 'dial'>
+
 /** Calls extension API servers, on behalf of a client or of the aggregator itself. */
 export class ForeignServers {
   readonly versions: ForeignVersions
-  readonly #world: Pick<ApiContext, 'clock' | 'main' | 'random' | 'frontProxy'>
-  /** No keep-alive: a reused connection may close just as a request is sent. */
-  readonly #agent = new Agent()
+  readonly #world: ForeignWorld
   readonly #bodies = new BodyReader()
 
-  constructor(world: Pick<ApiContext, 'clock' | 'main' | 'random' | 'frontProxy'>) {
+  constructor(world: ForeignWorld) {
     this.#world = world
     this.versions = new ForeignVersions(world.main.registry)
   }
@@ -61,9 +61,10 @@ export class ForeignServers {
     if (!version.isAvailable && !isDescription) {
       throw unavailable('the server is currently unable to handle the request')
     }
-    return this.#reach(version, url.pathname + url.search, (place) => {
-      return relay(request, deadline, {
-        ...place,
+    const path = url.pathname + url.search
+    return this.#reach(version, path, (backend) => {
+      return relay(request, deadline, backend, {
+        path,
         method: request.method,
         headers: withUser(passedThrough(request), user) as OutgoingHttpHeaders,
         ...(isDescription ? { timeout: DESCRIPTION_MS } : {}),
@@ -74,10 +75,12 @@ export class ForeignServers {
   /** Gets JSON from the server of a version. Rejects with `ApiError`. */
   read(version: ForeignVersion, path: string): Promise<JsonObject> {
     const deadline = new Deadline(this.#world.clock, DESCRIPTION_MS)
-    return this.#reach(version, path, async (place) => {
+    return this.#reach(version, path, async (backend) => {
       const headers = withUser({ accept: 'application/json' }, OURSELVES) as OutgoingHttpHeaders
       const answered = new Promise<IncomingMessage>((resolve, reject) => {
-        const sent = open({ ...place, headers }, resolve).on('error', reject)
+        const sent = openRequest(backend, { path, headers })
+          .on('response', resolve)
+          .on('error', reject)
         deadline.onEnd(() => sent.destroy())
         sent.end()
       })
@@ -91,23 +94,20 @@ export class ForeignServers {
   async #reach<T>(
     version: ForeignVersion,
     path: string,
-    ask: (place: RequestOptions) => Promise<T>,
+    ask: (backend: Backend) => Promise<T>,
   ): Promise<T> {
     const { service, ca, isUnverified } = version
     const { host, port } = this.#endpoint(service)
     try {
-      return await ask({
-        host,
-        port,
-        path,
-        agent: this.#agent,
+      const tls = {
         ...this.#world.frontProxy(),
         ...tlsClientOptions({
           ...(ca === undefined ? {} : { ca }),
           serverName: `${service.name}.${service.namespace}.svc`,
           trustsAnybody: isUnverified,
         }),
-      })
+      }
+      return await ask({ host, port, dial: this.#world.dial, tls })
     } catch (error) {
       const place = `https://${host}:${port}${path}`
       throw unavailable(`failing or missing response from ${place}: ${errorText(error)}`)

@@ -1,18 +1,13 @@
 import type { Random } from '../../../base/index.ts'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { objectsOf, partOf, textIn, textOf } from '../../api/json.ts'
+import type { Endpoint } from '../connect/dialer.ts'
 import type { ObjectCache } from '../storage/object-cache.ts'
 
 /** A port of a service. */
 export interface ServicePort {
   readonly namespace: string
   readonly name: string
-  readonly port: number
-}
-
-/** Where a server listens. */
-export interface Endpoint {
-  readonly host: string
   readonly port: number
 }
 

@@ -1,6 +1,7 @@
 import type { Random } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { serviceEndpoint } from '../aggregation/service-endpoints.ts'
+import type { Dialer } from '../connect/dialer.ts'
 import { convertByWebhook } from './convert-custom.ts'
 import type { CustomKind } from './custom-kinds.ts'
 import { callWebhook, type WebhookTarget } from './webhook.ts'
@@ -27,10 +28,12 @@ const BATCH_BYTES = 1 << 20
 export class Conversions {
   readonly #registry: ObjectCache
   readonly #random: Random
+  readonly #dial: Dialer
   /** By the buffer of the stored JSON, then by API version. */
   readonly #known = new WeakMap<ArrayBufferLike, Map<string, Buffer>>()
 
-  constructor(registry: ObjectCache, random: Random) {
+  constructor(registry: ObjectCache, random: Random, dial: Dialer) {
+    this.#dial = dial
     this.#registry = registry
     this.#random = random
   }
@@ -101,7 +104,7 @@ export class Conversions {
     const place = { name: textOf(name), namespace: textOf(namespace), port: Number(port) }
     const endpoint = serviceEndpoint(this.#registry, this.#random, place)
     const host = `${place.name}.${place.namespace}.svc:${place.port}`
-    return { url: new URL(textOf(path), `https://${host}`), ca, ...endpoint }
+    return { url: new URL(textOf(path), `https://${host}`), ca, dial: this.#dial, ...endpoint }
   }
 }
 

@@ -1,9 +1,9 @@
-import { request } from 'node:https'
 import { tlsClientOptions } from '../../../rpc/index.ts'
 import { errorText } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { isObject } from '../../api/json.ts'
 import { parseJson } from '../../api/nesting.ts'
+import { dialDirectly, openRequest, type Dialer } from '../connect/dialer.ts'
 
 /** How to reach a webhook. */
 export interface WebhookTarget {
@@ -12,6 +12,8 @@ export interface WebhookTarget {
   /** The address to connect to, if not the URL's host. */
   readonly host?: string
   readonly port?: number
+  /** For a webhook behind a Service. A URL is dialled directly, as upstream does. */
+  readonly dial?: Dialer
   /** The CA bundle as PEM; empty for the default roots. */
   readonly ca: string
 }
@@ -31,15 +33,17 @@ export async function callWebhook(target: WebhookTarget, review: JsonObject): Pr
   }
 }
 
-function ask({ url, host, port, ca }: WebhookTarget, body: Buffer): Promise<JsonObject> {
+function ask(target: WebhookTarget, body: Buffer): Promise<JsonObject> {
+  const { url, host, port, ca, dial = dialDirectly } = target
   const signal = AbortSignal.timeout(TIMEOUT_S * 1000)
-  const address = {
-    host: host ?? url.hostname.replace(/^\[|\]$/g, ''),
+  const serverName = url.hostname.replace(/^\[|\]$/g, '')
+  const backend = {
+    host: host ?? serverName,
     port: port ?? Number(url.port || 443),
-    path: `${url.pathname}?timeout=${TIMEOUT_S}s`,
-    ...(host === undefined ? {} : { servername: url.hostname }),
-    ...tlsClientOptions(ca === '' ? {} : { ca }),
+    dial,
+    tls: tlsClientOptions({ ...(ca === '' ? {} : { ca }), serverName }),
   }
+  const path = `${url.pathname}?timeout=${TIMEOUT_S}s`
   const headers = {
     host: url.host,
     accept: 'application/json',
@@ -47,7 +51,8 @@ function ask({ url, host, port, ca }: WebhookTarget, body: Buffer): Promise<Json
     'content-length': body.length,
   }
   return new Promise((resolve, reject) => {
-    const sent = request({ ...address, method: 'POST', headers, signal }, (response) => {
+    const sent = openRequest(backend, { path, method: 'POST', headers, signal })
+    sent.once('response', (response) => {
       const pieces: Buffer[] = []
       let size = 0
       response.on('data', (piece: Buffer) => {

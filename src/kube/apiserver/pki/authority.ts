@@ -36,6 +36,8 @@ export interface Subject {
   readonly groups?: readonly string[]
   /** DNS names and IP addresses of a server. Without them, the certificate is a client's. */
   readonly hosts?: readonly string[]
+  /** A server that also presents the certificate as a client, as a node does. */
+  readonly isAlsoClient?: boolean
 }
 
 /**
@@ -98,13 +100,15 @@ export class ObjectAuthority {
   }
 
   /** Generates a key and signs a certificate for it. */
-  async issue({ name, groups = [], hosts = [] }: Subject): Promise<KeyPair> {
+  async issue({ name, groups = [], hosts = [], isAlsoClient }: Subject): Promise<KeyPair> {
     const isServer = hosts.length > 0
+    const usages = [ExtendedKeyUsage[isServer ? 'serverAuth' : 'clientAuth']]
+    if (isServer && isAlsoClient === true) usages.push(ExtendedKeyUsage.clientAuth)
     const keys = await newKeys()
     const extensions: Extension[] = [
       new BasicConstraintsExtension(false, undefined, true),
       new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
-      new ExtendedKeyUsageExtension([ExtendedKeyUsage[isServer ? 'serverAuth' : 'clientAuth']]),
+      new ExtendedKeyUsageExtension(usages),
       await SubjectKeyIdentifierExtension.create(keys.publicKey, false, webcrypto),
     ]
     const issuerId = this.#certificate.getExtension(SubjectKeyIdentifierExtension)?.keyId

@@ -1,0 +1,104 @@
+import { once } from 'node:events'
+import { request, type ClientRequest, type IncomingMessage, type RequestOptions } from 'node:http'
+import { connect, isIP, type Socket } from 'node:net'
+import { connect as connectTls, type ConnectionOptions } from 'node:tls'
+import { hostAndPort } from '../../../base/index.ts'
+
+/** The limit on connecting, with the TLS handshake. Established streams may idle without limit. */
+const CONNECT_MS = 30_000
+/** TCP probes find a node that has vanished under an idle stream. */
+const PROBE_AFTER_MS = 30_000
+
+/** Where a server listens. */
+export interface Endpoint {
+  readonly host: string
+  readonly port: number
+}
+
+/** Opens a TCP connection to a node, a pod or an endpoint of a Service. */
+export type Dialer = (to: Endpoint, signal: AbortSignal) => Promise<Socket>
+
+/** A server, and how to connect to it. */
+export interface Backend extends Endpoint {
+  readonly dial: Dialer
+  /** Undefined for plain HTTP. */
+  readonly tls: ConnectionOptions | undefined
+}
+
+/** Connects from this process's own network. */
+export const dialDirectly: Dialer = async ({ host, port }, signal) => {
+  const socket = connect({ host, port, noDelay: true }).setKeepAlive(true, PROBE_AFTER_MS)
+  return ready(socket, 'connect', signal)
+}
+
+/**
+ * Connects by HTTP CONNECT over a unix socket, as kube-apiserver's egress selector does. A DNS
+ * name, as in an ExternalName Service, is no address of the cluster and is dialled directly.
+ */
+export function egressDialer(socketPath: string): Dialer {
+  return async (to, signal) => {
+    if (isIP(to.host) === 0) return dialDirectly(to, signal)
+    const path = hostAndPort(to.host, to.port)
+    const headers = { host: path }
+    const sent = request({ socketPath, method: 'CONNECT', path, headers, agent: false, signal })
+    const connected = await once(sent.end(), 'connect')
+    const [{ statusCode, statusMessage }, socket, head] = connected as [
+      IncomingMessage,
+      Socket,
+      Buffer,
+    ]
+    socket.on('error', () => {}).unshift(head)
+    if (statusCode === 200) return socket
+    socket.destroy()
+    throw new Error(`dial tcp ${path}: the egress proxy answered ${statusCode} ${statusMessage}`)
+  }
+}
+
+/** Starts a request on a connection of its own. Destroying the request also ends the dialling. */
+export function openRequest(backend: Backend, options: RequestOptions): ClientRequest {
+  const dialling = new AbortController()
+  const { host, port } = backend
+  const sent = request({
+    ...options,
+    host,
+    port,
+    createConnection: (_, done) => {
+      const late = setTimeout(() => dialling.abort(new Error('i/o timeout')), CONNECT_MS)
+      void connectTo(backend, dialling.signal)
+        .then(
+          (socket) => done(null, socket),
+          (error: Error) => done(dialling.signal.reason ?? error, undefined as never),
+        )
+        .finally(() => clearTimeout(late))
+      return undefined
+    },
+  })
+  // Node tells nobody of a request that is destroyed before it has a socket.
+  const destroy = sent.destroy.bind(sent)
+  sent.destroy = (error) => {
+    if (sent.socket === null) dialling.abort(error)
+    return destroy(error)
+  }
+  return sent
+}
+
+async function connectTo(backend: Backend, signal: AbortSignal): Promise<Socket> {
+  const { dial, host, tls } = backend
+  const socket = await dial(backend, signal)
+  if (tls === undefined) return socket
+  return ready(connectTls({ ...tls, host, socket }), 'secureConnect', signal)
+}
+
+async function ready(socket: Socket, event: string, signal: AbortSignal): Promise<Socket> {
+  try {
+    await once(
+      socket.on('error', () => {}),
+      event,
+      { signal },
+    )
+    return socket
+  } catch (error) {
+    socket.destroy()
+    throw error
+  }
+}
