@@ -5,10 +5,14 @@ import { fileURLToPath } from 'node:url'
 /** The folder of the .proto files, resolved from `dist/src/proto/`. */
 export const protoFolder: string = fileURLToPath(new URL('../../../proto', import.meta.url))
 
-/** Paths of all .proto files, relative to `protoFolder`, sorted: generated text depends on it. */
-export function protoFiles(): readonly string[] {
+/**
+ * Paths of the store's or of CRI's .proto files, relative to `protoFolder`. They are sorted,
+ * because generated text depends on the order.
+ */
+export function protoFiles(part: 'store' | 'cri' = 'store'): readonly string[] {
   return readdirSync(protoFolder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && entry.name.endsWith('.proto'))
     .map((entry) => relative(protoFolder, join(entry.parentPath, entry.name)))
+    .filter((path) => path.startsWith('cri/') === (part === 'cri'))
     .toSorted()
 }

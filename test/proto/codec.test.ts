@@ -388,7 +388,7 @@ void t.test('id-fields names 64-bit fields that exist', (t) => {
 
 void t.test('the generated files are what the .proto files give', async (t) => {
   for (const [file, text] of await generatedTexts()) {
-    const path = fileURLToPath(new URL(`../../../src/proto/generated/${file}`, import.meta.url))
+    const path = fileURLToPath(new URL(`../../../src/${file}`, import.meta.url))
     t.ok(readFileSync(path, 'utf8') === text, `${file}, else: npm run proto`)
   }
 })

@@ -1,5 +1,7 @@
 import { format } from 'prettier'
 import protobuf from 'protobufjs'
+import { protoFiles } from '../proto-files.ts'
+import { criTexts } from './cri-texts.ts'
 import { decodersText } from './decoders-text.ts'
 import { collect, describeEnum, describeMessage, describeService } from './describe.ts'
 import { encodersText } from './encoders-text.ts'
@@ -10,7 +12,7 @@ import { typeNames } from './type-names.ts'
 
 const style = { parser: 'typescript', semi: false, singleQuote: true, printWidth: 100 } as const
 
-/** Generates the files of `generated/`. Returns their texts by file name. */
+/** Generates the store's and CRI's files. Returns their texts by path below `src/`. */
 export async function generatedTexts(): Promise<ReadonlyMap<string, string>> {
   const root = loadRoot()
   const messages = collect(root, protobuf.Type).map(describeMessage)
@@ -18,10 +20,11 @@ export async function generatedTexts(): Promise<ReadonlyMap<string, string>> {
   const methods = collect(root, protobuf.Service).flatMap(describeService)
   const names = typeNames([...messages, ...enums].map(({ name }) => name))
   const texts = [
-    ['messages.ts', messagesText(messages, enums, methods, names)],
-    ['schemas.ts', schemasText(messages, enums, methods, names)],
-    ['decoders.ts', decodersText(messages, names)],
-    ['encoders.ts', encodersText(messages, names)],
+    ['proto/generated/messages.ts', messagesText(messages, enums, methods, names)],
+    ['proto/generated/schemas.ts', schemasText(messages, enums, methods, names)],
+    ['proto/generated/decoders.ts', decodersText(messages, names)],
+    ['proto/generated/encoders.ts', encodersText(messages, names)],
+    ...criTexts(loadRoot(protoFiles('cri'))),
   ] as const
   const formatted = texts.map(async ([file, text]) => [file, await format(text, style)] as const)
   return new Map(await Promise.all(formatted))

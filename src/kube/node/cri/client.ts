@@ -1,0 +1,56 @@
+import { RpcError, UnixClient, type UnixCallOptions } from '../../../rpc/grpc-js/unix/index.ts'
+import { decode, encode } from './codec.ts'
+import type { Envelope, Methods } from './generated/messages.ts'
+import { methodRows } from './generated/schemas.ts'
+
+/** The kubelet's limit for a call to the runtime. */
+export const CALL_TIMEOUT_MS = 120_000
+
+/** The methods of CRI's runtime and image services. */
+export type CriMethod = Exclude<keyof Methods, 'Subscribe'>
+
+/** Calls a container runtime. It connects on first use, and again when the runtime returns. */
+export class CriClient {
+  readonly socketPath: string
+  readonly #client: UnixClient
+
+  constructor(socketPath: string) {
+    this.socketPath = socketPath.replace(/^unix:\/\//, '')
+    this.#client = new UnixClient(this.socketPath)
+  }
+
+  /** Rejects with an `RpcError`, at once if the runtime is down. Times out after 2 minutes. */
+  async call<M extends CriMethod>(
+    method: M,
+    request: Methods[M]['request'],
+    options: Partial<UnixCallOptions> = {},
+  ): Promise<Methods[M]['response']> {
+    const [service, requestType, responseType] = methodRows[method]
+    const reply = await this.#client.unary(`/${service}/${method}`, encode(requestType, request), {
+      timeoutMs: options.timeoutMs ?? CALL_TIMEOUT_MS,
+      signal: options.signal,
+    })
+    return decode(responseType, reply) as Methods[M]['response']
+  }
+
+  /** Follows containerd's events that match one of the filters. Resolves with why they ended. */
+  subscribe(
+    filters: readonly string[],
+    onEvent: (event: Envelope) => void,
+    signal: AbortSignal,
+  ): Promise<Error> {
+    const [service, requestType, responseType] = methodRows.Subscribe
+    const onReply = (reply: Buffer): void => onEvent(decode(responseType, reply))
+    const request = encode(requestType, { filters })
+    return this.#client.follow(`/${service}/Subscribe`, request, onReply, signal)
+  }
+
+  close(): void {
+    this.#client.close()
+  }
+}
+
+/** Whether a call failed with this gRPC status. */
+export function hasStatus(error: unknown, code: RpcError['code']): boolean {
+  return error instanceof RpcError && error.code === code
+}

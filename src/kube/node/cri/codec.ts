@@ -1,0 +1,120 @@
+// A protobuf codec that reads the generated tables. A reflection library would cost the agent 6 MB,
+// and the store's codecs are straight-line code that is ten times as long as these tables.
+import { enumValues, messageFields } from './generated/schemas.ts'
+import type { FieldRow } from './schema.ts'
+
+type Fields = Record<string, unknown>
+type Cursor = { readonly bytes: Buffer; at: number }
+
+const WIRE = { varint: 0, fixed64: 1, delimited: 2, fixed32: 5 } as const
+const MAP_ENTRY: readonly FieldRow[] = [
+  [1, 'key', 'string'],
+  [2, 'value', 'string'],
+]
+
+/** Encodes a message of the named type. Undefined fields are left out. */
+export function encode(type: string, message: object): Buffer {
+  return encodeFields(messageFields[type] ?? [], message as Fields)
+}
+
+/** Decodes a message of the named type. An absent enum gets its zero value; others stay absent. */
+export function decode(type: string, bytes: Buffer): object {
+  return decodeFields(messageFields[type] ?? [], bytes)
+}
+
+function encodeFields(rows: readonly FieldRow[], message: Fields): Buffer {
+  const parts = rows.flatMap(([number, name, type, shape]) => {
+    const value = message[name]
+    if (value === undefined) return []
+    if (shape === 'map') {
+      return Object.entries(value as Fields).flatMap(([key, text]) =>
+        delimited(number, encodeFields(MAP_ENTRY, { key, value: text })),
+      )
+    }
+    const items = shape === 'repeated' ? (value as readonly unknown[]) : [value]
+    return items.flatMap((item) => encodeValue(number, type, item))
+  })
+  return Buffer.concat(parts)
+}
+
+function encodeValue(number: number, type: string, value: unknown): readonly Buffer[] {
+  if (type in messageFields) return delimited(number, encode(type, value as object))
+  if (type === 'string') return delimited(number, Buffer.from(value as string))
+  if (type === 'bytes') return delimited(number, value as Buffer)
+  return [
+    varint(number * 8 + WIRE.varint),
+    varint(Number(enumValues[type]?.[value as string] ?? value)),
+  ]
+}
+
+function delimited(number: number, bytes: Buffer): readonly Buffer[] {
+  return [varint(number * 8 + WIRE.delimited), varint(bytes.length), bytes]
+}
+
+function varint(value: number): Buffer {
+  const bytes: number[] = []
+  let rest = BigInt.asUintN(64, BigInt(value))
+  for (; rest > 0x7fn; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80)
+  return Buffer.from([...bytes, Number(rest)])
+}
+
+function decodeFields(rows: readonly FieldRow[], bytes: Buffer): Fields {
+  const message: Fields = {}
+  for (const [, name, type] of rows) if (type in enumValues) message[name] = numberAs(type, 0n)
+  const cursor = { bytes, at: 0 }
+  while (cursor.at < bytes.length) {
+    const tag = Number(readVarint(cursor))
+    const raw = readValue(cursor, tag & 7)
+    const row = rows.find(([number]) => number === tag >>> 3)
+    if (row !== undefined) setField(message, row, raw)
+  }
+  return message
+}
+
+function setField(message: Fields, [, name, type, shape]: FieldRow, raw: bigint | Buffer): void {
+  if (shape === 'map' && typeof raw !== 'bigint') {
+    const { key = '', value = '' } = decodeFields(MAP_ENTRY, raw)
+    const map = (message[name] ??= {}) as Fields
+    map[key as string] = value
+    return
+  }
+  const values = valuesOf(type, raw)
+  if (shape === 'repeated') ((message[name] ??= []) as unknown[]).push(...values)
+  else message[name] = values.at(-1)
+}
+
+function valuesOf(type: string, raw: bigint | Buffer): readonly unknown[] {
+  if (typeof raw === 'bigint') return [numberAs(type, raw)]
+  if (type in messageFields) return [decode(type, raw)]
+  if (type === 'string') return [raw.toString()]
+  if (type === 'bytes') return [raw]
+  const packed = { bytes: raw, at: 0 }
+  const values: unknown[] = []
+  while (packed.at < raw.length) values.push(numberAs(type, readVarint(packed)))
+  return values
+}
+
+function numberAs(type: string, raw: bigint): unknown {
+  if (type === 'bool') return raw !== 0n
+  const value = Number(type.startsWith('uint') ? raw : BigInt.asIntN(64, raw))
+  const values = enumValues[type]
+  return values === undefined ? value : Object.keys(values).find((name) => values[name] === value)
+}
+
+function readValue(cursor: Cursor, wireType: number): bigint | Buffer {
+  if (wireType === WIRE.varint) return readVarint(cursor)
+  const fixed = wireType === WIRE.fixed64 ? 8 : wireType === WIRE.fixed32 ? 4 : undefined
+  const length = fixed ?? Number(readVarint(cursor))
+  cursor.at += length
+  if (cursor.at > cursor.bytes.length) throw new RangeError('CRI message ends inside a field')
+  return cursor.bytes.subarray(cursor.at - length, cursor.at)
+}
+
+function readVarint(cursor: Cursor): bigint {
+  let value = 0n
+  for (let shift = 0n; ; shift += 7n) {
+    const byte = cursor.bytes.readUInt8(cursor.at++)
+    value |= BigInt(byte & 0x7f) << shift
+    if (byte < 0x80) return value
+  }
+}

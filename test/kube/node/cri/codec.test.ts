@@ -1,0 +1,53 @@
+import { loadSync, type MessageTypeDefinition } from '@grpc/proto-loader'
+import t from 'tap'
+import { CriClient, hasStatus } from '../../../../src/kube/node/cri/client.ts'
+import { decode, encode } from '../../../../src/kube/node/cri/codec.ts'
+import type { ContainerConfig } from '../../../../src/kube/node/cri/generated/messages.ts'
+import { protoFolder } from '../../../../src/proto/index.ts'
+
+const definitions = loadSync('cri/api.proto', {
+  includeDirs: [protoFolder],
+  enums: String,
+  longs: Number,
+})
+const reference = (name: string) =>
+  definitions[`runtime.v1.${name}`] as MessageTypeDefinition<object, object>
+
+void t.test('the codec agrees with protobufjs in both directions', (t) => {
+  const config: ContainerConfig = {
+    metadata: { name: 'wëb', attempt: 300 },
+    command: ['sh', '', 'x'.repeat(200)],
+    mounts: [{ hostPath: '/a', readonly: true, propagation: 'PROPAGATION_BIDIRECTIONAL' }],
+    labels: { a: 'b', empty: '' },
+    linux: {
+      resources: { oomScoreAdj: -997, memoryLimitInBytes: 2 ** 40 },
+      securityContext: {
+        runAsUser: { value: 0 },
+        supplementalGroups: [1, 70_000],
+        supplementalGroupsPolicy: 'Strict',
+      },
+    },
+  }
+  const { serialize, deserialize } = reference('ContainerConfig')
+  t.strictSame(deserialize(encode('ContainerConfig', config)), config)
+  t.strictSame(decode('ContainerConfig', serialize(config)), config)
+  t.end()
+})
+
+void t.test('decoding fills in enums, skips unknown fields and refuses a cut message', (t) => {
+  const status = { id: 'a', exitCode: -1, startedAt: 1.8e18 }
+  const bytes = reference('ContainerStatus').serialize(status)
+  const unknown = Buffer.from('f00601f906' + '00'.repeat(8) + 'fa060161', 'hex')
+  t.strictSame(decode('ContainerStatus', Buffer.concat([unknown, bytes])), {
+    ...status,
+    state: 'CONTAINER_CREATED',
+  })
+  t.throws(() => decode('ContainerStatus', bytes.subarray(0, 2)), RangeError)
+  t.end()
+})
+
+void t.test('a call fails at once when the runtime is down', async (t) => {
+  const client = new CriClient(`unix://${t.testdir()}/absent.sock`)
+  t.teardown(() => client.close())
+  t.ok(await client.call('Version', {}).catch((error: unknown) => hasStatus(error, 'Unavailable')))
+})
