@@ -1,0 +1,128 @@
+import { existsSync } from 'node:fs'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { quote } from './script.ts'
+
+const ROOT = '/sys/fs/cgroup'
+/** The controllers that pods' requests and limits need. */
+const NEEDED = ['cpu', 'memory', 'pids']
+
+/** One mounted hierarchy of cgroups. */
+export interface Hierarchy {
+  readonly mountPoint: string
+  /** The mount options of a v1 hierarchy; undefined for v2. */
+  readonly v1Options: string | undefined
+  /** The folder of this process's cgroup. */
+  readonly own: string
+}
+
+/** Where the machines' cgroups go. */
+export interface CgroupPlan {
+  readonly hierarchies: readonly Hierarchy[]
+  /** The LAN's folder in each hierarchy. Empty without root. */
+  readonly folders: readonly string[]
+  /** Why containers cannot have limits; undefined if they can. */
+  readonly obstacle: string | undefined
+}
+
+/** The hierarchies below /sys/fs/cgroup, from the texts of /proc/self/{cgroup,mountinfo}. */
+export function parseHierarchies(cgroups: string, mountinfo: string): readonly Hierarchy[] {
+  const memberships = [...cgroups.matchAll(/^\d+:([^:]*):(.*)$/gm)]
+  const mounts = mountinfo.matchAll(
+    /^\S+ \S+ \S+ (\S+) (\/sys\/fs\/cgroup\S*) .* - (cgroup2?) \S+ (\S+)$/gm,
+  )
+  const found = new Map<string, Hierarchy>()
+  for (const [, root = '', mountPoint = '', type, options = ''] of mounts) {
+    const [, names = '', path] =
+      memberships.find(([, names = '']) =>
+        type === 'cgroup2' ? names === '' : options.split(',').includes(names.split(',')[0] ?? ''),
+      ) ?? []
+    if (path?.startsWith(root) !== true) continue
+    const v1Options = names.startsWith('name=') ? `none,${names}` : names || undefined
+    const own = join(mountPoint, path.slice(root.length)).replace(/\/$/, '')
+    found.set(mountPoint, { mountPoint, v1Options, own })
+  }
+  return [...found.values()]
+}
+
+/** Chooses the LAN's cgroup folders. Creates nothing. */
+export async function planCgroups(isRoot: boolean): Promise<CgroupPlan> {
+  const hierarchies = parseHierarchies(
+    await readFile('/proc/self/cgroup', 'utf8'),
+    await readFile('/proc/self/mountinfo', 'utf8'),
+  )
+  if (!isRoot) return { hierarchies, folders: [], obstacle: 'cgroups need root' }
+  const name = `keelson-${process.pid}-${process.hrtime.bigint().toString(36)}`
+  const unified = hierarchies.find((each) => each.mountPoint === ROOT && !each.v1Options)
+  const delegating = unified && (await delegatingAncestor(unified.own, ROOT))
+  const parents = delegating === undefined ? hierarchies.map(({ own }) => own) : [delegating]
+  const mounted = hierarchies.flatMap(({ v1Options }) => v1Options?.split(',') ?? [])
+  const hasAll = delegating !== undefined || NEEDED.every((each) => mounted.includes(each))
+  const obstacle = hasAll
+    ? undefined
+    : `the cgroup controllers ${NEEDED.join(', ')} are not delegated`
+  return { hierarchies, folders: parents.map((parent) => join(parent, name)), obstacle }
+}
+
+/**
+ * The nearest v2 cgroup that passes the needed controllers to its children. A cgroup with
+ * processes cannot do so, and the host's own settings are not changed.
+ */
+export async function delegatingAncestor(own: string, root: string): Promise<string | undefined> {
+  for (let dir = own; dir.startsWith(root); dir = dirname(dir)) {
+    const enabled = await wordsOf(join(dir, 'cgroup.subtree_control'))
+    if (NEEDED.every((each) => enabled.includes(each))) return dir
+  }
+  return undefined
+}
+
+/** Creates a cgroup that processes can join. */
+export async function makeCgroup(dir: string): Promise<void> {
+  await mkdir(dir, { recursive: true })
+  // A v1 cpuset starts with no CPUs, and refuses processes.
+  if (!existsSync(join(dir, 'tasks')) || !existsSync(join(dir, 'cpuset.cpus'))) return
+  for (const file of ['cpuset.cpus', 'cpuset.mems']) {
+    await writeFile(join(dir, file), await readFile(join(dirname(dir), file)))
+  }
+}
+
+/** Passes a v2 cgroup's controllers to its children. Its processes move to a leaf first. */
+export async function delegateControllers(dir: string): Promise<void> {
+  const controllers = await wordsOf(join(dir, 'cgroup.controllers'))
+  if (!NEEDED.every((each) => controllers.includes(each))) return
+  for (const pid of await wordsOf(join(dir, 'cgroup.procs'))) {
+    await makeCgroup(join(dir, 'init'))
+    await writeFile(join(dir, 'init', 'cgroup.procs'), pid)
+  }
+  const enable = controllers.map((each) => `+${each}`).join(' ')
+  await writeFile(join(dir, 'cgroup.subtree_control'), enable)
+}
+
+/** Shell text that removes cgroup trees. It waits up to ten seconds for dying processes. */
+export function removalScript(folders: readonly string[]): string {
+  return `tries=100
+for dir in ${quote(...folders)}; do
+  while [ -d "$dir" ] && ! find "$dir" -depth -type d -exec rmdir {} + 2>/dev/null; do
+    [ $((tries -= 1)) -gt 0 ] || break
+    sleep 0.1
+  done
+done`
+}
+
+/** Shell text that mounts the hierarchies in a new cgroup namespace, where the host has them. */
+export function mountScript(hierarchies: readonly Hierarchy[]): string {
+  const lines = hierarchies.flatMap(({ mountPoint, v1Options }) => {
+    const type = v1Options === undefined ? 'cgroup2' : `cgroup -o ${v1Options}`
+    const mount = `mount -t ${type} -o X-mount.mkdir cgroup ${quote(mountPoint)}`
+    // Controllers that share a hierarchy, such as cpu and cpuacct, are found through links.
+    const names = v1Options?.startsWith('none,') === false ? v1Options.split(',') : []
+    const links = names.map((each) => join(ROOT, each)).filter((link) => link !== mountPoint)
+    return [mount, ...links.map((link) => `ln -s ${quote(mountPoint, link)}`)]
+  })
+  const isUnified = hierarchies.some(({ mountPoint }) => mountPoint === ROOT)
+  return [...(isUnified ? [] : [`mount -t tmpfs -o mode=755 tmpfs ${ROOT}`]), ...lines].join('\n')
+}
+
+async function wordsOf(file: string): Promise<readonly string[]> {
+  return (await readFile(file, 'utf8').catch(() => '')).split(/\s+/).filter(Boolean)
+}
