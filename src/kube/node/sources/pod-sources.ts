@@ -1,0 +1,93 @@
+import { sleep } from '../../../base/index.ts'
+import type { Pod } from '../../api/generated/core.ts'
+import { keyOf, type KubeObject, type Resource } from '../../api/objects/resource.ts'
+import { Informer } from '../../client/cache/informer.ts'
+import type { ClientWorld } from '../../client/world.ts'
+
+/** How long a read waits for the first list of an object. */
+const SYNC_MS = 10_000
+
+interface Source {
+  readonly informer: Informer<KubeObject>
+  readonly podUids: Set<string>
+  readonly ending: AbortController
+  isSynced: boolean
+  /** Whether a read has given up waiting, so that its pod must hear of the first list. */
+  isOverdue: boolean
+}
+
+/**
+ * The ConfigMaps and Secrets that the pods of a node read. Each has one watch, which lasts until
+ * its last pod is released, so a container restarts also while the API server is unreachable.
+ */
+export class PodSources {
+  readonly #world: ClientWorld
+  readonly #sources = new Map<string, Source>()
+  readonly #subscribers = new Set<(podUid: string) => void>()
+
+  constructor(world: ClientWorld) {
+    this.#world = world
+    world.signal.addEventListener('abort', () => {
+      for (const { ending } of this.#sources.values()) ending.abort()
+    })
+  }
+
+  /** An object of the pod's namespace, if it exists. Rejects if the API server has not said yet. */
+  async get<Type extends KubeObject>(
+    resource: Resource<Type>,
+    { metadata: { namespace, uid } }: Pod,
+    name: string,
+  ): Promise<Type | undefined> {
+    const key = keyOf({ namespace, name })
+    const id = `${resource.plural}/${key}`
+    const source = this.#sources.get(id) ?? this.#watch(resource, namespace, name)
+    this.#sources.set(id, source)
+    source.podUids.add(uid)
+    if (!source.isSynced) await this.#waitForList(source)
+    if (source.isSynced) return source.informer.cache.get(key) as Type | undefined
+    source.isOverdue = true
+    const kind = resource.kind.toLowerCase()
+    throw new Error(`failed to sync ${kind} cache: the API server has not answered for "${name}"`)
+  }
+
+  /** Reports each pod that has asked for an object that appears, changes or vanishes. */
+  subscribe(onChange: (podUid: string) => void): () => void {
+    this.#subscribers.add(onChange)
+    return () => void this.#subscribers.delete(onChange)
+  }
+
+  /** Ends the watches that only this pod needs. */
+  release(podUid: string): void {
+    for (const [id, { podUids, ending }] of this.#sources) {
+      if (!podUids.delete(podUid) || podUids.size > 0) continue
+      this.#sources.delete(id)
+      ending.abort()
+    }
+  }
+
+  #watch(resource: Resource, namespace: string, name: string): Source {
+    this.#world.signal.throwIfAborted()
+    const ending = new AbortController()
+    const world = { ...this.#world, signal: ending.signal }
+    const fieldSelector = `metadata.name=${name.replace(/[\\,=]/g, '\\$&')}`
+    const informer = new Informer(resource, world, { namespace, fieldSelector })
+    const podUids = new Set<string>()
+    const source: Source = { informer, podUids, ending, isSynced: false, isOverdue: false }
+    informer.subscribe(() => source.isSynced && this.#announce(source))
+    void informer.synced.then(() => {
+      source.isSynced = !ending.signal.aborted
+      if (source.isSynced && source.isOverdue) this.#announce(source)
+    })
+    return source
+  }
+
+  async #waitForList({ informer }: Source): Promise<void> {
+    const waiting = new AbortController()
+    await Promise.race([informer.synced, sleep(this.#world.clock, SYNC_MS, waiting.signal)])
+    waiting.abort()
+  }
+
+  #announce({ podUids }: Source): void {
+    for (const podUid of podUids) for (const onChange of this.#subscribers) onChange(podUid)
+  }
+}

@@ -1,0 +1,107 @@
+import { existsSync, statSync, writeFileSync } from 'node:fs'
+import { join, posix } from 'node:path'
+import { errorText } from '../../../base/index.ts'
+import type { Container, VolumeMount } from '../../api/generated/core.ts'
+import type { Mount } from '../cri/generated/messages.ts'
+import { StartError } from '../runtime/start-error.ts'
+import { makeParents } from './atomic-writer.ts'
+import { isWithin } from './mount-table.ts'
+import { makeDirectory } from './ownership.ts'
+import { bindSubPath } from './sub-path.ts'
+
+/** A volume that is set up. */
+export interface ReadyVolume {
+  readonly path: string
+  readonly isReadOnly?: boolean
+  /** Whether the agent writes its files, and containers only read them. */
+  readonly isManaged?: boolean
+}
+
+/** Replaces the references `$(NAME)` to a container's environment. */
+export type Expand = (text: string) => string
+
+const PROPAGATIONS = {
+  None: 'PROPAGATION_PRIVATE',
+  HostToContainer: 'PROPAGATION_HOST_TO_CONTAINER',
+  Bidirectional: 'PROPAGATION_BIDIRECTIONAL',
+} as const
+
+/** The mounts of a container. Each subPath is bound to a path of its own below `bindDir`. */
+export async function containerMounts(
+  container: Container,
+  volumeOf: (name: string) => Promise<ReadyVolume>,
+  expand: Expand,
+  bindDir: string,
+): Promise<Mount[]> {
+  const mounts: (Mount & Placed)[] = []
+  const managed: Placed[] = []
+  for (const [index, mount] of (container.volumeMounts ?? []).entries()) {
+    const { path, isReadOnly = false, isManaged = false } = await volumeOf(mount.name)
+    const subPath = subPathOf(mount, expand)
+    const hostPath = subPath === '' ? path : join(bindDir, `${index}`)
+    if (subPath !== '') {
+      await bindSubPath(path, subPath, hostPath).catch((error: unknown) => {
+        const what = `volumeMount "${mount.name}" of container "${container.name}"`
+        throw configError(`failed to prepare subPath for ${what}: ${errorText(error)}`)
+      })
+    }
+    const containerPath = posix.resolve('/', mount.mountPath)
+    const readonly = mount.readOnly === true || isReadOnly || isManaged
+    const propagation = PROPAGATIONS[mount.mountPropagation ?? 'None']
+    mounts.push({ containerPath, hostPath, readonly, propagation })
+    if (isManaged && subPath === '') managed.push({ containerPath, hostPath })
+  }
+  for (const outer of managed) for (const inner of mounts) makeMountPoint(outer, inner)
+  return mounts
+}
+
+/** Why a container's use of a volume cannot be honoured, if so. */
+export function refusalOf({
+  volumeMounts = [],
+  volumeDevices = [],
+}: Container): string | undefined {
+  const [device] = volumeDevices
+  if (device) return `volume "${device.name}": volumeDevices are not supported`
+  for (const { name, recursiveReadOnly, bindMountOptions = [] } of volumeMounts) {
+    if (bindMountOptions.length > 0) return `volume "${name}": bindMountOptions are not supported`
+    if (recursiveReadOnly !== 'Enabled') continue
+    return `volume "${name}" requested recursive read-only mode, but it is not supported`
+  }
+  return undefined
+}
+
+/** The part of its volume that a mount shows; '' for all of it. Throws `StartError`. */
+export function subPathOf({ subPath = '', subPathExpr }: VolumeMount, expand: Expand): string {
+  const missing = [...(subPathExpr ?? '').matchAll(/\$\$|\$\(([^)]*)\)/g)]
+    .filter(([reference, name]) => name && ['', reference].includes(expand(reference)))
+    .map(([, name]) => name)
+  if (missing.length > 0) throw configError(`missing value for ${missing.join(', ')}`)
+  const path = subPathExpr ? expand(subPathExpr) : subPath
+  if (posix.isAbsolute(path)) {
+    throw configError(`error SubPath \`${path}\` must not be an absolute path`)
+  }
+  if (path.split('/').includes('..')) {
+    throw configError(`unable to provision SubPath \`${path}\`: must not contain '..'`)
+  }
+  return path
+}
+
+interface Placed {
+  readonly containerPath: string
+  readonly hostPath: string
+}
+
+/** The runtime cannot make a mount point inside a volume that it has mounted read-only. */
+function makeMountPoint(outer: Placed, inner: Placed): void {
+  if (!isWithin(inner.containerPath, outer.containerPath)) return
+  const point = join(outer.hostPath, posix.relative(outer.containerPath, inner.containerPath))
+  if (existsSync(point)) return
+  makeParents(point)
+  const isDirectory = statSync(inner.hostPath, { throwIfNoEntry: false })?.isDirectory() ?? true
+  if (isDirectory) makeDirectory(point, 0o755)
+  else writeFileSync(point, '', { mode: 0 })
+}
+
+function configError(message: string): StartError {
+  return new StartError('CreateContainerConfigError', message)
+}

@@ -1,0 +1,149 @@
+import { posix } from 'node:path'
+import type {
+  ConfigMap,
+  DownwardAPIVolumeFile,
+  KeyToPath,
+  Pod,
+  ProjectedVolumeSource,
+  Secret,
+  ServiceAccountTokenProjection,
+  Volume,
+  VolumeProjection,
+} from '../../api/generated/core.ts'
+import type { Amounts } from '../../api/objects/requests.ts'
+import { fieldValue, resourceValue } from '../config/downward.ts'
+
+/** One file of a volume. Without a `user` or a `group`, it has the agent's. */
+export interface VolumeFile {
+  readonly data: Buffer
+  readonly mode: number
+  readonly user?: number | undefined
+  readonly group?: number | undefined
+}
+
+/** The files of a volume, by relative path. */
+export type Content = ReadonlyMap<string, VolumeFile>
+
+/** What the files of a volume are made from. An object that does not exist is undefined. */
+export interface Inputs {
+  readonly pod: Pod
+  readonly allocatable: Amounts
+  readonly configMaps: ReadonlyMap<string, ConfigMap | undefined>
+  readonly secrets: ReadonlyMap<string, Secret | undefined>
+  /** By the path of their file. */
+  readonly tokens: ReadonlyMap<string, string>
+}
+
+/** A file before the volume's defaults apply. */
+interface Entry {
+  readonly path: string
+  readonly data: Buffer
+  readonly mode?: number | undefined
+  readonly user?: number | undefined
+}
+
+/** What `fsGroup` adds to the mode of a read-only file. */
+const GROUP_READ = 0o440
+
+/** A volume of files in its general form. Undefined for any other type of volume. */
+export function asProjected(volume: Volume): ProjectedVolumeSource | undefined {
+  const { configMap, secret, downwardAPI, projected } = volume
+  if (configMap) return { ...configMap, sources: [{ configMap }] }
+  if (secret) return { ...secret, sources: [{ secret: { ...secret, name: secret.secretName } }] }
+  if (downwardAPI) return { ...downwardAPI, sources: [{ downwardAPI }] }
+  return projected
+}
+
+/** The files of a volume. Throws, in upstream's words, if a required object or key is missing. */
+export function contentOf(volume: ProjectedVolumeSource, inputs: Inputs): Content {
+  const group = inputs.pod.spec.securityContext?.fsGroup
+  const entries = (volume.sources ?? []).flatMap((source) => entriesOf(source, inputs))
+  return new Map(
+    entries.map(({ path, data, mode = volume.defaultMode, user = volume.defaultUser }) => [
+      checkedPath(path),
+      { data, mode: group === undefined ? mode : mode | GROUP_READ, user, group },
+    ]),
+  )
+}
+
+function entriesOf(source: VolumeProjection, inputs: Inputs): readonly Entry[] {
+  const { configMap, secret, downwardAPI, serviceAccountToken, ...others } = source
+  if (configMap) {
+    const object = inputs.configMaps.get(configMap.name ?? '')
+    if (object === undefined) return absent('configmap', configMap)
+    const all = [...decoded(object.data, 'utf8'), ...decoded(object.binaryData, 'base64')]
+    return selected(all, configMap, 'configmap references non-existent config key')
+  }
+  if (secret) {
+    const object = inputs.secrets.get(secret.name ?? '')
+    if (object === undefined) return absent('secret', secret)
+    return selected(decoded(object.data, 'base64'), secret, 'references non-existent secret key')
+  }
+  if (downwardAPI) return (downwardAPI.items ?? []).map((item) => downwardEntry(item, inputs))
+  if (serviceAccountToken) return [tokenEntry(serviceAccountToken, inputs)]
+  const [type] = Object.keys(others)
+  if (type !== undefined) throw new Error(`projected sources of type ${type} are not supported`)
+  return []
+}
+
+interface Reference {
+  readonly name?: string | undefined
+  readonly items?: readonly KeyToPath[] | undefined
+  readonly optional?: boolean | undefined
+}
+
+function absent(kind: string, { name = '', optional }: Reference): readonly Entry[] {
+  if (optional === true) return []
+  throw new Error(`${kind} "${name}" not found`)
+}
+
+function decoded(
+  texts: Readonly<Record<string, string | null>> | undefined,
+  encoding: BufferEncoding,
+): readonly Entry[] {
+  return Object.entries(texts ?? {}).map(([path, text]) => ({
+    path,
+    data: Buffer.from(text ?? '', encoding),
+  }))
+}
+
+function selected(all: readonly Entry[], reference: Reference, problem: string): readonly Entry[] {
+  const { items = [], optional } = reference
+  if (items.length === 0) return all
+  return items.flatMap(({ key, path, mode, user }) => {
+    const data = all.find((entry) => entry.path === key)?.data
+    if (data === undefined && optional !== true) throw new Error(`${problem}: ${key}`)
+    return data === undefined ? [] : { path, data, mode, user }
+  })
+}
+
+function downwardEntry(item: DownwardAPIVolumeFile, { pod, allocatable }: Inputs): Entry {
+  const { path, mode, user, fieldRef, resourceFieldRef } = item
+  const text = resourceFieldRef
+    ? resourceValue(pod, undefined, resourceFieldRef, allocatable)
+    : fieldValue(pod, fieldRef?.fieldPath ?? '')
+  return { path, data: Buffer.from(text), mode, user }
+}
+
+/** A token is private to its owner or its group, if the pod's spec tells who that is. */
+function tokenEntry(source: ServiceAccountTokenProjection, { pod, tokens }: Inputs): Entry {
+  const { path, user = commonUserOf(pod) } = source
+  const isPrivate = user !== undefined || pod.spec.securityContext?.fsGroup !== undefined
+  const data = Buffer.from(tokens.get(path) ?? '')
+  return { path, data, mode: isPrivate ? 0o600 : undefined, user }
+}
+
+function commonUserOf({ spec }: Pod): number | undefined {
+  const users = [...(spec.initContainers ?? []), ...spec.containers].map(
+    ({ securityContext }) => securityContext?.runAsUser ?? spec.securityContext?.runAsUser,
+  )
+  return new Set(users).size === 1 ? users[0] : undefined
+}
+
+/** Names that start with `..` belong to the layout of the volume. */
+function checkedPath(path: string): string {
+  const clean = posix.normalize(path).replace(/\/$/, '')
+  const isOutside = posix.isAbsolute(path) || path.split('/').includes('..')
+  if (isOutside || clean === '.' || clean.startsWith('..')) throw new Error(`invalid path: ${path}`)
+  return clean
+}

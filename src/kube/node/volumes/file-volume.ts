@@ -1,0 +1,145 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { errorText, type Timer } from '../../../base/index.ts'
+import {
+  ConfigMap,
+  Secret,
+  type Node,
+  type Pod,
+  type ProjectedVolumeSource,
+} from '../../api/generated/core.ts'
+import { allocatableOf } from '../../api/objects/requests.ts'
+import type { KubeObject, Resource } from '../../api/objects/resource.ts'
+import { backoffMs, type Backoff } from '../../client/backoff.ts'
+import type { ClientWorld } from '../../client/world.ts'
+import type { PodSources } from '../sources/pod-sources.ts'
+import { hasContent, writeContent } from './atomic-writer.ts'
+import { contentOf, type Content } from './content.ts'
+import { makeDirectory } from './ownership.ts'
+import { ProjectedToken } from './token.ts'
+
+/** What the volumes of one pod need. The signal aborts when they are torn down. */
+export interface VolumeWorld extends ClientWorld {
+  readonly sources: PodSources
+  readonly node: () => Node
+  /** The newest version of the pod. */
+  readonly pod: () => Pod
+}
+
+const WRITE_RETRY: Backoff = { firstMs: 1000, maxMs: 60_000 }
+
+/** A configMap, secret, downwardAPI or projected volume, whose files follow their sources. */
+export class FileVolume {
+  readonly #world: VolumeWorld
+  readonly #dir: string
+  readonly #spec: ProjectedVolumeSource
+  readonly #tokens = new Map<string, ProjectedToken>()
+  #running: Promise<unknown> = Promise.resolve()
+  /** The write that waits for the running one. All who ask in the meantime share it. */
+  #queued: Promise<void> | undefined
+  #retry: Timer | undefined
+  #failures = 0
+
+  constructor(world: VolumeWorld, dir: string, spec: ProjectedVolumeSource) {
+    this.#world = world
+    this.#dir = dir
+    this.#spec = spec
+    world.signal.addEventListener('abort', () => this.#retry?.cancel())
+    for (const { serviceAccountToken: source } of spec.sources ?? []) {
+      if (source === undefined) continue
+      const file = join(dir, source.path)
+      const adopted = existsSync(file) ? readFileSync(file, 'utf8') : undefined
+      const options = { pod: world.pod(), source, adopted, onRenewed: () => this.refresh() }
+      this.#tokens.set(source.path, new ProjectedToken(world, options))
+    }
+  }
+
+  /** Resolves when the volume has files. Those of an earlier agent count. */
+  async setUp(): Promise<void> {
+    if (hasContent(this.#dir)) this.refresh()
+    else await this.#enqueue()
+  }
+
+  /** Brings the files up to date. They stay as they are if a source is gone. */
+  refresh(): void {
+    const { log, signal, pod } = this.#world
+    this.#enqueue().catch((error: unknown) => {
+      if (signal.aborted || !hasContent(this.#dir)) return
+      const { namespace, name } = pod().metadata
+      const fields = { namespace, name, volume: basename(this.#dir), error: errorText(error) }
+      log.warn('cannot update a volume; it keeps its files', fields)
+    })
+  }
+
+  #enqueue(): Promise<void> {
+    if (this.#queued !== undefined) return this.#queued
+    const write = this.#running.then(async () => {
+      this.#queued = undefined
+      this.#write(await this.#read())
+    })
+    this.#queued = write
+    this.#running = write.catch(() => undefined)
+    return write
+  }
+
+  async #read(): Promise<Content> {
+    const { pod, node, signal } = this.#world
+    signal.throwIfAborted()
+    const sources = this.#spec.sources ?? []
+    const reads = [
+      this.#objects(
+        ConfigMap,
+        sources.map(({ configMap }) => configMap),
+      ),
+      this.#objects(
+        Secret,
+        sources.map(({ secret }) => secret),
+      ),
+      settledMap(
+        [...this.#tokens].map(async ([path, token]) => [path, await token.get()] as const),
+      ),
+    ] as const
+    // A token request must not outlast this read, or the next one would repeat it.
+    await Promise.allSettled(reads)
+    const [configMaps, secrets, tokens] = await Promise.all(reads)
+    const allocatable = allocatableOf(node())
+    return contentOf(this.#spec, { pod: pod(), allocatable, configMaps, secrets, tokens })
+  }
+
+  #objects<Type extends KubeObject>(
+    resource: Resource<Type>,
+    references: readonly ({ readonly name?: string | undefined } | undefined)[],
+  ): Promise<ReadonlyMap<string, Type | undefined>> {
+    const { sources, pod } = this.#world
+    const names = references.flatMap((reference) => reference?.name ?? [])
+    return settledMap(
+      names.map(async (name) => [name, await sources.get(resource, pod(), name)] as const),
+    )
+  }
+
+  #write(content: Content): void {
+    const { clock, random, signal, pod } = this.#world
+    signal.throwIfAborted()
+    this.#retry?.cancel()
+    const time = new Date(clock.wallTime()).toISOString().slice(0, 19).replace(/\D/g, '_')
+    try {
+      const group = pod().spec.securityContext?.fsGroup
+      if (!hasContent(this.#dir)) makeDirectory(this.#dir, 0o777, group)
+      writeContent(this.#dir, content, `${time}.${Math.floor(random.next() * 1e9)}`)
+      this.#failures = 0
+    } catch (error) {
+      // No watch tells when a full tmpfs has room again.
+      const waitMs = backoffMs(WRITE_RETRY, ++this.#failures, random)
+      this.#retry = clock.after(waitMs, () => this.refresh())
+      throw error
+    }
+  }
+}
+
+/** Like `Promise.all`, but it rejects only when all entries have settled. */
+async function settledMap<Value>(
+  entries: readonly Promise<readonly [string, Value]>[],
+): Promise<ReadonlyMap<string, Value>> {
+  await Promise.allSettled(entries)
+  return new Map(await Promise.all(entries))
+}

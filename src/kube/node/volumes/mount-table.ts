@@ -1,0 +1,67 @@
+import { readFileSync, statSync } from 'node:fs'
+import { realpath, rm } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { runProgram } from '../../host/programs.ts'
+import { hasCode, ifExists } from './descriptors.ts'
+
+/** The mount points at and below a directory in the text of a mountinfo file, deepest first. */
+export function mountPointsIn(mountinfo: string, dir: string): readonly string[] {
+  return mountinfo
+    .split('\n')
+    .map((line) => unescaped(line.split(' ')[4] ?? ''))
+    .filter((point) => isWithin(point, dir))
+    .toSorted((a, b) => b.length - a.length)
+}
+
+/** Whether a normalized path is a directory or lies below it. */
+export function isWithin(path: string, dir: string): boolean {
+  return path === dir || path.startsWith(dir.endsWith('/') ? dir : `${dir}/`)
+}
+
+/** Mounts a tmpfs on a directory, unless a file system is mounted there. */
+export async function ensureTmpfs(dir: string, options: readonly string[]): Promise<void> {
+  if (statSync(dir).dev !== statSync(dirname(dir)).dev) return
+  await runProgram(['mount', '-n', '-t', 'tmpfs', '-o', options.join(','), 'tmpfs', dir])
+}
+
+/** Unmounts and deletes a tree, if it exists. It rejects rather than delete through a mount. */
+export async function removeTree(path: string): Promise<void> {
+  const dir = await ifExists(realpath(path))
+  if (dir === undefined) return
+  await unmountAll(dir)
+  await rm(dir, { recursive: true, force: true }).catch(async (error: unknown) => {
+    // A container can nest directories deeper than a path may be long.
+    if (!hasCode(error, 'ENAMETOOLONG')) throw error
+    await runProgram(['rm', '-rf', dir])
+  })
+}
+
+async function unmountAll(dir: string): Promise<void> {
+  const mounted = (): readonly string[] =>
+    mountPointsIn(readFileSync('/proc/self/mountinfo', 'utf8'), dir)
+  for (let points = mounted(); points.length > 0;) {
+    const before = points
+    const failure = await detach(before).catch((error: unknown) => error)
+    points = mounted()
+    if (points.length < before.length) continue
+    const reason = failure instanceof Error ? failure.message : `${points[0]} is still mounted`
+    throw new Error(`cannot delete ${dir}: ${reason}`)
+  }
+}
+
+/** Detaches the outermost mounts, and with them the mounts inside. */
+async function detach(points: readonly string[]): Promise<void> {
+  const isBelow = (inner: string, outer: string): boolean =>
+    inner !== outer && isWithin(inner, outer)
+  const tops = new Set(points.filter((point) => !points.some((outer) => isBelow(point, outer))))
+  for (const top of tops) {
+    // A bind mount shares its inner mounts with its source, which must not lose them.
+    const hasInner = points.some((point) => isBelow(point, top))
+    if (hasInner) await runProgram(['mount', '-n', '--make-rprivate', top])
+  }
+  await runProgram(['umount', '-n', '--lazy', '--no-canonicalize', ...tops])
+}
+
+function unescaped(field: string): string {
+  return field.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCharCode(parseInt(code, 8)))
+}

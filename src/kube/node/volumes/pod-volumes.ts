@@ -1,0 +1,125 @@
+import { existsSync, mkdirSync } from 'node:fs'
+import { readdir } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
+import { errorText } from '../../../base/index.ts'
+import type { Container, Node, Pod } from '../../api/generated/core.ts'
+import type { ClientWorld } from '../../client/world.ts'
+import type { Mount } from '../cri/generated/messages.ts'
+import type { PodSources } from '../sources/pod-sources.ts'
+import type { Expand } from './container-mounts.ts'
+import { ifExists } from './descriptors.ts'
+import { ensureTmpfs, removeTree } from './mount-table.ts'
+import { VolumeSet } from './volume-set.ts'
+
+/** Options of {@link PodVolumes}. */
+export interface PodVolumesOptions {
+  readonly rootDir: string
+  readonly sources: PodSources
+  readonly node: () => Node
+}
+
+/** The size is a share of the machine's memory. Only what the files use is taken. */
+const MEMORY_OPTIONS = ['mode=700', 'size=25%']
+/** Keeps a UID from naming any other directory than its own. */
+const POD_UID = /^\w[\w.-]*$/
+
+/**
+ * The volumes of a node's pods. `ROOT/pods/UID` has what is on disk. Files that the agent writes
+ * are in `ROOT/memory/UID`, on one tmpfs for the node, so that an ordinary pod starts without a
+ * mount. Containers get those read-only, so none can fill it.
+ */
+export class PodVolumes {
+  readonly #world: ClientWorld
+  readonly #options: PodVolumesOptions
+  readonly #memoryDir: string
+  readonly #sets = new Map<string, VolumeSet>()
+  readonly #removals = new Map<string, Promise<void>>()
+  #memoryMounted: Promise<void> | undefined
+
+  constructor(world: ClientWorld, options: PodVolumesOptions) {
+    this.#world = world
+    this.#options = { ...options, rootDir: resolve(options.rootDir) }
+    this.#memoryDir = resolve(options.rootDir, 'memory')
+    options.sources.subscribe((podUid) => this.#sets.get(podUid)?.refresh())
+    world.signal.addEventListener('abort', () => {
+      for (const set of this.#sets.values()) void set.stop()
+    })
+  }
+
+  /** The pod's directory, which others may use too. An emptyDir is its `volumes/NAME`. */
+  podDir(podUid: string): string {
+    if (!POD_UID.test(podUid)) throw new Error(`invalid pod UID "${podUid}"`)
+    return join(this.#options.rootDir, 'pods', podUid)
+  }
+
+  /** The UIDs of the pods that have a directory. */
+  async listPods(): Promise<string[]> {
+    const names = await ifExists(readdir(join(this.#options.rootDir, 'pods')))
+    return (names ?? []).filter((name) => POD_UID.test(name))
+  }
+
+  /** Prepares the pod's volumes and keeps their files current. Rejects with `StartError`. */
+  async setUp(pod: Pod): Promise<void> {
+    await this.#setOf(pod).setUp()
+  }
+
+  /** Takes a new version of a pod, and adopts one that an earlier agent has set up. */
+  update(pod: Pod): void {
+    const { namespace, name, uid } = pod.metadata
+    if (this.#sets.has(uid)) return this.#sets.get(uid)?.update(pod)
+    if (this.#removals.has(uid) || !existsSync(this.podDir(uid))) return
+    this.setUp(pod).catch((error: unknown) => {
+      const fields = { namespace, name, error: errorText(error) }
+      this.#world.log.warn("cannot adopt all of a pod's volumes", fields)
+    })
+  }
+
+  /** The mounts for a new run of a container. Rejects with `StartError`. */
+  async mounts(pod: Pod, container: Container, expand: Expand): Promise<Mount[]> {
+    return this.#setOf(pod).mounts(container, expand)
+  }
+
+  /** Unmounts and deletes all of a pod, in whatever state, and releases its sources. */
+  tearDown(podUid: string): Promise<void> {
+    const removal =
+      this.#removals.get(podUid) ??
+      this.#remove(podUid).finally(() => this.#removals.delete(podUid))
+    this.#removals.set(podUid, removal)
+    return removal
+  }
+
+  async #remove(podUid: string): Promise<void> {
+    const dir = this.podDir(podUid)
+    const stopped = this.#sets.get(podUid)?.stop()
+    this.#sets.delete(podUid)
+    this.#options.sources.release(podUid)
+    await stopped
+    // The directory on disk goes last, because it is how a new agent finds what is left.
+    await removeTree(join(this.#memoryDir, podUid))
+    await removeTree(dir)
+  }
+
+  #setOf(pod: Pod): VolumeSet {
+    const { uid } = pod.metadata
+    this.#world.signal.throwIfAborted()
+    if (this.#removals.has(uid)) throw new Error('the pod is being removed')
+    const { sources, node } = this.#options
+    const dirs = {
+      disk: this.podDir(uid),
+      memory: join(this.#memoryDir, uid),
+      mountMemory: () => this.#mountMemory(),
+    }
+    const set = this.#sets.get(uid) ?? new VolumeSet({ ...this.#world, sources, node }, dirs, pod)
+    this.#sets.set(uid, set)
+    set.update(pod)
+    return set
+  }
+
+  #mountMemory(): Promise<void> {
+    if (this.#memoryMounted !== undefined) return this.#memoryMounted
+    mkdirSync(this.#memoryDir, { recursive: true, mode: 0o700 })
+    this.#memoryMounted = ensureTmpfs(this.#memoryDir, MEMORY_OPTIONS)
+    this.#memoryMounted.catch(() => (this.#memoryMounted = undefined))
+    return this.#memoryMounted
+  }
+}

@@ -1,0 +1,110 @@
+import { errorText, sleep } from '../../../base/index.ts'
+import type { Pod, ServiceAccountTokenProjection } from '../../api/generated/core.ts'
+import { partOf, textIn } from '../../api/json.ts'
+import { backoffMs, type Backoff } from '../../client/backoff.ts'
+import type { ClientWorld } from '../../client/world.ts'
+
+const RENEW_AT = 0.8
+const AGE_MS_MAX = 24 * 3600_000
+/** Timers stand still while a machine is suspended, so a long wait checks the date in between. */
+const SLEEP_MS_MAX = 5 * 60_000
+const RETRY: Backoff = { firstMs: 500, maxMs: 30_000 }
+
+interface Claims {
+  readonly iat?: number
+  readonly exp?: number
+  /** kube-apiserver may extend a token's life, and then gives the requested end here. */
+  readonly 'kubernetes.io'?: { readonly warnafter?: number }
+}
+
+/** When a token is due for renewal, in Unix ms, by its own claims. 0 if it has none. */
+export function renewalTimeOf(token: string): number {
+  try {
+    const payload = Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()
+    const { iat, exp, 'kubernetes.io': own } = JSON.parse(payload) as Claims
+    const end = own?.warnafter ?? exp
+    return iat === undefined || end === undefined ? 0 : iat * 1000 + renewalAgeMs(end - iat)
+  } catch {
+    return 0
+  }
+}
+
+function renewalAgeMs(lifeSeconds: number): number {
+  return Math.min(lifeSeconds * 1000 * RENEW_AT, AGE_MS_MAX)
+}
+
+/** Options of a {@link ProjectedToken}. */
+export interface TokenOptions {
+  readonly pod: Pod
+  readonly source: ServiceAccountTokenProjection
+  /** The token that an earlier agent has left in the volume. */
+  readonly adopted: string | undefined
+  readonly onRenewed: () => void
+}
+
+/** A service account token that is bound to a pod, and renewed until the world's signal aborts. */
+export class ProjectedToken {
+  readonly #world: ClientWorld
+  readonly #options: TokenOptions
+  #token: string | undefined
+  #renewAt = 0
+
+  constructor(world: ClientWorld, options: TokenOptions) {
+    this.#world = world
+    this.#options = options
+    if (options.adopted === undefined) return
+    this.#token = options.adopted
+    this.#renewAt = renewalTimeOf(options.adopted)
+    void this.#keepRenewed()
+  }
+
+  /** The current token. Only the first one is waited for. Calls must not overlap. */
+  async get(): Promise<string> {
+    if (this.#token !== undefined) return this.#token
+    const token = await this.#request()
+    void this.#keepRenewed()
+    return token
+  }
+
+  async #keepRenewed(): Promise<void> {
+    const { clock, random, log, signal } = this.#world
+    const { namespace, name } = this.#options.pod.metadata
+    for (let failures = 0; !signal.aborted;) {
+      const dueMs = Math.min(this.#renewAt - clock.wallTime(), SLEEP_MS_MAX)
+      const waitMs = failures > 0 ? backoffMs(RETRY, failures, random) : Math.max(dueMs, 0)
+      await sleep(clock, waitMs, signal).catch(() => undefined)
+      if (signal.aborted || (failures === 0 && clock.wallTime() < this.#renewAt)) continue
+      try {
+        await this.#request()
+        failures = 0
+        this.#options.onRenewed()
+      } catch (error) {
+        const fields = { namespace, name, error: errorText(error) }
+        if (++failures === 1) log.warn("cannot renew a pod's token; retrying", fields)
+      }
+    }
+  }
+
+  async #request(): Promise<string> {
+    const { client, clock } = this.#world
+    const { pod, source } = this.#options
+    const { namespace, name, uid } = pod.metadata
+    const account = pod.spec.serviceAccountName || 'default'
+    const path = `/api/v1/namespaces/${namespace}/serviceaccounts/${account}/token`
+    const spec = {
+      audiences: source.audience ? [source.audience] : [],
+      expirationSeconds: source.expirationSeconds,
+      boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name, uid },
+    }
+    const answer = await client.api
+      .call('POST', path, { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec })
+      .catch((error: unknown) => {
+        throw new Error(`failed to fetch token: ${errorText(error)}`, { cause: error })
+      })
+    // The server may grant a shorter life. Counting from now needs no agreement of the clocks.
+    const granted = Number(partOf(answer, 'spec')['expirationSeconds']) || source.expirationSeconds
+    this.#renewAt = clock.wallTime() + renewalAgeMs(granted)
+    this.#token = textIn(partOf(answer, 'status'), 'token')
+    return this.#token
+  }
+}

@@ -1,0 +1,144 @@
+import { setMaxListeners } from 'node:events'
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { errorText } from '../../../base/index.ts'
+import type { Container, Pod, Volume } from '../../api/generated/core.ts'
+import { allocatableOf } from '../../api/objects/requests.ts'
+import { claimNameOf } from '../../api/objects/volumes.ts'
+import type { Mount } from '../cri/generated/messages.ts'
+import { StartError } from '../runtime/start-error.ts'
+import { setUpClaim } from './claim.ts'
+import { containerMounts, refusalOf, type Expand, type ReadyVolume } from './container-mounts.ts'
+import { asProjected } from './content.ts'
+import { setUpEmptyDir } from './empty-dir.ts'
+import { FileVolume, type VolumeWorld } from './file-volume.ts'
+import { setUpHostPath } from './host-path.ts'
+
+/** Where the volumes of a pod live. */
+export interface PodDirs {
+  readonly disk: string
+  readonly memory: string
+  /** Resolves when the tmpfs above `memory` is mounted. */
+  readonly mountMemory: () => Promise<void>
+}
+
+/** The volumes of one pod. Each is set up once, when a container first needs it. */
+export class VolumeSet {
+  readonly #world: VolumeWorld
+  readonly #dirs: PodDirs
+  readonly #ending = new AbortController()
+  readonly #volumes = new Map<string, Promise<ReadyVolume>>()
+  readonly #files = new Map<string, FileVolume>()
+  /** The calls that may still create or mount something. */
+  readonly #underWay = new Set<Promise<unknown>>()
+  #pod: Pod
+
+  constructor(world: Omit<VolumeWorld, 'pod'>, dirs: PodDirs, pod: Pod) {
+    this.#world = { ...world, signal: this.#ending.signal, pod: () => this.#pod }
+    this.#dirs = dirs
+    this.#pod = pod
+    setMaxListeners(0, this.#ending.signal)
+    mkdirSync(dirs.disk, { recursive: true, mode: 0o750 })
+  }
+
+  /** Takes a version of the pod, unless it is older than the one that it has. */
+  update(pod: Pod): void {
+    const before = this.#pod
+    if (Number(pod.metadata.resourceVersion) < Number(before.metadata.resourceVersion)) return
+    this.#pod = pod
+    if (!isDeepStrictEqual(downwardPartsOf(pod), downwardPartsOf(before))) this.refresh()
+  }
+
+  /** Brings the files of all volumes up to date. */
+  refresh(): void {
+    for (const volume of this.#files.values()) volume.refresh()
+  }
+
+  /** Sets up, all at once, the volumes that the pod's containers mount. */
+  async setUp(): Promise<void> {
+    const { initContainers = [], containers, ephemeralContainers = [] } = this.#pod.spec
+    const volumesOf = ({ volumeMounts = [] }: Container): Promise<ReadyVolume>[] =>
+      volumeMounts.map(({ name }) => this.#volume(name))
+    // A volume that only an ephemeral container mounts fails only that container.
+    void Promise.allSettled(ephemeralContainers.flatMap(volumesOf))
+    const all = [...initContainers, ...containers]
+    for (const container of all) checkMounts(container)
+    await Promise.all(all.flatMap(volumesOf))
+  }
+
+  /** The mounts of a container. */
+  async mounts(container: Container, expand: Expand): Promise<Mount[]> {
+    checkMounts(container)
+    const bindDir = join(this.#dirs.disk, 'volume-subpaths', container.name)
+    return this.#track(containerMounts(container, (name) => this.#volume(name), expand, bindDir))
+  }
+
+  /** Stops all updates. Resolves when nothing more will be created or mounted. */
+  async stop(): Promise<void> {
+    this.#ending.abort(new Error('the pod is being removed'))
+    await Promise.allSettled(this.#underWay)
+  }
+
+  #volume(name: string): Promise<ReadyVolume> {
+    const volume =
+      this.#volumes.get(name) ??
+      this.#setUpVolume(name).catch((error: unknown) => {
+        this.#volumes.delete(name)
+        const message = `MountVolume.SetUp failed for volume "${name}" : ${errorText(error)}`
+        throw new StartError('FailedMount', message)
+      })
+    this.#volumes.set(name, volume)
+    return volume
+  }
+
+  async #setUpVolume(name: string): Promise<ReadyVolume> {
+    const { signal } = this.#world
+    signal.throwIfAborted()
+    const volume = this.#pod.spec.volumes?.find((one) => one.name === name)
+    if (volume === undefined) throw new Error('the pod has no such volume')
+    const spec = asProjected(volume)
+    if (spec === undefined) return this.#track(this.#setUpOther(volume))
+    await this.#dirs.mountMemory()
+    signal.throwIfAborted()
+    const path = join(this.#dirs.memory, name)
+    const files = this.#files.get(name) ?? new FileVolume(this.#world, path, spec)
+    this.#files.set(name, files)
+    await files.setUp()
+    return { path, isManaged: true }
+  }
+
+  async #setUpOther(volume: Volume): Promise<ReadyVolume> {
+    const { client, node } = this.#world
+    const pod = this.#pod
+    const { name, emptyDir, hostPath, ephemeral, persistentVolumeClaim } = volume
+    const own = join(this.#dirs.disk, 'volumes', name)
+    if (emptyDir) {
+      await setUpEmptyDir(own, emptyDir, pod, allocatableOf(node()))
+      return { path: own }
+    }
+    if (hostPath) return setUpHostPath(hostPath).then(() => ({ path: hostPath.path }))
+    const claimName = claimNameOf(pod, volume)
+    if (claimName === undefined) {
+      const type = Object.keys(volume).find((field) => field !== 'name')
+      throw new Error(`volumes of type ${type} are not supported`)
+    }
+    const isReadOnly = persistentVolumeClaim?.readOnly === true
+    const use = { pod, claimName, isEphemeral: !!ephemeral, isReadOnly, marker: `${own}.owned` }
+    return { path: await setUpClaim(client, node(), use), isReadOnly }
+  }
+
+  #track<Result>(work: Promise<Result>): Promise<Result> {
+    this.#underWay.add(work)
+    return work.finally(() => this.#underWay.delete(work))
+  }
+}
+
+function checkMounts(container: Container): void {
+  const refusal = refusalOf(container)
+  if (refusal !== undefined) throw new StartError('FailedMount', refusal)
+}
+
+function downwardPartsOf({ metadata, spec }: Pod): unknown {
+  return [metadata.labels, metadata.annotations, spec]
+}
