@@ -1,0 +1,126 @@
+import { isIPv4 } from 'node:net'
+import type { Service, ServicePort } from '../../api/generated/core.ts'
+import type { EndpointSlice } from '../../api/generated/discovery.ts'
+import { parseSubnet } from '../ipv4.ts'
+
+// Users' objects reach the rules only through this file, which checks every text and number.
+
+/** An address and port that serves a port of a Service. */
+export interface Target {
+  readonly address: string
+  readonly port: number
+  /** Undefined if the slice names no node. */
+  readonly isLocal: boolean | undefined
+  /** False for an endpoint that is terminating, but still serving. */
+  readonly isReady: boolean
+}
+
+/** One port of a Service, with all that decides its rules. */
+export interface ProxiedPort {
+  /** `NAMESPACE/NAME/PROTOCOL/PORT` */
+  readonly id: string
+  readonly protocol: string
+  readonly port: number
+  readonly nodePort: number | undefined
+  readonly clusterIp: string
+  readonly externalIps: readonly string[]
+  readonly balancerIps: readonly string[]
+  /** The clients that may use `balancerIps`. Undefined allows all. */
+  readonly sourceRanges: readonly string[] | undefined
+  readonly isInternalLocal: boolean
+  readonly isExternalLocal: boolean
+  readonly affinitySeconds: number | undefined
+  readonly targets: readonly Target[]
+}
+
+const OTHER_PROXY_LABEL = 'service.kubernetes.io/service-proxy-name'
+const PROTOCOLS = new Set(['TCP', 'UDP', 'SCTP'])
+const KEY = /^[a-z0-9-]{1,63}\/[a-z0-9-]{1,63}$/
+/** Unspecified, loopback, link-local, multicast and reserved addresses. */
+const SPECIAL_ADDRESS = /^(0|127|169\.254|22[4-9]|2[3-5]\d)\./
+const AFFINITY_SECONDS = { usual: 10_800, max: 86_400 }
+
+/** The cluster addresses of a Service. None if it is headless, or meant for another proxy. */
+export function clusterIpsOf({ metadata, spec }: Service): string[] {
+  if (spec.type === 'ExternalName' || metadata.labels?.[OTHER_PROXY_LABEL] !== undefined) return []
+  return [spec.clusterIP ?? '', ...(spec.clusterIPs ?? [])].filter((ip) => ip && ip !== 'None')
+}
+
+/** The ports of a Service that need rules on a node. What is invalid or not IPv4 is left out. */
+export function proxiedPorts(
+  service: Service,
+  slices: readonly EndpointSlice[],
+  nodeName: string,
+): ProxiedPort[] {
+  const { metadata, spec, status } = service
+  const key = `${metadata.namespace}/${metadata.name}`
+  const clusterIp = clusterIpsOf(service).find(isUsableAddress)
+  if (clusterIp === undefined || !KEY.test(key)) return []
+  const ingress = spec.type === 'LoadBalancer' ? (status.loadBalancer.ingress ?? []) : []
+  const ranges = spec.loadBalancerSourceRanges ?? []
+  const cidrs = ranges.flatMap((range) => parseSubnet(range.trim())?.cidr ?? [])
+  const shared = {
+    clusterIp,
+    externalIps: (spec.externalIPs ?? []).filter(isUsableAddress),
+    balancerIps: ingress
+      .flatMap(({ ip = '', ipMode }) => (ipMode === 'Proxy' ? [] : ip))
+      .filter(isUsableAddress),
+    sourceRanges: ranges.length === 0 ? undefined : cidrs,
+    isInternalLocal: spec.internalTrafficPolicy === 'Local',
+    isExternalLocal: spec.externalTrafficPolicy === 'Local',
+    affinitySeconds: affinitySecondsOf(service),
+  }
+  return (spec.ports ?? [])
+    .filter(({ port, protocol }) => isPort(port) && PROTOCOLS.has(protocol))
+    .map((port) => ({
+      ...shared,
+      id: `${key}/${port.protocol.toLowerCase()}/${port.port}`,
+      protocol: port.protocol.toLowerCase(),
+      port: port.port,
+      nodePort: isPort(port.nodePort) ? port.nodePort : undefined,
+      targets: targetsOf(port, slices, nodeName),
+    }))
+}
+
+/** Whether a number is a port. */
+export function isPort(port: number | undefined): port is number {
+  return isBetweenOneAnd(65_535, port)
+}
+
+function affinitySecondsOf({ spec }: Service): number | undefined {
+  if (spec.sessionAffinity !== 'ClientIP') return undefined
+  const seconds = spec.sessionAffinityConfig?.clientIP?.timeoutSeconds
+  return isBetweenOneAnd(AFFINITY_SECONDS.max, seconds) ? seconds : AFFINITY_SECONDS.usual
+}
+
+/** Sorted, so that the order within and among slices changes no rule. */
+function targetsOf(
+  { name = '', protocol }: ServicePort,
+  slices: readonly EndpointSlice[],
+  nodeName: string,
+): Target[] {
+  const targets = new Map<string, Target>()
+  for (const { addressType, ports, endpoints } of slices) {
+    const port = ports?.find((each) => each.name === name && each.protocol === protocol)?.port
+    if (addressType !== 'IPv4' || !isPort(port)) continue
+    for (const { addresses, conditions, nodeName: node } of endpoints ?? []) {
+      const address = addresses[0] ?? ''
+      const isReady = conditions.ready !== false
+      const isDraining = conditions.terminating === true && conditions.serving !== false
+      const key = `${address}:${port}`
+      if (!isUsableAddress(address) || !(isReady || isDraining)) continue
+      // An endpoint that moves between slices is in both for a while.
+      if (targets.get(key)?.isReady === true) continue
+      targets.set(key, { address, port, isReady, isLocal: node ? node === nodeName : undefined })
+    }
+  }
+  return [...targets].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, target]) => target)
+}
+
+function isUsableAddress(text: string): boolean {
+  return isIPv4(text) && !SPECIAL_ADDRESS.test(text)
+}
+
+function isBetweenOneAnd(max: number, value = 0): boolean {
+  return Number.isInteger(value) && value >= 1 && value <= max
+}

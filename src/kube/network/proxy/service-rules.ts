@@ -1,0 +1,102 @@
+import { MASQUERADE, REFUSE, type SharedSet } from './layout.ts'
+import type { ProxiedPort, Target } from './service-ports.ts'
+
+/** An element of a shared set, or with a verdict, of a shared map. */
+export interface Element {
+  readonly set: SharedSet
+  readonly key: string
+  readonly verdict?: string
+}
+
+/** All that one Service adds to the table. */
+export interface ServiceRules {
+  /** The rules of each chain. A chain comes after the chains that it refers to. */
+  readonly chains: Map<string, readonly string[]>
+  /** The sets in which the kernel remembers an endpoint's clients. */
+  readonly clientSets: Set<string>
+  readonly elements: Element[]
+}
+
+/** The rules for the ports of one Service. */
+export function serviceRules(ports: readonly ProxiedPort[], clusterCidr: string): ServiceRules {
+  const rules: ServiceRules = { chains: new Map(), clientSets: new Set(), elements: [] }
+  for (const port of ports) {
+    const verdict = balance(rules, port, port.isInternalLocal ? 'local' : 'all')
+    rules.elements.push(
+      { set: 'cluster-ports', key: keyAt(port.clusterIp, port), verdict },
+      { set: 'cluster-ips', key: port.clusterIp },
+    )
+    addExternal(rules, port, clusterCidr)
+    for (const { address, isLocal } of port.targets) {
+      if (isLocal !== false)
+        rules.elements.push({ set: 'hairpins', key: `${address} . ${address}` })
+    }
+  }
+  return rules
+}
+
+function addExternal(rules: ServiceRules, port: ProxiedPort, clusterCidr: string): void {
+  const { id, protocol, nodePort, externalIps, balancerIps, sourceRanges } = port
+  if (nodePort === undefined && externalIps.length + balancerIps.length === 0) return
+  const toAll = balance(rules, port, 'all')
+  // The policy Local is for clients outside the cluster. Pods and the node reach every endpoint.
+  const policy = port.isExternalLocal
+    ? [
+        `ip saddr ${clusterCidr} ${toAll}`,
+        `fib saddr type local ${MASQUERADE} ${toAll}`,
+        balance(rules, port, 'local'),
+      ]
+    : [`${MASQUERADE} ${toAll}`]
+  const verdict = addChain(rules, `external/${id}`, policy)
+  if (nodePort !== undefined) {
+    rules.elements.push({ set: 'node-ports', key: `${protocol} . ${nodePort}`, verdict })
+  }
+  const allowed = sourceRanges?.map((range) => `ip saddr ${range} ${verdict}`)
+  for (const address of balancerIps) {
+    const guarded = allowed ? addChain(rules, `sources/${id}`, [...allowed, 'drop']) : verdict
+    rules.elements.push({ set: 'external-ports', key: keyAt(address, port), verdict: guarded })
+  }
+  for (const address of externalIps) {
+    rules.elements.push({ set: 'external-ports', key: keyAt(address, port), verdict })
+  }
+}
+
+/**
+ * Adds the chain that picks an endpoint, and returns the verdict that leads there. It has a rule
+ * for each endpoint, because nft loads thousands of anonymous maps in quadratic time.
+ */
+function balance(rules: ServiceRules, port: ProxiedPort, scope: 'all' | 'local'): string {
+  if (port.targets.length === 0) return REFUSE
+  const inScope = port.targets.filter(({ isLocal }) => scope === 'all' || isLocal === true)
+  const ready = inScope.filter(({ isReady }) => isReady)
+  const targets = ready.length > 0 ? ready : inScope
+  if (targets.length === 0) return 'drop'
+  const returning: string[] = []
+  const picks = targets.map((target, index) => {
+    let action = translation(port, target)
+    if (port.affinitySeconds !== undefined) {
+      const name = `${port.id}/${target.address}/${target.port}`
+      const remember = `update @clients/${name} { ip saddr timeout ${port.affinitySeconds}s }`
+      rules.clientSets.add(`clients/${name}`)
+      // Two rules, so that a full set costs the affinity and not the connection.
+      action = addChain(rules, `endpoint/${name}`, [remember, action])
+      returning.push(`ip saddr @clients/${name} ${action}`)
+    }
+    const left = targets.length - index
+    return left === 1 ? action : `numgen random mod ${left} 0 ${action}`
+  })
+  return addChain(rules, `${scope}/${port.id}`, [...returning, ...picks])
+}
+
+function translation({ protocol }: ProxiedPort, { address, port }: Target): string {
+  return `meta l4proto ${protocol} dnat to ${address}:${port}`
+}
+
+function addChain({ chains }: ServiceRules, name: string, rules: readonly string[]): string {
+  chains.set(name, rules)
+  return `goto ${name}`
+}
+
+function keyAt(address: string, { protocol, port }: ProxiedPort): string {
+  return `${address} . ${protocol} . ${port}`
+}

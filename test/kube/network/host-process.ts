@@ -1,0 +1,104 @@
+// A node, a pod or an outside machine of packets.test.ts. It runs in its own network namespace,
+// and does what its parent asks for.
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { connect, createServer } from 'node:net'
+import { errorText, seededRandom, SILENT_LOG, type Clock } from '../../../src/base/index.ts'
+import { runProgram } from '../../../src/kube/host/programs.ts'
+import type { PodNetworkOptions } from '../../../src/kube/network/pod-network/pod-network.ts'
+
+const PATIENCE_MS = 500
+const clock: Clock = {
+  now: () => performance.now(),
+  wallTime: () => Date.now(),
+  after(milliseconds, fire) {
+    const timer = setTimeout(fire, milliseconds)
+    return { cancel: () => clearTimeout(timer) }
+  },
+  defer: (fire) => void setImmediate(fire),
+}
+const warnings: string[] = []
+let running = new AbortController()
+let held: ReturnType<typeof connect> | undefined
+
+async function exchange(socket: ReturnType<typeof connect>, bytes: number): Promise<string> {
+  socket.write(`${'x'.repeat(bytes)}\n`)
+  return String(await once(socket, 'data', { signal: AbortSignal.timeout(PATIENCE_MS) }))
+}
+
+function failure(error: NodeJS.ErrnoException): string {
+  return error.name === 'AbortError' ? 'no answer' : (error.code ?? error.message)
+}
+
+const commands = {
+  run: (argv: string[], input?: string) => runProgram(argv, { input }),
+  warnings: async () => warnings.splice(0),
+
+  /** Answers each line and each datagram on port 8080 with `NAME CLIENT_ADDRESS`. */
+  async serve(name: string): Promise<void> {
+    const udp = createSocket('udp4', (_, from) => {
+      udp.send(`${name} ${from.address}`, from.port, from.address)
+    })
+    const tcp = createServer((socket) => {
+      socket.on('error', () => undefined)
+      socket.on(
+        'data',
+        (data) => data.includes('\n') && socket.write(`${name} ${socket.remoteAddress}`),
+      )
+    })
+    await Promise.all([
+      once(udp.bind(8080), 'listening'),
+      once(tcp.listen(8080, '0.0.0.0'), 'listening'),
+    ])
+  },
+
+  async tcp(host: string, port: number, bytes = 1): Promise<string> {
+    const socket = connect(port, host)
+    return exchange(socket, bytes)
+      .catch(failure)
+      .finally(() => socket.destroy())
+  },
+
+  /** Asks over one connection, which the first call opens. */
+  heldTcp: (host: string, port: number) =>
+    exchange((held ??= connect(port, host)), 1).catch(failure),
+
+  /** Always sends from the same port, so that all datagrams to one address are one flow. */
+  async udp(host: string, port: number): Promise<string> {
+    const socket = createSocket('udp4').bind(5000)
+    socket.connect(port, host, () => socket.send('?', () => undefined))
+    return once(socket, 'message', { signal: AbortSignal.timeout(PATIENCE_MS) })
+      .then(([message]) => String(message), failure)
+      .finally(() => socket.close())
+  },
+
+  stopAgent: async () => running.abort(),
+
+  async startAgent(url: string, options: PodNetworkOptions): Promise<void> {
+    const { withInformers } = await import('../../../src/kube/client/cache/informers.ts')
+    const { KubeClient } = await import('../../../src/kube/client/kube-client.ts')
+    const { runPodNetwork } = await import('../../../src/kube/network/pod-network/pod-network.ts')
+    const { runServiceProxy } = await import('../../../src/kube/network/proxy/service-proxy.ts')
+    const { httpClient } = await import('../client/http-client.ts')
+    running = new AbortController()
+    const world = withInformers({
+      client: new KubeClient(httpClient({ url, name: 'test' })),
+      clock,
+      random: seededRandom(1),
+      log: { ...SILENT_LOG, warn: (...line) => warnings.push(JSON.stringify(line)) },
+      signal: running.signal,
+    })
+    void runServiceProxy(world, options)
+    await new Promise<void>((onReady) => void runPodNetwork(world, { ...options, onReady }))
+  },
+}
+
+export type Commands = typeof commands
+
+process.on('disconnect', () => process.exit())
+process.on('message', ([name, ...args]: [keyof Commands, ...unknown[]]) => {
+  ;(Reflect.apply(commands[name], undefined, args) as Promise<unknown>).then(
+    (value) => process.send?.({ value }),
+    (error: unknown) => process.send?.({ error: errorText(error) }),
+  )
+})

@@ -1,0 +1,139 @@
+import t from 'tap'
+import type { Service } from '../../../src/kube/api/generated/core.ts'
+import { RuleTable } from '../../../src/kube/network/proxy/rule-table.ts'
+import { proxiedPorts } from '../../../src/kube/network/proxy/service-ports.ts'
+import type { ServiceRules } from '../../../src/kube/network/proxy/service-rules.ts'
+import { staleFlows, udpFrontends } from '../../../src/kube/network/proxy/udp-flows.ts'
+import { DRAINING, endpoint, rulesOf, service, slice, TCP, UDP } from './objects.ts'
+
+const [A, B, C] = ['10.244.1.2', '10.244.1.3', '10.244.2.2']
+
+function update(table: RuleTable, changes: Record<string, ServiceRules>): string[] {
+  return table.update(new Map(Object.entries(changes))).flatMap((step) => step.split('\n'))
+}
+
+/** The addresses to which the cluster address leads, or its verdict if there is none. */
+function destinations({ chains, elements }: ServiceRules): string[] | string {
+  const verdict = elements[0]?.verdict ?? 'no rules'
+  return (
+    chains
+      .get(verdict.slice('goto '.length))
+      ?.join()
+      .match(/10\.244[\d.]+/g) ?? verdict
+  )
+}
+
+void t.test('the life of a Service, as commands', async (t) => {
+  const table = new RuleTable('T')
+  const web = service('web')
+  t.strictSame(update(table, { web: rulesOf(web) }), [
+    'add element T cluster-ports { 10.0.0.10 . tcp . 80 : goto refuse }',
+    'add element T cluster-ips { 10.0.0.10 }',
+  ])
+  const both = [endpoint(A), endpoint(C, 'node-2')]
+  t.strictSame(update(table, { web: rulesOf(web, slice('web', both)) }), [
+    'add chain T all/default/web/tcp/80',
+    `insert rule T all/default/web/tcp/80 meta l4proto tcp dnat to ${C}:8080`,
+    `insert rule T all/default/web/tcp/80 numgen random mod 2 0 meta l4proto tcp dnat to ${A}:8080`,
+    'delete element T cluster-ports { 10.0.0.10 . tcp . 80 }',
+    'add element T cluster-ports { 10.0.0.10 . tcp . 80 : goto all/default/web/tcp/80 }',
+    `add element T hairpins { ${A} . ${A} }`,
+  ])
+  const reordered = rulesOf(web, slice('web', both.toReversed()), slice('web', both))
+  t.strictSame(update(table, { web: reordered }), [], 'order and repetition change nothing')
+  t.strictSame(update(table, { web: rulesOf(undefined) }), [
+    'delete element T cluster-ports { 10.0.0.10 . tcp . 80 }',
+    `delete element T hairpins { ${A} . ${A} }`,
+    'delete element T cluster-ips { 10.0.0.10 }',
+    'flush chain T all/default/web/tcp/80',
+    'delete chain T all/default/web/tcp/80',
+  ])
+})
+
+void t.test('ready endpoints come first, then terminating ones that still serve', async (t) => {
+  const unready = endpoint(B, 'node-1', { ready: false })
+  const ended = endpoint(B, 'node-1', { ...DRAINING, serving: false })
+  const draining = endpoint(A, 'node-1', DRAINING)
+  const remote = endpoint(C, 'node-2')
+  for (const [policy, endpoints, expected] of [
+    ['Cluster', [draining, unready, remote], [C]],
+    ['Cluster', [draining, unready], [A]],
+    ['Cluster', [ended], 'goto refuse'],
+    ['Local', [endpoint(A), remote], [A]],
+    ['Local', [draining, remote], [A]],
+    ['Local', [remote], 'drop'],
+    ['Local', [], 'goto refuse'],
+  ] as const) {
+    const web = service('web', { internalTrafficPolicy: policy })
+    t.strictSame(destinations(rulesOf(web, slice('web', endpoints))), expected)
+  }
+})
+
+void t.test('some Services get no rules', async (t) => {
+  const web = service('web')
+  const labels = { 'service.kubernetes.io/service-proxy-name': 'other' }
+  const cases: Record<string, Service> = {
+    headless: service('web', { clusterIP: 'None' }),
+    ExternalName: service('web', { type: 'ExternalName' }),
+    IPv6: service('web', { clusterIP: 'fd00::1' }),
+    'for another proxy': { ...web, metadata: { ...web.metadata, labels } },
+    'a bad name': service('web; flush ruleset'),
+    'a bad port': service('web', { ports: [{ ...TCP, port: 65_536 }] }),
+    'a bad protocol': service('web', { ports: [{ ...TCP, protocol: 'tcp }' as 'TCP' }] }),
+  }
+  for (const [name, each] of Object.entries(cases)) {
+    t.equal(destinations(rulesOf(each, slice('web', [endpoint(A)]))), 'no rules', name)
+  }
+})
+
+void t.test('what is invalid in a slice or an address list is left out', async (t) => {
+  const bad = ['fd00::2', 'example.test', `${B}\n`, '010.244.1.4', '127.0.0.1', '169.254.1.1', '']
+  const good = slice('web', [endpoint(A)])
+  const other = slice('web', [endpoint(B)])
+  const slices = [
+    good,
+    slice('web', [...bad.map((address) => endpoint(address)), { addresses: [], conditions: {} }]),
+    { ...other, addressType: 'FQDN' },
+    { ...other, ports: [{ name: 'tcp', protocol: 'TCP' as const }] },
+    { ...other, ports: null, endpoints: null },
+  ]
+  t.strictSame(
+    rulesOf(service('web', { externalIPs: bad }), ...slices),
+    rulesOf(service('web'), good),
+  )
+})
+
+void t.test(
+  'an external address of two Services goes to the second when the first ends',
+  async (t) => {
+    const table = new RuleTable('T')
+    const claim = (name: string, clusterIP: string) =>
+      rulesOf(service(name, { clusterIP, externalIPs: ['192.0.2.1'] }))
+    const added = (changes: Record<string, ServiceRules>) =>
+      update(table, changes).filter((line) => line.startsWith('add element T external-ports'))
+    t.match(added({ b: claim('b', '10.0.0.2'), a: claim('a', '10.0.0.1') }), [/default\/a\//])
+    t.strictSame(added({ c: claim('c', '10.0.0.3') }), [])
+    t.match(added({ a: rulesOf(undefined) }), [/default\/b\//])
+  },
+)
+
+void t.test(
+  'a UDP flow is stale if it goes to a Service but to none of its endpoints',
+  async (t) => {
+    const dns = service('dns', { ports: [TCP, { ...UDP, nodePort: 30_053 }] })
+    const frontends = udpFrontends(proxiedPorts(dns, [slice('dns', [endpoint(A)])], 'node-1'))
+    const flow = (to: string, port: number, from: string, fromPort: number): string =>
+      `udp      17 29 src=${C} dst=${to} sport=999 dport=${port} [UNREPLIED] src=${from} dst=${C} sport=${fromPort} dport=999 mark=0 use=1`
+    const listing = [
+      flow('10.0.0.10', 80, A, 8080),
+      flow('10.0.0.10', 80, '10.0.0.10', 80),
+      flow('10.0.0.11', 80, B, 8080),
+      flow('10.243.0.11', 30_053, B, 8080),
+      flow('10.243.0.12', 30_053, '10.243.0.12', 30_053),
+    ]
+    t.strictSame(staleFlows(listing.join('\n'), frontends, ['10.243.0.11']), [
+      '--orig-dst 10.0.0.10 --orig-port-dst 80 --reply-src 10.0.0.10 --reply-port-src 80',
+      `--orig-dst 10.243.0.11 --orig-port-dst 30053 --reply-src ${B} --reply-port-src 8080`,
+    ])
+  },
+)
