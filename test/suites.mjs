@@ -15,6 +15,7 @@ export const QUICK = [
   'kube/scheduler/',
   'kube/node/',
   'kube/host/',
+  'kube/addons/',
   'kube/network/',
   'kube/client/',
   'state/',

@@ -6,6 +6,7 @@ import { downCommand } from './commands/down.ts'
 import { explain } from './explain.ts'
 import { OUTPUT_FORMS } from './printer.ts'
 import { gatewayCommand } from './commands/gateway.ts'
+import { imageCommand } from './commands/image.ts'
 import { objectCommand } from './commands/object.ts'
 import { recoverCommand } from './commands/recover.ts'
 import { upCommand } from './commands/up.ts'
@@ -62,6 +63,7 @@ function commands(): readonly Command[] {
     upCommand(),
     downCommand(),
     clusterCommand(),
+    imageCommand(),
     recoverCommand(),
     gatewayCommand(),
     objectCommand(),

@@ -13,7 +13,10 @@ export interface Progress {
 const SILENT: Progress = { set: () => {}, end: () => {} }
 
 /** Creates a progress bar on stderr, or a no-op if stderr is not a terminal. */
-export async function showProgress(io: Io, shown: (amount: number) => string): Promise<Progress> {
+export async function showProgress(
+  io: Pick<Io, 'stderrIsTerminal'>,
+  shown: (amount: number) => string,
+): Promise<Progress> {
   if (!io.stderrIsTerminal) return SILENT
   const { Presets, SingleBar } = await import('cli-progress')
   const format = '{bar} {percentage} % of {size}, {eta_formatted} left'

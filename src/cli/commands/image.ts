@@ -1,0 +1,102 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { Command, InvalidArgumentError, Option } from 'commander'
+import { parseImageReference } from '../../kube/api/objects/image-reference.ts'
+import type { ImageStore } from '../../kube/addons/images/store.ts'
+import { bytesText } from '../ctl/output/go-text.ts'
+import { showProgress } from '../ctl/output/progress.ts'
+import { directory } from '../flags/read-argument.ts'
+import { show, write, type OutputForm, type View } from '../printer.ts'
+
+interface ImageFlags {
+  readonly dataDir: string
+  readonly output: OutputForm
+  readonly name?: string
+}
+
+/** `keelson image`: manages the images in the registry of `keelson up`, running or not. */
+export function imageCommand(): Command {
+  const image = new Command('image').description('manage the images in the registry of keelson up')
+  image
+    .command('load')
+    .description('load images from an OCI or docker save archive, plain or gzipped')
+    .argument('<file>', 'the archive, or - for standard input')
+    .option('--name <name>', 'the name of the image, in place of those in the archive', imageName)
+    .action((file: string, _flags: object, self: Command) => load(file, self.optsWithGlobals()))
+  image
+    .command('ls')
+    .description('list the images that were loaded, pushed or cached')
+    .action((_flags: object, self: Command) => list(self.optsWithGlobals()))
+  image
+    .command('rm')
+    .description('remove images and free their space; nodes keep the copies that they have')
+    .argument('<names...>', 'image names, such as nginx:1.27')
+    .action((names: string[], _flags: object, self: Command) =>
+      remove(names, self.optsWithGlobals()),
+    )
+  for (const command of image.commands) {
+    const option = new Option('--data-dir <dir>', 'the directory that keelson up uses')
+    command.addOption(option.argParser(directory).default('data'))
+  }
+  return image
+}
+
+async function load(file: string, { dataDir, output, name }: ImageFlags): Promise<void> {
+  if (file === '-' && process.stdin.isTTY) {
+    throw new InvalidArgumentError('- reads a pipe, as in docker save IMAGE | keelson image load -')
+  }
+  const { loadArchive } = await import('../../kube/addons/images/load-archive.ts')
+  const store = await openStore(dataDir)
+  const progress = await showProgress({ stderrIsTerminal: process.stderr.isTTY }, bytesText)
+  const images = await loadArchive(store, file === '-' ? process.stdin : file, {
+    name,
+    onProgress: (done, total) => {
+      if (total !== undefined) progress.set(done, total)
+    },
+  }).finally(progress.end)
+  const rows = images.map((image) => [image.name, image.digest])
+  const lines = images.map((image) => `loaded ${image.name} (${image.digest})`)
+  await report(lines, { json: { images }, head: ['name', 'digest'], rows }, output)
+}
+
+async function list({ dataDir, output }: ImageFlags): Promise<void> {
+  const { listImages } = await import('../../kube/addons/images/manage.ts')
+  const images = existsSync(storeDir(dataDir)) ? await listImages(await openStore(dataDir)) : []
+  if (images.length === 0 && output !== 'json') console.error(`there are no images in ${dataDir}`)
+  const rows = images.map(({ name, digest, size, source }) => [
+    name,
+    digest,
+    bytesText(size),
+    source,
+  ])
+  await show({ json: { images }, head: ['name', 'digest', 'size', 'source'], rows }, output)
+}
+
+async function remove(names: readonly string[], { dataDir, output }: ImageFlags): Promise<void> {
+  if (!existsSync(storeDir(dataDir))) throw new Error(`there are no images in ${dataDir}`)
+  const { removeByName } = await import('../../kube/addons/images/manage.ts')
+  const json = await removeByName(await openStore(dataDir), names)
+  const { removed, freedBytes } = json
+  const lines = [...removed.map((name) => `removed ${name}`), `freed ${bytesText(freedBytes)}`]
+  await report(lines, { json, head: ['removed'], rows: removed.map((name) => [name]) }, output)
+}
+
+function report(lines: readonly string[], view: View, output: OutputForm): Promise<void> {
+  return output === 'simple' ? write(`${lines.join('\n')}\n`) : show(view, output)
+}
+
+/** Imports the store here, because every command loads this file. */
+async function openStore(dataDir: string): Promise<ImageStore> {
+  const { ImageStore } = await import('../../kube/addons/images/store.ts')
+  return ImageStore.open(storeDir(dataDir))
+}
+
+function storeDir(dataDir: string): string {
+  return join(dataDir, 'registry')
+}
+
+function imageName(text: string): string {
+  const reference = parseImageReference(text)
+  if (reference !== undefined && reference.digest === undefined) return text
+  throw new InvalidArgumentError('want a lowercase name with an optional tag, such as app:1.0')
+}

@@ -1,0 +1,70 @@
+import { open, readdir, readFile, rm, stat, type FileHandle } from 'node:fs/promises'
+import { join } from 'node:path'
+import { DIGEST_PREFIX, hexOf, isDigest } from './digest.ts'
+import type { Draft } from './draft.ts'
+import { ifExists, syncPath } from './files.ts'
+import { ImageError } from './image-error.ts'
+import { MAX_MANIFEST_BYTES, parseManifest, type Manifest } from './manifest.ts'
+
+/** A directory of layers, configurations and manifests, each named by its digest. */
+export class Blobs {
+  readonly #dir: string
+
+  constructor(dir: string) {
+    this.#dir = dir
+  }
+
+  /** Opens a blob. It stays readable even if it is deleted meanwhile. */
+  open(digest: string): Promise<FileHandle | undefined> {
+    return ifExists(open(this.#path(digest)))
+  }
+
+  async size(digest: string): Promise<number | undefined> {
+    return (await ifExists(stat(this.#path(digest))))?.size
+  }
+
+  /** Reads a manifest; undefined if the blob is missing or is something else. */
+  async manifest(digest: string): Promise<Manifest | undefined> {
+    if (((await this.size(digest)) ?? Infinity) > MAX_MANIFEST_BYTES) return undefined
+    const bytes = await ifExists(readFile(this.#path(digest)))
+    try {
+      return bytes && parseManifest(bytes)
+    } catch (error) {
+      if (error instanceof ImageError) return undefined
+      throw error
+    }
+  }
+
+  /** The digests of these manifests and of all that they refer to, stored or not. */
+  async reachableFrom(roots: readonly string[]): Promise<ReadonlySet<string>> {
+    const manifests = new Set(roots)
+    const blobs = new Set<string>()
+    for (const digest of manifests) {
+      const manifest = await this.manifest(digest)
+      for (const child of manifest?.children ?? []) manifests.add(child.digest)
+      for (const blob of manifest?.blobs ?? []) blobs.add(blob.digest)
+    }
+    return new Set([...manifests, ...blobs])
+  }
+
+  async list(): Promise<readonly string[]> {
+    return (await readdir(this.#dir)).map((hex) => DIGEST_PREFIX + hex).filter(isDigest)
+  }
+
+  /** Publishes synced drafts under the digests of their content. Needs the store's lock. */
+  async add(drafts: readonly Draft[]): Promise<void> {
+    for (const draft of drafts) await draft.moveTo(this.#path(draft.digest))
+    await syncPath(this.#dir)
+  }
+
+  /** Deletes a blob and returns its size. Needs the store's lock. */
+  async remove(digest: string): Promise<number | undefined> {
+    const size = await this.size(digest)
+    await rm(this.#path(digest), { force: true })
+    return size
+  }
+
+  #path(digest: string): string {
+    return join(this.#dir, hexOf(digest))
+  }
+}

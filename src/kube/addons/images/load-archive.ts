@@ -1,0 +1,100 @@
+import { createReadStream } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import { ArchiveFiles } from './archive-files.ts'
+import type { ArchiveImage } from './archive-image.ts'
+import { readDockerArchive } from './docker-archive.ts'
+import { ifExists } from './files.ts'
+import { ImageError } from './image-error.ts'
+import { nameIn, repositoryOf, storedName, tagOf } from './names.ts'
+import { readOciLayout } from './oci-layout.ts'
+import type { ImageSource } from './records.ts'
+import type { ImageStore, NamedImage } from './store.ts'
+
+/** Options of {@link loadArchive}. */
+export interface LoadOptions {
+  /** Replaces the names in an archive of one image. */
+  readonly name?: string | undefined
+  readonly source?: ImageSource
+  /** Gets the bytes read. The total of a pipe is unknown. */
+  readonly onProgress?: (done: number, total: number | undefined) => void
+}
+
+/**
+ * Loads an OCI or `docker save` archive, plain or gzipped, from a path or a stream. The store
+ * changes only after the whole archive is read and verified.
+ */
+export async function loadArchive(
+  store: ImageStore,
+  file: string | AsyncIterable<Buffer>,
+  { name, source = 'loaded', onProgress }: LoadOptions = {},
+): Promise<readonly { name: string; digest: string }[]> {
+  const givenName = name === undefined ? undefined : storedName(name)
+  const files = new ArchiveFiles()
+  try {
+    await files.read(store, chunksOf(file, onProgress))
+    const found = await findImages(files)
+    const images = assignNames(found, givenName)
+    await store.addImages(images, source, [...new Set(found.flatMap(({ content }) => content))])
+    return images.map(({ name, manifest }) => ({ name, digest: manifest.digest }))
+  } finally {
+    await files.discard()
+  }
+}
+
+async function* chunksOf(
+  file: string | AsyncIterable<Buffer>,
+  onProgress: LoadOptions['onProgress'],
+): AsyncGenerator<Buffer> {
+  const total = typeof file === 'string' ? await sizeOf(file) : undefined
+  const input: AsyncIterable<Buffer> =
+    typeof file === 'string' ? createReadStream(file, { highWaterMark: 1024 * 1024 }) : file
+  let done = 0
+  for await (const chunk of input) {
+    yield chunk
+    done += chunk.length
+    onProgress?.(done, total)
+  }
+  if (done === 0) throw new ImageError('archive', 'not an image archive: the input is empty')
+}
+
+async function sizeOf(path: string): Promise<number | undefined> {
+  const stats = await ifExists(stat(path))
+  if (stats === undefined) throw new ImageError('archive', `${path} does not exist`)
+  if (stats.isDirectory()) {
+    const advice = `tar -C ${path} -c . | keelson image load -`
+    throw new ImageError('archive', `${path} is a directory: for an OCI layout, use ${advice}`)
+  }
+  return stats.isFile() ? stats.size : undefined
+}
+
+/** Docker 25 and later write both formats. The OCI layout wins, because it keeps the digests. */
+async function findImages(files: ArchiveFiles): Promise<readonly ArchiveImage[]> {
+  for (const read of [readOciLayout, readDockerArchive]) {
+    const images = await read(files)
+    if (images.length > 0) return images
+  }
+  const reason = 'no index.json or manifest.json lists an image; use docker save, not docker export'
+  throw new ImageError('archive', `not an image archive: ${reason}`)
+}
+
+function assignNames(images: readonly ArchiveImage[], given?: string): readonly NamedImage[] {
+  const count = new Set(images.map(({ manifest }) => manifest.digest)).size
+  if (given !== undefined && count > 1) {
+    throw new ImageError('name', `--name needs an archive of one image, but this has ${count}`)
+  }
+  const named = new Map<string, NamedImage>()
+  for (const { names, manifest } of images) {
+    for (const text of given === undefined ? names.map(storedName) : [given]) {
+      // Converting a `docker save` archive changes the digest, and a name must not lie about it.
+      const name = tagOf(text) === undefined ? nameIn(repositoryOf(text), manifest.digest) : text
+      if ((named.get(name)?.manifest ?? manifest).digest !== manifest.digest) {
+        throw new ImageError('name', `the archive has two images named ${name}`)
+      }
+      named.set(name, { name, manifest })
+    }
+  }
+  const result = [...named.values()]
+  if (new Set(result.map(({ manifest }) => manifest.digest)).size === count) return result
+  const advice = count === 1 ? 'give it one with --name' : 'tag each image, and save them again'
+  throw new ImageError('name', `an image in the archive has no name: ${advice}`)
+}

@@ -1,0 +1,47 @@
+import { ImageError } from './image-error.ts'
+import { storedName } from './names.ts'
+import type { ImageRecord } from './records.ts'
+import type { ImageStore } from './store.ts'
+
+/** A pushed image is stored without the address of the registry, because the port may change. */
+const OWN_ADDRESS = /^(?:localhost|127\.0\.0\.1):\d+\//
+
+/** An image with the bytes that are stored of it. Layers that images share count for each. */
+export interface ImageSummary extends ImageRecord {
+  readonly size: number
+}
+
+/** All images, sorted by name. */
+export async function listImages({ records, blobs }: ImageStore): Promise<readonly ImageSummary[]> {
+  const images: ImageSummary[] = []
+  for (const record of await records.list()) {
+    let size = 0
+    for (const part of await blobs.reachableFrom([record.digest])) {
+      size += (await blobs.size(part)) ?? 0
+    }
+    images.push({ ...record, size })
+  }
+  return images
+}
+
+/** Removes images by the names that a user types. If one is unknown, it removes none. */
+export async function removeByName(
+  store: ImageStore,
+  texts: readonly string[],
+): Promise<{ removed: readonly string[]; freedBytes: number }> {
+  const names = new Set<string>()
+  for (const text of texts) {
+    const image =
+      (await store.records.find(storedName(text))) ??
+      (await store.records.find(storedName(text.replace(OWN_ADDRESS, ''))))
+    if (image === undefined) {
+      throw new ImageError('unknown', `there is no image ${storedName(text)}: see keelson image ls`)
+    }
+    if (image.source === 'built-in') {
+      throw new ImageError('inUse', `${image.name} is built in, and every pod needs it`)
+    }
+    names.add(image.name)
+  }
+  const removed = [...names]
+  return { removed, freedBytes: await store.removeImages(removed) }
+}

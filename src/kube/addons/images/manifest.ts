@@ -1,0 +1,114 @@
+import type { JsonRecord } from '../../../base/index.ts'
+import { digestOf, isDigest } from './digest.ts'
+import { ImageError } from './image-error.ts'
+
+/** The media types of the OCI image spec, and Docker's older names for its manifests. */
+export const MEDIA_TYPES = {
+  index: 'application/vnd.oci.image.index.v1+json',
+  manifest: 'application/vnd.oci.image.manifest.v1+json',
+  config: 'application/vnd.oci.image.config.v1+json',
+  layer: 'application/vnd.oci.image.layer.v1.tar',
+  dockerIndex: 'application/vnd.docker.distribution.manifest.list.v2+json',
+  dockerManifest: 'application/vnd.docker.distribution.manifest.v2+json',
+} as const
+
+/** The media types of all manifests and indexes. */
+export const MANIFEST_TYPES: readonly string[] = [
+  MEDIA_TYPES.index,
+  MEDIA_TYPES.manifest,
+  MEDIA_TYPES.dockerIndex,
+  MEDIA_TYPES.dockerManifest,
+]
+
+/** The size of a manifest that the distribution spec asks registries to accept. */
+export const MAX_MANIFEST_BYTES: number = 4 * 1024 * 1024
+
+/** The annotation of an OCI layout that holds an image's full name. */
+export const NAME_ANNOTATION = 'io.containerd.image.name'
+
+/** The standard annotation for the name. Many tools put only the tag there. */
+export const REF_ANNOTATION = 'org.opencontainers.image.ref.name'
+
+/** A reference to content. */
+export interface Descriptor {
+  readonly mediaType?: string
+  readonly digest: string
+  readonly size: number
+  /** Set for a layer that is downloaded from elsewhere, and that a registry need not have. */
+  readonly urls?: readonly string[]
+  readonly platform?: JsonRecord
+  readonly annotations?: JsonRecord
+}
+
+/** An image manifest or an index, with the exact bytes that its digest covers. */
+export interface Manifest {
+  readonly digest: string
+  readonly bytes: Buffer
+  readonly mediaType: string
+  /** The entries of an index. */
+  readonly children: readonly Descriptor[]
+  /** The configuration and the layers of an image. */
+  readonly blobs: readonly Descriptor[]
+}
+
+/** Parses and checks a manifest or an index. */
+export function parseManifest(bytes: Buffer): Manifest {
+  const json = (parseJson(bytes) ?? {}) as JsonRecord
+  const { schemaVersion, manifests, config, layers } = json
+  if (schemaVersion !== 2) throw invalid('it is not JSON with schemaVersion 2')
+  const isIndex = manifests !== undefined
+  if (isIndex && layers !== undefined) throw invalid('it has both manifests and layers')
+  const types: readonly unknown[] = isIndex
+    ? [MEDIA_TYPES.index, MEDIA_TYPES.dockerIndex]
+    : [MEDIA_TYPES.manifest, MEDIA_TYPES.dockerManifest]
+  const mediaType = json['mediaType'] ?? types[0]
+  if (typeof mediaType !== 'string' || !types.includes(mediaType)) {
+    throw invalid('its mediaType is unknown or does not match its fields')
+  }
+  return {
+    digest: digestOf(bytes),
+    bytes,
+    mediaType,
+    children: descriptors(manifests),
+    blobs: isIndex ? [] : [...descriptors([config]), ...descriptors(layers)],
+  }
+}
+
+/** Builds an OCI manifest from `config` and `layers`, or an index from `manifests`. */
+export function buildManifest(
+  fields:
+    { config: Descriptor; layers: readonly Descriptor[] } | { manifests: readonly Descriptor[] },
+): Manifest {
+  const mediaType = 'manifests' in fields ? MEDIA_TYPES.index : MEDIA_TYPES.manifest
+  return parseManifest(Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType, ...fields })))
+}
+
+/** The blobs of a manifest that must be stored with it. */
+export function requiredBlobs({ blobs }: Manifest): readonly Descriptor[] {
+  return blobs.filter(({ urls }) => !urls?.length)
+}
+
+/** The JSON value in `bytes`; undefined if there is none. */
+export function parseJson(bytes: Buffer): unknown {
+  try {
+    return JSON.parse(bytes.toString())
+  } catch {
+    return undefined
+  }
+}
+
+/** Go writes an empty list as null. */
+function descriptors(list: unknown): readonly Descriptor[] {
+  if (list === undefined || list === null) return []
+  if (Array.isArray(list) && list.every(isDescriptor)) return list
+  throw invalid('a descriptor lacks its size or its sha256 digest')
+}
+
+function isDescriptor(value: unknown): value is Descriptor {
+  const { digest, size } = (value ?? {}) as JsonRecord
+  return isDigest(digest) && typeof size === 'number' && Number.isSafeInteger(size) && size >= 0
+}
+
+function invalid(reason: string): ImageError {
+  return new ImageError('manifest', `invalid manifest: ${reason}`)
+}

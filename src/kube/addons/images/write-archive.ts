@@ -1,0 +1,65 @@
+import { writeFile } from 'node:fs/promises'
+import { digestOf, hexOf, measure } from './digest.ts'
+import { buildManifest, MEDIA_TYPES, NAME_ANNOTATION, REF_ANNOTATION } from './manifest.ts'
+import { storedName } from './names.ts'
+import { encodeTar, treeEntries, type TarEntry } from './tar-writer.ts'
+
+/** An image of one layer, for this machine's architecture. */
+export interface ImageSpec {
+  readonly name: string
+  /** The directory that becomes the image's file system. */
+  readonly rootDir: string
+  readonly entrypoint?: readonly string[]
+  readonly cmd?: readonly string[]
+  /** Each as `NAME=value`. */
+  readonly env?: readonly string[]
+  readonly user?: string
+}
+
+/** Node's names of architectures, where OCI has others. */
+const ARCHITECTURES: Partial<Record<string, string>> = {
+  x64: 'amd64',
+  ia32: '386',
+  ppc64: 'ppc64le',
+}
+
+/** Writes an OCI archive and returns the image's digest, which is the same for the same tree. */
+export async function writeImageArchive(file: string, spec: ImageSpec): Promise<string> {
+  const name = storedName(spec.name)
+  const layerContent = (): AsyncIterable<Buffer> => encodeTar(treeEntries(spec.rootDir))
+  const layer = { mediaType: MEDIA_TYPES.layer, ...(await measure(layerContent())) }
+  const config = configOf(spec, layer.digest)
+  const { digest, bytes, mediaType } = buildManifest({
+    config: { mediaType: MEDIA_TYPES.config, digest: digestOf(config), size: config.length },
+    layers: [layer],
+  })
+  const annotations = { [NAME_ANNOTATION]: name, [REF_ANNOTATION]: name }
+  const entry = { mediaType, digest, size: bytes.length, annotations }
+  const archive = encodeTar([
+    smallFile('oci-layout', Buffer.from('{"imageLayoutVersion":"1.0.0"}')),
+    smallFile('index.json', buildManifest({ manifests: [entry] }).bytes),
+    smallFile(blobPath(digest), bytes),
+    smallFile(blobPath(digestOf(config)), config),
+    { path: blobPath(layer.digest), size: layer.size, content: layerContent() },
+  ])
+  await writeFile(file, archive)
+  return digest
+}
+
+function configOf({ entrypoint, cmd, env, user }: ImageSpec, layerDigest: string): Buffer {
+  const config = {
+    architecture: ARCHITECTURES[process.arch] ?? process.arch,
+    os: 'linux',
+    config: { Entrypoint: entrypoint, Cmd: cmd, Env: env, User: user },
+    rootfs: { type: 'layers', diff_ids: [layerDigest] },
+  }
+  return Buffer.from(JSON.stringify(config))
+}
+
+function smallFile(path: string, bytes: Buffer): TarEntry {
+  return { path, size: bytes.length, content: [bytes] }
+}
+
+function blobPath(digest: string): string {
+  return `blobs/sha256/${hexOf(digest)}`
+}

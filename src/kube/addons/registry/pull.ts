@@ -1,0 +1,103 @@
+import { isImageTag } from '../../api/objects/image-reference.ts'
+import { isDigest } from '../images/digest.ts'
+import type { Manifest } from '../images/manifest.ts'
+import { nameIn } from '../images/names.ts'
+import type { ImageRecord } from '../images/records.ts'
+import type { ImageStore } from '../images/store.ts'
+import type { PullThroughCache } from './cache.ts'
+import { checkedDigest, type Exchange } from './exchange.ts'
+import { RegistryError } from './registry-error.ts'
+import type { Route } from './route.ts'
+import { blobHeaders, openStored, sendBlob } from './send-blob.ts'
+import { UpstreamError } from './upstream.ts'
+
+/** Where pulls are served from. */
+export interface PullSources {
+  readonly store: ImageStore
+  readonly cache: PullThroughCache | undefined
+}
+
+/** Answers a GET or HEAD of a manifest. */
+export async function pullManifest(
+  sources: PullSources,
+  route: Route,
+  { response }: Exchange,
+): Promise<void> {
+  const find = isDigest(route.reference) ? findByDigest : findByTag
+  const manifest = await required('MANIFEST_UNKNOWN', route, find(sources, route))
+  response.writeHead(200, {
+    'content-type': manifest.mediaType,
+    'content-length': manifest.bytes.length,
+    'docker-content-digest': manifest.digest,
+  })
+  response.end(manifest.bytes)
+}
+
+/** Answers a GET or HEAD of a blob. All repositories share their blobs. */
+export async function pullBlob(
+  { store, cache }: PullSources,
+  route: Route,
+  exchange: Exchange,
+): Promise<void> {
+  const { remote } = route
+  const digest = checkedDigest(route.reference)
+  if (exchange.request.method === 'HEAD') {
+    const size =
+      (await store.blobs.size(digest)) ??
+      (await required('BLOB_UNKNOWN', route, remote && cache?.blobSize(remote, digest)))
+    exchange.response.writeHead(200, blobHeaders(digest, size)).end()
+    return
+  }
+  const blob =
+    (await openStored(store.blobs, digest)) ??
+    (await required('BLOB_UNKNOWN', route, remote && cache?.blob(remote, digest)))
+  await sendBlob(exchange, digest, blob)
+}
+
+async function findByTag(
+  { store, cache }: PullSources,
+  route: Route,
+): Promise<Manifest | undefined> {
+  const { remote, reference } = route
+  if (!isImageTag(reference)) return undefined
+  const record = await newestRecord(store, route)
+  const stored = record && (await store.blobs.manifest(record.digest))
+  const isOwn = record !== undefined && record.source !== 'cached'
+  if (isOwn || remote === undefined || cache === undefined) return stored
+  return cache.manifest(remote, reference, stored)
+}
+
+async function newestRecord(store: ImageStore, route: Route): Promise<ImageRecord | undefined> {
+  const { repository, alias, reference } = route
+  const record = await store.records.find(nameIn(repository, reference))
+  const other = alias === undefined ? undefined : await store.records.find(nameIn(alias, reference))
+  if (record === undefined || other === undefined) return record ?? other
+  return record.source === 'cached' || other.storedAt > record.storedAt ? other : record
+}
+
+/** A node gets any stored manifest. Other clients get what a repository lists, as the spec says. */
+async function findByDigest(
+  { store, cache }: PullSources,
+  { repository, alias, remote, reference }: Route,
+): Promise<Manifest | undefined> {
+  const stored = await store.blobs.manifest(reference)
+  if (remote !== undefined) return stored ?? cache?.manifest(remote, reference)
+  if (stored === undefined || alias !== undefined) return stored
+  const roots = (await store.imagesIn(repository)).map(({ digest }) => digest)
+  return (await store.blobs.reachableFrom(roots)).has(reference) ? stored : undefined
+}
+
+/** Any failure of the outside is a 404, after which containerd asks the outside itself. */
+async function required<T>(
+  code: 'MANIFEST_UNKNOWN' | 'BLOB_UNKNOWN',
+  { repository, reference }: Route,
+  search: Promise<T | undefined> | undefined,
+): Promise<T> {
+  const missing = `${nameIn(repository, reference)} is not in this registry`
+  const found = await search?.catch((error: unknown) => {
+    if (!(error instanceof UpstreamError)) throw error
+    throw new RegistryError(code, `${missing}; ${error.message}`)
+  })
+  if (found !== undefined) return found
+  throw new RegistryError(code, missing)
+}

@@ -1,0 +1,119 @@
+import type { IncomingMessage } from 'node:http'
+import { errorText, KeelsonError, type JsonRecord } from '../../../base/index.ts'
+import { DEFAULT_REGISTRY } from '../../api/objects/image-reference.ts'
+import { MANIFEST_TYPES, MAX_MANIFEST_BYTES, parseJson } from '../images/manifest.ts'
+import { readBody } from './exchange.ts'
+import { fetchOutside, type OutboundRequest, type StandIns } from './outbound.ts'
+import type { Remote } from './route.ts'
+
+const DOCKER_HUB = 'registry-1.docker.io'
+const MAX_TOKENS = 256
+const ACCEPT = [...MANIFEST_TYPES, '*/*'].join(', ')
+
+/**
+ * - `refused`: the registry does not have the content, or wants credentials for it.
+ * - `unreachable`: it gave no usable answer.
+ */
+export class UpstreamError extends KeelsonError<'refused' | 'unreachable'> {}
+
+/** A client of outside registries. It has no credentials, so it sees only public images. */
+export class Upstream {
+  readonly #standIns: StandIns | undefined
+  /** By repository. An expired token is replaced when the registry refuses it. */
+  readonly #tokens = new Map<string, string>()
+
+  constructor(standIns?: StandIns) {
+    this.#standIns = standIns
+  }
+
+  /**
+   * Requests `resource`, such as `blobs/DIGEST`, and resolves with what `use` makes of a 200
+   * response. Every failure, and taking longer than `timeoutMs`, is an {@link UpstreamError}.
+   */
+  async request<T>(
+    remote: Remote,
+    {
+      method,
+      resource,
+      timeoutMs,
+    }: { method: 'GET' | 'HEAD'; resource: string; timeoutMs: number },
+    use: (response: IncomingMessage) => T | Promise<T>,
+  ): Promise<T> {
+    const abort = new AbortController()
+    const timer = setTimeout(() => abort.abort(), timeoutMs)
+    try {
+      const options = { method, accept: ACCEPT, signal: abort.signal }
+      const response = await this.#withLogin(remote, resource, options)
+      assertOk(remote, response)
+      return await use(method === 'HEAD' ? response.resume() : response)
+    } catch (error) {
+      const reason = abort.signal.aborted ? `no answer in ${timeoutMs} ms` : reasonOf(error)
+      abort.abort()
+      if (error instanceof UpstreamError) throw error
+      throw new UpstreamError('unreachable', `cannot pull from ${remote.host}: ${reason}`)
+    } finally {
+      clearTimeout(timer)
+    }
+  }
+
+  async #withLogin(
+    remote: Remote,
+    resource: string,
+    options: OutboundRequest,
+  ): Promise<IncomingMessage> {
+    const host = remote.host === DEFAULT_REGISTRY ? DOCKER_HUB : remote.host
+    const repository = `${host}/v2/${remote.path}`
+    const url = new URL(`https://${repository}/${resource}`)
+    const send = (): Promise<IncomingMessage> =>
+      fetchOutside(url, { ...options, token: this.#tokens.get(repository) }, this.#standIns)
+    const response = await send()
+    const login = loginUrl(response, remote)
+    if (login === undefined) return response
+    response.destroy()
+    const token = await this.#fetchToken(remote, login, options.signal)
+    if (this.#tokens.size >= MAX_TOKENS) this.#tokens.clear()
+    this.#tokens.set(repository, token)
+    return send()
+  }
+
+  async #fetchToken(remote: Remote, url: URL, signal: AbortSignal): Promise<string> {
+    const response = await fetchOutside(url, { method: 'GET', signal }, this.#standIns)
+    assertOk(remote, response)
+    const body = await readBody(response, MAX_MANIFEST_BYTES)
+    const json = ((body && parseJson(body)) ?? {}) as JsonRecord
+    const token = json['token'] ?? json['access_token']
+    if (typeof token !== 'string') throw new Error('its login returned no token')
+    return token
+  }
+}
+
+/** Where to get a token, if the response is a bearer challenge. */
+function loginUrl({ statusCode, headers }: IncomingMessage, remote: Remote): URL | undefined {
+  const challenge = headers['www-authenticate'] ?? ''
+  if (statusCode !== 401 || !/\bbearer\s/i.test(challenge)) return undefined
+  const field = (name: string): string | undefined => {
+    const [, quoted, bare] =
+      new RegExp(`\\bbearer\\s.*?\\b${name}=(?:"([^"]*)"|([^\\s,]+))`, 'i').exec(challenge) ?? []
+    return quoted ?? bare
+  }
+  const url = new URL(field('realm') ?? '')
+  const service = field('service')
+  if (service !== undefined) url.searchParams.set('service', service)
+  url.searchParams.set('scope', field('scope') ?? `repository:${remote.path}:pull`)
+  return url
+}
+
+function assertOk({ host }: Remote, { statusCode }: IncomingMessage): void {
+  if (statusCode === 200) return
+  if (statusCode === 404) throw new UpstreamError('refused', `${host} does not have it`)
+  if (statusCode === 401) {
+    throw new UpstreamError('refused', `${host} wants credentials, or does not have it`)
+  }
+  // A 403 may come from a firewall, so it says nothing about the image.
+  throw new Error(`it answered with status ${statusCode}`)
+}
+
+/** Failing to connect to all addresses of a host gives an AggregateError without a message. */
+function reasonOf(error: unknown): string {
+  return errorText(error instanceof AggregateError ? error.errors[0] : error)
+}
