@@ -3,6 +3,7 @@
  * pods that are bound to it.
  *
  * - pods/: the pure state machine of a pod, and admission.
+ * - probes/: the commands and requests of probes and lifecycle hooks.
  * - runtime/: the interface to a container runtime, and the simulated runtime.
  */
 import { setMaxListeners } from 'node:events'
@@ -15,8 +16,9 @@ import { backoffMs, type Backoff } from '../client/backoff.ts'
 import { Informer, type OnChange } from '../client/cache/informer.ts'
 import type { ClientWorld } from '../client/world.ts'
 import { NodeKeeper, registerNode } from './node-keeper.ts'
+import type { NodeHealth } from './node-health.ts'
 import { NodePods } from './node-pods.ts'
-import type { NodeProfile } from './node-status.ts'
+import type { MachineFacts, NodeProfile } from './node-status.ts'
 import type { Runtime } from './runtime/runtime.ts'
 
 const CAPACITY = { cpu: '32', memory: '256Gi', 'ephemeral-storage': '1Ti', pods: '110' }
@@ -38,11 +40,18 @@ export interface NodeAgentOptions {
   readonly labels?: Labels | undefined
   /** The node's pods and its Node, where agents share watches. By default it watches for itself. */
   readonly feeds?: { readonly pods: Feed<Pod>; readonly node: Feed<Node> } | undefined
+  /** Absent for a simulated node, which is always healthy and has no address. */
+  readonly machine?: MachineFacts | undefined
+  readonly health?: NodeHealth | undefined
+  /** How long the status of a pod that starts or ends waits for the runtime, to save writes. */
+  readonly statusDelayMs?: number | undefined
+  /** Called when the Node is registered, before any pod runs. */
+  readonly onRegistered?: ((pods: NodePods) => void) | undefined
 }
 
 /** Runs one node until the signal aborts, and leaves its containers running. Waits for the API. */
 export async function runNodeAgent(outer: ClientWorld, options: NodeAgentOptions): Promise<void> {
-  const { name, runtime } = options
+  const { name, health } = options
   const world = { ...outer, log: outer.log.with({ node: name }) }
   setMaxListeners(0, world.signal)
   const profile = profileOf(options)
@@ -53,7 +62,13 @@ export async function runNodeAgent(outer: ClientWorld, options: NodeAgentOptions
     node: new Informer(Node, world, { fieldSelector: `metadata.name=${name}` }),
   }
   const keeper = new NodeKeeper(world, profile, registered)
-  const pods = new NodePods(world, registered, runtime)
+  const pods = new NodePods(world, registered, options)
+  pods.onNetwork(health?.current.networkProblem)
+  health?.subscribe(() => {
+    keeper.onHealth()
+    pods.onNetwork(health.current.networkProblem)
+  })
+  options.onRegistered?.(pods)
   const keeping = keeper.run()
   feeds.node.subscribe((node) => {
     keeper.onNode(node)
@@ -84,7 +99,9 @@ async function register(world: ClientWorld, profile: NodeProfile): Promise<Node 
   return undefined
 }
 
-function profileOf({ name, runtime: { info }, capacity, labels }: NodeAgentOptions): NodeProfile {
+function profileOf(options: NodeAgentOptions): NodeProfile {
+  const { name, runtime, capacity, labels, machine, health } = options
+  const { info } = runtime
   const quantities = Object.entries({ ...CAPACITY, ...capacity }).map(([resource, text]) => {
     const quantity = parseQuantity(text)
     if (quantity === undefined) throw new Error(`the capacity ${resource}=${text} is no quantity`)
@@ -92,6 +109,8 @@ function profileOf({ name, runtime: { info }, capacity, labels }: NodeAgentOptio
   })
   return {
     name,
+    machine,
+    health,
     labels: {
       'kubernetes.io/hostname': name,
       'kubernetes.io/os': 'linux',

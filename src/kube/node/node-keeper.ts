@@ -6,31 +6,31 @@ import { hasStatus } from '../client/kube-client.ts'
 import { WorkQueue, type Turn } from '../client/runner/work-queue.ts'
 import type { ClientWorld } from '../client/world.ts'
 import { keepLease } from './node-lease.ts'
-import { healthyStatus, type NodeProfile } from './node-status.ts'
+import { nodeStatus, type NodeProfile } from './node-status.ts'
 
 const RETRY_MAX_MS = 5000
 
-/** Creates the Node, or takes over the one that has its name, and reports it as ready. */
+/** Creates the Node, or takes over the one that has its name, and reports its status. */
 export async function registerNode(world: ClientWorld, profile: NodeProfile): Promise<Node> {
   const { client, clock } = world
   const { name, labels } = profile
   try {
     const found = await client.get(Node, { name })
     if (found === undefined) {
-      const status = healthyStatus(profile, undefined, clock.wallTime())
+      const status = nodeStatus(profile, undefined, clock.wallTime())
       return await client.create(Node, { metadata: { name, labels }, status })
     }
     const isLabelled = hasLabels(found.metadata.labels, labels)
     const node = isLabelled ? found : await client.patch(Node, { name }, { metadata: { labels } })
-    return await reportHealthy(world, profile, node)
+    return await reportStatus(world, profile, node)
   } catch (error) {
     if (!hasStatus(error, 409)) throw error
     return registerNode(world, profile)
   }
 }
 
-async function reportHealthy(world: ClientWorld, profile: NodeProfile, node: Node): Promise<Node> {
-  const status = healthyStatus(profile, node.status, world.clock.wallTime()) as Node['status']
+async function reportStatus(world: ClientWorld, profile: NodeProfile, node: Node): Promise<Node> {
+  const status = nodeStatus(profile, node.status, world.clock.wallTime()) as Node['status']
   if (isSame(status, node.status)) return node
   return world.client.update(Node, { ...node, status }, 'status')
 }
@@ -65,9 +65,14 @@ export class NodeKeeper {
     this.#queue.add(this.#profile.name)
   }
 
+  /** Call it when the profile's health has changed. */
+  onHealth(): void {
+    this.#queue.add(this.#profile.name)
+  }
+
   async #report(): Promise<Turn> {
     try {
-      if (this.#node !== undefined) await reportHealthy(this.#world, this.#profile, this.#node)
+      if (this.#node !== undefined) await reportStatus(this.#world, this.#profile, this.#node)
       return { hasFailed: false }
     } catch (error) {
       const level = hasStatus(error, 400, 401, 403, 422) ? 'warn' : 'debug'

@@ -1,4 +1,4 @@
-import { errorText } from '../../base/index.ts'
+import { errorText, sleep } from '../../base/index.ts'
 import { Node, Pod } from '../api/generated/core.ts'
 import { isTerminal } from '../api/objects/pods.ts'
 import { isDeleting } from '../api/objects/resource.ts'
@@ -9,13 +9,16 @@ import { WorkQueue, type Turn } from '../client/runner/work-queue.ts'
 import type { ClientWorld } from '../client/world.ts'
 import { cleanUp } from './perform.ts'
 import { PodWorker, type WorkerHost } from './pod-worker.ts'
-import { rejectionOf } from './pods/admission.ts'
+import { rejectionOf, resizeProblemOf } from './pods/admission.ts'
+import type { Cause } from './pods/model.ts'
 import { removalActions } from './pods/stopping.ts'
-import type { Runtime } from './runtime/runtime.ts'
+import { RuntimeDownError } from './runtime/start-error.ts'
 
 const REPORTERS = 16
 /** The longest pause between two attempts, so that statuses follow soon after an outage. */
 const RETRY_MAX_MS = 5000
+/** The same while the runtime is down. */
+const RUNTIME_RETRY_MS = 500
 const DONE: Turn = { hasFailed: false }
 
 /**
@@ -29,9 +32,14 @@ export class NodePods {
   readonly #syncs: WorkQueue
   readonly #reports: WorkQueue
   #node: Node
+  #networkProblem: string | undefined
 
-  constructor(world: ClientWorld, node: Node, runtime: Runtime) {
-    const { clock, signal } = world
+  constructor(
+    world: ClientWorld,
+    node: Node,
+    { runtime, statusDelayMs }: Pick<WorkerHost, 'runtime' | 'statusDelayMs'>,
+  ) {
+    const { clock, log, signal } = world
     const events = new EventRecorder(world, { component: 'kubelet', host: node.metadata.name })
     this.#world = world
     this.#node = node
@@ -39,8 +47,12 @@ export class NodePods {
     this.#reports = new WorkQueue((uid) => this.#turn(uid, this.#report(uid)), world, REPORTERS)
     this.#host = {
       runtime,
+      statusDelayMs,
       clock,
+      log,
       signal,
+      networkProblem: () => this.#networkProblem,
+      resizeProblem: (pod) => resizeProblemOf(pod, this.#node, this.#neighbours(pod)),
       report: (pod, notice) => events.record(pod, notice),
       wake: (uid) => this.#syncs.add(uid),
       network: (pod) => ({
@@ -50,11 +62,30 @@ export class NodePods {
     }
   }
 
+  /** The newest known version of the Node. */
+  get node(): Node {
+    return this.#node
+  }
+
+  /** The pods that are bound to the node. */
+  pods(): readonly Pod[] {
+    return [...this.#workers.values()].map(({ pod }) => pod)
+  }
+
+  /** Kills a pod's containers and fails it. */
+  evict(podUid: string, cause: Cause): void {
+    this.#workers.get(podUid)?.evict(cause)
+    this.#syncs.add(podUid)
+  }
+
   /** Call it once all pods of the node are known: whatever else the runtime has is removed. */
   async start(): Promise<void> {
     const { runtime, wake, signal } = this.#host
-    runtime.watch(wake, signal)
-    for (const uid of await runtime.listPods()) {
+    runtime.watch((uid, cause) => {
+      if (cause === 'inputs') this.#workers.get(uid)?.onInputs()
+      wake(uid)
+    }, signal)
+    for (const uid of await this.#listPods()) {
       const worker = this.#workers.get(uid)
       if (worker !== undefined) worker.admission = { rejection: undefined }
       wake(uid)
@@ -67,7 +98,17 @@ export class NodePods {
     this.#node = node
   }
 
+  /** While there is a problem, pods that need an address wait. */
+  onNetwork(problem: string | undefined): void {
+    if (problem === this.#networkProblem) return
+    this.#networkProblem = problem
+    for (const uid of this.#workers.keys()) this.#syncs.add(uid)
+  }
+
   onPod(now: Pod | undefined, before: Pod | undefined): void {
+    if (before !== undefined && mayFreeRoom(now, before)) {
+      for (const [uid, { awaitsRoom }] of this.#workers) if (awaitsRoom) this.#syncs.add(uid)
+    }
     if (before !== undefined && before.metadata.uid !== now?.metadata.uid) {
       this.#workers.delete(before.metadata.uid)
       this.#syncs.add(before.metadata.uid)
@@ -79,6 +120,19 @@ export class NodePods {
     if (now.status.startTime !== undefined) worker.admission = { rejection: undefined }
     this.#workers.set(now.metadata.uid, worker)
     this.#syncs.add(now.metadata.uid)
+  }
+
+  async #listPods(): Promise<readonly string[]> {
+    const { runtime, clock, signal } = this.#host
+    while (!signal.aborted) {
+      try {
+        return await runtime.listPods()
+      } catch (error) {
+        if (!(error instanceof RuntimeDownError)) throw error
+        await sleep(clock, RUNTIME_RETRY_MS, signal).catch(() => undefined)
+      }
+    }
+    return []
   }
 
   /** The response to a write may be ahead of the watch. */
@@ -93,6 +147,7 @@ export class NodePods {
       return { hasFailed: false, againInMs: (await work) ?? Infinity }
     } catch (error) {
       if (this.#world.signal.aborted) return DONE
+      if (error instanceof RuntimeDownError) return { hasFailed: true, againInMs: RUNTIME_RETRY_MS }
       const isExpected = isOutcomeUnknown(error) || hasStatus(error, 404, 409, 429)
       const fields = { pod: this.#workers.get(uid)?.pod.metadata.name, error: errorText(error) }
       this.#world.log[isExpected ? 'debug' : 'warn']('cannot sync a pod; retrying', fields)
@@ -134,9 +189,10 @@ export class NodePods {
     const actions = removalActions(await runtime.podState(uid))
     await Promise.all(actions.map((action) => cleanUp(action, runtime)))
     if (actions.length > 0) wake(uid)
+    else await runtime.releasePod(uid)
   }
 
-  /** Writes the status, and deletes a terminating pod once its final status is stored. */
+  /** Writes the status, and deletes a terminating pod once nothing of it is left on the node. */
   async #report(uid: string): Promise<void> {
     const { client } = this.#world
     const worker = this.#workers.get(uid)
@@ -147,7 +203,14 @@ export class NodePods {
     }
     const { deletionGracePeriodSeconds, finalizers = [] } = pod.metadata
     const awaitsOthers = deletionGracePeriodSeconds === 0 && finalizers.length > 0
-    if (!isDeleting(pod) || !isTerminal(pod) || awaitsOthers) return
+    if (!isDeleting(pod) || !worker.isReleased || awaitsOthers) return
     await client.delete(Pod, pod.metadata, { gracePeriodSeconds: 0, preconditions: { uid } })
   }
+}
+
+function mayFreeRoom(now: Pod | undefined, before: Pod): boolean {
+  return (
+    now?.metadata.generation !== before.metadata.generation ||
+    now?.status.phase !== before.status.phase
+  )
 }

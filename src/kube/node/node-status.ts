@@ -2,45 +2,103 @@ import type { Node, NodeCondition, NodeStatus } from '../api/generated/core.ts'
 import { conditionOf, withCondition } from '../api/objects/conditions.ts'
 import type { Draft } from '../api/objects/resource.ts'
 import type { Labels } from '../api/objects/selectors.ts'
+import { formatQuantity, NANO, nanoOf } from '../api/quantity.ts'
 import { timeText } from '../api/times.ts'
+import type { Health, NodeHealth } from './node-health.ts'
+
+type Quantities = Readonly<Record<string, string>>
+
+/** What a real node says about its machine. */
+export interface MachineFacts {
+  readonly ip: string
+  /** The port of the agent's API. */
+  readonly port: number
+  readonly nodeInfo: Draft<NodeStatus['nodeInfo']>
+  /** The bytes of each resource that pods cannot request, because eviction keeps them free. */
+  readonly reserved: Readonly<Record<string, number>>
+}
 
 /** What an agent says about its node. */
 export interface NodeProfile {
   readonly name: string
   readonly labels: Labels
-  /** Quantities by resource, in canonical form. All of it is allocatable. */
-  readonly capacity: Readonly<Record<string, string>>
+  /** Quantities by resource, in canonical form. */
+  readonly capacity: Quantities
   readonly nodeInfo?: Draft<NodeStatus['nodeInfo']>
+  readonly machine?: MachineFacts | undefined
+  readonly health?: NodeHealth | undefined
 }
 
-const HEALTHY: readonly NodeCondition[] = [
-  ['MemoryPressure', 'KubeletHasSufficientMemory', 'kubelet has sufficient memory available'],
-  ['DiskPressure', 'KubeletHasNoDiskPressure', 'kubelet has no disk pressure'],
-  ['PIDPressure', 'KubeletHasSufficientPID', 'kubelet has sufficient PID available'],
-  ['Ready', 'KubeletReady', 'kubelet is posting ready status'],
-].map(([type = '', reason, message]) => {
-  return { type, status: type === 'Ready' ? 'True' : 'False', reason, message }
-})
-
 /**
- * The status of a healthy node, with what others have added to `status`, such as extended
- * resources. It has no addresses, so that an API server has nothing to dial.
+ * The status of a node, with what others have added to `status`, such as extended resources.
+ * Without a machine it has no addresses, so that an API server has nothing to dial.
  */
-export function healthyStatus(
-  { capacity, nodeInfo }: NodeProfile,
+export function nodeStatus(
+  { name, capacity, nodeInfo, machine, health }: NodeProfile,
   status: Node['status'] | undefined,
   now: number,
 ): Draft<NodeStatus> {
-  const conditions = HEALTHY.reduce((all, healthy) => {
-    if (conditionOf(all, healthy.type)?.status === healthy.status) return all
-    return withCondition(all, { ...healthy, lastHeartbeatTime: timeText(now) }, now)
+  const conditions = conditionsOf(health?.current ?? {}).reduce((all, next) => {
+    const old = conditionOf(all, next.type)
+    if (old?.status === next.status && old.message === next.message) return all
+    return withCondition(all, { ...next, lastHeartbeatTime: timeText(now) }, now)
   }, status?.conditions ?? [])
   const all = { ...status?.capacity, ...capacity }
+  const images = health?.current.images
   return {
     ...status,
     capacity: all,
-    allocatable: all,
+    allocatable: without(all, machine?.reserved ?? {}),
     conditions,
-    nodeInfo: { ...status?.nodeInfo, ...nodeInfo },
+    nodeInfo: { ...status?.nodeInfo, ...nodeInfo, ...machine?.nodeInfo },
+    ...(images && { images: images.length > 0 ? images : undefined }),
+    ...(machine && {
+      addresses: [
+        { type: 'InternalIP', address: machine.ip },
+        { type: 'Hostname', address: name },
+      ],
+      daemonEndpoints: { kubeletEndpoint: { Port: machine.port } },
+    }),
   }
+}
+
+function conditionsOf(health: Health): readonly NodeCondition[] {
+  const { runtimeProblem, networkProblem, pressures = [] } = health
+  const problem = runtimeProblem ?? networkProblem
+  const rows = [
+    pressures.includes('MemoryPressure')
+      ? [
+          'MemoryPressure',
+          'True',
+          'KubeletHasInsufficientMemory',
+          'kubelet has insufficient memory available',
+        ]
+      : [
+          'MemoryPressure',
+          'False',
+          'KubeletHasSufficientMemory',
+          'kubelet has sufficient memory available',
+        ],
+    pressures.includes('DiskPressure')
+      ? ['DiskPressure', 'True', 'KubeletHasDiskPressure', 'kubelet has disk pressure']
+      : ['DiskPressure', 'False', 'KubeletHasNoDiskPressure', 'kubelet has no disk pressure'],
+    ['PIDPressure', 'False', 'KubeletHasSufficientPID', 'kubelet has sufficient PID available'],
+    problem === undefined
+      ? ['Ready', 'True', 'KubeletReady', 'kubelet is posting ready status']
+      : ['Ready', 'False', 'KubeletNotReady', problem],
+  ]
+  return rows.map(([type = '', status = '', reason, message]) => ({
+    type,
+    status,
+    reason,
+    message,
+  }))
+}
+
+function without(capacity: Quantities, reserved: MachineFacts['reserved']): Quantities {
+  const rest = Object.entries(reserved).map(([resource, bytes]) => {
+    const nano = nanoOf(capacity[resource] ?? '0') - BigInt(Math.ceil(bytes)) * NANO
+    return [resource, formatQuantity({ nano: nano > 0n ? nano : 0n, form: 'binary' })] as const
+  })
+  return { ...capacity, ...Object.fromEntries(rest) }
 }

@@ -1,35 +1,37 @@
-import { durationText, errorText, type Clock } from '../../base/index.ts'
-import type { Container, Pod } from '../api/generated/core.ts'
-import { normal, warning, type Notice } from '../client/events.ts'
-import { aboutContainer, type Action, type ProbeAction, type StartAction } from './pods/model.ts'
-import type { Runtime, SandboxConfig } from './runtime/runtime.ts'
-import { StartError } from './runtime/start-error.ts'
+import { normal, warning } from '../client/events.ts'
+import { aboutContainer, type Action, type HookAction, type ProbeAction } from './pods/model.ts'
+import type { Runtime } from './runtime/runtime.ts'
+import { runSandbox, startContainer, type Stage } from './starting.ts'
 
 const PROBE_TITLES = { startup: 'Startup', liveness: 'Liveness', readiness: 'Readiness' } as const
+const HOOK_TITLES = { postStart: 'PostStart', preStop: 'PreStop' } as const
 
-/** What an action needs. */
-export interface Stage {
-  readonly runtime: Runtime
-  readonly clock: Clock
-  readonly signal: AbortSignal
-  readonly pod: Pod
-  readonly network: () => Pick<SandboxConfig, 'podCidr' | 'takenIps'>
-  readonly report: (notice: Notice) => void
+/** What an action tells beyond the runtime's state. */
+export interface Outcome {
+  /** The result of a probe or a hook. */
+  readonly didPass?: boolean
+  /** The run that has got the resources of its container's spec. */
+  readonly sizedId?: string | undefined
 }
 
-/** Carries out an action and records the kubelet's Events. Resolves with whether a probe passed. */
-export async function perform(action: Action, stage: Stage): Promise<boolean | void> {
-  const { runtime, pod, report } = stage
+/** Carries out an action and records the kubelet's Events. */
+export async function perform(action: Action, stage: Stage): Promise<Outcome | void> {
+  const { runtime, pod } = stage
   switch (action.type) {
     case 'run-sandbox':
       return runSandbox(action.attempt, action.dead, stage)
     case 'start':
-      return start(action, forContainer(action.container.name, stage))
+      return { sizedId: await startContainer(action, forContainer(action.container.name, stage)) }
     case 'probe':
-      return probe(action, forContainer(action.name, stage))
-    case 'stop':
-      report(aboutContainer(pod, action.name, normal('Killing', action.message)))
-      return runtime.stopContainer(action.id, action.graceMs)
+      return { didPass: await probe(action, forContainer(action.name, stage)) }
+    case 'hook':
+      return { didPass: await hook(action, forContainer(action.name, stage)) }
+    case 'resize':
+      await runtime.resizeContainer(action.id, pod, action.container)
+      stage.report(normal('ResizeCompleted', `Resized container ${action.container.name}`))
+      return { sizedId: action.id }
+    case 'release':
+      return runtime.releasePod(pod.metadata.uid)
     default:
       return cleanUp(action, runtime)
   }
@@ -48,60 +50,14 @@ function forContainer(name: string, stage: Stage): Stage {
   return { ...stage, report: (notice) => stage.report(aboutContainer(stage.pod, name, notice)) }
 }
 
-async function runSandbox(attempt: number, dead: readonly string[], stage: Stage): Promise<void> {
-  const { runtime, pod, network, report } = stage
-  try {
-    for (const id of dead) await runtime.stopSandbox(id)
-    await runtime.runSandbox({ pod, attempt, ...network() })
-  } catch (error) {
-    report(warning('FailedCreatePodSandBox', `Failed to create pod sandbox: ${errorText(error)}`))
-    throw error
-  }
-}
-
-async function start(action: StartAction, stage: Stage): Promise<void> {
-  const { runtime, pod, report, signal } = stage
-  const { container, sandboxId, attempt, streak } = action
-  const fail = (reason: string) => (error: unknown) => {
-    report(warning('Failed', `Error: ${errorText(error)}`))
-    throw new StartError(reason, errorText(error))
-  }
-  let { id } = action
-  if (id === undefined) {
-    const imageId = await ensureImage(container, stage)
-    signal.throwIfAborted()
-    const config = { pod, container, sandboxId, attempt, streak, imageId }
-    id = await runtime.createContainer(config).catch(fail('CreateContainerError'))
-    report(normal('Created', `Created container: ${container.name}`))
-  }
-  await runtime.startContainer(id).catch(fail('RunContainerError'))
-  const { startNote } = runtime.info
-  const note = startNote === undefined ? '' : ` (${startNote})`
-  report(normal('Started', `Started container ${container.name}${note}`))
-}
-
-async function ensureImage(container: Container, stage: Stage): Promise<string> {
-  const { runtime, clock, pod, report } = stage
-  const { image, imagePullPolicy: policy } = container
-  const present = policy === 'Always' ? undefined : await runtime.findImage(pod, container)
-  if (present !== undefined) {
-    report(normal('Pulled', `Container image "${image}" already present on machine`))
-    return present
-  }
-  if (policy === 'Never') {
-    const message = `Container image "${image}" is not present with pull policy of Never`
-    report(warning('ErrImageNeverPull', message))
-    throw new StartError('ErrImageNeverPull', message)
-  }
-  report(normal('Pulling', `Pulling image "${image}"`))
-  const startedAt = clock.now()
-  const pulled = await runtime.pullImage(pod, container).catch((error: unknown) => {
-    report(warning('Failed', `Failed to pull image "${image}": ${errorText(error)}`))
-    throw new StartError('ErrImagePull', errorText(error))
-  })
-  const took = durationText(Math.round(clock.now() - startedAt))
-  report(normal('Pulled', `Successfully pulled image "${image}" in ${took}`))
-  return pulled
+/** The Event leaves out the hook's output, as the kubelet's does: it may hold secrets. */
+async function hook(action: HookAction, { runtime, pod, log, report }: Stage): Promise<boolean> {
+  const problem = await runtime.runHook(action.id, action.handler, action.timeoutMs)
+  if (problem === undefined) return true
+  const title = HOOK_TITLES[action.kind]
+  log.info('a lifecycle hook failed', { pod: pod.metadata.name, hook: action.kind, problem })
+  report(warning(`Failed${title}Hook`, `${title}Hook failed`))
+  return false
 }
 
 async function probe(action: ProbeAction, { runtime, report }: Stage): Promise<boolean> {

@@ -1,19 +1,32 @@
 import { errorText } from '../../base/index.ts'
 import type { Pod, PodStatus } from '../api/generated/core.ts'
-import type { Notice } from '../client/events.ts'
-import { perform, type Stage } from './perform.ts'
-import type { Action, Cause, Failure, ProbeState } from './pods/model.ts'
+import { isReady } from '../api/objects/pods.ts'
+import { isDeleting } from '../api/objects/resource.ts'
+import { isSame } from '../api/objects/same.ts'
+import { normal, warning, type Notice } from '../client/events.ts'
+import { perform } from './perform.ts'
+import { PodMemory } from './pod-memory.ts'
+import { aboutContainer, type Action, type Cause, type StopAction } from './pods/model.ts'
 import { planPod } from './pods/plan.ts'
-import { afterProbe } from './pods/probes.ts'
-import type { PodState } from './runtime/runtime.ts'
-import { StartError } from './runtime/start-error.ts'
+import { asksForResize } from './pods/resizing.ts'
+import { RuntimeDownError, StartError } from './runtime/start-error.ts'
+import type { Stage } from './starting.ts'
 
 /** The status waits this long for an action, so that a quick start costs one write. */
 const STATUS_DELAY_MS = 100
+const POD_RESIZE = warning(
+  'UnsupportedField',
+  'A change of spec.resources does not take effect on a running pod; resize its containers',
+)
 
 /** What a worker needs from its node. */
-export interface WorkerHost extends Pick<Stage, 'runtime' | 'clock' | 'signal'> {
+export interface WorkerHost extends Pick<Stage, 'runtime' | 'clock' | 'log'> {
+  readonly signal: AbortSignal
+  /** Replaces the usual delay of the status while a pod starts or ends. */
+  readonly statusDelayMs?: number | undefined
   readonly network: (pod: Pod) => ReturnType<Stage['network']>
+  readonly networkProblem: () => string | undefined
+  readonly resizeProblem: (pod: Pod) => Cause | undefined
   readonly report: (pod: Pod, notice: Notice) => void
   /** Asks for another call of `sync`. */
   readonly wake: (podUid: string) => void
@@ -27,52 +40,79 @@ export class PodWorker {
   admission: { readonly rejection: Cause | undefined } | undefined
   /** The status to report, and the version of the pod from which it was planned. */
   planned: { readonly pod: Pod; readonly status: PodStatus } | undefined
+  /** Whether a resize waits for other pods to leave. */
+  awaitsRoom = false
   readonly #host: WorkerHost
-  readonly #firstSeenAt: number
-  readonly #probes = new Map<string, ProbeState>()
-  readonly #failures = new Map<string, Failure>()
-  readonly #replaced = new Set<string>()
+  readonly #memory: PodMemory
   /** When each action that is under way began. */
   readonly #pending = new Map<string, number>()
-  #stoppingSince: number | undefined
+  /** Counts the changes of the pod and its inputs. */
+  #changes = 0
   #reviewed: { readonly pod: Pod; readonly notices: readonly Notice[] } | undefined
   #said: ReadonlyMap<string, Notice> = new Map()
 
   constructor(pod: Pod, host: WorkerHost) {
     this.pod = pod
     this.#host = host
-    this.#firstSeenAt = host.clock.wallTime()
+    this.#memory = new PodMemory(host.clock.wallTime())
+  }
+
+  /** Whether the final status is stored and nothing of the pod is left on the node. */
+  get isReleased(): boolean {
+    return this.#memory.isReleased
+  }
+
+  /** Lets the next `sync` repeat the failed actions at once. */
+  onInputs(): void {
+    this.#changes++
+    this.#memory.outdateFailures()
+  }
+
+  evict(cause: Cause): void {
+    this.#memory.eviction ??= cause
   }
 
   /** Plans and starts what is due. Resolves with the delay until the next call, in milliseconds. */
   async sync(): Promise<number> {
     const { runtime, clock, signal } = this.#host
     const { pod } = this
-    if (this.#reviewed?.pod !== pod) this.#reviewed = { pod, notices: runtime.review(pod) }
+    const memory = this.#memory
+    const reviews = this.#review(pod).map((notice) => [notice.message, notice] as const)
     // An action that ends during the read may not show in it, so it still counts as under way.
     const pending = new Set(this.#pending.keys())
     const state = await runtime.podState(pod.metadata.uid)
     if (signal.aborted) return Infinity
-    this.#forgetOldRuns(state)
+    if (pending.size === 0) memory.forgetOldRuns(state)
+    memory.rejection = this.admission?.rejection
     const now = clock.wallTime()
-    const memory = {
-      firstSeenAt: this.#firstSeenAt,
-      rejection: this.admission?.rejection,
-      stoppingSince: this.#stoppingSince,
-      probes: this.#probes,
-      failures: this.#failures,
-      replaced: this.#replaced,
-    }
-    const plan = planPod({ pod, state, memory, pending, hostIp: runtime.info.hostIp, now })
-    if (plan.isEnding) this.#stoppingSince ??= now
-    const reviews = this.#reviewed.notices.map((notice) => [notice.message, notice] as const)
+    const resizeProblem = asksForResize(pod) ? this.#host.resizeProblem(pod) : undefined
+    const node = { hostIp: runtime.info.hostIp, networkProblem: this.#host.networkProblem() }
+    const plan = planPod({ pod, state, memory, pending, now, resizeProblem, ...node })
+    this.awaitsRoom = resizeProblem !== undefined
+    if (plan.isEnding) memory.stoppingSince ??= now
     this.#say(new Map([...reviews, ...plan.notices]))
-    for (const action of plan.actions) void this.#perform(action)
-    const isBusy = pending.size + plan.actions.length > 0
-    const busyMs = clock.now() - Math.min(clock.now(), ...this.#pending.values())
-    const holdMs = isBusy ? STATUS_DELAY_MS - busyMs : 0
+    for (const action of plan.actions) void this.#perform(action, pod)
+    const holdMs = pending.size + plan.actions.length > 0 ? this.#holdMs(pod) : 0
     this.planned = holdMs > 0 ? undefined : { pod, status: plan.status }
     return Math.min(plan.wakeAt - now, holdMs > 0 ? holdMs : Infinity)
+  }
+
+  /** A pod that gets traffic must show a failure soon. */
+  #holdMs(pod: Pod): number {
+    const { clock, statusDelayMs = STATUS_DELAY_MS } = this.#host
+    const busyMs = clock.now() - Math.min(clock.now(), ...this.#pending.values())
+    return (isReady(pod) && !isDeleting(pod) ? STATUS_DELAY_MS : statusDelayMs) - busyMs
+  }
+
+  #review(pod: Pod): readonly Notice[] {
+    const before = this.#reviewed?.pod
+    if (this.#reviewed?.pod === pod) return this.#reviewed.notices
+    if (before !== undefined && before.metadata.generation !== pod.metadata.generation) {
+      if (!isSame(before.spec.resources, pod.spec.resources)) this.#host.report(pod, POD_RESIZE)
+    }
+    if (before !== undefined && !isSame(inputsOf(before), inputsOf(pod))) this.onInputs()
+    this.#reviewed = { pod, notices: this.#host.runtime.review(pod) }
+    return this.#reviewed.notices
   }
 
   #say(notices: ReadonlyMap<string, Notice>): void {
@@ -82,41 +122,48 @@ export class PodWorker {
     this.#said = notices
   }
 
-  async #perform(action: Action): Promise<void> {
-    const { pod } = this
-    const { runtime, clock, signal, network, report, wake } = this.#host
+  async #perform(action: Action, pod: Pod): Promise<void> {
+    const { runtime, clock, log, signal, network, report, wake } = this.#host
     const { key } = action
+    const changes = this.#changes
     this.#pending.set(key, clock.now())
-    if (action.type === 'stop' && action.willRestart) this.#replaced.add(action.id)
+    if (action.type === 'stop') this.#beginStop(action)
+    if (action.type === 'hook' && action.stop !== undefined) this.#beginStop(action.stop)
     try {
-      const didPass = await perform(action, {
+      const outcome = await perform(action, {
         runtime,
         clock,
-        signal,
+        log,
         pod,
+        isEnding: () => signal.aborted || this.#memory.stoppingSince !== undefined,
         network: () => network(pod),
         report: (notice) => report(pod, notice),
       })
-      this.#failures.delete(key)
-      if (action.type !== 'probe') return
-      const before = this.#probes.get(key)
-      this.#probes.set(key, afterProbe(before, action.probe, didPass === true, clock.wallTime()))
+      this.#memory.succeeded(action, outcome ?? {}, clock.wallTime())
     } catch (error) {
-      const count = (this.#failures.get(key)?.count ?? 0) + 1
-      const reason = error instanceof StartError ? error.code : 'RuntimeError'
-      this.#failures.set(key, { reason, message: errorText(error), count, at: clock.wallTime() })
+      const isKnown = error instanceof StartError || error instanceof RuntimeDownError
+      const fields = { pod: pod.metadata.name, action: key, error: errorText(error) }
+      if (!isKnown && !signal.aborted) log.warn('a call of the runtime failed; retrying', fields)
+      this.#memory.failed(key, error, {
+        at: clock.wallTime(),
+        isOutdated: changes !== this.#changes,
+      })
     } finally {
       this.#pending.delete(key)
       wake(pod.metadata.uid)
     }
   }
 
-  #forgetOldRuns({ runs }: PodState): void {
-    for (const id of this.#replaced) {
-      if (!runs.some((run) => run.id === id)) this.#replaced.delete(id)
-    }
-    for (const key of this.#probes.keys()) {
-      if (!runs.some(({ id }) => key.includes(id))) this.#probes.delete(key)
-    }
+  #beginStop({ id, name, message, willRestart }: StopAction): void {
+    const { clock, report } = this.#host
+    if (willRestart) this.#memory.replaced.add(id)
+    if (this.#memory.stops.has(id)) return
+    this.#memory.stops.set(id, clock.wallTime())
+    report(this.pod, aboutContainer(this.pod, name, normal('Killing', message)))
   }
+}
+
+/** The parts of a pod that its set-up reads. The agent's own writes change none of them. */
+function inputsOf({ metadata: { generation, labels, annotations } }: Pod): object {
+  return { generation, labels, annotations }
 }

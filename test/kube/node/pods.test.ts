@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises'
 import t from 'tap'
-import { seededRandom } from '../../../src/base/index.ts'
+import { seededRandom, SILENT_LOG } from '../../../src/base/index.ts'
 import {
   Node,
   Pod,
@@ -13,9 +13,10 @@ import type { Draft } from '../../../src/kube/api/objects/resource.ts'
 import { isSame } from '../../../src/kube/api/objects/same.ts'
 import { WorkQueue } from '../../../src/kube/client/runner/work-queue.ts'
 import { PodWorker } from '../../../src/kube/node/pod-worker.ts'
-import { rejectionOf } from '../../../src/kube/node/pods/admission.ts'
+import { rejectionOf, resizeProblemOf } from '../../../src/kube/node/pods/admission.ts'
 import { scriptOf, scriptProblems } from '../../../src/kube/node/runtime/script.ts'
 import { SimulatedRuntime } from '../../../src/kube/node/runtime/simulated-runtime.ts'
+import { RuntimeDownError, StartError } from '../../../src/kube/node/runtime/start-error.ts'
 import { ManualClock } from '../../base/manual-clock.ts'
 import { stored } from '../controllers/plan-rig.ts'
 
@@ -25,7 +26,15 @@ const container = (name: string, more: Draft<Container> = {}) => ({ name, image:
 const sidecar = (name: string, more: Draft<Container> = {}) => {
   return container(name, { restartPolicy: 'Always', ...more })
 }
+const sleeps = (hook: string, seconds: number) => ({
+  lifecycle: { [hook]: { sleep: { seconds } } },
+})
 const probe = { exec: { command: ['true'] }, periodSeconds: 2, failureThreshold: 2 }
+
+const SMALL_NODE = stored(Node, {
+  metadata: { name: 'n' },
+  status: { allocatable: { cpu: '1', pods: '9' } },
+})
 
 function annotationsOf(settings: Settings): Settings {
   const entries = Object.entries(settings)
@@ -49,6 +58,7 @@ function stateText({ name, state, restartCount }: ContainerStatus): string {
 class Bench {
   readonly lines: string[] = []
   readonly events: string[] = []
+  networkProblem: string | undefined
   readonly #clock = new ManualClock()
   readonly #queue: WorkQueue
   #runtime = new SimulatedRuntime(this.#clock, 'n')
@@ -70,6 +80,14 @@ class Bench {
 
   get pod(): Pod {
     return this.#worker.pod
+  }
+
+  get runtime(): SimulatedRuntime {
+    return this.#runtime
+  }
+
+  get worker(): PodWorker {
+    return this.#worker
   }
 
   async pass(seconds: number): Promise<this> {
@@ -111,6 +129,9 @@ class Bench {
       clock: this.#clock,
       signal,
       wake,
+      log: SILENT_LOG,
+      networkProblem: () => this.networkProblem,
+      resizeProblem: (resized) => resizeProblemOf(resized, SMALL_NODE, []),
       network: () => ({ podCidr: '10.244.1.0/24', takenIps: new Set() }),
       report: (_, { reason, message }) => void this.events.push(`${reason}: ${message}`),
     })
@@ -121,8 +142,12 @@ class Bench {
     const status = this.#worker.planned?.status
     if (status === undefined || isSame(status, this.pod.status)) return delayMs
     this.change({ status })
-    const { phase, initContainerStatuses = [], containerStatuses = [] } = status
-    const states = [...initContainerStatuses, ...containerStatuses].map(stateText).join(' ')
+    const { phase, initContainerStatuses, containerStatuses, ephemeralContainerStatuses } = status
+    const lists = [initContainerStatuses, containerStatuses, ephemeralContainerStatuses]
+    const states = lists
+      .flatMap((list) => list ?? [])
+      .map(stateText)
+      .join(' ')
     this.lines.push(`${this.#clock.now() / 1000} ${phase}${isReady(this.pod) ? '+' : ''} ${states}`)
     return delayMs
   }
@@ -233,6 +258,12 @@ const TIMELINES: [string, Pod, number, string[]][] = [
     podWith({ live: 'false' }, { containers: [container('app', { livenessProbe: probe })] }),
     5,
     ['0 Running+ app=up', '2 Running+ app=up#1', '4 Running app=CrashLoopBackOff#1'],
+  ],
+  [
+    'a postStart hook holds back its container and the later ones',
+    podWith({}, { containers: [container('a', sleeps('postStart', 3)), container('b')] }),
+    9,
+    ['0.1 Pending a=ContainerCreating b=ContainerCreating', '3 Running+ a=up b=up'],
   ],
   [
     'the deadline fails a pod',
@@ -383,4 +414,160 @@ void t.test('a node rejects a pod that does not fit', async (t) => {
     ),
     [undefined, 'NodePorts', 'NodeAffinity', 'TaintToleration'],
   )
+})
+
+void t.test(
+  'a failed postStart hook kills the container, and a passed one is not repeated',
+  async (t) => {
+    const containers = [container('app', sleeps('postStart', 1))]
+    const failing = new Bench(podWith({ 'run-for': '1h' }, { containers, restartPolicy: 'Never' }))
+    failing.runtime.runHook = async () => 'no'
+    t.same((await failing.pass(9)).lines, ['0 Failed app=exit143'])
+    t.same(failing.events.slice(-2), [
+      'FailedPostStartHook: PostStartHook failed',
+      'Killing: FailedPostStartHook',
+    ])
+    const bench = await new Bench(podWith({}, { containers })).pass(5)
+    t.same((await bench.restart('agent').pass(5)).lines.slice(1), ['1 Running+ app=up'])
+  },
+)
+
+void t.test(
+  'a preStop hook runs once, before the signal and within the grace period',
+  async (t) => {
+    const endOf = async (hookSeconds: number, stopDelay: string, ...graces: number[]) => {
+      const containers = [container('app', sleeps('preStop', hookSeconds))]
+      const bench = await new Bench(podWith({ 'stop-delay': stopDelay }, { containers })).pass(1)
+      const hooks = t.capture(bench.runtime, 'runHook', bench.runtime.runHook.bind(bench.runtime))
+      for (const grace of graces) await bench.delete(grace).pass(1)
+      await bench.pass(99)
+      t.equal(hooks().length, 1)
+      t.equal(bench.events.filter((event) => event.startsWith('Killing')).length, 1)
+      t.ok(bench.worker.isReleased)
+      return bench.lines.at(-1)
+    }
+    t.equal(await endOf(5, '1s', 30), '7 Succeeded app=exit0')
+    t.equal(await endOf(5, '1h', 30), '31 Failed app=exit137')
+    t.equal(await endOf(60, '1h', 30), '33 Failed app=exit137')
+    t.equal(await endOf(60, '0s', 30, 4), '5 Succeeded app=exit0')
+  },
+)
+
+void t.test(
+  'an ephemeral container runs once, and holds neither readiness nor the phase',
+  async (t) => {
+    const settings = {
+      'run-for.app': '9s',
+      'run-for.a': '2s',
+      'run-for.b': '1h',
+      'stop-delay': '1h',
+    }
+    const bench = await new Bench(podWith(settings, { restartPolicy: 'OnFailure' })).pass(1)
+    const creations = t.capture(
+      bench.runtime,
+      'createContainer',
+      bench.runtime.createContainer.bind(bench.runtime),
+    )
+    const ephemeralContainers = [{ ...container('a'), targetContainerName: 'app' }, container('b')]
+    await bench
+      .change({
+        spec: {
+          ephemeralContainers: ephemeralContainers.map((one) => ({ ...one, resources: {} })),
+        },
+      })
+      .pass(99)
+    t.same(bench.lines.slice(1), [
+      '1 Running+ app=up a=up b=up',
+      '3 Running+ app=up a=exit0 b=up',
+      '9 Succeeded app=exit0 a=exit0 b=exit137',
+    ])
+    const appId = bench.pod.status.containerStatuses?.[0]?.containerID
+    t.same(
+      creations().map(({ args }) => args[0].targetId),
+      [appId, undefined],
+    )
+  },
+)
+
+void t.test(
+  'a failed set-up keeps its reason, and is repeated at once when an input changes',
+  async (t) => {
+    for (const [call, reason, shown] of [
+      ['runSandbox', 'FailedMount', 'ContainerCreating'],
+      ['createContainer', 'CreateContainerConfigError', 'CreateContainerConfigError'],
+      ['findImage', 'InvalidImageName', 'InvalidImageName'],
+    ] as const) {
+      const bench = new Bench(podWith({}))
+      const broken = t.capture(bench.runtime, call, () =>
+        Promise.reject(new StartError(reason, 'no x')),
+      )
+      await bench.pass(100)
+      t.equal(broken().length, 9, 'its own status does not end the back-off')
+      t.match(bench.pod.status.containerStatuses, [
+        { state: { waiting: { reason: shown, message: /no x/ } } },
+      ])
+      t.match(bench.events.at(-1), /no x$/)
+      broken.restore()
+      bench.worker.onInputs()
+      t.equal((await bench.change({}).pass(1)).lines.at(-1), '100 Running+ app=up')
+    }
+  },
+)
+
+void t.test('a pod waits for the network, unless it uses the host network', async (t) => {
+  const bench = new Bench(podWith({}))
+  const onHost = new Bench(podWith({}, { hostNetwork: true }))
+  bench.networkProblem = onHost.networkProblem = 'no range'
+  t.same((await onHost.pass(3)).pod.status.podIPs, [{ ip: onHost.runtime.info.hostIp }])
+  t.same((await bench.pass(3)).events, ['NetworkNotReady: network is not ready: no range'])
+  bench.networkProblem = undefined
+  t.equal((await bench.change({}).pass(1)).lines.at(-1), '3 Running+ app=up')
+})
+
+void t.test('a runtime that is down fails no probe and causes no Event or back-off', async (t) => {
+  const down = () => Promise.reject(new RuntimeDownError('no socket'))
+  const bench = new Bench(podWith({}, { containers: [container('app', { livenessProbe: probe })] }))
+  const sandboxes = t.capture(bench.runtime, 'runSandbox', down)
+  t.capture(bench.runtime, 'probe', down)
+  t.same((await bench.pass(60)).events, [])
+  sandboxes.restore()
+  t.same((await bench.pass(60)).lines.slice(1), ['60.5 Running+ app=up'])
+  t.match(bench.events.at(-1), /^Started/)
+})
+
+void t.test('a resize is done in place, or by a restart, or waits for room', async (t) => {
+  const sized = (cpu: string, more: Draft<Container> = {}) => {
+    return { containers: [container('app', { resources: { requests: { cpu } }, ...more })] }
+  }
+  const bench = await new Bench(podWith({}, sized('100m'))).pass(1)
+  const resizes = t.capture(bench.runtime, 'resizeContainer', async () => {})
+  const shows = (cpu: string, restartCount: number, pending?: string): void => {
+    const { containerStatuses, conditions } = bench.pod.status
+    t.match(containerStatuses, [
+      { restartCount, allocatedResources: { cpu }, resources: { requests: { cpu } } },
+    ])
+    t.equal(conditionOf(conditions, 'PodResizePending')?.reason, pending)
+    t.equal(conditionOf(conditions, 'PodResizeInProgress'), undefined)
+  }
+  await bench.change({ spec: sized('2') }).pass(1)
+  shows('100m', 0, 'Infeasible')
+  await bench
+    .restart('agent')
+    .change({ spec: sized('200m') })
+    .pass(1)
+  shows('200m', 0)
+  const resizePolicy = [{ resourceName: 'cpu', restartPolicy: 'RestartContainer' as const }]
+  await bench.change({ spec: sized('300m', { resizePolicy }) }).pass(1)
+  shows('300m', 1)
+  t.equal(resizes().length, 1)
+})
+
+void t.test('an evicted pod fails soon, and leaves nothing on the node', async (t) => {
+  const bench = await new Bench(podWith({ 'stop-delay': '1h' })).pass(1)
+  bench.worker.evict({ reason: 'Evicted', message: 'low on memory' })
+  const { pod, lines } = await bench.change({}).pass(9)
+  t.equal(lines.at(-1), '3 Failed app=exit137')
+  t.match(pod.status, { reason: 'Evicted', message: 'low on memory' })
+  t.equal(conditionOf(pod.status.conditions, 'DisruptionTarget')?.reason, 'TerminationByKubelet')
+  t.same(await bench.runtime.listPods(), [])
 })

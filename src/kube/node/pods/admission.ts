@@ -1,4 +1,5 @@
-import type { Node, Pod } from '../../api/generated/core.ts'
+import type { Node, Pod, Taint } from '../../api/generated/core.ts'
+import { isTrue } from '../../api/objects/conditions.ts'
 import {
   addAmounts,
   allocatableOf,
@@ -9,12 +10,22 @@ import {
 } from '../../api/objects/requests.ts'
 import { fitsNodeAffinity } from '../../api/objects/selectors.ts'
 import { untoleratedTaints } from '../../api/objects/taints.ts'
+import { EVICTED } from './ending.ts'
 import type { Cause } from './model.ts'
+
+/** The priority of `system-cluster-critical`, the lower of the two system classes. */
+const CRITICAL_PRIORITY = 2_000_000_000
+const MEMORY_PRESSURE: Taint = { key: 'node.kubernetes.io/memory-pressure', effect: 'NoSchedule' }
+
+/** Whether a pod is admitted under pressure and never evicted. */
+export function isCritical({ spec }: Pod): boolean {
+  return (spec.priority ?? 0) >= CRITICAL_PRIORITY
+}
 
 /** Why a node that runs `others` refuses a pod, in the kubelet's words. Undefined if it fits. */
 export function rejectionOf(pod: Pod, node: Node, others: readonly Pod[]): Cause | undefined {
   const { spec } = pod
-  const shortage = shortageOf(pod, node, others)
+  const shortage = pressureOn(pod, node) ?? shortageOf(pod, node, others)
   if (shortage !== undefined) return shortage
   if (!fitsNodeAffinity(spec, node)) {
     return failed('NodeAffinity', "didn't match Pod's node affinity/selector")
@@ -27,6 +38,24 @@ export function rejectionOf(pod: Pod, node: Node, others: readonly Pod[]): Cause
     return failed('TaintToleration', "had taints that the pod didn't tolerate")
   }
   return undefined
+}
+
+/** Why a resize must wait: `Infeasible` if it could not fit on the empty node, else `Deferred`. */
+export function resizeProblemOf(pod: Pod, node: Node, others: readonly Pod[]): Cause | undefined {
+  const alone = shortageOf(pod, node, [])
+  const message = (alone ?? shortageOf(pod, node, others))?.message
+  return message === undefined ? undefined : { reason: alone ? 'Infeasible' : 'Deferred', message }
+}
+
+/** Memory pressure alone keeps out only pods of the class BestEffort. */
+function pressureOn(pod: Pod, { status }: Node): Cause | undefined {
+  const types = ['MemoryPressure', 'DiskPressure'].filter((type) => isTrue(status.conditions, type))
+  if (types.length === 0 || isCritical(pod)) return undefined
+  const isTolerant =
+    untoleratedTaints([MEMORY_PRESSURE], pod.spec.tolerations, ['NoSchedule']).length === 0
+  const bearsMemoryPressure = isTolerant || pod.status.qosClass !== 'BestEffort'
+  if (bearsMemoryPressure && !types.includes('DiskPressure')) return undefined
+  return { reason: EVICTED, message: `The node had condition: [${types.join(' ')}]. ` }
 }
 
 function shortageOf({ spec }: Pod, node: Node, others: readonly Pod[]): Cause | undefined {

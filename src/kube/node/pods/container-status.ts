@@ -5,7 +5,7 @@ import { hasSucceeded, type ContainerView } from './containers.ts'
 import type { Ending } from './ending.ts'
 import { LOST } from './history.ts'
 import type { Observation } from './model.ts'
-import { waitOf } from './waiting.ts'
+import { sandboxWaitOf, waitOf } from './waiting.ts'
 
 /** What the status of each container needs to know of the whole pod. */
 export interface Progress {
@@ -27,7 +27,10 @@ export function containerStatus(
     containerID: run?.id,
     restartCount: run?.attempt ?? 0,
     ready: role === 'init' ? hasSucceeded(view) : view.isReady,
-    started: view.isStarted,
+    started: role === 'ephemeral' ? undefined : view.isStarted,
+    resources: view.resources,
+    allocatedResources: (seen.resizeProblem ? view.resources : view.resources && spec.resources)
+      ?.requests,
     ...statesOf(view, progress, seen),
   }
 }
@@ -39,7 +42,10 @@ function statesOf(
 ): Pick<ContainerStatus, 'state' | 'lastState'> {
   const [run, previous] = view.runs
   const lastState = terminated(previous)
-  if (run?.state === 'running') {
+  if (view.postStart === 'failed') {
+    return { state: { waiting: { reason: 'PostStartHookError' } }, lastState }
+  }
+  if (run?.state === 'running' && view.postStart === undefined) {
     return { state: { running: { startedAt: optionalTime(run.startedAt) } }, lastState }
   }
   if (run?.state === 'exited' && (view.isFinished || ending !== undefined)) {
@@ -51,7 +57,7 @@ function statesOf(
   }
   const hasInits = (seen.pod.spec.initContainers ?? []).length > 0
   const usual = hasInits ? 'PodInitializing' : 'ContainerCreating'
-  const { reason = usual, message } = waitOf(view, seen) ?? {}
+  const { reason = usual, message } = waitOf(view, seen) ?? sandboxWaitOf(seen) ?? {}
   return {
     state: { waiting: { reason, message } },
     lastState: run?.state === 'exited' ? terminated(run) : lastState,

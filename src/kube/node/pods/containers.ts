@@ -1,32 +1,44 @@
-import type { Container, ContainerStatus, Pod } from '../../api/generated/core.ts'
+import type {
+  Container,
+  ContainerStatus,
+  Pod,
+  ResourceRequirements,
+} from '../../api/generated/core.ts'
 import { isSidecar } from '../../api/objects/pods.ts'
 import type { ProbeKind, Run, Sandbox } from '../runtime/runtime.ts'
 import { historyOf } from './history.ts'
-import type { Memory, Observation } from './model.ts'
+import type { HookKind, Memory, Observation } from './model.ts'
 
 /** One container of a pod, with all that is known about it. */
 export interface ContainerView {
   readonly spec: Container
-  readonly role: 'init' | 'sidecar' | 'main'
+  readonly role: 'init' | 'sidecar' | 'main' | 'ephemeral'
   /** Newest first. */
   readonly runs: readonly Run[]
   /** The newest run. */
   readonly run: Run | undefined
-  /** Whether it runs and has passed its startup probe. */
+  /** Set while it runs and its postStart hook has not succeeded. */
+  readonly postStart?: 'due' | 'failed' | undefined
+  /** Set while it runs: the resources that it has, which a resize makes differ from the spec's. */
+  readonly resources?: ResourceRequirements | undefined
+  /** Whether it runs and has passed its postStart hook and its startup probe. */
   readonly isStarted: boolean
   readonly isReady: boolean
   /** Whether it has exited and its restart policy leaves it so. */
   readonly isFinished: boolean
 }
 
-/** The init containers and then the others, each in the order of the spec. */
+/** The init containers, the main ones and the ephemeral ones, each in the order of the spec. */
 export function viewContainers(seen: Observation): readonly ContainerView[] {
   const { spec, status } = seen.pod
   const inits = (spec.initContainers ?? []).map((one) => {
     return viewOf(seen, one, isSidecar(one) ? 'sidecar' : 'init', status.initContainerStatuses)
   })
   const mains = spec.containers.map((one) => viewOf(seen, one, 'main', status.containerStatuses))
-  return [...inits, ...mains]
+  const ephemerals = (spec.ephemeralContainers ?? []).map((one) => {
+    return viewOf(seen, one, 'ephemeral', status.ephemeralContainerStatuses)
+  })
+  return [...inits, ...mains, ...ephemerals]
 }
 
 /** The sandbox in which containers can start. */
@@ -44,6 +56,11 @@ export function probeKey(id: string, kind: ProbeKind): string {
   return `probe ${id} ${kind}`
 }
 
+/** The key of a hook's action and of its result. */
+export function hookKey(id: string, kind: HookKind): string {
+  return `hook ${id} ${kind}`
+}
+
 function viewOf(
   { pod, state, memory }: Observation,
   spec: Container,
@@ -58,14 +75,23 @@ function viewOf(
   if (run?.state !== 'running') return { ...view, isFinished: !willRun(pod, view, memory) }
   // Until a probe has a verdict the reported one holds, so an agent's restart changes nothing.
   const known = reported?.containerID === run.id ? reported : undefined
+  const resources = memory.resources.get(run.id) ?? known?.resources ?? spec.resources
+  // A run is reported as running only after its hook, so the status remembers the success.
+  if (spec.lifecycle?.postStart !== undefined && known?.state.running === undefined) {
+    const didPass = memory.hooks.get(hookKey(run.id, 'postStart'))
+    if (didPass !== true) {
+      return { ...view, resources, postStart: didPass === false ? 'failed' : 'due' }
+    }
+  }
   const passes = (kind: ProbeKind, before = false): boolean =>
     memory.probes.get(probeKey(run.id, kind))?.verdict ?? before
   const isStarted = spec.startupProbe === undefined || passes('startup', known?.started)
   const isServing = spec.readinessProbe ? passes('readiness', known?.ready) : run.isUnready !== true
-  return { ...view, isStarted, isReady: isStarted && isServing }
+  return { ...view, resources, isStarted, isReady: role !== 'ephemeral' && isStarted && isServing }
 }
 
 function willRun(pod: Pod, { spec, role, run }: ContainerView, memory: Memory): boolean {
+  if (role === 'ephemeral') return run?.exit === undefined
   if (run?.exit === undefined || role === 'sidecar' || memory.replaced.has(run.id)) return true
   const { code } = run.exit
   if (role === 'init' && code === 0) return false

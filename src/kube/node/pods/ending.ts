@@ -9,6 +9,9 @@ const DEADLINE_EXCEEDED: Cause = {
   message: 'Pod was active on the node longer than the specified deadline',
 }
 
+/** The reason in the status of a pod that the node has evicted. */
+export const EVICTED = 'Evicted'
+
 /** Says that no container of a pod starts again. */
 export interface Ending {
   /** Why the node fails the pod, whatever its containers return. */
@@ -37,6 +40,7 @@ export function endingOf(views: readonly ContainerView[], seen: Observation): En
     !state.runs.some((run) => run.state === 'running')
   if (isTerminal(pod)) return { isOver }
   if (memory.rejection !== undefined) return { isOver, failure: memory.rejection }
+  if (memory.eviction !== undefined) return { isOver, failure: memory.eviction }
   const finishedAt = finishTime(views)
   const deadline = deadlineOf(seen)
   if (now >= deadline && finishedAt >= deadline) return { isOver, failure: DEADLINE_EXCEEDED }

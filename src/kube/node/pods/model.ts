@@ -1,4 +1,11 @@
-import type { Container, Pod, PodStatus, Probe } from '../../api/generated/core.ts'
+import type {
+  Container,
+  LifecycleHandler,
+  Pod,
+  PodStatus,
+  Probe,
+  ResourceRequirements,
+} from '../../api/generated/core.ts'
 import type { Notice } from '../../client/events.ts'
 import type { PodState, ProbeKind } from '../runtime/runtime.ts'
 
@@ -10,6 +17,10 @@ export interface Observation {
   /** The keys of the actions that are under way. */
   readonly pending: ReadonlySet<string>
   readonly hostIp: string
+  /** Why the node cannot give pods an address yet. */
+  readonly networkProblem?: string | undefined
+  /** Why the node has no room for the resources that the pod was resized to. */
+  readonly resizeProblem?: Cause | undefined
   readonly now: number
 }
 
@@ -18,6 +29,10 @@ export interface Memory {
   readonly firstSeenAt: number
   /** Why the node did not admit the pod. */
   readonly rejection?: Cause | undefined
+  /** Why the node evicts the pod. */
+  readonly eviction?: Cause | undefined
+  /** Whether the runtime has removed all that it had of the pod. */
+  readonly isReleased: boolean
   /** When the agent began to stop the pod. */
   readonly stoppingSince?: number | undefined
   /** By the key of the probe's action. */
@@ -26,6 +41,12 @@ export interface Memory {
   readonly failures: ReadonlyMap<string, Failure>
   /** The runs that the agent stopped in order to restart them. */
   readonly replaced: ReadonlySet<string>
+  /** When the agent began to stop each run, with its preStop hook if it has one. */
+  readonly stops: ReadonlyMap<string, number>
+  /** Whether each hook that has ended succeeded, by the key of its action. */
+  readonly hooks: ReadonlyMap<string, boolean>
+  /** The resources that each run was created with or resized to. */
+  readonly resources: ReadonlyMap<string, ResourceRequirements>
 }
 
 /** A reason and a message, as statuses and Events have them. */
@@ -38,6 +59,8 @@ export interface Cause {
 export interface Failure extends Cause {
   readonly count: number
   readonly at: number
+  /** Whether the pod or one of its inputs has changed since the action began. */
+  readonly isOutdated: boolean
 }
 
 /** The results of one probe of one run. */
@@ -54,6 +77,9 @@ export interface ProbeState {
 export type Action = { readonly key: string } & (
   | { readonly type: 'run-sandbox'; readonly attempt: number; readonly dead: readonly string[] }
   | { readonly type: 'stop-sandbox' | 'remove-sandbox' | 'remove-container'; readonly id: string }
+  | { readonly type: 'release' }
+  | { readonly type: 'resize'; readonly id: string; readonly container: Container }
+  | HookAction
   | StartAction
   | StopAction
   | ProbeAction
@@ -67,6 +93,23 @@ export interface StartAction {
   readonly attempt: number
   readonly streak: number
   readonly id: string | undefined
+  /** The container that an ephemeral one is aimed at, with its id if it runs. */
+  readonly target?: { readonly name: string; readonly id: string | undefined } | undefined
+}
+
+/** The lifecycle hooks of a container. */
+export type HookKind = 'postStart' | 'preStop'
+
+/** Runs a lifecycle hook. */
+export interface HookAction {
+  readonly type: 'hook'
+  readonly id: string
+  readonly name: string
+  readonly kind: HookKind
+  readonly handler: LifecycleHandler
+  readonly timeoutMs: number
+  /** The stop that a preStop hook begins. */
+  readonly stop?: StopAction | undefined
 }
 
 /** Stops a run. `message` is that of the `Killing` Event. */
@@ -108,6 +151,7 @@ export interface PodPlan {
 
 /** Makes a notice refer to one container of the pod. */
 export function aboutContainer({ spec }: Pod, name: string, notice: Notice): Notice {
-  const list = spec.containers.some((one) => one.name === name) ? 'containers' : 'initContainers'
+  const lists = ['initContainers', 'ephemeralContainers'] as const
+  const list = lists.find((key) => spec[key]?.some((one) => one.name === name)) ?? 'containers'
   return { ...notice, fieldPath: `spec.${list}{${name}}` }
 }

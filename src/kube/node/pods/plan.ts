@@ -2,7 +2,7 @@ import { normal, warning, type Notice } from '../../client/events.ts'
 import { viewContainers, type ContainerView } from './containers.ts'
 import { deadlineOf, endingOf, type Ending } from './ending.ts'
 import { aboutContainer, type Observation, type PodPlan, type Step } from './model.ts'
-import { runningSteps } from './running.ts'
+import { awaitsNetwork, runningSteps } from './running.ts'
 import { podStatus } from './status.ts'
 import { stoppingSteps } from './stopping.ts'
 import { retryAt, startKey, waitOf } from './waiting.ts'
@@ -26,7 +26,11 @@ export function planPod(seen: Observation): PodPlan {
   return {
     actions: steps.filter(({ at }) => at <= now).map(({ action }) => action),
     status: podStatus(views, ending, seen),
-    notices: new Map(ending ? endingNotices(ending, seen) : backoffNotices(views, seen)),
+    notices: new Map(
+      ending
+        ? endingNotices(ending, seen)
+        : [...podNotices(views, seen), ...backoffNotices(views, seen)],
+    ),
     isEnding: ending !== undefined,
     wakeAt: Math.min(...times.filter((at) => at > now)),
   }
@@ -39,8 +43,21 @@ function delayedByFailure({ action, at }: Step, { memory }: Observation): Step {
 
 function endingNotices({ failure }: Ending, { memory }: Observation): [string, Notice][] {
   if (failure === undefined) return []
-  const notice = memory.rejection === undefined ? normal : warning
+  const notice = (memory.rejection ?? memory.eviction) === undefined ? normal : warning
   return [[failure.reason, notice(failure.reason, failure.message)]]
+}
+
+function podNotices(views: readonly ContainerView[], seen: Observation): [string, Notice][] {
+  const notices = views
+    .filter(({ spec }) => spec.restartPolicyRules?.some((rule) => rule.action !== 'Restart'))
+    .map(({ spec }) => {
+      const message = `The restart rule RestartAllContainers of container ${spec.name} is not supported and has no effect`
+      return warning('UnsupportedField', message)
+    })
+  if (awaitsNetwork(seen)) {
+    notices.push(warning('NetworkNotReady', `network is not ready: ${seen.networkProblem}`))
+  }
+  return notices.map((notice) => [notice.message, notice])
 }
 
 function backoffNotices(views: readonly ContainerView[], seen: Observation): [string, Notice][] {

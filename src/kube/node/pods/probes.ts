@@ -17,11 +17,11 @@ export function afterProbe(
 
 /** The next run of each probe of `kinds`. The startup probe holds back the other two. */
 export function probeSteps(
-  { spec, run, isStarted }: ContainerView,
+  { spec, run, postStart, isStarted }: ContainerView,
   { probes }: Memory,
   kinds: readonly ProbeKind[],
 ): readonly Step[] {
-  if (run?.state !== 'running') return []
+  if (run?.state !== 'running' || postStart !== undefined) return []
   const { id, name, startedAt = 0 } = run
   return kinds.flatMap((kind) => {
     const probe = spec[`${kind}Probe`]

@@ -1,8 +1,8 @@
 import type { Run, Sandbox } from '../runtime/runtime.ts'
 import { hasSucceeded, readySandbox, type ContainerView } from './containers.ts'
-import type { Observation, Step } from './model.ts'
-import { failedProbe, probeSteps } from './probes.ts'
-import { stopStep } from './stopping.ts'
+import type { Memory, Observation, StartAction, Step } from './model.ts'
+import { removeSandboxStep, stopSteps } from './stopping.ts'
+import { superviseSteps } from './supervising.ts'
 import { startKey, streakOf, waitOf } from './waiting.ts'
 
 /** The newest run and the one before it, which `lastState` shows. */
@@ -11,21 +11,36 @@ const RUNS_KEPT = 2
 /** The steps that bring a pod up and keep it running. */
 export function runningSteps(views: readonly ContainerView[], seen: Observation): readonly Step[] {
   const sandbox = readySandbox(seen)
-  if (sandbox === undefined) return sandboxSteps(seen)
+  if (sandbox === undefined) return sandboxSteps(views, seen)
+  const regular = views.filter(({ role }) => role !== 'ephemeral')
+  const { sandboxes, runs: all } = seen.state
   return [
-    ...startable(views, sandbox, seen).map((view) => startStep(view, sandbox, seen)),
-    ...views.flatMap((view) => superviseSteps(view, seen)),
+    ...startable(regular, sandbox, seen).map((view) => startStep(view, sandbox, seen)),
+    ...ephemeralSteps(views, sandbox, seen),
+    ...regular.flatMap((view) => superviseSteps(view, seen)),
     ...views.flatMap(({ runs }) => runs.slice(RUNS_KEPT).flatMap(removeSteps)),
+    ...sandboxes
+      .filter(({ id, isReady }) => !isReady && !all.some(({ sandboxId }) => sandboxId === id))
+      .map(removeSandboxStep),
   ]
 }
 
+/** Whether the pod needs a new sandbox, and the node cannot give it an address yet. */
+export function awaitsNetwork(seen: Observation): boolean {
+  if (seen.networkProblem === undefined || seen.pod.spec.hostNetwork === true) return false
+  return readySandbox(seen) === undefined
+}
+
 /** Containers cannot outlive their sandbox, so they stop before a new one is made. */
-function sandboxSteps({ pod, state }: Observation): readonly Step[] {
-  const running = state.runs.filter((run) => run.state === 'running')
+function sandboxSteps(views: readonly ContainerView[], seen: Observation): readonly Step[] {
+  const { pod, state } = seen
+  const running = views.filter(({ run }) => run?.state === 'running')
   if (running.length > 0) {
     const message = 'Pod sandbox changed, it will be killed and re-created.'
-    return running.map((run) => stopStep(run, pod.spec.terminationGracePeriodSeconds, { message }))
+    const grace = pod.spec.terminationGracePeriodSeconds
+    return running.flatMap((view) => stopSteps(view, grace, seen, { message }))
   }
+  if (awaitsNetwork(seen)) return []
   const attempt = Math.max(-1, ...state.sandboxes.map((one) => one.attempt)) + 1
   const dead = state.sandboxes.map(({ id }) => id)
   return [{ action: { type: 'run-sandbox', key: 'run-sandbox', attempt, dead }, at: 0 }]
@@ -35,7 +50,7 @@ function sandboxSteps({ pod, state }: Observation): readonly Step[] {
 function startable(
   views: readonly ContainerView[],
   sandbox: Sandbox,
-  { pod }: Observation,
+  { pod, memory }: Observation,
 ): readonly ContainerView[] {
   const isHere = ({ run }: ContainerView): boolean => run?.sandboxId === sandbox.id
   // A new sandbox is initialized anew, unless the API forbids a completed container to run again.
@@ -44,7 +59,8 @@ function startable(
   // A sidecar that restarts does not hold back the containers after it, once those have begun.
   const reached = views.findLastIndex(isHere)
   const blocker = views.findIndex((view, at) => {
-    if (view.role === 'main' || at < reached) return false
+    if (at < reached) return false
+    if (view.role === 'main') return holdsBackLater(view, memory)
     return view.role === 'init' ? !isDone(view) : !view.isStarted
   })
   return views.slice(0, blocker < 0 ? undefined : blocker + 1).filter((view, at) => {
@@ -53,7 +69,36 @@ function startable(
   })
 }
 
-function startStep(view: ContainerView, sandbox: Sandbox, seen: Observation): Step {
+/** As in the kubelet, a first postStart hook ends before later containers start. Proxies use it. */
+function holdsBackLater({ spec, runs, postStart }: ContainerView, { failures }: Memory): boolean {
+  if (spec.lifecycle?.postStart === undefined || failures.has(startKey(spec))) return false
+  return (
+    runs.every(({ state }) => state === 'created') || (runs.length === 1 && postStart === 'due')
+  )
+}
+
+/** An ephemeral container runs once, and waits for no init container. */
+function ephemeralSteps(
+  views: readonly ContainerView[],
+  sandbox: Sandbox,
+  seen: Observation,
+): readonly Step[] {
+  return (seen.pod.spec.ephemeralContainers ?? []).flatMap(({ name, targetContainerName }) => {
+    const view = views.find(({ spec }) => spec.name === name)
+    if (view === undefined || view.isFinished || view.run?.state === 'running') return []
+    if (!targetContainerName) return [startStep(view, sandbox, seen)]
+    const run = views.find(({ spec }) => spec.name === targetContainerName)?.run
+    const id = run?.state === 'running' ? run.id : undefined
+    return [startStep(view, sandbox, seen, { name: targetContainerName, id })]
+  })
+}
+
+function startStep(
+  view: ContainerView,
+  sandbox: Sandbox,
+  seen: Observation,
+  target?: StartAction['target'],
+): Step {
   const { spec: container, run } = view
   const isCreated = run?.state === 'created' && run.sandboxId === sandbox.id
   const isRepeat = run !== undefined && run.image === container.image
@@ -66,26 +111,10 @@ function startStep(view: ContainerView, sandbox: Sandbox, seen: Observation): St
       attempt: run === undefined ? 0 : run.attempt + 1,
       streak: isRepeat ? streakOf(view) + 1 : 0,
       id: isCreated ? run.id : undefined,
+      target,
     },
     at: waitOf(view, seen)?.until ?? 0,
   }
-}
-
-/** Probes a running container, or stops it if it has failed a probe or its image has changed. */
-function superviseSteps(view: ContainerView, { pod, memory }: Observation): readonly Step[] {
-  const { spec, run } = view
-  if (run?.state !== 'running') return []
-  const grace = pod.spec.terminationGracePeriodSeconds
-  if (run.image !== (spec.image ?? '')) {
-    const message = `Container ${spec.name} definition changed, will be restarted`
-    return [stopStep(run, grace, { message, willRestart: true })]
-  }
-  const kind = failedProbe(run.id, memory)
-  if (kind === undefined) return probeSteps(view, memory, ['startup', 'liveness', 'readiness'])
-  const willRestart = (spec.restartPolicy ?? pod.spec.restartPolicy) !== 'Never'
-  const message = `Container ${spec.name} failed ${kind} probe${willRestart ? ', will be restarted' : ''}`
-  const ownGrace = spec[`${kind}Probe`]?.terminationGracePeriodSeconds
-  return [stopStep(run, ownGrace ?? grace, { message, willRestart })]
 }
 
 /** A run without a sandbox is known only from the pod's status. */

@@ -1,10 +1,11 @@
 import type { Pod, PodCondition, PodStatus } from '../../api/generated/core.ts'
-import { conditionOf, withCondition } from '../../api/objects/conditions.ts'
+import { conditionOf, withCondition, withoutCondition } from '../../api/objects/conditions.ts'
 import { isTerminal } from '../../api/objects/pods.ts'
 import { containerStatus } from './container-status.ts'
 import { hasSucceeded, readySandbox, type ContainerView } from './containers.ts'
 import { startTimeOf, type Ending } from './ending.ts'
 import type { Cause, Observation } from './model.ts'
+import { resizeVerdicts } from './resizing.ts'
 
 type Views = readonly ContainerView[]
 type Verdict = Pick<PodCondition, 'status' | 'reason' | 'message'>
@@ -28,6 +29,7 @@ export function podStatus(views: Views, ending: Ending | undefined, seen: Observ
   const progress = { ending, isInitialized: uninitialized(views).length === 0 }
   const statuses = views.map((view) => containerStatus(view, progress, seen))
   const inits = pod.spec.initContainers?.length ?? 0
+  const regulars = inits + pod.spec.containers.length
   const podIP = podIpOf(seen)
   return {
     ...kept,
@@ -39,7 +41,8 @@ export function podStatus(views: Views, ending: Ending | undefined, seen: Observ
     podIP,
     podIPs: podIP === undefined ? undefined : [{ ip: podIP }],
     initContainerStatuses: statuses.slice(0, inits),
-    containerStatuses: statuses.slice(inits),
+    containerStatuses: statuses.slice(inits, regulars),
+    ephemeralContainerStatuses: statuses.length > regulars ? statuses.slice(regulars) : undefined,
   }
 }
 
@@ -51,8 +54,8 @@ function phaseOf(views: Views, ending: Ending | undefined): PodStatus['phase'] {
   return isClean ? 'Succeeded' : 'Failed'
 }
 
-function hasBegun({ runs }: ContainerView): boolean {
-  return runs.some(({ state }) => state !== 'created')
+function hasBegun({ runs, postStart }: ContainerView): boolean {
+  return runs.slice(postStart === undefined ? 0 : 1).some(({ state }) => state !== 'created')
 }
 
 function podIpOf(seen: Observation): string | undefined {
@@ -74,25 +77,35 @@ function conditionsOf(
   phase: PodStatus['phase'],
   seen: Observation,
 ): readonly PodCondition[] {
-  const { pod, now } = seen
-  const unready = views.filter(({ role, isReady }) => role !== 'init' && !isReady)
+  const { pod, memory, now } = seen
+  const unready = views.filter(
+    ({ role, isReady }) => (role === 'main' || role === 'sidecar') && !isReady,
+  )
   const initialized = unless(uninitialized(views), 'ContainersNotInitialized', 'incomplete')
   const isFinal = phase === 'Succeeded' || phase === 'Failed'
   const containersReady = isFinal
     ? { status: 'False', reason: phase === 'Succeeded' ? 'PodCompleted' : 'PodFailed' }
     : unless(unready, 'ContainersNotReady', 'unready')
-  const verdicts: Readonly<Record<string, Verdict>> = {
+  const verdicts: Readonly<Record<string, Verdict | undefined>> = {
     PodReadyToStartContainers: { status: readySandbox(seen) === undefined ? 'False' : 'True' },
     Initialized: phase === 'Succeeded' ? { ...TRUE, reason: 'PodCompleted' } : initialized,
     Ready: containersReady === TRUE ? gatesVerdict(pod) : containersReady,
     ContainersReady: containersReady,
     PodScheduled: TRUE,
+    ...resizeVerdicts(views, seen),
+    ...(memory.eviction && {
+      DisruptionTarget: {
+        ...TRUE,
+        reason: 'TerminationByKubelet',
+        message: memory.eviction.message,
+      },
+    }),
   }
   const observedGeneration = pod.metadata.generation
-  return Object.entries(verdicts).reduce(
-    (all, [type, verdict]) => withCondition(all, { type, ...verdict, observedGeneration }, now),
-    pod.status.conditions ?? [],
-  )
+  return Object.entries(verdicts).reduce((all, [type, verdict]) => {
+    if (verdict === undefined) return withoutCondition(all, type)
+    return withCondition(all, { type, ...verdict, observedGeneration }, now)
+  }, pod.status.conditions ?? [])
 }
 
 function unless(lacking: Views, reason: string, adjective: string): Verdict {

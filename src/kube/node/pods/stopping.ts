@@ -1,47 +1,107 @@
 import { TIMER_MS_MAX } from '../../../base/index.ts'
-import type { PodState, Run } from '../runtime/runtime.ts'
-import type { ContainerView } from './containers.ts'
+import { isTerminal } from '../../api/objects/pods.ts'
+import { isDeleting } from '../../api/objects/resource.ts'
+import type { PodState, Run, Sandbox } from '../runtime/runtime.ts'
+import { hookKey, type ContainerView } from './containers.ts'
+import { EVICTED } from './ending.ts'
 import type { Action, Observation, Step, StopAction } from './model.ts'
 import { probeSteps } from './probes.ts'
 
 /** As in the kubelet, a container always gets this long to end by itself. */
-const GRACE_MIN_SECONDS = 2
+const GRACE_MIN_MS = 2000
+const EVICTION_GRACE_SECONDS = 1
 
-/** Stops a run. The key holds the grace period, so that a shortened one takes effect. */
-export function stopStep(
-  { id, name }: Run,
+type StopOptions = Partial<Pick<StopAction, 'message' | 'willRestart'>>
+
+/** Stops a running container: first its preStop hook, then the signal, in one grace period. */
+export function stopSteps(
+  { spec, run }: ContainerView,
   graceSeconds: number,
-  options: Partial<Pick<StopAction, 'message' | 'willRestart'>> & { spentMs?: number } = {},
-): Step {
-  const { message = `Stopping container ${name}`, willRestart = false, spentMs = 0 } = options
-  const leftMs = Math.max(graceSeconds * 1000 - spentMs, GRACE_MIN_SECONDS * 1000)
-  const graceMs = Math.min(leftMs, TIMER_MS_MAX)
-  const key = `stop ${id} ${graceSeconds}`
-  return { action: { type: 'stop', key, id, name, graceMs, message, willRestart }, at: 0 }
+  { memory, now }: Observation,
+  options: StopOptions = {},
+): readonly Step[] {
+  if (run === undefined) return []
+  const { id, name } = run
+  const begunAt = Math.min(memory.stoppingSince ?? now, memory.stops.get(id) ?? now)
+  const leftMs = Math.min(begunAt + graceSeconds * 1000 - now, TIMER_MS_MAX)
+  const stop = stopAction(run, graceSeconds, leftMs, options)
+  const handler = spec.lifecycle?.preStop
+  const key = hookKey(id, 'preStop')
+  if (handler === undefined || leftMs <= 0 || memory.hooks.has(key))
+    return [{ action: stop, at: 0 }]
+  return [
+    {
+      action: { type: 'hook', key, id, name, kind: 'preStop', handler, timeoutMs: leftMs, stop },
+      at: 0,
+    },
+    // The grace period may be shortened while the hook runs.
+    { action: stop, at: now + leftMs },
+  ]
 }
 
 /** The steps that end a pod: its containers, then its sidecars in reverse, then its sandbox. */
 export function stoppingSteps(views: readonly ContainerView[], seen: Observation): readonly Step[] {
-  const { pod, state, memory, now } = seen
-  const running = views.filter(({ run }) => run?.state === 'running')
-  if (running.length === 0) {
-    return state.sandboxes
-      .filter(({ isReady }) => isReady)
-      .map(({ id }) => ({ action: { type: 'stop-sandbox', key: `stop ${id}`, id }, at: 0 }))
-  }
-  const grace = pod.metadata.deletionGracePeriodSeconds ?? pod.spec.terminationGracePeriodSeconds
-  const spentMs = now - (memory.stoppingSince ?? now)
+  const { pod, memory } = seen
+  const running = views.filter(({ role, run }) => run?.state === 'running' && role !== 'ephemeral')
+  if (running.length === 0) return sandboxSteps(views, seen)
+  const asked = pod.metadata.deletionGracePeriodSeconds ?? pod.spec.terminationGracePeriodSeconds
+  const grace = memory.eviction === undefined ? asked : EVICTION_GRACE_SECONDS
   const others = running.filter(({ role }) => role !== 'sidecar')
   const next = others.length > 0 ? others : running.slice(-1)
-  return [
-    ...next.flatMap(({ run }) => (run === undefined ? [] : [stopStep(run, grace, { spentMs })])),
-    ...running.flatMap((view) => probeSteps(view, memory, ['readiness'])),
-  ]
+  return running.flatMap((view) => [
+    // A sidecar's hook does not wait for its turn: it is how the sidecar learns of the end.
+    ...stopSteps(view, grace, seen).filter(
+      ({ action }) => action.type === 'hook' || next.includes(view),
+    ),
+    ...probeSteps(view, memory, ['readiness']),
+  ])
+}
+
+/** Removes a sandbox and its runs. */
+export function removeSandboxStep({ id }: Sandbox): Step {
+  return { action: { type: 'remove-sandbox', key: `remove ${id}`, id }, at: 0 }
 }
 
 /** The actions that clear the runtime of a pod that the API no longer has. */
 export function removalActions({ sandboxes, runs }: PodState): readonly Action[] {
   const running = runs.filter(({ state }) => state === 'running')
-  if (running.length > 0) return running.map((run) => stopStep(run, 0).action)
-  return sandboxes.map(({ id }) => ({ type: 'remove-sandbox', key: `remove ${id}`, id }))
+  if (running.length > 0) return running.map((run) => stopAction(run, 0, 0, {}))
+  return sandboxes.map((sandbox) => removeSandboxStep(sandbox).action)
+}
+
+/** Ephemeral containers end with the sandbox. Runs are removed once the API has their exits. */
+function sandboxSteps(views: readonly ContainerView[], seen: Observation): readonly Step[] {
+  const { pod, state, memory, pending } = seen
+  const ready = state.sandboxes.filter(({ isReady }) => isReady)
+  if (ready.length > 0) {
+    return ready.map(({ id }) => ({
+      action: { type: 'stop-sandbox', key: `stop ${id}`, id },
+      at: 0,
+    }))
+  }
+  const strays = views.filter(({ run }) => run?.state === 'running')
+  if (strays.length > 0) return strays.flatMap((view) => stopSteps(view, 0, seen))
+  if (!isTerminal(pod) || !(isDeleting(pod) || pod.status.reason === EVICTED)) return []
+  if (state.sandboxes.length > 0) return state.sandboxes.map(removeSandboxStep)
+  if (memory.isReleased || pending.has('run-sandbox')) return []
+  return [{ action: { type: 'release', key: 'release' }, at: 0 }]
+}
+
+/** The key holds the grace period, so that a shortened one takes effect. */
+function stopAction(
+  { id, name }: Run,
+  graceSeconds: number,
+  leftMs: number,
+  { message = `Stopping container ${name}`, willRestart = false }: StopOptions,
+): StopAction & Action {
+  const key = `stop ${id} ${graceSeconds}`
+  return {
+    type: 'stop',
+    key,
+    id,
+    name,
+    graceMs: Math.max(leftMs, GRACE_MIN_MS),
+    message,
+    willRestart,
+  }
 }

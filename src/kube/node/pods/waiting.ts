@@ -11,6 +11,12 @@ const STABLE_MS = 600_000
 /** How long the status shows the error of a pull before it shows the back-off. */
 const PULL_ERROR_MS = 2000
 
+/** Other failures often pass by themselves, so their back-off is shorter. */
+const RETRY_FIRST_MS = 500
+const RETRY_MAX_MS = 30_000
+/** The reasons of a sandbox's failure for which a kubelet shows `ContainerCreating`. */
+const SET_UP_REASONS: ReadonlySet<string> = new Set(['FailedMount', 'FailedCreatePodSandBox'])
+
 /** Why a container is not started yet, and when that reason ends. */
 export interface Wait extends Cause {
   readonly until: number
@@ -22,8 +28,19 @@ export function startKey({ name, image }: Container): string {
 }
 
 /** When a failed action is tried again. */
-export function retryAt({ count, at }: Failure): number {
-  return at + backoffMs(count)
+export function retryAt({ reason, count, at, isOutdated }: Failure): number {
+  if (isOutdated) return at
+  if (reason === 'ErrImagePull') return at + backoffMs(count)
+  if (reason === 'RuntimeDown') return at + RETRY_FIRST_MS
+  return at + Math.min(RETRY_FIRST_MS * 2 ** (count - 1), RETRY_MAX_MS)
+}
+
+/** What the containers of a pod show while its sandbox cannot be made. */
+export function sandboxWaitOf({ memory }: Observation): Partial<Cause> | undefined {
+  const failure = memory.failures.get('run-sandbox')
+  if (failure === undefined || failure.reason === 'RuntimeDown') return undefined
+  const { reason, message } = failure
+  return SET_UP_REASONS.has(reason) ? { message: `${reason}: ${message}` } : { reason, message }
 }
 
 /** The number of quick restarts so far that count against the container's next run. */
@@ -43,7 +60,7 @@ export function waitOf(view: ContainerView, { pod, memory, now }: Observation): 
     return { reason: 'CrashLoopBackOff', message, until: run.exit.at + delayMs }
   }
   const failure = memory.failures.get(startKey(spec))
-  if (failure === undefined) return undefined
+  if (failure === undefined || failure.reason === 'RuntimeDown') return undefined
   const { reason, message, at } = failure
   if (reason !== 'ErrImagePull') return { reason, message, until: retryAt(failure) }
   if (now < at + PULL_ERROR_MS) return { reason, message, until: at + PULL_ERROR_MS }

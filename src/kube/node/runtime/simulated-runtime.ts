@@ -150,8 +150,13 @@ export class SimulatedRuntime implements Runtime {
   async resizeContainer(): Promise<void> {}
 
   /** A `sleep` takes its time. Other hooks succeed at once. */
-  async runHook(id: string, { sleep }: LifecycleHandler, timeoutMs: number): Promise<undefined> {
+  async runHook(
+    id: string,
+    { sleep }: LifecycleHandler,
+    timeoutMs: number,
+  ): Promise<string | undefined> {
     await this.#container(id)?.wait(Math.min((sleep?.seconds ?? 0) * 1000, timeoutMs))
+    return undefined
   }
 
   async probe(id: string, kind: ProbeKind): Promise<string | undefined> {

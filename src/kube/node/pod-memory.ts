@@ -1,0 +1,63 @@
+import { errorText } from '../../base/index.ts'
+import type { ResourceRequirements } from '../api/generated/core.ts'
+import type { Outcome } from './perform.ts'
+import type { Action, Cause, Failure, Memory, ProbeState } from './pods/model.ts'
+import { afterProbe } from './pods/probes.ts'
+import type { PodState } from './runtime/runtime.ts'
+import { RuntimeDownError, StartError } from './runtime/start-error.ts'
+
+/** The {@link Memory} of one pod, and how the results of actions change it. */
+export class PodMemory implements Memory {
+  readonly firstSeenAt: number
+  rejection: Cause | undefined
+  eviction: Cause | undefined
+  stoppingSince: number | undefined
+  isReleased = false
+  readonly probes: Map<string, ProbeState> = new Map()
+  readonly failures: Map<string, Failure> = new Map()
+  readonly replaced: Set<string> = new Set()
+  readonly stops: Map<string, number> = new Map()
+  readonly hooks: Map<string, boolean> = new Map()
+  readonly resources: Map<string, ResourceRequirements> = new Map()
+
+  constructor(now: number) {
+    this.firstSeenAt = now
+  }
+
+  succeeded(action: Action, { didPass = false, sizedId }: Outcome, now: number): void {
+    const { key } = action
+    this.failures.delete(key)
+    if (action.type === 'release') this.isReleased = true
+    if (action.type === 'hook') this.hooks.set(key, didPass)
+    if (action.type === 'probe') {
+      this.probes.set(key, afterProbe(this.probes.get(key), action.probe, didPass, now))
+    }
+    if (sizedId !== undefined && 'container' in action) {
+      this.resources.set(sizedId, action.container.resources)
+    }
+  }
+
+  /** A runtime that is down does not lengthen the back-off. */
+  failed(key: string, error: unknown, when: Pick<Failure, 'at' | 'isOutdated'>): void {
+    const isDown = error instanceof RuntimeDownError
+    const count = (this.failures.get(key)?.count ?? 0) + (isDown ? 0 : 1)
+    const reason = isDown || error instanceof StartError ? error.code : 'RuntimeError'
+    this.failures.set(key, { reason, message: errorText(error), count, ...when })
+  }
+
+  /** Ends the back-off of each failed action. */
+  outdateFailures(): void {
+    for (const [key, failure] of this.failures) {
+      this.failures.set(key, { ...failure, isOutdated: true })
+    }
+  }
+
+  /** Drops what is known about runs that the runtime no longer has. */
+  forgetOldRuns({ runs }: PodState): void {
+    for (const known of [this.replaced, this.probes, this.stops, this.hooks, this.resources]) {
+      for (const key of known.keys()) {
+        if (!runs.some(({ id }) => key.includes(id))) known.delete(key)
+      }
+    }
+  }
+}
