@@ -7,7 +7,8 @@ import { errorText, seededRandom, SILENT_LOG, type Clock } from '../../../src/ba
 import { runProgram } from '../../../src/kube/host/programs.ts'
 import type { PodNetworkOptions } from '../../../src/kube/network/pod-network/pod-network.ts'
 
-const PATIENCE_MS = 500
+const PATIENCE_MS = 3000
+const SILENCE_MS = 400
 const clock: Clock = {
   now: () => performance.now(),
   wallTime: () => Date.now(),
@@ -57,6 +58,16 @@ const commands = {
     return exchange(socket, bytes)
       .catch(failure)
       .finally(() => socket.destroy())
+  },
+
+  /** Whether a connection is neither accepted nor refused. */
+  async isDropped(host: string, port: number): Promise<boolean> {
+    const socket = connect(port, host)
+    const outcome = await once(socket, 'connect', {
+      signal: AbortSignal.timeout(SILENCE_MS),
+    }).catch(failure)
+    socket.destroy()
+    return outcome === 'no answer'
   },
 
   /** Asks over one connection, which the first call opens. */

@@ -166,7 +166,7 @@ async function checkExternal(t: Test, cluster: Cluster): Promise<void> {
   const seen = `a ${outside.address}`
   t.equal(await outside.call('tcp', one.address, NODE_PORT), seen, 'the source address is kept')
   t.equal(await outside.call('tcp', '192.0.2.1', 80), seen)
-  t.equal(await outside.call('tcp', two.address, NODE_PORT), 'no answer')
+  t.ok(await outside.call('isDropped', two.address, NODE_PORT))
   t.match(await c.call('tcp', '192.0.2.1', 80), /^a /, 'a pod reaches every endpoint')
   t.match(await two.call('tcp', two.address, NODE_PORT), /^a /, 'so does a node')
   const health = ({ address }: Host) =>
@@ -176,13 +176,31 @@ async function checkExternal(t: Test, cluster: Cluster): Promise<void> {
 
   const status = { loadBalancer: { ingress: [{ ip: '192.0.2.2' }] } }
   await client.patch(Service, service('web').metadata, { status }, { subresource: 'status' })
-  for (const [range, expected] of [
-    [`${outside.address}/32`, seen],
-    ['198.51.100.0/24', 'no answer'],
-  ] as const) {
-    await setWeb(cluster, { ...spec, loadBalancerSourceRanges: [range] }, [endpoint(a.address)])
-    t.equal(await outside.call('tcp', '192.0.2.2', 80), expected, `source range ${range}`)
-  }
+  const allow = (range: string) =>
+    setWeb(cluster, { ...spec, loadBalancerSourceRanges: [range] }, [endpoint(a.address)])
+  await allow(`${outside.address}/32`)
+  t.equal(await outside.call('tcp', '192.0.2.2', 80), seen)
+  await allow('198.51.100.0/24')
+  t.ok(await outside.call('isDropped', '192.0.2.2', 80), 'a client outside the source ranges')
+}
+
+async function checkLinkLoss(t: Test, { two, a, c }: Cluster): Promise<void> {
+  await two.call('run', ['ip', '-batch', '-'], 'link set eth0 down\nlink set eth0 up\n')
+  await shows(two, 'ip route', '10.244.1.0/24')
+  t.equal(await c.call('tcp', a.address, 8080), `a ${c.address}`)
+}
+
+async function checkLoopback(t: Test, { one, a }: Cluster): Promise<void> {
+  const routeLoopback = (link: string) => `echo 1 >/proc/sys/net/ipv4/conf/${link}/route_localnet`
+  await one.call('serve', 'node')
+  // portmap does this for the first pod with a hostPort.
+  await one.call('run', ['sh', '-c', routeLoopback('cni0')])
+  await a.call('run', ['sh', '-c', routeLoopback('eth0')])
+  const lines = 'address del 127.0.0.1/8 dev lo\nroute add 127.0.0.1 via 10.244.1.1\n'
+  await a.call('run', ['ip', '-batch', '-'], lines)
+  t.ok(await a.call('isDropped', '127.0.0.1', 8080))
+  await one.call('run', ['nft', 'flush', 'chain', 'ip', 'keelson-pods', 'prerouting'])
+  t.match(await a.call('tcp', '127.0.0.1', 8080), /^node /, 'it is the rule that prevents it')
 }
 
 const PROGRAMS = ['nft', 'ip', 'bridge', 'conntrack', join(CNI_DIR, 'bridge')]
@@ -196,6 +214,8 @@ if (isInOwnNetwork(import.meta.url, [], PROGRAMS)) {
     await t.test('pods, nodes and Services reach each other', (t) => checkPaths(t, cluster))
     await t.test('traffic follows the endpoints', (t) => checkEndpoints(t, cluster))
     await t.test('external traffic keeps to its policy', (t) => checkExternal(t, cluster))
+    await t.test('routes return with their link', (t) => checkLinkLoss(t, cluster))
+    await t.test("a pod cannot reach its node's loopback", (t) => checkLoopback(t, cluster))
   })
 
   void t.test('with vxlan, and without br_netfilter', { timeout: 60_000 }, async (t) => {

@@ -3,7 +3,7 @@ import type { Node } from '../../../src/kube/api/generated/core.ts'
 import { SIMULATED_LABEL } from '../../../src/kube/api/objects/simulated.ts'
 import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
 import { parseClusterCidr } from '../../../src/kube/network/ipv4.ts'
-import { peersOf } from '../../../src/kube/network/pod-network/peers.ts'
+import { peersOf, subnetWarnings } from '../../../src/kube/network/pod-network/peers.ts'
 import { runPodNetwork } from '../../../src/kube/network/pod-network/pod-network.ts'
 import { pathCommands, pathsTo } from '../../../src/kube/network/pod-network/routes.ts'
 
@@ -36,6 +36,16 @@ void t.test(
     )
   },
 )
+
+void t.test('a subnet that cannot be routed is reported', async (t) => {
+  const reasons = (cidr?: string) => subnetWarnings(node(cidr), CLUSTER).map(({ reason }) => reason)
+  t.strictSame([undefined, '10.244.1.0/24', '10.9.0.0/24', 'fd00::/64'].map(reasons), [
+    [],
+    [],
+    ['PodCIDROutsideCluster'],
+    ['UnsupportedIPFamily'],
+  ])
+})
 
 void t.test('paths change by difference', async (t) => {
   const peers = (...nodes: Node[]) => peersOf(nodes, SELF, CLUSTER)

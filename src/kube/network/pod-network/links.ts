@@ -45,7 +45,11 @@ export async function prepareLinks(self: Peer, backend: Backend): Promise<number
 /** Makes the kernel's paths lead to exactly these peers. Entries that are right stay untouched. */
 export async function routeTo(peers: readonly Peer[], backend: Backend): Promise<void> {
   const { ip, bridge } = pathCommands(await readPaths(backend), pathsTo(peers, backend))
-  await runBatch('bridge', bridge).finally(() => runBatch('ip', ip))
+  try {
+    await runBatch('bridge', bridge)
+  } finally {
+    await runBatch('ip', ip)
+  }
 }
 
 async function readPaths(backend: Backend): Promise<Paths> {

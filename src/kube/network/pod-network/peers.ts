@@ -1,6 +1,7 @@
 import { isIPv4 } from 'node:net'
 import type { Node } from '../../api/generated/core.ts'
 import { SIMULATED_LABEL } from '../../api/objects/simulated.ts'
+import { warning, type Notice } from '../../client/events.ts'
 import { contains, parseSubnet, type Subnet } from '../ipv4.ts'
 
 /** A node's address, and the subnet of its pods. */
@@ -13,6 +14,16 @@ export interface Peer {
 export function subnetOf({ spec }: Node): Subnet | undefined {
   const texts = [spec.podCIDR ?? '', ...(spec.podCIDRs ?? [])]
   return texts.map(parseSubnet).find((subnet) => subnet !== undefined)
+}
+
+/** A warning for each of a node's subnets to which the other nodes keep no route. */
+export function subnetWarnings({ spec }: Node, cluster: Subnet): Notice[] {
+  return (spec.podCIDRs ?? (spec.podCIDR ? [spec.podCIDR] : [])).flatMap((text) => {
+    const subnet = parseSubnet(text)
+    if (subnet === undefined) return warning('UnsupportedIPFamily', `${text} is not an IPv4 subnet`)
+    if (contains(cluster, subnet)) return []
+    return warning('PodCIDROutsideCluster', `${text} is outside the cluster CIDR ${cluster.cidr}`)
+  })
 }
 
 /** Undefined for a node to which no route leads: it is simulated, or lacks address or subnet. */

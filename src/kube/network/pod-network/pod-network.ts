@@ -3,12 +3,14 @@ import { join } from 'node:path'
 import { aborted } from '../../../base/index.ts'
 import { Node } from '../../api/generated/core.ts'
 import type { KubeWorld } from '../../client/cache/informers.ts'
+import { EventRecorder } from '../../client/events.ts'
 import { runProgram } from '../../host/programs.ts'
 import { parseClusterCidr, type Subnet } from '../ipv4.ts'
 import { syncOnDemand } from '../sync-on-demand.ts'
 import { prepareLinks, routeTo } from './links.ts'
 import { cniConfig, podRules } from './node-config.ts'
-import { peerOf, peersOf, subnetOf, type Peer } from './peers.ts'
+import { peerOf, peersOf, subnetOf, subnetWarnings, type Peer } from './peers.ts'
+import { routeMonitor } from './route-monitor.ts'
 import type { Backend } from './routes.ts'
 
 /** Options of {@link runPodNetwork}. */
@@ -29,6 +31,8 @@ export interface PodNetworkOptions {
 export async function runPodNetwork(world: KubeWorld, options: PodNetworkOptions): Promise<void> {
   const cluster = parseClusterCidr(options.clusterCidr)
   const nodes = world.informers.of(Node)
+  const events = new EventRecorder(world, { component: 'kubelet', host: options.nodeName })
+  const monitorRoutes = routeMonitor(world.signal, () => requestSync())
   let configuredCidr: string | undefined
   const requestSync = syncOnDemand(world, 'the pod network', async () => {
     const node = nodes.cache.get(options.nodeName)
@@ -40,17 +44,22 @@ export async function runPodNetwork(world: KubeWorld, options: PodNetworkOptions
       configuredCidr = subnet.cidr
       options.onReady?.()
     }
-    await routeTo(peersOf(nodes.cache.list(), self, cluster), options.backend)
+    const peers = peersOf(nodes.cache.list(), self, cluster)
+    if (peers.length > 0) monitorRoutes()
+    await routeTo(peers, options.backend)
   })
   await nodes.synced
   nodes.subscribe((now, before) => {
-    if (routingFacts(now) !== routingFacts(before)) requestSync()
+    if (routingFacts(now) === routingFacts(before)) return
+    requestSync()
+    if (now?.metadata.name !== options.nodeName) return
+    for (const notice of subnetWarnings(now, cluster)) events.record(now, notice)
   })
   await aborted(world.signal).catch(() => undefined)
 }
 
 function routingFacts(node: Node | undefined): string {
-  return node === undefined ? '' : `${subnetOf(node)?.cidr} ${peerOf(node)?.address}`
+  return node === undefined ? '' : `${node.spec.podCIDR} ${peerOf(node)?.address}`
 }
 
 async function configureNode(
