@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
-# Cuts a member off from its peers: isolate.sh m2, or isolate.sh leader.
+# Cuts a member off from its peers, or a node from everything: isolate.sh m2, leader or node-1.
 exec "$(dirname "$0")/cluster.sh" isolate "$@"

@@ -10,6 +10,7 @@ export class JsonSocketError extends KeelsonError<'refused' | 'broken'> {}
 interface Reply {
   readonly ok?: boolean
   readonly error?: string
+  readonly result?: unknown
 }
 
 /**
@@ -30,10 +31,19 @@ export async function askLines(
 
 /** Like `askLines`, for the one-line reply `{"ok":true}`. Returns false if no process listens. */
 export async function tell(path: string, request: object, signal?: AbortSignal): Promise<boolean> {
+  return (await ask(path, request, signal)) !== undefined
+}
+
+/** Like `tell`, for a reply that has a result. Returns undefined if no process listens. */
+export async function ask(
+  path: string,
+  request: object,
+  signal?: AbortSignal,
+): Promise<Reply | undefined> {
   const lines = await askLines(path, request, signal)
-  if (lines === undefined) return false
+  if (lines === undefined) return undefined
   const reply = JSON.parse(await firstOf(lines, path)) as Reply
-  if (reply.ok === true) return true
+  if (reply.ok === true) return reply
   throw new JsonSocketError('refused', reply.error ?? 'the request was refused')
 }
 

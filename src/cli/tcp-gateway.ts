@@ -47,7 +47,7 @@ export class TcpGateway {
     this.#log = log
     this.#rankOf = rankOf
     this.#admit = admit
-    this.#server = createServer({ noDelay: true }, (near) => void this.#serve(near))
+    this.#server = createServer({ noDelay: true }, (near) => void this.serve(near))
   }
 
   /** Resolves with the port. */
@@ -60,7 +60,8 @@ export class TcpGateway {
     this.#server.close()
   }
 
-  async #serve(near: Socket): Promise<void> {
+  /** Forwards a connection, which may come from another listener. */
+  async serve(near: Socket): Promise<void> {
     near.on('error', () => {})
     await this.#admit?.(near)
     for (const place of this.#inTurn()) {

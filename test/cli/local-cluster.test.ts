@@ -55,7 +55,7 @@ async function refused(t: Test, ...args: readonly string[]): Promise<string> {
 }
 
 t.test('a cluster is broken, mended, stopped and wiped by commands', async (t) => {
-  const up = startKeelson(t, ['up', '--data-dir', dir, '--json'])
+  const up = startKeelson(t, ['up', '--runtime=simulated', '--data-dir', dir, '--json'])
   await up.says('"leader"', 90_000)
   const record = JSON.parse(up.stdout) as ClusterRecord
   t.teardown(() => {
@@ -150,7 +150,7 @@ t.test('a pid that went to another program is left alone', async (t) => {
 })
 
 t.test('members whose `up` was killed are stopped by their pids; then all is wiped', async (t) => {
-  const up = startKeelson(t, ['up', '--data-dir', dir, '--json'])
+  const up = startKeelson(t, ['up', '--runtime=simulated', '--data-dir', dir, '--json'])
   await up.says('"leader"', 90_000)
   await up.end('SIGKILL')
   const { members: left } = current()

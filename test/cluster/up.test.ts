@@ -62,12 +62,19 @@ async function use(record: ClusterRecord, key: string, value?: string): Promise<
 
 t.test('up --json: one line, in the foreground; SIGTERM ends all; the data stays', async (t) => {
   const dir = temporaryDir(t)
-  const args = ['up', '--data-dir', dir, '--json']
+  const args = ['up', '--runtime=simulated', '--data-dir', dir, '--json']
   const up = startKeelson(t, args)
   const record = await printed(up)
   t.teardown(() => endAll(record))
 
-  t.strictSame(Object.keys(record), ['members', 'leader', 'kubeconfig', 'nodes', 'runtime'])
+  t.strictSame(Object.keys(record), [
+    'members',
+    'leader',
+    'kubeconfig',
+    'nodes',
+    'runtime',
+    'registry',
+  ])
   t.strictSame(
     record.members.map((member) => Object.keys(member)),
     record.members.map(() => ['name', 'pid', 'client', 'peer', 'metrics']),
@@ -121,7 +128,7 @@ t.test('up --json: one line, in the foreground; SIGTERM ends all; the data stays
   const ports = [...(await freePorts(9))]
   const text = JSON.stringify(record).replaceAll(/(?<=127.0.0.1:)\d+/g, () => `${ports.pop()}`)
   writeFileSync(join(other, 'cluster.json'), text)
-  const mixed = startKeelson(t, ['up', '--data-dir', other, '--json'])
+  const mixed = startKeelson(t, ['up', '--runtime=simulated', '--data-dir', other, '--json'])
   await mixed.says('keelson up: m2 warns: rejected a peer: clusterMismatch: member', 30_000)
   t.match(mixed.stderr, /one of them runs on the data directory of another cluster \(log: /)
   t.strictSame(await mixed.end('SIGINT'), { code: 0, signal: null })
@@ -142,7 +149,7 @@ t.test('up ends its members when nobody reads what it says any more', async (t) 
 
 t.test('up on a pipe speaks in plain lines; Ctrl-C is a success', async (t) => {
   const dir = temporaryDir(t)
-  const up = startKeelson(t, ['up', '--data-dir', dir], { detached: true })
+  const up = startKeelson(t, ['up', '--runtime=simulated', '--data-dir', dir], { detached: true })
   await up.says('(leader): serves', 60_000)
   const record = recordIn(dir)
   t.teardown(() => endAll(record))
@@ -180,7 +187,7 @@ t.test('up on a pipe speaks in plain lines; Ctrl-C is a success', async (t) => {
 
 t.test('up that is signalled while it starts leaves nothing behind', async (t) => {
   const dir = temporaryDir(t)
-  const up = startKeelson(t, ['up', '--data-dir', dir, '--json'])
+  const up = startKeelson(t, ['up', '--runtime=simulated', '--data-dir', dir, '--json'])
   await until('the members are being started', () => existsSync(join(dir, 'm3.log')))
   t.strictSame(await up.end('SIGINT'), { code: 0, signal: null })
   t.equal(up.stdout, '')
@@ -191,7 +198,7 @@ t.test('up that is signalled while it starts leaves nothing behind', async (t) =
 t.test('up in a directory whose path is too long for a unix socket', async (t) => {
   const parent = temporaryDir(t)
   const dir = join(parent, 'x'.repeat(120))
-  const up = startKeelson(t, ['up', '--data-dir', dir, '--json'])
+  const up = startKeelson(t, ['up', '--runtime=simulated', '--data-dir', dir, '--json'])
   const record = await printed(up)
   t.teardown(() => endAll(record))
   t.equal(await use(record, 'k', 'v'), 'v')
@@ -209,7 +216,7 @@ t.test('up in a directory whose path is too long for a unix socket', async (t) =
 
 /** The one line that an `up` ends with at once. */
 async function refusal(t: Test, dir: string): Promise<string> {
-  const up = startKeelson(t, ['up', '--data-dir', dir, '--json'])
+  const up = startKeelson(t, ['up', '--runtime=simulated', '--data-dir', dir, '--json'])
   t.strictSame(await up.exited, { code: 1, signal: null })
   t.match(up.stderr, /^keelson up: [^\n]*\n$/)
   t.equal(up.stdout, '')
@@ -218,11 +225,19 @@ async function refusal(t: Test, dir: string): Promise<string> {
 
 t.test('up refuses what it cannot do in one line', async (t) => {
   const dir = temporaryDir(t)
-  const count = startKeelson(t, ['up', '--data-dir', dir, '--members', '0'])
+  const count = startKeelson(t, ['up', '--runtime=simulated', '--data-dir', dir, '--members', '0'])
   t.strictSame(await count.exited, { code: 2, signal: null })
   t.equal(count.stderr, 'keelson up: --members must be a number from 1 to 9\n')
 
-  const one = startKeelson(t, ['up', '--data-dir', dir, '--members', '1', '--json'])
+  const one = startKeelson(t, [
+    'up',
+    '--runtime=simulated',
+    '--data-dir',
+    dir,
+    '--members',
+    '1',
+    '--json',
+  ])
   const record = await printed(one)
   t.teardown(() => endAll(record))
   await one.end('SIGTERM')
@@ -245,7 +260,15 @@ t.test('up refuses what it cannot do in one line', async (t) => {
 
   const client = record.members[0]?.client ?? ''
   await occupy(t, Number(new URL(client).port))
-  const taken = startKeelson(t, ['up', '--data-dir', dir, '--members', '1', '--json'])
+  const taken = startKeelson(t, [
+    'up',
+    '--runtime=simulated',
+    '--data-dir',
+    dir,
+    '--members',
+    '1',
+    '--json',
+  ])
   t.strictSame(await taken.exited, { code: 1, signal: null })
   t.match(taken.stderr, /^keelson up: m1 exited during startup: .* in use.*\n$/)
   t.match(taken.stderr, client)

@@ -113,7 +113,10 @@ async function gitUrl(t: Test): Promise<string> {
 }
 
 async function up(t: Test): Promise<ClusterRecord & { readonly kubeconfig: string }> {
-  const program = startProgram(t, keelson, ['up', '--json'], { cwd: temporaryDir(t), env })
+  const program = startProgram(t, keelson, ['up', '--runtime=simulated', '--json'], {
+    cwd: temporaryDir(t),
+    env,
+  })
   const isDone = (): boolean => program.stdout.includes('\n') || program.ending !== undefined
   await until('keelson up prints its record', isDone, 120_000)
   if (program.ending !== undefined) throw new Error(`keelson up ended: ${program.stderr}`)

@@ -14,7 +14,8 @@ import { awaitStart, type Started } from '../local/await-start.ts'
 import { ClusterWatcher } from '../local/cluster-watcher.ts'
 import { serveControlSocket } from '../local/control-socket.ts'
 import { findMembers } from '../local/member-pid.ts'
-import { nodeCount, nodeNames, UP_NODE_PREFIX } from '../local/node-names.ts'
+import { nodeCount } from '../local/node-names.ts'
+import { planNodes } from '../local/node-runtime.ts'
 import { tlsSanOption } from '../local/tls-san-option.ts'
 import type { UpObjects } from '../local/up-objects.ts'
 import { UpScreen, type MemberView } from '../local/up-screen.ts'
@@ -33,6 +34,9 @@ interface UpOptions {
   readonly objects: boolean
   readonly nodes: number
   readonly runtime: string
+  readonly offline?: boolean
+  readonly podNetwork: string
+  readonly agentFlag?: readonly string[]
   readonly controllers: readonly string[]
   readonly scheduler: boolean
   readonly tlsSan: readonly string[]
@@ -43,7 +47,7 @@ interface Session {
   readonly cluster: LocalCluster
   readonly watcher: ClusterWatcher
   readonly objects: UpObjects | undefined
-  readonly runtime: string
+  readonly screen: UpScreen
   readonly isJson: boolean
   /** Resolves with the first signal that asks the process to stop. */
   readonly signalled: Promise<NodeJS.Signals>
@@ -60,9 +64,20 @@ export function upCommand(): Command {
       .option('--no-objects', 'do not serve the Kubernetes API')
       .option('--nodes <count>', 'number of Kubernetes nodes; 0 for none', nodeCount(0), 1)
       .addOption(
-        new Option('--runtime <name>', 'what runs the pods; simulated executes nothing')
-          .choices(['simulated'])
-          .default('simulated'),
+        new Option('--runtime <name>', 'what runs the pods; auto is containerd if installed')
+          .choices(['auto', 'containerd', 'simulated'])
+          .default('auto'),
+      )
+      .option('--offline', 'give pods no way out, and pull no images from outside registries')
+      .addOption(
+        new Option('--pod-network <kind>', 'how pods reach the pods of other nodes')
+          .choices(['routes', 'vxlan'])
+          .default('routes'),
+      )
+      .option(
+        '--agent-flag <flag>',
+        'a flag for each keelson agent, as --agent-flag=--label=a=b; may be repeated',
+        (flag, earlier: readonly string[] = []) => [...earlier, flag],
       )
       .addOption(controllersOption())
       .addOption(noSchedulerOption())
@@ -102,7 +117,8 @@ async function up(options: UpOptions): Promise<number> {
   })
   const isJson = options.json === true
   await assertNotRunning(options.dataDir)
-  const objects = options.objects ? await planObjects(options, count) : undefined
+  const screen = new UpScreen(resolve(options.dataDir), isJson)
+  const objects = options.objects ? await planObjects(options, count, screen) : undefined
   const cluster = await LocalCluster.open(options.dataDir, {
     members: count,
     flags: COMPACTION_FLAGS,
@@ -114,24 +130,23 @@ async function up(options: UpOptions): Promise<number> {
   process.once('exit', () => void cluster.stop(STOP_GRACE_MS))
   const watcher = new ClusterWatcher(cluster)
   try {
-    const signal = await run({
-      cluster,
-      watcher,
-      objects,
-      runtime: options.runtime,
-      isJson,
-      signalled,
-    })
+    const signal = await run({ cluster, watcher, objects, screen, isJson, signalled })
     // Ctrl-C and `keelson down` ask for a clean stop, which is a success.
     return signal === 'SIGINT' ? 0 : 128 + constants.signals[signal]
   } finally {
     watcher.close()
-    objects?.close()
+    await objects?.close()
   }
 }
 
 /** Imports the Kubernetes part here, because every command loads this file. */
-async function planObjects(options: UpOptions, count: number): Promise<UpObjects> {
+async function planObjects(
+  options: UpOptions,
+  count: number,
+  screen: UpScreen,
+): Promise<UpObjects> {
+  const nodes = await planNodes(options.runtime, options.nodes)
+  if (nodes.obstacle !== undefined) warn(`pods are simulated: ${nodes.obstacle}`)
   const { UpObjects } = await import('../local/up-objects.ts')
   const dir = resolve(options.dataDir)
   const controllers = options.controllers.join()
@@ -140,8 +155,16 @@ async function planObjects(options: UpOptions, count: number): Promise<UpObjects
     ...(options.scheduler ? [] : ['--scheduler=false']),
     ...(options.tlsSan.length === 0 ? [] : [`--tls-san=${options.tlsSan.join()}`]),
   ]
-  const nodes = nodeNames(UP_NODE_PREFIX, options.nodes)
-  return UpObjects.plan({ dir, count, anyPort: options.json === true, flags, nodes })
+  return UpObjects.plan({
+    dir,
+    count,
+    anyPort: options.json === true,
+    flags,
+    nodes,
+    agentFlags: [`--pod-network=${options.podNetwork}`, ...(options.agentFlag ?? [])],
+    isOffline: options.offline === true,
+    warn: (text) => screen.warn(text),
+  })
 }
 
 async function assertNotRunning(dataDir: string): Promise<void> {
@@ -155,22 +178,21 @@ async function assertNotRunning(dataDir: string): Promise<void> {
 
 /** Starts the members, shows their status until a signal arrives, and stops them. */
 async function run(session: Session): Promise<NodeJS.Signals> {
-  const { cluster, watcher, objects, isJson, signalled } = session
-  const screen = new UpScreen(cluster.dir, isJson, objects)
+  const { cluster, watcher, objects, screen, signalled } = session
   const stopping = new AbortController()
   let control: { close(): Promise<void> } | undefined
   let signal: NodeJS.Signals
   try {
     await cluster.launch()
-    control = await serveControlSocket(cluster)
+    control = await serveControlSocket(cluster, objects?.nodes)
     const serving = awaitStart(cluster, watcher, warn, stopping.signal)
     const opened = objects?.open() ?? Promise.resolve()
     const first = await Promise.race([signalled, Promise.all([serving, opened])])
-    signal = typeof first === 'string' ? first : await showStatus(session, screen, first[0])
+    signal = typeof first === 'string' ? first : await showStatus(session, first[0])
     screen.stopping()
   } finally {
     stopping.abort()
-    objects?.close()
+    await objects?.close()
     await control?.close()
     await cluster.stop(STOP_GRACE_MS)
     await cluster.writeRecord('')
@@ -180,24 +202,32 @@ async function run(session: Session): Promise<NodeJS.Signals> {
 }
 
 async function showStatus(
-  { cluster, watcher, objects, runtime, isJson, signalled }: Session,
-  screen: UpScreen,
+  { cluster, watcher, objects, screen, isJson, signalled }: Session,
   { views: firstViews, report }: Started,
 ): Promise<NodeJS.Signals> {
   const update = async (views: readonly MemberView[]): Promise<void> => {
     objects?.updateRouting(views)
     await cluster.writeRecord(leaderOf(views))
-    screen.show(views, report, isJson || objects === undefined ? 0 : await watcher.countObjects())
+    const count = screen.isLive && objects !== undefined ? await watcher.countObjects() : 0
+    screen.show(views, report, objects, count)
   }
   await update(firstViews)
-  objects?.startNodesOnceUsed(firstViews.map(({ client }) => client))
-  const kubernetes = objects && { kubeconfig: objects.kubeconfig, nodes: objects.nodes, runtime }
+  void objects?.nodes.startOnceUsed(firstViews.map(({ client }) => client))
+  const kubernetes = objects && {
+    kubeconfig: objects.kubeconfig,
+    nodes: objects.plan.names,
+    runtime: objects.plan.runtime,
+    registry: objects.registry.address,
+  }
   const record = { ...cluster.record(leaderOf(firstViews)), ...kubernetes }
   if (isJson) console.log(JSON.stringify(record))
-  for (;;) {
-    const signal = await Promise.race([signalled, wait(REFRESH_MS, undefined)])
+  for (let views = firstViews; ; await update(views)) {
+    // A lone member stays the leader, so without a screen only its exit is news.
+    const isSettled = isJson && views.length === 1 && leaderOf(views) !== ''
+    const due = isSettled ? cluster.members[0]?.exited : wait(REFRESH_MS)
+    const signal = await Promise.race([signalled, due])
     if (signal !== undefined) return signal
-    await update(await watcher.look())
+    views = await watcher.look()
   }
 }
 

@@ -1,15 +1,41 @@
 import { join } from 'node:path'
 import { errorText } from '../../base/index.ts'
+import type { Machine } from '../../kube/machines/machine.ts'
 import { serveLines } from '../../rpc/index.ts'
 import type { LocalCluster } from '../../member/supervisor/index.ts'
+import type { NodeView } from './node-names.ts'
 
 /** The socket's file name in the cluster's directory. */
 export const CONTROL_SOCKET = 'control.sock'
 const START_TIMEOUT_MS = 60_000
 
+const NODE_ACTIONS = [
+  'start',
+  'kill',
+  'restart',
+  'pause',
+  'resume',
+  'isolate',
+  'heal',
+  'enter',
+] as const
+
+/** What a request may ask of a node's machine. */
+export type NodeAction = (typeof NODE_ACTIONS)[number]
+
+/** The nodes that run containers. */
+export interface ControlledNodes {
+  views(): readonly NodeView[]
+  /** Rejects if the node does not exist or has not started. */
+  machine(name: string): Promise<Machine>
+}
+
 interface Request {
   readonly command?: unknown
   readonly member?: unknown
+  readonly node?: unknown
+  readonly action?: unknown
+  readonly service?: unknown
 }
 
 /**
@@ -19,12 +45,13 @@ interface Request {
  */
 export async function serveControlSocket(
   cluster: LocalCluster,
+  nodes?: ControlledNodes,
 ): Promise<{ close(): Promise<void> }> {
   return serveLines(
     join(cluster.dir, CONTROL_SOCKET),
     async (line, socket) => {
-      await perform(JSON.parse(line) as Request, cluster)
-      socket.end(`${JSON.stringify({ ok: true })}\n`)
+      const result = await perform(JSON.parse(line) as Request, cluster, nodes)
+      socket.end(`${JSON.stringify({ ok: true, result })}\n`)
     },
     (error, socket) => {
       socket.end(`${JSON.stringify({ ok: false, error: errorText(error) })}\n`)
@@ -32,16 +59,35 @@ export async function serveControlSocket(
   )
 }
 
-async function perform({ command, member }: Request, cluster: LocalCluster): Promise<void> {
-  switch (command) {
+async function perform(
+  request: Request,
+  cluster: LocalCluster,
+  nodes: ControlledNodes | undefined,
+): Promise<unknown> {
+  switch (request.command) {
     case 'start':
-      return start(cluster, member)
+      return start(cluster, request.member)
     case 'stop':
       process.kill(process.pid, 'SIGINT')
-      return
+      return undefined
+    case 'nodes':
+      return nodes?.views()
+    case 'node':
+      return actOnNode(request, nodes)
     default:
-      throw new Error('unknown command; expected start or stop')
+      throw new Error('unknown command; expected start, stop, nodes or node')
   }
+}
+
+async function actOnNode(
+  { node, action, service }: Request,
+  nodes: ControlledNodes | undefined,
+): Promise<unknown> {
+  const known = NODE_ACTIONS.find((each) => each === action)
+  if (known === undefined) throw new Error(`unknown action; expected ${NODE_ACTIONS.join(', ')}`)
+  if (nodes === undefined) throw new Error('this cluster has no nodes')
+  const machine = await nodes.machine(String(node))
+  return known === 'kill' && typeof service === 'string' ? machine.kill(service) : machine[known]()
 }
 
 async function start(cluster: LocalCluster, name: unknown): Promise<void> {

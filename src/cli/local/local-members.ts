@@ -2,12 +2,13 @@ import { rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { KeelsonError } from '../../base/index.ts'
+import { removeLanDir, removeLeftovers } from '../../kube/machines/leftovers.ts'
 import { readRecord, type ClusterRecord } from '../../member/supervisor/index.ts'
 import { CONTROL_SOCKET } from './control-socket.ts'
 import { isDataLocked } from '../data-lock.ts'
 import { JsonSocketError, tell } from '../json-socket.ts'
 import { findMembers, memberState, type LocalMember } from './member-pid.ts'
-import { NODES_LOG } from './node-names.ts'
+import { MACHINES_DIR, NODES_LOG, REGISTRY_DIR, REGISTRY_LOG } from './node-names.ts'
 
 /** `noUp`: no `keelson up` runs in the directory. */
 export type LocalMembersErrorCode = 'unknownMember' | 'notRunning' | 'running' | 'noUp' | 'noLeader'
@@ -58,6 +59,12 @@ export class LocalMembers {
     process.kill(member.pid, signal)
   }
 
+  /** Sends SIGKILL to a member, and waits until its parent has seen it exit. */
+  async kill(member: LocalMember): Promise<void> {
+    this.signal(member, 'SIGKILL')
+    await until(async () => !signalIfRunning(member.pid, 0), STOP_GRACE_MS)
+  }
+
   /** Disconnects a member from its peers, or reconnects it. Clients can reach it throughout. */
   async cut(member: LocalMember, command: 'isolate' | 'heal'): Promise<void> {
     if (member.state === 'paused') {
@@ -85,10 +92,11 @@ export class LocalMembers {
     // Members that a killed `up` left behind, or that were started by hand.
     const left = await findMembers(this.dir, this.#record.members)
     await Promise.all(left.map((member) => this.#end(member)))
+    await removeLeftovers(join(this.dir, MACHINES_DIR))
     await this.#assertUnlocked()
   }
 
-  /** Removes data, logs, keys and the record. Refuses while a member runs. */
+  /** Removes data, logs, keys, images and the record. Refuses while a member runs. */
   async wipe(): Promise<void> {
     const running = this.members.filter(({ state }) => state !== 'stopped')
     if (running.length > 0 || (await this.#upListens())) {
@@ -98,8 +106,9 @@ export class LocalMembers {
     }
     await this.#assertUnlocked()
     const names = this.members.flatMap(({ name }) => [name, `${name}.log`])
+    await removeLanDir(join(this.dir, MACHINES_DIR))
     // The record goes last, so that a failed wipe can be repeated.
-    const objects = ['kubeconfig', 'object-keys', NODES_LOG]
+    const objects = ['kubeconfig', 'object-keys', NODES_LOG, REGISTRY_DIR, REGISTRY_LOG]
     for (const name of [...names, ...objects, CONTROL_SOCKET, 'cluster.json']) {
       await rm(join(this.dir, name), { recursive: true, force: true })
     }
@@ -155,11 +164,13 @@ export class LocalMembers {
   }
 }
 
-function signalIfRunning(pid: number, signal: NodeJS.Signals): void {
+/** False if there is no such process. */
+function signalIfRunning(pid: number, signal: NodeJS.Signals | 0): boolean {
   try {
-    process.kill(pid, signal)
+    return process.kill(pid, signal)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
+    return false
   }
 }
 

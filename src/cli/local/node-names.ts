@@ -1,10 +1,32 @@
 import { InvalidArgumentError } from 'commander'
 
-/** The nodes of `keelson up` are `sim-1`, `sim-2` and so on. */
-export const UP_NODE_PREFIX = 'sim-'
+/** The simulated nodes of `keelson up` are `sim-1`, `sim-2` and so on. */
+export const SIMULATED_NODE_PREFIX = 'sim-'
 
-/** The log of those nodes, in the cluster's directory. */
+/** Its nodes that run containers are `node-1`, `node-2` and so on. */
+export const REAL_NODE_PREFIX = 'node-'
+
+/** Marks the nodes of `up`. A user's node may have a name like theirs, and must stay. */
+export const OWN_LABEL = 'keelson.io/up'
+
+/** The log of the simulated nodes, in the cluster's directory. */
 export const NODES_LOG = 'nodes.log'
+
+/** The folder of the nodes that run containers, in the cluster's directory. */
+export const MACHINES_DIR = 'machines'
+
+/** The folder of the registry's images, in the cluster's directory. */
+export const REGISTRY_DIR = 'registry'
+
+/** The registry's log, in the cluster's directory. */
+export const REGISTRY_LOG = 'registry.log'
+
+/** A node that runs containers, as `up` shows it. */
+export interface NodeView {
+  readonly name: string
+  readonly ip: string
+  readonly state: 'ready' | 'not ready' | 'paused' | 'isolated' | 'stopped'
+}
 
 /** The largest cluster that Kubernetes supports. */
 const NODES_MAX = 5000

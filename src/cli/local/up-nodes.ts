@@ -8,15 +8,13 @@ import type { ApiAccess } from '../../kube/client/access.ts'
 import { backoffMs } from '../../kube/client/backoff.ts'
 import type { KubeWorld } from '../../kube/client/cache/informers.ts'
 import { hasStatus } from '../../kube/client/kube-client.ts'
-import { runSimulatedNodes } from '../../kube/node/simulated-nodes.ts'
 import { realClock } from '../../member/real-world/index.ts'
 import { remoteWorld } from '../control-plane/remote-world.ts'
 import { createFileLog } from '../server/server-log.ts'
-import { NODES_LOG } from './node-names.ts'
+import { NODES_LOG, OWN_LABEL } from './node-names.ts'
+import type { RealNodes } from './real-nodes.ts'
 import { stderrLog } from './stderr-log.ts'
 
-/** Marks the nodes of `up`. A user's node may have a name like theirs, and must stay. */
-const OWN_LABEL = 'keelson.io/up'
 const RETRY = { firstMs: 250, maxMs: 10_000 }
 
 /** Options of {@link startUpNodes}. */
@@ -27,20 +25,30 @@ export interface UpNodesOptions {
   /** The URL of the API. */
   readonly url: string
   readonly names: readonly string[]
+  /** Undefined if the nodes are simulated. */
+  readonly real: RealNodes | undefined
 }
 
 /**
- * Runs the simulated nodes of `keelson up` until the signal aborts, and deletes the other nodes of
- * earlier runs. Resolves when the API lists exactly these nodes, and each is ready.
+ * Simulates the nodes of `keelson up`, or follows its real ones, until the signal aborts. Deletes
+ * the other nodes of earlier runs. Resolves when the API lists exactly these nodes, all ready.
  */
 export async function startUpNodes(options: UpNodesOptions, signal: AbortSignal): Promise<void> {
-  const { dir, names } = options
+  const { dir, names, real } = options
   const log = createFileLog(join(dir, NODES_LOG)).with({ caller: 'keelson/nodes' })
   const world = remoteWorld(await issueAccess(options, log, signal), 'kubelet', { log, signal })
-  runSimulatedNodes(world, { names, labels: { [OWN_LABEL]: 'true' } }).catch((error: unknown) => {
-    stderrLog('keelson up').error('the nodes have stopped', { error: errorText(error) })
-  })
+  if (real !== undefined) real.follow(world)
+  else {
+    simulate(world, names).catch((error: unknown) => {
+      stderrLog('keelson up').error('the nodes have stopped', { error: errorText(error) })
+    })
+  }
   await Promise.all([deleteSurplus(world, new Set(names)), untilReady(world, names)])
+}
+
+async function simulate(world: KubeWorld, names: readonly string[]): Promise<void> {
+  const { runSimulatedNodes } = await import('../../kube/node/simulated-nodes.ts')
+  await runSimulatedNodes(world, { names, labels: { [OWN_LABEL]: 'true' } })
 }
 
 async function issueAccess(
@@ -54,7 +62,7 @@ async function issueAccess(
   const renew = async (): Promise<void> => {
     keyPair = await authority.issue(user)
   }
-  void keepRenewed('simulated nodes', renew, { clock: realClock, log, signal })
+  void keepRenewed('client of the nodes', renew, { clock: realClock, log, signal })
   return { url, ca: authority.cert, credentials: { get: async () => keyPair } }
 }
 

@@ -1,11 +1,15 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { SILENT_LOG } from '../../base/index.ts'
+import { EGRESS_SOCKET, GATEWAY_IP } from '../../kube/machines/addresses.ts'
 import { realClock } from '../../member/real-world/index.ts'
 import { freePort, freePorts } from '../../member/supervisor/index.ts'
 import { TcpGateway, type GatewayRules, type Place } from '../tcp-gateway.ts'
 import { LazyNodes } from './lazy-nodes.ts'
+import { MACHINES_DIR } from './node-names.ts'
+import type { NodePlan } from './node-runtime.ts'
 import { stderrLog } from './stderr-log.ts'
+import { UpRegistry } from './up-registry.ts'
 import type { MemberView } from './up-screen.ts'
 
 const HOST = '127.0.0.1'
@@ -21,47 +25,69 @@ export interface UpObjectsOptions {
   readonly count: number
   /** A new cluster takes any free port instead of 6443. */
   readonly anyPort: boolean
-  /** The names of the simulated nodes. */
-  readonly nodes: readonly string[]
+  readonly nodes: NodePlan
   /** More server flags for every member. */
   readonly flags: readonly string[]
+  /** More flags for every agent. */
+  readonly agentFlags: readonly string[]
+  /** Pods get no way out, and the registry serves only what it has. */
+  readonly isOffline: boolean
+  readonly warn: (text: string) => void
 }
 
 /** The Kubernetes API of a local cluster: an API server in each member, behind one gateway. */
 export class UpObjects {
   /** The path of the administrator's kubeconfig. */
   readonly kubeconfig: string
-  /** The names of the simulated nodes. */
-  readonly nodes: readonly string[]
+  readonly plan: NodePlan
+  readonly nodes: LazyNodes
+  readonly registry: UpRegistry
+  readonly #warn: (text: string) => void
   readonly #keysDir: string
   readonly #flags: readonly string[]
   readonly #wantedPort: number
   readonly #port: number
   readonly #servers: readonly Place[]
   readonly #gateway: TcpGateway
-  readonly #lazyNodes: LazyNodes
   readonly #closing = new AbortController()
   #views: readonly MemberView[] = []
 
   private constructor(
-    { dir, flags, nodes }: UpObjectsOptions,
+    { dir, anyPort, flags, nodes, agentFlags, isOffline, warn }: UpObjectsOptions,
     wantedPort: number,
     port: number,
     servers: readonly Place[],
   ) {
     this.kubeconfig = join(dir, 'kubeconfig')
-    this.nodes = nodes
+    this.plan = nodes
+    this.registry = new UpRegistry({ dir, anyPort, isOffline })
+    this.#warn = warn
     this.#keysDir = join(dir, 'object-keys')
-    this.#flags = flags
+    const isSimulated = nodes.runtime === 'simulated'
+    const lanFlags = [
+      `--advertise-object-address=${GATEWAY_IP}`,
+      `--object-egress-socket=${join(dir, MACHINES_DIR, EGRESS_SOCKET)}`,
+    ]
+    this.#flags = isSimulated ? flags : [...flags, ...lanFlags]
     this.#wantedPort = wantedPort
     this.#port = port
     this.#servers = servers
     const rankOf = (server: Place): number => this.#rankOf(server)
     const gateway = (rules: GatewayRules): TcpGateway =>
       new TcpGateway(servers, RETRY_MS, realClock, SILENT_LOG, rules)
-    const options = { dir, keysDir: this.#keysDir, names: nodes }
-    this.#lazyNodes = new LazyNodes(options, gateway({ rankOf }), this.#closing.signal)
-    this.#gateway = gateway({ rankOf, admit: (socket) => this.#lazyNodes.admit(socket) })
+    const options = {
+      dir,
+      keysDir: this.#keysDir,
+      names: nodes.names,
+      isSimulated,
+      isOffline,
+      agentFlags,
+      registry: this.registry,
+      apiPorts: servers.map(({ port }) => port),
+      warn,
+    }
+    this.nodes = new LazyNodes(options, gateway({ rankOf }), this.#closing.signal)
+    this.#gateway = gateway({ rankOf, admit: (socket) => this.nodes.admit(socket) })
   }
 
   /** Chooses the ports. Writes nothing yet. */
@@ -83,12 +109,13 @@ export class UpObjects {
     return [`--listen-object-urls=${url}`, `--object-keys-dir=${this.#keysDir}`, ...this.#flags]
   }
 
-  /** Opens the gateway and writes the kubeconfig, whose certificate is renewed until `close`. */
+  /** Opens the ports and writes the kubeconfig, whose certificate is renewed until `close`. */
   async open(): Promise<void> {
     const log = stderrLog('keelson up')
     if (this.#wantedPort !== 0 && this.#wantedPort !== this.#port) {
       log.warn(`port ${this.#wantedPort} is in use; the Kubernetes API uses port ${this.#port}`)
     }
+    await this.registry.listen(this.#warn)
     await this.#gateway.listen({ host: HOST, port: this.#port })
     // The certificate library loads slowly, so it loads while the members start.
     const admin = await import('../../kube/control-plane/admin-kubeconfig.ts')
@@ -99,20 +126,17 @@ export class UpObjects {
     )
   }
 
-  /** Starts the nodes once the store at these client URLs shows that the API is in use. */
-  startNodesOnceUsed(endpoints: readonly string[]): void {
-    void this.#lazyNodes.startOnceUsed(endpoints)
-  }
-
   /** Routes new connections by this status of the members. */
   updateRouting(views: readonly MemberView[]): void {
     this.#views = views
   }
 
-  /** Closes the gateway and stops the nodes. */
-  close(): void {
+  /** Closes the ports and stops the nodes. */
+  async close(): Promise<void> {
     this.#closing.abort()
     this.#gateway.close()
+    this.registry.close()
+    await this.nodes.stop()
   }
 
   /**

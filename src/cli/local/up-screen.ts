@@ -3,6 +3,8 @@ import { stripVTControlCharacters } from 'node:util'
 import Table from 'cli-table3'
 import pc from 'picocolors'
 import { printable } from '../../base/index.ts'
+import type { NodeView } from './node-names.ts'
+import type { NodePlan } from './node-runtime.ts'
 import type { SmokeReport } from './smoke-test.ts'
 
 /** The width of a terminal that reports none. */
@@ -42,8 +44,9 @@ export interface MemberView {
 /** The Kubernetes side of the cluster. */
 export interface ObjectsView {
   readonly kubeconfig: string
-  /** The names of the simulated nodes. */
-  readonly nodes: readonly string[]
+  readonly plan: NodePlan
+  readonly nodes: { views(): readonly NodeView[] }
+  readonly registry: { readonly address: string }
 }
 
 /**
@@ -53,25 +56,39 @@ export interface ObjectsView {
 export class UpScreen {
   readonly #dir: string
   readonly #quiet: boolean
-  readonly #objects: ObjectsView | undefined
   readonly #down = new Set<string>()
   #drawn = 0
   #last = ''
 
-  /** `objects` is undefined if the Kubernetes API is not served. */
-  constructor(dir: string, quiet: boolean, objects: ObjectsView | undefined) {
+  constructor(dir: string, quiet: boolean) {
     this.#dir = printable(dir)
     this.#quiet = quiet
-    this.#objects = objects
   }
 
-  /** `objects` is the number of Kubernetes objects. */
-  show(views: readonly MemberView[], report: SmokeReport, objects: number): void {
+  /** Whether the screen is redrawn in place, with figures that keep changing. */
+  get isLive(): boolean {
+    return !this.#quiet && process.stdout.isTTY
+  }
+
+  /** `objects` is undefined if the Kubernetes API is not served. `count` is their number. */
+  show(
+    views: readonly MemberView[],
+    report: SmokeReport,
+    objects: ObjectsView | undefined,
+    count: number,
+  ): void {
     if (this.#quiet) this.#reportExits(views)
-    else if (process.stdout.isTTY) {
-      const lines = this.#objects === undefined ? [] : objectLines(this.#objects, objects)
+    else if (this.isLive) {
+      const lines = objects === undefined ? [] : objectLines(objects, count)
       this.#draw([clusterPicture(views, report, this.#dir), ...lines].join('\n'))
-    } else this.#print(views, report)
+    } else this.#print(views, report, objects)
+  }
+
+  /** Writes a line to stderr. On a terminal it stays above the status. */
+  warn(text: string): void {
+    if (this.#drawn > 0) process.stdout.write(this.#eraser())
+    this.#drawn = 0
+    console.error(`keelson up: ${printable(text)}`)
   }
 
   stopping(): void {
@@ -82,9 +99,12 @@ export class UpScreen {
     if (!this.#quiet) console.log(`stopped; data and logs are kept in ${this.#dir}`)
   }
 
+  #eraser(): string {
+    return this.#drawn > 0 ? `\u001b[${this.#drawn}A\u001b[0J` : ''
+  }
+
   #draw(picture: string): void {
-    const up = this.#drawn > 0 ? `\u001b[${this.#drawn}A\u001b[0J` : ''
-    process.stdout.write(`${up}${picture}\n`)
+    process.stdout.write(`${this.#eraser()}${picture}\n`)
     this.#drawn = linesOnScreen(picture, process.stdout.columns || COLUMNS)
   }
 
@@ -102,9 +122,14 @@ export class UpScreen {
     }
   }
 
-  #print(views: readonly MemberView[], report: SmokeReport): void {
+  #print(
+    views: readonly MemberView[],
+    report: SmokeReport,
+    objects: ObjectsView | undefined,
+  ): void {
     const summary = views
       .map(({ name, leads, state }) => `${name}${leads ? ' (leader)' : ''}: ${state}`)
+      .concat(objects?.nodes.views().map(({ name, state }) => `${name}: ${state}`) ?? [])
       .join(', ')
     if (summary === this.#last) return
     if (this.#last === '') {
@@ -113,11 +138,10 @@ export class UpScreen {
         console.log(printable(`${name} serves ${urls}`))
       }
       for (const line of report.lines) console.log(printable(line))
-      if (this.#objects !== undefined) {
-        console.log(
-          `objects: kubectl --kubeconfig ${printable(this.#objects.kubeconfig)} get all -A`,
-        )
-        console.log(`nodes: ${nodesText(this.#objects.nodes)}`)
+      if (objects !== undefined) {
+        console.log(`objects: kubectl --kubeconfig ${printable(objects.kubeconfig)} get all -A`)
+        console.log(`nodes: ${nodesText(objects)}`)
+        console.log(`images: ${registryText(objects)}`)
       }
       console.log(`data and logs are in ${this.#dir}; Ctrl-C stops the cluster`)
     }
@@ -162,17 +186,28 @@ export function clusterPicture(
 }
 
 /** The lines about the Kubernetes API. */
-function objectLines({ kubeconfig, nodes }: ObjectsView, count: number): readonly string[] {
+function objectLines(objects: ObjectsView, count: number): readonly string[] {
+  const { kubeconfig } = objects
   return [
     `kube  ${count === 0 ? 'no objects yet' : `${count} objects`}; each member serves them`,
     `      kubectl --kubeconfig ${printable(relative('.', kubeconfig))} get all -A`,
-    `nodes ${nodesText(nodes)}`,
+    `nodes ${nodesText(objects)}`,
+    `image ${registryText(objects)}`,
   ]
 }
 
-function nodesText(names: readonly string[]): string {
+function registryText({ registry }: ObjectsView): string {
+  return `push to the registry at ${registry.address}, or run keelson image load FILE`
+}
+
+function nodesText({ plan: { names, runtime }, nodes }: ObjectsView): string {
+  const states = nodes
+    .views()
+    .map(({ name, state }) => `${name} ${(state === 'ready' ? pc.green : pc.red)(state)}`)
+  if (states.length > 0) return `${states.join(', ')}; containerd runs the pods`
   if (names.length === 0) return 'none; pods stay pending'
   const which = names.length === 1 ? names[0] : `${names[0]} to ${names.at(-1)}`
+  if (runtime === 'containerd') return `${which}, started on first use; containerd runs the pods`
   return `${which}; pods are simulated: no container runs, nothing executes`
 }
 

@@ -7,6 +7,9 @@ export const OUTSIDE_CIDR = '10.243.1.0/24'
 /** slirp4netns forwards queries at this address to the host's name server. */
 export const OUTSIDE_DNS_IP = '10.243.1.3'
 
+/** The file name of the egress socket in the LAN's directory. */
+export const EGRESS_SOCKET = 'egress.sock'
+
 /** The name of the LAN's bridge. */
 export const BRIDGE = 'lan'
 

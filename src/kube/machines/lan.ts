@@ -1,11 +1,12 @@
 import type { Socket as UdpSocket } from 'node:dgram'
+import { once } from 'node:events'
 import { existsSync, realpathSync } from 'node:fs'
 import { chmod, mkdir, realpath } from 'node:fs/promises'
-import { connect, type Server, type Socket } from 'node:net'
+import { BlockList, connect, type Server, type Socket } from 'node:net'
 import { dirname, join } from 'node:path'
 import { errorText } from '../../base/index.ts'
 import { runProgram } from '../host/programs.ts'
-import { BRIDGE, GATEWAY_IP, macOf } from './addresses.ts'
+import { BRIDGE, EGRESS_SOCKET, GATEWAY_IP, macOf } from './addresses.ts'
 import { delegateControllers, makeCgroup, planCgroups, removalScript } from './cgroups.ts'
 import { Hub } from './hub/hub.ts'
 import { recordCgroups, removeLeftovers } from './leftovers.ts'
@@ -16,10 +17,9 @@ import { serveEgress, splice } from './relay.ts'
 import { findCniPlugins } from './requirements.ts'
 import { programDirs, type Script } from './script.ts'
 
-/** The file name of the egress socket in the LAN's directory. */
-export const EGRESS_SOCKET = 'egress.sock'
-
 const KEEP_ALIVE_MS = 60_000
+/** These mean the LAN's own loopback and links, never the host's. */
+const LOCAL_CIDRS = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16']
 /** These tunables belong to the LAN's namespace. Bridged packets need no connection tracking. */
 const TUNE = `cd /proc/sys/net
 echo 1 >ipv4/ip_forward
@@ -70,15 +70,13 @@ export class Lan {
   }
 
   static async start(options: LanOptions): Promise<Lan> {
-    const { isOffline, onWarning = () => undefined } = options
+    const { privateCidrs = [], onWarning } = options
     const cniBinDir = findCniPlugins()
     if (cniBinDir === undefined) throw new Error('the CNI plugins are not installed')
-    await mkdir(options.dir, { recursive: true })
-    await chmod(options.dir, 0o700)
-    const dir = await realpath(options.dir)
-    await removeLeftovers(dir)
+    const dir = await prepareDir(options.dir)
     const cgroups = await planCgroups(isRoot())
-    if (cgroups.obstacle) onWarning(`containers have no CPU or memory limits: ${cgroups.obstacle}`)
+    if (cgroups.obstacle)
+      onWarning?.(`containers have no CPU or memory limits: ${cgroups.obstacle}`)
     await recordCgroups(dir, cgroups.folders)
     const namespaces = await openNamespaces(removalScript(cgroups.folders))
     let outside: Script | undefined
@@ -86,31 +84,17 @@ export class Lan {
       await Promise.all(
         cgroups.folders.map((each) => makeCgroup(each).then(() => delegateControllers(each))),
       )
-      await buildNetwork(namespaces, options.privateCidrs ?? [])
-      outside = isOffline
-        ? undefined
-        : await connectOutside(namespaces).catch((error: unknown) => {
-            onWarning(`containers cannot reach the outside: ${errorText(error)}`)
-            return undefined
-          })
-      const keptDirs = [
-        dirname(process.execPath),
-        cniBinDir,
-        ...programDirs(),
-        ...(options.keptDirs ?? []),
-      ]
-      const host = {
-        namespaces,
-        cgroups,
-        cniBinDir,
-        isOffline: outside === undefined,
-        keptDirs: keptDirs
-          .filter(existsSync)
-          .flatMap((each) => [...new Set([realpathSync(each), each])]),
-        resolvConf: await resolvConfText(outside !== undefined),
-      }
-      const lan = new Lan(dir, host, outside)
-      lan.#closers.push(await serveEgress(lan.egressSocket, (ip, port) => lan.connect(ip, port)))
+      await buildNetwork(namespaces, privateCidrs)
+      outside = await openWayOut(namespaces, options)
+      const isOffline = outside === undefined
+      const keptDirs = keptDirsOf([cniBinDir, ...(options.keptDirs ?? [])])
+      const resolvConf = isOffline ? '' : await resolvConfText()
+      const lan = new Lan(
+        dir,
+        { namespaces, cgroups, cniBinDir, isOffline, keptDirs, resolvConf },
+        outside,
+      )
+      await lan.#serveEgress(privateCidrs)
       return lan
     } catch (error) {
       await Promise.all([outside?.finish(), namespaces.holder.finish()])
@@ -175,6 +159,22 @@ export class Lan {
     return this.#stopped
   }
 
+  /** An address outside the LAN is dialled from the host, as it would be without the socket. */
+  async #serveEgress(privateCidrs: readonly string[]): Promise<void> {
+    const inside = new BlockList()
+    for (const cidr of [...LOCAL_CIDRS, `${GATEWAY_IP}/24`, ...privateCidrs]) {
+      const [network = '', bits] = cidr.split('/')
+      inside.addSubnet(network, Number(bits))
+    }
+    const dial = async (ip: string, port: number): Promise<Socket> => {
+      if (inside.check(ip)) return this.connect(ip, port)
+      const socket = connect(port, ip)
+      await once(socket, 'connect')
+      return socket
+    }
+    this.#closers.push(await serveEgress(this.egressSocket, dial))
+  }
+
   async #stop(): Promise<void> {
     this.#hub.close()
     await Promise.all(this.machines.map((machine) => machine.kill()))
@@ -195,4 +195,27 @@ async function buildNetwork(
     ...privateCidrs.map((cidr) => `route add unreachable ${cidr}`),
   ])
   await runProgram([...namespaces.enter, 'sh', '-ec', TUNE])
+}
+
+async function prepareDir(path: string): Promise<string> {
+  await mkdir(path, { recursive: true })
+  await chmod(path, 0o700)
+  await removeLeftovers(path)
+  return realpath(path)
+}
+
+async function openWayOut(
+  namespaces: Namespaces,
+  { isOffline, onWarning }: LanOptions,
+): Promise<Script | undefined> {
+  if (isOffline) return undefined
+  return connectOutside(namespaces).catch((error: unknown) => {
+    onWarning?.(`containers cannot reach the outside: ${errorText(error)}`)
+    return undefined
+  })
+}
+
+function keptDirsOf(more: readonly string[]): readonly string[] {
+  const dirs = [dirname(process.execPath), ...programDirs(), ...more].filter(existsSync)
+  return [...new Set(dirs.flatMap((dir) => [realpathSync(dir), dir]))]
 }

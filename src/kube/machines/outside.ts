@@ -47,8 +47,7 @@ export async function connectOutside({ holder, ids, enter }: Namespaces): Promis
 }
 
 /** The text of a machine's /etc/resolv.conf, with the host's search domains. */
-export async function resolvConfText(hasWayOut: boolean): Promise<string> {
-  if (!hasWayOut) return ''
+export async function resolvConfText(): Promise<string> {
   const host = await readFile('/etc/resolv.conf', 'utf8').catch(() => '')
   const search = host.match(/^search\s.*$/gm) ?? []
   return [`nameserver ${OUTSIDE_DNS_IP}`, ...search, ''].join('\n')

@@ -38,7 +38,14 @@ function throttle(t: Test, pid: number): void {
 
 void t.test('on a tenth of a core the control plane keeps its watches and settles', async (t) => {
   const dir = temporaryDir(t)
-  const up = startKeelson(t, ['up', '--members=1', '--nodes=5', `--data-dir=${dir}`, '--json'])
+  const up = startKeelson(t, [
+    'up',
+    '--runtime=simulated',
+    '--members=1',
+    '--nodes=5',
+    `--data-dir=${dir}`,
+    '--json',
+  ])
   await up.says('"kubeconfig"', 120_000)
   const access = await loadKubeconfig({ file: join(dir, 'kubeconfig'), env: {} })
   const client = new KubeClient(httpClient({ ...access, name: 'test' }))

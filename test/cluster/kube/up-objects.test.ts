@@ -47,7 +47,13 @@ void t.test('a watch outlives the leader of the store', async (t) => {
 
 void t.test('the API server is not loaded until it is used', async (t) => {
   const dir = temporaryDir(t)
-  const up = startKeelson(t, ['up', '--members=1', `--data-dir=${dir}`, '--json'])
+  const up = startKeelson(t, [
+    'up',
+    '--runtime=simulated',
+    '--members=1',
+    `--data-dir=${dir}`,
+    '--json',
+  ])
   await until('it serves', () => up.stdout.includes('\n'), 60_000)
   const log = (): string => readFileSync(join(dir, 'm1.log'), 'utf8')
   t.match(log(), '"listening for objects"')

@@ -33,7 +33,13 @@ class Up {
   }
 
   static async start(t: Test, dir: string, ...flags: readonly string[]): Promise<Up> {
-    const program = startKeelson(t, ['up', `--data-dir=${dir}`, '--json', ...flags])
+    const program = startKeelson(t, [
+      'up',
+      '--runtime=simulated',
+      `--data-dir=${dir}`,
+      '--json',
+      ...flags,
+    ])
     await program.says('"kubeconfig"', 120_000)
     return new Up(t, dir, program)
   }

@@ -3,6 +3,7 @@ import { request, type ClientRequest, type IncomingMessage, type RequestOptions 
 import { connect, isIP, type Socket } from 'node:net'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 import { hostAndPort } from '../../../base/index.ts'
+import { openSocketPath } from '../../../rpc/index.ts'
 
 /** The limit on connecting, with the TLS handshake. Established streams may idle without limit. */
 const CONNECT_MS = 30_000
@@ -40,8 +41,16 @@ export function egressDialer(socketPath: string): Dialer {
     if (isIP(to.host) === 0) return dialDirectly(to, signal)
     const path = hostAndPort(to.host, to.port)
     const headers = { host: path }
-    const sent = request({ socketPath, method: 'CONNECT', path, headers, agent: false, signal })
-    const connected = await once(sent.end(), 'connect')
+    const short = openSocketPath(socketPath)
+    const sent = request({
+      socketPath: short.path,
+      method: 'CONNECT',
+      path,
+      headers,
+      agent: false,
+      signal,
+    })
+    const connected = await once(sent.end(), 'connect').finally(() => short.close())
     const [{ statusCode, statusMessage }, socket, head] = connected as [
       IncomingMessage,
       Socket,

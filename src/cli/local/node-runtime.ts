@@ -1,0 +1,29 @@
+import { nodeNames, REAL_NODE_PREFIX, SIMULATED_NODE_PREFIX } from './node-names.ts'
+
+/** Each real node costs about 120 MiB before it runs a pod. */
+const REAL_NODES_MAX = 16
+
+/** The nodes of `keelson up`, and what runs their pods. */
+export interface NodePlan {
+  readonly runtime: 'containerd' | 'simulated'
+  readonly names: readonly string[]
+  /** Why `auto` chose simulated nodes. */
+  readonly obstacle?: string
+}
+
+/** Resolves `--runtime`. Throws if containerd was asked for and cannot run here. */
+export async function planNodes(asked: string, count: number): Promise<NodePlan> {
+  const simulated = {
+    runtime: 'simulated',
+    names: nodeNames(SIMULATED_NODE_PREFIX, count),
+  } as const
+  if (asked === 'simulated' || count === 0) return simulated
+  const { findObstacle } = await import('../../kube/machines/requirements.ts')
+  const tooMany = `at most ${REAL_NODES_MAX} nodes can run containers; lower --nodes`
+  const obstacle = count > REAL_NODES_MAX ? tooMany : await findObstacle()
+  if (obstacle === undefined) {
+    return { runtime: 'containerd', names: nodeNames(REAL_NODE_PREFIX, count) }
+  }
+  if (asked === 'containerd') throw new Error(`cannot use --runtime containerd: ${obstacle}`)
+  return { ...simulated, obstacle }
+}

@@ -1,0 +1,115 @@
+import { copyFileSync, mkdirSync, symlinkSync } from 'node:fs'
+import { connect } from 'node:net'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import type { Test } from 'tap'
+import { SILENT_LOG } from '../../../src/base/index.ts'
+import { remoteWorld } from '../../../src/cli/control-plane/remote-world.ts'
+import { writeImageArchive } from '../../../src/kube/addons/images/write-archive.ts'
+import { Pod, Service } from '../../../src/kube/api/generated/core.ts'
+import type { KubeClient } from '../../../src/kube/client/kube-client.ts'
+import { loadKubeconfig } from '../../../src/kube/client/kubeconfig/index.ts'
+import { findProgram } from '../../../src/kube/host/programs.ts'
+import { MAIN, startProgram, until, type Program } from '../processes.ts'
+
+const IMAGE = 'example.test/busybox:1'
+const namespace = 'default'
+
+/** Runs `keelson` on one data directory, as one user. */
+export class LocalNodes {
+  readonly #t: Test
+  readonly #dir: string
+  readonly #asUser: readonly string[]
+  #client: KubeClient | undefined
+
+  /** `asUser` is the start of a command line that changes the user. */
+  constructor(t: Test, dir: string, asUser: readonly string[] = []) {
+    this.#t = t
+    this.#dir = dir
+    this.#asUser = asUser
+  }
+
+  get client(): KubeClient {
+    if (this.#client === undefined) throw new Error('keelson up has not been started')
+    return this.#client
+  }
+
+  /** Starts one member with real nodes. */
+  async up(...flags: readonly string[]): Promise<Program> {
+    const up = this.#start(['up', '--json', '--members=1', '--runtime=containerd'], flags)
+    await up.says('"leader"', 90_000)
+    const access = await loadKubeconfig({ file: join(this.#dir, 'kubeconfig'), env: {} })
+    const signal = new AbortController().signal
+    this.#client = remoteWorld(access, 'test', { log: SILENT_LOG, signal }).client
+    return up
+  }
+
+  /** Runs a command such as `cluster pause`, and resolves with its output. */
+  async run(command: string, ...args: readonly string[]): Promise<string> {
+    const program = this.#start(command.split(' '), args)
+    const { code } = await program.exited
+    if (code !== 0) throw new Error(`${command} exited with ${code}: ${program.stderr}`)
+    return program.stdout
+  }
+
+  /** Builds an image of busybox in `scratch`, and loads it into the registry. */
+  async loadImage(scratch: string): Promise<void> {
+    const rootDir = join(scratch, 'root')
+    mkdirSync(join(rootDir, 'bin'), { recursive: true })
+    copyFileSync(findProgram('busybox') ?? '', join(rootDir, 'bin/busybox'))
+    for (const name of ['sh', 'nc', 'id']) symlinkSync('busybox', join(rootDir, 'bin', name))
+    await writeImageArchive(join(scratch, 'image.tar'), {
+      name: IMAGE,
+      rootDir,
+      env: ['PATH=/bin'],
+    })
+    await this.run('image load', join(scratch, 'image.tar'))
+  }
+
+  /** Creates a pod that answers each connection to a node port with its user's id. */
+  async serve(name: string, nodePort: number, spec: Partial<Pod['spec']> = {}): Promise<void> {
+    const labels = { name }
+    const command = ['nc', '-ll', '-p', '8080', '-e', 'id', '-u']
+    await this.client.create(Pod, {
+      metadata: { namespace, name, labels },
+      spec: { containers: [{ name, image: IMAGE, command }], ...spec },
+    })
+    await this.client.create(Service, {
+      metadata: { namespace, name },
+      spec: { type: 'NodePort', selector: labels, ports: [{ port: 8080, nodePort }] },
+    })
+  }
+
+  /** Runs shell text in a new pod, and resolves with its output. */
+  async inPod(name: string, script: string): Promise<string> {
+    const command = ['sh', '-c', `exec >/dev/termination-log 2>&1\n${script}`]
+    await this.client.create(Pod, {
+      metadata: { namespace, name },
+      spec: { restartPolicy: 'Never', containers: [{ name, image: IMAGE, command }] },
+    })
+    let ended: { readonly message?: string | undefined } | undefined
+    await until(`pod ${name} ends`, async () => {
+      const pod = await this.client.get(Pod, { namespace, name })
+      ended = pod?.status?.containerStatuses?.[0]?.state?.terminated
+      return ended !== undefined
+    })
+    return ended?.message ?? ''
+  }
+
+  #start(command: readonly string[], args: readonly string[]): Program {
+    const own = [process.execPath, MAIN, ...command, `--data-dir=${this.#dir}`, ...args]
+    const [program = '', ...rest] = [...this.#asUser, ...own]
+    return startProgram(this.#t, program, rest, { cwd: '/' })
+  }
+}
+
+/** Waits until a port of the host's loopback answers, and resolves with the answer. */
+export async function answerAt(port: number): Promise<string> {
+  let answer = ''
+  await until(`port ${port} answers`, async () => {
+    const socket = connect(port, '127.0.0.1').setTimeout(1000, () => socket.destroy())
+    answer = await text(socket).catch(() => '')
+    return answer !== ''
+  })
+  return answer.trim()
+}

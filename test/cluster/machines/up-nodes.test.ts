@@ -1,0 +1,129 @@
+import { chmodSync, chownSync, existsSync, readdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import t from 'tap'
+import { Node } from '../../../src/kube/api/generated/core.ts'
+import { occupy, runningCommands, temporaryDir, until } from '../processes.ts'
+import { answerAt, LocalNodes } from './local-nodes.ts'
+import {
+  hostState,
+  moveToStandInHost,
+  networkState,
+  OUTSIDE_IP,
+  shell,
+  startOutside,
+} from './stand-in-host.ts'
+
+const skip = await moveToStandInHost()
+const NOBODY = 65_534
+const AS_NOBODY = ['setpriv', `--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups']
+
+t.test(
+  'nodes run pods, obey keelson cluster, and leave the host as it was',
+  { skip },
+  async (t) => {
+    await startOutside(t)
+    const scratch = temporaryDir(t)
+    const hostPort = new URL(await occupy(t)).port
+    await occupy(t, 30_001)
+    // Each node hides the host's /var/lib, and has its agent's root at this very path.
+    shell(`mount --bind ${temporaryDir(t)} /var/lib`)
+    t.teardown(() => void shell('umount --lazy /var/lib'))
+    const dir = `/var/lib/keelson/${'a long name '.repeat(9)}`
+    const nodes = new LocalNodes(t, dir)
+    const before = hostState(0)
+    const network = networkState()
+    const nodeNames = async (): Promise<readonly string[]> =>
+      (await nodes.client.list(Node)).items.map(({ metadata }) => metadata.name)
+
+    const up = await nodes.up('--nodes=2')
+    t.match(JSON.parse(up.stdout), { runtime: 'containerd', registry: /^127.0.0.1:\d+$/ })
+    await nodes.loadImage(scratch)
+    await t.rejects(nodes.run('cluster pause', 'node-1'), /start when the Kubernetes API is first/)
+    await until('both nodes are listed', async () => (await nodeNames()).length === 2)
+    await nodes.serve('web', 30_000, { nodeName: 'node-2' })
+    t.equal(await answerAt(30_000), '0', 'a node port answers on the host')
+    await nodes.serve('taken', 30_001, { nodeName: 'elsewhere' })
+    await up.says('node port 30001/TCP of Service default/taken is not open on this host')
+    t.strictSame(networkState(), network, "running nodes change nothing in the host's network")
+
+    const gateways = '10.243.0.1 10.243.1.2 10.243.1.3'
+    const tries = `nc -w 3 ${OUTSIDE_IP} 80; nc -w 3 www.outside.test 80
+for ip in ${gateways}; do nc -w 1 $ip ${hostPort} -e id 2>/dev/null || echo closed; done
+printf 'POST /v2/a/blobs/uploads/ HTTP/1.0\\r\\nHost: 10.243.0.1\\r\\n\\r\\n' | nc 10.243.0.1 5000`
+    t.match(await nodes.inPod('tries', tries), /^outside\noutside\n(closed\n){3}HTTP\/1.1 40[35] /)
+
+    const stateOfFirst = async (): Promise<unknown> =>
+      JSON.parse(await nodes.run('cluster status', '-w', 'json')).nodes[0].state
+    t.equal(await nodes.run('cluster exec', 'node-2', '--', 'uname', '-n'), 'node-2\n')
+    await t.rejects(nodes.run('cluster exec', 'node-2', '--', 'sh', '-c', 'exit 7'), /with 7/)
+    await t.rejects(nodes.run('cluster kill', 'node-3'), /the nodes are node-1, node-2/)
+    await nodes.run('cluster kill', 'node-2', '--service=containerd')
+    await up.says('node-2: containerd was killed by signal 9')
+    await nodes.run('cluster isolate', 'node-1')
+    t.equal(await stateOfFirst(), 'isolated')
+    t.equal(await answerAt(30_000), '0', 'the node port moves to a node that is left')
+    await nodes.run('cluster kill', 'node-1')
+    t.equal(await stateOfFirst(), 'stopped')
+    await nodes.run('cluster start', 'node-1')
+    t.match(await stateOfFirst(), 'ready')
+    t.not(hostState(up.pid)['cgroups'], '')
+
+    await up.end('SIGKILL')
+    const isOurs = (command: string): boolean => /containerd|agent|slirp|keelson-lan/.test(command)
+    await until('the nodes have died with up', () => !runningCommands().some(isOurs))
+    t.equal(hostState(up.pid)['cgroups'], '')
+    await nodes.run('down')
+    await until('the control plane has exited', () => isDeepStrictEqual(hostState(up.pid), before))
+
+    const again = await nodes.up('--nodes=2', '--offline')
+    t.equal(await answerAt(30_000), '0', 'the pod is back after a restart')
+    const leases = readdirSync(join(dir, 'machines/node-2/lib/cni/networks'), { recursive: true })
+    t.equal(leases.filter((name) => name.includes('10.244.')).length, 1, 'with one address')
+    t.match(await nodes.inPod('offline', `nc -w 1 ${OUTSIDE_IP} 80 || echo closed`), /closed\n$/)
+    await nodes.run('down')
+    t.match(await again.exited, { code: 0 })
+    t.strictSame(hostState(again.pid), before)
+
+    await nodes.up('--runtime=simulated')
+    await until('only the simulated node is listed', async () => `${await nodeNames()}` === 'sim-1')
+    await nodes.run('down')
+    await nodes.run('cluster wipe')
+    t.notOk(existsSync(dir))
+  },
+)
+
+for (const [ids, subordinate, runAsUser] of [
+  ['a range of ids', 'nobody:500000:65536\n', 1000],
+  ['a single id', '', 0],
+] as const) {
+  t.test(`a pod runs and answers without root, with ${ids}`, { skip }, async (t) => {
+    for (const file of ['/etc/subuid', '/etc/subgid']) writeFileSync(file, subordinate)
+    const scratch = temporaryDir(t)
+    chownSync(scratch, NOBODY, NOBODY)
+    chmodSync(scratch, 0o755)
+    const dir = join(scratch, 'data')
+    const nodes = new LocalNodes(t, dir, AS_NOBODY)
+    const before = hostState(0)
+    const up = await nodes.up('--offline', '--nodes=2')
+    await nodes.loadImage(scratch)
+    await nodes.serve('web', 30_000, { nodeName: 'node-2', securityContext: { runAsUser } })
+    t.equal(await answerAt(30_000), `${runAsUser}`)
+    t.equal(await nodes.inPod('client', 'nc web 8080'), `${runAsUser}\n`)
+    t.match(up.stderr, 'containers have no CPU or memory limits')
+    t.equal(up.stderr.includes('can belong only to root'), subordinate === '')
+    await nodes.run(
+      'cluster exec',
+      'node-1',
+      '--',
+      'sh',
+      '-c',
+      `mkdir -p /var/lib/a/b; chown -R ${runAsUser} /var/lib/a`,
+    )
+    await nodes.run('down')
+    await up.exited
+    t.strictSame(hostState(up.pid), before)
+    await nodes.run('cluster wipe')
+    t.notOk(existsSync(dir))
+  })
+}
