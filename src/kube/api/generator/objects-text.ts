@@ -13,6 +13,7 @@ const API_VERSIONS = new Set([
   'coordination.k8s.io/v1',
   'discovery.k8s.io/v1',
   'networking.k8s.io/v1',
+  'node.k8s.io/v1',
   'policy/v1',
   'scheduling.k8s.io/v1',
   'storage.k8s.io/v1',

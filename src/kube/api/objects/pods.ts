@@ -30,3 +30,9 @@ export function availableAt({ status }: Pod, minReadySeconds = 0): number {
 export function isSidecar({ restartPolicy }: Container): boolean {
   return restartPolicy === 'Always'
 }
+
+/** A sysctl's name with dots as separators. If a slash comes first, the two have swapped roles. */
+export function dottedSysctl(name: string): string {
+  if (!/^[^.]*\//.test(name)) return name
+  return name.replace(/[./]/g, (separator) => (separator === '.' ? '/' : '.'))
+}

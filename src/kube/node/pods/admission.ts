@@ -10,6 +10,7 @@ import {
 } from '../../api/objects/requests.ts'
 import { fitsNodeAffinity } from '../../api/objects/selectors.ts'
 import { untoleratedTaints } from '../../api/objects/taints.ts'
+import { sysctlRefusal } from '../config/sysctls.ts'
 import { EVICTED } from './ending.ts'
 import type { Cause } from './model.ts'
 
@@ -25,6 +26,8 @@ export function isCritical({ spec }: Pod): boolean {
 /** Why a node that runs `others` refuses a pod, in the kubelet's words. Undefined if it fits. */
 export function rejectionOf(pod: Pod, node: Node, others: readonly Pod[]): Cause | undefined {
   const { spec } = pod
+  const sysctls = sysctlRefusal(spec)
+  if (sysctls !== undefined) return { reason: 'SysctlForbidden', message: sysctls }
   const shortage = pressureOn(pod, node) ?? shortageOf(pod, node, others)
   if (shortage !== undefined) return shortage
   if (!fitsNodeAffinity(spec, node)) {

@@ -1,4 +1,4 @@
-import type { Container, Pod, PodSpec } from '../../../../src/kube/api/generated/core.ts'
+import type { Container, Node, Pod, PodSpec } from '../../../../src/kube/api/generated/core.ts'
 import type { Draft } from '../../../../src/kube/api/objects/resource.ts'
 
 /** A container with the API server's defaults. */
@@ -31,3 +31,10 @@ export function podOf(spec: Draft<PodSpec> = {}, metadata: Draft<Pod['metadata']
     status: {},
   } as Pod
 }
+
+/** A node with 4 CPUs and 1000Mi of memory. */
+export const NODE = {
+  metadata: { name: 'node-1' },
+  spec: {},
+  status: { capacity: { cpu: '4', memory: '1000Mi', pods: '110' } },
+} as unknown as Node

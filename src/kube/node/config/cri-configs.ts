@@ -1,0 +1,95 @@
+import { join } from 'node:path'
+import type { Container, EphemeralContainer, Node, Pod } from '../../api/generated/core.ts'
+import { isSidecar } from '../../api/objects/pods.ts'
+import type { ContainerConfig, PodSandboxConfig, PortMapping } from '../cri/generated/messages.ts'
+import { expand, type Variables } from './expansion.ts'
+import { kernelHostname } from './host-names.ts'
+import { podResolver, type NodeDns } from './resolver.ts'
+import { containerResources, overheadResources, podResources } from './resources.ts'
+import { requireSupport } from './review.ts'
+import { containerSecurity, sandboxSecurity, type SecurityInputs } from './security.ts'
+import { sysctlRefusal, sysctlsOf } from './sysctls.ts'
+
+/** What a sandbox's config is made from, beside its pod. */
+export interface SandboxInputs extends NodeDns {
+  readonly attempt: number
+  readonly cgroupParent?: string | undefined
+  readonly logsDir: string
+}
+
+/** What a container's config is made from, beside its pod. */
+export interface ContainerInputs extends SecurityInputs {
+  readonly attempt: number
+  readonly variables: Variables
+  readonly node: Node
+  readonly hasCgroups: boolean
+}
+
+/** The directory of a pod's logs, named as log collectors expect. */
+export function podLogDir(logsDir: string, { metadata }: Pod): string {
+  return join(logsDir, `${metadata.namespace}_${metadata.name}_${metadata.uid}`)
+}
+
+/** CRI's config of a pod's sandbox. Throws if the pod cannot have one. */
+export function sandboxConfig(pod: Pod, inputs: SandboxInputs): PodSandboxConfig {
+  const { name, namespace, uid, labels, annotations } = pod.metadata
+  const refusal = sysctlRefusal(pod.spec)
+  if (refusal !== undefined) throw new Error(refusal)
+  const isOnHost = pod.spec.hostNetwork === true
+  return {
+    metadata: { name, namespace, uid, attempt: inputs.attempt },
+    hostname: isOnHost ? '' : kernelHostname(pod, inputs.clusterDomain),
+    logDirectory: podLogDir(inputs.logsDir, pod),
+    dnsConfig: podResolver(pod, inputs).resolver,
+    portMappings: isOnHost ? [] : portMappings(pod),
+    labels: { ...labels },
+    annotations: { ...annotations },
+    linux: {
+      cgroupParent: inputs.cgroupParent,
+      securityContext: sandboxSecurity(pod),
+      sysctls: sysctlsOf(pod.spec),
+      resources: podResources({ ...pod, spec: { ...pod.spec, overhead: undefined } }),
+      overhead: pod.spec.overhead && overheadResources(pod),
+    },
+  }
+}
+
+/** CRI's config of a container, without its mounts. Throws if the container must not run. */
+export function containerConfig(
+  pod: Pod,
+  container: EphemeralContainer,
+  inputs: ContainerInputs,
+): ContainerConfig {
+  const { attempt, variables, image } = inputs
+  requireSupport(pod)
+  if (container.targetContainerName && inputs.targetId === undefined) {
+    throw new Error(`unable to find target container ${container.targetContainerName}`)
+  }
+  const expanded = (text: string): string => expand(text, variables)
+  const resources = containerResources(pod, container, inputs.node)
+  return {
+    metadata: { name: container.name, attempt },
+    image: { image: image.id, userSpecifiedImage: container.image },
+    command: container.command?.map(expanded),
+    args: container.args?.map(expanded),
+    workingDir: container.workingDir,
+    envs: [...variables].map(([key, value]) => ({ key, value })),
+    logPath: join(container.name, `${attempt}.log`),
+    stdin: container.stdin,
+    stdinOnce: container.stdinOnce,
+    tty: container.tty,
+    linux: {
+      resources: inputs.hasCgroups ? resources : { oomScoreAdj: resources.oomScoreAdj },
+      securityContext: containerSecurity(pod, container, inputs),
+    },
+  }
+}
+
+function portMappings({ spec: { initContainers = [], containers } }: Pod): PortMapping[] {
+  return [...initContainers.filter(isSidecar), ...containers]
+    .flatMap(({ ports = [] }: Container) => ports)
+    .filter(({ hostPort }) => hostPort)
+    .map(({ protocol, containerPort, hostPort, hostIP: hostIp }) => {
+      return { protocol, containerPort, hostPort, hostIp }
+    })
+}

@@ -1,0 +1,107 @@
+import type {
+  ConfigMapKeySelector,
+  Container,
+  EnvFromSource,
+  EnvVarSource,
+  Pod,
+} from '../../api/generated/core.ts'
+import type { Amounts } from '../../api/objects/requests.ts'
+import { fieldValue, resourceValue } from './downward.ts'
+import { expand, type Variables } from './expansion.ts'
+
+/** A kind of object whose keys can become variables. */
+export type SourceKind = 'ConfigMap' | 'Secret'
+
+/** What a container's environment is made from, beside its pod. */
+export interface EnvironmentInputs {
+  /** The `data` of each object that exists, as the API has it. */
+  readonly data: Readonly<Record<SourceKind, ReadonlyMap<string, Readonly<Record<string, string>>>>>
+  readonly services: Variables
+  readonly allocatable: Amounts
+}
+
+/** The names of the objects of one kind that a container's environment reads. */
+export function sourceNames({ env = [], envFrom = [] }: Container, kind: SourceKind): string[] {
+  const isSecret = kind === 'Secret'
+  const references = [
+    ...envFrom.map((from) => (isSecret ? from.secretRef : from.configMapRef)),
+    ...env.map(({ valueFrom: from }) => (isSecret ? from?.secretKeyRef : from?.configMapKeyRef)),
+  ]
+  return [...new Set(references.flatMap((reference) => reference?.name ?? []))]
+}
+
+/**
+ * A container's variables: `env` overrides `envFrom`, which overrides those of Services. Throws the
+ * kubelet's error if a required object or key is missing.
+ */
+export function environmentOf(
+  pod: Pod,
+  container: Container,
+  inputs: EnvironmentInputs,
+): Variables {
+  const variables = new Map(container.envFrom?.flatMap((from) => importedEntries(from, inputs)))
+  const defined = { get: (name: string) => variables.get(name) ?? inputs.services.get(name) }
+  for (const { name, value = '', valueFrom } of container.env ?? []) {
+    const resolved =
+      valueFrom === undefined
+        ? expand(value, defined)
+        : referencedValue(pod, container, valueFrom, inputs)
+    if (resolved !== undefined) variables.set(name, resolved)
+  }
+  for (const [name, value] of inputs.services) if (!variables.has(name)) variables.set(name, value)
+  for (const [name, value] of variables) {
+    // The runtime would refuse it too, but quote the value, which may be a secret.
+    if (value.includes('\0')) throw new Error(`environment variable ${name} contains a null byte`)
+  }
+  return variables
+}
+
+function importedEntries(
+  { prefix = '', configMapRef, secretRef }: EnvFromSource,
+  inputs: EnvironmentInputs,
+): readonly (readonly [string, string])[] {
+  const kind = secretRef === undefined ? 'ConfigMap' : 'Secret'
+  const data = dataOf(kind, secretRef ?? configMapRef ?? {}, inputs)
+  return Object.entries(data).map(([key, value]) => [prefix + key, decoded(kind, value)])
+}
+
+/** Undefined if the reference is optional and its target is missing. */
+function referencedValue(
+  pod: Pod,
+  container: Container,
+  { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef }: EnvVarSource,
+  inputs: EnvironmentInputs,
+): string | undefined {
+  if (fieldRef) return fieldValue(pod, fieldRef.fieldPath)
+  if (resourceFieldRef) return resourceValue(pod, container, resourceFieldRef, inputs.allocatable)
+  if (configMapKeyRef) return keyValue(pod, 'ConfigMap', configMapKeyRef, inputs)
+  if (secretKeyRef) return keyValue(pod, 'Secret', secretKeyRef, inputs)
+  throw new Error('env[].valueFrom.fileKeyRef is not supported by this node')
+}
+
+function keyValue(
+  { metadata }: Pod,
+  kind: SourceKind,
+  selector: ConfigMapKeySelector,
+  inputs: EnvironmentInputs,
+): string | undefined {
+  const { name = '', key, optional } = selector
+  const data = dataOf(kind, selector, inputs)
+  if (Object.hasOwn(data, key)) return decoded(kind, data[key] ?? '')
+  if (optional === true) return undefined
+  throw new Error(`couldn't find key ${key} in ${kind} ${metadata.namespace}/${name}`)
+}
+
+function dataOf(
+  kind: SourceKind,
+  { name = '', optional }: Pick<ConfigMapKeySelector, 'name' | 'optional'>,
+  inputs: EnvironmentInputs,
+): Readonly<Record<string, string>> {
+  const data = inputs.data[kind].get(name)
+  if (data !== undefined || optional === true) return data ?? {}
+  throw new Error(`${kind.toLowerCase()} "${name}" not found`)
+}
+
+function decoded(kind: SourceKind, value: string): string {
+  return kind === 'Secret' ? Buffer.from(value, 'base64').toString() : value
+}

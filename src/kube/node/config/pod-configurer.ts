@@ -1,0 +1,185 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { join, posix } from 'node:path'
+import { errorText } from '../../../base/index.ts'
+import { ConfigMap, Secret, Service } from '../../api/generated/core.ts'
+import type { Container, Node, Pod } from '../../api/generated/core.ts'
+import { RuntimeClass } from '../../api/generated/node.ts'
+import { allocatableOf } from '../../api/objects/requests.ts'
+import type { Resource } from '../../api/objects/resource.ts'
+import type { KubeWorld } from '../../client/cache/informers.ts'
+import type { Notice } from '../../client/events.ts'
+import type * as cri from '../cri/generated/messages.ts'
+import { StartError } from '../runtime/start-error.ts'
+import type { PodSources } from '../sources/pod-sources.ts'
+import type { PodVolumes } from '../volumes/pod-volumes.ts'
+import { containerConfig, sandboxConfig } from './cri-configs.ts'
+import { environmentOf, sourceNames, type SourceKind } from './environment.ts'
+import { expand, type Variables } from './expansion.ts'
+import { hostNetworkHostsFile, hostsFile } from './host-names.ts'
+import {
+  createMessageFile,
+  messageAnnotations,
+  terminationMessage,
+  writeHostsFile,
+} from './pod-files.ts'
+import { parseResolvConf, podResolver, type NodeDns } from './resolver.ts'
+import { ignoredFields, type NodeFeatures } from './review.ts'
+import { serviceVariables } from './service-links.ts'
+
+/** The node on which a {@link PodConfigurer} works. */
+export interface ConfigurerOptions {
+  readonly volumes: Pick<PodVolumes, 'mounts' | 'podDir'>
+  readonly sources: Pick<PodSources, 'get'>
+  readonly node: () => Node
+  readonly hostIp: string
+  /** The address of the cluster's DNS server, if there is one. */
+  readonly clusterDns: string | undefined
+  readonly clusterDomain: string
+  /** The path of the node's `resolv.conf`. */
+  readonly resolvConf: string
+  readonly logsDir: string
+  /** Seccomp profiles are in its subdirectory `seccomp`. */
+  readonly rootDir: string
+  readonly cgroups: boolean
+}
+
+/** Which sandbox of a pod is meant. */
+export interface SandboxOptions {
+  readonly attempt: number
+  readonly cgroupParent?: string | undefined
+}
+
+/** Which run of a container is meant. */
+export interface ContainerOptions {
+  readonly attempt: number
+  readonly image: cri.Image
+  /** The sandbox's addresses. They do not count on the host's network. */
+  readonly podIps: readonly string[]
+  /** The runtime's id of an ephemeral container's target. */
+  readonly targetId?: string | undefined
+}
+
+const HOSTS = '/etc/hosts'
+
+/** Turns pods into CRI's configs. It does the I/O around the pure functions of this folder. */
+export class PodConfigurer {
+  readonly #world: KubeWorld
+  readonly #options: ConfigurerOptions
+  readonly #features: NodeFeatures
+
+  constructor(world: KubeWorld, options: ConfigurerOptions) {
+    this.#world = world
+    this.#options = options
+    const hasSeLinux = existsSync('/sys/fs/selinux/enforce')
+    this.#features = { hasCgroups: options.cgroups, hasSeLinux }
+    // Started now, so that the first container does not wait for the list.
+    world.informers.of(Service)
+  }
+
+  /** Warnings about the parts of a pod that have no effect on this node. */
+  review(pod: Pod): readonly Notice[] {
+    return [...ignoredFields(pod, this.#features), ...podResolver(pod, this.#dns()).notices]
+  }
+
+  /** The request for a new sandbox. */
+  async sandbox(
+    pod: Pod,
+    options: SandboxOptions,
+  ): Promise<{ config: cri.PodSandboxConfig; runtimeHandler: string }> {
+    return { config: this.sandboxConfig(pod, options), runtimeHandler: await this.#handlerOf(pod) }
+  }
+
+  /** The config that CRI wants again with each container, also after the RuntimeClass is gone. */
+  sandboxConfig(pod: Pod, options: SandboxOptions): cri.PodSandboxConfig {
+    return sandboxConfig(pod, { ...options, ...this.#dns(), logsDir: this.#options.logsDir })
+  }
+
+  /** Prepares the files of a new run, and resolves with its config. Rejects with `StartError`. */
+  async container(
+    pod: Pod,
+    container: Container,
+    options: ContainerOptions,
+  ): Promise<cri.ContainerConfig> {
+    const { volumes, node, rootDir } = this.#options
+    try {
+      const variables = await this.#environment(this.#addressed(pod, options.podIps), container)
+      const inputs = { ...options, ...this.#features, variables, node: node() }
+      const seccompDir = join(rootDir, 'seccomp')
+      const config = containerConfig(pod, container, { ...inputs, seccompDir })
+      const mounts = await volumes.mounts(pod, container, (text) => expand(text, variables))
+      const dir = volumes.podDir(pod.metadata.uid)
+      if (!mounts.some(({ containerPath }) => containerPath === HOSTS)) {
+        const text = this.#hostsFile(pod, options.podIps)
+        mounts.push(ownMount(HOSTS, await writeHostsFile(dir, text)))
+      }
+      const messageFile = await createMessageFile(dir, container.name, options.attempt)
+      mounts.push(ownMount(container.terminationMessagePath, messageFile))
+      return { ...config, mounts, annotations: messageAnnotations(container, messageFile) }
+    } catch (error) {
+      if (error instanceof StartError) throw error
+      throw new StartError('CreateContainerConfigError', errorText(error), { cause: error })
+    }
+  }
+
+  /** What an exited container left in its message file or, by its policy, in its log. */
+  terminationMessage(status: cri.ContainerStatus): Promise<string | undefined> {
+    return terminationMessage(status)
+  }
+
+  /** The file is read each time, because DHCP clients and VPNs rewrite it. */
+  #dns(): NodeDns {
+    const { clusterDns, clusterDomain, resolvConf } = this.#options
+    return { clusterDns, clusterDomain, nodeResolver: parseResolvConf(textOrEmpty(resolvConf)) }
+  }
+
+  #hostsFile(pod: Pod, podIps: readonly string[]): string {
+    if (pod.spec.hostNetwork === true) return hostNetworkHostsFile(pod, textOrEmpty(HOSTS))
+    return hostsFile(pod, podIps, this.#options.clusterDomain)
+  }
+
+  async #handlerOf({ spec: { runtimeClassName: name } }: Pod): Promise<string> {
+    if (!name) return ''
+    const { informers, client } = this.#world
+    const found =
+      informers.of(RuntimeClass).cache.get(name) ?? (await client.get(RuntimeClass, { name }))
+    if (found === undefined) throw new Error(`runtimeclass.node.k8s.io "${name}" not found`)
+    return found.handler
+  }
+
+  /** The API's copy of a pod has no addresses yet, or those of an earlier sandbox. */
+  #addressed(pod: Pod, podIps: readonly string[]): Pod {
+    const { hostIp: hostIP } = this.#options
+    const ips = pod.spec.hostNetwork === true ? [hostIP] : podIps
+    const own = { podIP: ips[0], podIPs: ips.map((ip) => ({ ip })) }
+    return { ...pod, status: { ...pod.status, ...own, hostIP, hostIPs: [{ ip: hostIP }] } }
+  }
+
+  async #environment(pod: Pod, container: Container): Promise<Variables> {
+    const { sources, node } = this.#options
+    const dataOf = async (resource: Resource<ConfigMap | Secret>) => {
+      const names = sourceNames(container, resource.kind as SourceKind)
+      const found = await Promise.all(names.map((name) => sources.get(resource, pod, name)))
+      return new Map(found.flatMap((one) => (one ? [[one.metadata.name, one.data ?? {}]] : [])))
+    }
+    const [configMaps, secrets] = await Promise.all([dataOf(ConfigMap), dataOf(Secret)])
+    const { cache, synced } = this.#world.informers.of(Service)
+    await synced
+    return environmentOf(pod, container, {
+      data: { ConfigMap: configMaps, Secret: secrets },
+      services: serviceVariables(pod, cache),
+      allocatable: allocatableOf(node()),
+    })
+  }
+}
+
+function ownMount(containerPath: string, hostPath: string): cri.Mount {
+  return { containerPath: posix.resolve('/', containerPath), hostPath, selinuxRelabel: true }
+}
+
+function textOrEmpty(path: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch {
+    return ''
+  }
+}

@@ -1,0 +1,98 @@
+import type { Pod } from '../../api/generated/core.ts'
+import { warning, type Notice } from '../../client/events.ts'
+
+/** The settings of a `resolv.conf`. */
+export interface Resolver {
+  readonly servers: string[]
+  readonly searches: string[]
+  readonly options: string[]
+}
+
+/** What the resolvers of a node's pods are derived from. */
+export interface NodeDns {
+  /** The address of the cluster's DNS server, if there is one. */
+  readonly clusterDns: string | undefined
+  readonly clusterDomain: string
+  readonly nodeResolver: Resolver
+}
+
+/** The limits of the C libraries' resolvers. */
+const SERVERS_MAX = 3
+const SEARCHES_MAX = 32
+const SEARCH_CHARS_MAX = 253
+const SEARCH_LINE_CHARS_MAX = 2048
+
+/** Parses a `resolv.conf`. The last `search` line counts, and the last value of each option. */
+export function parseResolvConf(text: string): Resolver {
+  const lines = text.split('\n').map((line) =>
+    line
+      .replace(/[#;].*/, '')
+      .trim()
+      .split(/\s+/),
+  )
+  const valuesOf = (keyword: string): string[][] =>
+    lines.filter(([first]) => first === keyword).map((words) => words.slice(1))
+  const searches = valuesOf('search').at(-1) ?? []
+  return {
+    servers: valuesOf('nameserver').flatMap((words) => words.slice(0, 1)),
+    searches: searches.map((domain) => domain.replace(/\.$/, '')).filter(Boolean),
+    options: mergedOptions(valuesOf('options').flat()),
+  }
+}
+
+/** A pod's resolver by its `dnsPolicy` and `dnsConfig`, and warnings about what was left out. */
+export function podResolver(
+  pod: Pod,
+  dns: NodeDns,
+): { readonly resolver: Resolver; readonly notices: readonly Notice[] } {
+  const base = policyResolver(pod, dns)
+  const { nameservers = [], searches = [], options = [] } = pod.spec.dnsConfig ?? {}
+  const wantedServers = [...new Set([...base.servers, ...nameservers])]
+  const wantedSearches = [...new Set([...base.searches, ...searches])]
+  const ownOptions = options.map(({ name = '', value }) => (value ? `${name}:${value}` : name))
+  const resolver = {
+    servers: wantedServers.slice(0, SERVERS_MAX),
+    searches: fittingSearches(wantedSearches),
+    options: mergedOptions([...base.options, ...ownOptions]),
+  }
+  const notices: Notice[] = []
+  if (resolver.servers.length < wantedServers.length) {
+    const message = `Nameserver limits were exceeded, some nameservers have been omitted, the applied nameserver line is: ${resolver.servers.join(' ')}`
+    notices.push(warning('DNSConfigForming', message))
+  }
+  if (resolver.searches.length < wantedSearches.length) {
+    const message = `Search Line limits were exceeded, some search paths have been omitted, the applied search line is: ${resolver.searches.join(' ')}`
+    notices.push(warning('DNSConfigForming', message))
+  }
+  if (wantsClusterDns(pod) && dns.clusterDns === undefined) {
+    const message = 'The node has no cluster DNS address. Falling back to "Default" policy.'
+    notices.push(warning('MissingClusterDNS', message))
+  }
+  return { resolver, notices }
+}
+
+function wantsClusterDns({ spec: { dnsPolicy, hostNetwork } }: Pod): boolean {
+  return dnsPolicy === 'ClusterFirstWithHostNet' || (dnsPolicy === 'ClusterFirst' && !hostNetwork)
+}
+
+function policyResolver(pod: Pod, { clusterDns, clusterDomain, nodeResolver }: NodeDns): Resolver {
+  if (pod.spec.dnsPolicy === 'None') return { servers: [], searches: [], options: [] }
+  if (!wantsClusterDns(pod) || clusterDns === undefined) return nodeResolver
+  const services = `svc.${clusterDomain}`
+  const own = [`${pod.metadata.namespace}.${services}`, services, clusterDomain]
+  return {
+    servers: [clusterDns],
+    searches: [...own, ...nodeResolver.searches],
+    options: ['ndots:5'],
+  }
+}
+
+function fittingSearches(wanted: readonly string[]): string[] {
+  const kept = wanted.slice(0, SEARCHES_MAX).filter(({ length }) => length <= SEARCH_CHARS_MAX)
+  while (kept.join(' ').length > SEARCH_LINE_CHARS_MAX) kept.pop()
+  return kept
+}
+
+function mergedOptions(options: readonly string[]): string[] {
+  return [...new Map(options.map((option) => [option.split(':', 1)[0], option])).values()]
+}

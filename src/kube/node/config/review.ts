@@ -1,0 +1,96 @@
+import type { Container, Pod, PodSpec } from '../../api/generated/core.ts'
+import { warning, type Notice } from '../../client/events.ts'
+
+/** What a node can enforce. */
+export interface NodeFeatures {
+  readonly hasCgroups: boolean
+  readonly hasSeLinux: boolean
+}
+
+/** A field that is set and has no effect, and the reason. */
+type Finding = readonly [path: string, why: string]
+
+/** The fields that Keelson acts on or refuses. Any other is reported, also one of a newer API. */
+const POD_FIELDS = wordsOf(`
+  activeDeadlineSeconds affinity automountServiceAccountToken containers dnsConfig dnsPolicy
+  enableServiceLinks ephemeralContainers hostAliases hostIPC hostNetwork hostPID hostUsers hostname
+  hostnameOverride imagePullSecrets initContainers nodeName nodeSelector os overhead
+  preemptionPolicy priority priorityClassName readinessGates resources restartPolicy
+  runtimeClassName schedulerName schedulingGates securityContext serviceAccount serviceAccountName
+  setHostnameAsFQDN shareProcessNamespace subdomain terminationGracePeriodSeconds tolerations
+  topologySpreadConstraints volumes`)
+const CONTAINER_FIELDS = wordsOf(`
+  args command env envFrom image imagePullPolicy lifecycle livenessProbe name ports readinessProbe
+  resizePolicy resources restartPolicy restartPolicyRules securityContext startupProbe stdin
+  stdinOnce targetContainerName terminationMessagePath terminationMessagePolicy tty volumeDevices
+  volumeMounts workingDir`)
+
+const UNSUPPORTED = 'it is not supported'
+
+/** A warning for each field of a pod that is set and has no effect on this node. */
+export function ignoredFields({ spec }: Pod, features: NodeFeatures): readonly Notice[] {
+  const lists = ['initContainers', 'containers', 'ephemeralContainers'] as const
+  const ofContainers = lists.flatMap((list) =>
+    (spec[list] ?? []).flatMap((container) =>
+      noticesOf(`spec.${list}{${container.name}}`, containerFindings(container, features)),
+    ),
+  )
+  return [...noticesOf('spec', commonFindings(spec, POD_FIELDS, features)), ...ofContainers]
+}
+
+/** Throws if a pod asks for isolation that the node cannot give, or for another system. */
+export function requireSupport({ spec }: Pod): void {
+  const asked = {
+    'spec.os.name other than linux': spec.os !== undefined && spec.os.name !== 'linux',
+    'spec.hostUsers: false': spec.hostUsers === false,
+    'spec.securityContext.supplementalGroupsPolicy: Strict':
+      spec.securityContext.supplementalGroupsPolicy === 'Strict',
+  }
+  const [field] = Object.entries(asked).find(([, isAsked]) => isAsked) ?? []
+  if (field !== undefined) throw new Error(`${field} is not supported by this node`)
+}
+
+function containerFindings(container: Container, features: NodeFeatures): readonly Finding[] {
+  const { lifecycle, resources, restartPolicyRules = [] } = container
+  const found = commonFindings(container, CONTAINER_FIELDS, features)
+  if (resources.claims?.length) found.push(['resources.claims', UNSUPPORTED])
+  if (lifecycle?.stopSignal) found.push(['lifecycle.stopSignal', "the image's signal is sent"])
+  if (restartPolicyRules.some(({ action }) => action !== 'Restart')) {
+    found.push(['restartPolicyRules', 'only the action Restart is supported'])
+  }
+  return found
+}
+
+function commonFindings(
+  owner: PodSpec | Container,
+  known: ReadonlySet<string>,
+  { hasCgroups, hasSeLinux }: NodeFeatures,
+): Finding[] {
+  const found = Object.keys(owner)
+    .filter((name) => !known.has(name))
+    .map((name): Finding => [name, UNSUPPORTED])
+  for (const name of Object.keys(owner.resources?.limits ?? {})) {
+    const path = `resources.limits.${name}`
+    if (name === 'ephemeral-storage') found.push([path, 'disk use is not measured by pod'])
+    else if (!hasCgroups && !name.includes('/')) found.push([path, 'the node has no cgroups'])
+  }
+  const { seLinuxOptions, windowsOptions } = owner.securityContext ?? {}
+  if (!hasSeLinux && hasFields(seLinuxOptions)) {
+    found.push(['securityContext.seLinuxOptions', 'the node does not run SELinux'])
+  }
+  if (hasFields(windowsOptions))
+    found.push(['securityContext.windowsOptions', 'the node runs Linux'])
+  return found
+}
+
+function hasFields(options: object = {}): boolean {
+  return Object.keys(options).length > 0
+}
+
+function noticesOf(at: string, findings: readonly Finding[]): readonly Notice[] {
+  return findings.map(([path, why]) => warning('FieldIgnored', `${at}.${path} is ignored: ${why}`))
+}
+
+function wordsOf(text: string): ReadonlySet<string> {
+  return new Set(text.trim().split(/\s+/))
+}
