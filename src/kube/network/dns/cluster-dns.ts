@@ -1,0 +1,105 @@
+import { createSocket, type Socket as UdpSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { createServer, type Server, type Socket } from 'node:net'
+import { networkInterfaces } from 'node:os'
+import { aborted, errorText, ThrottledLog, type Clock } from '../../../base/index.ts'
+import type { KubeWorld } from '../../client/cache/informers.ts'
+import { runProgram } from '../../host/programs.ts'
+import { Responder } from './responder.ts'
+import { framed, framesOf, type Transport } from './wire.ts'
+
+/** Options of {@link runClusterDns}. */
+export interface ClusterDnsOptions {
+  /** An IPv4 address. It is added to the node's loopback device if the node lacks it. */
+  readonly address: string
+  /** 53 by default. */
+  readonly port?: number | undefined
+  /** Such as `cluster.local`. */
+  readonly domain: string
+  /** The servers for all other names, as `IP` or `IP:PORT`. */
+  readonly upstreams: readonly string[]
+}
+
+type Respond = (message: Buffer, transport: Transport) => Promise<Buffer | undefined>
+
+const CONNECTIONS_MAX = 256
+const IDLE_MS = 10_000
+
+/** Serves the cluster's DNS over UDP and TCP until the world's signal aborts. */
+export async function runClusterDns(world: KubeWorld, options: ClusterDnsOptions): Promise<void> {
+  const { address, port = 53 } = options
+  const domain = options.domain.toLowerCase().replace(/\.$/, '')
+  // A node that uses this server itself would make each outside name loop.
+  const own = [`${address}:${port}`, ...(port === 53 ? [address] : [])]
+  const upstreams = options.upstreams.filter((server) => !own.includes(server))
+  const responder = new Responder(world, { address, domain }, upstreams)
+  const log = new ThrottledLog(world.clock, world.log)
+  const onError = (error: unknown): undefined => {
+    log.warn('cannot answer a DNS query', { error: errorText(error) })
+  }
+  const respond: Respond = (message, transport) =>
+    responder.respond(message, transport).catch(onError)
+  await addAddress(address)
+  const connections = new Set<Socket>()
+  const udp = udpServer(respond, onError)
+  const tcp = tcpServer(respond, connections, world.clock)
+  try {
+    await once(udp.bind(port, address), 'listening')
+    await once(tcp.listen(port, address), 'listening')
+    udp.on('error', onError)
+    tcp.on('error', onError)
+    await aborted(world.signal).catch(() => undefined)
+  } finally {
+    udp.close()
+    tcp.close()
+    for (const socket of connections) socket.destroy()
+  }
+}
+
+async function addAddress(address: string): Promise<void> {
+  const present = Object.values(networkInterfaces()).flat()
+  if (present.some((one) => one?.address === address)) return
+  // With the scope `host`, the kernel never picks it as the source of an outgoing packet.
+  await runProgram(['ip', 'address', 'replace', `${address}/32`, 'dev', 'lo', 'scope', 'host'])
+}
+
+function udpServer(respond: Respond, onError: (error: unknown) => void): UdpSocket {
+  const socket = createSocket('udp4')
+  return socket.on('message', (message, { port, address }) => {
+    respond(message, 'udp')
+      .then((response) => response && socket.send(response, port, address))
+      .catch(onError)
+  })
+}
+
+/** At the limit the oldest connection is closed, so that idle clients cannot lock others out. */
+function tcpServer(respond: Respond, connections: Set<Socket>, clock: Clock): Server {
+  return createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
+    const [oldest] = connections
+    if (oldest !== undefined && connections.size >= CONNECTIONS_MAX) {
+      connections.delete(oldest)
+      oldest.destroy()
+    }
+    connections.add(socket)
+    // A broken connection concerns only its client.
+    void serveConnection(socket, respond, clock)
+      .catch(() => undefined)
+      .then(() => connections.delete(socket.destroy()))
+  })
+}
+
+/** Answers one query at a time, and reads the next only when the client has taken the response. */
+async function serveConnection(socket: Socket, respond: Respond, clock: Clock): Promise<void> {
+  let idle = clock.after(IDLE_MS, () => socket.destroy())
+  try {
+    for await (const message of framesOf(socket)) {
+      idle.cancel()
+      idle = clock.after(IDLE_MS, () => socket.destroy())
+      const response = await respond(message, 'tcp')
+      if (response === undefined) return
+      await new Promise((resolve) => socket.write(framed(response), resolve))
+    }
+  } finally {
+    idle.cancel()
+  }
+}

@@ -1,0 +1,109 @@
+import { createSocket } from 'node:dgram'
+import { connect, isIPv6 } from 'node:net'
+import { deferred, ThrottledLog } from '../../../base/index.ts'
+import type { ClientWorld } from '../../client/world.ts'
+import { RCODE } from './resolve.ts'
+import { framed, framesOf, isResponseTo, rcodeOf, type Transport } from './wire.ts'
+
+interface Server {
+  readonly host: string
+  readonly port: number
+}
+
+/** Sends a query, and reports each message that arrives, or a failure. Returns how to close. */
+type Sender = (server: Server, query: Buffer, report: (message?: Buffer) => void) => () => void
+
+/** Three tries end before the five seconds after which a stub resolver gives up. */
+const TRY_MS = 1500
+const TRIES = 3
+const IN_FLIGHT_MAX = 512
+
+/** Relays queries to the node's own DNS servers. Each try has a new port and a random id. */
+export class Forwarder {
+  readonly #world: ClientWorld
+  readonly #servers: readonly Server[]
+  readonly #log: ThrottledLog
+  /** The server that answered last. It is asked first. */
+  #preferred = 0
+  #inFlight = 0
+
+  /** A server is `IP`, `IPv4:PORT` or `[IPv6]:PORT`. */
+  constructor(world: ClientWorld, servers: readonly string[]) {
+    this.#world = world
+    this.#servers = servers.map(parseServer)
+    this.#log = new ThrottledLog(world.clock, world.log)
+  }
+
+  /** An upstream server's response, or else the response code that the client should get. */
+  async forward(query: Buffer, transport: Transport): Promise<Buffer | number> {
+    // Not SERVFAIL, on which musl waits out its timeout and then skips the other search domains.
+    if (this.#servers.length === 0) return RCODE.NXDOMAIN
+    if (this.#inFlight >= IN_FLIGHT_MAX) return RCODE.REFUSED
+    this.#inFlight++
+    try {
+      const response = await this.#firstResponse(query, transport)
+      response?.writeUInt16BE(query.readUInt16BE(0), 0)
+      return response ?? RCODE.SERVFAIL
+    } finally {
+      this.#inFlight--
+    }
+  }
+
+  async #firstResponse(query: Buffer, transport: Transport): Promise<Buffer | undefined> {
+    const all = [...this.#servers.entries()]
+    const order = [...all.slice(this.#preferred), ...all, ...all, ...all].slice(0, TRIES)
+    const refusals = new Map<Server, Buffer>()
+    for (const [at, server] of order) {
+      if (refusals.has(server) || this.#world.signal.aborted) continue
+      const response = await this.#ask(server, query, transport === 'udp' ? sendUdp : sendTcp)
+      if (response === undefined) {
+        this.#log.warn('an upstream DNS server did not answer', { server: server.host })
+      } else if (rcodeOf(response) === RCODE.SERVFAIL || rcodeOf(response) === RCODE.REFUSED) {
+        refusals.set(server, response)
+      } else {
+        this.#preferred = at
+        return response
+      }
+    }
+    return [...refusals.values()][0]
+  }
+
+  async #ask(server: Server, original: Buffer, send: Sender): Promise<Buffer | undefined> {
+    const { clock, random } = this.#world
+    const query = Buffer.from(original)
+    query.writeUInt16BE(random.below(0x10000), 0)
+    const { promise, resolve } = deferred<Buffer | undefined>()
+    const close = send(server, query, (message) => {
+      if (message === undefined || isResponseTo(query, message)) resolve(message)
+    })
+    const timer = clock.after(TRY_MS, () => resolve(undefined))
+    const response = await promise
+    timer.cancel()
+    close()
+    return response
+  }
+}
+
+/** The socket is connected, so the kernel drops what other addresses send to it. */
+const sendUdp: Sender = ({ host, port }, query, report) => {
+  const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4')
+  socket.on('message', report).on('error', () => report())
+  socket.once('connect', () => socket.send(query)).connect(port, host)
+  return () => socket.close()
+}
+
+const sendTcp: Sender = (server, query, report) => {
+  const socket = connect(server)
+  socket.write(framed(query))
+  const read = async (): Promise<void> => {
+    for await (const message of framesOf(socket)) report(message)
+  }
+  const end = (): void => report()
+  read().then(end, end)
+  return () => socket.destroy()
+}
+
+function parseServer(text: string): Server {
+  const [, host = text, port = 53] = isIPv6(text) ? [] : (/^\[?(.*?)\]?:(\d+)$/.exec(text) ?? [])
+  return { host, port: Number(port) }
+}
