@@ -782,7 +782,6 @@ export type PackedEvent = {
 /** containerd.services.events.v1.ContainerEvent */
 export type ContainerEvent = {
   readonly containerId?: string | undefined
-  readonly id?: string | undefined
 }
 
 /** The messages of each method. */

@@ -462,10 +462,7 @@ export const messageFields: Readonly<Record<string, readonly FieldRow[]>> = {
     [4, 'event', 'PackedEvent'],
   ],
   PackedEvent: [[2, 'value', 'ContainerEvent']],
-  ContainerEvent: [
-    [1, 'containerId', 'string'],
-    [2, 'id', 'string'],
-  ],
+  ContainerEvent: [[1, 'containerId', 'string']],
 }
 
 /** The values of each enum. */

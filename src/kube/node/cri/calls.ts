@@ -1,0 +1,34 @@
+import { errorText } from '../../../base/index.ts'
+import { RuntimeDownError } from '../runtime/start-error.ts'
+import { hasStatus, type CriClient } from './client.ts'
+
+/** Calls the runtime, and throws `RuntimeDownError` where a failure says nothing about the pod. */
+export type Call = CriClient['call']
+
+/** containerd is still starting, or still works on a call of an agent that was killed. */
+const BUSY =
+  /server is not initialized yet|is reserved for|in (starting|removing) state|another \w+ request/
+
+/** Makes a {@link Call} of a client. */
+export function callsOf(cri: CriClient): Call {
+  return (method, request, options) =>
+    cri.call(method, request, options).catch((error: unknown) => {
+      if (options?.signal?.aborted === true || !isTransient(error)) throw error
+      throw new RuntimeDownError(`the runtime does not answer: ${errorText(error)}`, {
+        cause: error,
+      })
+    })
+}
+
+/** For `catch`: what is gone needs no stopping, removing or reading. */
+export function ignoreNotFound(error: unknown): undefined {
+  if (!hasStatus(error, 'NotFound')) throw error
+  return undefined
+}
+
+function isTransient(error: unknown): boolean {
+  const text = errorText(error)
+  // A failed pull quotes the registry, and can have any status.
+  if (text.includes('failed to pull')) return false
+  return hasStatus(error, 'Unavailable') || hasStatus(error, 'Canceled') || BUSY.test(text)
+}

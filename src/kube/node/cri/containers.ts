@@ -1,0 +1,112 @@
+import type { Container, LifecycleHandler, Pod, Probe } from '../../api/generated/core.ts'
+import { containerResources, podResources } from '../config/resources.ts'
+import { runHandler, type HandlerTarget } from '../probes/handlers.ts'
+import type { RunConfig } from '../runtime/runtime.ts'
+import { ignoreNotFound } from './calls.ts'
+import { CALL_TIMEOUT_MS } from './client.ts'
+import type { PodSandboxStatus } from './generated/messages.ts'
+import { annotationsOf, bareId, labelsOf, readAnnotations, runId } from './labels.ts'
+import { removeRunLogs } from './logs.ts'
+import type { Parts } from './parts.ts'
+import { isOnHostNetwork } from './statuses.ts'
+
+/** Resolves with the id of the new run. */
+export async function createContainer(parts: Parts, run: RunConfig): Promise<string> {
+  const { call, cache, images } = parts
+  const { pod, container, sandboxId: podSandboxId, attempt, imageId } = run
+  const { uid } = pod.metadata
+  const [image, record] = await Promise.all([images.status(imageId), cache.get(uid)])
+  const sandbox = record.sandboxes.get(podSandboxId)
+  if (image === undefined) throw new Error(`image "${container.image}" is no longer on the node`)
+  if (sandbox === undefined) throw new Error(`sandbox ${podSandboxId} no longer exists`)
+  const podIps = addressesOf(sandbox, parts.hostIp)
+  const targetId = run.targetId && bareId(run.targetId)
+  const own = await parts.config.container(pod, container, { attempt, image, podIps, targetId })
+  const sandboxConfig = parts.config.sandboxConfig(pod, {
+    attempt: sandbox.metadata?.attempt ?? 0,
+    cgroupParent: parts.cgroups?.parentOf(pod),
+  })
+  const config = {
+    ...own,
+    labels: { ...own.labels, ...labelsOf(pod, container) },
+    annotations: { ...own.annotations, ...annotationsOf(run) },
+  }
+  return cache.change(uid, async () => {
+    const request = { podSandboxId, config, sandboxConfig }
+    const { containerId = '' } = await call('CreateContainer', request)
+    cache.own(containerId, uid)
+    return runId(containerId)
+  })
+}
+
+/** If the start fails, the runtime leaves the container exited with StartError and code 128. */
+export async function startContainer({ call, cache }: Parts, containerId: string): Promise<void> {
+  await cache.change(cache.ownerOf(containerId), () => call('StartContainer', { containerId }))
+}
+
+/** Sends the stop signal, and kills the container after `graceMs`. */
+export async function stopContainer(
+  { call, cache }: Parts,
+  containerId: string,
+  graceMs: number,
+): Promise<void> {
+  const request = { containerId, timeout: Math.ceil(graceMs / 1000) }
+  const stop = () => call('StopContainer', request, { timeoutMs: graceMs + CALL_TIMEOUT_MS })
+  await cache.change(cache.ownerOf(containerId), stop).catch(ignoreNotFound)
+}
+
+/** The logs go first, because only the container says where they are. */
+export async function removeContainer({ call, cache }: Parts, containerId: string): Promise<void> {
+  const logPath = cache.peek(containerId)?.containers.get(containerId)?.status.logPath
+  if (logPath !== undefined) await removeRunLogs(logPath)
+  const remove = () => call('RemoveContainer', { containerId }).catch(ignoreNotFound)
+  await cache.change(cache.ownerOf(containerId), remove)
+}
+
+/** A pod's cgroup must grow before its containers do, and can shrink only after all of them. */
+export async function resizeContainer(
+  { call, cgroups, node }: Parts,
+  containerId: string,
+  { pod, container }: { readonly pod: Pod; readonly container: Container },
+): Promise<void> {
+  if (cgroups === undefined) throw new Error('this node runs without cgroups')
+  const resizePod = () => cgroups.apply(pod, podResources(pod))
+  await resizePod().catch(() => undefined)
+  const linux = containerResources(pod, container, node())
+  await call('UpdateContainerResources', { containerId, linux })
+  await resizePod().catch((error: NodeJS.ErrnoException) => {
+    // Another container is still above the pod's new CPU limit. Its resize will set the limit.
+    if (error.code !== 'EINVAL') throw error
+  })
+}
+
+/** Runs a probe or a hook against a container. Resolves with the reason if it fails. */
+export async function runAgainst(
+  { call, cache, hostIp }: Parts,
+  containerId: string,
+  handler: Probe | LifecycleHandler,
+  timeoutMs: number,
+): Promise<string | undefined> {
+  const uid = cache.ownerOf(containerId)
+  const record = uid === undefined ? undefined : await cache.get(uid)
+  const container = record?.containers.get(containerId)
+  const sandbox = record?.sandboxes.get(container?.run.sandboxId ?? '')
+  if (container === undefined || sandbox === undefined) return 'the container no longer exists'
+  const target: HandlerTarget = {
+    ip: addressesOf(sandbox, hostIp)[0],
+    container: readAnnotations(container.status.annotations),
+    async exec(cmd, limitMs) {
+      const request = { containerId, cmd, timeout: Math.ceil(limitMs / 1000) }
+      const reply = await call('ExecSync', request, { timeoutMs: limitMs + CALL_TIMEOUT_MS })
+      const output = [reply.stdout, reply.stderr].map((bytes) => bytes?.toString() ?? '').join('')
+      return { exitCode: reply.exitCode ?? 0, output }
+    },
+  }
+  return runHandler(target, handler, timeoutMs)
+}
+
+function addressesOf(sandbox: PodSandboxStatus, hostIp: string): readonly string[] {
+  if (isOnHostNetwork(sandbox)) return [hostIp]
+  const { network = {} } = sandbox
+  return [network, ...(network.additionalIps ?? [])].flatMap(({ ip }) => ip ?? [])
+}

@@ -1,0 +1,197 @@
+import { errorText, sleep } from '../../../base/index.ts'
+import {
+  Secret,
+  type Container,
+  type LifecycleHandler,
+  type Pod,
+  type Probe,
+} from '../../api/generated/core.ts'
+import type { Notice } from '../../client/events.ts'
+import { runProgram } from '../../host/programs.ts'
+import type {
+  ChangeCause,
+  PodState,
+  ProbeKind,
+  RunConfig,
+  Runtime,
+  RuntimeInfo,
+  SandboxConfig,
+} from '../runtime/runtime.ts'
+import { RuntimeDownError } from '../runtime/start-error.ts'
+import { callsOf, type Call } from './calls.ts'
+import { CgroupfsDriver } from './cgroupfs-driver.ts'
+import * as containers from './containers.ts'
+import { Images } from './images.ts'
+import { bareId } from './labels.ts'
+import { removePodLogs } from './logs.ts'
+import type { CriRuntimeOptions, Parts, RuntimeWorld } from './parts.ts'
+import { PodCache } from './pod-cache.ts'
+import { CGROUP_ROOT, PodCgroups } from './pod-cgroups.ts'
+import { readCgroupDriver, readInfo, readProblem } from './runtime-facts.ts'
+import { listOwned, RuntimeWatch } from './runtime-watch.ts'
+import * as sandboxes from './sandboxes.ts'
+import { SystemdDriver } from './systemd-driver.ts'
+
+const OPEN_RETRY_MS = 25
+/** A runtime that starts together with the agent needs no warning. */
+const OPEN_QUIET_ATTEMPTS = 80
+
+/**
+ * Runs pods on containerd. All that it knows it can read back from the runtime's labels and from
+ * the pods' directories, so a new agent adopts what runs. containerd's events tell it what changes.
+ */
+export class CriRuntime implements Runtime {
+  readonly info: RuntimeInfo
+  readonly #parts: Parts
+  readonly #connectionListeners = new Set<() => void>()
+
+  private constructor(parts: Parts, info: RuntimeInfo) {
+    this.#parts = parts
+    this.info = info
+  }
+
+  /** Waits until the runtime answers. Rejects if the signal aborts, or if it is not containerd. */
+  static async open(world: RuntimeWorld, options: CriRuntimeOptions): Promise<CriRuntime> {
+    const { clock, log, signal } = world
+    for (let attempt = 1; ; attempt++) {
+      try {
+        const call = callsOf(options.cri)
+        const info = await readInfo(call, options.hostIp)
+        return new CriRuntime(await assemble(world, options, call), info)
+      } catch (error) {
+        if (!(error instanceof RuntimeDownError)) throw error
+        const fields = { error: errorText(error) }
+        if (attempt === OPEN_QUIET_ATTEMPTS) log.warn('waiting for the container runtime', fields)
+        await sleep(clock, OPEN_RETRY_MS, signal)
+      }
+    }
+  }
+
+  /** Why the node cannot run pods, for its Ready condition. Undefined if it can. */
+  problem(): Promise<string | undefined> {
+    return readProblem(this.#parts.call).catch((error: unknown) => {
+      return `container runtime is down: ${errorText(error)}`
+    })
+  }
+
+  /** Reports that the runtime has gone or has returned, while `watch` runs. */
+  onConnection(listener: () => void): void {
+    this.#connectionListeners.add(listener)
+  }
+
+  /** The file that the runtime writes a run's output to, if `podState` has shown that run. */
+  logPathOf(runId: string): string | undefined {
+    const id = bareId(runId)
+    return this.#parts.cache.peek(id)?.containers.get(id)?.status.logPath
+  }
+
+  watch(onChange: (podUid: string, cause: ChangeCause) => void, signal: AbortSignal): void {
+    const unsubscribe = this.#parts.sources.subscribe((uid) => onChange(uid, 'inputs'))
+    signal.addEventListener('abort', unsubscribe)
+    void new RuntimeWatch({
+      ...this.#parts,
+      signal,
+      onChange: (uid) => onChange(uid, 'state'),
+      onConnection: () => {
+        for (const listener of this.#connectionListeners) listener()
+      },
+    }).run()
+  }
+
+  async listPods(): Promise<readonly string[]> {
+    const { call, volumes } = this.#parts
+    const lists = await Promise.all([listOwned(call), volumes.listPods()])
+    return [...new Set(lists.flat())]
+  }
+
+  async podState(podUid: string): Promise<PodState> {
+    return (await this.#parts.cache.get(podUid)).state
+  }
+
+  review(pod: Pod): readonly Notice[] {
+    this.#parts.volumes.update(pod)
+    return this.#parts.config.review(pod)
+  }
+
+  /** The pod's directory goes last, so that an interrupted release is found and repeated. */
+  async releasePod(podUid: string): Promise<void> {
+    const { cache, images, cgroups, volumes, logsDir } = this.#parts
+    images.abandon(podUid)
+    await Promise.all([cgroups?.remove(podUid), removePodLogs(logsDir, podUid)])
+    await volumes.tearDown(podUid)
+    cache.forget(podUid)
+  }
+
+  runSandbox({ pod, attempt }: SandboxConfig): Promise<void> {
+    return sandboxes.runSandbox(this.#parts, pod, attempt)
+  }
+
+  stopSandbox(id: string): Promise<void> {
+    this.#parts.images.abandon(this.#parts.cache.ownerOf(id) ?? '')
+    return sandboxes.stopSandbox(this.#parts, id)
+  }
+
+  removeSandbox(id: string): Promise<void> {
+    return sandboxes.removeSandbox(this.#parts, id)
+  }
+
+  findImage(_pod: Pod, container: Container): Promise<string | undefined> {
+    return this.#parts.images.find(container)
+  }
+
+  pullImage(pod: Pod, container: Container): Promise<string> {
+    return this.#parts.images.pull(pod, container)
+  }
+
+  createContainer(config: RunConfig): Promise<string> {
+    return containers.createContainer(this.#parts, config)
+  }
+
+  startContainer(id: string): Promise<void> {
+    return containers.startContainer(this.#parts, bareId(id))
+  }
+
+  stopContainer(id: string, graceMs: number): Promise<void> {
+    return containers.stopContainer(this.#parts, bareId(id), graceMs)
+  }
+
+  removeContainer(id: string): Promise<void> {
+    return containers.removeContainer(this.#parts, bareId(id))
+  }
+
+  resizeContainer(id: string, pod: Pod, container: Container): Promise<void> {
+    return containers.resizeContainer(this.#parts, bareId(id), { pod, container })
+  }
+
+  runHook(id: string, handler: LifecycleHandler, timeoutMs: number): Promise<string | undefined> {
+    return containers.runAgainst(this.#parts, bareId(id), handler, timeoutMs)
+  }
+
+  probe(id: string, _kind: ProbeKind, probe: Probe): Promise<string | undefined> {
+    return containers.runAgainst(this.#parts, bareId(id), probe, probe.timeoutSeconds * 1000)
+  }
+}
+
+async function assemble(
+  { clock, log, signal }: RuntimeWorld,
+  options: CriRuntimeOptions,
+  call: Call,
+): Promise<Parts> {
+  const { config, sources } = options
+  const kind = options.cgroups ? await readCgroupDriver(call) : 'none'
+  const drivers = {
+    cgroupfs: () => new PodCgroups(new CgroupfsDriver(CGROUP_ROOT, clock)),
+    systemd: () => new PodCgroups(new SystemdDriver(CGROUP_ROOT, runProgram)),
+    none: () => undefined,
+  }
+  return {
+    ...options,
+    clock,
+    log,
+    signal,
+    call,
+    cache: new PodCache({ call, terminationMessage: (one) => config.terminationMessage(one) }),
+    images: new Images(call, (pod, name) => sources.get(Secret, pod, name)),
+    cgroups: drivers[kind](),
+  }
+}

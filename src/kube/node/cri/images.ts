@@ -1,0 +1,117 @@
+import { errorText } from '../../../base/index.ts'
+import type { Container, Pod, Secret } from '../../api/generated/core.ts'
+import {
+  formatImageReference,
+  parseImageReference,
+  type ImageReference,
+} from '../../api/objects/image-reference.ts'
+import { RuntimeDownError, StartError } from '../runtime/start-error.ts'
+import type { Call } from './calls.ts'
+import type { AuthConfig, Image } from './generated/messages.ts'
+import { credentialsFor } from './pull-secrets.ts'
+
+const PARALLEL_PULLS = 4
+/** containerd 1.6 never gives up on a registry that has stalled. */
+const PULL_TIMEOUT_MS = 60 * 60_000
+
+interface Pull {
+  readonly podUids: Set<string>
+  readonly cancel: AbortController
+  readonly imageId: Promise<string>
+}
+
+/** Finds and pulls images: a few at a time, and one pull of each name at a time. */
+export class Images {
+  readonly #call: Call
+  readonly #secretOf: (pod: Pod, name: string) => Promise<Secret | undefined>
+  /** By name and credentials: a pod shares a pull only if it could have made it itself. */
+  readonly #pulls = new Map<string, Pull>()
+  /** The pulls that the runtime works on, by name. They never reject. */
+  readonly #active = new Map<string, Promise<unknown>>()
+
+  constructor(call: Call, secretOf: (pod: Pod, name: string) => Promise<Secret | undefined>) {
+    this.#call = call
+    this.#secretOf = secretOf
+  }
+
+  /** The image with this id or full name, if the node has it. */
+  async status(image: string): Promise<Image | undefined> {
+    return (await this.#call('ImageStatus', { image: { image } })).image
+  }
+
+  /** The id of the container's image, if the node has it. */
+  async find(container: Container): Promise<string | undefined> {
+    return (await this.status(formatImageReference(referenceOf(container))))?.id
+  }
+
+  /** Pulls with each of the pod's matching credentials in turn. Resolves with the image's id. */
+  async pull(pod: Pod, container: Container): Promise<string> {
+    const reference = referenceOf(container)
+    const names = (pod.spec.imagePullSecrets ?? []).flatMap(({ name }) => name || [])
+    const secrets = await Promise.all(names.map((name) => this.#secretOf(pod, name)))
+    const found = secrets.filter((secret) => secret !== undefined)
+    const pull = this.#join(formatImageReference(reference), credentialsFor(reference, found))
+    pull.podUids.add(pod.metadata.uid)
+    return pull.imageId.catch((error: unknown) => {
+      const missing = names.filter((_, at) => secrets[at] === undefined)
+      if (missing.length === 0 || error instanceof RuntimeDownError) throw error
+      throw new Error(`${errorText(error)} (image pull secrets not found: ${missing.join(', ')})`)
+    })
+  }
+
+  /** Cancels the pulls that only this pod waits for. */
+  abandon(podUid: string): void {
+    for (const [key, { podUids, cancel }] of this.#pulls) {
+      if (!podUids.delete(podUid) || podUids.size > 0) continue
+      this.#pulls.delete(key)
+      cancel.abort()
+    }
+  }
+
+  #join(name: string, credentials: readonly AuthConfig[]): Pull {
+    const key = JSON.stringify([name, credentials])
+    const known = this.#pulls.get(key)
+    if (known !== undefined) return known
+    const cancel = new AbortController()
+    const imageId = this.#inTurn(name, () => this.#pullWith(name, credentials, cancel.signal))
+    const pull = { podUids: new Set<string>(), cancel, imageId }
+    this.#pulls.set(key, pull)
+    const end = (): unknown => cancel.signal.aborted || this.#pulls.delete(key)
+    imageId.then(end, end)
+    return pull
+  }
+
+  async #inTurn(name: string, work: () => Promise<string>): Promise<string> {
+    while (this.#active.has(name) || this.#active.size >= PARALLEL_PULLS) {
+      await Promise.race(this.#active.values())
+    }
+    const result = work()
+    const end = (): unknown => this.#active.delete(name)
+    this.#active.set(name, result.then(end, end))
+    return result
+  }
+
+  async #pullWith(
+    image: string,
+    [auth, ...others]: readonly AuthConfig[],
+    signal: AbortSignal,
+  ): Promise<string> {
+    try {
+      const options = { timeoutMs: PULL_TIMEOUT_MS, signal }
+      return (await this.#call('PullImage', { image: { image }, auth }, options)).imageRef ?? image
+    } catch (error) {
+      if (others.length === 0 || error instanceof RuntimeDownError) throw error
+      return this.#pullWith(image, others, signal)
+    }
+  }
+}
+
+function referenceOf({ image = '' }: Container): ImageReference {
+  const reference = parseImageReference(image)
+  if (reference === undefined) {
+    const cause = `couldn't parse image name "${image}": invalid reference format`
+    const message = `Failed to apply default image tag "${image}": ${cause}`
+    throw new StartError('InvalidImageName', message)
+  }
+  return reference.digest === undefined ? { tag: 'latest', ...reference } : reference
+}

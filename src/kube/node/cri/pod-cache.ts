@@ -1,0 +1,85 @@
+import { readPod, type PodReader, type PodRecord } from './pod-reader.ts'
+
+interface Entry {
+  /** The newest read that succeeded. */
+  record?: PodRecord
+  /** The newest read. Reads of one pod run in turn, so that none overwrites a later one. */
+  read?: Promise<PodRecord>
+  isStale: boolean
+}
+
+/** The runtime's state by pod. A pod is read again only after it was invalidated. */
+export class PodCache {
+  readonly #reader: PodReader
+  readonly #entries = new Map<string, Entry>()
+  /** The pod's uid for each id of a sandbox or a container. */
+  readonly #owners = new Map<string, string>()
+
+  constructor(reader: PodReader) {
+    this.#reader = reader
+  }
+
+  /** The pod's state, no older than its last invalidation. */
+  get(uid: string): Promise<PodRecord> {
+    const entry = this.#entries.get(uid) ?? { isStale: true }
+    this.#entries.set(uid, entry)
+    if (entry.isStale || entry.read === undefined) {
+      entry.isStale = false
+      entry.read = this.#read(uid, entry, entry.read)
+    }
+    return entry.read
+  }
+
+  /** The last known state of the pod that has this sandbox or container, without a call. */
+  peek(id: string): PodRecord | undefined {
+    return this.#entries.get(this.#owners.get(id) ?? '')?.record
+  }
+
+  /** The uid of the pod that has this sandbox or container. */
+  ownerOf(id: string): string | undefined {
+    return this.#owners.get(id)
+  }
+
+  /** Takes note of a new sandbox or container, whose events may arrive before it is read. */
+  own(id: string, uid: string): void {
+    this.#owners.set(id, uid)
+  }
+
+  /** The pods that have been asked for, and not forgotten. */
+  uids(): readonly string[] {
+    return [...this.#entries.keys()]
+  }
+
+  invalidate(uid: string | undefined): void {
+    const entry = this.#entries.get(uid ?? '')
+    if (entry !== undefined) entry.isStale = true
+  }
+
+  /** Invalidates a pod after a call that may have changed it, also if the call fails. */
+  change<Result>(uid: string | undefined, call: () => Promise<Result>): Promise<Result> {
+    return call().finally(() => this.invalidate(uid))
+  }
+
+  forget(uid: string): void {
+    this.#entries.delete(uid)
+    for (const [id, owner] of this.#owners) if (owner === uid) this.#owners.delete(id)
+  }
+
+  async #read(uid: string, entry: Entry, earlier: Entry['read']): Promise<PodRecord> {
+    await earlier?.catch(() => undefined)
+    try {
+      const record = await readPod(this.#reader, uid, entry.record)
+      for (const id of idsOf(entry.record)) this.#owners.delete(id)
+      for (const id of idsOf(record)) this.#owners.set(id, uid)
+      entry.record = record
+      return record
+    } catch (error) {
+      entry.isStale = true
+      throw error
+    }
+  }
+}
+
+function idsOf(record: PodRecord | undefined): readonly string[] {
+  return record === undefined ? [] : [...record.sandboxes.keys(), ...record.containers.keys()]
+}

@@ -1,0 +1,65 @@
+import type { LinuxContainerResources } from './generated/messages.ts'
+
+/** The cgroups in which the kubelet keeps the pods of each QoS class. */
+const PARENTS: Readonly<Record<string, readonly string[]>> = {
+  Guaranteed: ['kubepods'],
+  Burstable: ['kubepods', 'burstable'],
+  BestEffort: ['kubepods', 'besteffort'],
+}
+
+/** Where the cgroup hierarchies are mounted. */
+export const CGROUP_ROOT = '/sys/fs/cgroup'
+
+/** A cgroup as its ancestors and its own name, such as `kubepods`, `burstable`, `podUID`. */
+export type CgroupName = readonly string[]
+
+/** One way to manage cgroups. It has to be the runtime's. */
+export interface CgroupDriver {
+  /** What a sandbox's config calls the cgroup. */
+  pathOf(name: CgroupName): string
+  /** Creates the cgroup if need be, and sets its limits. */
+  apply(name: CgroupName, resources: LinuxContainerResources): Promise<void>
+  /** Kills what is left in the cgroup, and removes it with its children. Idempotent. */
+  remove(name: CgroupName): Promise<void>
+}
+
+/** A pod, as far as its cgroup's name goes. */
+export interface CgroupOwner {
+  readonly metadata: { readonly uid: string }
+  readonly status: { readonly qosClass?: string | undefined }
+}
+
+/** The cgroup of each pod, which holds its containers and the limits of the whole pod. */
+export class PodCgroups {
+  readonly #driver: CgroupDriver
+  #hasBestEffort = false
+
+  constructor(driver: CgroupDriver) {
+    this.#driver = driver
+  }
+
+  /** The `cgroupParent` of the pod's sandbox. */
+  parentOf(pod: CgroupOwner): string {
+    return this.#driver.pathOf(nameOf(pod.metadata.uid, pod.status.qosClass))
+  }
+
+  /** Creates the pod's cgroup if need be, and sets its limits. */
+  async apply(pod: CgroupOwner, resources: LinuxContainerResources): Promise<void> {
+    const name = nameOf(pod.metadata.uid, pod.status.qosClass)
+    if (pod.status.qosClass === 'BestEffort' && !this.#hasBestEffort) {
+      // Pods without requests get only the CPU time that the others leave.
+      await this.#driver.apply(name.slice(0, -1), {})
+      this.#hasBestEffort = true
+    }
+    await this.#driver.apply(name, resources)
+  }
+
+  /** The pod may be gone from the API, so its cgroup is looked for in each class. */
+  async remove(uid: string): Promise<void> {
+    await Promise.all(Object.keys(PARENTS).map((qos) => this.#driver.remove(nameOf(uid, qos))))
+  }
+}
+
+function nameOf(uid: string, qosClass = 'Burstable'): CgroupName {
+  return [...(PARENTS[qosClass] ?? ['kubepods']), `pod${uid}`]
+}

@@ -1,0 +1,94 @@
+import type { PodState, Run } from '../runtime/runtime.ts'
+import { ignoreNotFound, type Call } from './calls.ts'
+import type {
+  Container,
+  ContainerStatus,
+  PodSandbox,
+  PodSandboxStatus,
+} from './generated/messages.ts'
+import { OWNED, POD_UID } from './labels.ts'
+import { repairOf, runOf, sandboxOf } from './statuses.ts'
+
+/** A container's status, and the run that it stands for. */
+export interface ContainerRecord {
+  readonly status: ContainerStatus
+  readonly run: Run
+}
+
+/** What the runtime held for a pod at one time. The maps are keyed by the runtime's ids. */
+export interface PodRecord {
+  readonly sandboxes: ReadonlyMap<string, PodSandboxStatus>
+  readonly containers: ReadonlyMap<string, ContainerRecord>
+  readonly state: PodState
+}
+
+/** What reading a pod needs. */
+export interface PodReader {
+  readonly call: Call
+  readonly terminationMessage: (status: ContainerStatus) => Promise<string | undefined>
+}
+
+/** Reads a pod in two calls, and one more for each part whose state differs from `before`. */
+export async function readPod(
+  reader: PodReader,
+  uid: string,
+  before: PodRecord | undefined,
+): Promise<PodRecord> {
+  const filter = { labelSelector: { ...OWNED, [POD_UID]: uid } }
+  const [{ items = [] }, { containers: listed = [] }] = await Promise.all([
+    reader.call('ListPodSandbox', { filter }),
+    reader.call('ListContainers', { filter }),
+  ])
+  const [sandboxes, containers] = await Promise.all([
+    byId(items, (item) => readSandbox(reader, item, before?.sandboxes.get(item.id ?? ''))),
+    byId(listed, (item) => readContainer(reader, item, before?.containers.get(item.id ?? ''))),
+  ])
+  const state = {
+    sandboxes: [...sandboxes.values()].map(sandboxOf),
+    runs: [...containers.values()].map(({ run }) => run),
+  }
+  return { sandboxes, containers, state }
+}
+
+/** Reads each item, oldest first in the result, and leaves out those that are gone. */
+async function byId<Item extends Container | PodSandbox, Value>(
+  items: readonly Item[],
+  read: (item: Item) => Promise<Value | undefined>,
+): Promise<ReadonlyMap<string, Value>> {
+  const sorted = items.toSorted((a, b) => (a.createdAt ?? 0) - (b.createdAt ?? 0))
+  const values = await Promise.all(sorted.map((item) => read(item).catch(ignoreNotFound)))
+  return new Map(
+    values.flatMap((value, at) => (value === undefined ? [] : [[sorted[at]?.id ?? '', value]])),
+  )
+}
+
+async function readSandbox(
+  { call }: PodReader,
+  { id: podSandboxId, state }: PodSandbox,
+  known: PodSandboxStatus | undefined,
+): Promise<PodSandboxStatus | undefined> {
+  // A sandbox that is not ready still loses its address when it is stopped.
+  const isCurrent = known?.state === state && (state === 'SANDBOX_READY' || !known?.network?.ip)
+  return isCurrent ? known : (await call('PodSandboxStatus', { podSandboxId })).status
+}
+
+async function readContainer(
+  { call, terminationMessage }: PodReader,
+  { id: containerId, podSandboxId = '', state }: Container,
+  known: ContainerRecord | undefined,
+): Promise<ContainerRecord | undefined> {
+  if (known !== undefined && known.status.state === state) return known
+  const read = async () => (await call('ContainerStatus', { containerId })).status ?? {}
+  let status = await read()
+  const repair = repairOf(status)
+  if (repair === 'remove') {
+    await call('RemoveContainer', { containerId })
+    return undefined
+  }
+  if (repair === 'stop') {
+    await call('StopContainer', { containerId })
+    status = await read()
+  }
+  const message = status.state === 'CONTAINER_EXITED' ? await terminationMessage(status) : undefined
+  return { status, run: runOf(status, podSandboxId, message) }
+}

@@ -1,0 +1,60 @@
+// What the runtime says about itself.
+import { readFile } from 'node:fs/promises'
+import type { RuntimeInfo } from '../runtime/runtime.ts'
+import type { Call } from './calls.ts'
+import { hasStatus } from './client.ts'
+
+/** Node's names of architectures, where Go's differ. */
+const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', ppc64: 'ppc64le' }
+
+/** The part of containerd's configuration that a verbose `Status` shows. */
+interface ShownConfig {
+  readonly disableCgroup?: boolean
+  readonly containerd?: {
+    readonly defaultRuntimeName?: string
+    readonly runtimes?: Record<string, { readonly options?: { readonly SystemdCgroup?: boolean } }>
+  }
+}
+
+/** What the Node shows of the runtime and the machine. */
+export async function readInfo(call: Call, hostIp: string): Promise<RuntimeInfo> {
+  const { runtimeName, runtimeVersion = '' } = await call('Version', {})
+  if (runtimeName !== 'containerd') {
+    throw new Error(`the container runtime is ${runtimeName}, but the agent needs containerd`)
+  }
+  const release = await readFile('/etc/os-release', 'utf8').catch(() => '')
+  return {
+    version: `${runtimeName}://${runtimeVersion.replace(/^v/, '')}`,
+    osImage: /^PRETTY_NAME="?([^"\n]*)/m.exec(release)?.[1] ?? 'Linux',
+    architecture: ARCHITECTURES[process.arch] ?? process.arch,
+    labels: {},
+    hostIp,
+  }
+}
+
+/** How the runtime manages cgroups. Before 2.0, containerd shows it only in its configuration. */
+export async function readCgroupDriver(call: Call): Promise<'cgroupfs' | 'systemd' | 'none'> {
+  const { info } = await call('Status', { verbose: true })
+  const { disableCgroup, containerd } = JSON.parse(info?.['config'] ?? '{}') as ShownConfig
+  if (disableCgroup === true) return 'none'
+  const declared = await call('RuntimeConfig', {}).catch((error: unknown) => {
+    if (!hasStatus(error, 'Unimplemented')) throw error
+  })
+  const runtime = containerd?.runtimes?.[containerd.defaultRuntimeName ?? '']
+  const isSystemd = declared?.linux
+    ? declared.linux.cgroupDriver === 'SYSTEMD'
+    : runtime?.options?.SystemdCgroup === true
+  return isSystemd ? 'systemd' : 'cgroupfs'
+}
+
+/** Why the runtime cannot run pods, in the kubelet's words. Undefined if it can. */
+export async function readProblem(call: Call): Promise<string | undefined> {
+  const { status } = await call('Status', {})
+  const failed = status?.conditions?.find(({ type, status: holds }) => {
+    return holds !== true && (type === 'RuntimeReady' || type === 'NetworkReady')
+  })
+  if (failed === undefined) return undefined
+  const { type, reason = '', message = '' } = failed
+  const what = type === 'NetworkReady' ? 'container runtime network' : 'container runtime'
+  return `${what} not ready: ${type}=false reason:${reason} message:${message}`
+}

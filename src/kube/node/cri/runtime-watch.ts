@@ -1,0 +1,109 @@
+import { errorText, sleep } from '../../../base/index.ts'
+import type { ClientWorld } from '../../client/world.ts'
+import type { Call } from './calls.ts'
+import type { CriClient } from './client.ts'
+import type { Envelope } from './generated/messages.ts'
+import { OWNED, POD_UID } from './labels.ts'
+import type { PodCache } from './pod-cache.ts'
+import type { PodRecord } from './pod-reader.ts'
+
+/** containerd deletes a task once it has exited. `/tasks/exit` would also report each exec. */
+const FILTERS = ['/tasks/delete', '/containers/delete'].map((topic) => {
+  return `namespace=="k8s.io",topic=="${topic}"`
+})
+const RECONNECT_MS = 50
+/** CRI's status follows an event within moments, and sends no event of its own. */
+const STATUS_DELAYS_MS = [2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000]
+/** Calls that a killed agent or runtime left under way can end after the first list. */
+const RELIST_DELAYS_MS = [0, 1000, 10_000]
+
+/** What {@link RuntimeWatch} needs. */
+export interface WatchParts extends Pick<ClientWorld, 'clock' | 'log' | 'signal'> {
+  readonly cri: CriClient
+  readonly call: Call
+  readonly cache: PodCache
+  readonly onChange: (podUid: string) => void
+  /** The runtime has gone, or has returned. */
+  readonly onConnection: () => void
+}
+
+/** The uids of the pods that have a sandbox or a container of this agent. */
+export async function listOwned(call: Call): Promise<readonly string[]> {
+  const filter = { labelSelector: OWNED }
+  const [{ items = [] }, { containers = [] }] = await Promise.all([
+    call('ListPodSandbox', { filter }),
+    call('ListContainers', { filter }),
+  ])
+  return [...new Set([...items, ...containers].flatMap(({ labels }) => labels?.[POD_UID] ?? []))]
+}
+
+/** Keeps the cache current from containerd's events, and lists only after it has connected. */
+export class RuntimeWatch {
+  readonly #parts: WatchParts
+
+  constructor(parts: WatchParts) {
+    this.#parts = parts
+  }
+
+  /** Runs until the signal aborts. */
+  async run(): Promise<void> {
+    const { cri, clock, log, signal, cache, onConnection } = this.#parts
+    while (await this.#awaitRuntime()) {
+      const ended = cri.subscribe(FILTERS, (event) => void this.#onEvent(event), signal)
+      const timers = RELIST_DELAYS_MS.map((delayMs) =>
+        clock.after(delayMs, () => void this.#relist()),
+      )
+      onConnection()
+      const error = errorText(await ended)
+      for (const timer of timers) timer.cancel()
+      if (signal.aborted) return
+      log.warn('lost the container runtime; reconnecting', { error })
+      for (const uid of cache.uids()) cache.invalidate(uid)
+      onConnection()
+      await this.#pause(RECONNECT_MS)
+    }
+  }
+
+  /** False if the signal aborts first. */
+  async #awaitRuntime(): Promise<boolean> {
+    const { call, signal } = this.#parts
+    while (!signal.aborted) {
+      if (await call('Version', {}).catch(() => undefined)) return true
+      await this.#pause(RECONNECT_MS)
+    }
+    return false
+  }
+
+  async #relist(): Promise<void> {
+    const { call, cache, onChange } = this.#parts
+    const listed = await listOwned(call).catch(() => [])
+    for (const uid of new Set([...listed, ...cache.uids()])) {
+      cache.invalidate(uid)
+      onChange(uid)
+    }
+  }
+
+  async #onEvent({ topic, event }: Envelope): Promise<void> {
+    const { cache, signal, onChange } = this.#parts
+    const id = event?.value?.containerId ?? ''
+    for (const delayMs of STATUS_DELAYS_MS) {
+      await this.#pause(delayMs)
+      const uid = cache.ownerOf(id)
+      if (uid === undefined || signal.aborted) return
+      cache.invalidate(uid)
+      const record = await cache.get(uid).catch(() => undefined)
+      if (record === undefined || hasFollowed(record, id, topic)) return onChange(uid)
+    }
+  }
+
+  #pause(milliseconds: number): Promise<void> {
+    const { clock, signal } = this.#parts
+    return sleep(clock, milliseconds, signal).catch(() => undefined)
+  }
+}
+
+function hasFollowed({ sandboxes, containers }: PodRecord, id: string, topic = ''): boolean {
+  const state = sandboxes.get(id)?.state ?? containers.get(id)?.status.state
+  const hasEnded = state === 'SANDBOX_NOTREADY' || state === 'CONTAINER_EXITED'
+  return state === undefined || (hasEnded && topic === '/tasks/delete')
+}

@@ -1,0 +1,61 @@
+// From CRI's statuses to the agent's view of sandboxes and runs. Pure.
+import type { Run, Sandbox } from '../runtime/runtime.ts'
+import type { ContainerStatus, PodSandboxStatus } from './generated/messages.ts'
+import { readAnnotations, runId } from './labels.ts'
+
+/** A start that was cancelled before the process existed, because its caller was killed. */
+const CANCELLED_START = /^(?!failed to start containerd task).*context canceled/s
+
+/** Whether a sandbox uses the node's network namespace. */
+export function isOnHostNetwork(status: PodSandboxStatus): boolean {
+  return status.linux?.namespaces?.options?.network === 'NODE'
+}
+
+/** The agent's view of a sandbox. */
+export function sandboxOf(status: PodSandboxStatus): Sandbox {
+  return {
+    id: status.id ?? '',
+    attempt: status.metadata?.attempt ?? 0,
+    isReady: status.state === 'SANDBOX_READY',
+    ip: status.network?.ip,
+  }
+}
+
+/** The agent's view of a container. `ownMessage` is the termination message that it left. */
+export function runOf(status: ContainerStatus, sandboxId: string, ownMessage?: string): Run {
+  const { image, streak } = readAnnotations(status.annotations)
+  const run = {
+    id: runId(status.id ?? ''),
+    sandboxId,
+    name: status.metadata?.name ?? '',
+    attempt: status.metadata?.attempt ?? 0,
+    streak,
+    image,
+    imageId: status.imageRef ?? '',
+    startedAt: status.startedAt ? millisecondsOf(status.startedAt) : undefined,
+  }
+  if (status.state === 'CONTAINER_CREATED') return { ...run, state: 'created' }
+  if (status.state !== 'CONTAINER_EXITED') return { ...run, state: 'running' }
+  const code = status.exitCode ?? 0
+  const exit = {
+    code,
+    at: millisecondsOf(status.finishedAt ?? 0),
+    reason: status.reason ?? (code === 0 ? 'Completed' : 'Error'),
+    message: [status.message, ownMessage].filter(Boolean).join(': ') || undefined,
+  }
+  return { ...run, state: 'exited', exit }
+}
+
+/**
+ * What a container needs that a kill of the agent or of the runtime has left half-made. One that
+ * never ran is removed, so that it does not count as a restart or fail the pod.
+ */
+export function repairOf(status: ContainerStatus): 'stop' | 'remove' | undefined {
+  if (status.state === 'CONTAINER_UNKNOWN') return status.startedAt ? 'stop' : 'remove'
+  const wasCancelled = status.reason === 'StartError' && CANCELLED_START.test(status.message ?? '')
+  return wasCancelled ? 'remove' : undefined
+}
+
+function millisecondsOf(nanoseconds: number): number {
+  return Math.floor(nanoseconds / 1e6)
+}

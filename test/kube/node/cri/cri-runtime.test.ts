@@ -1,0 +1,238 @@
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t, { type Test } from 'tap'
+import { aborted, deferred, SILENT_LOG } from '../../../../src/base/index.ts'
+import type { Container, Node, Pod, Probe } from '../../../../src/kube/api/generated/core.ts'
+import { callsOf } from '../../../../src/kube/node/cri/calls.ts'
+import { CriRuntime } from '../../../../src/kube/node/cri/cri-runtime.ts'
+import { Images } from '../../../../src/kube/node/cri/images.ts'
+import { bareId } from '../../../../src/kube/node/cri/labels.ts'
+import { readCgroupDriver } from '../../../../src/kube/node/cri/runtime-facts.ts'
+import { RuntimeDownError } from '../../../../src/kube/node/runtime/start-error.ts'
+import { realClock } from '../../../../src/member/index.ts'
+import { RpcError } from '../../../../src/rpc/index.ts'
+import { eventually } from '../../client/world-rig.ts'
+import { FakeContainerd } from './fake-containerd.ts'
+import { pullSecret } from './pull-secret.ts'
+
+const containerOf = (image: string) => ({ name: 'app', image }) as Container
+const podOf = (uid: string, spec: object = {}) =>
+  ({ metadata: { namespace: 'default', name: 'web', uid }, spec, status: {} }) as Pod
+const pod = podOf('u1')
+
+/** A runtime whose timers of a second or more never fire, so that only events can tell it. */
+async function open(t: Test, cri: FakeContainerd, dir: string) {
+  const ending = new AbortController()
+  t.teardown(() => ending.abort())
+  const after = (ms: number, fire: () => void) =>
+    ms < 1000 ? realClock.after(ms, fire) : { cancel: () => undefined }
+  const world = { clock: { ...realClock, after }, log: SILENT_LOG, signal: ending.signal }
+  const podDir = (uid: string): string => join(dir, 'pods', uid)
+  const runtime = await CriRuntime.open(world, {
+    cri,
+    hostIp: '10.243.0.11',
+    logsDir: join(dir, 'logs'),
+    cgroups: false,
+    node: () => ({}) as Node,
+    sources: { get: async () => undefined, subscribe: () => () => undefined },
+    volumes: {
+      podDir,
+      setUp: async () => undefined,
+      update: () => undefined,
+      listPods: async () => readdirSync(join(dir, 'pods')),
+      tearDown: async (uid) => rmSync(podDir(uid), { recursive: true }),
+    },
+    config: {
+      review: () => [],
+      sandboxConfig: () => ({}),
+      sandbox: async (_, { attempt }) => ({
+        config: { metadata: { attempt } },
+        runtimeHandler: '',
+      }),
+      container: async (_, { name }, { attempt }) => ({
+        metadata: { name, attempt },
+        logPath: join(dir, 'logs', 'default_web_u1', `${attempt}.log`),
+      }),
+      terminationMessage: async () => 'last words',
+    },
+  })
+  const changes: string[] = []
+  runtime.watch((uid) => changes.push(uid), ending.signal)
+  return { runtime, changes }
+}
+
+const runSandbox = (runtime: CriRuntime, attempt: number) =>
+  runtime.runSandbox({ pod, attempt, podCidr: undefined, takenIps: new Set() })
+
+async function startPod(t: Test) {
+  const cri = new FakeContainerd()
+  const dir = t.testdir({ pods: {}, logs: {} })
+  const { runtime, changes } = await open(t, cri, dir)
+  await eventually('the first list', () => cri.calls.includes('ListContainers'))
+  await runSandbox(runtime, 0)
+  const run = { pod, container: containerOf('app'), sandboxId: 's1', imageId: 'sha256:1' }
+  const id = await runtime.createContainer({ ...run, attempt: 3, streak: 2 })
+  await runtime.startContainer(id)
+  await runtime.podState('u1')
+  return { cri, dir, runtime, changes, id }
+}
+
+void t.test('a new agent reads back what runs, and leaves foreign sandboxes alone', async (t) => {
+  const { cri, dir, runtime, id } = await startPod(t)
+  cri.sandboxes.set('other', { id: 'other', labels: { 'io.kubernetes.pod.uid': 'u2' } })
+  const { runtime: next } = await open(t, cri, dir)
+  t.strictSame(await next.listPods(), ['u1'])
+  t.strictSame(await next.podState('u1'), await runtime.podState('u1'))
+  t.match(await next.podState('u1'), {
+    sandboxes: [{ id: 's1', isReady: true, ip: '10.244.1.2' }],
+    runs: [{ id, name: 'app', image: 'app', attempt: 3, streak: 2, state: 'running' }],
+  })
+  t.equal(next.info.version, 'containerd://2.1.0')
+})
+
+void t.test('an exit is reported once the status has followed its event', async (t) => {
+  const { cri, runtime, changes, id } = await startPod(t)
+  cri.calls.length = 0
+  await runtime.podState('u1')
+  t.strictSame(cri.calls, [], 'a pod that has not changed costs no call')
+  cri.announceExit(bareId(id))
+  await eventually('a read', () => cri.calls.length > 0)
+  t.strictSame(changes, [])
+  const exit = { exitCode: 137, reason: 'OOMKilled', finishedAt: 5e9 }
+  cri.set(bareId(id), { state: 'CONTAINER_EXITED', ...exit })
+  await eventually('a report', () => changes.length > 0)
+  const { runs } = await runtime.podState('u1')
+  t.strictSame(runs[0]?.exit, { code: 137, at: 5000, reason: 'OOMKilled', message: 'last words' })
+})
+
+void t.test('what ends while the runtime is down is found when it returns', async (t) => {
+  const { cri, runtime, changes, id } = await startPod(t)
+  const lost = deferred<void>()
+  runtime.onConnection(lost.resolve)
+  cri.kill()
+  await lost.promise
+  await t.rejects(runtime.podState('u1'), RuntimeDownError)
+  t.match(await runtime.problem(), /^container runtime is down/)
+  cri.set(bareId(id), { state: 'CONTAINER_EXITED' })
+  cri.isDown = false
+  await eventually('a report', () => changes.includes('u1'))
+  t.match((await runtime.podState('u1')).runs, [{ exit: { code: 0, reason: 'Completed' } }])
+})
+
+void t.test('a half-made container is stopped if it may run, and removed if not', async (t) => {
+  const failed = { state: 'CONTAINER_EXITED', reason: 'StartError', exitCode: 128 } as const
+  const cases = [
+    [{ state: 'CONTAINER_UNKNOWN' }, [137]],
+    [{ state: 'CONTAINER_UNKNOWN', startedAt: undefined }, []],
+    [{ ...failed, message: 'failed to create containerd task: context canceled' }, []],
+    [{ ...failed, message: 'failed to start containerd task "c2": context canceled' }, [128]],
+    [{ ...failed, message: 'failed to create containerd task: exec: "x": not found' }, [128]],
+  ] as const
+  for (const [status, codes] of cases) {
+    const { cri, dir, id } = await startPod(t)
+    cri.set(bareId(id), status)
+    const { runs } = await (await open(t, cri, dir)).runtime.podState('u1')
+    t.strictSame(
+      runs.map(({ exit }) => exit?.code),
+      codes,
+      JSON.stringify(status),
+    )
+    t.equal(cri.containers.size, codes.length)
+  }
+})
+
+void t.test('dead sandboxes do not pile up, but one with runs stays', async (t) => {
+  const { cri, runtime } = await startPod(t)
+  for (let attempt = 1; attempt < 5; attempt++) {
+    for (const [id, one] of cri.sandboxes)
+      cri.sandboxes.set(id, { ...one, state: 'SANDBOX_NOTREADY' })
+    await runSandbox(runtime, attempt)
+  }
+  const { sandboxes } = await runtime.podState('u1')
+  t.strictSame(
+    sandboxes.map(({ attempt }) => attempt),
+    [0, 3, 4],
+  )
+})
+
+void t.test('logs go with their run, and the directories with the pod', async (t) => {
+  const { dir, runtime, id } = await startPod(t)
+  const logs = join(dir, 'logs', 'default_web_u1')
+  mkdirSync(logs)
+  for (const name of ['3.log', '3.log.20260101', '30.log']) writeFileSync(join(logs, name), '')
+  t.equal(runtime.logPathOf(id), join(logs, '3.log'))
+  await runtime.removeContainer(id)
+  t.strictSame(readdirSync(logs), ['30.log'])
+  await runtime.removeSandbox('s1')
+  t.strictSame(await runtime.listPods(), ['u1'], 'its directory is a leftover')
+  await runtime.releasePod('u1')
+  t.strictSame(await runtime.listPods(), [])
+  t.notOk(existsSync(logs))
+})
+
+void t.test('a probe fails by its command, but not by a runtime that is down', async (t) => {
+  const { cri, runtime, id } = await startPod(t)
+  const probe = { exec: { command: ['check'] }, timeoutSeconds: 1, periodSeconds: 1 }
+  cri.handlers.ExecSync = () => ({ exitCode: 1, stderr: Buffer.from('sick') })
+  t.equal(await runtime.probe(id, 'liveness', probe as unknown as Probe), 'sick')
+  cri.isDown = true
+  await t.rejects(runtime.probe(id, 'liveness', probe as unknown as Probe), RuntimeDownError)
+})
+
+void t.test('the cgroup driver comes from RuntimeConfig, or from the configuration', async (t) => {
+  const cri = new FakeContainerd()
+  const driverWith = (config: object) => {
+    cri.handlers.Status = () => ({ info: { config: JSON.stringify(config) } })
+    return readCgroupDriver(callsOf(cri))
+  }
+  const runtimes = { runc: { options: { SystemdCgroup: true } } }
+  t.equal(await driverWith({}), 'cgroupfs')
+  t.equal(await driverWith({ containerd: { defaultRuntimeName: 'runc', runtimes } }), 'systemd')
+  cri.handlers.RuntimeConfig = () => ({ linux: { cgroupDriver: 'SYSTEMD' } })
+  t.equal(await driverWith({}), 'systemd')
+  t.equal(await driverWith({ disableCgroup: true }), 'none')
+})
+
+void t.test(
+  'pods share a pull only with the same credentials, which are tried in turn',
+  async (t) => {
+    const cri = new FakeContainerd()
+    const tried: string[] = []
+    cri.handlers.PullImage = ({ image, auth }) => {
+      tried.push(`${image?.image} ${auth?.username}`)
+      if (auth?.username === 'good') return { imageRef: 'sha256:1' }
+      throw new RpcError('Unavailable', 'failed to pull and unpack image: 401')
+    }
+    const images = new Images(callsOf(cri), async (_, name) =>
+      name === 'absent' ? undefined : pullSecret({ 'docker.io': name }),
+    )
+    const pull = (uid: string, ...names: string[]) =>
+      images
+        .pull(podOf(uid, { imagePullSecrets: names.map((name) => ({ name })) }), containerOf('app'))
+        .catch(String)
+    t.match(
+      await Promise.all([pull('a', 'bad', 'good'), pull('b', 'bad', 'good'), pull('c', 'absent')]),
+      ['sha256:1', 'sha256:1', /401 \(image pull secrets not found: absent\)$/],
+    )
+    t.strictSame(
+      tried,
+      ['bad', 'good', 'undefined'].map((user) => `docker.io/library/app:latest ${user}`),
+    )
+    await t.rejects(images.find(containerOf('Not Valid')), { code: 'InvalidImageName' })
+  },
+)
+
+void t.test('four pulls run at once, and an abandoned one makes room', async (t) => {
+  const cri = new FakeContainerd()
+  cri.handlers.PullImage = (_, signal) => aborted(signal ?? AbortSignal.abort())
+  const images = new Images(callsOf(cri), async () => undefined)
+  const [first] = ['a', 'b', 'c', 'd', 'e', 'f'].map((name) =>
+    images.pull(podOf(name), containerOf(name)),
+  )
+  await eventually('pulls begin', () => cri.calls.length > 0)
+  t.equal(cri.calls.length, 4)
+  images.abandon('a')
+  await t.rejects(Promise.resolve(first))
+  await eventually('another begins', () => cri.calls.length > 4)
+  t.equal(cri.calls.length, 5)
+})
