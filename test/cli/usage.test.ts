@@ -22,7 +22,7 @@ const NOT_UNDERSTOOD: readonly (readonly [string, RegExp])[] = [
   ['server --controllers=jobs', /--controllers: there is no controller "jobs"/],
   ['object nodes --prefix Big', /--prefix.*lower-case/],
   ['debug log', /required option '--data-dir <dir>'/],
-  ['cluster pause', /missing required argument 'member'/],
+  ['cluster pause', /missing required argument 'name'/],
   ['cluster status --output xml', /'xml' is invalid.*simple, table, json/],
 ]
 

@@ -1,18 +1,14 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { Command, InvalidArgumentError } from 'commander'
 import { printable } from '../../base/index.ts'
-import type { MemberStatus } from '../../client/index.ts'
-import { roleText } from '../ctl/index.ts'
+import { lookAt, statusView, termOf } from '../local/cluster-status.ts'
 import type { NodeAction } from '../local/control-socket.ts'
 import { LocalMembers } from '../local/local-members.ts'
 import type { LocalMember } from '../local/member-pid.ts'
 import { actOnNode, execInNode, isNodeName, listNodes } from '../local/node-control.ts'
-import type { NodeView } from '../local/node-names.ts'
-import { openClient } from '../open-client.ts'
-import { colors, show, type OutputForm, type View } from '../printer.ts'
-import { directory, showId } from '../flags/read-argument.ts'
+import { show, type OutputForm } from '../printer.ts'
+import { directory } from '../flags/read-argument.ts'
 
-const STATUS_TIMEOUT_MS = 1000
 /** After `kill-leader`, the new leader is awaited for about six seconds. */
 const LEADER_POLL_MS = 100
 const LEADER_POLLS = 60
@@ -41,51 +37,50 @@ export function clusterCommand(): Command {
   const cluster = new Command('cluster')
     .description('inspect the members and nodes that keelson up runs, and inject faults')
     .option('--data-dir <dir>', 'the directory that keelson up uses', directory, 'data')
-  const add = (name: string, description: string, act: Act): void => {
-    cluster.addCommand(
-      new Command(name)
-        .description(description)
-        .action(async (_flags: object, command: Command) => {
-          await run(command, '', act)
-        }),
-    )
-  }
-  const addNamed = (
-    name: keyof typeof DONE_TO_NODES,
-    fallback: string,
-    description: string,
-    act: Act,
-  ): Command => {
-    const form = fallback === '' ? '<name>' : '[name]'
-    const about = 'a member such as m2, "leader", or a node such as node-1'
-    const made = new Command(name).description(description)
-    const named =
-      fallback === '' ? made.argument(form, about) : made.argument(form, about, fallback)
-    named.action(async (target: string, { service }: ClusterFlags, command: Command) => {
+  const commands = [
+    clusterStatusCommand(),
+    namedCommand('start', 'restart members that have exited, or a node', start, 'all'),
+    plainCommand('kill-leader', 'kill the leader (SIGKILL)', killLeader),
+    namedCommand('kill', 'kill a member, or a node with its pods (SIGKILL)', kill).option(
+      '--service <name>',
+      "kill only the node's agent or containerd, which then restarts",
+    ),
+    namedCommand('restart', 'kill a member or node, and start it again', restart),
+    namedCommand('pause', 'suspend a member or node (SIGSTOP)', pause),
+    namedCommand('resume', 'resume a suspended member or node (SIGCONT)', resume),
+    namedCommand('isolate', 'disconnect a member from its peers, or a node from the LAN', isolate),
+    namedCommand('heal', 'reconnect an isolated member or node', heal),
+    execCommand(),
+    plainCommand('stop', 'stop all members and nodes, like keelson down', stop),
+    plainCommand('wipe', 'delete the data, logs, keys and images of a stopped cluster', wipe),
+  ]
+  for (const command of commands) cluster.addCommand(command)
+  return cluster
+}
+
+function plainCommand(name: string, description: string, act: Act): Command {
+  return new Command(name)
+    .description(description)
+    .action((_flags: object, command: Command) => run(command, '', act))
+}
+
+/** A command that takes a name. `act` is what it does to a member. */
+function namedCommand(
+  name: keyof typeof DONE_TO_NODES,
+  description: string,
+  act: Act,
+  fallback?: string,
+): Command {
+  const about = 'a member such as m2, "leader", or a node such as node-1'
+  return new Command(name)
+    .description(description)
+    .argument(fallback === undefined ? '<name>' : '[name]', about, fallback)
+    .action(async (target: string, { service }: ClusterFlags, command: Command) => {
       if (service !== undefined && !isNodeName(target)) {
         throw new InvalidArgumentError('--service needs the name of a node')
       }
       await run(command, target, isNodeName(target) ? onNode(name, service) : act)
     })
-    cluster.addCommand(made)
-    return made
-  }
-  cluster.addCommand(clusterStatusCommand())
-  addNamed('start', 'all', 'restart members that have exited, or a node', start)
-  add('kill-leader', 'kill the leader (SIGKILL)', killLeader)
-  addNamed('kill', '', 'kill a member, or a node with its pods (SIGKILL)', kill).option(
-    '--service <name>',
-    "kill only the node's agent or containerd, which then restarts",
-  )
-  addNamed('restart', '', 'kill a member or node, and start it again', restart)
-  addNamed('pause', '', 'suspend a member or node (SIGSTOP)', pause)
-  addNamed('resume', '', 'resume a suspended member or node (SIGCONT)', resume)
-  addNamed('isolate', '', 'disconnect a member from its peers, or a node from all', isolate)
-  addNamed('heal', '', 'reconnect an isolated member or node', heal)
-  cluster.addCommand(execCommand())
-  add('stop', 'stop all members, like keelson down', stop)
-  add('wipe', 'delete the data, logs, keys and images of a stopped cluster', wipe)
-  return cluster
 }
 
 async function run(command: Command, name: string, act: Act): Promise<void> {
@@ -202,31 +197,6 @@ async function findLeader(cluster: LocalMembers): Promise<LocalMember> {
   return newest?.member ?? cluster.named('leader')
 }
 
-/** A member and its status, which is undefined if it does not answer. */
-interface MemberView {
-  readonly member: LocalMember
-  readonly status: MemberStatus | undefined
-}
-
-function termOf({ status }: MemberView): number {
-  return status?.raftTerm ?? 0
-}
-
-async function lookAt(members: readonly LocalMember[]): Promise<readonly MemberView[]> {
-  const urls = members.map((member) => member.client)
-  const client = openClient(urls, STATUS_TIMEOUT_MS)
-  try {
-    return await Promise.all(
-      members.map(async (member) => {
-        const asked = member.state === 'running' ? client.status(member.client) : undefined
-        return { member, status: await asked?.catch(() => undefined) }
-      }),
-    )
-  } finally {
-    client.close()
-  }
-}
-
 function clusterStatusCommand(): Command {
   return new Command('status')
     .description('show the process and Raft status of each member, and the nodes')
@@ -235,43 +205,4 @@ function clusterStatusCommand(): Command {
       const { members } = await LocalMembers.open(dataDir)
       await show(statusView(await lookAt(members), await listNodes(dataDir)), output)
     })
-}
-
-function statusView(views: readonly MemberView[], nodes: readonly NodeView[]): View {
-  const nodeRows = nodes.map(({ name, ip, state }) => {
-    return [
-      name,
-      '-',
-      state === 'ready' ? state : colors.red(state),
-      'node',
-      '-',
-      '-',
-      '-',
-      ip,
-      '-',
-    ]
-  })
-  return {
-    json: { members: views.map(viewJson), ...(nodes.length > 0 && { nodes }) },
-    head: ['member', 'pid', 'state', 'role', 'term', 'index', 'revision', 'clients', 'metrics'],
-    rows: views
-      .map(({ member, status }) => [
-        member.name,
-        member.state === 'stopped' ? '-' : String(member.pid),
-        member.state === 'running' ? member.state : colors.red(member.state),
-        status === undefined ? '-' : roleText(status, colors.isColorSupported),
-        ...[status?.raftTerm, status?.raftIndex, status?.revision].map((value) =>
-          String(value ?? '-'),
-        ),
-        printable(member.client),
-        printable(member.metrics),
-      ])
-      .concat(nodeRows),
-  }
-}
-
-function viewJson({ member, status }: MemberView): object {
-  if (status === undefined) return member
-  const { raftTerm: term, raftIndex: index, revision, isLeader } = status
-  return { ...member, id: showId(status.memberId), isLeader, term, index, revision }
 }

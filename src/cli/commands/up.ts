@@ -14,6 +14,7 @@ import { awaitStart, type Started } from '../local/await-start.ts'
 import { ClusterWatcher } from '../local/cluster-watcher.ts'
 import { serveControlSocket } from '../local/control-socket.ts'
 import { findMembers } from '../local/member-pid.ts'
+import { listNodes } from '../local/node-control.ts'
 import { nodeCount } from '../local/node-names.ts'
 import { planNodes } from '../local/node-runtime.ts'
 import { tlsSanOption } from '../local/tls-san-option.ts'
@@ -55,30 +56,14 @@ interface Session {
 
 /** `keelson up`: runs a cluster on this machine, in the foreground, until a signal stops it. */
 export function upCommand(): Command {
+  const base = new Command('up')
+    .description('start a cluster on this machine and show its status')
+    .option('--data-dir <dir>', 'directory for data, logs and cluster.json', directory, 'data')
+    .option('--members <count>', 'number of members, from 1 to 9', '3')
+    .option('--json', 'use free ports, and print one line of JSON once the cluster serves')
+    .option('--no-objects', 'do not serve the Kubernetes API')
   return (
-    new Command('up')
-      .description('start a cluster on this machine and show its status')
-      .option('--data-dir <dir>', 'directory for data, logs and cluster.json', directory, 'data')
-      .option('--members <count>', 'number of members, from 1 to 9', '3')
-      .option('--json', 'use free ports, and print one line of JSON once the cluster serves')
-      .option('--no-objects', 'do not serve the Kubernetes API')
-      .option('--nodes <count>', 'number of Kubernetes nodes; 0 for none', nodeCount(0), 1)
-      .addOption(
-        new Option('--runtime <name>', 'what runs the pods; auto is containerd if installed')
-          .choices(['auto', 'containerd', 'simulated'])
-          .default('auto'),
-      )
-      .option('--offline', 'give pods no way out, and pull no images from outside registries')
-      .addOption(
-        new Option('--pod-network <kind>', 'how pods reach the pods of other nodes')
-          .choices(['routes', 'vxlan'])
-          .default('routes'),
-      )
-      .option(
-        '--agent-flag <flag>',
-        'a flag for each keelson agent, as --agent-flag=--label=a=b; may be repeated',
-        (flag, earlier: readonly string[] = []) => [...earlier, flag],
-      )
+    withNodeOptions(base)
       .addOption(controllersOption())
       .addOption(noSchedulerOption())
       .addOption(tlsSanOption())
@@ -99,6 +84,27 @@ export function upCommand(): Command {
         })
       })
   )
+}
+
+function withNodeOptions(command: Command): Command {
+  return command
+    .option('--nodes <count>', 'number of Kubernetes nodes; 0 for none', nodeCount(0), 1)
+    .addOption(
+      new Option('--runtime <name>', 'what runs the pods; auto is containerd if installed')
+        .choices(['auto', 'containerd', 'simulated'])
+        .default('auto'),
+    )
+    .option('--offline', 'give pods no way out, and pull no images from outside registries')
+    .addOption(
+      new Option('--pod-network <kind>', 'how pods reach the pods of other nodes')
+        .choices(['routes', 'vxlan'])
+        .default('routes'),
+    )
+    .option(
+      '--agent-flag <flag>',
+      'a flag for each keelson agent, as --agent-flag=--label=a=b; may be repeated',
+      (flag, earlier: readonly string[] = []) => [...earlier, flag],
+    )
 }
 
 function warn(text: string): void {
@@ -171,7 +177,8 @@ async function assertNotRunning(dataDir: string): Promise<void> {
   const dir = resolve(dataDir)
   const record = await readRecord(dir).catch(() => undefined)
   const members = await findMembers(dir, record?.members ?? [])
-  if (members.every(({ state }) => state === 'stopped')) return
+  const isStopped = members.every(({ state }) => state === 'stopped')
+  if (isStopped && (await listNodes(dir)).length === 0) return
   const advice = `stop it with keelson down --data-dir ${dataDir}`
   throw new Error(`a cluster already runs in ${dir}: ${advice}`)
 }

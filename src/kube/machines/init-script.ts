@@ -62,6 +62,7 @@ export function initScript(settings: InitSettings): string {
     ([service, argv]) => `supervise ${quote(service, pidFile(service), ...argv)} &`,
   )
   return `set -e
+umask 022
 dir=${quote(dir)}
 read -r pid _ </proc/self/stat; echo "$pid"
 mount -t proc proc /proc
