@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { posix } from 'node:path'
 import { Parser, type ReadEntry } from 'tar'
+import { printable } from '../../../base/index.ts'
 import { decompressed } from './compression.ts'
 import type { Draft } from './draft.ts'
 import { ImageError } from './image-error.ts'
@@ -78,7 +79,7 @@ async function* tarItems(input: AsyncIterable<Buffer>): AsyncGenerator<ReadEntry
     zstd: false,
     onwarn: (_code, message) => (state.fault ??= message),
     onReadEntry: (entry) => {
-      if (state.fault === undefined) state.last = entry.path
+      if (state.fault === undefined) state.last = printable(entry.path)
       items.push(entry)
       entry.on('data', (chunk) => items.push(chunk))
     },

@@ -13,5 +13,9 @@ export async function ifExists<T>(operation: Promise<T>): Promise<T | undefined>
 /** Makes the content of a file, or the entries of a directory, durable. */
 export async function syncPath(path: string): Promise<void> {
   const file = await open(path)
-  await file.sync().finally(() => file.close())
+  try {
+    await file.sync()
+  } finally {
+    await file.close()
+  }
 }

@@ -15,7 +15,11 @@ let queue: Promise<unknown> = Promise.resolve()
 export function withLock<T>(path: string, work: () => Promise<T>): Promise<T> {
   const result = queue.then(async () => {
     const lock = await acquire(path)
-    return work().finally(() => lock.close())
+    try {
+      return await work()
+    } finally {
+      await lock.close()
+    }
   })
   queue = result.catch(() => undefined)
   return result

@@ -1,6 +1,7 @@
 import { open, type FileHandle } from 'node:fs/promises'
 import type { IncomingMessage } from 'node:http'
 import { deferred, type Deferred } from '../../../base/index.ts'
+import type { Draft } from '../images/draft.ts'
 import type { ImageStore } from '../images/store.ts'
 import type { OpenBlob } from './send-blob.ts'
 import { UpstreamError } from './upstream.ts'
@@ -48,7 +49,7 @@ export class Download {
     const response = await pending
     const length = response.headers['content-length']
     this.#size = length === undefined ? undefined : Number(length)
-    let draft
+    let draft: Draft | undefined
     try {
       draft = await store.draft()
       this.#file = await open(draft.path)

@@ -25,7 +25,11 @@ export async function startUpload(
   }
   const upload = { ...route, reference: await target.uploads.start(route.repository) }
   if (!query.has('digest')) return sendStatus(exchange, 202, progressHeaders(upload, 0))
-  await finishUpload(target, upload, exchange).finally(() => target.uploads.end(upload.reference))
+  try {
+    await finishUpload(target, upload, exchange)
+  } finally {
+    await target.uploads.end(upload.reference)
+  }
 }
 
 /** GET: tells how much an upload has received. */
