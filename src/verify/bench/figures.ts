@@ -7,6 +7,8 @@ export const METRICS = {
   p999: { title: 'p99.9 ms', digits: 2, moreIsBetter: false },
   ownCpu: { title: "generator's µs/call", digits: 1, moreIsBetter: false },
   rss: { title: 'RSS MB', digits: 0, moreIsBetter: false },
+  pss: { title: 'PSS MB', digits: 0, moreIsBetter: false },
+  idleCpu: { title: '% of a core', digits: 2, moreIsBetter: false },
   written: { title: 'to disk, bytes/call', digits: 0, moreIsBetter: false },
   disk: { title: 'disk MB', digits: 0, moreIsBetter: false },
   serving: { title: 'start to serving, ms', digits: 0, moreIsBetter: false },

@@ -3,6 +3,7 @@
  *
  * `cases.ts` lists the cases with their targets ("marks"), and `load/` holds the load generators.
  * `cluster/` starts control planes of Keelson's and Kubernetes' parts, and compares them.
+ * `pods/` does the same with real nodes.
  *
  * Servers are real processes with synced disks and production defaults, started with the same
  * flags. They are measured alternately, so that ratios hold even on a noisy machine. The
@@ -12,9 +13,12 @@
 export { title, type BenchTimes, type Case, type Measure } from './case.ts'
 export { CASES } from './cases.ts'
 export { upstreamVersion } from './cluster/commands.ts'
+export { connectTo, type Connection } from './cluster/connection.ts'
 export { Stack, type Parts } from './cluster/stack.ts'
 export { compare, type BenchResult, type Comparison } from './compare.ts'
 export { etcd, keelson, type Contender } from './contender.ts'
 export { probeSyncs } from './disk-syncs.ts'
 export { closedLoop, openLoop, type Call, type Span } from './load/pace.ts'
+export { startPodCluster, type PodCluster, type PodClusterSpec } from './pods/pod-cluster.ts'
 export { cpuMs } from './usage.ts'
+export { writeLocalImage, type LocalImage } from './pods/local-image.ts'

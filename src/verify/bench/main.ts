@@ -8,15 +8,18 @@ import { CASES } from './cases.ts'
 import { chart } from './chart.ts'
 import { upstreamVersion } from './cluster/commands.ts'
 import { compareClusters } from './cluster/compare.ts'
+import { CONTROL_PLANE } from './cluster/control-plane.ts'
 import { compare, type BenchResult } from './compare.ts'
 import { etcd, keelson, type Contender } from './contender.ts'
 import { judge } from './judge.ts'
+import { PODS } from './pods/cases.ts'
 import { resultJson, showClusterResult, showResult } from './report.ts'
 import { isInMemory } from './usage.ts'
 
 interface Flags {
   readonly quick?: true
   readonly cluster?: true
+  readonly pods?: true
   readonly only?: RegExp
   readonly peerBin?: string
   readonly json?: string
@@ -45,6 +48,12 @@ const flags: Flags = new Command('bench')
       'benchmark the control plane instead, beside the Kubernetes on PATH',
     ).conflicts(['only', 'chart']),
   )
+  .addOption(
+    new Option(
+      '--pods',
+      'benchmark real pods instead, beside the Kubernetes on PATH; needs root',
+    ).conflicts(['only', 'chart', 'cluster']),
+  )
   .option('--peer-bin <path>', 'the etcd to compare with (default: the one on PATH, if any)')
   .option('--json <file>', 'also write all results to this file')
   .option('--chart <file.svg>', 'draw a chart of the results relative to etcd')
@@ -65,7 +74,7 @@ async function main(): Promise<void> {
   const file = [flags.json, flags.chart].find((path) => path !== undefined && !isWritable(path))
   if (file !== undefined) return refuse(`${file} cannot be written`)
   exitOnSignals()
-  return flags.cluster === true ? benchCluster(other) : benchStore(other)
+  return flags.cluster === true || flags.pods === true ? benchCluster(other) : benchStore(other)
 }
 
 async function benchCluster(store: Contender | undefined): Promise<void> {
@@ -83,8 +92,9 @@ async function benchCluster(store: Contender | undefined): Promise<void> {
   const begin = performance.now()
   const { rounds } = flags.quick === true ? QUICK : WHOLE
   const peer = version === undefined ? undefined : store
-  const result = await compareClusters(peer, rounds, (text) => progress(text, begin))
-  finish(contenders, result, showClusterResult(contenders, result))
+  const bench = flags.pods === true ? PODS : CONTROL_PLANE
+  const result = await compareClusters(bench, peer, rounds, (text) => progress(text, begin))
+  finish(contenders, result, showClusterResult(contenders, result, bench.method))
 }
 
 async function benchStore(other: Contender | undefined): Promise<void> {

@@ -27,10 +27,14 @@ export function showResult(contenders: readonly Contender[], result: BenchResult
 }
 
 /** Formats the result of `--cluster` as one table. */
-export function showClusterResult(contenders: readonly Contender[], result: BenchResult): string {
+export function showClusterResult(
+  contenders: readonly Contender[],
+  result: BenchResult,
+  method: string,
+): string {
   return [
     heading(contenders),
-    'The nodes are simulated, and their CPU is not counted. Client rate limits are lifted.',
+    method,
     ...tableOfMarks(contenders, judge(contenders, result.comparisons)),
     ...result.failed.map((text) => `FAILED: ${text}`),
   ].join('\n')

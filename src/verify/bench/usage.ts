@@ -62,6 +62,14 @@ export function residentMb(pids: readonly number[]): number {
   }, 0)
 }
 
+/** Their memory with each shared page divided among its users, in megabytes. */
+export function proportionalMb(pids: readonly number[]): number {
+  return pids.reduce((sum, pid) => {
+    const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8')
+    return sum + Number(/^Pss:\s+(\d+) kB$/m.exec(rollup)?.[1] ?? 0) / 1024
+  }, 0)
+}
+
 /** The allocated size of all files under these directories, in megabytes. */
 export function diskMb(dirs: readonly string[]): number {
   const files = dirs.flatMap((dir) =>

@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { createPublicKey } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { MASTERS } from '../../../kube/apiserver/authn/user.ts'
 import { ObjectAuthority } from '../../../kube/apiserver/pki/authority.ts'
 
 /** Where the parts of one control plane find each other. */
@@ -10,6 +11,8 @@ export interface Place {
   readonly keysDir: string
   readonly kubeconfig: string
   readonly port: number
+  /** With real nodes: the API's address in their network, and the way into that network. */
+  readonly lan?: { readonly address: string; readonly egressSocket: string } | undefined
 }
 
 /** High enough that upstream's clients never wait for their own rate limit. */
@@ -27,12 +30,16 @@ export function upstreamVersion(): string | undefined {
 }
 
 /** The command of a kube-apiserver that trusts the CA in `keysDir`. */
-export async function apiServerCommand(
-  { dir, keysDir, port }: Place,
-  store: string,
-): Promise<readonly string[]> {
+export async function apiServerCommand(place: Place, store: string): Promise<readonly string[]> {
+  const { dir, keysDir, port, lan } = place
+  const address = lan?.address ?? ADVERTISED
   const authority = await ObjectAuthority.open(keysDir)
-  const { cert, key } = await authority.issue({ name: 'kube-apiserver', hosts: ['127.0.0.1'] })
+  const { cert, key } = await authority.issue({
+    name: 'kube-apiserver',
+    groups: [MASTERS],
+    hosts: ['127.0.0.1', address, '10.0.0.1', 'kubernetes.default.svc'],
+    isAlsoClient: true,
+  })
   writeFileSync(join(dir, 'serving.crt'), cert)
   writeFileSync(join(dir, 'serving.key'), key, { mode: 0o600 })
   const tokenKey = createPublicKey(await ObjectAuthority.tokenKey(keysDir))
@@ -42,7 +49,7 @@ export async function apiServerCommand(
     `--etcd-servers=${store}`,
     '--bind-address=127.0.0.1',
     `--secure-port=${port}`,
-    `--advertise-address=${ADVERTISED}`,
+    `--advertise-address=${address}`,
     `--cert-dir=${dir}`,
     `--tls-cert-file=${dir}/serving.crt`,
     `--tls-private-key-file=${dir}/serving.key`,
@@ -52,6 +59,25 @@ export async function apiServerCommand(
     `--service-account-key-file=${dir}/sa.pub`,
     `--service-account-signing-key-file=${keysDir}/sa.key`,
     '--service-cluster-ip-range=10.0.0.0/24',
+    ...(lan === undefined ? [] : nodeFlags(place, lan.egressSocket)),
+  ]
+}
+
+/** Lets kube-apiserver call the nodes, by mutual TLS and through the LAN's socket. */
+function nodeFlags({ dir, keysDir }: Place, udsName: string): readonly string[] {
+  const connection = { proxyProtocol: 'HTTPConnect', transport: { uds: { udsName } } }
+  const selector = {
+    apiVersion: 'apiserver.k8s.io/v1beta1',
+    kind: 'EgressSelectorConfiguration',
+    egressSelections: [{ name: 'cluster', connection }],
+  }
+  writeFileSync(join(dir, 'egress.json'), JSON.stringify(selector))
+  return [
+    `--egress-selector-config-file=${dir}/egress.json`,
+    `--kubelet-client-certificate=${dir}/serving.crt`,
+    `--kubelet-client-key=${dir}/serving.key`,
+    `--kubelet-certificate-authority=${keysDir}/ca.crt`,
+    '--kubelet-preferred-address-types=InternalIP',
   ]
 }
 

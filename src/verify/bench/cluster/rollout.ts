@@ -1,16 +1,14 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import { deferred } from '../../../base/index.ts'
 import { Deployment } from '../../../kube/api/generated/apps.ts'
 import { Node, Pod } from '../../../kube/api/generated/core.ts'
-import type { KubeObject, Resource } from '../../../kube/api/objects/resource.ts'
 import type { KubeWorld } from '../../../kube/client/cache/informers.ts'
 import { runSimulatedNodes } from '../../../kube/node/simulated-nodes.ts'
 import { median, type Figures } from '../figures.ts'
 import { cpuMs, residentMb } from '../usage.ts'
 import type { Stack } from './stack.ts'
+import { until } from './until.ts'
 
 const namespace = 'default'
-const TIMEOUT_MS = 600_000
 /** Events are written after the change that they report, and their cost belongs to it. */
 const TAIL_MS = 2000
 const SINGLE_PODS = 100
@@ -71,20 +69,4 @@ export async function measureBinding(world: KubeWorld): Promise<Figures> {
     await until(world, Pod, (pod) => isBound(pod) && pod?.status.phase === 'Running')
   }
   return { p50: median(times) }
-}
-
-/** Resolves at the first cached object or change for which `holds` is true. */
-async function until<Type extends KubeObject>(
-  { informers, clock }: KubeWorld,
-  resource: Resource<Type>,
-  holds: (now: Type | undefined) => boolean,
-): Promise<void> {
-  const { promise, resolve, reject } = deferred<void>()
-  const late = new Error(`the ${resource.plural} did not reach their state in time`)
-  const timer = clock.after(TIMEOUT_MS, () => reject(late))
-  const unsubscribe = informers.of(resource).subscribe((now) => holds(now) && resolve())
-  await promise.finally(() => {
-    timer.cancel()
-    unsubscribe()
-  })
 }

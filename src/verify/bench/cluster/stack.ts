@@ -4,22 +4,19 @@ import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { SILENT_LOG } from '../../../base/index.ts'
 import { ServiceAccount } from '../../../kube/api/generated/core.ts'
-import { ApiClient } from '../../../kube/client/api-client.ts'
-import { withInformers, type KubeWorld } from '../../../kube/client/cache/informers.ts'
-import { httpTransport } from '../../../kube/client/http/http-transport.ts'
-import { KubeClient } from '../../../kube/client/kube-client.ts'
-import { loadKubeconfig } from '../../../kube/client/kubeconfig/index.ts'
+import type { KubeWorld } from '../../../kube/client/cache/informers.ts'
 import { maintainAdminKubeconfig } from '../../../kube/control-plane/admin-kubeconfig.ts'
-import { realClock, realRandom } from '../../../member/index.ts'
+import { realClock } from '../../../member/index.ts'
 import { freePorts } from '../../../member/supervisor/index.ts'
 import { keelson, keelsonCommand, type Contender } from '../contender.ts'
 import { RunningCluster } from '../running-cluster.ts'
 import { ServerProcess } from '../server-process.ts'
 import { withDescendants } from '../usage.ts'
 import { apiServerCommand, controllerCommands, type Place } from './commands.ts'
+import { connectTo } from './connection.ts'
 
 const READY_MS = 180_000
-const POLL_MS = 200
+const POLL_MS = 50
 
 /** Whose parts a control plane is made of. Upstream's programs are taken from PATH. */
 export interface Parts {
@@ -27,6 +24,9 @@ export interface Parts {
   readonly upstreamApiOn?: Contender | undefined
   /** The controller manager and the scheduler. */
   readonly controllers: 'keelson' | 'upstream'
+  readonly lan?: Place['lan']
+  /** Runs once the API serves, while the controllers start. */
+  readonly onServing?: (stack: Stack) => Promise<void>
 }
 
 /** A temporary control plane on loopback, of Keelson's and Kubernetes' parts in any combination. */
@@ -40,15 +40,15 @@ export class Stack {
     rmSync(this.place.dir, { recursive: true, force: true })
   }
 
-  private constructor(dir: string, port: number) {
-    this.place = { dir, port, keysDir: join(dir, 'keys'), kubeconfig: join(dir, 'kubeconfig') }
+  private constructor(dir: string, port: number, lan: Place['lan']) {
+    this.place = { dir, port, lan, keysDir: join(dir, 'keys'), kubeconfig: join(dir, 'kubeconfig') }
     process.once('exit', this.#onExit)
   }
 
   /** Resolves when the controllers are at work. */
   static async start(parts: Parts): Promise<Stack> {
     const [port = 0] = await freePorts(1)
-    const stack = new Stack(mkdtempSync(join(tmpdir(), 'keelson-stack-')), port)
+    const stack = new Stack(mkdtempSync(join(tmpdir(), 'keelson-stack-')), port, parts.lan)
     try {
       await stack.#start(parts)
       return stack
@@ -66,17 +66,7 @@ export class Stack {
 
   /** A world with an administrator's client and a connection of its own. */
   async connect(name: string, signal: AbortSignal = this.#ending.signal): Promise<KubeWorld> {
-    const access = await loadKubeconfig({ file: this.place.kubeconfig, env: {} })
-    const client = new KubeClient(
-      new ApiClient({ transport: httpTransport(access), clock: realClock, name }),
-    )
-    return withInformers({
-      client,
-      clock: realClock,
-      random: realRandom(),
-      log: SILENT_LOG,
-      signal,
-    })
+    return (await connectTo(this.place.kubeconfig, name, signal)).world
   }
 
   /** Ends the worlds and the processes, and deletes the data. */
@@ -88,12 +78,16 @@ export class Stack {
     this.#onExit()
   }
 
-  async #start({ upstreamApiOn, controllers }: Parts): Promise<void> {
+  async #start({ upstreamApiOn, controllers, lan, onServing }: Parts): Promise<void> {
     const { keysDir, kubeconfig, port } = this.place
     const server = `https://127.0.0.1:${port}`
     const world = { clock: realClock, log: SILENT_LOG, signal: this.#ending.signal }
     await maintainAdminKubeconfig({ file: kubeconfig, keysDir, server }, world)
     const flags = [`--listen-object-urls=${server}`, `--object-keys-dir=${keysDir}`]
+    if (lan !== undefined) {
+      flags.push(`--advertise-object-address=${lan.address}`)
+      flags.push(`--object-egress-socket=${lan.egressSocket}`)
+    }
     if (controllers === 'upstream') flags.push('--controllers=', '--scheduler=false')
     this.#store = await RunningCluster.start(upstreamApiOn ?? keelson(...flags), 1)
     if (upstreamApiOn !== undefined) {
@@ -108,6 +102,7 @@ export class Stack {
         this.#launch(keelsonCommand('object', part, '--kubeconfig', kubeconfig))
       }
     }
+    await onServing?.(this)
     const account = { namespace: 'default', name: 'default' }
     await this.#until('the controllers work', () => client.get(ServiceAccount, account))
   }

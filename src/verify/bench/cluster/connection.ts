@@ -1,0 +1,36 @@
+import { SILENT_LOG } from '../../../base/index.ts'
+import type { ApiAccess } from '../../../kube/client/access.ts'
+import { ApiClient } from '../../../kube/client/api-client.ts'
+import { withInformers, type KubeWorld } from '../../../kube/client/cache/informers.ts'
+import { httpTransport } from '../../../kube/client/http/http-transport.ts'
+import { KubeClient } from '../../../kube/client/kube-client.ts'
+import { loadKubeconfig } from '../../../kube/client/kubeconfig/index.ts'
+import type { Transport } from '../../../kube/client/transport.ts'
+import { realClock, realRandom } from '../../../member/index.ts'
+
+/** The ways to reach a cluster's API, from a file for kubectl up to a client with caches. */
+export interface Connection {
+  readonly kubeconfig: string
+  readonly access: ApiAccess
+  readonly transport: Transport
+  readonly world: KubeWorld
+}
+
+/** Connects as the user of a kubeconfig, until the signal aborts. */
+export async function connectTo(
+  kubeconfig: string,
+  name: string,
+  signal: AbortSignal,
+): Promise<Connection> {
+  const access = await loadKubeconfig({ file: kubeconfig, env: {} })
+  const transport = httpTransport(access)
+  const client = new KubeClient(new ApiClient({ transport, clock: realClock, name }))
+  const world = withInformers({
+    client,
+    clock: realClock,
+    random: realRandom(),
+    log: SILENT_LOG,
+    signal,
+  })
+  return { kubeconfig, access, transport, world }
+}

@@ -1,0 +1,8 @@
+/** The processes of a cluster with real nodes. */
+export interface Launched {
+  readonly kubeconfig: string
+  /** Connects to the addresses of nodes and pods by HTTP CONNECT. */
+  readonly egressSocket: string
+  readonly pids: () => Promise<readonly number[]>
+  readonly stop: () => Promise<void>
+}

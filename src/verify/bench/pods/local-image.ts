@@ -1,0 +1,69 @@
+import {
+  chmodSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { writeImageArchive } from '../../../kube/addons/images/write-archive.ts'
+import { findProgram, runProgram } from '../../../kube/host/programs.ts'
+
+const BASE_FILES = {
+  'etc/passwd': 'root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n',
+  'etc/group': 'root:x:0:\nnogroup:x:65534:\n',
+}
+
+/** An image of busybox and other programs of this machine, which needs no outside registry. */
+export interface LocalImage {
+  readonly name: string
+  /** Installed programs, by their name in /bin. Their libraries come with them. */
+  readonly programs?: Readonly<Record<string, string>>
+  /** Texts by their path. */
+  readonly files?: Readonly<Record<string, string>>
+  /** Modes by path. A path that is no file becomes a directory. */
+  readonly modes?: Readonly<Record<string, number>>
+  readonly entrypoint?: readonly string[]
+  readonly cmd?: readonly string[]
+}
+
+/** Writes the image as an OCI archive. */
+export async function writeLocalImage(file: string, image: LocalImage): Promise<void> {
+  const { name, entrypoint = [], cmd = ['sh'] } = image
+  const rootDir = mkdtempSync(join(tmpdir(), 'keelson-image-'))
+  const place = (path: string): string => {
+    mkdirSync(dirname(join(rootDir, path)), { recursive: true })
+    return join(rootDir, path)
+  }
+  try {
+    for (const [as, program] of Object.entries({ busybox: 'busybox', ...image.programs })) {
+      const path = findProgram(program)
+      if (path === undefined) throw new Error(`${program} is not installed`)
+      copyFileSync(path, place(`bin/${as}`))
+      for (const library of await librariesOf(path)) copyFileSync(library, place(library))
+    }
+    for (const applet of (await runProgram(['busybox', '--list'])).trim().split('\n')) {
+      if (applet !== 'busybox') symlinkSync('busybox', place(`bin/${applet}`))
+    }
+    for (const [path, text] of Object.entries({ ...BASE_FILES, ...image.files })) {
+      writeFileSync(place(path), text)
+    }
+    for (const [path, mode] of Object.entries({ '.': 0o755, tmp: 0o1777, ...image.modes })) {
+      if (!existsSync(place(path))) mkdirSync(place(path))
+      chmodSync(place(path), mode)
+    }
+    await writeImageArchive(file, { name, rootDir, entrypoint, cmd, env: ['PATH=/bin'] })
+  } finally {
+    rmSync(rootDir, { recursive: true, force: true })
+  }
+}
+
+/** `ldd` fails on a static program, which needs none. */
+async function librariesOf(program: string): Promise<readonly string[]> {
+  const listing = await runProgram(['ldd', program]).catch(() => '')
+  return listing.match(/\/\S+(?= \(0x)/g) ?? []
+}
