@@ -47,6 +47,7 @@ export const NIGHTLY = [
   'cluster/kube/sample-apiserver',
   'conformance/beside-etcd',
   'cluster/workloads/all-upstream',
+  'cluster/pods/all-upstream',
 ]
 
 /** These load every core or measure the machine, so no other file runs beside them. */

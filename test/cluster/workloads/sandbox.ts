@@ -1,16 +1,11 @@
-import { setTimeout as wait } from 'node:timers/promises'
 import type { Test } from 'tap'
 import {
-  Event,
-  Namespace,
   Node,
   Pod,
-  ServiceAccount,
   type PodSpec,
   type PodTemplateSpec,
 } from '../../../src/kube/api/generated/core.ts'
 import { isTrue } from '../../../src/kube/api/objects/conditions.ts'
-import { isActive, isReady } from '../../../src/kube/api/objects/pods.ts'
 import {
   compareText,
   type Draft,
@@ -18,15 +13,8 @@ import {
   type Resource,
 } from '../../../src/kube/api/objects/resource.ts'
 import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
-import {
-  hasStatus,
-  type DeleteOptions,
-  type KubeClient,
-} from '../../../src/kube/client/kube-client.ts'
-
-const TIMEOUT_MS = 120_000
-/** How long nothing must happen where a scenario says that nothing does. */
-const QUIET_MS = 2500
+import { hasStatus } from '../../../src/kube/client/kube-client.ts'
+import { TestNamespace } from './test-namespace.ts'
 
 /** One behaviour of a cluster, checked through the public API alone. */
 export interface Scenario {
@@ -48,28 +36,14 @@ export function namesOf(objects: readonly KubeObject[]): readonly string[] {
 }
 
 /** A scenario's share of a cluster: a namespace, and a pool of nodes that its pods select. */
-export class Sandbox {
-  readonly namespace: string
-  readonly client: KubeClient
-  readonly #t: Test
-  readonly #world: KubeWorld
+export class Sandbox extends TestNamespace {
   readonly #addNodes: AddNodes
   #pool = 'shared'
   #nodes = 0
 
   constructor(t: Test, namespace: string, world: KubeWorld, addNodes: AddNodes) {
-    this.#t = t
-    this.namespace = namespace
-    this.client = world.client
-    this.#world = world
+    super(t, namespace, world)
     this.#addNodes = addNodes
-  }
-
-  async open(): Promise<void> {
-    await this.create(Namespace, { metadata: { name: this.namespace } })
-    await this.until('the namespace has its service account', () =>
-      this.get(ServiceAccount, 'default'),
-    )
   }
 
   /** Adds nodes that only this scenario uses, and waits until they take pods. */
@@ -110,31 +84,6 @@ export class Sandbox {
     return this.create(Pod, { ...template, metadata: { ...template.metadata, name } })
   }
 
-  /** Writes return once the caches show them, so that a later wait does not see the old state. */
-  async create<Type extends KubeObject>(
-    resource: Resource<Type>,
-    draft: NoInfer<Draft<Type>>,
-  ): Promise<Type> {
-    const { metadata } = draft as Draft<KubeObject>
-    const namespace = resource.isNamespaced ? this.namespace : undefined
-    const placed = { ...draft, metadata: { namespace, ...metadata } }
-    return this.#seen(resource, await this.client.create(resource, placed))
-  }
-
-  async patch<Type extends KubeObject>(
-    resource: Resource<Type>,
-    name: string,
-    patch: object,
-    subresource?: string,
-  ): Promise<Type> {
-    const at = { namespace: this.namespace, name }
-    return this.#seen(resource, await this.client.patch(resource, at, patch, { subresource }))
-  }
-
-  async delete(resource: Resource, name: string, options: DeleteOptions = {}): Promise<void> {
-    await this.client.delete(resource, { namespace: this.namespace, name }, options)
-  }
-
   /** Writes `/scale`, and returns the response. */
   scale(resource: Resource, name: string, replicas: number): Promise<KubeObject> {
     return this.patch(resource, name, { spec: { replicas } }, 'scale')
@@ -171,76 +120,5 @@ export class Sandbox {
       if (hasStatus(error, 429)) return false
       throw error
     }
-  }
-
-  get<Type extends KubeObject>(resource: Resource<Type>, name: string): Type | undefined {
-    const key = resource.isNamespaced ? `${this.namespace}/${name}` : name
-    return this.#world.informers.of(resource).cache.get(key)
-  }
-
-  list<Type extends KubeObject>(resource: Resource<Type>): readonly Type[] {
-    return this.#world.informers.of(resource).cache.list(this.namespace)
-  }
-
-  /** The pods that are neither finished nor being deleted. */
-  active(): readonly Pod[] {
-    return this.list(Pod).filter(isActive)
-  }
-
-  ready(): readonly Pod[] {
-    return this.active().filter(isReady)
-  }
-
-  /** Calls `look` after every change of a pod in the namespace. */
-  onPods(look: (now: Pod | undefined, before: Pod | undefined) => void): void {
-    const stop = this.#world.informers.of(Pod).subscribe((now, before) => {
-      if ((now ?? before)?.metadata.namespace === this.namespace) look(now, before)
-    })
-    this.#t.teardown(stop)
-  }
-
-  /** An assertion that `read` becomes truthy. On a timeout it shows the namespace, and throws. */
-  async until<Value>(what: string, read: () => Value): Promise<NonNullable<Exclude<Value, false>>> {
-    for (const end = performance.now() + TIMEOUT_MS; performance.now() < end; await wait(50)) {
-      const value = read()
-      if (!value) continue
-      this.#t.pass(what)
-      return value as NonNullable<Exclude<Value, false>>
-    }
-    for (const { metadata, spec, status } of this.list(Pod)) {
-      this.#t.comment(metadata.name, spec.nodeName, status.phase, metadata.deletionTimestamp)
-    }
-    for (const { involvedObject, reason, message } of this.list(Event)) {
-      this.#t.comment(involvedObject.name, reason, message)
-    }
-    throw new Error(`timed out waiting until ${what}`)
-  }
-
-  /** An assertion that `holds` is true now and stays so for a while. */
-  async stays(what: string, holds: () => boolean): Promise<void> {
-    const end = performance.now() + QUIET_MS
-    while (holds() && performance.now() < end) await wait(50)
-    this.#t.ok(holds(), what)
-  }
-
-  /** Waits until exactly this many pods exist, all ready. */
-  async running(count: number): Promise<readonly Pod[]> {
-    await this.until(`${count} pods are ready`, () => {
-      return this.list(Pod).length === count && this.ready().length === count
-    })
-    return this.ready()
-  }
-
-  event(reason: string, message: RegExp): Promise<Event> {
-    return this.until(`an Event ${reason} says ${message.source}`, () => {
-      return this.list(Event).find(
-        (one) => one.reason === reason && message.test(one.message ?? ''),
-      )
-    })
-  }
-
-  async #seen<Type extends KubeObject>(resource: Resource<Type>, object: Type): Promise<Type> {
-    await this.#world.informers.of(resource).reached(object.metadata.resourceVersion)
-    return object
   }
 }

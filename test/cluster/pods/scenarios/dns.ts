@@ -1,0 +1,91 @@
+import { type PodScenario } from '../pod-box.ts'
+
+/** A script that prints the sorted addresses of a name. */
+function addressesOf(name: string): string {
+  return `nslookup -type=A ${name}. | awk '/^Name:/ { getline; print $2 }' | sort | xargs`
+}
+
+/** A script that prints the address that the C library finds, with the search list. */
+function resolved(name: string): string {
+  return `socat -d -d - UDP:${name}:9 </dev/null 2>&1 | grep -o 'to AF=2 [0-9.]*' | cut -d' ' -f3`
+}
+
+export const DNS: readonly PodScenario[] = [
+  {
+    title: 'DNS knows every Service, also by its shortened names',
+    isCore: true,
+    async run(box) {
+      const { namespace } = box
+      const { status } = await box.start('client')
+      const { clusterIP = '' } = (await box.service('web')).spec
+      const full = `web.${namespace}.svc.cluster.local`
+      for (const name of ['web', `web.${namespace}`, `web.${namespace}.svc`, full]) {
+        await box.prints(name, 'client', resolved(name), clusterIP)
+      }
+      await box.prints(
+        'the API',
+        'client',
+        `test $(${resolved('kubernetes.default')}) = $KUBERNETES_SERVICE_HOST && echo same`,
+        'same',
+      )
+      await box.prints(
+        'SRV',
+        'client',
+        `nslookup -type=SRV _tcp._tcp.${full}.`,
+        new RegExp(`service = \\d+ \\d+ 80 ${full}`),
+      )
+      await box.prints('PTR', 'client', `nslookup ${clusterIP}`, new RegExp(`name = ${full}`))
+      await box.prints(
+        'over TCP',
+        'client',
+        `export RES_OPTIONS=use-vc; ${resolved('web')}`,
+        clusterIP,
+      )
+      const dashed = `${status.podIP?.replaceAll('.', '-')}.${namespace}.pod.cluster.local`
+      await box.prints("a pod's address", 'client', addressesOf(dashed), `${status.podIP}`)
+      await box.prints(
+        'an unknown name',
+        'client',
+        `nslookup -type=A no.${namespace}.svc.cluster.local.`,
+        /NXDOMAIN/,
+      )
+    },
+  },
+  {
+    title: 'a headless Service resolves to its pods, and a pod with a subdomain has its own name',
+    async run(box, t) {
+      await box.service('set', { clusterIP: 'None' })
+      const labels = { app: 'set' }
+      const pods = await Promise.all([
+        box.start('named', { hostname: 'first', subdomain: 'set' }, { labels }),
+        box.start('plain', {}, { labels }),
+      ])
+      const ips = pods.map(({ status }) => status.podIP ?? '')
+      const full = `set.${box.namespace}.svc.cluster.local`
+      await box.prints('all pods', 'plain', addressesOf(full), ips.toSorted().join(' '))
+      await box.prints('one pod', 'plain', addressesOf(`first.${full}`), `${ips[0]}`)
+      await box.prints(
+        'SRV',
+        'plain',
+        `nslookup -type=SRV _tcp._tcp.${full}.`,
+        new RegExp(`8080 first\\.${full}`),
+      )
+      t.equal(await box.sh('named', 'hostname; hostname -f'), `first\nfirst.${full}`)
+    },
+  },
+  {
+    title: 'dnsPolicy None takes servers and search list from dnsConfig',
+    async run(box, t) {
+      const dnsConfig = {
+        nameservers: ['127.0.0.53'],
+        searches: ['example.com'],
+        options: [{ name: 'ndots', value: '2' }],
+      }
+      await box.start('own', { dnsPolicy: 'None', dnsConfig })
+      t.equal(
+        await box.sh('own', 'sort /etc/resolv.conf'),
+        'nameserver 127.0.0.53\noptions ndots:2\nsearch example.com',
+      )
+    },
+  },
+]
