@@ -24,6 +24,7 @@ const PARTS = [
     { OBJECT_STORE: 'etcd' },
   ],
   ['workload scenarios on Kubernetes itself', 'test/run.mjs workloads/all-upstream'],
+  ['pod scenarios on Kubernetes itself', 'test/run.mjs pods/all-upstream'],
   ['fuzz, a million inputs each', 'test/run.mjs fuzz', { FUZZ_EACH: '1000000' }],
   [
     'generated requests',
