@@ -1,4 +1,5 @@
 import { Command, CommanderError, Help, InvalidArgumentError, Option } from 'commander'
+import { agentCommand } from './commands/agent.ts'
 import { clusterCommand } from './commands/cluster.ts'
 import { debugCommand } from './commands/debug.ts'
 import { CTL_COMMANDS } from './ctl-commands.ts'
@@ -63,6 +64,7 @@ function commands(): readonly Command[] {
     upCommand(),
     downCommand(),
     clusterCommand(),
+    agentCommand(),
     imageCommand(),
     recoverCommand(),
     gatewayCommand(),

@@ -50,3 +50,10 @@ export function tuneEngineForObjects(): void {
   collectYoungAtOnce()
   keepOldSmall()
 }
+
+/** For a node agent, which mostly waits: a small heap matters more than speed. */
+export function tuneEngineForAgent(): void {
+  collectYoungAtOnce()
+  for (const flag of ['--semi-space-growth-factor=1', '--optimize-for-size'])
+    setFlagsFromString(flag)
+}

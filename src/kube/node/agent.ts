@@ -5,6 +5,7 @@
  * - pods/: the pure state machine of a pod, and admission.
  * - probes/: the commands and requests of probes and lifecycle hooks.
  * - runtime/: the interface to a container runtime, and the simulated runtime.
+ * - upkeep/: what a real node measures: eviction, image collection and log rotation.
  */
 import { setMaxListeners } from 'node:events'
 import { errorText, sleep } from '../../base/index.ts'

@@ -31,6 +31,7 @@ export class NodePods {
   readonly #workers = new Map<string, PodWorker>()
   readonly #syncs: WorkQueue
   readonly #reports: WorkQueue
+  readonly #subscribers: ((podUid: string) => void)[] = []
   #node: Node
   #networkProblem: string | undefined
 
@@ -54,7 +55,10 @@ export class NodePods {
       networkProblem: () => this.#networkProblem,
       resizeProblem: (pod) => resizeProblemOf(pod, this.#node, this.#neighbours(pod)),
       report: (pod, notice) => events.record(pod, notice),
-      wake: (uid) => this.#syncs.add(uid),
+      wake: (uid) => {
+        this.#syncs.add(uid)
+        for (const onChange of this.#subscribers) onChange(uid)
+      },
       network: (pod) => ({
         podCidr: this.#node.spec.podCIDR,
         takenIps: new Set(this.#neighbours(pod).flatMap(({ status }) => status.podIP ?? [])),
@@ -70,6 +74,11 @@ export class NodePods {
   /** The pods that are bound to the node. */
   pods(): readonly Pod[] {
     return [...this.#workers.values()].map(({ pod }) => pod)
+  }
+
+  /** Reports the uid of each pod whose state in the runtime may have changed. */
+  subscribe(onChange: (podUid: string) => void): void {
+    this.#subscribers.push(onChange)
   }
 
   /** Kills a pod's containers and fails it. */

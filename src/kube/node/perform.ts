@@ -41,8 +41,7 @@ export async function perform(action: Action, stage: Stage): Promise<Outcome | v
 export async function cleanUp(action: Action, runtime: Runtime): Promise<void> {
   if (action.type === 'stop') await runtime.stopContainer(action.id, action.graceMs)
   if (action.type === 'remove-container') await runtime.removeContainer(action.id)
-  if (action.type !== 'stop-sandbox' && action.type !== 'remove-sandbox') return
-  await runtime.stopSandbox(action.id)
+  if (action.type === 'stop-sandbox') await runtime.stopSandbox(action.id)
   if (action.type === 'remove-sandbox') await runtime.removeSandbox(action.id)
 }
 

@@ -17,6 +17,7 @@ export class PodMemory implements Memory {
   readonly failures: Map<string, Failure> = new Map()
   readonly replaced: Set<string> = new Set()
   readonly stops: Map<string, number> = new Map()
+  readonly stoppedSandboxes: Set<string> = new Set()
   readonly hooks: Map<string, boolean> = new Map()
   readonly resources: Map<string, ResourceRequirements> = new Map()
 
@@ -28,6 +29,7 @@ export class PodMemory implements Memory {
     const { key } = action
     this.failures.delete(key)
     if (action.type === 'release') this.isReleased = true
+    if (action.type === 'stop-sandbox') this.stoppedSandboxes.add(action.id)
     if (action.type === 'hook') this.hooks.set(key, didPass)
     if (action.type === 'probe') {
       this.probes.set(key, afterProbe(this.probes.get(key), action.probe, didPass, now))

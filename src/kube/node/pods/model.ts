@@ -43,6 +43,8 @@ export interface Memory {
   readonly replaced: ReadonlySet<string>
   /** When the agent began to stop each run, with its preStop hook if it has one. */
   readonly stops: ReadonlyMap<string, number>
+  /** The sandboxes that the agent has stopped. One that died by itself still holds its address. */
+  readonly stoppedSandboxes: ReadonlySet<string>
   /** Whether each hook that has ended succeeded, by the key of its action. */
   readonly hooks: ReadonlyMap<string, boolean>
   /** The resources that each run was created with or resized to. */

@@ -72,9 +72,11 @@ export function removalActions({ sandboxes, runs }: PodState): readonly Action[]
 /** Ephemeral containers end with the sandbox. Runs are removed once the API has their exits. */
 function sandboxSteps(views: readonly ContainerView[], seen: Observation): readonly Step[] {
   const { pod, state, memory, pending } = seen
-  const ready = state.sandboxes.filter(({ isReady }) => isReady)
-  if (ready.length > 0) {
-    return ready.map(({ id }) => ({
+  const live = state.sandboxes.filter(
+    ({ id, isReady }) => isReady || !memory.stoppedSandboxes.has(id),
+  )
+  if (live.length > 0) {
+    return live.map(({ id }) => ({
       action: { type: 'stop-sandbox', key: `stop ${id}`, id },
       at: 0,
     }))

@@ -15,7 +15,11 @@ const PULL_ERROR_MS = 2000
 const RETRY_FIRST_MS = 500
 const RETRY_MAX_MS = 30_000
 /** The reasons of a sandbox's failure for which a kubelet shows `ContainerCreating`. */
-const SET_UP_REASONS: ReadonlySet<string> = new Set(['FailedMount', 'FailedCreatePodSandBox'])
+const SET_UP_REASONS: ReadonlySet<string> = new Set([
+  'FailedMount',
+  'FailedCreatePodSandBox',
+  'NetworkNotReady',
+])
 
 /** Why a container is not started yet, and when that reason ends. */
 export interface Wait extends Cause {

@@ -102,7 +102,7 @@ export interface Runtime {
   runSandbox(config: SandboxConfig): Promise<void>
   /** Kills what still runs in the sandbox, and frees its address. */
   stopSandbox(id: string): Promise<void>
-  /** Removes a stopped sandbox and its runs. */
+  /** Stops a sandbox if need be, and removes it with its runs. */
   removeSandbox(id: string): Promise<void>
 
   /** The id of the container's image, if the node has it. */

@@ -100,6 +100,7 @@ export class SimulatedRuntime implements Runtime {
   }
 
   async removeSandbox(id: string): Promise<void> {
+    await this.stopSandbox(id)
     const pod = this.#owners.get(id)
     if (pod === undefined) return
     for (const { run } of pod.containers.values()) if (run.sandboxId === id) this.#remove(run.id)

@@ -1,0 +1,127 @@
+import { assert } from '../../base/index.ts'
+import type { Node } from '../../kube/api/generated/core.ts'
+import { amountsOf } from '../../kube/api/objects/requests.ts'
+import type { KubeWorld } from '../../kube/client/cache/informers.ts'
+import { runNodeAgent } from '../../kube/node/agent.ts'
+import { PodConfigurer } from '../../kube/node/config/pod-configurer.ts'
+import { CriClient } from '../../kube/node/cri/client.ts'
+import { CriRuntime } from '../../kube/node/cri/cri-runtime.ts'
+import { NodeHealth } from '../../kube/node/node-health.ts'
+import type { NodePods } from '../../kube/node/node-pods.ts'
+import { PodSources } from '../../kube/node/sources/pod-sources.ts'
+import { RuntimeCheck } from '../../kube/node/upkeep/runtime-check.ts'
+import { Upkeep } from '../../kube/node/upkeep/upkeep.ts'
+import { PodVolumes } from '../../kube/node/volumes/pod-volumes.ts'
+import { NODE_DNS_IP, type AgentFlags } from './flags.ts'
+import { awaitSocket, describeMachine } from './host.ts'
+
+/** Longer than a sandbox or a container usually takes to start, so that a pod costs one write. */
+const STATUS_DELAY_MS = 1000
+
+/** The flags, and what stands for those that were left out. */
+export interface NodeSetup {
+  readonly flags: AgentFlags
+  readonly name: string
+  readonly ip: string
+  readonly tls: { readonly ca: string; readonly cert: string; readonly key: string }
+}
+
+/** Joins the node agent with containerd, volumes, the HTTPS server and upkeep. */
+export class RealNode {
+  readonly #world: KubeWorld
+  readonly #setup: NodeSetup
+  readonly #cri: CriClient
+  readonly #sources: PodSources
+  readonly #volumes: PodVolumes
+  readonly #health = new NodeHealth()
+  readonly #listeners = new Set<(podUid: string) => void>()
+  #check: RuntimeCheck | undefined
+  #pods: NodePods | undefined
+
+  constructor(world: KubeWorld, setup: NodeSetup) {
+    const { runtimeEndpoint, rootDir } = setup.flags
+    this.#world = world
+    this.#setup = setup
+    this.#cri = new CriClient(runtimeEndpoint)
+    this.#sources = new PodSources(world)
+    this.#volumes = new PodVolumes(world, {
+      rootDir,
+      sources: this.#sources,
+      node: () => this.#node(),
+    })
+  }
+
+  /** Resolves when the world's signal aborts. */
+  async run(): Promise<void> {
+    const { flags, name, ip } = this.#setup
+    const runtime = await this.#openRuntime()
+    const port = flags.port
+    this.#check = new RuntimeCheck(this.#world, () => runtime.problem(), this.#health)
+    runtime.onConnection(() => void this.#check?.check())
+    await this.#check.check()
+    await runNodeAgent(this.#world, {
+      name,
+      runtime,
+      labels: flags.label,
+      ...describeMachine(flags, ip, port),
+      health: this.#health,
+      statusDelayMs: STATUS_DELAY_MS,
+      onRegistered: (pods) => {
+        this.#pods = pods
+        for (const listener of this.#listeners) pods.subscribe(listener)
+        void this.#upkeep(runtime, pods).run()
+      },
+    })
+  }
+
+  /** Call it when the CNI configuration has been written. */
+  onNetwork(): void {
+    void this.#check?.check()
+  }
+
+  #node(): Node {
+    assert(this.#pods !== undefined, 'no pod runs before the Node is registered')
+    return this.#pods.node
+  }
+
+  async #openRuntime(): Promise<CriRuntime> {
+    const { flags, ip: hostIp } = this.#setup
+    const { rootDir, cgroups, clusterDomain, resolvConf, podLogsDir: logsDir } = flags
+    const node = (): Node => this.#node()
+    const shared = {
+      volumes: this.#volumes,
+      sources: this.#sources,
+      node,
+      hostIp,
+      logsDir,
+      cgroups,
+    }
+    const clusterDns = flags.clusterDns ?? (flags.dns ? NODE_DNS_IP : undefined)
+    const config = new PodConfigurer(this.#world, {
+      ...shared,
+      rootDir,
+      clusterDns,
+      clusterDomain,
+      resolvConf,
+    })
+    await awaitSocket(this.#world, this.#cri.socketPath)
+    return CriRuntime.open(this.#world, { ...shared, cri: this.#cri, config })
+  }
+
+  #upkeep(runtime: CriRuntime, pods: NodePods): Upkeep {
+    const { flags } = this.#setup
+    return new Upkeep({
+      ...this.#world,
+      cri: this.#cri,
+      runtime,
+      pods,
+      health: this.#health,
+      rootDir: flags.rootDir,
+      podDir: (podUid) => this.#volumes.podDir(podUid),
+      declaredMemory: flags.cgroups ? amountsOf(flags.capacity).get('memory') : undefined,
+      thresholds: flags.evictionHard,
+      transitionMs: flags.evictionPressureTransitionPeriod,
+      imagePolicy: { high: flags.imageGcHighThreshold, low: flags.imageGcLowThreshold },
+    })
+  }
+}

@@ -1,0 +1,53 @@
+import type { ContainerImage } from '../../api/generated/core.ts'
+import { compareText } from '../../api/objects/resource.ts'
+import type { Image } from '../cri/generated/messages.ts'
+import type { ImagePolicy } from './parts.ts'
+import type { Level } from './thresholds.ts'
+
+/** An image that has just been pulled is kept, because its container may not exist yet. */
+const AGE_MIN_MS = 120_000
+/** The kubelet's limits for the list in the node's status. */
+const LISTED_MAX = 50
+const NAMES_MAX = 5
+
+/** What the agent knows of an image. Times are monotonic milliseconds. */
+export interface ImageRecord {
+  readonly id: string
+  readonly size: number
+  readonly firstSeenAt: number
+  readonly lastUsedAt: number | undefined
+  /** Whether a container or a pod refers to it, or it is pinned, or it is the sandbox image. */
+  readonly isNeeded: boolean
+}
+
+/** The bytes that bring the disk's use down to the low mark, once it has reached the high one. */
+export function bytesToFree({ capacity, available }: Level, { high, low }: ImagePolicy): number {
+  if (high >= 100 || capacity - available < (capacity * high) / 100) return 0
+  return (capacity * (100 - low)) / 100 - available
+}
+
+/** The images whose removal frees `bytes`, or as much as can be: least recently used first. */
+export function imagesToRemove(
+  records: readonly ImageRecord[],
+  bytes: number,
+  now: number,
+): readonly ImageRecord[] {
+  let freed = 0
+  return records
+    .filter(({ isNeeded, firstSeenAt }) => !isNeeded && now - firstSeenAt >= AGE_MIN_MS)
+    .toSorted(
+      (a, b) => (a.lastUsedAt ?? -1) - (b.lastUsedAt ?? -1) || a.firstSeenAt - b.firstSeenAt,
+    )
+    .filter(({ size }) => (freed += size) - size < bytes)
+}
+
+/** The largest images, as the node's status lists them. */
+export function listedImages(images: readonly Image[]): readonly ContainerImage[] {
+  return images
+    .toSorted((a, b) => (b.size ?? 0) - (a.size ?? 0) || compareText(a.id ?? '', b.id ?? ''))
+    .slice(0, LISTED_MAX)
+    .map(({ repoDigests = [], repoTags = [], size }) => ({
+      names: [...repoDigests.toSorted(), ...repoTags.toSorted()].slice(0, NAMES_MAX),
+      sizeBytes: size,
+    }))
+}

@@ -1,0 +1,28 @@
+import type { ClientWorld } from '../../client/world.ts'
+import type { CriClient } from '../cri/client.ts'
+import type { NodeHealth } from '../node-health.ts'
+import type { NodePods } from '../node-pods.ts'
+import type { Runtime } from '../runtime/runtime.ts'
+import type { Thresholds } from './thresholds.ts'
+
+/** The percentages of disk use at which image collection begins and ends. */
+export interface ImagePolicy {
+  readonly high: number
+  readonly low: number
+}
+
+/** What the periodic tasks of a real node work on. */
+export interface UpkeepParts extends Pick<ClientWorld, 'clock' | 'log' | 'signal'> {
+  readonly cri: Pick<CriClient, 'call'>
+  readonly runtime: Pick<Runtime, 'podState'> & { logPathOf(runId: string): string | undefined }
+  readonly pods: Pick<NodePods, 'pods' | 'evict'>
+  readonly health: NodeHealth
+  readonly rootDir: string
+  readonly podDir: (podUid: string) => string
+  /** The memory that the node was told to offer, in bytes. */
+  readonly declaredMemory: number | undefined
+  readonly thresholds: Thresholds
+  /** How long a pressure condition outlasts its cause, so that it does not flap. */
+  readonly transitionMs: number
+  readonly imagePolicy: ImagePolicy
+}

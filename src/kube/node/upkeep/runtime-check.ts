@@ -1,0 +1,49 @@
+import type { Timer } from '../../../base/index.ts'
+import type { ClientWorld } from '../../client/world.ts'
+import type { NodeHealth } from '../node-health.ts'
+
+/** As with the kubelet, a quick restart of the runtime leaves the node and its pods ready. */
+const DOWN_TOLERATED_MS = 30_000
+/** CRI has no event for a CNI configuration that it has loaded, so a problem is polled. */
+const RECHECK_FIRST_MS = 10
+const RECHECK_MAX_MS = 2000
+
+/** Keeps the runtime's and the network's problems in the node's health. */
+export class RuntimeCheck {
+  readonly #world: Pick<ClientWorld, 'clock' | 'signal'>
+  readonly #problem: () => Promise<string | undefined>
+  readonly #health: NodeHealth
+  #timer: Timer | undefined
+  #downSince: number | undefined
+  #turn = 0
+
+  /** `problem` asks the runtime, and names CRI's condition `NetworkReady` if that is the cause. */
+  constructor(
+    world: Pick<ClientWorld, 'clock' | 'signal'>,
+    problem: () => Promise<string | undefined>,
+    health: NodeHealth,
+  ) {
+    this.#world = world
+    this.#problem = problem
+    this.#health = health
+    world.signal.addEventListener('abort', () => this.#timer?.cancel())
+  }
+
+  /** Asks now, and again with back-off for as long as there is a problem. */
+  async check(pauseMs: number = RECHECK_FIRST_MS): Promise<void> {
+    const { clock, signal } = this.#world
+    const turn = ++this.#turn
+    this.#timer?.cancel()
+    const problem = await this.#problem()
+    if (turn !== this.#turn || signal.aborted) return
+    if (problem === undefined || problem.includes('NetworkReady')) {
+      this.#downSince = undefined
+      this.#health.update({ runtimeProblem: undefined, networkProblem: problem })
+    } else if (clock.now() - (this.#downSince ??= clock.now()) >= DOWN_TOLERATED_MS) {
+      // The first text stays, because later ones may differ only in a time.
+      this.#health.update({ runtimeProblem: this.#health.current.runtimeProblem ?? problem })
+    }
+    if (problem === undefined) return
+    this.#timer = clock.after(pauseMs, () => void this.check(Math.min(pauseMs * 2, RECHECK_MAX_MS)))
+  }
+}

@@ -1,0 +1,81 @@
+import { NANO, parseQuantity } from '../../api/quantity.ts'
+
+/** The kubelet's hard eviction thresholds. */
+export const DEFAULT_THRESHOLDS =
+  'memory.available<100Mi,nodefs.available<10%,nodefs.inodesFree<5%,' +
+  'imagefs.available<15%,imagefs.inodesFree<5%'
+
+/** The eviction signals, memory first because it runs out fastest. */
+export const SIGNALS = [
+  'memory.available',
+  'nodefs.available',
+  'nodefs.inodesFree',
+  'imagefs.available',
+  'imagefs.inodesFree',
+] as const
+
+/** A resource of the node that eviction watches. */
+export type Signal = (typeof SIGNALS)[number]
+
+/** How much there is of a signal's resource, in bytes or inodes. */
+export interface Level {
+  readonly available: number
+  readonly capacity: number
+}
+
+/** The least that shall be available: an amount, or a share of the capacity. */
+export interface Threshold {
+  readonly value: number
+  readonly isShare: boolean
+}
+
+/** The thresholds by signal. A signal without one is not watched. */
+export type Thresholds = ReadonlyMap<Signal, Threshold>
+
+/** A signal that is below its threshold. */
+export interface Shortage {
+  readonly signal: Signal
+  readonly available: number
+  readonly least: number
+}
+
+/** Parses `--eviction-hard`, such as `memory.available<1Gi,nodefs.available<5%`. Throws. */
+export function parseThresholds(text: string): Thresholds {
+  const thresholds = new Map<Signal, Threshold>()
+  for (const item of text.split(',').filter((one) => one.trim() !== '')) {
+    const [, name, amount = ''] = /^\s*([^<\s]+)\s*<\s*(\S+)\s*$/.exec(item) ?? []
+    const signal = SIGNALS.find((one) => one === name)
+    if (signal === undefined) {
+      throw new Error(`"${item}" is not SIGNAL<AMOUNT with one of ${SIGNALS.join(', ')}`)
+    }
+    // As in the kubelet, 100% turns a threshold off, like 0%.
+    if (amount !== '100%') thresholds.set(signal, parseAmount(amount))
+  }
+  return thresholds
+}
+
+/** The amount that a threshold keeps free of `capacity`. */
+export function leastOf(threshold: Threshold | undefined, capacity: number): number {
+  if (threshold === undefined) return 0
+  return threshold.isShare ? Math.floor(threshold.value * capacity) : threshold.value
+}
+
+/** The signals that are below their thresholds. A file system may count no inodes at all. */
+export function shortagesOf(
+  thresholds: Thresholds,
+  levels: Readonly<Record<Signal, Level>>,
+): readonly Shortage[] {
+  return SIGNALS.flatMap((signal) => {
+    const { available, capacity } = levels[signal]
+    const least = leastOf(thresholds.get(signal), capacity)
+    return capacity > 0 && available < least ? [{ signal, available, least }] : []
+  })
+}
+
+function parseAmount(text: string): Threshold {
+  const percent = Number(/^(\d+(?:\.\d+)?)%$/.exec(text)?.[1])
+  if (percent <= 100) return { value: percent / 100, isShare: true }
+  const nano = parseQuantity(text)?.nano ?? -1n
+  if (nano < 0n) throw new Error(`"${text}" is neither a quantity nor a percentage up to 100%`)
+  return { value: Number(nano / NANO), isShare: false }
+}

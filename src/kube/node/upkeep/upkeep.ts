@@ -1,0 +1,107 @@
+import { errorText, sleep } from '../../../base/index.ts'
+import { isTerminal } from '../../api/objects/pods.ts'
+import { Evictor, pressureOf } from './evictor.ts'
+import { bytesToFree } from './image-choice.ts'
+import { ImageKeeper } from './image-keeper.ts'
+import { rotateLog } from './log-rotation.ts'
+import { diskLevels, memoryLevel } from './machine.ts'
+import type { UpkeepParts } from './parts.ts'
+import { shortagesOf } from './thresholds.ts'
+
+/** The kubelet's intervals. */
+const INTERVAL_MS = 10_000
+const IMAGE_INTERVAL_MS = 300_000
+
+/**
+ * The tasks of a real node that no event announces: eviction, image collection and log rotation.
+ * Without a shortage or a storage limit, a round reads a few files and does not call the runtime.
+ */
+export class Upkeep {
+  readonly #parts: UpkeepParts
+  readonly #images: ImageKeeper
+  readonly #evictor: Evictor
+  /** The tasks whose last round failed, which has been logged. */
+  readonly #failing = new Set<string>()
+  #imagesDueAt = -Infinity
+  #imagesInUse = ''
+
+  constructor(parts: UpkeepParts) {
+    this.#parts = parts
+    this.#images = new ImageKeeper(parts)
+    this.#evictor = new Evictor(parts)
+  }
+
+  /** Runs until the signal aborts. */
+  async run(): Promise<void> {
+    const { clock, signal } = this.#parts
+    while (!signal.aborted) {
+      await this.round()
+      await sleep(clock, INTERVAL_MS, signal).catch(() => undefined)
+    }
+  }
+
+  /** Does each task once. Never rejects. */
+  async round(): Promise<void> {
+    await this.#attempt('rotate logs', () => this.#rotateLogs())
+    await this.#attempt('collect images', () => this.#keepImages())
+    await this.#attempt('check for eviction', () => this.#relieve())
+  }
+
+  async #attempt(task: string, work: () => Promise<void>): Promise<void> {
+    const { log, signal } = this.#parts
+    try {
+      await work()
+      this.#failing.delete(task)
+    } catch (error) {
+      if (this.#failing.has(task) || signal.aborted) return
+      this.#failing.add(task)
+      log.warn(`cannot ${task}; retrying`, { error: errorText(error) })
+    }
+  }
+
+  async #rotateLogs(): Promise<void> {
+    const { pods, runtime } = this.#parts
+    const rotations = pods
+      .pods()
+      .filter((pod) => !isTerminal(pod))
+      .map(async ({ metadata }) => {
+        for (const { id, state } of (await runtime.podState(metadata.uid)).runs) {
+          const path = state === 'running' ? runtime.logPathOf(id) : undefined
+          if (path) await rotateLog(this.#parts, id, path)
+        }
+      })
+    await Promise.all(rotations)
+  }
+
+  /** The list is read again when the pods' images change, since a pull may have added one. */
+  async #keepImages(): Promise<void> {
+    const { pods, clock, imagePolicy } = this.#parts
+    const statuses = pods.pods().flatMap(({ status }) => status.containerStatuses ?? [])
+    const inUse = [...new Set(statuses.map(({ imageID }) => imageID))].toSorted().join()
+    if (inUse === this.#imagesInUse && clock.now() < this.#imagesDueAt) return
+    await this.#images.refresh()
+    const bytes = bytesToFree(diskLevels(this.#images.dir).bytes, imagePolicy)
+    if (bytes > 0) await this.#images.free(bytes)
+    this.#imagesInUse = inUse
+    this.#imagesDueAt = clock.now() + IMAGE_INTERVAL_MS
+  }
+
+  async #relieve(): Promise<void> {
+    const { rootDir, declaredMemory, thresholds } = this.#parts
+    const nodeFs = diskLevels(rootDir)
+    const imageFs = diskLevels(this.#images.dir)
+    const shortages = shortagesOf(thresholds, {
+      'memory.available': memoryLevel(declaredMemory),
+      'nodefs.available': nodeFs.bytes,
+      'nodefs.inodesFree': nodeFs.inodes,
+      'imagefs.available': imageFs.bytes,
+      'imagefs.inodesFree': imageFs.inodes,
+    })
+    this.#evictor.report(shortages)
+    const [first] = shortages
+    // Unused images go before any pod. The next round shows whether that was enough.
+    const isDisk = first !== undefined && pressureOf(first) === 'DiskPressure'
+    const hasFreed = isDisk && (await this.#images.free(Infinity).catch(() => false))
+    await this.#evictor.evict(hasFreed ? undefined : first)
+  }
+}

@@ -1,0 +1,69 @@
+import { lstat, readdir } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import type { Pod } from '../../api/generated/core.ts'
+import type { ContainerStats } from '../cri/generated/messages.ts'
+import { bareId } from '../cri/labels.ts'
+import type { UpkeepParts } from './parts.ts'
+import type { PodUsage, Usage } from './victims.ts'
+
+/** Measures pods. Walking their directories is slow, so it is done only `withDisk`. */
+export async function measurePods(
+  parts: Pick<UpkeepParts, 'cri' | 'runtime' | 'podDir'>,
+  pods: readonly Pod[],
+  withDisk: boolean,
+): Promise<readonly PodUsage[]> {
+  const { cri, runtime, podDir } = parts
+  // A runtime without cgroups has no statistics.
+  const { stats = [] } = await cri.call('ListContainerStats', {}).catch(() => ({ stats: [] }))
+  const statsById = new Map(stats.map((one) => [one.attributes?.id, one]))
+  const usages: PodUsage[] = []
+  for (const pod of pods) {
+    const { uid } = pod.metadata
+    const containers = new Map<string, Usage>()
+    const volumes = new Map<string, Usage>()
+    for (const { id, name, state } of (await runtime.podState(uid)).runs) {
+      if (state !== 'running') continue
+      const logPath = withDisk ? runtime.logPathOf(id) : undefined
+      const logs = logPath ? await measureTree(dirname(logPath)) : undefined
+      containers.set(name, containerUsage(statsById.get(bareId(id)), logs))
+    }
+    for (const { name, emptyDir } of pod.spec.volumes ?? []) {
+      if (!withDisk || emptyDir === undefined || emptyDir.medium) continue
+      volumes.set(name, await measureTree(join(podDir(uid), 'volumes', name)))
+    }
+    usages.push({ pod, containers, volumes })
+  }
+  return usages
+}
+
+/** The blocks and inodes below a directory. It follows no link, and stays on one file system. */
+export async function measureTree(root: string): Promise<Usage> {
+  const total = { memory: 0, disk: 0, inodes: 0 }
+  const linked = new Set<number>()
+  // Names are bytes: one that is not UTF-8 would not be found again as text.
+  const waiting = [Buffer.from(root)]
+  let device: number | undefined
+  for (let path = waiting.pop(); path !== undefined; path = waiting.pop()) {
+    // Files come and go while their container runs.
+    const stats = await lstat(path).catch(() => undefined)
+    device ??= stats?.dev
+    if (stats === undefined || stats.dev !== device || linked.has(stats.ino)) continue
+    if (stats.nlink > 1) linked.add(stats.ino)
+    total.disk += stats.blocks * 512
+    total.inodes++
+    if (!stats.isDirectory()) continue
+    for (const name of await readdir(path, 'buffer').catch(() => [])) {
+      waiting.push(Buffer.concat([path, Buffer.from('/'), name]))
+    }
+  }
+  return total
+}
+
+function containerUsage(stats: ContainerStats | undefined, logs: Usage | undefined): Usage {
+  const layer = stats?.writableLayer
+  return {
+    memory: stats?.memory?.workingSetBytes?.value ?? 0,
+    disk: (layer?.usedBytes?.value ?? 0) + (logs?.disk ?? 0),
+    inodes: (layer?.inodesUsed?.value ?? 0) + (logs?.inodes ?? 0),
+  }
+}
