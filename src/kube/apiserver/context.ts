@@ -3,6 +3,7 @@ import type { AdmissionPlugin } from './admission/plugin.ts'
 import type { FrontProxy } from './aggregation/remote-user.ts'
 import { ServiceAllocator } from './allocation/service-allocator.ts'
 import type { ServiceRanges } from './allocation/service-ranges.ts'
+import { notFound } from './api-error.ts'
 import type { ServiceAccountTokens } from './authn/tokens.ts'
 import type { Dialer } from './connect/dialer.ts'
 import type { ObjectTls } from './transport/http-server.ts'
@@ -50,6 +51,17 @@ export function objectResponse(
   const shown = view?.read(object) ?? object
   const kind = view?.shown ?? call.kind
   return objectAnswer(isNew ? 201 : 200, kind, shown, call.form, context.clock.wallTime())
+}
+
+/** The stored object of a call's kind that has this name. Rejects with a 404. */
+export async function namedObject(
+  { store }: ApiContext,
+  call: Call,
+  name = call.target.name,
+): Promise<JsonObject> {
+  const stored = await store.read(pathOf(call, name))
+  if (stored === undefined) throw notFound(call.kind, name)
+  return stored.read()
 }
 
 /** Lists objects, calling the conversion webhook if there is one. Throws `ApiError`. */

@@ -1,6 +1,7 @@
 import { ForeignServers } from './aggregation/remote-servers.ts'
 import { ApiError, pathNotFound } from './api-error.ts'
 import type { User } from './authn/user.ts'
+import { serveConnect } from './connect/connect.ts'
 import type { ApiContext } from './context.ts'
 import { Conversions } from './crd/conversions.ts'
 import { storeUntil } from './flow/deadline-store.ts'
@@ -11,7 +12,7 @@ import { readAccept, readIncludes, type Form } from './http/negotiate.ts'
 import type { RequestInfo } from './http/request-info.ts'
 import type { Target } from './http/request-path.ts'
 import { respond } from './http/respond.ts'
-import { checkScope, routeOf } from './http/route.ts'
+import { checkConnect, checkScope, CONNECTS, routeOf } from './http/route.ts'
 import { KindTable, type Served } from './kind-table.ts'
 import { SelfDescription } from './openapi/self-description.ts'
 import type { ObjectStorage } from './storage/object-storage.ts'
@@ -66,7 +67,9 @@ export class Dispatcher {
     const { request, info, user, deadline } = accepted
     const { kind, home, storedAs } = this.#kinds.find(target) ?? (await this.#findLatest(target))
     checkScope(kind, target, request.method)
-    const form = formOf(request, info)
+    const isConnect = CONNECTS.has(target.subresource)
+    // What a client accepts from a pod or a log need not be a format of objects.
+    const form = formOf(isConnect ? undefined : request.headers['accept'], info)
     const storage = this.#elsewhere.get(home) ?? this.#context
     if (storage !== this.#context) await loaded(storage)
     const place = { ...this.#context, ...storage, store: storeUntil(deadline, home, storage.store) }
@@ -75,6 +78,10 @@ export class Dispatcher {
     const asked = { kind, home, storedAs, target, query, form, request, user, deadline, body }
     const { context, call } = this.#conversions.seen(place, asked)
     if (info.isWatch) return serveWatch(context, call)
+    if (isConnect) {
+      checkConnect(call)
+      return serveConnect(context, call, info.url)
+    }
     const { answer, warnings } = await routeOf(call)(context, call)
     return respond(request, deadline, answer, [...kindWarnings(kind), ...warnings])
   }
@@ -88,10 +95,10 @@ export class Dispatcher {
   }
 }
 
-function formOf({ headers }: ApiRequest, { query, isWatch }: RequestInfo): Form {
+function formOf(accept: string | undefined, { query, isWatch }: RequestInfo): Form {
   const includes = readIncludes(query.get('includeObject') ?? '')
   const isPretty = !isWatch && /^(1|t|true)$/i.test(query.get('pretty') ?? '')
-  const { encoding, as, version } = readAccept(headers['accept'])
+  const { encoding, as, version } = readAccept(accept)
   return { encoding, as, version, includes, isPretty }
 }
 

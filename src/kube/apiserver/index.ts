@@ -9,6 +9,7 @@
  *   `allocation/` (Service IPs and node ports).
  * - `storage/` writes by compare-and-swap, and holds the watch cache.
  * - `crd/` and `cel/` serve custom resources; `aggregation/` proxies to extension servers.
+ * - `connect/` relays logs, exec, port-forward and the proxies to nodes and pods.
  * - `tables/` prints for `kubectl get`; `openapi/` serves discovery and schemas.
  *
  * Every object has one canonical form, so a write that changes nothing is detected and skipped. The

@@ -11,7 +11,13 @@ import { Deadline } from './flow/deadline.ts'
 import { FLOW_LIMITS, FlowControl } from './flow/flow-control.ts'
 import type { FlowLimits } from './flow/seats.ts'
 import { Health } from './http/health.ts'
-import type { ApiRequest, ApiResponse, RequestHandler, StreamBody } from './http/message.ts'
+import type {
+  ApiRequest,
+  ApiResponse,
+  RequestHandler,
+  StreamBody,
+  TakeoverBody,
+} from './http/message.ts'
 import { cacheMetrics, metricsAnswer, type Metric } from './http/metrics.ts'
 import { readRequestInfo, type RequestInfo } from './http/request-info.ts'
 import { timeoutIn } from './http/request.ts'
@@ -115,6 +121,10 @@ function endingWith(response: ApiResponse, deadline: Deadline): ApiResponse {
   const { body } = response
   if (body.type === 'stream') {
     const run: StreamBody['run'] = (sink) => body.run(sink).finally(deadline.end)
+    return { ...response, body: { ...body, run } }
+  }
+  if (body.type === 'takeover') {
+    const run: TakeoverBody['run'] = (client) => body.run(client).finally(deadline.end)
     return { ...response, body: { ...body, run } }
   }
   deadline.end()

@@ -51,10 +51,18 @@ export interface StreamBody {
   readonly run: (sink: BodySink) => Promise<void>
 }
 
+/** An upgrade that the handler completes itself, as it does for a WebSocket. */
+export interface TakeoverBody {
+  readonly type: 'takeover'
+  /** Answers on the client's connection, and resolves when that has closed. */
+  readonly run: (client: Duplex) => Promise<void>
+}
+
 /** The body of a response. After an upgrade, the transport joins the client to `backend`. */
 export type ResponseBody =
   | { readonly type: 'whole'; readonly pieces: readonly Uint8Array[] }
   | StreamBody
+  | TakeoverBody
   | { readonly type: 'upgrade'; readonly backend: Duplex }
 
 /** A response of the API server, for any transport. */

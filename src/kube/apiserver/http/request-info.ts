@@ -23,8 +23,10 @@ export function readRequestInfo({ method, url: text, headers }: ApiRequest): Req
   const query = queryOf(url)
   const named = readTarget(url.pathname)
   if (named?.isWatched === true) query.set('watch', 'true')
-  const isWatch = method === 'GET' && named !== undefined && query.get('watch') === 'true'
   const subresource = named?.subresource ?? ''
+  // The query of a proxy request is the backend's.
+  const canWatch = method === 'GET' && named !== undefined && !CONNECTS.has(subresource)
+  const isWatch = canWatch && query.get('watch') === 'true'
   // Extension API servers may stream on subresources of any name.
   const isStream = CONNECTS.has(subresource) || (subresource !== '' && 'upgrade' in headers)
   return {

@@ -1,6 +1,7 @@
 import { parseDuration } from '../../../base/index.ts'
 import type { User } from '../authn/user.ts'
 import type { Kind } from '../../api/kinds.ts'
+import { switchIn } from '../../api/objects/stream-options.ts'
 import { objectPath } from '../storage/registry-path.ts'
 import {
   parseFieldSelector,
@@ -108,15 +109,11 @@ export function isDryRun({ query }: Call): boolean {
 
 const SWITCHES = ['allowWatchBookmarks', 'force', 'orphanDependents', 'sendInitialEvents', 'watch']
 
-/**
- * The query, with boolean parameters normalized to `true` or `false`. Kubernetes reads everything
- * but `0` and `false` as true, ignoring case; the Python client sends `True`.
- */
+/** The query, with boolean parameters normalized. The Python client sends `True`. */
 export function queryOf({ search }: URL): URLSearchParams {
   const query = new URLSearchParams(search)
   for (const name of SWITCHES) {
-    const text = query.get(name)
-    if (text !== null) query.set(name, String(!/^(0|false)$/i.test(text)))
+    if (query.has(name)) query.set(name, String(switchIn(query, name)))
   }
   return query
 }

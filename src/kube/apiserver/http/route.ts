@@ -23,7 +23,7 @@ const ROUTES: Readonly<Record<string, Route>> = {
   'DELETE all': { verb: 'deletecollection', run: removeMany },
 }
 
-/** Long-running subresources that a node serves. They are actions even with GET. */
+/** Long-running subresources that a node or a pod serves. */
 export const CONNECTS: ReadonlySet<string> = new Set([
   'log',
   'exec',
@@ -31,6 +31,8 @@ export const CONNECTS: ReadonlySet<string> = new Set([
   'portforward',
   'proxy',
 ])
+
+const PROXY_METHODS = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'])
 
 /** The handler of a call. Throws `ApiError` if the kind lacks the subresource or the verb. */
 export function routeOf(call: Call): Route['run'] {
@@ -41,6 +43,16 @@ export function routeOf(call: Call): Route['run'] {
   const found = findRoute(call)
   if (found !== undefined && served.verbs.includes(found.verb)) return found.run
   throw notAllowed()
+}
+
+/** Throws `ApiError` if the kind lacks a subresource of `CONNECTS`, or that lacks the method. */
+export function checkConnect({ kind, target: { subresource }, request: { method } }: Call): void {
+  if (!kind.subresources.some(({ name }) => name === subresource)) throw pathNotFound()
+  const isAllowed =
+    subresource === 'proxy'
+      ? PROXY_METHODS.has(method)
+      : method === 'GET' || (method === 'POST' && subresource !== 'log')
+  if (!isAllowed) throw notAllowed()
 }
 
 /**
@@ -59,9 +71,7 @@ export function checkScope({ isNamespaced }: Kind, target: Target, method: strin
 function findRoute({ kind, target, request }: Call): Route | undefined {
   const { method } = request
   const { subresource, name } = target
-  if (subresource !== '' && (method === 'POST' || CONNECTS.has(subresource))) {
-    return { verb: method === 'GET' ? 'get' : 'create', run: act }
-  }
+  if (subresource !== '' && method === 'POST') return { verb: 'create', run: act }
   const isQuestion = kind.verbs.length === 1 && subresource === ''
   if (isQuestion && method === 'POST') return { verb: 'create', run: review }
   return ROUTES[`${method} ${name === '' ? 'all' : 'one'}`]

@@ -56,6 +56,7 @@ function send(
 ): Promise<void> {
   const { status, headers, body } = response
   if (body.type === 'upgrade') return join(response, socket, body.backend)
+  if (body.type === 'takeover') return body.run(socket)
   const start = (all: OutgoingHttpHeaders): Writable => outgoing.writeHead(status, all)
   if (body.type === 'whole') return sendWhole(request, headers, body.pieces, start)
   if (!body.isLive || request.method === 'HEAD') return sendStream(request, headers, body, start)

@@ -17,8 +17,8 @@ export function inMemoryTransport(api: RequestHandler, user: User): Transport {
     signal.throwIfAborted()
     const request = { method, url: path, headers: joined(given), body: sent, peer, signal }
     const { status, headers, body } = await api.handle(request)
-    if (body.type === 'upgrade') {
-      body.backend.destroy()
+    if (body.type === 'upgrade' || body.type === 'takeover') {
+      if (body.type === 'upgrade') body.backend.destroy()
       throw new Error('an in-memory transport cannot upgrade its protocol')
     }
     const chunks = body.type === 'whole' ? eachOf(body.pieces) : new Pipe(body).read(signal)

@@ -3,16 +3,16 @@ import { onlyMasters } from '../authz/authorize.ts'
 import { nameOf } from '../../api/metadata.ts'
 import { partOf } from '../../api/json.ts'
 import { metaAnswer } from '../http/response.ts'
-import { ApiError, notFound } from '../api-error.ts'
+import { ApiError, pathNotFound } from '../api-error.ts'
 import { bindPod } from './bind-pod.ts'
-import { pathOf, type Call } from '../http/request.ts'
+import type { Call } from '../http/request.ts'
 import { readDeleteOptions } from './delete-verbs.ts'
 import { evictPod } from './evict-pod.ts'
 import { requestObject, inNamespace } from './request-object.ts'
-import { callKubelet } from './node-calls.ts'
 import { reviews } from './reviews.ts'
 import { requestToken } from './token-request.ts'
 import {
+  namedObject,
   withoutWarnings,
   writeTarget,
   objectResponse,
@@ -33,20 +33,11 @@ const DONE: JsonObject = {
 /** By subresource. */
 const ACTIONS: Readonly<Record<string, Action>> = { binding: bind, eviction: evict, token }
 
-/** Handles an action subresource, such as `binding`, `eviction`, `token` or `exec`. */
+/** Handles an action subresource: `binding`, `eviction` or `token`. */
 export async function act(context: ApiContext, call: Call): Promise<Outcome> {
-  const known = ACTIONS[call.target.subresource]
-  if (known !== undefined) return known(context, call)
-  const plain = call.target.subresource === 'proxy' ? withoutPort(call) : call
-  return withoutWarnings(await callKubelet(context, plain, await existing(context, plain)))
-}
-
-/** The name in a proxy path has the form `[SCHEME:]NAME[:PORT]`. Throws `ApiError`. */
-function withoutPort(call: Call): Call {
-  const { target, kind } = call
-  const [, name] = /^(?:(?:https?)?:(?=.*:))?([^:]+)(?::[^:]*)?$/.exec(target.name) ?? []
-  if (name !== undefined) return { ...call, target: { ...target, name } }
-  throw new ApiError('BadRequest', `invalid ${kind.singular} request "${target.name}"`)
+  const action = ACTIONS[call.target.subresource]
+  if (action === undefined) throw pathNotFound()
+  return action(context, call)
 }
 
 async function bind(context: ApiContext, asked: Call): Promise<Outcome> {
@@ -79,14 +70,8 @@ function checkName({ target, kind }: Call, object: JsonObject): void {
 
 async function token(context: ApiContext, call: Call): Promise<Outcome> {
   const { object } = await requestObject(call)
-  const answer = await requestToken(context, await existing(context, call), object)
+  const answer = await requestToken(context, await namedObject(context, call), object)
   return withoutWarnings(objectResponse(context, call, answer, true))
-}
-
-async function existing({ store }: ApiContext, call: Call): Promise<JsonObject> {
-  const stored = await store.read(pathOf(call))
-  if (stored === undefined) throw notFound(call.kind, call.target.name)
-  return stored.read()
 }
 
 /** Handles the creation of a review, such as a TokenReview. Nothing is stored. */

@@ -1,0 +1,99 @@
+import type { OutgoingHttpHeaders } from 'node:http'
+import { errorText } from '../../../base/index.ts'
+import { switchIn } from '../../api/objects/stream-options.ts'
+import { ApiError } from '../api-error.ts'
+import { namedObject, type ApiContext } from '../context.ts'
+import type { ApiResponse } from '../http/message.ts'
+import type { Call } from '../http/request.ts'
+import type { Backend } from './dialer.ts'
+import { agentOf } from './nodes.ts'
+import { containerOf, nodeNameOf } from './pod-target.ts'
+import {
+  exchange,
+  isUpgrade,
+  passedThrough,
+  relay,
+  responseOf,
+  webSocketProtocols,
+  type Reply,
+} from './relay.ts'
+
+/** The prefix of the WebSocket protocols that carry a whole SPDY connection. */
+const TUNNEL = 'SPDY/3.1+'
+/** The node's names for the API's parameters. */
+const STREAM_NAMES = { stdin: 'input', stdout: 'output', stderr: 'error', tty: 'tty' }
+
+/** A stream that a node serves. */
+interface NodeStream {
+  readonly agent: Backend
+  readonly path: string
+}
+
+/**
+ * Serves `pods/exec`, `pods/attach` and `pods/portforward`. Runtimes do not speak the two WebSocket
+ * protocols that kubectl prefers, so these become SPDY. All others pass through unchanged.
+ */
+export async function podStream(context: ApiContext, call: Call): Promise<ApiResponse> {
+  const { request, target } = call
+  const pod = await namedObject(context, call)
+  const isForward = target.subresource === 'portforward'
+  const path = isForward ? forwardPath(call) : commandPath(call, containerOf(call, pod))
+  const node = nodeNameOf(pod)
+  if (node === '') {
+    throw new ApiError('BadRequest', `pod ${target.name} does not have a host assigned`)
+  }
+  const stream = { agent: await agentOf(context, node), path }
+  if (!isUpgrade(request)) throw new ApiError('BadRequest', 'Upgrade request required')
+  const offered = webSocketProtocols(request) ?? []
+  const tunnelled = offered.find((name) => name.startsWith(TUNNEL))
+  if (isForward && tunnelled !== undefined) return tunnel(call, stream, tunnelled)
+  if (!isForward && offered.includes('v5.channel.k8s.io')) {
+    const { translateCommand } = await import('./remote-command.ts')
+    return translateCommand(call, (protocol) => openSpdy(call, stream, protocol))
+  }
+  const options = { method: request.method, path, headers: passedThrough(request) }
+  return relay(request, call.deadline, stream.agent, options).catch(dialFailed)
+}
+
+function commandPath({ target, query }: Call, container: string): string {
+  const { subresource, namespace, name } = target
+  const sent = new URLSearchParams()
+  for (const [ours, theirs] of Object.entries(STREAM_NAMES)) {
+    if (switchIn(query, ours)) sent.set(theirs, '1')
+  }
+  for (const word of query.getAll('command')) sent.append('command', word)
+  return `/${subresource}/${namespace}/${name}/${container}?${sent.toString()}`
+}
+
+function forwardPath({ target, query }: Call): string {
+  const port = query.getAll('ports').join()
+  const search = port === '' ? '' : `?${new URLSearchParams({ port }).toString()}`
+  return `/portForward/${target.namespace}/${target.name}${search}`
+}
+
+async function tunnel(call: Call, stream: NodeStream, protocol: string): Promise<ApiResponse> {
+  const { tunnelOverWebSocket } = await import('./websocket.ts')
+  const reply = await openSpdy(call, stream, protocol.slice(TUNNEL.length))
+  if (reply.socket === undefined) return responseOf(reply, call.deadline)
+  return tunnelOverWebSocket(call.request, protocol, reply.socket)
+}
+
+/** Asks the node for a SPDY connection, which is closed when the call ends. */
+async function openSpdy(
+  { deadline }: Call,
+  { agent, path }: NodeStream,
+  protocol: string,
+): Promise<Reply> {
+  const headers: OutgoingHttpHeaders = {
+    connection: 'Upgrade',
+    upgrade: 'SPDY/3.1',
+    'x-stream-protocol-version': protocol,
+  }
+  const reply = await exchange(agent, { method: 'POST', path, headers }, deadline).catch(dialFailed)
+  deadline.onEnd(() => reply.socket?.destroy())
+  return reply
+}
+
+function dialFailed(error: unknown): never {
+  throw new ApiError('InternalError', `error dialing backend: ${errorText(error)}`)
+}

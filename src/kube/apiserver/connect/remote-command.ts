@@ -1,0 +1,98 @@
+import type { Duplex } from 'node:stream'
+import type { WebSocket } from 'ws'
+import { errorText } from '../../../base/index.ts'
+import { switchIn } from '../../api/objects/stream-options.ts'
+import { ApiError } from '../api-error.ts'
+import type { ApiResponse } from '../http/message.ts'
+import type { Call } from '../http/request.ts'
+import { failureText, type Reply } from './relay.ts'
+import { dataFrames, endFrame, openFrame, readSpdy } from './spdy.ts'
+import { acceptWebSocket, receiveInto, sendMessage } from './websocket.ts'
+
+/** The WebSocket channel of each SPDY stream type. A message starts with its channel. */
+const CHANNELS = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4 } as const
+/** The message that version 5 adds: the client has closed the channel in the next byte. */
+const CLOSE = 255
+
+type StreamType = keyof typeof CHANNELS
+
+/**
+ * Serves `exec` or `attach` to a client of `v5.channel.k8s.io` from a node that speaks SPDY. Both
+ * report the outcome as a `Status` on the error stream, and so does this for its own failures.
+ */
+export function translateCommand(
+  { request, query }: Call,
+  openSpdy: (protocol: string) => Promise<Reply>,
+): ApiResponse {
+  const types = streamTypes(query)
+  return acceptWebSocket(request, 'v5.channel.k8s.io', async (socket) => {
+    socket.pause()
+    try {
+      const { answer, socket: node } = await openSpdy('v4.channel.k8s.io')
+      if (node === undefined) {
+        throw new Error(`unable to upgrade connection: ${await failureText(answer)}`)
+      }
+      await translate(socket, node, types)
+    } catch (error) {
+      const failure = new ApiError('InternalError', `Internal error occurred: ${errorText(error)}`)
+      await sendOn(socket, 'error', Buffer.from(JSON.stringify(failure.toStatus())))
+    }
+  })
+}
+
+/** The streams that the runtime expects. The one at index N has the SPDY id 2N + 1. */
+function streamTypes(query: URLSearchParams): readonly StreamType[] {
+  const types: StreamType[] = ['error']
+  if (switchIn(query, 'stdin')) types.push('stdin')
+  if (switchIn(query, 'stdout')) types.push('stdout')
+  if (switchIn(query, 'tty')) types.push('resize')
+  else if (switchIn(query, 'stderr')) types.push('stderr')
+  return types
+}
+
+async function translate(
+  socket: WebSocket,
+  node: Duplex,
+  types: readonly StreamType[],
+): Promise<void> {
+  for (const [at, streamtype] of types.entries()) node.write(openFrame(2 * at + 1, { streamtype }))
+  receiveInto(socket, node, (message) => inputFrames(message, types))
+  const outputs = new Set(types.filter((type) => type !== 'stdin' && type !== 'resize'))
+  // Browsers take an empty message as the sign that the streams are ready.
+  await sendOn(socket, types.includes('stdout') ? 'stdout' : 'error', Buffer.alloc(0))
+  let unanswered = types.length
+  let hasStatus = false
+  try {
+    for await (const event of readSpdy(node)) {
+      const type = event.type === 'ping' ? undefined : types[(event.stream - 1) / 2]
+      if (event.type === 'ping') node.write(event.frame)
+      // The runtime drops data for a stream that it has not confirmed.
+      else if (event.type === 'reply' && --unanswered === 0) socket.resume()
+      else if (event.type === 'data' && type !== undefined) {
+        hasStatus ||= type === 'error'
+        await sendOn(socket, type, event.data)
+      } else if (event.type === 'end' && (outputs as Set<unknown>).delete(type)) {
+        if (outputs.size === 0) break
+      }
+    }
+  } catch (error) {
+    // A runtime that closes with unread input resets the connection.
+    if (!hasStatus) throw error
+  }
+  // Clients take a close without a status for success.
+  if (!hasStatus) throw new Error('the connection to the node closed before the command ended')
+}
+
+/** The SPDY frames for a client's message. Undefined for a channel that takes no input. */
+function inputFrames(message: Buffer, types: readonly StreamType[]): Buffer | undefined {
+  const isClose = message[0] === CLOSE
+  const channel = message[isClose ? 1 : 0]
+  if (channel !== CHANNELS.stdin && channel !== CHANNELS.resize) return undefined
+  const at = types.findIndex((type) => CHANNELS[type] === channel)
+  if (at < 0) return undefined
+  return isClose ? endFrame(2 * at + 1) : dataFrames(2 * at + 1, message.subarray(1))
+}
+
+function sendOn(socket: WebSocket, type: StreamType, data: Buffer): Promise<void> {
+  return sendMessage(socket, Buffer.concat([Buffer.of(CHANNELS[type]), data]))
+}

@@ -1,0 +1,93 @@
+import { once } from 'node:events'
+import type { IncomingMessage } from 'node:http'
+import { connect } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
+import type { Pod } from '../../api/generated/core.ts'
+import { allContainers, HttpError, startedRuns, type AgentState } from './agent-api.ts'
+
+/** The headers that negotiate a stream. The runtime needs no others. */
+const STREAM_HEADER = /^(connection|upgrade|origin|x-stream-protocol-version|sec-websocket-.*)$/
+
+/**
+ * Asks the runtime to prepare `exec`, `attach` or `portForward`, and returns the URL at which it
+ * serves the stream once. `steps` are NAMESPACE, POD, an optional UID, and the container if needed.
+ */
+export async function prepareStream(
+  state: AgentState,
+  verb: string,
+  [namespace = '', name = '', ...rest]: readonly string[],
+  query: URLSearchParams,
+): Promise<URL> {
+  const container = verb === 'portForward' ? undefined : (rest.pop() ?? '')
+  const pod = state.podOf(namespace, name)
+  const [uid = pod?.metadata.uid] = rest
+  if (pod === undefined || pod.metadata.uid !== uid) throw new HttpError(404, 'pod does not exist')
+  const { url = '' } =
+    container === undefined
+      ? await preparePortForward(state, pod, query)
+      : await prepareCommand(state, verb, { pod, container }, query)
+  if (url.startsWith('http://')) return new URL(url)
+  throw new HttpError(500, 'the container runtime does not stream over plain HTTP')
+}
+
+async function prepareCommand(
+  { cri, runsOf }: AgentState,
+  verb: string,
+  { pod, container }: { readonly pod: Pod; readonly container: string },
+  query: URLSearchParams,
+): Promise<{ readonly url?: string | undefined }> {
+  const has = (name: string): boolean => query.get(name) === '1'
+  // An attached client gets the terminal that the container was started with.
+  const spec = allContainers(pod).find(({ name }) => name === container)
+  const tty = verb === 'attach' ? spec?.tty === true : has('tty')
+  const streams = { stdin: has('input'), stdout: has('output'), stderr: has('error') && !tty }
+  if (!Object.values(streams).includes(true)) {
+    throw new HttpError(400, 'you must specify at least 1 of stdin, stdout, stderr')
+  }
+  const [run] = startedRuns(await runsOf(pod.metadata.uid), container)
+  if (run?.state !== 'running') throw new HttpError(500, `container not found ("${container}")`)
+  const request = { containerId: run.id.replace(/^.*:\/\//, ''), tty, ...streams }
+  if (verb === 'attach') return cri.call('Attach', request)
+  return cri.call('Exec', { ...request, cmd: query.getAll('command') })
+}
+
+async function preparePortForward(
+  { cri }: AgentState,
+  { metadata }: Pod,
+  query: URLSearchParams,
+): Promise<{ readonly url?: string | undefined }> {
+  // Only plain WebSocket clients name their ports here. SPDY names one with each stream.
+  const port = query.getAll('port').flatMap((list) => list.split(',').map(portNumber))
+  const labelSelector = { 'io.kubernetes.pod.uid': metadata.uid }
+  const filter = { labelSelector, state: { state: 'SANDBOX_READY' } } as const
+  const { items = [] } = await cri.call('ListPodSandbox', { filter })
+  const podSandboxId = items[0]?.id
+  if (podSandboxId !== undefined) return cri.call('PortForward', { podSandboxId, port })
+  throw new HttpError(500, `pod "${metadata.name}" has no running sandbox`)
+}
+
+function portNumber(text: string): number {
+  if (/^[1-9]\d*$/.test(text) && Number(text) < 65_536) return Number(text)
+  throw new HttpError(400, `unable to parse ${JSON.stringify(text)} as a port`)
+}
+
+/**
+ * Repeats an upgrade request to the runtime, and pipes the two connections together. The runtime
+ * answers the client itself, so every protocol that it speaks works. Rejects if it is unreachable.
+ */
+export async function joinStream(
+  url: URL,
+  request: IncomingMessage,
+  client: Duplex,
+): Promise<void> {
+  const host = url.hostname.replace(/^\[|\]$/g, '')
+  const runtime = connect({ host, port: Number(url.port || 80), noDelay: true })
+  await once(runtime, 'connect')
+  const headers = Object.entries(request.headersDistinct)
+    .filter(([name]) => STREAM_HEADER.test(name))
+    .flatMap(([name, values = []]) => values.map((value) => `${name}: ${value}\r\n`))
+  const start = `${request.method} ${url.pathname}${url.search} HTTP/1.1\r\nhost: ${url.host}\r\n`
+  runtime.write(`${start}${headers.join('')}\r\n`, 'latin1')
+  await pipeline(client, runtime, client).catch(() => undefined)
+}

@@ -1,0 +1,115 @@
+import { once } from 'node:events'
+import { STATUS_CODES, type IncomingMessage, type ServerResponse } from 'node:http'
+import { createServer } from 'node:https'
+import type { AddressInfo, Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { errorText } from '../../../base/index.ts'
+import type { ClientWorld } from '../../client/world.ts'
+import { HttpError, type AgentState } from './agent-api.ts'
+import { authorize } from './authorize.ts'
+import { ContainerLogs } from './container-logs.ts'
+import { joinStream, prepareStream } from './runtime-streams.ts'
+
+/** TCP probes find an API server that has vanished under an idle stream. */
+const PROBE_AFTER_MS = 30_000
+/** Go's limit. The arguments of `exec` are in the URL, and may be a whole script. */
+const HEADER_BYTES_MAX = (1 << 20) + 4096
+const STREAMS = new Set(['exec', 'attach', 'portForward'])
+
+/** Options of {@link serveAgentApi}. */
+export interface AgentApiOptions extends AgentState {
+  readonly nodeName: string
+  readonly address: string
+  readonly port: number
+  /** As PEM. `ca` verifies the clients. */
+  readonly tls: { readonly ca: string; readonly cert: string; readonly key: string }
+}
+
+/**
+ * Serves the part of the kubelet's HTTPS API that API servers call, until the world's signal
+ * aborts. Resolves with the port once it listens, and rejects if that cannot be bound.
+ */
+export async function serveAgentApi(world: ClientWorld, options: AgentApiOptions): Promise<number> {
+  const { address: host, port, tls } = options
+  const logs = new ContainerLogs(options, world.clock, world.signal)
+  const server = createServer({ ...tls, requestCert: true, maxHeaderSize: HEADER_BYTES_MAX })
+  server.on('request', (request, response) => {
+    serveRequest(world, options, logs, request, response).catch((error: unknown) => {
+      if (response.headersSent) return void response.destroy()
+      response.writeHead(statusOf(error), { 'content-type': 'text/plain' }).end(errorText(error))
+    })
+  })
+  server.on('upgrade', (request, socket, head) => {
+    socket.on('error', () => {}).unshift(head)
+    serveUpgrade(world, options, request, socket).catch((error: unknown) => refuse(socket, error))
+  })
+  const sockets = new Set<Socket>()
+  server.on('connection', (socket: Socket) => {
+    sockets.add(socket.setNoDelay().setKeepAlive(true, PROBE_AFTER_MS))
+    socket.once('close', () => sockets.delete(socket))
+  })
+  world.signal.addEventListener('abort', () => sockets.forEach((socket) => socket.destroy()))
+  await once(server.listen({ host, port, signal: world.signal }), 'listening')
+  server.on('error', (error) => world.log.warn('cannot accept', { error: errorText(error) }))
+  return (server.address() as AddressInfo).port
+}
+
+async function serveRequest(
+  { client }: ClientWorld,
+  options: AgentApiOptions,
+  logs: ContainerLogs,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const closed = new AbortController()
+  response.once('close', () => closed.abort())
+  await authorize(client, options.nodeName, request, request.method === 'GET' ? 'get' : 'create')
+  const { route, steps, query } = parsePath(request)
+  if (STREAMS.has(route)) throw new HttpError(400, 'Upgrade request required')
+  if (request.method !== 'GET') throw new HttpError(405, '405: Method Not Allowed')
+  if (route === 'containerLogs') return logs.serve(steps, query, response, closed.signal)
+  if (route === 'healthz') return void response.setHeader('content-type', 'text/plain').end('ok')
+  if (route !== 'pods') throw new HttpError(404, '404 page not found')
+  const list = { kind: 'PodList', apiVersion: 'v1', metadata: {}, items: options.pods() }
+  response.setHeader('content-type', 'application/json').end(JSON.stringify(list))
+}
+
+async function serveUpgrade(
+  { client }: ClientWorld,
+  options: AgentApiOptions,
+  request: IncomingMessage,
+  socket: Duplex,
+): Promise<void> {
+  // A WebSocket starts with GET, but the right to read must not let anyone run a command.
+  await authorize(client, options.nodeName, request, 'create')
+  const { route, steps, query } = parsePath(request)
+  if (!STREAMS.has(route)) throw new HttpError(404, '404 page not found')
+  await joinStream(await prepareStream(options, route, steps, query), request, socket)
+}
+
+function parsePath({ url = '/' }: IncomingMessage): {
+  readonly route: string
+  readonly steps: readonly string[]
+  readonly query: URLSearchParams
+} {
+  const { pathname, searchParams: query } = new URL(url, 'https://node')
+  const [route = '', ...steps] = pathname.split('/').filter((step) => step !== '')
+  return { route, steps, query }
+}
+
+/** Answers an upgrade request, whose socket Node has detached from its HTTP server. */
+function refuse(socket: Duplex, error: unknown): void {
+  const status = statusOf(error)
+  const text = errorText(error)
+  const head = [
+    `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
+    'connection: close',
+    'content-type: text/plain',
+    `content-length: ${Buffer.byteLength(text)}`,
+  ]
+  socket.end(`${head.join('\r\n')}\r\n\r\n${text}`, () => socket.destroy())
+}
+
+function statusOf(error: unknown): number {
+  return error instanceof HttpError ? error.status : 500
+}
