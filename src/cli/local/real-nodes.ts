@@ -23,6 +23,12 @@ const API_PORT = 6443
 const MIRROR_PORT = 5000
 const POD_CIDR = '10.244.0.0/16'
 const SERVICE_CIDR = '10.0.0.0/24'
+/** The nodes share the user's disk, which may be fuller than the agent's defaults allow. */
+const DISK_FLAGS = [
+  '--eviction-hard=memory.available<100Mi,nodefs.available<500Mi',
+  '--image-gc-high-threshold=98',
+  '--image-gc-low-threshold=95',
+]
 /** A service that keeps failing is reported again after this time. */
 const REPEAT_MS = 60_000
 
@@ -129,6 +135,7 @@ export class RealNodes {
       `--cluster-cidr=${POD_CIDR}`,
       `--resolv-conf=${join(this.#lan.dirOf(name), 'resolv.conf')}`,
       ...(this.#lan.hasCgroups ? [] : ['--no-cgroups']),
+      ...DISK_FLAGS,
       ...this.#options.agentFlags,
     ]
     await this.#lan.addMachine({
