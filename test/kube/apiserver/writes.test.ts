@@ -121,8 +121,6 @@ void t.test('who first asks for what nothing does yet is told', async (t) => {
   t.equal(await told('/api/v1/namespaces', { metadata }), null)
   t.match(await told('/api/v1/namespaces', guarded), /enforce\] has no effect yet/)
   t.equal(await told('/api/v1/namespaces', guarded), null)
-  const spec = { runtimeClassName: 'a', containers: [{ name: 'c', image: 'i' }] }
-  t.match(await told(`${HOME}/pods`, { spec }), /runtimeClassName has no effect yet/)
   t.match(await told(`${HOME}/resourcequotas`, {}), /no effect yet/)
   t.equal(await told('/apis/scheduling.k8s.io/v1/priorityclasses', { value: 1 }), null)
 })

@@ -44,8 +44,11 @@ function withLabelKeys(value: JsonValue, labels: JsonObject): JsonValue {
   return { ...value, labelSelector: { ...labelSelector, matchExpressions } }
 }
 
-/** Only CPU and memory count, and zero counts as unset. The pod's own resources come first. */
-function qosClass(spec: JsonObject): string {
+/**
+ * A pod's QoS class. Only CPU and memory count, and zero counts as unset. The pod's own resources
+ * come first.
+ */
+export function qosClass(spec: JsonObject): string {
   const containers = [...objectsOf(spec['containers']), ...objectsOf(spec['initContainers'])]
   const owners = Object.keys(partOf(spec, 'resources')).length > 0 ? [spec] : containers
   const amounts = owners.flatMap((owner) => {

@@ -5,6 +5,7 @@ import { isSameJson, partOf, withFields } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { metadataOf, withMetadata } from '../../api/metadata.ts'
 import type { User } from '../authn/user.ts'
+import { withEphemeralContainers, withResizedContainers } from './pod-subresources.ts'
 import { onCreate } from './prepare-for-create.ts'
 import { onStatusUpdate, onUpdate, onWrite } from './prepare-for-update.ts'
 
@@ -138,6 +139,8 @@ function writablePart(
     const status = withPart(partOf(live, 'status'), 'conditions', partOf(next, 'status'))
     return { ...live, metadata: metadataOf(next), status }
   }
+  if (subresource === 'ephemeralcontainers') return withEphemeralContainers(live, next)
+  if (subresource === 'resize') return withResizedContainers(live, next)
   if (subresource === 'finalize') return withPart(live, 'spec', next)
   return hasStatus(kind) ? withPart(next, 'status', live) : next
 }

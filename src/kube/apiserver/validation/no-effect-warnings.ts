@@ -18,7 +18,6 @@ const KINDS: Readonly<Record<string, readonly string[]>> = {
   'certificates.k8s.io': ['CertificateSigningRequest'],
   'flowcontrol.apiserver.k8s.io': ['FlowSchema', 'PriorityLevelConfiguration'],
   'networking.k8s.io': ['Ingress', 'NetworkPolicy'],
-  'node.k8s.io': ['RuntimeClass'],
   'rbac.authorization.k8s.io': ['ClusterRole', 'ClusterRoleBinding', 'Role', 'RoleBinding'],
   'resource.k8s.io': ['DeviceTaintRule', 'ResourceClaim', 'ResourceClaimTemplate'],
   'scheduling.k8s.io': ['CompositePodGroup', 'PodGroup', 'Workload'],
@@ -32,7 +31,6 @@ const FEATURES: Readonly<Record<string, (object: JsonObject) => readonly string[
     Object.keys(partOf(metadataOf(namespace), 'labels'))
       .filter((key) => /^pod-security\.kubernetes\.io\/(enforce|audit|warn)$/.test(key))
       .map((key) => `metadata.labels[${key}]`),
-  'v1/Pod': (pod) => ('runtimeClassName' in partOf(pod, 'spec') ? ['spec.runtimeClassName'] : []),
   'v1/Secret': ({ type }) =>
     type === 'kubernetes.io/service-account-token' ? [`type ${type}`] : [],
   'v1/Service': (service) =>

@@ -3,6 +3,7 @@ import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { isObject, partOf, withFields } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { nodeUpdateProblems } from './kinds/nodes.ts'
+import { ephemeralUpdateProblems, resizeProblems } from './kinds/pod-subresources.ts'
 import { podUpdateProblems } from './kinds/pod-updates.ts'
 import { forbidden, invalidValue, type Problem } from './problem.ts'
 import { serviceUpdateProblems } from './kinds/services.ts'
@@ -76,7 +77,11 @@ export function updateProblems(
   { group, kind }: Kind,
   object: JsonObject,
   live: JsonObject,
+  subresource: string,
 ): readonly Problem[] {
+  // These two change fields of a pod that are otherwise immutable.
+  if (subresource === 'ephemeralcontainers') return ephemeralUpdateProblems(object, live)
+  if (subresource === 'resize') return resizeProblems(object, live)
   const name = `${group}/${kind}`
   const kept = (IMMUTABLE[name] ?? []).flatMap((path) => {
     const value = valueAt(object, path)

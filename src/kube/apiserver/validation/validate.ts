@@ -12,9 +12,6 @@ import { typeProblems } from './type-problems.ts'
 
 const STANDARD_FINALIZERS = new Set(['foregroundDeletion', 'kubernetes', 'orphan'])
 
-/** Pod subresources that may change otherwise immutable fields. */
-const POD_SUBRESOURCES = new Set(['ephemeralcontainers', 'resize'])
-
 /**
  * Validates an object and, for an update, its change from `live`. A spec that is shared with `live`
  * is not validated again, so an object that a newer rule refuses can still be finalized.
@@ -34,10 +31,9 @@ export function validate(
     ...statusProblems(kind, object, live),
   ]
   if (live === undefined) return problems
-  const isFree = isSpecValid || POD_SUBRESOURCES.has(subresource)
   return [
     ...problems,
-    ...(isFree ? [] : updateProblems(kind, object, live)),
+    ...(isSpecValid ? [] : updateProblems(kind, object, live, subresource)),
     ...lateFinalizerProblems(object, live),
   ]
 }

@@ -1,17 +1,45 @@
 import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
-import { isObject, objectsOf, partOf, textOf } from '../../../api/json.ts'
+import { isObject, isSameJson, objectsOf, partOf, textOf } from '../../../api/json.ts'
 import { NANO, nanoOf } from '../../../api/quantity.ts'
 import { forbidden, invalidValue, required, type Problem, type TypeRule } from '../problem.ts'
 import { repeatedNames } from '../repeated-names.ts'
 import { isContainerResource, isIntegerResource, resourceNameProblems } from '../resource-names.ts'
 
 const HANDLERS = ['exec', 'httpGet', 'tcpSocket', 'grpc', 'sleep']
+const NOT_EPHEMERAL = [
+  'ports',
+  'resources',
+  'resizePolicy',
+  'restartPolicy',
+  'restartPolicyRules',
+  'livenessProbe',
+  'readinessProbe',
+  'startupProbe',
+  'lifecycle',
+]
 
 function containerProblems(container: JsonObject, at: string): readonly Problem[] {
   return [
     ...repeatedNames(objectsOf(container['ports']), `${at}.ports`),
     ...probeProblems(container, at),
   ]
+}
+
+/** An ephemeral container gets no resources, and nothing checks or restarts it. */
+function ephemeralProblems(container: JsonObject, at: string): readonly Problem[] {
+  const fields = NOT_EPHEMERAL.filter((name) => !isSameJson(container[name] ?? {}, {}))
+  const paths = objectsOf(container['volumeMounts']).flatMap((mount, index) => {
+    const given = ['subPath', 'subPathExpr'].filter((name) => name in mount)
+    return given.map((name) => `volumeMounts[${index}].${name}`)
+  })
+  const why = 'cannot be set for an Ephemeral Container'
+  return [...fields, ...paths].map((field) => forbidden(`${at}.${field}`, why))
+}
+
+function subPathProblems({ subPath, subPathExpr }: JsonObject, at: string): readonly Problem[] {
+  if (subPath === undefined || subPathExpr === undefined) return []
+  const why = 'subPathExpr and subPath are mutually exclusive'
+  return [invalidValue(`${at}.subPathExpr`, subPathExpr, why)]
 }
 
 /** Liveness and startup probes need `successThreshold` 1; readiness probes take no grace period. */
@@ -107,8 +135,10 @@ export const containerRules: Readonly<Record<string, TypeRule>> = {
   'core.Container': containerProblems,
   'core.EnvFromSource': envFromProblems,
   'core.EnvVar': variableProblems,
+  'core.EphemeralContainer': ephemeralProblems,
   'core.LifecycleHandler': handlerProblems,
   'core.Probe': handlerProblems,
   'core.ResourceRequirements': requirementsProblems,
   'core.SecurityContext': securityContextProblems,
+  'core.VolumeMount': subPathProblems,
 }

@@ -12,6 +12,7 @@ import {
   type TypeRule,
 } from '../problem.ts'
 import { repeatedNames, repeats } from '../repeated-names.ts'
+import { privilegeProblems, sysctlProblems } from './pod-security.ts'
 
 type Placed = readonly [item: JsonObject, at: string]
 
@@ -53,16 +54,21 @@ function podProblems(spec: JsonObject, at: string): readonly Problem[] {
     ...repeatedNames(volumes, `${at}.volumes`),
     ...repeatedNames(containers, `${at}.containers`),
     ...repeatedNames(objectsOf(spec['initContainers']), `${at}.initContainers`, names),
-    ...[...first, ...main].flatMap(([container, place]) => [
-      ...mountProblems(container, volumes, `${place}.volumeMounts`),
-      ...claimProblems(partOf(container, 'resources'), claims, `${place}.resources`),
-    ]),
+    ...[...first, ...main, ...placed(spec, 'ephemeralContainers', at)].flatMap(
+      ([container, place]) => [
+        ...privilegeProblems(container, spec, place),
+        ...mountProblems(container, volumes, `${place}.volumeMounts`),
+        ...claimProblems(partOf(container, 'resources'), claims, `${place}.resources`),
+      ],
+    ),
     // Init containers run one at a time, so they may reuse a host port.
     ...first.flatMap((one) => takenPortProblems([one])),
     ...takenPortProblems(main),
     ...repeatedNames(objectsOf(spec['schedulingGates']), `${at}.schedulingGates`),
     ...initContainerProblems(spec, at),
+    ...ephemeralNameProblems(spec, at),
     ...hostProblems(spec, at),
+    ...sysctlProblems(spec, at),
     ...labelProblems(`${at}.nodeSelector`, spec['nodeSelector']),
   ]
 }
@@ -124,6 +130,19 @@ function initContainerProblems(spec: JsonObject, at: string): readonly Problem[]
       .filter((name) => container[name] !== undefined)
       .map((name) => forbidden(`${at}.initContainers[${index}].${name}`, why))
   })
+}
+
+/** An ephemeral container has a name of its own, and its target is not ephemeral. */
+function ephemeralNameProblems(spec: JsonObject, at: string): readonly Problem[] {
+  const ephemeral = objectsOf(spec['ephemeralContainers'])
+  if (ephemeral.length === 0) return []
+  const others = [...objectsOf(spec['containers']), ...objectsOf(spec['initContainers'])]
+  const names = new Set(others.map((one) => textIn(one, 'name')))
+  const targets = placed(spec, 'ephemeralContainers', at).flatMap(([container, place]) => {
+    const name = textIn(container, 'targetContainerName')
+    return name === '' || names.has(name) ? [] : [unknownName(`${place}.targetContainerName`, name)]
+  })
+  return [...repeatedNames(ephemeral, `${at}.ephemeralContainers`, names), ...targets]
 }
 
 /** Validates the host namespaces and the DNS policy. */
@@ -202,4 +221,5 @@ export const podRules: Readonly<Record<string, TypeRule>> = {
   'core.SeccompProfile': seccompProblems,
   'core.Toleration': tolerationProblems,
   'core.TopologySpreadConstraint': spreadProblems,
+  'node.Scheduling': ({ nodeSelector }, at) => labelProblems(`${at}.nodeSelector`, nodeSelector),
 }
