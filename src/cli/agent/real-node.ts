@@ -1,4 +1,4 @@
-import { assert } from '../../base/index.ts'
+import { assert, errorText } from '../../base/index.ts'
 import type { Node } from '../../kube/api/generated/core.ts'
 import { amountsOf } from '../../kube/api/objects/requests.ts'
 import type { KubeWorld } from '../../kube/client/cache/informers.ts'
@@ -9,6 +9,7 @@ import { CriRuntime } from '../../kube/node/cri/cri-runtime.ts'
 import { NodeHealth } from '../../kube/node/node-health.ts'
 import type { NodePods } from '../../kube/node/node-pods.ts'
 import { PodSources } from '../../kube/node/sources/pod-sources.ts'
+import { serveAgentApi, type AgentApiOptions } from '../../kube/node/streams/server.ts'
 import { RuntimeCheck } from '../../kube/node/upkeep/runtime-check.ts'
 import { Upkeep } from '../../kube/node/upkeep/upkeep.ts'
 import { PodVolumes } from '../../kube/node/volumes/pod-volumes.ts'
@@ -23,7 +24,7 @@ export interface NodeSetup {
   readonly flags: AgentFlags
   readonly name: string
   readonly ip: string
-  readonly tls: { readonly ca: string; readonly cert: string; readonly key: string }
+  readonly tls: AgentApiOptions['tls']
 }
 
 /** Joins the node agent with containerd, volumes, the HTTPS server and upkeep. */
@@ -55,7 +56,7 @@ export class RealNode {
   async run(): Promise<void> {
     const { flags, name, ip } = this.#setup
     const runtime = await this.#openRuntime()
-    const port = flags.port
+    const port = await this.#serve(runtime)
     this.#check = new RuntimeCheck(this.#world, () => runtime.problem(), this.#health)
     runtime.onConnection(() => void this.#check?.check())
     await this.#check.check()
@@ -106,6 +107,30 @@ export class RealNode {
     })
     await awaitSocket(this.#world, this.#cri.socketPath)
     return CriRuntime.open(this.#world, { ...shared, cri: this.#cri, config })
+  }
+
+  #serve(runtime: CriRuntime): Promise<number> {
+    const { flags, name: nodeName, ip: address, tls } = this.#setup
+    const pods: AgentApiOptions['pods'] = () => this.#pods?.pods() ?? []
+    return serveAgentApi(this.#world, {
+      nodeName,
+      address,
+      port: flags.port,
+      tls,
+      cri: this.#cri,
+      pods,
+      podOf: (namespace, name) => {
+        return pods().find(
+          ({ metadata }) => metadata.name === name && metadata.namespace === namespace,
+        )
+      },
+      runsOf: async (podUid) => (await runtime.podState(podUid)).runs,
+      logPathOf: (runId) => runtime.logPathOf(runId),
+      onChange: (listener) => void this.#listeners.add(listener),
+    }).catch((error: unknown) => {
+      const advice = 'check --node-ip and --port, and that no other agent runs'
+      throw new Error(`cannot serve HTTPS: ${errorText(error)}; ${advice}`, { cause: error })
+    })
   }
 
   #upkeep(runtime: CriRuntime, pods: NodePods): Upkeep {
