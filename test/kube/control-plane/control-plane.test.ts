@@ -14,6 +14,7 @@ import { loadKubeconfig } from '../../../src/kube/client/kubeconfig/index.ts'
 import { maintainAdminKubeconfig } from '../../../src/kube/control-plane/admin-kubeconfig.ts'
 import { startControlPlane } from '../../../src/kube/control-plane/control-plane.ts'
 import { ApiListener } from '../../../src/kube/control-plane/listener.ts'
+import { nodeKubeconfig } from '../../../src/kube/control-plane/node-kubeconfig.ts'
 import { realClock, realRandom } from '../../../src/member/real-world/index.ts'
 import type { Channel } from '../../../src/rpc/index.ts'
 import { temporaryDir, until } from '../../cluster/processes.ts'
@@ -32,6 +33,7 @@ interface RigOptions {
   readonly url?: string
   readonly keysDir?: string
   readonly clock?: Clock
+  readonly advertiseAddress?: string
   /** Called before each call to the store; a rejection fails the call. */
   readonly beforeCall?: (path: string) => Promise<void>
 }
@@ -39,6 +41,7 @@ interface RigOptions {
 /** A bound port and an admin kubeconfig. `start` loads the control plane behind them. */
 async function prepare(t: Test, options: RigOptions = {}) {
   const { url = 'https://127.0.0.1:0', keysDir = temporaryDir(t), clock = realClock } = options
+  const { advertiseAddress } = options
   const { openStore } = await startUnloaded(t)
   const openChannel = (): Channel => {
     const channel = openStore(true)
@@ -65,7 +68,7 @@ async function prepare(t: Test, options: RigOptions = {}) {
   const start = async (): Promise<void> => {
     const tlsSans = ['api.example.com', '192.0.2.7']
     const components = { holder: 'test', controllers: [], runsScheduler: false }
-    const chosen = { keysDir, tlsSans, main, ranges: readRanges(), components }
+    const chosen = { keysDir, tlsSans, main, ranges: readRanges(), components, advertiseAddress }
     const running = await startControlPlane({ ...chosen, listeners: [listener] }, world)
     t.teardown(() => running.close())
     await running.ready
@@ -103,6 +106,23 @@ void t.test('while the bootstrap is late, a request is told to retry', async (t)
   await t.rejects(create(), { status: 503, message: /system namespaces/ })
   isWritable = true
   t.match(await create(), { metadata: { name: 'a' } })
+})
+
+void t.test('a node gets in with its kubeconfig, and finds the advertised address', async (t) => {
+  const keysDir = temporaryDir(t)
+  const { listener, file, start } = await prepare(t, { keysDir, advertiseAddress: '192.0.2.1' })
+  await start()
+  const node = { keysDir, server: listener.url, name: 'n1', address: '192.0.2.11' }
+  writeFileSync(file, await nodeKubeconfig(node))
+  const access = await loadKubeconfig({ file, env: {} })
+  const own = new X509Certificate((await access.credentials?.get())?.cert ?? '')
+  t.match(own.subject, 'CN=system:node:n1')
+  t.equal(own.checkIP(node.address), node.address)
+  t.ok((await servingCertificate(listener.url, access.ca)).checkIP('192.0.2.1'))
+  const api = httpClient({ ...access, name: 'test' })
+  await until('the advertised address in the Endpoints', async () => {
+    return JSON.stringify(await api.call('GET', '/api/v1/endpoints')).includes('"192.0.2.1"')
+  })
 })
 
 async function servingCertificate(url: string, ca: string | undefined): Promise<X509Certificate> {

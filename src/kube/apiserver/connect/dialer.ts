@@ -82,7 +82,7 @@ export function openRequest(backend: Backend, options: RequestOptions): ClientRe
       return undefined
     },
   })
-  // Node tells nobody of a request that is destroyed before it has a socket.
+  // Node emits no event for a request that is destroyed before it has a socket.
   const destroy = sent.destroy.bind(sent)
   sent.destroy = (error) => {
     if (sent.socket === null) dialling.abort(error)
@@ -99,12 +99,9 @@ async function connectTo(backend: Backend, signal: AbortSignal): Promise<Socket>
 }
 
 async function ready(socket: Socket, event: string, signal: AbortSignal): Promise<Socket> {
+  socket.on('error', () => {})
   try {
-    await once(
-      socket.on('error', () => {}),
-      event,
-      { signal },
-    )
+    await once(socket, event, { signal })
     return socket
   } catch (error) {
     socket.destroy()

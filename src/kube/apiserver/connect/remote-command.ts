@@ -26,6 +26,7 @@ export function translateCommand(
 ): ApiResponse {
   const types = streamTypes(query)
   return acceptWebSocket(request, 'v5.channel.k8s.io', async (socket) => {
+    // The runtime drops data for a stream that it has not confirmed yet.
     socket.pause()
     try {
       const { answer, socket: node } = await openSpdy('v4.channel.k8s.io')
@@ -57,23 +58,13 @@ async function translate(
 ): Promise<void> {
   for (const [at, streamtype] of types.entries()) node.write(openFrame(2 * at + 1, { streamtype }))
   receiveInto(socket, node, (message) => inputFrames(message, types))
-  const outputs = new Set(types.filter((type) => type !== 'stdin' && type !== 'resize'))
   // Browsers take an empty message as the sign that the streams are ready.
   await sendOn(socket, types.includes('stdout') ? 'stdout' : 'error', Buffer.alloc(0))
-  let unanswered = types.length
   let hasStatus = false
   try {
-    for await (const event of readSpdy(node)) {
-      const type = event.type === 'ping' ? undefined : types[(event.stream - 1) / 2]
-      if (event.type === 'ping') node.write(event.frame)
-      // The runtime drops data for a stream that it has not confirmed.
-      else if (event.type === 'reply' && --unanswered === 0) socket.resume()
-      else if (event.type === 'data' && type !== undefined) {
-        hasStatus ||= type === 'error'
-        await sendOn(socket, type, event.data)
-      } else if (event.type === 'end' && (outputs as Set<unknown>).delete(type)) {
-        if (outputs.size === 0) break
-      }
+    for await (const [type, data] of outputOf(node, types, () => socket.resume())) {
+      hasStatus ||= type === 'error'
+      await sendOn(socket, type, data)
     }
   } catch (error) {
     // A runtime that closes with unread input resets the connection.
@@ -81,6 +72,28 @@ async function translate(
   }
   // Clients take a close without a status for success.
   if (!hasStatus) throw new Error('the connection to the node closed before the command ended')
+}
+
+/** What the runtime writes, until it has closed all its output streams or the connection. */
+async function* outputOf(
+  node: Duplex,
+  types: readonly StreamType[],
+  onConfirmed: () => void,
+): AsyncGenerator<readonly [StreamType, Buffer], void, void> {
+  const open = new Set<StreamType>(types.filter((type) => type !== 'stdin' && type !== 'resize'))
+  let unconfirmed = types.length
+  for await (const event of readSpdy(node)) {
+    if (event.type === 'ping') {
+      node.write(event.frame)
+      continue
+    }
+    const type = types[(event.stream - 1) / 2]
+    if (type === undefined) continue
+    if (event.type === 'data') yield [type, event.data]
+    else if (event.type === 'end') open.delete(type)
+    else if (--unconfirmed === 0) onConfirmed()
+    if (open.size === 0) return
+  }
 }
 
 /** The SPDY frames for a client's message. Undefined for a channel that takes no input. */

@@ -48,7 +48,11 @@ export class ContainerLogs {
         : log.read()
     response.writeHead(200, { 'content-type': 'text/plain' }).flushHeaders()
     const view = { ...options, since: sinceOf(options, clock.wallTime()) }
-    await pipeline(formatLog(batches, view), response).finally(() => log.close())
+    try {
+      await pipeline(formatLog(batches, view), response)
+    } finally {
+      await log.close()
+    }
   }
 
   /** Resolves when the run has exited or is gone, or when the signal aborts. */

@@ -4,6 +4,7 @@ import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import type { Pod } from '../../api/generated/core.ts'
+import { bareId, POD_UID } from '../cri/labels.ts'
 import { allContainers, HttpError, startedRuns, type AgentState } from './agent-api.ts'
 
 /** The headers that negotiate a stream. The runtime needs no others. */
@@ -47,7 +48,7 @@ async function prepareCommand(
   }
   const [run] = startedRuns(await runsOf(pod.metadata.uid), container)
   if (run?.state !== 'running') throw new HttpError(500, `container not found ("${container}")`)
-  const request = { containerId: run.id.replace(/^.*:\/\//, ''), tty, ...streams }
+  const request = { containerId: bareId(run.id), tty, ...streams }
   if (verb === 'attach') return cri.call('Attach', request)
   return cri.call('Exec', { ...request, cmd: query.getAll('command') })
 }
@@ -59,7 +60,7 @@ async function preparePortForward(
 ): Promise<{ readonly url?: string | undefined }> {
   // Only plain WebSocket clients name their ports here. SPDY names one with each stream.
   const port = query.getAll('port').flatMap((list) => list.split(',').map(portNumber))
-  const labelSelector = { 'io.kubernetes.pod.uid': metadata.uid }
+  const labelSelector = { [POD_UID]: metadata.uid }
   const filter = { labelSelector, state: { state: 'SANDBOX_READY' } } as const
   const { items = [] } = await cri.call('ListPodSandbox', { filter })
   const podSandboxId = items[0]?.id
