@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer'
 import type {
   ConfigMapKeySelector,
   Container,
@@ -62,7 +63,7 @@ function importedEntries(
 ): readonly (readonly [string, string])[] {
   const kind = secretRef === undefined ? 'ConfigMap' : 'Secret'
   const data = dataOf(kind, secretRef ?? configMapRef ?? {}, inputs)
-  return Object.entries(data).map(([key, value]) => [prefix + key, decoded(kind, value)])
+  return Object.entries(data).map(([key, value]) => [prefix + key, decoded(kind, key, value)])
 }
 
 /** Undefined if the reference is optional and its target is missing. */
@@ -87,7 +88,7 @@ function keyValue(
 ): string | undefined {
   const { name = '', key, optional } = selector
   const data = dataOf(kind, selector, inputs)
-  if (Object.hasOwn(data, key)) return decoded(kind, data[key] ?? '')
+  if (Object.hasOwn(data, key)) return decoded(kind, key, data[key] ?? '')
   if (optional === true) return undefined
   throw new Error(`couldn't find key ${key} in ${kind} ${metadata.namespace}/${name}`)
 }
@@ -102,6 +103,9 @@ function dataOf(
   throw new Error(`${kind.toLowerCase()} "${name}" not found`)
 }
 
-function decoded(kind: SourceKind, value: string): string {
-  return kind === 'Secret' ? Buffer.from(value, 'base64').toString() : value
+function decoded(kind: SourceKind, key: string, value: string): string {
+  if (kind === 'ConfigMap') return value
+  const bytes = Buffer.from(value, 'base64')
+  if (isUtf8(bytes)) return bytes.toString()
+  throw new Error(`key ${key} of a Secret is not valid UTF-8, so it cannot be a variable`)
 }

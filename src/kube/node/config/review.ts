@@ -51,13 +51,10 @@ export function requireSupport({ spec }: Pod): void {
 }
 
 function containerFindings(container: Container, features: NodeFeatures): readonly Finding[] {
-  const { lifecycle, resources, restartPolicyRules = [] } = container
+  const { lifecycle, resources } = container
   const found = commonFindings(container, CONTAINER_FIELDS, features)
   if (resources.claims?.length) found.push(['resources.claims', UNSUPPORTED])
   if (lifecycle?.stopSignal) found.push(['lifecycle.stopSignal', "the image's signal is sent"])
-  if (restartPolicyRules.some(({ action }) => action !== 'Restart')) {
-    found.push(['restartPolicyRules', 'only the action Restart is supported'])
-  }
   return found
 }
 

@@ -65,14 +65,11 @@ export function containerSecurity(
     const subject = `pod: "${name}_${namespace}(${uid})", container: ${container.name}`
     throw new Error(`${rootProblem} (${subject})`)
   }
-  const userId = context.runAsUser ?? imageUserId(image)
   const target = targetId === undefined ? {} : ({ pid: 'TARGET', targetId } as const)
   const isMasked = context.procMount !== 'Unmasked'
   return {
     namespaceOptions: { ...namespacesOf(pod.spec), ...target },
-    runAsUser: wrapped(userId),
-    runAsUsername: userId === undefined ? image.username : undefined,
-    runAsGroup: wrapped(context.runAsGroup),
+    ...userOf(context, image),
     supplementalGroups: groupsOf(pod.spec),
     privileged: context.privileged === true,
     capabilities: {
@@ -104,6 +101,17 @@ function groupsOf({ securityContext: { fsGroup, supplementalGroups = [] } }: Pod
 
 function wrapped(value: number | undefined): { value: number } | undefined {
   return value === undefined ? undefined : { value }
+}
+
+/** CRI wants a user beside a group. Without either, the image's user keeps the image's group. */
+function userOf(
+  { runAsUser, runAsGroup }: SecurityContext,
+  image: Image,
+): LinuxContainerSecurityContext {
+  if (runAsUser === undefined && runAsGroup === undefined) return {}
+  const userId = runAsUser ?? imageUserId(image)
+  const runAsUsername = userId === undefined ? image.username : undefined
+  return { runAsUser: wrapped(userId), runAsUsername, runAsGroup: wrapped(runAsGroup) }
 }
 
 /** Undefined if the image names its user. An image without a user runs as root. */

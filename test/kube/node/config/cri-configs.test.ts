@@ -175,8 +175,14 @@ void t.test('a container that would be less isolated than asked does not run', a
     [{ securityContext: { supplementalGroupsPolicy: 'Strict' } }, {}, /Strict is not supported/],
   ] as const
   for (const [spec, image, error] of cases) t.throws(() => configOf(spec, {}, { image }), error)
-  const { linux } = configOf(nonRoot, {}, { image: { uid: { value: 7 } } })
-  t.strictSame(linux?.securityContext?.runAsUser, { value: 7 })
+})
+
+void t.test("the image's user is named only beside a group of the pod", async (t) => {
+  const userOf = (securityContext: object, image: object) =>
+    configOf({ securityContext }, {}, { image }).linux?.securityContext
+  t.equal(userOf({ runAsNonRoot: true }, { uid: { value: 7 } })?.runAsUser, undefined)
+  t.strictSame(userOf({ runAsGroup: 1 }, { uid: { value: 7 } })?.runAsUser, { value: 7 })
+  t.equal(userOf({ runAsGroup: 1 }, { username: 'app' })?.runAsUsername, 'app')
 })
 
 void t.test('requests and limits become cgroup settings', async (t) => {

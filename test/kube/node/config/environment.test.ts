@@ -59,7 +59,7 @@ function variablesOf(fields: Draft<Container>): Record<string, string> {
   const inputs = {
     data: {
       ConfigMap: new Map([['settings', { a: '1', b: '$(a)' }]]),
-      Secret: new Map([['keys', { b: btoa('secret'), zero: btoa('a\0b') }]]),
+      Secret: new Map([['keys', { b: btoa('secret'), zero: btoa('a\0b'), raw: '/w==' }]]),
     },
     services: new Map([['DB_PORT', '5432']]),
     allocatable: new Map(),
@@ -100,6 +100,7 @@ void t.test("a missing source fails with the kubelet's text", async (t) => {
       "couldn't find key toString in Secret shop/keys",
     ],
     [{ secretKeyRef: { name: 'keys', key: 'zero' } }, 'variable V contains a null byte'],
+    [{ secretKeyRef: { name: 'keys', key: 'raw' } }, 'key raw of a Secret is not valid UTF-8'],
     [{ fileKeyRef: { key: 'b' } }, 'fileKeyRef is not supported'],
   ] as const
   for (const [valueFrom, message] of cases) {
