@@ -1,4 +1,4 @@
-import type { Socket } from 'node:net'
+import { createConnection, type Socket } from 'node:net'
 import { errorText, sleep } from '../../base/index.ts'
 import { connect } from '../../client/index.ts'
 import type { Machine } from '../../kube/machines/machine.ts'
@@ -86,6 +86,7 @@ export class LazyNodes {
     const port = await this.#gateway.listen({ host: HOST, port: 0 })
     if (this.#signal.aborted) return this.#gateway.close()
     this.#signal.addEventListener('abort', () => this.#gateway.close())
+    wakeControlPlane(port)
     if (!this.#options.isSimulated) this.#startingReal = this.#startReal()
     const [real, { startUpNodes }] = await Promise.all([
       this.#startingReal,
@@ -100,4 +101,10 @@ export class LazyNodes {
     this.#real = await RealNodes.start({ ...this.#options, serveApi })
     return this.#real
   }
+}
+
+/** A member starts its control plane on the first connection, so it loads while the nodes do. */
+function wakeControlPlane(port: number): void {
+  const socket = createConnection(port, HOST, () => socket.destroy())
+  socket.on('error', () => undefined)
 }

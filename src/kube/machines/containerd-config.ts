@@ -21,14 +21,15 @@ const DISABLED_PLUGINS = [
   'io.containerd.snapshotter.v1.zfs',
 ]
 
-/** With a single id no other group exists, so runc must not be asked for one. */
+/** With a single id, runc must not be asked for other groups, nor for the pause image's user. */
 const SINGLE_ID_RUNC = `#!/bin/sh
 previous=
 for word; do
   case $previous in --bundle) spec=$word/config.json ;; --process) spec=$word ;; esac
   previous=$word
 done
-[ ! -f "$spec" ] || sed -i -e 's/,"gid=5"//' -e 's/,"additionalGids":\\[[0-9,]*\\]//' "$spec"
+[ ! -f "$spec" ] || sed -i -e 's/,"gid=5"//' -e 's/,"additionalGids":\\[[0-9,]*\\]//' \\
+  -e '/cri.container-type":"sandbox"/s/"uid":[0-9]*,"gid":[0-9]*/"uid":0,"gid":0/' "$spec"
 exec runc "$@"
 `
 

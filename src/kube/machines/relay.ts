@@ -32,14 +32,14 @@ export async function serveEgress(
   const tunnel = async (target: string, near: Socket, head: Buffer): Promise<void> => {
     near.on('error', () => undefined)
     const [, ip = '', port] = /^(.*):(\d+)$/.exec(target) ?? []
-    if (!isIPv4(ip)) return refuse(near, '400 Bad Request', 'the target must be IPv4:PORT')
+    if (!isIPv4(ip)) return refuse(near, 400, 'the target must be IPv4:PORT')
     try {
       const far = await connect(ip, Number(port))
       near.write('HTTP/1.1 200 OK\r\n\r\n')
       far.write(head)
       splice(near, far)
     } catch (error) {
-      refuse(near, '502 Bad Gateway', errorText(error))
+      refuse(near, 502, errorText(error))
     }
   }
   const server = createServer({ connectionsCheckingInterval: 600_000 }, (_request, response) => {
@@ -57,7 +57,8 @@ export async function serveEgress(
   }
 }
 
-function refuse(socket: Socket, status: string, cause: string): void {
-  socket.write(`HTTP/1.1 ${status}\r\nContent-Length: ${Buffer.byteLength(cause)}\r\n\r\n${cause}`)
+/** The cause is the reason phrase, because clients of a proxy show that and drop the body. */
+function refuse(socket: Socket, status: number, cause: string): void {
+  socket.write(`HTTP/1.1 ${status} ${cause.replaceAll(/\s+/g, ' ')}\r\nContent-Length: 0\r\n\r\n`)
   socket.destroySoon()
 }
