@@ -1,6 +1,7 @@
 import { existsSync, renameSync } from 'node:fs'
 import type { EmptyDirVolumeSource, Pod } from '../../api/generated/core.ts'
 import { amountsOf, type Amounts } from '../../api/objects/requests.ts'
+import { podResources } from '../config/resources.ts'
 import { ensureTmpfs } from './mount-table.ts'
 import { makeDirectory, modeWithGroup } from './ownership.ts'
 
@@ -35,6 +36,6 @@ export function tmpfsBytes(
   allocatable: Amounts,
 ): number {
   const own = amountsOf({ memory: sizeLimit }).get('memory')
-  const ofPod = amountsOf(pod.spec.resources?.limits).get('memory')
+  const ofPod = podResources(pod).memoryLimitInBytes
   return Math.min(...[own, ofPod, allocatable.get('memory')].map((bytes) => bytes || Infinity))
 }

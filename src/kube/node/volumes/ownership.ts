@@ -13,9 +13,10 @@ export function setOwner(path: string, user: number | undefined, group: number |
     chownSync(path, user ?? -1, group ?? -1)
   } catch (error) {
     if (!hasCode(error, 'EINVAL')) throw error
-    const owner = `${user ?? ''}:${group ?? ''}`
+    const ids = Object.entries({ user, group }).filter(([, id]) => id !== undefined)
+    const owner = ids.map((entry) => entry.join(' ')).join(' and ')
     const reason = "the node's user namespace does not map that id"
-    throw new Error(`cannot give files to ${owner} (user:group): ${reason}`, { cause: error })
+    throw new Error(`cannot give files to ${owner}: ${reason}`, { cause: error })
   }
 }
 

@@ -47,7 +47,11 @@ async function pinBelow(root: string, names: readonly string[]): Promise<FileHan
   let file = await pin(root)
   for (const name of names) {
     const parent = file
-    file = await pinChild(parent, name, mode).finally(() => parent.close())
+    try {
+      file = await pinChild(parent, name, mode)
+    } finally {
+      await parent.close()
+    }
   }
   return file
 }

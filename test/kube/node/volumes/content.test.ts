@@ -99,7 +99,7 @@ void t.test('a subPathExpr needs its variables and stays inside the volume', asy
 })
 
 void t.test('an emptyDir in memory has the least of three sizes', async (t) => {
-  const limited = podOf({ resources: { limits: { memory: '4Mi' } } })
+  const limited = podOf({ containers: [{ resources: { limits: { memory: '4Mi' } } }] })
   t.equal(tmpfsBytes({}, podOf(), allocatable), 8 * 2 ** 20)
   t.equal(tmpfsBytes({ sizeLimit: '1Gi' }, limited, allocatable), 4 * 2 ** 20)
   t.equal(tmpfsBytes({ sizeLimit: '1Mi' }, limited, allocatable), 2 ** 20)

@@ -101,7 +101,7 @@ inMountNamespace(() => {
     }
     for (const pod of pods.slice(1)) await volumes.tearDown(pod.metadata.uid)
     t.equal(watches, 50)
-    await volumes.tearDown(pods[0]!.metadata.uid)
+    for (const uid of await volumes.listPods()) await volumes.tearDown(uid)
     await eventually('the watches end', () => watches === 0)
   })
 
@@ -132,7 +132,8 @@ inMountNamespace(() => {
     const first = startVolumes(t, world, root)
     const [dir = ''] = await first.start(pod)
     const issued = read(dir, 'token')
-    const claims: unknown = JSON.parse(Buffer.from(issued.split('.')[1]!, 'base64url').toString())
+    const [, payload = ''] = issued.split('.')
+    const claims: unknown = JSON.parse(Buffer.from(payload, 'base64url').toString())
     t.match(claims, { 'kubernetes.io': { pod: { uid: pod.metadata.uid } } })
     t.equal(accessOf(dir, 'token'), '640 5:9')
     first.stop()

@@ -67,11 +67,12 @@ inMountNamespace(() => {
       dirs.map((dir) => accessOf(dir)),
       ['777 0:0', '777 0:0', '2777 0:9', '2777 0:9'],
     )
-    const { blocks, bsize } = statfsSync(dirs[1]!)
+    const [onDisk = '', inMemory = ''] = dirs
+    const { blocks, bsize } = statfsSync(inMemory)
     t.equal(blocks * bsize, 2 ** 20)
     for (const dir of dirs) writeFileSync(join(dir, 'f'), 'kept')
     const deep = 'for i in $(seq 30); do mkdir $0 && cd -P $0; done'
-    execFileSync('bash', ['-c', deep, 'd'.repeat(200)], { cwd: dirs[0]! })
+    execFileSync('bash', ['-c', deep, 'd'.repeat(200)], { cwd: onDisk })
     first.stop()
 
     const { volumes, start } = startVolumes(t, world, root)

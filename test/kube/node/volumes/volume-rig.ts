@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import {
   Pod,
+  type Container,
   type Node,
   type Volume,
   type VolumeMount,
@@ -45,7 +46,8 @@ export function startVolumes(t: Test, shared: ClientWorld, rootDir: string) {
   const world = { ...shared, signal: ending.signal }
   const sources = new PodSources(world)
   const volumes = new PodVolumes(world, { rootDir, sources, node: () => NODE as unknown as Node })
-  const mountsOf = (pod: Pod) => volumes.mounts(pod, pod.spec.containers[0]!, (text) => text)
+  const mountsOf = (pod: Pod) =>
+    volumes.mounts(pod, pod.spec.containers[0] as Container, (text) => text)
   /** Sets a pod up, and resolves with the node's path of each mount. */
   const start = async (pod: Pod): Promise<readonly string[]> => {
     await volumes.setUp(pod)
