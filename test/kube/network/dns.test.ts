@@ -159,7 +159,7 @@ function summaryOf(response: Buffer | undefined): string {
       .flatMap((one) => {
         if (one.type === 'SRV') return `${one.data.target}:${one.data.port}/${one.data.weight}`
         if (one.type === 'OPT') return []
-        return one.type === 'SOA' ? one.data.mname : (one.data as string).toString()
+        return one.type === 'SOA' ? one.data.mname : (one.data as string | Buffer[]).toString()
       })
       .toSorted()
   const parts = [
@@ -173,7 +173,7 @@ function summaryOf(response: Buffer | undefined): string {
 
 function untilServing(port: number): Promise<unknown> {
   const ask = async (): Promise<string> => summaryOf(await askUdp(port, queryOf('A db~')))
-  return eventually('DNS is served', async () => /^NOERROR/.test(await ask().catch(() => '')))
+  return eventually('DNS is served', async () => (await ask().catch(String)).startsWith('NOERROR'))
 }
 
 void t.test('the cluster DNS', async (t) => {

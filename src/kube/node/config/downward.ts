@@ -22,7 +22,9 @@ const FIELDS = new Map<string, (pod: Pod) => string | undefined>([
 const SUBSCRIPT = /^metadata\.(labels|annotations)\['(.*)'\]$/
 const RESOURCE = /^(limits|requests)\.(cpu|memory|ephemeral-storage|hugepages-.+)$/
 const NEEDS_ESCAPE = /["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu
-const SHORT_ESCAPES = new Map([...'\u0007\b\f\n\r\t\v"\\'].map((raw, i) => [raw, 'abfnrtv"\\'[i]]))
+/** The characters with a short escape, and its letter at the same position. */
+const SHORT_ESCAPED = '\u0007\b\f\n\r\t\v"\\'
+const ESCAPE_LETTERS = 'abfnrtv"\\'
 
 /** The value of a downward API `fieldRef`. Throws if the path is not one that it offers. */
 export function fieldValue(pod: Pod, fieldPath: string): string {
@@ -69,7 +71,7 @@ function linesOf(texts: Texts = {}): string {
 
 /** A character as Go's `%q` writes it, which is what readers of these files parse. */
 function escaped(character: string): string {
-  const short = SHORT_ESCAPES.get(character)
+  const short = ESCAPE_LETTERS[SHORT_ESCAPED.indexOf(character)]
   if (short !== undefined) return `\\${short}`
   const code = character.codePointAt(0) ?? 0
   const hex = code.toString(16)
