@@ -6,8 +6,7 @@ import { hasStatus, type CriClient } from './client.ts'
 export type Call = CriClient['call']
 
 /** containerd is still starting, or still works on a call of an agent that was killed. */
-const BUSY =
-  /server is not initialized yet|is reserved for|in (starting|removing) state|another \w+ request/
+const BUSY = /server is not initialized yet|is reserved for|failed to set (starting|removing) state/
 
 /** Makes a {@link Call} of a client. */
 export function callsOf(cri: CriClient): Call {

@@ -6,7 +6,10 @@ import { methodRows } from './generated/schemas.ts'
 /** The kubelet's limit for a call to the runtime. */
 export const CALL_TIMEOUT_MS = 120_000
 
-/** The methods of CRI's runtime and image services. */
+/** The namespace of containerd that holds all that CRI makes. */
+export const CRI_NAMESPACE = 'k8s.io'
+
+/** The methods of CRI's runtime and image services, and `Get` of containerd's containers. */
 export type CriMethod = Exclude<keyof Methods, 'Subscribe'>
 
 /** Calls a container runtime. It connects on first use, and again when the runtime returns. */
@@ -16,7 +19,7 @@ export class CriClient {
 
   constructor(socketPath: string) {
     this.socketPath = socketPath.replace(/^unix:\/\//, '')
-    this.#client = new UnixClient(this.socketPath)
+    this.#client = new UnixClient(this.socketPath, { 'containerd-namespace': CRI_NAMESPACE })
   }
 
   /** Rejects with an `RpcError`, at once if the runtime is down. Times out after 2 minutes. */

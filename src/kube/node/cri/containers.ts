@@ -1,14 +1,16 @@
+import { errorText } from '../../../base/index.ts'
 import type { Container, LifecycleHandler, Pod, Probe } from '../../api/generated/core.ts'
 import { containerResources, podResources } from '../config/resources.ts'
 import { runHandler, type HandlerTarget } from '../probes/handlers.ts'
 import type { RunConfig } from '../runtime/runtime.ts'
+import { RuntimeDownError } from '../runtime/start-error.ts'
 import { ignoreNotFound } from './calls.ts'
 import { CALL_TIMEOUT_MS } from './client.ts'
 import type { PodSandboxStatus } from './generated/messages.ts'
 import { annotationsOf, bareId, labelsOf, readAnnotations, runId } from './labels.ts'
 import { removeRunLogs } from './logs.ts'
 import type { Parts } from './parts.ts'
-import { isOnHostNetwork } from './statuses.ts'
+import { isInterruptedStart, isOnHostNetwork } from './statuses.ts'
 
 /** Resolves with the id of the new run. */
 export async function createContainer(parts: Parts, run: RunConfig): Promise<string> {
@@ -41,7 +43,12 @@ export async function createContainer(parts: Parts, run: RunConfig): Promise<str
 
 /** If the start fails, the runtime leaves the container exited with StartError and code 128. */
 export async function startContainer({ call, cache }: Parts, containerId: string): Promise<void> {
-  await cache.change(cache.ownerOf(containerId), () => call('StartContainer', { containerId }))
+  const start = () => call('StartContainer', { containerId })
+  await cache.change(cache.ownerOf(containerId), start).catch((error: unknown) => {
+    // The next read removes such a container, and the agent makes it again.
+    if (!isInterruptedStart(errorText(error))) throw error
+    throw new RuntimeDownError(errorText(error), { cause: error })
+  })
 }
 
 /** Sends the stop signal, and kills the container after `graceMs`. */
@@ -52,7 +59,7 @@ export async function stopContainer(
 ): Promise<void> {
   const request = { containerId, timeout: Math.ceil(graceMs / 1000) }
   const stop = () => call('StopContainer', request, { timeoutMs: graceMs + CALL_TIMEOUT_MS })
-  await cache.change(cache.ownerOf(containerId), stop).catch(ignoreNotFound)
+  await cache.end(containerId, stop).catch(ignoreNotFound)
 }
 
 /** The logs go first, because only the container says where they are. */
@@ -60,7 +67,7 @@ export async function removeContainer({ call, cache }: Parts, containerId: strin
   const logPath = cache.peek(containerId)?.containers.get(containerId)?.status.logPath
   if (logPath !== undefined) await removeRunLogs(logPath)
   const remove = () => call('RemoveContainer', { containerId }).catch(ignoreNotFound)
-  await cache.change(cache.ownerOf(containerId), remove)
+  await cache.end(containerId, remove)
 }
 
 /** A pod's cgroup must grow before its containers do, and can shrink only after all of them. */

@@ -24,6 +24,7 @@ import * as containers from './containers.ts'
 import { Images } from './images.ts'
 import { bareId } from './labels.ts'
 import { removePodLogs } from './logs.ts'
+import { ShimSweeper } from './orphaned-shims.ts'
 import type { CriRuntimeOptions, Parts, RuntimeWorld } from './parts.ts'
 import { PodCache } from './pod-cache.ts'
 import { CGROUP_ROOT, PodCgroups } from './pod-cgroups.ts'
@@ -115,11 +116,12 @@ export class CriRuntime implements Runtime {
 
   /** The pod's directory goes last, so that an interrupted release is found and repeated. */
   async releasePod(podUid: string): Promise<void> {
-    const { cache, images, cgroups, volumes, logsDir } = this.#parts
+    const { cache, images, cgroups, volumes, shims, logsDir } = this.#parts
     images.abandon(podUid)
     await Promise.all([cgroups?.remove(podUid), removePodLogs(logsDir, podUid)])
     await volumes.tearDown(podUid)
     cache.forget(podUid)
+    shims.schedule()
   }
 
   runSandbox({ pod, attempt }: SandboxConfig): Promise<void> {
@@ -192,6 +194,7 @@ async function assemble(
     call,
     cache: new PodCache({ call, terminationMessage: (one) => config.terminationMessage(one) }),
     images: new Images(call, (pod, name) => sources.get(Secret, pod, name)),
+    shims: new ShimSweeper({ clock, log, signal }, options.cri),
     cgroups: drivers[kind](),
   }
 }

@@ -6,6 +6,7 @@ import type { PodVolumes } from '../volumes/pod-volumes.ts'
 import type { Call } from './calls.ts'
 import type { CriClient } from './client.ts'
 import type { Images } from './images.ts'
+import type { ShimSweeper } from './orphaned-shims.ts'
 import type { PodCache } from './pod-cache.ts'
 import type { PodCgroups } from './pod-cgroups.ts'
 
@@ -34,5 +35,6 @@ export interface Parts extends RuntimeWorld, Omit<CriRuntimeOptions, 'cgroups'> 
   readonly call: Call
   readonly cache: PodCache
   readonly images: Images
+  readonly shims: ShimSweeper
   readonly cgroups: PodCgroups | undefined
 }

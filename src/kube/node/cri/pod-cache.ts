@@ -14,6 +14,7 @@ export class PodCache {
   readonly #entries = new Map<string, Entry>()
   /** The pod's uid for each id of a sandbox or a container. */
   readonly #owners = new Map<string, string>()
+  readonly #ending = new Set<string>()
 
   constructor(reader: PodReader) {
     this.#reader = reader
@@ -58,6 +59,18 @@ export class PodCache {
   /** Invalidates a pod after a call that may have changed it, also if the call fails. */
   change<Result>(uid: string | undefined, call: () => Promise<Result>): Promise<Result> {
     return call().finally(() => this.invalidate(uid))
+  }
+
+  /** Like `change`, for a call that stops or removes a sandbox or a container. */
+  end<Result>(id: string, call: () => Promise<Result>): Promise<Result> {
+    this.#ending.add(id)
+    return this.change(this.ownerOf(id), call).finally(() => this.#ending.delete(id))
+  }
+
+  /** Whether a call of `end` is under way for this id, or for the sandbox of this container. */
+  isEnding(id: string): boolean {
+    const sandboxId = this.peek(id)?.containers.get(id)?.run.sandboxId ?? ''
+    return this.#ending.has(id) || this.#ending.has(sandboxId)
   }
 
   forget(uid: string): void {

@@ -1,15 +1,16 @@
 import { errorText, sleep } from '../../../base/index.ts'
 import type { ClientWorld } from '../../client/world.ts'
 import type { Call } from './calls.ts'
-import type { CriClient } from './client.ts'
+import { CRI_NAMESPACE, type CriClient } from './client.ts'
 import type { Envelope } from './generated/messages.ts'
 import { OWNED, POD_UID } from './labels.ts'
+import type { ShimSweeper } from './orphaned-shims.ts'
 import type { PodCache } from './pod-cache.ts'
 import type { PodRecord } from './pod-reader.ts'
 
 /** containerd deletes a task once it has exited. `/tasks/exit` would also report each exec. */
 const FILTERS = ['/tasks/delete', '/containers/delete'].map((topic) => {
-  return `namespace=="k8s.io",topic=="${topic}"`
+  return `namespace=="${CRI_NAMESPACE}",topic=="${topic}"`
 })
 const RECONNECT_MS = 50
 /** CRI's status follows an event within moments, and sends no event of its own. */
@@ -22,6 +23,7 @@ export interface WatchParts extends Pick<ClientWorld, 'clock' | 'log' | 'signal'
   readonly cri: CriClient
   readonly call: Call
   readonly cache: PodCache
+  readonly shims: ShimSweeper
   readonly onChange: (podUid: string) => void
   /** The runtime has gone, or has returned. */
   readonly onConnection: () => void
@@ -75,7 +77,8 @@ export class RuntimeWatch {
   }
 
   async #relist(): Promise<void> {
-    const { call, cache, onChange } = this.#parts
+    const { call, cache, shims, onChange } = this.#parts
+    shims.schedule()
     const listed = await listOwned(call).catch(() => [])
     for (const uid of new Set([...listed, ...cache.uids()])) {
       cache.invalidate(uid)
@@ -87,12 +90,13 @@ export class RuntimeWatch {
     const { cache, signal, onChange } = this.#parts
     const id = event?.value?.containerId ?? ''
     for (const delayMs of STATUS_DELAYS_MS) {
-      await this.#pause(delayMs)
       const uid = cache.ownerOf(id)
-      if (uid === undefined || signal.aborted) return
-      cache.invalidate(uid)
+      // The caller of a stop or a removal reads the pod again when the call returns.
+      if (uid === undefined || cache.isEnding(id) || signal.aborted) return
       const record = await cache.get(uid).catch(() => undefined)
       if (record === undefined || hasFollowed(record, id, topic)) return onChange(uid)
+      await this.#pause(delayMs)
+      cache.invalidate(uid)
     }
   }
 

@@ -35,13 +35,13 @@ export async function runSandbox(parts: Parts, pod: Pod, attempt: number): Promi
 /** Kills what runs in a sandbox, and frees its address. */
 export async function stopSandbox({ call, cache }: Parts, podSandboxId: string): Promise<void> {
   const stop = () => call('StopPodSandbox', { podSandboxId }).catch(ignoreNotFound)
-  await cache.change(cache.ownerOf(podSandboxId), stop)
+  await cache.end(podSandboxId, stop)
 }
 
-/** Removes a sandbox and its containers. */
+/** Removes a sandbox and its containers. containerd stops it first. */
 export async function removeSandbox({ call, cache }: Parts, podSandboxId: string): Promise<void> {
   const remove = () => call('RemovePodSandbox', { podSandboxId }).catch(ignoreNotFound)
-  await cache.change(cache.ownerOf(podSandboxId), remove)
+  await cache.end(podSandboxId, remove)
 }
 
 /** containerd cannot undo a sandbox that it began without a network, so none is asked for. */

@@ -3,8 +3,13 @@ import type { Run, Sandbox } from '../runtime/runtime.ts'
 import type { ContainerStatus, PodSandboxStatus } from './generated/messages.ts'
 import { readAnnotations, runId } from './labels.ts'
 
-/** A start that was cancelled before the process existed, because its caller was killed. */
-const CANCELLED_START = /^(?!failed to start containerd task).*context canceled/s
+/** The caller was killed, or containerd was, and left the task or its pipes half-made. */
+const INTERRUPTION = /context canceled|task \w+: already exists|failed to start io pipe copy/
+
+/** Whether a start failed by a kill of the agent or the runtime, before the command could run. */
+export function isInterruptedStart(message: string): boolean {
+  return !message.startsWith('failed to start containerd task') && INTERRUPTION.test(message)
+}
 
 /** Whether a sandbox uses the node's network namespace. */
 export function isOnHostNetwork(status: PodSandboxStatus): boolean {
@@ -52,8 +57,8 @@ export function runOf(status: ContainerStatus, sandboxId: string, ownMessage?: s
  */
 export function repairOf(status: ContainerStatus): 'stop' | 'remove' | undefined {
   if (status.state === 'CONTAINER_UNKNOWN') return status.startedAt ? 'stop' : 'remove'
-  const wasCancelled = status.reason === 'StartError' && CANCELLED_START.test(status.message ?? '')
-  return wasCancelled ? 'remove' : undefined
+  const { reason, message = '' } = status
+  return reason === 'StartError' && isInterruptedStart(message) ? 'remove' : undefined
 }
 
 function millisecondsOf(nanoseconds: number): number {

@@ -19,8 +19,11 @@ export interface UnixCallOptions {
 /** Connects on the first call, and within 100 ms of the server's return. It sends no pings. */
 export class UnixClient {
   readonly #client: Client
+  readonly #metadata = new Metadata()
 
-  constructor(socketPath: string) {
+  /** Each call carries the headers. */
+  constructor(socketPath: string, headers: Readonly<Record<string, string>>) {
+    for (const [name, value] of Object.entries(headers)) this.#metadata.set(name, value)
     this.#client = new Client(`unix:${socketPath}`, credentials.createInsecure(), {
       'grpc.initial_reconnect_backoff_ms': 20,
       'grpc.max_reconnect_backoff_ms': 80,
@@ -41,6 +44,7 @@ export class UnixClient {
         sameBytes,
         sameBytes,
         request,
+        this.#metadata,
         { deadline: Date.now() + timeoutMs },
         (error, reply) => {
           signal?.removeEventListener('abort', cancel)
@@ -67,7 +71,7 @@ export class UnixClient {
         sameBytes,
         sameBytes,
         request,
-        new Metadata(),
+        this.#metadata,
       )
       const cancel = (): void => call.cancel()
       signal.addEventListener('abort', cancel)

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { aborted, deferred, SILENT_LOG } from '../../../../src/base/index.ts'
+import { aborted, deferred, SILENT_LOG, sleep } from '../../../../src/base/index.ts'
 import type { Container, Node, Pod, Probe } from '../../../../src/kube/api/generated/core.ts'
 import { callsOf } from '../../../../src/kube/node/cri/calls.ts'
 import { CriRuntime } from '../../../../src/kube/node/cri/cri-runtime.ts'
@@ -125,6 +125,7 @@ void t.test('a half-made container is stopped if it may run, and removed if not'
     [{ state: 'CONTAINER_UNKNOWN' }, [137]],
     [{ state: 'CONTAINER_UNKNOWN', startedAt: undefined }, []],
     [{ ...failed, message: 'failed to create containerd task: context canceled' }, []],
+    [{ ...failed, message: 'failed to create containerd task: task c2: already exists' }, []],
     [{ ...failed, message: 'failed to start containerd task "c2": context canceled' }, [128]],
     [{ ...failed, message: 'failed to create containerd task: exec: "x": not found' }, [128]],
   ] as const
@@ -153,6 +154,18 @@ void t.test('dead sandboxes do not pile up, but one with runs stays', async (t) 
     sandboxes.map(({ attempt }) => attempt),
     [0, 3, 4],
   )
+})
+
+void t.test('the events of a sandbox that is being stopped cost no read', async (t) => {
+  const { cri, runtime, id } = await startPod(t)
+  cri.handlers.StopPodSandbox = async () => {
+    cri.announceExit(bareId(id))
+    await sleep(realClock, 20)
+    return {}
+  }
+  cri.calls.length = 0
+  await runtime.stopSandbox('s1')
+  t.strictSame(cri.calls, ['StopPodSandbox'])
 })
 
 void t.test('logs go with their run, and the directories with the pod', async (t) => {

@@ -50,8 +50,8 @@ export class FakeContainerd extends CriClient {
     RemoveContainer: ({ containerId = '' }) => (this.containers.delete(containerId), {}),
   }
 
-  constructor() {
-    super('/unused')
+  constructor(socketPath = '/unused') {
+    super(socketPath)
   }
 
   override async call<M extends CriMethod>(

@@ -763,6 +763,14 @@ export type ImageFsInfoResponse = {
   readonly containerFilesystems?: readonly FilesystemUsage[] | undefined
 }
 
+/** containerd.services.containers.v1.GetContainerRequest */
+export type GetContainerRequest = {
+  readonly id?: string | undefined
+}
+
+/** containerd.services.containers.v1.GetContainerResponse */
+export type GetContainerResponse = Record<string, never>
+
 /** containerd.services.events.v1.SubscribeRequest */
 export type SubscribeRequest = {
   readonly filters?: readonly string[] | undefined
@@ -815,5 +823,6 @@ export interface Methods {
   PullImage: { request: PullImageRequest; response: PullImageResponse }
   RemoveImage: { request: RemoveImageRequest; response: RemoveImageResponse }
   ImageFsInfo: { request: ImageFsInfoRequest; response: ImageFsInfoResponse }
+  Get: { request: GetContainerRequest; response: GetContainerResponse }
   Subscribe: { request: SubscribeRequest; response: Envelope }
 }

@@ -456,6 +456,8 @@ export const messageFields: Readonly<Record<string, readonly FieldRow[]>> = {
     [1, 'imageFilesystems', 'FilesystemUsage', 'repeated'],
     [2, 'containerFilesystems', 'FilesystemUsage', 'repeated'],
   ],
+  GetContainerRequest: [[1, 'id', 'string']],
+  GetContainerResponse: [],
   SubscribeRequest: [[1, 'filters', 'string', 'repeated']],
   Envelope: [
     [3, 'topic', 'string'],
@@ -546,5 +548,10 @@ export const methodRows: Readonly<Record<keyof Methods, MethodRow>> = {
   PullImage: ['runtime.v1.ImageService', 'PullImageRequest', 'PullImageResponse'],
   RemoveImage: ['runtime.v1.ImageService', 'RemoveImageRequest', 'RemoveImageResponse'],
   ImageFsInfo: ['runtime.v1.ImageService', 'ImageFsInfoRequest', 'ImageFsInfoResponse'],
+  Get: [
+    'containerd.services.containers.v1.Containers',
+    'GetContainerRequest',
+    'GetContainerResponse',
+  ],
   Subscribe: ['containerd.services.events.v1.Events', 'SubscribeRequest', 'Envelope'],
 }

@@ -1,0 +1,42 @@
+import { join } from 'node:path'
+import t from 'tap'
+import { findOrphanedShims } from '../../../../src/kube/node/cri/orphaned-shims.ts'
+import { RpcError } from '../../../../src/rpc/index.ts'
+import { FakeContainerd } from './fake-containerd.ts'
+
+void t.test(
+  'only a childless shim of this containerd without a container is an orphan',
+  async (t) => {
+    const socket = join(t.testdirName, 'ours.sock')
+    const shim = (pid: number, own: Record<string, string> = {}) => {
+      const { id = 'gone', namespace = 'k8s.io', address = socket, pids = 'pid:[1]' } = own
+      const flags = ['-namespace', namespace, '-id', id, '-address', address]
+      return {
+        stat: `${pid} (containerd-shim) S 1 0`,
+        cmdline: ['/usr/bin/containerd-shim-runc-v2', ...flags].join('\0'),
+        ns: { pid: t.fixture('symlink', pids) },
+      }
+    }
+    const dir = t.testdir({
+      'ours.sock': '',
+      'other.sock': '',
+      self: { ns: { pid: t.fixture('symlink', 'pid:[1]') } },
+      10: shim(10),
+      11: shim(11, { id: 'recorded' }),
+      12: shim(12, { namespace: 'moby' }),
+      13: shim(13, { address: join(t.testdirName, 'other.sock') }),
+      14: shim(14, { pids: 'pid:[2]' }),
+      15: shim(15),
+      16: { stat: '16 (odd) S 10 (name) S 15 0' },
+      17: {},
+    })
+    const cri = new FakeContainerd(socket)
+    cri.handlers.Get = ({ id }) => {
+      if (id !== 'recorded') throw new RpcError('NotFound', 'no such container')
+      return {}
+    }
+    t.strictSame(await findOrphanedShims(dir, cri), [10])
+    cri.isDown = true
+    await t.rejects(findOrphanedShims(dir, cri), { code: 'Unavailable' })
+  },
+)
