@@ -21,6 +21,9 @@ const NOT_UNDERSTOOD: readonly (readonly [string, RegExp])[] = [
   ['up --controllers *,-jobs', /no controller "jobs"; the controllers are .*job-controller/],
   ['server --controllers=jobs', /--controllers: there is no controller "jobs"/],
   ['object nodes --prefix Big', /--prefix.*lower-case/],
+  ['agent --eviction-hard cpu<1', /--eviction-hard.*one of memory\.available/],
+  ['agent --capacity memory=much', /--capacity.*want a quantity/],
+  ['agent --image-gc-low-threshold 90', /is above --image-gc-high-threshold/],
   ['debug log', /required option '--data-dir <dir>'/],
   ['cluster pause', /missing required argument 'name'/],
   ['cluster status --output xml', /'xml' is invalid.*simple, table, json/],
@@ -41,6 +44,7 @@ t.test('what fails: one line that says what to do, status 1', async (t) => {
   const dir = temporaryDir(t)
   const cases: readonly (readonly [string, RegExp])[] = [
     [`cluster status --data-dir ${dir}`, /keelson cluster status: there is no cluster in/],
+    [`agent --kubeconfig ${dir}/absent`, /keelson agent: .*absent/],
     [`debug log --data-dir ${dir}`, /keelson debug log: .*holds no member's log/],
     [`debug heap --data-dir ${dir}`, /keelson debug heap: no member runs on .*: start it first/],
   ]

@@ -3,6 +3,7 @@ import { isDeleting } from '../../api/objects/resource.ts'
 import { timeText } from '../../api/times.ts'
 import { hasSucceeded, type ContainerView } from './containers.ts'
 import type { Cause, Observation } from './model.ts'
+import { isStartKey } from './waiting.ts'
 
 const DEADLINE_EXCEEDED: Cause = {
   reason: 'DeadlineExceeded',
@@ -33,11 +34,8 @@ export function deadlineOf(seen: Observation): number {
 
 /** Undefined while the pod shall run. */
 export function endingOf(views: readonly ContainerView[], seen: Observation): Ending | undefined {
-  const { pod, state, memory, pending, now } = seen
-  const isOver =
-    !pending.has('run-sandbox') &&
-    !state.sandboxes.some(({ isReady }) => isReady) &&
-    !state.runs.some((run) => run.state === 'running')
+  const { pod, memory, now } = seen
+  const isOver = isAtRest(seen)
   if (isTerminal(pod)) return { isOver }
   if (memory.rejection !== undefined) return { isOver, failure: memory.rejection }
   if (memory.eviction !== undefined) return { isOver, failure: memory.eviction }
@@ -45,6 +43,13 @@ export function endingOf(views: readonly ContainerView[], seen: Observation): En
   const deadline = deadlineOf(seen)
   if (now >= deadline && finishedAt >= deadline) return { isOver, failure: DEADLINE_EXCEEDED }
   return finishedAt < Infinity || isDeleting(pod) ? { isOver } : undefined
+}
+
+/** A deleted pod's sandbox may still run: its removal then tears the network down only once. */
+function isAtRest({ pod, state, pending }: Observation): boolean {
+  if (pending.has('run-sandbox') || state.runs.some((run) => run.state === 'running')) return false
+  if (isDeleting(pod) && ![...pending].some(isStartKey)) return true
+  return !state.sandboxes.some(({ isReady }) => isReady)
 }
 
 /** When an init container failed for good or the last container finished. Infinity if neither. */

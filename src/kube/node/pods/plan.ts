@@ -15,7 +15,9 @@ export function planPod(seen: Observation): PodPlan {
   const { now } = seen
   const views = viewContainers(seen)
   const ending = endingOf(views, seen)
-  const steps = (ending === undefined ? runningSteps(views, seen) : stoppingSteps(views, seen))
+  const steps = (
+    ending === undefined ? runningSteps(views, seen) : stoppingSteps(views, ending, seen)
+  )
     .filter(({ action }) => !seen.pending.has(action.key))
     .map((step) => delayedByFailure(step, seen))
   const times = [

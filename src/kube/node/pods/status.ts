@@ -87,7 +87,7 @@ function conditionsOf(
     ? { status: 'False', reason: phase === 'Succeeded' ? 'PodCompleted' : 'PodFailed' }
     : unless(unready, 'ContainersNotReady', 'unready')
   const verdicts: Readonly<Record<string, Verdict | undefined>> = {
-    PodReadyToStartContainers: { status: readySandbox(seen) === undefined ? 'False' : 'True' },
+    PodReadyToStartContainers: { status: isFinal || !readySandbox(seen) ? 'False' : 'True' },
     Initialized: phase === 'Succeeded' ? { ...TRUE, reason: 'PodCompleted' } : initialized,
     Ready: containersReady === TRUE ? gatesVerdict(pod) : containersReady,
     ContainersReady: containersReady,

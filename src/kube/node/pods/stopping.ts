@@ -3,7 +3,7 @@ import { isTerminal } from '../../api/objects/pods.ts'
 import { isDeleting } from '../../api/objects/resource.ts'
 import type { PodState, Run, Sandbox } from '../runtime/runtime.ts'
 import { hookKey, type ContainerView } from './containers.ts'
-import { EVICTED } from './ending.ts'
+import { EVICTED, type Ending } from './ending.ts'
 import type { Action, Observation, Step, StopAction } from './model.ts'
 import { probeSteps } from './probes.ts'
 
@@ -40,10 +40,14 @@ export function stopSteps(
 }
 
 /** The steps that end a pod: its containers, then its sidecars in reverse, then its sandbox. */
-export function stoppingSteps(views: readonly ContainerView[], seen: Observation): readonly Step[] {
+export function stoppingSteps(
+  views: readonly ContainerView[],
+  ending: Ending,
+  seen: Observation,
+): readonly Step[] {
   const { pod, memory } = seen
   const running = views.filter(({ role, run }) => run?.state === 'running' && role !== 'ephemeral')
-  if (running.length === 0) return sandboxSteps(views, seen)
+  if (running.length === 0) return sandboxSteps(views, ending, seen)
   const asked = pod.metadata.deletionGracePeriodSeconds ?? pod.spec.terminationGracePeriodSeconds
   const grace = memory.eviction === undefined ? asked : EVICTION_GRACE_SECONDS
   const others = running.filter(({ role }) => role !== 'sidecar')
@@ -70,12 +74,16 @@ export function removalActions({ sandboxes, runs }: PodState): readonly Action[]
 }
 
 /** Ephemeral containers end with the sandbox. Runs are removed once the API has their exits. */
-function sandboxSteps(views: readonly ContainerView[], seen: Observation): readonly Step[] {
+function sandboxSteps(
+  views: readonly ContainerView[],
+  { isOver }: Ending,
+  seen: Observation,
+): readonly Step[] {
   const { pod, state, memory, pending } = seen
   const live = state.sandboxes.filter(
     ({ id, isReady }) => isReady || !memory.stoppedSandboxes.has(id),
   )
-  if (live.length > 0) {
+  if (live.length > 0 && !(isOver && isDeleting(pod))) {
     return live.map(({ id }) => ({
       action: { type: 'stop-sandbox', key: `stop ${id}`, id },
       at: 0,

@@ -31,6 +31,11 @@ export function startKey({ name, image }: Container): string {
   return `start ${name} ${image}`
 }
 
+/** Whether a key is that of an action that starts a container. */
+export function isStartKey(key: string): boolean {
+  return key.startsWith('start ')
+}
+
 /** When a failed action is tried again. */
 export function retryAt({ reason, count, at, isOutdated }: Failure): number {
   if (isOutdated) return at
