@@ -57,3 +57,9 @@ export function tuneEngineForAgent(): void {
   for (const flag of ['--semi-space-growth-factor=1', '--optimize-for-size'])
     setFlagsFromString(flag)
 }
+
+/** For `keelson up`, which relays bytes and waits. An unused compiler is never paged in. */
+export function tuneEngineForUp(): void {
+  tuneEngineForAgent()
+  setFlagsFromString('--no-opt')
+}

@@ -20,6 +20,7 @@ import { planNodes } from '../local/node-runtime.ts'
 import { tlsSanOption } from '../local/tls-san-option.ts'
 import type { UpObjects } from '../local/up-objects.ts'
 import { UpScreen, type MemberView } from '../local/up-screen.ts'
+import { tuneEngineForUp } from '../tune-engine.ts'
 
 /** The client ports of etcd's own three-member example. */
 const CLIENT_PORTS = [2379, 22379, 32379]
@@ -121,6 +122,7 @@ async function up(options: UpOptions): Promise<number> {
   const signalled = new Promise<NodeJS.Signals>((resolve) => {
     for (const signal of ENDING_SIGNALS) process.once(signal, resolve)
   })
+  tuneEngineForUp()
   const isJson = options.json === true
   await assertNotRunning(options.dataDir)
   const screen = new UpScreen(resolve(options.dataDir), isJson)

@@ -1,3 +1,4 @@
+import { Resolver } from 'node:dns/promises'
 import { copyFileSync, mkdirSync, symlinkSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
@@ -7,9 +8,11 @@ import { SILENT_LOG } from '../../../src/base/index.ts'
 import { remoteWorld } from '../../../src/cli/control-plane/remote-world.ts'
 import { writeImageArchive } from '../../../src/kube/addons/images/write-archive.ts'
 import { Pod, Service } from '../../../src/kube/api/generated/core.ts'
+import { EndpointSlice } from '../../../src/kube/api/generated/discovery.ts'
 import type { KubeClient } from '../../../src/kube/client/kube-client.ts'
 import { loadKubeconfig } from '../../../src/kube/client/kubeconfig/index.ts'
 import { findProgram } from '../../../src/kube/host/programs.ts'
+import { OUTSIDE_DNS_IP } from '../../../src/kube/machines/addresses.ts'
 import { MAIN, startProgram, until, type Program } from '../processes.ts'
 
 const IMAGE = 'example.test/busybox:1'
@@ -80,12 +83,27 @@ export class LocalNodes {
     })
   }
 
+  /** Creates a UDP node port for the name server that the nodes ask for outside names. */
+  async publishNodeDns(nodePort: number): Promise<void> {
+    const port = { port: 53, protocol: 'UDP' } as const
+    await this.client.create(Service, {
+      metadata: { namespace, name: 'dns' },
+      spec: { type: 'NodePort', ports: [{ ...port, nodePort }] },
+    })
+    await this.client.create(EndpointSlice, {
+      metadata: { namespace, name: 'dns', labels: { 'kubernetes.io/service-name': 'dns' } },
+      addressType: 'IPv4',
+      endpoints: [{ addresses: [OUTSIDE_DNS_IP] }],
+      ports: [{ ...port, name: '' }],
+    })
+  }
+
   /** Runs shell text in a new pod, and resolves with its output. */
-  async inPod(name: string, script: string): Promise<string> {
+  async inPod(name: string, script: string, nodeName?: string): Promise<string> {
     const command = ['sh', '-c', `exec >/dev/termination-log 2>&1\n${script}`]
     await this.client.create(Pod, {
       metadata: { namespace, name },
-      spec: { restartPolicy: 'Never', containers: [{ name, image: IMAGE, command }] },
+      spec: { nodeName, restartPolicy: 'Never', containers: [{ name, image: IMAGE, command }] },
     })
     let ended: { readonly message?: string | undefined } | undefined
     await until(`pod ${name} ends`, async () => {
@@ -112,4 +130,16 @@ export async function answerAt(port: number): Promise<string> {
     return answer !== ''
   })
   return answer.trim()
+}
+
+/** Waits until a name server at a UDP port of the host's loopback resolves a name. */
+export async function resolveAt(port: number, name: string): Promise<readonly string[]> {
+  let addresses: readonly string[] = []
+  await until(`port ${port} resolves ${name}`, async () => {
+    const resolver = new Resolver({ timeout: 500, tries: 1 })
+    resolver.setServers([`127.0.0.1:${port}`])
+    addresses = await resolver.resolve4(name).catch(() => [])
+    return addresses.length > 0
+  })
+  return addresses
 }

@@ -52,6 +52,8 @@ ip address add ${OUTSIDE_IP}/24 dev eth0; ip link set eth0 up; echo linked
 exec busybox nc -ll -p 80 -e echo outside`
   await startProgram(t, 'unshare', ['--net', 'sh', '-ec', serve]).says('linked')
   shell('ip link set uplink addrgenmode none up; ip address add 192.0.2.1/24 dev uplink')
+  // The kernel would delete it too, but later, while the next test looks at the links.
+  t.teardown(() => void shell('ip link delete uplink'))
   const resolver = createSocket('udp4', (query, { address, port }) => {
     resolver.send(answerOf(query), port, address)
   })

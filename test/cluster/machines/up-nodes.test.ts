@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import t from 'tap'
 import { Node } from '../../../src/kube/api/generated/core.ts'
 import { occupy, runningCommands, temporaryDir, until } from '../processes.ts'
-import { answerAt, LocalNodes } from './local-nodes.ts'
+import { answerAt, LocalNodes, resolveAt } from './local-nodes.ts'
 import {
   hostState,
   moveToStandInHost,
@@ -36,13 +36,16 @@ t.test(
     const nodeNames = async (): Promise<readonly string[]> =>
       (await nodes.client.list(Node)).items.map(({ metadata }) => metadata.name)
 
-    const up = await nodes.up('--nodes=2')
+    const up = await nodes.up('--nodes=2', '--pod-network=vxlan')
     t.match(JSON.parse(up.stdout), { runtime: 'containerd', registry: /^127.0.0.1:\d+$/ })
     await nodes.loadImage(scratch)
     await t.rejects(nodes.run('cluster pause', 'node-1'), /start when the Kubernetes API is first/)
     await until('both nodes are listed', async () => (await nodeNames()).length === 2)
     await nodes.serve('web', 30_000, { nodeName: 'node-2' })
     t.equal(await answerAt(30_000), '0', 'a node port answers on the host')
+    t.match(await nodes.inPod('neighbour', 'nc web 8080', 'node-1'), /^0\n$/)
+    await nodes.publishNodeDns(30_053)
+    t.strictSame(await resolveAt(30_053, 'www.outside.test'), [OUTSIDE_IP], 'a UDP node port too')
     await nodes.serve('taken', 30_001, { nodeName: 'elsewhere' })
     await up.says('node port 30001/TCP of Service default/taken is not open on this host')
     t.strictSame(networkState(), network, "running nodes change nothing in the host's network")
