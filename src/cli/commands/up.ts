@@ -104,7 +104,7 @@ function withNodeOptions(command: Command): Command {
     .option(
       '--agent-flag <flag>',
       'a flag for each keelson agent, as --agent-flag=--label=a=b; may be repeated',
-      (flag, earlier: readonly string[] = []) => [...earlier, flag],
+      (flag, earlier: readonly string[] | undefined) => [...(earlier ?? []), flag],
     )
 }
 

@@ -40,7 +40,7 @@ function nodePortsOf(
   service: Service | undefined,
 ): ReadonlyMap<string, { readonly port: number; readonly publish: typeof publishTcp }> {
   return new Map(
-    (service?.spec?.ports ?? []).flatMap(({ nodePort: port, protocol = 'TCP' }) => {
+    (service?.spec?.ports ?? []).flatMap(({ nodePort: port, protocol }) => {
       if (!port || protocol === 'SCTP') return []
       const publish = protocol === 'UDP' ? publishUdp : publishTcp
       return [[`${port}/${protocol}`, { port, publish }] as const]

@@ -27,6 +27,10 @@ export async function removeLanDir(dir: string): Promise<void> {
     await rm(dir, { recursive: true, force: true })
   } catch {
     const { holder, enter } = await openNamespaces()
-    await runProgram([...enter, 'rm', '-rf', '--', resolve(dir)]).finally(() => holder.finish())
+    try {
+      await runProgram([...enter, 'rm', '-rf', '--', resolve(dir)])
+    } finally {
+      await holder.finish()
+    }
   }
 }

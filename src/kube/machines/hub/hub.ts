@@ -55,7 +55,7 @@ export class Hub {
   }
 
   #spawn(): ChildProcess {
-    const [program = '', ...args] = [...this.#enter, process.execPath, MAIN]
+    const [program, ...args] = [...this.#enter, process.execPath, MAIN]
     const child = spawn(program, args, {
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
       detached: true,
