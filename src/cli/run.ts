@@ -28,6 +28,7 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
   if (first === 'ctl' || isForCtl(args)) {
     return (await import('./commands/ctl.ts')).runCtlHere(first === 'ctl' ? args.slice(1) : args)
   }
+  if (first === 'agent') return (await import('./commands/agent.ts')).runAgentCommand(args)
   if (first === 'sim') return (await import('../verify/sim/index.ts')).runSim(args.slice(1))
   if (first === 'chaos')
     return (await import('../verify/chaos/index.ts')).runChaosProgram(args.slice(1))

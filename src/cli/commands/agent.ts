@@ -8,8 +8,14 @@ import {
   type Thresholds,
 } from '../../kube/node/upkeep/thresholds.ts'
 import { NODE_DNS_IP, type AgentFlags } from '../agent/flags.ts'
+import { rootCommand, runCommand, withCommands } from '../run-command.ts'
 
 type Pairs = Readonly<Record<string, string>>
+
+/** Runs `keelson agent` without loading the other commands, which would stay in its memory. */
+export function runAgentCommand(args: readonly string[]): Promise<number> {
+  return runCommand(withCommands(rootCommand(), [agentCommand()]), args, errorText)
+}
 
 /** `keelson agent`: makes this machine a node. */
 export function agentCommand(): Command {

@@ -1,0 +1,60 @@
+import { Command, CommanderError, InvalidArgumentError } from 'commander'
+
+const EXIT_FAILED = 1
+const EXIT_USAGE = 2
+
+/** Runs one command. Resolves with the exit status: 0 success, 1 failure, 2 usage error. */
+export async function runCommand(
+  program: Command,
+  args: readonly string[],
+  explain: (error: unknown) => string,
+): Promise<number> {
+  let name = 'keelson'
+  try {
+    program.hook('preAction', (_, command) => {
+      name = fullName(command)
+    })
+    await program.parseAsync(args, { from: 'user' })
+    // Some commands set their own exit code.
+    return Number(process.exitCode ?? 0)
+  } catch (error) {
+    // Commander prints its own errors, but not those that an action throws.
+    const told = error instanceof CommanderError && !(error instanceof InvalidArgumentError)
+    if (!told) console.error(`${name}: ${explain(error)}`)
+    if (!(error instanceof CommanderError)) return EXIT_FAILED
+    return error.exitCode === 0 ? 0 : EXIT_USAGE
+  }
+}
+
+/** The `keelson` command without subcommands. It throws where commander would exit. */
+export function rootCommand(): Command {
+  return new Command('keelson')
+    .exitOverride()
+    .configureOutput({ outputError: (text, write) => write(`${usageLine(text)}\n`) })
+}
+
+/** Adds subcommands with the program's settings, and returns the program. */
+export function withCommands(program: Command, commands: readonly Command[]): Command {
+  for (const command of commands) {
+    inherit(command, program)
+    program.addCommand(command)
+  }
+  return program
+}
+
+/** Joins commander's error and its suggestion into one line. */
+function usageLine(text: string): string {
+  const line = text.trim().replaceAll(/\s*\n\s*/g, ' ')
+  return `keelson: ${line.replace(/^error: /, '')} (see --help)`
+}
+
+/** `addCommand` does not pass the parent's settings on. */
+function inherit(command: Command, parent: Command): void {
+  command.copyInheritedSettings(parent)
+  for (const child of command.commands) inherit(child, command)
+}
+
+function fullName(command: Command): string {
+  const { parent } = command
+  return parent === null ? command.name() : `${fullName(parent)} ${command.name()}`
+}
