@@ -1,9 +1,11 @@
 import { errorText, sleep } from '../../../base/index.ts'
 import type { ClientWorld } from '../../client/world.ts'
+import { runProgram } from '../../host/programs.ts'
 import type { Call } from './calls.ts'
 import { CRI_NAMESPACE, type CriClient } from './client.ts'
 import type { Envelope } from './generated/messages.ts'
 import { OWNED, POD_UID } from './labels.ts'
+import { removeOrphanedNamespaces } from './orphaned-namespaces.ts'
 import type { ShimSweeper } from './orphaned-shims.ts'
 import type { PodCache } from './pod-cache.ts'
 import type { PodRecord } from './pod-reader.ts'
@@ -56,6 +58,7 @@ export class RuntimeWatch {
         clock.after(delayMs, () => void this.#relist()),
       )
       onConnection()
+      void this.#removeNamespaces()
       const error = errorText(await ended)
       for (const timer of timers) timer.cancel()
       if (signal.aborted) return
@@ -74,6 +77,17 @@ export class RuntimeWatch {
       await this.#pause(RECONNECT_MS)
     }
     return false
+  }
+
+  async #removeNamespaces(): Promise<void> {
+    const { clock, log, signal } = this.#parts
+    const host = { netnsDir: '/run/netns', procDir: '/proc', run: runProgram, clock, signal }
+    try {
+      const count = await removeOrphanedNamespaces(host)
+      if (count > 0) log.info('removed orphaned network namespaces', { count })
+    } catch (error) {
+      log.debug('cannot remove orphaned network namespaces', { error: errorText(error) })
+    }
   }
 
   async #relist(): Promise<void> {

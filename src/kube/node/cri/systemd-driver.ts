@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorText } from '../../../base/index.ts'
+import type { runProgram } from '../../host/programs.ts'
 import { sliceProperties } from './cgroup-limits.ts'
 import { cgroupVersion } from './cgroupfs-driver.ts'
 import type { LinuxContainerResources } from './generated/messages.ts'
@@ -12,8 +13,7 @@ const MANAGER = [
   'org.freedesktop.systemd1.Manager',
 ]
 
-/** Runs a program, and rejects with its error text. */
-export type RunProgram = (argv: readonly string[]) => Promise<unknown>
+type RunProgram = typeof runProgram
 
 /** Manages cgroups as transient slices of systemd, which leave no file when they stop. */
 export class SystemdDriver implements CgroupDriver {

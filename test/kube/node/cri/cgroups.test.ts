@@ -45,6 +45,7 @@ void t.test('systemd gets a slice, which is updated if it exists and stopped onc
   const run = async (argv: readonly string[]) => {
     commands.push(argv.slice(argv[0] === 'busctl' ? 5 : 0).join(' '))
     if (argv.includes('StartTransientUnit')) throw new Error(`Unit ${slice} already exists.`)
+    return ''
   }
   const cgroups = new PodCgroups(new SystemdDriver(root, run))
   await cgroups.apply(podOf('Burstable'), limits)

@@ -1,6 +1,9 @@
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { removeOrphanedNamespaces } from '../../../../src/kube/node/cri/orphaned-namespaces.ts'
 import { findOrphanedShims } from '../../../../src/kube/node/cri/orphaned-shims.ts'
+import { realClock } from '../../../../src/member/index.ts'
 import { RpcError } from '../../../../src/rpc/index.ts'
 import { FakeContainerd } from './fake-containerd.ts'
 
@@ -40,3 +43,25 @@ void t.test(
     await t.rejects(findOrphanedShims(dir, cri), { code: 'Unavailable' })
   },
 )
+
+void t.test('only an old network namespace without process or interface is removed', async (t) => {
+  const nameOf = (digit: number): string => `cni-${String(digit).repeat(36)}`
+  const dir = t.testdir({
+    netns: { [nameOf(1)]: '', [nameOf(2)]: '', [nameOf(3)]: '', foreign: '' },
+    proc: { 7: { ns: { net: t.fixture('symlink', `../../../netns/${nameOf(2)}`) } }, 8: {} },
+  })
+  const netnsDir = join(dir, 'netns')
+  const deleted: unknown[] = []
+  const run = async ([program, target = '', , name]: readonly string[]) => {
+    if (program === 'ip') deleted.push(name)
+    return target.endsWith(nameOf(3)) ? '2: eth0@if9: link/ether' : '1: lo: link/loopback'
+  }
+  const after = (_: number, fire: () => void) => {
+    writeFileSync(join(netnsDir, nameOf(4)), '')
+    return realClock.after(0, fire)
+  }
+  const { signal } = new AbortController()
+  const clock = { ...realClock, after }
+  await removeOrphanedNamespaces({ netnsDir, procDir: join(dir, 'proc'), run, clock, signal })
+  t.strictSame(deleted, [nameOf(1)])
+})
