@@ -33,7 +33,7 @@ export class CriClient {
       timeoutMs: options.timeoutMs ?? CALL_TIMEOUT_MS,
       signal: options.signal,
     })
-    return decode(responseType, reply) as Methods[M]['response']
+    return decode(responseType, reply)
   }
 
   /** Follows containerd's events that match one of the filters. Resolves with why they ended. */

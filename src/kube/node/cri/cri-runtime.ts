@@ -1,13 +1,6 @@
 import { errorText, sleep } from '../../../base/index.ts'
-import {
-  Secret,
-  type Container,
-  type LifecycleHandler,
-  type Pod,
-  type Probe,
-} from '../../api/generated/core.ts'
+import type { Container, LifecycleHandler, Pod, Probe } from '../../api/generated/core.ts'
 import type { Notice } from '../../client/events.ts'
-import { runProgram } from '../../host/programs.ts'
 import type {
   ChangeCause,
   PodState,
@@ -18,20 +11,14 @@ import type {
   SandboxConfig,
 } from '../runtime/runtime.ts'
 import { RuntimeDownError } from '../runtime/start-error.ts'
-import { callsOf, type Call } from './calls.ts'
-import { CgroupfsDriver } from './cgroupfs-driver.ts'
+import { callsOf } from './calls.ts'
 import * as containers from './containers.ts'
-import { Images } from './images.ts'
 import { bareId } from './labels.ts'
 import { removePodLogs } from './logs.ts'
-import { ShimSweeper } from './orphaned-shims.ts'
-import type { CriRuntimeOptions, Parts, RuntimeWorld } from './parts.ts'
-import { PodCache } from './pod-cache.ts'
-import { CGROUP_ROOT, PodCgroups } from './pod-cgroups.ts'
-import { readCgroupDriver, readInfo, readProblem } from './runtime-facts.ts'
+import { assemble, type CriRuntimeOptions, type Parts, type RuntimeWorld } from './parts.ts'
+import { readInfo, readProblem } from './runtime-facts.ts'
 import { listOwned, RuntimeWatch } from './runtime-watch.ts'
 import * as sandboxes from './sandboxes.ts'
-import { SystemdDriver } from './systemd-driver.ts'
 
 const OPEN_RETRY_MS = 25
 /** A runtime that starts together with the agent needs no warning. */
@@ -171,30 +158,5 @@ export class CriRuntime implements Runtime {
 
   probe(id: string, _kind: ProbeKind, probe: Probe): Promise<string | undefined> {
     return containers.runAgainst(this.#parts, bareId(id), probe, probe.timeoutSeconds * 1000)
-  }
-}
-
-async function assemble(
-  { clock, log, signal }: RuntimeWorld,
-  options: CriRuntimeOptions,
-  call: Call,
-): Promise<Parts> {
-  const { config, sources } = options
-  const kind = options.cgroups ? await readCgroupDriver(call) : 'none'
-  const drivers = {
-    cgroupfs: () => new PodCgroups(new CgroupfsDriver(CGROUP_ROOT, clock)),
-    systemd: () => new PodCgroups(new SystemdDriver(CGROUP_ROOT, runProgram)),
-    none: () => undefined,
-  }
-  return {
-    ...options,
-    clock,
-    log,
-    signal,
-    call,
-    cache: new PodCache({ call, terminationMessage: (one) => config.terminationMessage(one) }),
-    images: new Images(call, (pod, name) => sources.get(Secret, pod, name)),
-    shims: new ShimSweeper({ clock, log, signal }, options.cri),
-    cgroups: drivers[kind](),
   }
 }

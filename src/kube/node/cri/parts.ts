@@ -1,14 +1,18 @@
-import type { Node } from '../../api/generated/core.ts'
+import { Secret, type Node } from '../../api/generated/core.ts'
 import type { ClientWorld } from '../../client/world.ts'
+import { runProgram } from '../../host/programs.ts'
 import type { PodConfigurer } from '../config/pod-configurer.ts'
 import type { PodSources } from '../sources/pod-sources.ts'
 import type { PodVolumes } from '../volumes/pod-volumes.ts'
 import type { Call } from './calls.ts'
+import { CgroupfsDriver } from './cgroupfs-driver.ts'
 import type { CriClient } from './client.ts'
-import type { Images } from './images.ts'
-import type { ShimSweeper } from './orphaned-shims.ts'
-import type { PodCache } from './pod-cache.ts'
-import type { PodCgroups } from './pod-cgroups.ts'
+import { Images } from './images.ts'
+import { ShimSweeper } from './orphaned-shims.ts'
+import { PodCache } from './pod-cache.ts'
+import { CGROUP_ROOT, PodCgroups } from './pod-cgroups.ts'
+import { readCgroupDriver } from './runtime-facts.ts'
+import { SystemdDriver } from './systemd-driver.ts'
 
 /** The part of an agent's world that its runtime uses. */
 export type RuntimeWorld = Pick<ClientWorld, 'clock' | 'log' | 'signal'>
@@ -37,4 +41,30 @@ export interface Parts extends RuntimeWorld, Omit<CriRuntimeOptions, 'cgroups'> 
   readonly images: Images
   readonly shims: ShimSweeper
   readonly cgroups: PodCgroups | undefined
+}
+
+/** Makes the parts, with the cgroup driver that the runtime uses. */
+export async function assemble(
+  { clock, log, signal }: RuntimeWorld,
+  options: CriRuntimeOptions,
+  call: Call,
+): Promise<Parts> {
+  const { config, sources } = options
+  const kind = options.cgroups ? await readCgroupDriver(call) : 'none'
+  const drivers = {
+    cgroupfs: () => new PodCgroups(new CgroupfsDriver(CGROUP_ROOT, clock)),
+    systemd: () => new PodCgroups(new SystemdDriver(CGROUP_ROOT, runProgram)),
+    none: () => undefined,
+  }
+  return {
+    ...options,
+    clock,
+    log,
+    signal,
+    call,
+    cache: new PodCache({ call, terminationMessage: (one) => config.terminationMessage(one) }),
+    images: new Images(call, (pod, name) => sources.get(Secret, pod, name)),
+    shims: new ShimSweeper({ clock, log, signal }, options.cri),
+    cgroups: drivers[kind](),
+  }
 }
