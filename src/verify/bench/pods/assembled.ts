@@ -16,6 +16,8 @@ import type { Launched } from './launched.ts'
 import { podCidrOf, upstreamNode, type NodePlace } from './upstream-node.ts'
 
 const MIRROR_PORT = 5000
+/** Those of pods and Services, which the egress socket must dial inside the LAN. */
+const CLUSTER_CIDRS = ['10.244.0.0/16', '10.0.0.0/24']
 
 interface Assembly {
   readonly upstreamApiOn?: Contender | undefined
@@ -31,7 +33,11 @@ export async function assemble(
   assembly: Assembly,
 ): Promise<Launched> {
   const { upstreamApiOn, nodes } = assembly
-  const lan = await Lan.start({ dir: join(dir, 'machines'), isOffline: true })
+  const lan = await Lan.start({
+    dir: join(dir, 'machines'),
+    isOffline: true,
+    privateCidrs: CLUSTER_CIDRS,
+  })
   try {
     const options = { pullThrough: false, isReadOnly: true, ownHosts: [], log: SILENT_LOG }
     const mirror = createServer(registryHandler(store, options))

@@ -1,0 +1,4 @@
+import t from 'tap'
+import { runSuite } from './set-up.ts'
+
+await runSuite(t, 'keelson', 'upstream')
