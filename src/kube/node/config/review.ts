@@ -68,8 +68,8 @@ function commonFindings(
     .map((name): Finding => [name, UNSUPPORTED])
   for (const name of Object.keys(owner.resources?.limits ?? {})) {
     const path = `resources.limits.${name}`
-    if (name === 'ephemeral-storage') found.push([path, 'disk use is not measured by pod'])
-    else if (!hasCgroups && !name.includes('/')) found.push([path, 'the node has no cgroups'])
+    const needsCgroups = name !== 'ephemeral-storage' && !name.includes('/')
+    if (needsCgroups && !hasCgroups) found.push([path, 'the node has no cgroups'])
   }
   const { seLinuxOptions, windowsOptions } = owner.securityContext ?? {}
   if (!hasSeLinux && hasFields(seLinuxOptions)) {
