@@ -16,8 +16,8 @@ const BURST = 30
 /** Both sides still collect garbage and finish their start during this time. */
 const SETTLE_MS = 30_000
 const IDLE_MS_PER_ROUND = 20_000
-/** Spreads the changes over the period of upstream's timers. */
-const STAGGER_MS = 1300
+/** The period of upstream's timers for pods and Services. */
+const PERIOD_MS = 1000
 
 function row(name: string, ratios: { readonly [Name in MetricName]?: number }): Titled {
   const marks = Object.entries(ratios).map(([metric, must]) => [metric, { on: 'ratio', must }])
@@ -84,8 +84,9 @@ async function inTurn(
   work: (name: string) => Promise<unknown>,
 ): Promise<Figures> {
   const times: number[] = []
-  for (const name of namesOf(prefix, count)) {
-    await wait(STAGGER_MS)
+  for (const [at, name] of namesOf(prefix, count).entries()) {
+    // A sample ends on a tick, so equal pauses would meet the timers at one phase only.
+    await wait(PERIOD_MS * (1 + (at + 0.5) / count))
     times.push(await timed(() => work(name)))
   }
   return { p50: median(times) }
@@ -116,7 +117,7 @@ async function burst(cluster: PodCluster, rounds: number): Promise<Figures> {
   for (let round = 0; round < rounds; round++) {
     times.push(await timed(() => Promise.all(names.map((name) => startPod(cluster, name)))))
     await Promise.all(names.map((name) => deletePod(cluster, name)))
-    await wait(STAGGER_MS)
+    await wait(PERIOD_MS)
   }
   return { available: median(times) / 1000 }
 }
@@ -131,7 +132,7 @@ async function configMaps(cluster: PodCluster): Promise<Figures> {
   const changes: (() => Promise<void>)[] = []
   for (const name of namesOf('map', SAMPLES_PER_ROUND)) {
     changes.push(await serveConfigMap(cluster, name))
-    await wait(STAGGER_MS)
+    await wait(PERIOD_MS)
   }
   return { p50: median(await Promise.all(changes.map(timed))) }
 }
