@@ -52,6 +52,6 @@ spec:
         - -c
         - |
           trap exit TERM
-          while sleep 0.1; do
-            printf 'GET / HTTP/1.0\r\n\r\n' | nc -w 5 web 80 | grep -o '200 OK' || echo failed
-          done
+          ask() { { printf 'GET / HTTP/1.0\r\n\r\n'; sleep 0.1; } | nc -w 5 web 80 | grep -o '200 OK'; }
+          until ask 2>/dev/null; do :; done
+          while :; do ask || echo failed; done

@@ -50,7 +50,7 @@ void t.test('each file of examples/ does what it says', await needsNodes('nginx'
     () => old.filter((name) => web.get(Pod, name)).length === 1,
   )
   const all = await answers()
-  t.same([...new Set(all.slice(all.indexOf('200 OK')))], ['200 OK'], `${all.length} requests`)
+  t.same([...new Set(all)], ['200 OK'], `${all.length} requests`)
 
   const { metadata } = await cron.until('a pod has run', () => cron.list(Pod).find(isTerminal))
   t.match(await cron.logs(metadata.name, 'hello'), `hello from ${metadata.name} at `)
