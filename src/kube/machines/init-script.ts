@@ -75,8 +75,8 @@ mount -t tmpfs -o mode=755 tmpfs "$dir/run"
 ${privateMounts(settings).join('\n')}
 ${RESOLV_CONF}
 mount --make-rshared /
-# No pod outlives the machine, so no address is in use.
-rm -rf /var/lib/cni
+# No pod outlives the machine, so no address is in use. /var/lib/cni/bin may be the host's.
+rm -rf /var/lib/cni/networks /var/lib/cni/results
 mkdir -p /run/keelson ${CNI_CONF_DIR}
 ln -s "$dir/hosts" /run/keelson/hosts
 ${CHOOSE_SNAPSHOTTER}
