@@ -1,7 +1,7 @@
 import { once } from 'node:events'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
 import type { ClusterRecord } from '../../src/member/supervisor/index.ts'
@@ -164,9 +164,13 @@ t.test('members whose `up` was killed are stopped by their pids; then all is wip
   t.ok((await members(t)).every(({ state }) => state === 'stopped'))
   t.ok(existsSync(join(dir, 'm1', 'member')), 'the data is kept')
   t.match(await down(), { code: 0, out: /^no member is running; data and logs are kept in / })
-  writeFileSync(join(dir, 'mine'), 'x')
+  const mine = ['mine', 'machines/mine', 'registry/images/mine'].map((path) => join(dir, path))
+  for (const path of mine) {
+    mkdirSync(dirname(path), { recursive: true })
+    writeFileSync(path, 'x')
+  }
   t.match(await cluster(t, 'wipe'), /^removed the cluster in/)
-  t.ok(existsSync(join(dir, 'mine')), 'what is not of the cluster stays')
+  t.strictSame(mine.filter(existsSync), mine, 'what is not of the cluster stays')
   t.notOk(existsSync(join(dir, 'm1')) || existsSync(join(dir, 'cluster.json')))
   t.match(await refused(t, 'status'), /there is no cluster in/)
   t.match(await down(), { code: 0, out: /^there is no cluster in .*; nothing to stop/ })

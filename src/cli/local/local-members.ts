@@ -2,13 +2,14 @@ import { rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { KeelsonError } from '../../base/index.ts'
-import { removeLanDir, removeLeftovers } from '../../kube/machines/leftovers.ts'
+import { removeLeftovers } from '../../kube/machines/leftovers.ts'
 import { readRecord, type ClusterRecord } from '../../member/supervisor/index.ts'
 import { CONTROL_SOCKET } from './control-socket.ts'
 import { isDataLocked } from '../data-lock.ts'
 import { JsonSocketError, tell } from '../json-socket.ts'
 import { findMembers, memberState, type LocalMember } from './member-pid.ts'
-import { MACHINES_DIR, NODES_LOG, REGISTRY_DIR, REGISTRY_LOG } from './node-names.ts'
+import { removeNodeFiles } from './node-files.ts'
+import { MACHINES_DIR, NODES_LOG, REGISTRY_LOG } from './node-names.ts'
 
 /** `noUp`: no `keelson up` runs in the directory. */
 export type LocalMembersErrorCode = 'unknownMember' | 'notRunning' | 'running' | 'noUp' | 'noLeader'
@@ -106,9 +107,9 @@ export class LocalMembers {
     }
     await this.#assertUnlocked()
     const names = this.members.flatMap(({ name }) => [name, `${name}.log`])
-    await removeLanDir(join(this.dir, MACHINES_DIR))
+    await removeNodeFiles(this.dir)
     // The record goes last, so that a failed wipe can be repeated.
-    const objects = ['kubeconfig', 'object-keys', NODES_LOG, REGISTRY_DIR, REGISTRY_LOG]
+    const objects = ['kubeconfig', 'object-keys', NODES_LOG, REGISTRY_LOG]
     for (const name of [...names, ...objects, CONTROL_SOCKET, 'cluster.json']) {
       await rm(join(this.dir, name), { recursive: true, force: true })
     }
