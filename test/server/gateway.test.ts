@@ -237,6 +237,22 @@ t.test('calls over websockets', async (t) => {
   t.same(seen.errors, [])
 })
 
+t.test('with local origins only, other web pages are refused', async (t) => {
+  const { server } = await startGateway(t, {
+    cors: [],
+    hostWhitelist: [],
+    isLocalOriginsOnly: true,
+  })
+  const statusFor = async (headers: Record<string, string>) =>
+    (await fetch(`${server.url}/v3/kv/put`, { method: 'POST', headers })).status
+  t.equal(await statusFor({}), 200)
+  t.equal(await statusFor({ origin: 'http://localhost:3000' }), 200)
+  for (const origin of ['https://a.test', 'http://localhost.a.test', 'null']) {
+    t.equal(await statusFor({ origin }), 403, origin)
+    await t.rejects(talk(`${server.url}/v3/watch`, [], [], { origin }), /403/)
+  }
+})
+
 t.test('which pages and names may ask', async (t) => {
   const { server } = await startGateway(t, {
     cors: ['https://a.test'],

@@ -37,8 +37,8 @@ const CA_SUBJECT = "a certificate with its CA's subject and no key identifiers i
 /**
  * etcd's server flags, and Keelson's own: `advertise-object-address`, `auto-compaction-near-quota`,
  * `auto-disarm-nospace`, `auto-promote-learners`, `client-cert-allowed-cn` (in etcd only a config
- * file key), `controllers`, `listen-object-urls`, `object-egress-socket`, `object-keys-dir`,
- * `prefix-quota`, `read-mode`, `rpc-engine`, `rpc-threads`, `scheduler`,
+ * file key), `controllers`, `listen-object-urls`, `local-origins-only`, `object-egress-socket`,
+ * `object-keys-dir`, `prefix-quota`, `read-mode`, `rpc-engine`, `rpc-threads`, `scheduler`,
  * `service-cluster-ip-range`, `service-node-port-range` and `tls-san`.
  */
 export const SERVER_FLAGS = {
@@ -162,6 +162,12 @@ export const SERVER_FLAGS = {
     'serves the Kubernetes API on these URLs, backed by this store',
   ],
   'listen-peer-urls': ['urls', 'http://localhost:2380', 'used'],
+  'local-origins-only': [
+    'bool',
+    'false',
+    'used',
+    'serves HTTP requests of web pages only if the page is on localhost',
+  ],
   'log-format': ['text', 'json', 'used'],
   'log-level': ['text', 'info', 'used'],
   'log-outputs': ['list', 'default', 'used'],

@@ -24,6 +24,7 @@ export function openClientSite(
   const access = {
     cors: flags.list('cors'),
     hostWhitelist: flags.list('host-whitelist'),
+    isLocalOriginsOnly: flags.bool('local-origins-only'),
     certificateNames: () => flags.bool('client-cert-auth') && target.member.auth.enabled,
   }
   const profiling = flags.bool('enable-pprof') || isDebugged

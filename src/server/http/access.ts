@@ -2,12 +2,17 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { factsOf } from '../../rpc/index.ts'
 import { text, type Answer } from './answer.ts'
 
+const LOCAL_ORIGIN = /^https?:\/\/(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/
+const FOREIGN_PAGE = 'Only web pages on localhost may call this member (--local-origins-only).\n'
+
 /** Access control for HTTP on the client URLs. The names follow etcd's flags. */
 export interface Access {
   /** The allowed origins. `*` or an empty list allows any. */
   readonly cors: readonly string[]
   /** The allowed Host headers for requests without TLS. `*` or an empty list allows any. */
   readonly hostWhitelist: readonly string[]
+  /** Refuses pages that are not on localhost. CORS hides the answer, but lets a POST act. */
+  readonly isLocalOriginsOnly?: boolean
   /** Whether client certificates currently identify users. As in etcd, the gateway ignores them. */
   readonly certificateNames?: () => boolean
 }
@@ -22,6 +27,7 @@ export function admit(
   response: ServerResponse,
 ): Answer | undefined {
   if (!isKnownHost(access, request)) return text(421, unknownHost(hostOf(request)))
+  if (isForeignPage(access, request)) return text(403, FOREIGN_PAGE)
   const { cors } = access
   const { origin = '' } = request.headers
   const allowed = takes(cors, '*') ? '*' : takes(cors, origin) ? origin : undefined
@@ -41,8 +47,9 @@ export function isKnownHost({ hostWhitelist }: Access, request: IncomingMessage)
 }
 
 /** Checks a websocket's Origin, which browsers do not restrict. A request without one passes. */
-export function isKnownOrigin({ cors }: Access, { headers }: IncomingMessage): boolean {
-  return headers.origin === undefined || takes(cors, headers.origin)
+export function isKnownOrigin(access: Access, request: IncomingMessage): boolean {
+  const { origin } = request.headers
+  return origin === undefined || (takes(access.cors, origin) && !isForeignPage(access, request))
 }
 
 /**
@@ -56,6 +63,11 @@ export function refuseName({ certificateNames }: Access, request: IncomingMessag
 
 const NAME_IGNORED =
   'CommonName of client sending a request against gateway will be ignored and not used as expected'
+
+function isForeignPage({ isLocalOriginsOnly }: Access, { headers }: IncomingMessage): boolean {
+  const { origin } = headers
+  return isLocalOriginsOnly === true && origin !== undefined && !LOCAL_ORIGIN.test(origin)
+}
 
 function hostOf({ headers }: IncomingMessage): string {
   return (headers.host ?? '').replace(/:\d*$/, '').replace(/^\[(.*)\]$/, '$1')

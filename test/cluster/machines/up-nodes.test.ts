@@ -29,6 +29,9 @@ t.test(
     // Each node hides the host's /var/lib, and has its agent's root at this very path.
     shell(`mount --bind ${temporaryDir(t)} /var/lib`)
     t.teardown(() => void shell('umount --lazy /var/lib'))
+    // A folder of PATH stays visible in the nodes, which clear their CNI state beside this one.
+    shell('mkdir -p /var/lib/cni/bin; touch /var/lib/cni/bin/plugin')
+    process.env['PATH'] += ':/var/lib/cni/bin'
     const dir = `/var/lib/keelson/${'a long name '.repeat(9)}`
     const nodes = new LocalNodes(t, dir)
     const before = hostState(0)
@@ -38,9 +41,17 @@ t.test(
 
     const up = await nodes.up('--nodes=2', '--pod-network=vxlan')
     t.match(JSON.parse(up.stdout), { runtime: 'containerd', registry: /^127.0.0.1:\d+$/ })
+    const put = `${JSON.parse(up.stdout).members[0].client}/v3/kv/put`
+    const fromPage = {
+      method: 'POST',
+      headers: { origin: 'https://a.test' },
+      body: '{"key":"YQ=="}',
+    }
+    t.equal((await fetch(put, fromPage)).status, 403, 'a web page cannot write a pod to the store')
     await nodes.loadImage(scratch)
     await t.rejects(nodes.run('cluster pause', 'node-1'), /start when the Kubernetes API is first/)
     await until('both nodes are listed', async () => (await nodeNames()).length === 2)
+    t.ok(existsSync('/var/lib/cni/bin/plugin'), "the host's CNI plugins are kept")
     await nodes.serve('web', 30_000, { nodeName: 'node-2' })
     t.equal(await answerAt(30_000), '0', 'a node port answers on the host')
     t.match(await nodes.inPod('neighbour', 'nc web 8080', 'node-1'), /^0\n$/)
