@@ -1,8 +1,9 @@
 import { readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { ifExists } from '../../host/files.ts'
 import { digestOf, hexOf } from './digest.ts'
 import { Draft } from './draft.ts'
-import { ifExists, syncPath } from './files.ts'
+import { syncPath } from './files.ts'
 
 /** How an image came into the store. */
 export type ImageSource = 'loaded' | 'pushed' | 'cached' | 'built-in'

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { errorText } from '../../../base/index.ts'
 import { ConfigMap, Secret, Service } from '../../api/generated/core.ts'
@@ -8,6 +8,7 @@ import { allocatableOf } from '../../api/objects/requests.ts'
 import type { Resource } from '../../api/objects/resource.ts'
 import type { KubeWorld } from '../../client/cache/informers.ts'
 import type { Notice } from '../../client/events.ts'
+import { textOrEmpty } from '../../host/files.ts'
 import type * as cri from '../cri/generated/messages.ts'
 import { StartError } from '../runtime/start-error.ts'
 import type { PodSources } from '../sources/pod-sources.ts'
@@ -174,12 +175,4 @@ export class PodConfigurer {
 
 function ownMount(containerPath: string, hostPath: string): cri.Mount {
   return { containerPath: posix.resolve('/', containerPath), hostPath, selinuxRelabel: true }
-}
-
-function textOrEmpty(path: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch {
-    return ''
-  }
 }

@@ -1,5 +1,6 @@
 import { open, readdir, stat, type FileHandle } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
+import { ifExists } from '../../host/files.ts'
 import { LogReader, type LogEntry } from './log-file.ts'
 
 /** A file of a log. Its inode identifies it, because rotation changes its name. */
@@ -38,7 +39,7 @@ export class RotatingLog {
   }
 
   async #open(path: string): Promise<void> {
-    const file = await open(path).catch(ifMissing)
+    const file = await ifExists(open(path))
     if (file === undefined) return
     await this.close()
     this.#current = { file, inode: (await file.stat()).ino, reader: new LogReader(file) }
@@ -61,7 +62,7 @@ export class RotatingLog {
   /** The files `N.log.TIMESTAMP`, oldest first. */
   async #rotated(): Promise<readonly Generation[]> {
     const folder = dirname(this.#path)
-    const names = (await readdir(folder).catch(ifMissing)) ?? []
+    const names = (await ifExists(readdir(folder))) ?? []
     const found = names
       .filter((name) => name.startsWith(`${basename(this.#path)}.`) && !/\.(gz|tmp)$/.test(name))
       .toSorted()
@@ -71,10 +72,6 @@ export class RotatingLog {
 }
 
 async function generationAt(path: string): Promise<Generation | undefined> {
-  const stats = await stat(path).catch(ifMissing)
+  const stats = await ifExists(stat(path))
   return stats && { path, inode: stats.ino, size: stats.size }
-}
-
-function ifMissing(error: unknown): undefined {
-  if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
 }

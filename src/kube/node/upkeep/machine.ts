@@ -1,7 +1,8 @@
 // Measures the node. It may be a whole machine, or a cgroup whose namespace makes it look like one.
-import { existsSync, readFileSync, statfsSync } from 'node:fs'
+import { existsSync, statfsSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
+import { textOrEmpty } from '../../host/files.ts'
 import type { Level } from './thresholds.ts'
 
 /** The node's CPUs in millicores, within its cgroup's quota. `root` stands for `/` in tests. */
@@ -38,11 +39,7 @@ export function diskLevels(path: string): { readonly bytes: Level; readonly inod
 
 /** The trimmed text of a file, or none if it cannot be read. */
 export function textOf(path: string): string {
-  try {
-    return readFileSync(path, 'utf8').trim()
-  } catch {
-    return ''
-  }
+  return textOrEmpty(path).trim()
 }
 
 /** Undefined in the machine's root cgroup. Only that has a release agent, and no `memory.max`. */

@@ -13,16 +13,3 @@ export function pin(path: string | Buffer): Promise<FileHandle> {
 export function pathOf({ fd }: FileHandle): string {
   return `/proc/self/fd/${fd}`
 }
-
-/** Whether a system call failed with one of these codes. */
-export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
-  return codes.includes((error as NodeJS.ErrnoException | undefined)?.code ?? '')
-}
-
-/** The result of a system call, or undefined if its file does not exist. */
-export function ifExists<Result>(call: Promise<Result>): Promise<Result | undefined> {
-  return call.catch((error: unknown) => {
-    if (hasCode(error, 'ENOENT')) return undefined
-    throw error
-  })
-}

@@ -1,6 +1,7 @@
 import { chmodSync, chownSync, mkdirSync } from 'node:fs'
 import { readdir, realpath, stat } from 'node:fs/promises'
-import { hasCode, ifExists, pathOf, pin } from './descriptors.ts'
+import { hasCode, ifExists } from '../../host/files.ts'
+import { pathOf, pin } from './descriptors.ts'
 
 const SET_GID = 0o2000
 const GROUP_FILE = 0o660

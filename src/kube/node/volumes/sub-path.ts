@@ -8,8 +8,9 @@ import {
   type FileHandle,
 } from 'node:fs/promises'
 import { basename, dirname, join, relative } from 'node:path'
+import { hasCode, ifExists } from '../../host/files.ts'
 import { runProgram } from '../../host/programs.ts'
-import { hasCode, ifExists, pathOf, pin } from './descriptors.ts'
+import { pathOf, pin } from './descriptors.ts'
 import { isWithin, removeTree } from './mount-table.ts'
 
 /**
