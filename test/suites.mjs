@@ -29,6 +29,7 @@ export const QUICK = [
   'base/',
   'cli/bundle',
   'cli/server-flags',
+  'cli/agent-host',
   'docs/',
   'tidy/tidy',
 ]

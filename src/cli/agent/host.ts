@@ -1,12 +1,15 @@
 // What the agent needs from its machine, and what it reports about it.
 import { existsSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { networkInterfaces, release } from 'node:os'
+import { join } from 'node:path'
 import { createSecureContext } from 'node:tls'
 import { errorText, sleep } from '../../base/index.ts'
 import { amountsOf } from '../../kube/api/objects/requests.ts'
 import type { ApiAccess } from '../../kube/client/access.ts'
 import type { ClientWorld } from '../../kube/client/world.ts'
+import { ifExists } from '../../kube/host/files.ts'
+import { CNI_CONFIG_FILE } from '../../kube/network/pod-network/pod-network.ts'
 import type { NodeAgentOptions } from '../../kube/node/agent.ts'
 import { cpuCapacity, diskLevels, memoryLevel, textOf } from '../../kube/node/upkeep/machine.ts'
 import { leastOf } from '../../kube/node/upkeep/thresholds.ts'
@@ -24,6 +27,26 @@ export async function awaitSocket({ clock, signal }: ClientWorld, path: string):
     }
     await sleep(clock, SOCKET_POLL_MS, signal)
   }
+}
+
+/** Marks the directory as an agent's. Throws if it has a kubelet's pods, which would be deleted. */
+export async function claimRootDir(dir: string): Promise<void> {
+  const mark = join(dir, 'keelson-agent')
+  if (existsSync(mark)) return
+  if ((await ifExists(readdir(join(dir, 'pods'))))?.length) {
+    throw new Error(`${dir} holds the pods of another program; pass another --root-dir`)
+  }
+  await mkdir(dir, { recursive: true, mode: 0o750 })
+  await writeFile(mark, '')
+}
+
+/** containerd uses the first CNI configuration by name. Throws if that would not be the agent's. */
+export async function assertNoOtherNetwork(dir: string): Promise<void> {
+  const names = (await ifExists(readdir(dir))) ?? []
+  const first = names.find((name) => /\.(conf|conflist|json)$/.test(name) && name < CNI_CONFIG_FILE)
+  if (first === undefined) return
+  const advice = 'remove it, or pass --pod-network none to use it'
+  throw new Error(`containerd would give pods the network of ${join(dir, first)}; ${advice}`)
 }
 
 /** The IPv4 address of the interface that has the default route. Throws if there is none. */

@@ -1,4 +1,3 @@
-import { mkdir } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { InvalidArgumentError } from 'commander'
@@ -12,7 +11,7 @@ import { textOf } from '../../kube/node/upkeep/machine.ts'
 import { objectLog, openKubeconfig } from '../control-plane/remote-world.ts'
 import { tuneEngineForAgent } from '../tune-engine.ts'
 import { NODE_DNS_IP, type AgentFlags } from './flags.ts'
-import { defaultAddress, servingKeys } from './host.ts'
+import { assertNoOtherNetwork, claimRootDir, defaultAddress, servingKeys } from './host.ts'
 import { RealNode, type NodeSetup } from './real-node.ts'
 
 /** Runs a node until SIGINT or SIGTERM. Its containers, routes and rules stay in place. */
@@ -32,7 +31,8 @@ export async function runAgent(given: AgentFlags): Promise<void> {
     ip: flags.nodeIp ?? defaultAddress(),
     tls: await servingKeys(flags, access),
   }
-  await mkdir(flags.rootDir, { recursive: true, mode: 0o750 })
+  await claimRootDir(flags.rootDir)
+  if (flags.podNetwork !== 'none') await assertNoOtherNetwork(flags.cniConfDir)
   world.log.info('starting the agent', { node: setup.name, ip: setup.ip, server: access.url })
   try {
     await Promise.race([runParts(world, setup), aborted(world.signal)])

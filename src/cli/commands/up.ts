@@ -153,7 +153,7 @@ async function planObjects(
   count: number,
   screen: UpScreen,
 ): Promise<UpObjects> {
-  const nodes = await planNodes(options.runtime, options.nodes)
+  const nodes = await planNodes(options.runtime, options.nodes, options.dataDir)
   if (nodes.obstacle !== undefined) warn(`pods are simulated: ${nodes.obstacle}`)
   const { UpObjects } = await import('../local/up-objects.ts')
   const dir = resolve(options.dataDir)

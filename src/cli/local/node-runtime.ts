@@ -1,4 +1,6 @@
-import { nodeNames, REAL_NODE_PREFIX, SIMULATED_NODE_PREFIX } from './node-names.ts'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { MACHINES_DIR, nodeNames, REAL_NODE_PREFIX, SIMULATED_NODE_PREFIX } from './node-names.ts'
 
 /** Each real node costs about 120 MiB before it runs a pod. */
 const REAL_NODES_MAX = 16
@@ -11,8 +13,8 @@ export interface NodePlan {
   readonly obstacle?: string
 }
 
-/** Resolves `--runtime`. Throws if containerd was asked for and cannot run here. */
-export async function planNodes(asked: string, count: number): Promise<NodePlan> {
+/** Resolves `--runtime`. Throws if containerd cannot run, but was asked for or ran in `dir`. */
+export async function planNodes(asked: string, count: number, dir: string): Promise<NodePlan> {
   const simulated = {
     runtime: 'simulated',
     names: nodeNames(SIMULATED_NODE_PREFIX, count),
@@ -25,5 +27,9 @@ export async function planNodes(asked: string, count: number): Promise<NodePlan>
     return { runtime: 'containerd', names: nodeNames(REAL_NODE_PREFIX, count) }
   }
   if (asked === 'containerd') throw new Error(`cannot use --runtime containerd: ${obstacle}`)
+  if (existsSync(join(dir, MACHINES_DIR, `${REAL_NODE_PREFIX}1`))) {
+    const advice = 'To delete them and their pods, pass --runtime simulated'
+    throw new Error(`cannot start this cluster's real nodes: ${obstacle}. ${advice}`)
+  }
   return { ...simulated, obstacle }
 }

@@ -29,6 +29,8 @@ const DISK_FLAGS = [
   '--image-gc-high-threshold=98',
   '--image-gc-low-threshold=95',
 ]
+const ROOT_WARNING =
+  'the store has no login, so every user of this machine can now run pods as root'
 /** A service that keeps failing is reported again after this time. */
 const REPEAT_MS = 60_000
 
@@ -64,10 +66,8 @@ export class RealNodes {
   /** Resolves when the agents have been started. A node that cannot start is reported. */
   static async start(options: RealNodesOptions): Promise<RealNodes> {
     const { dir, names, isOffline, registry, apiPorts, serveApi, warn } = options
-    const pauseImage = registry.pauseImage().catch((error: unknown) => {
-      warn(`cannot build the pause image; containerd uses its own: ${errorText(error)}`)
-      return undefined
-    })
+    const pauseImage = buildPauseImage(options)
+    if (process.getuid?.() === 0) warn(ROOT_WARNING)
     const lan = await Lan.start({
       dir: join(dir, MACHINES_DIR),
       isOffline,
@@ -185,5 +185,21 @@ export class RealNodes {
     if (performance.now() < (this.#reportedAt.get(kind) ?? -Infinity) + REPEAT_MS) return
     this.#reportedAt.set(kind, performance.now())
     this.#options.warn(text)
+  }
+}
+
+/** Undefined if containerd must pull its own. */
+async function buildPauseImage({
+  registry,
+  isOffline,
+  warn,
+}: RealNodesOptions): Promise<string | undefined> {
+  try {
+    const image = await registry.pauseImage()
+    if (image === undefined && isOffline) throw new Error('install gcc and a static C library')
+    return image
+  } catch (error) {
+    warn(`cannot build the pause image; containerd must pull its own: ${errorText(error)}`)
+    return undefined
   }
 }

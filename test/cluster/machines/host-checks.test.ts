@@ -31,6 +31,11 @@ t.test(
     t.match(tooMany, { code: 1, err: /at most 16 nodes can run containers/ })
     t.notOk(existsSync(dir), 'nothing was started')
 
+    const used = temporaryDir(t)
+    mkdirSync(join(used, 'machines', 'node-1'), { recursive: true })
+    const kept = await keelson(t, [...up, `--data-dir=${used}`], { env })
+    t.match(kept, { code: 1, err: /cannot start this cluster's real nodes: .*--runtime simulated/ })
+
     const fallback = startKeelson(t, up, { env })
     await fallback.says('"leader"')
     t.match(JSON.parse(fallback.stdout), { runtime: 'simulated', nodes: ['sim-1'] })

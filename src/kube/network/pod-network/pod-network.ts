@@ -13,6 +13,9 @@ import { peerOf, peersOf, subnetOf, subnetWarnings, type Peer } from './peers.ts
 import { routeMonitor } from './route-monitor.ts'
 import type { Backend } from './routes.ts'
 
+/** The name of the CNI configuration that the agent writes. */
+export const CNI_CONFIG_FILE = '10-keelson.conflist'
+
 /** Options of {@link runPodNetwork}. */
 export interface PodNetworkOptions {
   readonly nodeName: string
@@ -77,7 +80,7 @@ async function configureNode(
     runProgram(['nft', '-f', '-'], { input: podRules(self.subnet, cluster, isBridgeFiltered) }),
   ])
   // containerd loads the file at once, so it must never see a part of it.
-  const path = join(cniConfDir, '10-keelson.conflist')
+  const path = join(cniConfDir, CNI_CONFIG_FILE)
   await mkdir(cniConfDir, { recursive: true })
   await writeFile(`${path}.new`, cniConfig(self.subnet, mtu))
   await rename(`${path}.new`, path)
