@@ -30,6 +30,8 @@ export async function perform(action: Action, stage: Stage): Promise<Outcome | v
       await runtime.resizeContainer(action.id, pod, action.container)
       stage.report(normal('ResizeCompleted', `Resized container ${action.container.name}`))
       return { sizedId: action.id }
+    case 'release-volumes':
+      return runtime.releaseVolumes?.(pod.metadata.uid)
     case 'release':
       return runtime.releasePod(pod.metadata.uid)
     default:

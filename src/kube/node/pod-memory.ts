@@ -12,6 +12,7 @@ export class PodMemory implements Memory {
   rejection: Cause | undefined
   eviction: Cause | undefined
   stoppingSince: number | undefined
+  holdsVolumes = false
   isReleased = false
   readonly probes: Map<string, ProbeState> = new Map()
   readonly failures: Map<string, Failure> = new Map()
@@ -28,6 +29,7 @@ export class PodMemory implements Memory {
   succeeded(action: Action, { didPass = false, sizedId }: Outcome, now: number): void {
     const { key } = action
     this.failures.delete(key)
+    if (action.type === 'release-volumes') this.holdsVolumes = false
     if (action.type === 'release') this.isReleased = true
     if (action.type === 'stop-sandbox') this.stoppedSandboxes.add(action.id)
     if (action.type === 'hook') this.hooks.set(key, didPass)

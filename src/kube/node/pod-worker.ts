@@ -55,6 +55,7 @@ export class PodWorker {
     this.pod = pod
     this.#host = host
     this.#memory = new PodMemory(host.clock.wallTime())
+    this.#memory.holdsVolumes = host.runtime.releaseVolumes !== undefined
   }
 
   /** Whether the final status is stored and nothing of the pod is left on the node. */

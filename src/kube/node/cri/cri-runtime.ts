@@ -101,6 +101,10 @@ export class CriRuntime implements Runtime {
     return this.#parts.config.review(pod)
   }
 
+  releaseVolumes(podUid: string): Promise<void> {
+    return this.#parts.volumes.release(podUid)
+  }
+
   /** The pod's directory goes last, so that an interrupted release is found and repeated. */
   async releasePod(podUid: string): Promise<void> {
     const { cache, images, cgroups, volumes, shims, logsDir } = this.#parts

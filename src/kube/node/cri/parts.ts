@@ -24,7 +24,10 @@ export interface CriRuntimeOptions {
     PodConfigurer,
     'review' | 'sandbox' | 'sandboxConfig' | 'container' | 'terminationMessage'
   >
-  readonly volumes: Pick<PodVolumes, 'podDir' | 'setUp' | 'update' | 'tearDown' | 'listPods'>
+  readonly volumes: Pick<
+    PodVolumes,
+    'podDir' | 'setUp' | 'update' | 'release' | 'tearDown' | 'listPods'
+  >
   readonly sources: Pick<PodSources, 'get' | 'subscribe'>
   readonly node: () => Node
   readonly hostIp: string

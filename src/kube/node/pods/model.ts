@@ -31,6 +31,8 @@ export interface Memory {
   readonly rejection?: Cause | undefined
   /** Why the node evicts the pod. */
   readonly eviction?: Cause | undefined
+  /** Whether the runtime may still hold volumes of the pod. */
+  readonly holdsVolumes: boolean
   /** Whether the runtime has removed all that it had of the pod. */
   readonly isReleased: boolean
   /** When the agent began to stop the pod. */
@@ -79,7 +81,7 @@ export interface ProbeState {
 export type Action = { readonly key: string } & (
   | { readonly type: 'run-sandbox'; readonly attempt: number; readonly dead: readonly string[] }
   | { readonly type: 'stop-sandbox' | 'remove-sandbox' | 'remove-container'; readonly id: string }
-  | { readonly type: 'release' }
+  | { readonly type: 'release' | 'release-volumes' }
   | { readonly type: 'resize'; readonly id: string; readonly container: Container }
   | HookAction
   | StartAction

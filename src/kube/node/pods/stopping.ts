@@ -6,6 +6,7 @@ import { hookKey, type ContainerView } from './containers.ts'
 import { EVICTED, type Ending } from './ending.ts'
 import type { Action, Observation, Step, StopAction } from './model.ts'
 import { probeSteps } from './probes.ts'
+import { isStartKey } from './waiting.ts'
 
 /** As in the kubelet, a container always gets this long to end by itself. */
 const GRACE_MIN_MS = 2000
@@ -91,10 +92,18 @@ function sandboxSteps(
   }
   const strays = views.filter(({ run }) => run?.state === 'running')
   if (strays.length > 0) return strays.flatMap((view) => stopSteps(view, 0, seen))
-  if (!isTerminal(pod) || !(isDeleting(pod) || pod.status.reason === EVICTED)) return []
+  if (!isTerminal(pod)) return []
+  if (!isDeleting(pod) && pod.status.reason !== EVICTED) return volumeSteps(seen)
   if (state.sandboxes.length > 0) return state.sandboxes.map(removeSandboxStep)
   if (memory.isReleased || pending.has('run-sandbox')) return []
   return [{ action: { type: 'release', key: 'release' }, at: 0 }]
+}
+
+/** A finished pod keeps its runs and logs, but no volumes. A start under way could remount them. */
+function volumeSteps({ memory, pending }: Observation): readonly Step[] {
+  const isStarting = pending.has('run-sandbox') || [...pending].some(isStartKey)
+  if (!memory.holdsVolumes || isStarting) return []
+  return [{ action: { type: 'release-volumes', key: 'release-volumes' }, at: 0 }]
 }
 
 /** The key holds the grace period, so that a shortened one takes effect. */

@@ -3,6 +3,7 @@ import { readdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { errorText } from '../../../base/index.ts'
 import type { Container, Node, Pod } from '../../api/generated/core.ts'
+import { isTerminal } from '../../api/objects/pods.ts'
 import type { ClientWorld } from '../../client/world.ts'
 import { ifExists } from '../../host/files.ts'
 import type { Mount } from '../cri/generated/messages.ts'
@@ -20,6 +21,8 @@ export interface PodVolumesOptions {
 
 /** The size is a share of the machine's memory. Only what the files use is taken. */
 const MEMORY_OPTIONS = ['mode=700', 'size=25%']
+/** A subPath is a mount of a part of a volume, so it goes first. */
+const VOLUME_DIRS = ['volume-subpaths', 'volumes']
 /** Keeps a UID from naming any other directory than its own. */
 const POD_UID = /^\w[\w.-]*$/
 
@@ -63,11 +66,11 @@ export class PodVolumes {
     await this.#setOf(pod).setUp()
   }
 
-  /** Takes a new version of a pod, and adopts one that an earlier agent has set up. */
+  /** Takes a new version of a pod. Adopts it if an earlier agent set it up and it is not over. */
   update(pod: Pod): void {
     const { namespace, name, uid } = pod.metadata
     if (this.#sets.has(uid)) return this.#sets.get(uid)?.update(pod)
-    if (this.#removals.has(uid) || !existsSync(this.podDir(uid))) return
+    if (isTerminal(pod) || this.#removals.has(uid) || !existsSync(this.podDir(uid))) return
     this.setUp(pod).catch((error: unknown) => {
       const fields = { namespace, name, error: errorText(error) }
       this.#world.log.warn("cannot adopt all of a pod's volumes", fields)
@@ -79,24 +82,31 @@ export class PodVolumes {
     return this.#setOf(pod).mounts(container, expand)
   }
 
-  /** Unmounts and deletes all of a pod, in whatever state, and releases its sources. */
-  tearDown(podUid: string): Promise<void> {
-    const removal =
-      this.#removals.get(podUid) ??
-      this.#remove(podUid).finally(() => this.#removals.delete(podUid))
-    this.#removals.set(podUid, removal)
-    return removal
+  /** Unmounts and deletes a pod's volumes, and releases its sources. Its other files stay. */
+  release(podUid: string): Promise<void> {
+    return this.#remove(podUid, VOLUME_DIRS)
   }
 
-  async #remove(podUid: string): Promise<void> {
+  /** Unmounts and deletes all of a pod, in whatever state, and releases its sources. */
+  tearDown(podUid: string): Promise<void> {
+    return this.#remove(podUid, ['.'])
+  }
+
+  /** The removals of one pod take turns. `parts` are relative to its directory. */
+  async #remove(podUid: string, parts: readonly string[]): Promise<void> {
     const dir = this.podDir(podUid)
-    const stopped = this.#sets.get(podUid)?.stop()
+    const earlier = [this.#removals.get(podUid), this.#sets.get(podUid)?.stop()]
     this.#sets.delete(podUid)
     this.#options.sources.release(podUid)
-    await stopped
-    // The directory on disk goes last, because it is how a new agent finds what is left.
-    await removeTree(join(this.#memoryDir, podUid))
-    await removeTree(dir)
+    const removal = Promise.allSettled(earlier).then(async () => {
+      // The directory on disk goes last, because it is how a new agent finds what is left.
+      await removeTree(join(this.#memoryDir, podUid))
+      for (const part of parts) await removeTree(join(dir, part))
+    })
+    this.#removals.set(podUid, removal)
+    await removal.finally(() => {
+      if (this.#removals.get(podUid) === removal) this.#removals.delete(podUid)
+    })
   }
 
   #setOf(pod: Pod): VolumeSet {

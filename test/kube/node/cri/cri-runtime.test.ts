@@ -40,6 +40,7 @@ async function open(t: Test, cri: FakeContainerd, dir: string) {
       setUp: async () => undefined,
       update: () => undefined,
       listPods: async () => readdirSync(join(dir, 'pods')),
+      release: async () => undefined,
       tearDown: async (uid) => rmSync(podDir(uid), { recursive: true }),
     },
     config: {
