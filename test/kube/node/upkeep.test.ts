@@ -198,6 +198,21 @@ void t.test('disk pressure removes unneeded images before any pod', async (t) =>
   t.match(evicted, [/^b: The node was low on resource: ephemeral-storage/])
 })
 
+void t.test(
+  'an image that appears is spared for two minutes, one found at the start is not',
+  async (t) => {
+    const { images, round } = rig(t, [], 'nodefs.available<1Ei')
+    await round()
+    t.notOk(images.has('spare'))
+    images.set('new', { id: 'new', size: 9, repoTags: ['new'], pinned: false })
+    await round()
+    await round(110)
+    t.ok(images.has('new'))
+    await round()
+    t.notOk(images.has('new'))
+  },
+)
+
 void t.test('images go from 85 % to 80 %, the least recently used first', async (t) => {
   const freed = (available: number) =>
     bytesToFree({ capacity: 100, available }, { high: 85, low: 80 })

@@ -10,6 +10,7 @@ export class ImageKeeper {
   readonly #parts: Parts
   #records: readonly ImageRecord[] = []
   #dir: string | undefined
+  #hasListed = false
 
   constructor(parts: Parts) {
     this.#parts = parts
@@ -32,9 +33,12 @@ export class ImageKeeper {
     const used = new Set(containers.flatMap((one) => [one.imageRef, one.imageId, one.image?.image]))
     const known = new Map(this.#records.map((record) => [record.id, record]))
     const now = clock.now()
+    // As in the kubelet, the images that a new agent finds are old enough to be removed.
+    const seenAt = this.#hasListed ? now : -Number.MAX_SAFE_INTEGER
+    this.#hasListed = true
     this.#records = images.map(({ id = '', size = 0, repoDigests = [], pinned }) => {
       const isUsed = [id, ...repoDigests].some((name) => used.has(name))
-      const { firstSeenAt = now, lastUsedAt } = known.get(id) ?? {}
+      const { firstSeenAt = seenAt, lastUsedAt } = known.get(id) ?? {}
       const isNeeded = isUsed || pinned === true
       return { id, size, firstSeenAt, lastUsedAt: isUsed ? now : lastUsedAt, isNeeded }
     })
