@@ -10,6 +10,7 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
   ['endpoint', 'endpoints-controller'],
   ['endpointslice', 'endpointslice-controller'],
   ['endpointslicemirroring', 'endpointslice-mirroring-controller'],
+  ['ephemeral-volume', 'ephemeral-volume-controller'],
   ['garbagecollector', 'garbage-collector-controller'],
   ['job', 'job-controller'],
   ['namespace', 'namespace-controller'],
