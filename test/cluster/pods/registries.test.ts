@@ -1,0 +1,99 @@
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { createServer, type Server } from 'node:https'
+import { join } from 'node:path'
+import t, { type Test } from 'tap'
+import { SILENT_LOG } from '../../../src/base/index.ts'
+import { loadArchive } from '../../../src/kube/addons/images/load-archive.ts'
+import { ImageStore } from '../../../src/kube/addons/images/store.ts'
+import { registryHandler } from '../../../src/kube/addons/registry/handler.ts'
+import { Pod, Secret } from '../../../src/kube/api/generated/core.ts'
+import { connectTo, writeLocalImage } from '../../../src/verify/bench/index.ts'
+import { makeCertificates } from '../../rpc/certificates.ts'
+import { LocalNodes } from '../machines/local-nodes.ts'
+import { moveToStandInHost, shell } from '../machines/stand-in-host.ts'
+import { temporaryDir } from '../processes.ts'
+import { openBox } from './run-scenarios.ts'
+
+const skip = await moveToStandInHost()
+/** An address of the stand-in host itself, which has no route out. */
+const HOST = '192.0.2.3'
+const CA_FILE = '/etc/ssl/certs/stand-in.pem'
+const base64 = (text: string): string => Buffer.from(text).toString('base64')
+
+/** Serves `public/app:1`, and `private/app:1` to user:right. Each prints its kind. */
+async function startRegistry(t: Test): Promise<Server> {
+  const dir = temporaryDir(t)
+  const store = await ImageStore.open(join(dir, 'store'))
+  for (const kind of ['public', 'private']) {
+    // The layers differ: a node does not ask the cache for one that it has.
+    const image = { name: `${kind}/app:1`, files: { kind }, cmd: ['cat', '/kind'] }
+    await writeLocalImage(join(dir, kind), image)
+    await loadArchive(store, join(dir, kind))
+  }
+  const certificates = await makeCertificates()
+  shell(`ip address add ${HOST}/32 dev lo; mkdir -p /etc/ssl/certs`)
+  writeFileSync(CA_FILE, certificates.ca)
+  process.env['NODE_EXTRA_CA_CERTS'] = CA_FILE
+  const options = { pullThrough: false, isReadOnly: true, ownHosts: [HOST], log: SILENT_LOG }
+  const handler = registryHandler(store, options)
+  const server = createServer(await certificates.sign({ hosts: [HOST] }), (request, response) => {
+    const isKnown = request.headers.authorization === `Basic ${base64('user:right')}`
+    if (isKnown || request.url?.startsWith('/v2/public/')) return handler(request, response)
+    response.writeHead(401, { 'www-authenticate': 'Basic realm="private"' }).end()
+  })
+  await once(server.listen(443, HOST), 'listening')
+  t.teardown(() => server.close().closeAllConnections())
+  return server
+}
+
+void t.test('a private image needs its secret, and a public one is cached', { skip }, async (t) => {
+  const registry = await startRegistry(t)
+  const dir = temporaryDir(t)
+  const nodes = new LocalNodes(t, dir)
+  await nodes.up('--nodes=2')
+  const ending = new AbortController()
+  t.teardown(() => ending.abort())
+  const box = await openBox(
+    t,
+    'pulls',
+    await connectTo(join(dir, 'kubeconfig'), 't', ending.signal),
+  )
+  const specOf = (kind: string, nodeName: string, secret?: string) => ({
+    nodeName,
+    containers: [
+      { name: 'main', image: `${HOST}/${kind}/app:1`, imagePullPolicy: 'Always' } as const,
+    ],
+    imagePullSecrets: secret === undefined ? [] : [{ name: secret }],
+  })
+  for (const name of ['right', 'wrong']) {
+    const auths = { [HOST]: { auth: base64(`user:${name}`) } }
+    const stringData = { '.dockerconfigjson': JSON.stringify({ auths }) }
+    await box.create(Secret, {
+      metadata: { name },
+      type: 'kubernetes.io/dockerconfigjson',
+      stringData,
+    })
+  }
+  const isRefused = async (name: string, secret?: string): Promise<void> => {
+    await box.pod(name, specOf('private', 'node-1', secret))
+    t.match(await box.waits(name, /ErrImagePull|ImagePullBackOff/), /401|authoriz/, name)
+    await box.delete(Pod, name)
+  }
+
+  await isRefused('without')
+  await isRefused('wrong', 'wrong')
+  await box.finish('right', specOf('private', 'node-1', 'right'))
+  t.equal(await box.logs('right'), 'private')
+  await isRefused('afterwards')
+
+  await box.finish('first', specOf('public', 'node-1'))
+  const listing = await nodes.run('image ls', '-w', 'table')
+  t.match(listing, /192.0.2.3\/public\/app:1 .*cached/)
+  t.notMatch(listing, 'private')
+  registry.close().closeAllConnections()
+  await box.finish('second', specOf('public', 'node-2'))
+  t.equal(await box.logs('second'), 'public', 'another node gets it while its registry is down')
+  ending.abort()
+  await nodes.run('down')
+})
