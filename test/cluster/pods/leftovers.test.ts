@@ -12,12 +12,10 @@ const ROUNDS = 8
 const PODS_PER_ROUND = 25
 const KILL_WITHIN_MS = 2500
 
-/**
- * Shell commands that list what a pod makes on its node. Snapshots are not among them: one that a
- * kill leaves without a container is held by a lease, and containerd removes it after a day.
- */
+/** Shell commands that list what a pod makes on its node. */
 const INVENTORY = {
   containers: 'ctr -n k8s.io containers ls -q',
+  snapshots: 'ctr -n k8s.io snapshots ls | grep Active',
   processes: 'ps -eo comm= | grep -E "shim|pause|runc"',
   mounts: 'cut -d" " -f5 /proc/self/mountinfo | sort',
   links: 'ip -o link | cut -d: -f2',

@@ -9,7 +9,7 @@ export const CALL_TIMEOUT_MS = 120_000
 /** The namespace of containerd that holds all that CRI makes. */
 export const CRI_NAMESPACE = 'k8s.io'
 
-/** The methods of CRI's runtime and image services, and `Get` of containerd's containers. */
+/** The methods of CRI's runtime and image services, and of containerd's containers and leases. */
 export type CriMethod = Exclude<keyof Methods, 'Subscribe'>
 
 /** Calls a container runtime. It connects on first use, and again when the runtime returns. */

@@ -7,6 +7,7 @@ import type { Envelope } from './generated/messages.ts'
 import { OWNED, POD_UID } from './labels.ts'
 import { removeOrphanedNamespaces } from './orphaned-namespaces.ts'
 import type { ShimSweeper } from './orphaned-shims.ts'
+import { releaseOrphanedSnapshots } from './orphaned-snapshots.ts'
 import type { PodCache } from './pod-cache.ts'
 import type { PodRecord } from './pod-reader.ts'
 
@@ -19,6 +20,8 @@ const RECONNECT_MS = 50
 const STATUS_DELAYS_MS = [2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000]
 /** Calls that a killed agent or runtime left under way can end after the first list. */
 const RELIST_DELAYS_MS = [0, 1000, 10_000]
+/** By then containerd has given up the calls of a killed agent. */
+const SNAPSHOT_DELAY_MS = 10_000
 
 /** What {@link RuntimeWatch} needs. */
 export interface WatchParts extends Pick<ClientWorld, 'clock' | 'log' | 'signal'> {
@@ -52,14 +55,18 @@ export class RuntimeWatch {
   /** Runs until the signal aborts. */
   async run(): Promise<void> {
     const { cri, clock, log, signal, cache, onConnection } = this.#parts
+    // The caller of each create that began before this time is gone.
+    let cutOffAt = clock.wallTime()
     while (await this.#awaitRuntime()) {
       const ended = cri.subscribe(FILTERS, (event) => void this.#onEvent(event), signal)
       const timers = RELIST_DELAYS_MS.map((delayMs) =>
         clock.after(delayMs, () => void this.#relist()),
       )
+      timers.push(clock.after(SNAPSHOT_DELAY_MS, () => void this.#releaseSnapshots(cutOffAt)))
       onConnection()
       void this.#removeNamespaces()
       const error = errorText(await ended)
+      cutOffAt = clock.wallTime()
       for (const timer of timers) timer.cancel()
       if (signal.aborted) return
       log.warn('lost the container runtime; reconnecting', { error })
@@ -87,6 +94,16 @@ export class RuntimeWatch {
       if (count > 0) log.info('removed orphaned network namespaces', { count })
     } catch (error) {
       log.debug('cannot remove orphaned network namespaces', { error: errorText(error) })
+    }
+  }
+
+  async #releaseSnapshots(before: number): Promise<void> {
+    const { call, log } = this.#parts
+    try {
+      const count = await releaseOrphanedSnapshots(call, before)
+      if (count > 0) log.info('released the snapshots of interrupted creates', { count })
+    } catch (error) {
+      log.debug('cannot release orphaned snapshots', { error: errorText(error) })
     }
   }
 

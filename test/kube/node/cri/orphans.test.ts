@@ -1,8 +1,10 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { callsOf } from '../../../../src/kube/node/cri/calls.ts'
 import { removeOrphanedNamespaces } from '../../../../src/kube/node/cri/orphaned-namespaces.ts'
 import { findOrphanedShims } from '../../../../src/kube/node/cri/orphaned-shims.ts'
+import { releaseOrphanedSnapshots } from '../../../../src/kube/node/cri/orphaned-snapshots.ts'
 import { realClock } from '../../../../src/member/index.ts'
 import { RpcError } from '../../../../src/rpc/index.ts'
 import { FakeContainerd } from './fake-containerd.ts'
@@ -64,4 +66,24 @@ void t.test('only an old network namespace without process or interface is remov
   const clock = { ...realClock, after }
   await removeOrphanedNamespaces({ netnsDir, procDir: join(dir, 'proc'), run, clock, signal })
   t.strictSame(deleted, [nameOf(1)])
+})
+
+void t.test("only an old, expiring lease of a container's snapshot is deleted", async (t) => {
+  const snapshot = { type: 'snapshots/overlayfs', id: 'a'.repeat(64) }
+  const old = { createdAt: { seconds: 1 }, labels: { 'containerd.io/gc.expire': 'tomorrow' } }
+  const leases = [
+    { ...old, id: 'lost', resources: [snapshot] },
+    { ...old, id: 'recent', resources: [snapshot], createdAt: { seconds: 1, nanos: 6e8 } },
+    { ...old, id: 'permanent', resources: [snapshot], labels: {} },
+    { ...old, id: 'pull', resources: [snapshot, { type: 'content', id: 'sha256:1' }] },
+    { ...old, id: 'named', resources: [{ ...snapshot, id: 'mine' }] },
+    { ...old, id: 'empty', resources: [] },
+  ]
+  const cri = new FakeContainerd()
+  const deleted: unknown[] = []
+  cri.handlers.List = () => ({ leases })
+  cri.handlers.ListResources = ({ id }) => leases.find((lease) => lease.id === id) ?? {}
+  cri.handlers.Delete = ({ id }) => (deleted.push(id), {})
+  t.equal(await releaseOrphanedSnapshots(callsOf(cri), 1500), 1)
+  t.strictSame(deleted, ['lost'])
 })

@@ -792,6 +792,52 @@ export type ContainerEvent = {
   readonly containerId?: string | undefined
 }
 
+/** containerd.services.leases.v1.Lease */
+export type Lease = {
+  readonly id?: string | undefined
+  readonly createdAt?: LeaseTime | undefined
+  readonly labels?: Readonly<Record<string, string>> | undefined
+}
+
+/** containerd.services.leases.v1.LeaseTime */
+export type LeaseTime = {
+  readonly seconds?: number | undefined
+  readonly nanos?: number | undefined
+}
+
+/** containerd.services.leases.v1.LeaseResource */
+export type LeaseResource = {
+  readonly id?: string | undefined
+  readonly type?: string | undefined
+}
+
+/** containerd.services.leases.v1.ListLeasesRequest */
+export type ListLeasesRequest = Record<string, never>
+
+/** containerd.services.leases.v1.ListLeasesResponse */
+export type ListLeasesResponse = {
+  readonly leases?: readonly Lease[] | undefined
+}
+
+/** containerd.services.leases.v1.ListLeaseResourcesRequest */
+export type ListLeaseResourcesRequest = {
+  readonly id?: string | undefined
+}
+
+/** containerd.services.leases.v1.ListLeaseResourcesResponse */
+export type ListLeaseResourcesResponse = {
+  readonly resources?: readonly LeaseResource[] | undefined
+}
+
+/** containerd.services.leases.v1.DeleteLeaseRequest */
+export type DeleteLeaseRequest = {
+  readonly id?: string | undefined
+  readonly sync?: boolean | undefined
+}
+
+/** containerd.services.leases.v1.DeleteLeaseResponse */
+export type DeleteLeaseResponse = Record<string, never>
+
 /** The messages of each method. */
 export interface Methods {
   Version: { request: VersionRequest; response: VersionResponse }
@@ -825,4 +871,7 @@ export interface Methods {
   ImageFsInfo: { request: ImageFsInfoRequest; response: ImageFsInfoResponse }
   Get: { request: GetContainerRequest; response: GetContainerResponse }
   Subscribe: { request: SubscribeRequest; response: Envelope }
+  List: { request: ListLeasesRequest; response: ListLeasesResponse }
+  ListResources: { request: ListLeaseResourcesRequest; response: ListLeaseResourcesResponse }
+  Delete: { request: DeleteLeaseRequest; response: DeleteLeaseResponse }
 }

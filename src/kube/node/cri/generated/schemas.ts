@@ -465,6 +465,28 @@ export const messageFields: Readonly<Record<string, readonly FieldRow[]>> = {
   ],
   PackedEvent: [[2, 'value', 'ContainerEvent']],
   ContainerEvent: [[1, 'containerId', 'string']],
+  Lease: [
+    [1, 'id', 'string'],
+    [2, 'createdAt', 'LeaseTime'],
+    [3, 'labels', 'string', 'map'],
+  ],
+  LeaseTime: [
+    [1, 'seconds', 'int64'],
+    [2, 'nanos', 'int32'],
+  ],
+  LeaseResource: [
+    [1, 'id', 'string'],
+    [2, 'type', 'string'],
+  ],
+  ListLeasesRequest: [],
+  ListLeasesResponse: [[1, 'leases', 'Lease', 'repeated']],
+  ListLeaseResourcesRequest: [[1, 'id', 'string']],
+  ListLeaseResourcesResponse: [[1, 'resources', 'LeaseResource', 'repeated']],
+  DeleteLeaseRequest: [
+    [1, 'id', 'string'],
+    [2, 'sync', 'bool'],
+  ],
+  DeleteLeaseResponse: [],
 }
 
 /** The values of each enum. */
@@ -554,4 +576,11 @@ export const methodRows: Readonly<Record<keyof Methods, MethodRow>> = {
     'GetContainerResponse',
   ],
   Subscribe: ['containerd.services.events.v1.Events', 'SubscribeRequest', 'Envelope'],
+  List: ['containerd.services.leases.v1.Leases', 'ListLeasesRequest', 'ListLeasesResponse'],
+  ListResources: [
+    'containerd.services.leases.v1.Leases',
+    'ListLeaseResourcesRequest',
+    'ListLeaseResourcesResponse',
+  ],
+  Delete: ['containerd.services.leases.v1.Leases', 'DeleteLeaseRequest', 'DeleteLeaseResponse'],
 }
