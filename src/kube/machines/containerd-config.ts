@@ -2,6 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { GATEWAY_IP } from './addresses.ts'
 import type { IdMapping } from './namespaces.ts'
+import { runcWrapper } from './runc-wrapper.ts'
 
 /** containerd's socket inside a machine. */
 export const CONTAINERD_SOCKET = '/run/containerd/containerd.sock'
@@ -20,18 +21,6 @@ const DISABLED_PLUGINS = [
   'io.containerd.snapshotter.v1.devmapper',
   'io.containerd.snapshotter.v1.zfs',
 ]
-
-/** With a single id, runc must not be asked for other groups, nor for the pause image's user. */
-const SINGLE_ID_RUNC = `#!/bin/sh
-previous=
-for word; do
-  case $previous in --bundle) spec=$word/config.json ;; --process) spec=$word ;; esac
-  previous=$word
-done
-[ ! -f "$spec" ] || sed -i -e 's/,"gid=5"//' -e 's/,"additionalGids":\\[[0-9,]*\\]//' \\
-  -e '/cri.container-type":"sandbox"/s/"uid":[0-9]*,"gid":[0-9]*/"uid":0,"gid":0/' "$spec"
-exec runc "$@"
-`
 
 /** What the configuration of a machine's containerd depends on. */
 export interface ContainerdSettings {
@@ -56,8 +45,9 @@ export function containerdConfigFile(dir: string): string {
 /** Writes the configuration in version 2, which containerd 1.6 to 2.x all read. */
 export async function writeContainerdConfig(settings: ContainerdSettings): Promise<void> {
   const { dir, ids, hasCgroups, sandboxImage } = settings
-  const runc = ids === 'single' ? join(dir, 'runc') : 'runc'
-  if (ids === 'single') await writeFile(runc, SINGLE_ID_RUNC, { mode: 0o755 })
+  const wrapper = runcWrapper(ids, hasCgroups)
+  const runc = wrapper === undefined ? 'runc' : join(dir, 'runc')
+  if (wrapper !== undefined) await writeFile(runc, wrapper, { mode: 0o755 })
   await mkdir(join(dir, 'hosts', '_default'), { recursive: true })
   await writeFile(join(dir, 'hosts', '_default', 'hosts.toml'), hostsText(settings))
   const cri = 'plugins."io.containerd.grpc.v1.cri"'
@@ -68,7 +58,6 @@ export async function writeContainerdConfig(settings: ContainerdSettings): Promi
       // An AppArmor profile would be loaded for the whole host.
       disable_apparmor: true,
       restrict_oom_score_adj: true,
-      disable_cgroup: !hasCgroups,
       disable_hugetlb_controller: true,
     }),
     table(`${cri}.cni`, { bin_dir: settings.cniBinDir, conf_dir: CNI_CONF_DIR }),

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -8,6 +9,7 @@ import {
   parseHierarchies,
 } from '../../../src/kube/machines/cgroups.ts'
 import { subordinateRange } from '../../../src/kube/machines/namespaces.ts'
+import { runcWrapper } from '../../../src/kube/machines/runc-wrapper.ts'
 import { keelson } from '../../cli/run-keelson.ts'
 import { startKeelson, temporaryDir } from '../processes.ts'
 
@@ -87,5 +89,21 @@ t.test('a range of subordinate ids is found by name or by id', (t) => {
   t.strictSame(subordinateRange(text, ['ann', '1000']), ['100000', '65536'])
   t.strictSame(subordinateRange(text, ['bob', '1001']), ['165536', '65536'])
   t.equal(subordinateRange(text, ['an', '1002']), undefined)
+  t.end()
+})
+
+t.test('without cgroups, runc gets a spec with no cgroup and no limit', { skip }, (t) => {
+  const dir = temporaryDir(t)
+  const annotations = { resources: '"resources":{},"cgroupsPath":"a",', cgroupsPath: 'b' }
+  const kept = { namespaces: [{ type: 'pid' }], seccomp: { defaultAction: 'SCMP_ACT_ERRNO' } }
+  const resources = { devices: [{ allow: false }], cpu: { shares: 2 } }
+  const linux = { resources, cgroupsPath: '/k8s.io/id', ...kept }
+  writeFileSync(join(dir, 'config.json'), JSON.stringify({ annotations, linux }))
+  writeFileSync(join(dir, 'runc'), '#!/bin/sh\ncat "$3/config.json"', { mode: 0o755 })
+  const args = ['-c', runcWrapper('range', false) ?? '', 'wrapper', 'create', '--bundle', dir, 'id']
+  const env = { PATH: `${dir}:${process.env['PATH']}` }
+  const seen: unknown = JSON.parse(execFileSync('sh', args, { env, encoding: 'utf8' }))
+  t.strictSame(seen, { annotations, linux: kept })
+  t.equal(runcWrapper('range', true), undefined)
   t.end()
 })
