@@ -2,10 +2,12 @@ import { existsSync } from 'node:fs'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { quote } from './script.ts'
+import { controllersOfScope, scopeCommand } from './systemd-scope.ts'
 
 const ROOT = '/sys/fs/cgroup'
 /** The controllers that pods' requests and limits need. */
 const NEEDED = ['cpu', 'memory', 'pids']
+const NEEDS_ROOT = `they need root, or cgroup v2 and a systemd user session with ${NEEDED.join(', ')}`
 
 /** One mounted hierarchy of cgroups. */
 export interface Hierarchy {
@@ -19,8 +21,10 @@ export interface Hierarchy {
 /** Where the machines' cgroups go. */
 export interface CgroupPlan {
   readonly hierarchies: readonly Hierarchy[]
-  /** The LAN's folder in each hierarchy. Empty without root. */
+  /** The LAN's folder in each hierarchy. Empty without root, and with scopes. */
   readonly folders: readonly string[]
+  /** The start of a command line that gives a machine a scope of systemd, if there are scopes. */
+  readonly scope?: readonly string[]
   /** Why containers cannot have limits; undefined if they can. */
   readonly obstacle: string | undefined
 }
@@ -45,19 +49,23 @@ export function parseHierarchies(cgroups: string, mountinfo: string): readonly H
   return [...found.values()]
 }
 
-/** Chooses the LAN's cgroup folders. Creates nothing. */
-export async function planCgroups(isRoot: boolean): Promise<CgroupPlan> {
+/** Chooses where the machines' cgroups go. systemd owns a v2 hierarchy, so it is asked first. */
+export async function planCgroups(uid: number): Promise<CgroupPlan> {
   const hierarchies = parseHierarchies(
     await readFile('/proc/self/cgroup', 'utf8'),
     await readFile('/proc/self/mountinfo', 'utf8'),
   )
-  if (!isRoot) return { hierarchies, folders: [], obstacle: 'cgroups need root' }
-  const name = `keelson-${process.pid}-${process.hrtime.bigint().toString(36)}`
   const unified = hierarchies.find((each) => each.mountPoint === ROOT && !each.v1Options)
+  const scope = scopeCommand(uid, process.env['XDG_RUNTIME_DIR'])
+  if (unified && hasNeeded(await controllersOfScope(scope))) {
+    return { hierarchies, folders: [], scope, obstacle: undefined }
+  }
+  if (uid !== 0) return { hierarchies, folders: [], obstacle: NEEDS_ROOT }
+  const name = `keelson-${process.pid}-${process.hrtime.bigint().toString(36)}`
   const delegating = unified && (await delegatingAncestor(unified.own, ROOT))
   const parents = delegating === undefined ? hierarchies.map(({ own }) => own) : [delegating]
   const mounted = hierarchies.flatMap(({ v1Options }) => v1Options?.split(',') ?? [])
-  const hasAll = delegating !== undefined || NEEDED.every((each) => mounted.includes(each))
+  const hasAll = delegating !== undefined || hasNeeded(mounted)
   const obstacle = hasAll
     ? undefined
     : `the cgroup controllers ${NEEDED.join(', ')} are not delegated`
@@ -71,9 +79,16 @@ export async function planCgroups(isRoot: boolean): Promise<CgroupPlan> {
 export async function delegatingAncestor(own: string, root: string): Promise<string | undefined> {
   for (let dir = own; dir.startsWith(root); dir = dirname(dir)) {
     const enabled = await wordsOf(join(dir, 'cgroup.subtree_control'))
-    if (NEEDED.every((each) => enabled.includes(each))) return dir
+    if (hasNeeded(enabled)) return dir
   }
   return undefined
+}
+
+/** The folder of a process's v2 cgroup. */
+export async function cgroupOf(pid: number): Promise<string> {
+  const [, path] = /^0::(.*)$/m.exec(await readFile(`/proc/${pid}/cgroup`, 'utf8')) ?? []
+  if (path === undefined) throw new Error(`process ${pid} is in no v2 cgroup`)
+  return join(ROOT, path)
 }
 
 /** Creates a cgroup that processes can join. */
@@ -89,7 +104,7 @@ export async function makeCgroup(dir: string): Promise<void> {
 /** Passes a v2 cgroup's controllers to its children. Its processes move to a leaf first. */
 export async function delegateControllers(dir: string): Promise<void> {
   const controllers = await wordsOf(join(dir, 'cgroup.controllers'))
-  if (!NEEDED.every((each) => controllers.includes(each))) return
+  if (!hasNeeded(controllers)) return
   for (const pid of await wordsOf(join(dir, 'cgroup.procs'))) {
     await makeCgroup(join(dir, 'init'))
     await writeFile(join(dir, 'init', 'cgroup.procs'), pid)
@@ -121,6 +136,10 @@ export function mountScript(hierarchies: readonly Hierarchy[]): string {
   })
   const isUnified = hierarchies.some(({ mountPoint }) => mountPoint === ROOT)
   return [...(isUnified ? [] : [`mount -t tmpfs -o mode=755 tmpfs ${ROOT}`]), ...lines].join('\n')
+}
+
+function hasNeeded(controllers: readonly string[]): boolean {
+  return NEEDED.every((each) => controllers.includes(each))
 }
 
 async function wordsOf(file: string): Promise<readonly string[]> {

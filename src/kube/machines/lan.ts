@@ -11,7 +11,7 @@ import { delegateControllers, makeCgroup, planCgroups, removalScript } from './c
 import { Hub } from './hub/hub.ts'
 import { recordCgroups, removeLeftovers } from './leftovers.ts'
 import { Machine, type MachineHost, type MachineSpec } from './machine.ts'
-import { isRoot, openNamespaces, runIp, type IdMapping, type Namespaces } from './namespaces.ts'
+import { openNamespaces, runIp, type IdMapping, type Namespaces } from './namespaces.ts'
 import { connectOutside, resolvConfText } from './outside.ts'
 import { serveEgress, splice } from './relay.ts'
 import { findCniPlugins } from './requirements.ts'
@@ -74,7 +74,7 @@ export class Lan {
     const cniBinDir = findCniPlugins()
     if (cniBinDir === undefined) throw new Error('the CNI plugins are not installed')
     const dir = await prepareDir(options.dir)
-    const cgroups = await planCgroups(isRoot())
+    const cgroups = await planCgroups(process.geteuid?.() ?? 0)
     if (cgroups.obstacle)
       onWarning?.(`containers have no CPU or memory limits: ${cgroups.obstacle}`)
     await recordCgroups(dir, cgroups.folders)

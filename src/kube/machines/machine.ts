@@ -3,7 +3,13 @@ import { join } from 'node:path'
 import { errorText } from '../../base/index.ts'
 import { runProgram } from '../host/programs.ts'
 import { BRIDGE, machineIp, macOf } from './addresses.ts'
-import { delegateControllers, makeCgroup, removalScript, type CgroupPlan } from './cgroups.ts'
+import {
+  cgroupOf,
+  delegateControllers,
+  makeCgroup,
+  removalScript,
+  type CgroupPlan,
+} from './cgroups.ts'
 import { containerdConfigFile, writeContainerdConfig } from './containerd-config.ts'
 import { initScript, pidFile } from './init-script.ts'
 import { runIp, userFlags, type Namespaces } from './namespaces.ts'
@@ -189,7 +195,8 @@ export class Machine {
     await Promise.all(this.#cgroups.map(makeCgroup))
     const joins = this.#cgroups.map((folder) => `echo $$ >${quote(folder)}/cgroup.procs`)
     const unshare = ['unshare', ...NAMESPACES, '--fork', '--kill-child', 'sh', join(dir, 'init.sh')]
-    const command = quote(...namespaces.enter, 'setpriv', '--pdeathsig=KILL', ...unshare)
+    const enter = [...(cgroups.scope ?? []), ...namespaces.enter]
+    const command = quote(...enter, 'setpriv', '--pdeathsig=KILL', ...unshare)
     return new Script(['sh', '-ec', [...joins, `exec ${command}`].join('\n')])
   }
 
@@ -201,7 +208,8 @@ export class Machine {
       `link add ${this.#link} type veth peer ${peer}`,
       `link set ${this.#link} master ${BRIDGE} up`,
     )
-    await Promise.all(this.#cgroups.map(delegateControllers))
+    const folders = cgroups.scope === undefined ? this.#cgroups : [await cgroupOf(pid)]
+    await Promise.all(folders.map(delegateControllers))
     await writeContainerdConfig({
       dir: this.dir,
       ids: namespaces.ids,
