@@ -16,17 +16,17 @@ export function cgroupVersion(root: string): 1 | 2 {
 
 /** Manages cgroups through their file system. */
 export class CgroupfsDriver implements CgroupDriver {
+  readonly version: 1 | 2
   readonly #root: string
   readonly #clock: Clock
-  readonly #version: 1 | 2
   readonly #hierarchies: readonly string[]
 
   constructor(root: string, clock: Clock) {
     this.#root = root
     this.#clock = clock
-    this.#version = cgroupVersion(root)
+    this.version = cgroupVersion(root)
     const mounts = readdirSync(root, { withFileTypes: true }).filter((one) => one.isDirectory())
-    this.#hierarchies = this.#version === 2 ? [root] : mounts.map(({ name }) => join(root, name))
+    this.#hierarchies = this.version === 2 ? [root] : mounts.map(({ name }) => join(root, name))
   }
 
   pathOf(name: CgroupName): string {
@@ -35,9 +35,9 @@ export class CgroupfsDriver implements CgroupDriver {
 
   /** Under v1 it creates the cgroup where it sets a limit, and runc in the other hierarchies. */
   async apply(name: CgroupName, resources: LinuxContainerResources): Promise<void> {
-    if (this.#version === 2) await this.#delegate(name)
-    for (const [file, value] of cgroupSettings(resources, this.#version)) {
-      const hierarchy = this.#version === 2 ? '' : file.slice(0, file.indexOf('.'))
+    if (this.version === 2) await this.#delegate(name)
+    for (const [file, value] of cgroupSettings(resources, this.version)) {
+      const hierarchy = this.version === 2 ? '' : file.slice(0, file.indexOf('.'))
       const dir = join(this.#root, hierarchy, ...name)
       if (!existsSync(dir)) await mkdir(dir, { recursive: true })
       await writeFile(join(dir, file), String(value))

@@ -29,7 +29,7 @@ export async function createContainer(parts: Parts, run: RunConfig): Promise<str
     cgroupParent: parts.cgroups?.parentOf(pod),
   })
   const config = {
-    ...own,
+    ...(parts.cgroups?.withOomGroup(own) ?? own),
     labels: { ...own.labels, ...labelsOf(pod, container) },
     annotations: { ...own.annotations, ...annotationsOf(run) },
   }

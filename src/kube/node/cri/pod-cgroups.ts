@@ -1,4 +1,4 @@
-import type { LinuxContainerResources } from './generated/messages.ts'
+import type { ContainerConfig, LinuxContainerResources } from './generated/messages.ts'
 
 /** The cgroups in which the kubelet keeps the pods of each QoS class. */
 const PARENTS: Readonly<Record<string, readonly string[]>> = {
@@ -15,6 +15,7 @@ export type CgroupName = readonly string[]
 
 /** One way to manage cgroups. It has to be the runtime's. */
 export interface CgroupDriver {
+  readonly version: 1 | 2
   /** What a sandbox's config calls the cgroup. */
   pathOf(name: CgroupName): string
   /** Creates the cgroup if need be, and sets its limits. */
@@ -41,6 +42,13 @@ export class PodCgroups {
   /** The `cgroupParent` of the pod's sandbox. */
   parentOf(pod: CgroupOwner): string {
     return this.#driver.pathOf(nameOf(pod.metadata.uid, pod.status.qosClass))
+  }
+
+  /** Under v2 the OOM killer ends all processes of a container together, as with the kubelet. */
+  withOomGroup(config: ContainerConfig): ContainerConfig {
+    if (this.#driver.version === 1) return config
+    const resources = { ...config.linux?.resources, unified: { 'memory.oom.group': '1' } }
+    return { ...config, linux: { ...config.linux, resources } }
   }
 
   /** Creates the pod's cgroup if need be, and sets its limits. */

@@ -17,13 +17,13 @@ type RunProgram = typeof runProgram
 
 /** Manages cgroups as transient slices of systemd, which leave no file when they stop. */
 export class SystemdDriver implements CgroupDriver {
+  readonly version: 1 | 2
   readonly #root: string
-  readonly #version: 1 | 2
   readonly #run: RunProgram
 
   constructor(root: string, run: RunProgram) {
     this.#root = root
-    this.#version = cgroupVersion(root)
+    this.version = cgroupVersion(root)
     this.#run = run
   }
 
@@ -32,7 +32,7 @@ export class SystemdDriver implements CgroupDriver {
   }
 
   async apply(name: CgroupName, resources: LinuxContainerResources): Promise<void> {
-    const settings = sliceProperties(resources, this.#version)
+    const settings = sliceProperties(resources, this.version)
     const values = settings.flatMap(([property, value]) => [property, 't', String(value)])
     const properties = [String(settings.length), ...values]
     const call = ['busctl', 'call', ...MANAGER]
@@ -47,7 +47,7 @@ export class SystemdDriver implements CgroupDriver {
   }
 
   async remove(name: CgroupName): Promise<void> {
-    const hierarchy = join(this.#root, this.#version === 2 ? '' : 'systemd')
+    const hierarchy = join(this.#root, this.version === 2 ? '' : 'systemd')
     if (!existsSync(join(hierarchy, this.pathOf(name)))) return
     await this.#run(['systemctl', 'stop', sliceOf(name)])
   }

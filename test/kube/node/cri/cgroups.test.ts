@@ -58,3 +58,14 @@ void t.test('systemd gets a slice, which is updated if it exists and stopped onc
   ])
   t.equal(cgroups.parentOf(podOf('Burstable')), `/kubepods.slice/kubepods-burstable.slice/${slice}`)
 })
+
+void t.test('only under cgroup v2 does an OOM kill take the whole container', (t) => {
+  const root = t.testdir({ v1: {}, v2: { 'cgroup.controllers': '' } })
+  const config = { linux: { resources: limits, securityContext: { privileged: true } } }
+  const under = (version: string) =>
+    new PodCgroups(new SystemdDriver(join(root, version), async () => '')).withOomGroup(config)
+  t.strictSame(under('v1'), config)
+  const resources = { ...limits, unified: { 'memory.oom.group': '1' } }
+  t.strictSame(under('v2'), { linux: { ...config.linux, resources } })
+  t.end()
+})
