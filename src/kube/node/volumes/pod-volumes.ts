@@ -96,9 +96,10 @@ export class PodVolumes {
   async #remove(podUid: string, parts: readonly string[]): Promise<void> {
     const dir = this.podDir(podUid)
     const earlier = [this.#removals.get(podUid), this.#sets.get(podUid)?.stop()]
+    const underWay = earlier.filter((work) => work !== undefined)
     this.#sets.delete(podUid)
     this.#options.sources.release(podUid)
-    const removal = Promise.allSettled(earlier).then(async () => {
+    const removal = Promise.allSettled(underWay).then(async () => {
       // The directory on disk goes last, because it is how a new agent finds what is left.
       await removeTree(join(this.#memoryDir, podUid))
       for (const part of parts) await removeTree(join(dir, part))
