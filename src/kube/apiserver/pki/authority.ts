@@ -1,24 +1,18 @@
-import 'reflect-metadata'
-import { randomUUID, webcrypto } from 'node:crypto'
+import { randomUUID, X509Certificate, type KeyObject } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { readFile, rename } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import {
-  AuthorityKeyIdentifierExtension,
-  BasicConstraintsExtension,
-  ExtendedKeyUsage,
-  ExtendedKeyUsageExtension,
-  KeyUsageFlags,
-  KeyUsagesExtension,
-  SubjectAlternativeNameExtension,
-  SubjectKeyIdentifierExtension,
-  X509Certificate,
-  X509CertificateGenerator,
-  type Extension,
-} from '@peculiar/x509'
 import { errorText } from '../../../base/index.ts'
 import { createFile, makeFolder, syncFolder } from '../../../member/real-world/index.ts'
-import { algorithm, alternativeName, keyText, newKeys, readKeys, validFor } from './certificates.ts'
+import { certificateFields } from '../../../rpc/index.ts'
+import {
+  distinguishedName,
+  keyText,
+  newKey,
+  readKey,
+  signCertificate,
+  type Issuer,
+} from './certificates.ts'
 
 const AUTHORITY_DAYS = 3650
 /** How long an issued certificate is valid. */
@@ -46,11 +40,12 @@ export interface Subject {
  */
 export class ObjectAuthority {
   readonly #certificate: X509Certificate
-  readonly #key: webcrypto.CryptoKey
+  readonly #issuer: Issuer
 
-  private constructor(certificate: X509Certificate, key: webcrypto.CryptoKey) {
+  private constructor(certificate: X509Certificate, key: KeyObject) {
+    const { subject, keyId } = certificateFields(certificate)
     this.#certificate = certificate
-    this.#key = key
+    this.#issuer = { subject, keyId, key }
   }
 
   /**
@@ -62,21 +57,18 @@ export class ObjectAuthority {
     const isNew = !existsSync(certFile)
     const keyFile = join(folder, 'ca.key')
     if (isNew) await createKeyFile(keyFile)
-    const keys = await parseFile(keyFile, 'a P-256 key in PKCS #8', readKeys)
+    const key = await parseFile(keyFile, 'a P-256 key in PKCS #8', readKey)
     // The certificate is written last, so its presence implies the key's.
-    if (isNew) await createFile(certFile, pemBytes(await selfSign(name, keys)))
+    if (isNew) await createFile(certFile, pemBytes(selfSign(distinguishedName(['CN', name]), key)))
     let certificate = await parseFile(certFile, 'a certificate', (pem) => new X509Certificate(pem))
     if (lacksStrictExtensions(certificate, name)) {
       // Signing with another key would replace the CA that every kubeconfig trusts.
-      if (
-        !(await certificate.verify({ publicKey: keys.publicKey, signatureOnly: true }, webcrypto))
-      ) {
+      if (!certificate.checkPrivateKey(key))
         throw new Error(`${keyFile} is not the key of ${certFile}`)
-      }
-      certificate = await selfSign(name, keys)
+      certificate = selfSign(certificateFields(certificate).subject, key)
       await replaceIfWritable(certFile, pemBytes(certificate))
     }
-    return new ObjectAuthority(certificate, keys.privateKey)
+    return new ObjectAuthority(certificate, key)
   }
 
   /**
@@ -96,75 +88,37 @@ export class ObjectAuthority {
 
   /** The CA certificate as PEM. */
   get cert(): string {
-    return this.#certificate.toString('pem')
+    return pemOf(this.#certificate)
   }
 
   /** Generates a key and signs a certificate for it. */
   async issue({ name, groups = [], hosts = [], isAlsoClient }: Subject): Promise<KeyPair> {
-    const isServer = hosts.length > 0
-    const usages = [ExtendedKeyUsage[isServer ? 'serverAuth' : 'clientAuth']]
-    if (isServer && isAlsoClient === true) usages.push(ExtendedKeyUsage.clientAuth)
-    const keys = await newKeys()
-    const extensions: Extension[] = [
-      new BasicConstraintsExtension(false, undefined, true),
-      new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
-      new ExtendedKeyUsageExtension(usages),
-      await SubjectKeyIdentifierExtension.create(keys.publicKey, false, webcrypto),
-    ]
-    const issuerId = this.#certificate.getExtension(SubjectKeyIdentifierExtension)?.keyId
-    if (issuerId !== undefined) extensions.push(new AuthorityKeyIdentifierExtension(issuerId))
-    if (isServer) extensions.push(new SubjectAlternativeNameExtension(hosts.map(alternativeName)))
-    const certificate = await X509CertificateGenerator.create(
-      {
-        ...validFor(CERTIFICATE_DAYS),
-        subject: [...groups.map((group) => ({ O: [group] })), { CN: [name] }],
-        issuer: this.#certificate.subjectName,
-        publicKey: keys.publicKey,
-        signingKey: this.#key,
-        signingAlgorithm: algorithm,
-        extensions,
-      },
-      webcrypto,
-    )
-    return { cert: certificate.toString('pem'), key: await keyText(keys) }
+    const usages: ('serverAuth' | 'clientAuth')[] = hosts.length > 0 ? ['serverAuth'] : []
+    if (hosts.length === 0 || isAlsoClient === true) usages.push('clientAuth')
+    const subject = distinguishedName(...groups.map((group) => ['O', group] as const), ['CN', name])
+    const key = newKey()
+    const spec = { subject, key, days: CERTIFICATE_DAYS, isAuthority: false, usages, hosts }
+    return { cert: pemOf(signCertificate(spec, this.#issuer)), key: keyText(key) }
   }
 }
 
 /** If several members start at once, the first key that is written wins. */
 async function createKeyFile(file: string): Promise<void> {
   await makeFolder(dirname(file))
-  await createFile(file, Buffer.from(await keyText(await newKeys())))
+  await createFile(file, Buffer.from(keyText(newKey())))
 }
 
-async function parseFile<T>(
-  file: string,
-  expected: string,
-  parse: (pem: string) => T | Promise<T>,
-): Promise<T> {
+async function parseFile<T>(file: string, expected: string, parse: (pem: string) => T): Promise<T> {
   const pem = await readFile(file, 'utf8')
   try {
-    return await parse(pem)
+    return parse(pem)
   } catch (cause) {
     throw new Error(`${file} is not ${expected}: ${errorText(cause)}`, { cause })
   }
 }
 
-async function selfSign(name: string, keys: webcrypto.CryptoKeyPair): Promise<X509Certificate> {
-  const usages = KeyUsageFlags.digitalSignature | KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign
-  return X509CertificateGenerator.createSelfSigned(
-    {
-      ...validFor(AUTHORITY_DAYS),
-      name: `CN=${name}`,
-      keys,
-      signingAlgorithm: algorithm,
-      extensions: [
-        new BasicConstraintsExtension(true, undefined, true),
-        new KeyUsagesExtension(usages, true),
-        await SubjectKeyIdentifierExtension.create(keys.publicKey, false, webcrypto),
-      ],
-    },
-    webcrypto,
-  )
+function selfSign(subject: Uint8Array, key: KeyObject): X509Certificate {
+  return signCertificate({ subject, key, days: AUTHORITY_DAYS, isAuthority: true })
 }
 
 /**
@@ -174,7 +128,7 @@ async function selfSign(name: string, keys: webcrypto.CryptoKeyPair): Promise<X5
  */
 function lacksStrictExtensions(certificate: X509Certificate, name: string): boolean {
   const isOurs = certificate.subject === `CN=${name}` && certificate.issuer === certificate.subject
-  return isOurs && certificate.getExtension(SubjectKeyIdentifierExtension) === null
+  return isOurs && certificateFields(certificate).keyId === undefined
 }
 
 /** In a read-only directory, such as a mounted secret, the new certificate stays in memory. */
@@ -192,5 +146,9 @@ async function replaceIfWritable(file: string, bytes: Uint8Array): Promise<void>
 }
 
 function pemBytes(certificate: X509Certificate): Uint8Array {
-  return Buffer.from(certificate.toString('pem'))
+  return Buffer.from(pemOf(certificate))
+}
+
+function pemOf(certificate: X509Certificate): string {
+  return certificate.toString().trimEnd()
 }
