@@ -270,3 +270,20 @@ t.test(
     }
   },
 )
+
+t.test('a lone leader seldom wakes, and sends heartbeats once it has a peer', async (t) => {
+  const rig = new MemberRig(1, { members: 1 })
+  const leader = await rig.led()
+  const { world } = rig
+  await world.runFor(5000)
+  const before = world.events
+  await world.runFor(10_000)
+  t.ok(world.events - before < 100, `${world.events - before} events in ten idle seconds`)
+
+  const { term } = leader.status().raft
+  await rig.grow('m1', 'm2')
+  const grown = world.events
+  await world.runFor(10_000)
+  t.ok(world.events - grown > 400, 'both tick, and each heartbeat is answered')
+  t.match(rig.member('m2').status().raft, { term, role: 'follower' })
+})

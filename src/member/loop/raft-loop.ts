@@ -1,5 +1,5 @@
 import type { ApplyOutcome } from '../../state/apply/index.ts'
-import { errorText } from '../../base/index.ts'
+import { errorText, type Timer } from '../../base/index.ts'
 import { codec } from '../../proto/index.ts'
 import {
   NOBODY,
@@ -46,7 +46,7 @@ export interface RaftLoopEvents {
   leads(): void
   /** A slice of entries was applied. */
   applied(): void
-  /** Called once per heartbeat interval. */
+  /** Called once per heartbeat interval; on a lone leader, once per election timeout. */
   ticked(): void
   fatal(error: unknown): void
 }
@@ -66,6 +66,8 @@ export class RaftLoop {
   #lateHeartbeats = 0
   /** When the loop started. */
   #begun = 0
+  /** The next tick of a lone leader, which is far off. */
+  #slowTick: Timer | undefined
   #turnDue = false
   #turning = false
   /** Set when a forwarded proposal came back undelivered. Forwarding resumes on the next tick. */
@@ -228,8 +230,10 @@ export class RaftLoop {
 
   #tick(): void {
     const { clock } = this.#parts.world
-    const { heartbeatMs } = this.#parts.options
-    const due = clock.now() + heartbeatMs
+    const { electionMs, heartbeatMs } = this.#parts.options
+    const isSlow = this.#mayTickSlowly()
+    const waitMs = isSlow ? electionMs : heartbeatMs
+    const due = clock.now() + waitMs
     const tick = (): void => {
       // Late means two intervals after the previous tick, as in etcd.
       const late = clock.now() - due > heartbeatMs
@@ -240,7 +244,26 @@ export class RaftLoop {
       this.#tick()
       this.schedule()
     }
-    clock.after(heartbeatMs, () => this.#guard(tick))
+    const timer = clock.after(waitMs, () => this.#guard(tick))
+    this.#slowTick = isSlow ? timer : undefined
+  }
+
+  /**
+   * A lone leader sends no heartbeats and cannot be deposed, and waking up is most of what an idle
+   * member costs. Auth tokens do need the ticks, which are their clock.
+   */
+  #mayTickSlowly(): boolean {
+    const { id, progress, role } = this.#status
+    const isAlone = role === 'leader' && progress.length === 1 && progress[0]?.id === id
+    return isAlone && !this.#parts.storage.machine.auth.enabled
+  }
+
+  /** Returns to the heartbeat interval as soon as a member is added or auth is enabled. */
+  #resumeTicks(): void {
+    if (this.#slowTick === undefined || this.#mayTickSlowly()) return
+    this.#slowTick.cancel()
+    this.#events.ticked()
+    this.#tick()
   }
 
   /** An exception from Raft is a broken invariant, so the member must stop. */
@@ -263,6 +286,7 @@ export class RaftLoop {
       while (raft.hasReady() && this.#runs) this.#perform(raft.ready())
       this.#turning = false
       this.#noteStatus()
+      if (this.#runs) this.#resumeTicks()
     })
   }
 

@@ -5,6 +5,13 @@ import type { Init, LeaseCheckpoint } from '../../proto/index.ts'
 import { MemberError, type Caller } from '../api.ts'
 import { LIMITS } from '../limits.ts'
 
+/**
+ * While no lease is due within `CALM_MS` and one scan covers them all, scans are `CALM_SCAN_MS`
+ * apart. No TTL is shorter than that, so a new lease still expires on time.
+ */
+const CALM_MS = 60_000
+const CALM_SCAN_MS = 1_000
+
 export interface LeaseExpiryHost {
   lessor(): Lessor
   /** Proposes a revocation. An abort withdraws it if Raft does not have it yet. */
@@ -79,8 +86,11 @@ export class LeaseExpiry {
 
   #schedule(): void {
     const now = this.#clock.now()
-    const dueMs = Math.max(this.#host.lessor().nextExpiryMs(now), this.#refusedUntilMs)
-    const wait = Math.min(Math.max(dueMs - now, LIMITS.leaseScanMinMs), LIMITS.leaseScanMaxMs)
+    const lessor = this.#host.lessor()
+    const dueMs = Math.max(lessor.nextExpiryMs(now), this.#refusedUntilMs)
+    const isCalm = dueMs - now > CALM_MS && lessor.size <= LIMITS.leaseCheckpointsAScan
+    const longestMs = isCalm ? CALM_SCAN_MS : LIMITS.leaseScanMaxMs
+    const wait = Math.min(Math.max(dueMs - now, LIMITS.leaseScanMinMs), longestMs)
     this.#timer = this.#clock.after(wait, () => {
       this.#scan()
       this.#checkpoint()

@@ -196,10 +196,10 @@ export class Upkeep implements MemberMaintenance {
     this.#every(LIMITS.upkeepMs, async () => {
       if (this.#options.mendsDisk) for (const space of this.#spaces) await space.look()
       this.quota.look()
+      void this.#attempt(() => this.#freeCompacted())
       await this.#agreeOnVersion()
     })
     this.#freedRevision = this.#machine.store.compactRevision
-    this.#every(LIMITS.upkeepMs, () => this.#freeCompacted())
     this.#every(LIMITS.compareTrailsMs, async () => {
       if (this.#mayCompare()) await this.#divergence.run()
     })
