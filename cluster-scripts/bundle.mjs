@@ -57,6 +57,14 @@ async function bundle() {
     format: 'cjs',
     exports: 'named',
     dynamicImportInCjs: false,
+    // V8 keeps each chunk's text in memory, at two bytes a character if one is beyond Latin-1.
+    // Names and lines stay, for stack traces.
+    comments: { jsdoc: false, annotation: false },
+    minify: {
+      compress: false,
+      mangle: false,
+      codegen: { removeWhitespace: false, asciiOnly: true },
+    },
     entryFileNames: name,
     chunkFileNames: name,
   })
