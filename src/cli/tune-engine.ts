@@ -22,6 +22,11 @@ const YOUNG_AT_ONCE = ['--no-parallel-scavenge', '--no-concurrent-array-buffer-s
  * mid-tier compiler fills this gap.
  */
 const COMPILED_SOON = process.versions.node.startsWith('20.') ? ['--interrupt-budget=10000'] : []
+/** More CPU time than the start of an API server takes. */
+const START_CPU_MS = 1500
+/** A process is under load when it has used this share of a core since the last check. */
+const LOADED_SHARE = 0.15
+const LOAD_CHECK_MS = 2000
 
 /** Tunes V8 for a long-running server: earlier optimization and fewer full collections. */
 export function tuneEngine(): void {
@@ -36,7 +41,7 @@ export function collectYoungAtOnce(): void {
 }
 
 /**
- * For a process that is mostly a cache; call it after `tuneEngine`. Lets the heap grow by 100 %
+ * For a process that is mostly a cache; overrides `HEAP_GROWTH`. Lets the heap grow by 100 %
  * between full collections instead of 300 %. An API write leaves more garbage in the old generation
  * than its object occupies. With 30 %, V8 was marking for most of a burst of writes.
  */
@@ -44,11 +49,31 @@ function keepOldSmall(): void {
   setFlagsFromString('--heap-growing-percent=100')
 }
 
+/**
+ * Favors size until the process is first under load, and speed from then on. The start of an API
+ * server runs much code briefly: optimizing it early nearly doubled the start's CPU time, and V8
+ * kept the start's garbage for most of a minute.
+ */
+function staySmallUntilLoaded(): void {
+  setFlagsFromString('--optimize-for-size')
+  let beforeMs = 0
+  const timer = setInterval(() => {
+    const { system, user } = process.cpuUsage()
+    const usedMs = (system + user) / 1000
+    const isLoaded = usedMs > START_CPU_MS && usedMs - beforeMs > LOADED_SHARE * LOAD_CHECK_MS
+    beforeMs = usedMs
+    if (!isLoaded) return
+    clearInterval(timer)
+    for (const flag of ['--no-optimize-for-size', ...COMPILED_SOON]) setFlagsFromString(flag)
+  }, LOAD_CHECK_MS).unref()
+}
+
 /** All of the above, for a process that serves the Kubernetes API. */
 export function tuneEngineForObjects(): void {
-  tuneEngine()
+  for (const flag of HEAP_GROWTH) setFlagsFromString(flag)
   collectYoungAtOnce()
   keepOldSmall()
+  staySmallUntilLoaded()
 }
 
 /** For a node agent, which mostly waits: a small heap matters more than speed. */

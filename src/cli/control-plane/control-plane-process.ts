@@ -35,6 +35,8 @@ export class ControlPlaneProcess {
   constructor({ setup, serveStore, log }: ProcessOptions) {
     const child = spawn(process.execPath, [MAIN, CONTROL_PLANE_COMMAND], {
       stdio: ['ignore', 'ignore', 'pipe', 'pipe', 'ipc'],
+      // glibc gives each of V8's helper threads an arena, and keeps what the thread has freed.
+      env: { MALLOC_ARENA_MAX: '1', ...process.env },
     })
     this.#child = child
     this.ended = this.#untilEnded()

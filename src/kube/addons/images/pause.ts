@@ -3,9 +3,7 @@ import { join } from 'node:path'
 import { runProgram } from '../../host/programs.ts'
 import { digestOf, hexOf } from './digest.ts'
 import { temporaryPath } from './draft.ts'
-import { loadArchive } from './load-archive.ts'
 import type { ImageStore } from './store.ts'
-import { writeImageArchive } from './write-archive.ts'
 
 /** The first process of a pod. It is text here, so that every form of the package contains it. */
 const SOURCE = `#include <signal.h>
@@ -46,6 +44,9 @@ export async function ensurePauseImage(store: ImageStore): Promise<string | unde
   try {
     if (!(await compile(join(rootDir, 'pause')))) return undefined
     const archive = join(dir, 'pause.tar')
+    // Imported late, because only the first start needs the tar library.
+    const { writeImageArchive } = await import('./write-archive.ts')
+    const { loadArchive } = await import('./load-archive.ts')
     await writeImageArchive(archive, { name, rootDir, entrypoint: ['/pause'], user: '65535:65535' })
     await loadArchive(store, archive, { source: 'built-in' })
   } finally {
