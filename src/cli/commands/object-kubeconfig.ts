@@ -44,7 +44,8 @@ async function print(flags: KubeconfigFlags): Promise<void> {
   const { node: name, address, server, objectKeysDir: keysDir } = flags
   // A mistyped directory would get a new CA, which no API server trusts.
   if (!existsSync(join(keysDir, 'ca.crt'))) {
-    throw new Error(`${keysDir} has no ca.crt; the API server creates it on its first request`)
+    const advice = `the API server creates it on its first request: curl -k ${server}/version`
+    throw new Error(`${keysDir} has no ca.crt; ${advice}`)
   }
   const { nodeKubeconfig } = await import('../../kube/control-plane/node-kubeconfig.ts')
   process.stdout.write(await nodeKubeconfig({ keysDir, server, name, address }))

@@ -34,7 +34,7 @@ interface UpOptions {
   readonly members: string
   readonly json?: boolean
   readonly objects: boolean
-  readonly nodes: number
+  readonly nodes?: number
   readonly runtime: string
   readonly offline?: boolean
   readonly podNetwork: string
@@ -70,12 +70,8 @@ export function upCommand(): Command {
       .addOption(tlsSanOption())
       // The default now; still accepted for older scripts.
       .addOption(new Option('--objects').default(true).hideHelp())
-      .action(async (options: UpOptions, command: Command) => {
-        if (
-          !options.objects &&
-          options.nodes > 0 &&
-          command.getOptionValueSource('nodes') === 'cli'
-        ) {
+      .action(async (options: UpOptions) => {
+        if (!options.objects && (options.nodes ?? 0) > 0) {
           throw new InvalidArgumentError('--nodes needs the Kubernetes API: remove --no-objects')
         }
         await checkControllers(options.controllers)
@@ -89,7 +85,11 @@ export function upCommand(): Command {
 
 function withNodeOptions(command: Command): Command {
   return command
-    .option('--nodes <count>', 'number of Kubernetes nodes; 0 for none', nodeCount(0), 1)
+    .option(
+      '--nodes <count>',
+      'number of Kubernetes nodes; 0 for none (default: the real nodes of the last run, or 1)',
+      nodeCount(0),
+    )
     .addOption(
       new Option('--runtime <name>', 'what runs the pods; auto is containerd if installed')
         .choices(['auto', 'containerd', 'simulated'])

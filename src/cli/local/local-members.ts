@@ -50,7 +50,7 @@ export class LocalMembers {
     const names = this.members.map((member) => member.name).join(', ')
     throw new LocalMembersError(
       'unknownMember',
-      `there is no member ${name}; the members are ${names}`,
+      `there is no member ${name}; the members are ${names}, and nodes are named as in node-1`,
     )
   }
 

@@ -2,7 +2,7 @@ import { readdir, rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { EGRESS_SOCKET } from '../../kube/machines/addresses.ts'
 import { removeLanDir, removeLeftovers } from '../../kube/machines/leftovers.ts'
-import { MACHINES_DIR, REAL_NODE_PREFIX, REGISTRY_DIR } from './node-names.ts'
+import { MACHINES_DIR, NODE_COUNT_FILE, REAL_NODE_PREFIX, REGISTRY_DIR } from './node-names.ts'
 
 const MACHINE = new RegExp(`^${REAL_NODE_PREFIX}\\d+$`)
 /** A LAN writes this file before any other. */
@@ -24,7 +24,7 @@ async function removeMachines(dir: string): Promise<void> {
   if (!names.includes(LAN_RECORD)) return
   await removeLeftovers(dir)
   for (const name of names) if (MACHINE.test(name)) await removeLanDir(join(dir, name))
-  await removeFrom(dir, [EGRESS_SOCKET, LAN_RECORD])
+  await removeFrom(dir, [EGRESS_SOCKET, NODE_COUNT_FILE, LAN_RECORD])
 }
 
 async function removeImages(dir: string): Promise<void> {

@@ -15,6 +15,9 @@ export const NODES_LOG = 'nodes.log'
 /** The folder of the nodes that run containers, in the cluster's directory. */
 export const MACHINES_DIR = 'machines'
 
+/** The file in that folder with the number of real nodes that ran last. */
+export const NODE_COUNT_FILE = 'count'
+
 /** The folder of the registry's images, in the cluster's directory. */
 export const REGISTRY_DIR = 'registry'
 

@@ -1,6 +1,12 @@
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { MACHINES_DIR, nodeNames, REAL_NODE_PREFIX, SIMULATED_NODE_PREFIX } from './node-names.ts'
+import { textOrEmpty } from '../../kube/host/files.ts'
+import {
+  MACHINES_DIR,
+  NODE_COUNT_FILE,
+  nodeNames,
+  REAL_NODE_PREFIX,
+  SIMULATED_NODE_PREFIX,
+} from './node-names.ts'
 
 /** Each real node costs about 120 MiB before it runs a pod. */
 const REAL_NODES_MAX = 16
@@ -13,8 +19,17 @@ export interface NodePlan {
   readonly obstacle?: string
 }
 
-/** Resolves `--runtime`. Throws if containerd cannot run, but was asked for or ran in `dir`. */
-export async function planNodes(asked: string, count: number, dir: string): Promise<NodePlan> {
+/**
+ * Resolves `--runtime` and `--nodes`, which by default keeps the real nodes that `dir` has. Throws
+ * if containerd cannot run, but was asked for or has run there.
+ */
+export async function planNodes(
+  asked: string,
+  given: number | undefined,
+  dir: string,
+): Promise<NodePlan> {
+  const earlier = Number(textOrEmpty(join(dir, MACHINES_DIR, NODE_COUNT_FILE))) || 0
+  const count = given ?? (asked === 'simulated' || earlier === 0 ? 1 : earlier)
   const simulated = {
     runtime: 'simulated',
     names: nodeNames(SIMULATED_NODE_PREFIX, count),
@@ -27,7 +42,7 @@ export async function planNodes(asked: string, count: number, dir: string): Prom
     return { runtime: 'containerd', names: nodeNames(REAL_NODE_PREFIX, count) }
   }
   if (asked === 'containerd') throw new Error(`cannot use --runtime containerd: ${obstacle}`)
-  if (existsSync(join(dir, MACHINES_DIR, `${REAL_NODE_PREFIX}1`))) {
+  if (earlier > 0) {
     const advice = 'To delete them and their pods, pass --runtime simulated'
     throw new Error(`cannot start this cluster's real nodes: ${obstacle}. ${advice}`)
   }

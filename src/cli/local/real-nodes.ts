@@ -12,7 +12,7 @@ import { CNI_CONF_DIR, CONTAINERD_SOCKET } from '../../kube/machines/containerd-
 import { Lan } from '../../kube/machines/lan.ts'
 import type { Machine } from '../../kube/machines/machine.ts'
 import { replaceFile } from '../../member/real-world/index.ts'
-import { MACHINES_DIR, OWN_LABEL, type NodeView } from './node-names.ts'
+import { MACHINES_DIR, NODE_COUNT_FILE, OWN_LABEL, type NodeView } from './node-names.ts'
 import { publishNodePorts } from './node-ports.ts'
 import type { UpRegistry } from './up-registry.ts'
 
@@ -81,6 +81,7 @@ export class RealNodes {
     }
     const nodes = new RealNodes(options, lan)
     const steps = [
+      replaceFile(join(dir, MACHINES_DIR, NODE_COUNT_FILE), Buffer.from(`${names.length}\n`)),
       ...[API_PORT, ...apiPorts].map((port) => lan.listen(port, serveApi)),
       lan.listen(MIRROR_PORT, (socket) => registry.serveNode(socket)),
       ...names.map(async (name, at) => nodes.#add(name, at + 1, await pauseImage)),

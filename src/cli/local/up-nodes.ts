@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { errorText, sleep, type Log } from '../../base/index.ts'
-import { Node } from '../../kube/api/generated/core.ts'
+import { Node, Pod } from '../../kube/api/generated/core.ts'
 import { MASTERS } from '../../kube/apiserver/authn/user.ts'
 import { ObjectAuthority } from '../../kube/apiserver/pki/authority.ts'
 import { keepRenewed } from '../../kube/apiserver/pki/renewal.ts'
@@ -66,7 +66,6 @@ async function issueAccess(
   return { url, ca: authority.cert, credentials: { get: async () => keyPair } }
 }
 
-/** The pod garbage collector then removes the pods of the deleted nodes. */
 async function deleteSurplus(world: KubeWorld, wanted: ReadonlySet<string>): Promise<void> {
   const { client, clock, random, log, signal } = world
   for (let failures = 1; !signal.aborted; failures++) {
@@ -74,7 +73,10 @@ async function deleteSurplus(world: KubeWorld, wanted: ReadonlySet<string>): Pro
       for (const { metadata } of (await client.list(Node, { labelSelector: OWN_LABEL })).items) {
         if (wanted.has(metadata.name)) continue
         await client.delete(Node, metadata)
-        log.info('deleted a node of an earlier run', { node: metadata.name })
+        const pods = await deletePodsOf(world, metadata.name)
+        log.info('deleted a node of an earlier run', { node: metadata.name, pods })
+        const text = `deleted the node ${metadata.name} and its pods`
+        if (pods > 0) stderrLog('keelson up').warn(text, { pods })
       }
       return
     } catch (error) {
@@ -84,6 +86,18 @@ async function deleteSurplus(world: KubeWorld, wanted: ReadonlySet<string>): Pro
       await sleep(clock, backoffMs(RETRY, failures, random), signal).catch(() => undefined)
     }
   }
+}
+
+/** The pod garbage collector would show them as running for another minute. Returns how many. */
+async function deletePodsOf({ client }: KubeWorld, node: string): Promise<number> {
+  const { items } = await client.list(Pod, { fieldSelector: `spec.nodeName=${node}` })
+  for (const { metadata } of items) {
+    await client.delete(Pod, metadata, {
+      gracePeriodSeconds: 0,
+      preconditions: { uid: metadata.uid },
+    })
+  }
+  return items.length
 }
 
 async function untilReady({ informers }: KubeWorld, names: readonly string[]): Promise<void> {

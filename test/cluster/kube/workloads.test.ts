@@ -131,12 +131,15 @@ void t.test('nodes start on first use, and a restart adjusts them', needs('kubec
   // It is named like a node of `up`, but belongs to the user.
   const own = JSON.stringify({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'sim-9' } })
   await first.run(`echo '${own}' | kubectl create -f -`)
+  await first.run(`kubectl run lost --image=app --overrides='{"spec":{"nodeName":"sim-3"}}'`)
   t.match(await first.program.end('SIGINT'), { code: 0 })
 
   const second = await Up.start(t, dir, '--members=1')
   await until('no client is needed', async () => (await keys('/registry/minions/')) <= 2)
   t.equal(await second.run('kubectl get nodes -o name'), 'node/sim-1\nnode/sim-9')
-  t.equal(second.program.stderr, '')
+  await second.program.says('sim-3')
+  t.equal(second.program.stderr, 'keelson up: deleted the node sim-3 and its pods (1)\n')
+  t.equal(await second.run('kubectl get pods -o name'), '')
 })
 
 void t.test(

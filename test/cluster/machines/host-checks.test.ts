@@ -34,7 +34,8 @@ t.test(
     t.notOk(existsSync(dir), 'nothing was started')
 
     const used = temporaryDir(t)
-    mkdirSync(join(used, 'machines', 'node-1'), { recursive: true })
+    mkdirSync(join(used, 'machines'))
+    writeFileSync(join(used, 'machines', 'count'), '1')
     const kept = await keelson(t, [...up, `--data-dir=${used}`], { env })
     t.match(kept, { code: 1, err: /cannot start this cluster's real nodes: .*--runtime simulated/ })
 

@@ -90,7 +90,7 @@ printf 'POST /v2/a/blobs/uploads/ HTTP/1.0\\r\\nHost: 10.243.0.1\\r\\n\\r\\n' | 
     await nodes.run('down')
     await until('the control plane has exited', () => isDeepStrictEqual(hostState(up.pid), before))
 
-    const again = await nodes.up('--nodes=2', '--offline')
+    const again = await nodes.up('--offline')
     t.equal(await answerAt(30_000), '0', 'the pod is back after a restart')
     const leases = readdirSync(join(dir, 'machines/node-2/lib/cni/networks'), { recursive: true })
     t.equal(leases.filter((name) => name.includes('10.244.')).length, 1, 'with one address')
