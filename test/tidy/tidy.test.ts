@@ -135,13 +135,16 @@ t.test('every source file is used', (t) => {
   t.end()
 })
 
-t.test('only the file that makes certificates for tests has a private key', (t) => {
+t.test('nobody but the two who make certificates for tests has a private key in the tree', (t) => {
   const head = ['PRIVATE', 'KEY'].join(' ')
   const found = spawnSync('git', ['grep', '--files-with-matches', '--untracked', head], {
     encoding: 'utf8',
   })
   t.equal(found.error, undefined)
-  t.strictSame(found.stdout.split('\n').filter(Boolean), ['test/rpc/certificates.ts'])
+  t.strictSame(found.stdout.split('\n').filter(Boolean), [
+    'src/kube/apiserver/pki/certificates.ts',
+    'test/rpc/certificates.ts',
+  ])
   t.end()
 })
 

@@ -1,14 +1,23 @@
-import { createPrivateKey, X509Certificate } from 'node:crypto'
+import 'reflect-metadata'
+import { createPrivateKey, webcrypto, X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import {
+  BasicConstraintsExtension,
+  ExtendedKeyUsage,
+  ExtendedKeyUsageExtension,
+  SubjectAlternativeNameExtension,
+  X509CertificateGenerator,
+} from '@peculiar/x509'
 import type { Log } from '../../base/index.ts'
 import { makeFolder, replaceFile } from '../../member/index.ts'
 import { parseEndpoint } from '../../rpc/index.ts'
 import {
-  distinguishedName,
+  algorithm,
+  alternativeName,
   keyText,
-  newKey,
-  signCertificate,
+  newKeys,
+  validFor,
 } from '../../kube/apiserver/pki/certificates.ts'
 
 const YEAR_DAYS = 365
@@ -31,7 +40,7 @@ export async function selfSigned(
 ): Promise<KeyFiles> {
   const files = { certFile: join(folder, 'cert.pem'), keyFile: join(folder, 'key.pem') }
   if (await isGood(files)) return files
-  const { cert, key, until } = makePair(urls, years)
+  const { cert, key, until } = await makePair(urls, years)
   await makeFolder(folder)
   // A crash between these writes leaves a mismatched pair, which the next start replaces.
   await replaceFile(files.keyFile, Buffer.from(key))
@@ -54,17 +63,24 @@ async function isGood({ certFile, keyFile }: KeyFiles): Promise<boolean> {
   }
 }
 
-function makePair(urls: readonly string[], years: number) {
-  const key = newKey()
-  const certificate = signCertificate({
-    subject: distinguishedName(['O', 'keelson']),
-    key,
-    days: years * YEAR_DAYS,
-    isAuthority: true,
-    usages: ['serverAuth', 'clientAuth'],
-    hosts: hostsOf(urls),
-  })
-  return { cert: certificate.toString(), key: keyText(key), until: new Date(certificate.validTo) }
+async function makePair(urls: readonly string[], years: number) {
+  const keys = await newKeys()
+  const valid = validFor(years * YEAR_DAYS)
+  const certificate = await X509CertificateGenerator.createSelfSigned(
+    {
+      ...valid,
+      name: 'O=keelson',
+      keys,
+      signingAlgorithm: algorithm,
+      extensions: [
+        new BasicConstraintsExtension(true, undefined, true),
+        new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth]),
+        new SubjectAlternativeNameExtension(hostsOf(urls).map(alternativeName)),
+      ],
+    },
+    webcrypto,
+  )
+  return { cert: certificate.toString('pem'), key: await keyText(keys), until: valid.notAfter }
 }
 
 function hostsOf(urls: readonly string[]): readonly string[] {

@@ -10,21 +10,15 @@ export interface CertificateFields {
   readonly extensions: readonly { readonly oid: string; readonly critical: boolean }[]
   /** How many intermediate CAs may follow this one. */
   readonly pathLengthMax: number
-  /** The DER of the subject's name, which a certificate that it issues must repeat exactly. */
-  readonly subject: Buffer
-  readonly keyId: Buffer | undefined
 }
 
 interface Element {
   readonly tag: number
   readonly body: Buffer
-  /** With tag and length. */
-  readonly whole: Buffer
 }
 
 const TAG = { boolean: 0x01, integer: 0x02, version: 0xa0, extensions: 0xa3 }
 const BASIC_CONSTRAINTS = '551d13'
-const SUBJECT_KEY_ID = '551d0e'
 
 /**
  * Reads the fields from the certificate's DER (RFC 5280, 4.1). @peculiar/x509 could too, but
@@ -43,12 +37,7 @@ export function certificateFields(certificate: X509Certificate): CertificateFiel
   const [constraints] = children(extensions.find(({ oid }) => oid === BASIC_CONSTRAINTS)?.value)
   const pathLength = children(constraints).find(({ tag }) => tag === TAG.integer)
   const [oid, parameters] = children(algorithm)
-  const [keyId] = children(extensions.find((each) => each.oid === SUBJECT_KEY_ID)?.value)
-  // After the serial number, the algorithm, the issuer and the validity.
-  const subject = fields[version === undefined ? 4 : 5]
   return {
-    subject: subject?.whole ?? Buffer.alloc(0),
-    keyId: keyId?.body,
     isVersion3: hex(version) === '02',
     signatureOid: hex(oid),
     signatureParameters: hex(parameters),
@@ -68,14 +57,13 @@ function children(element: Element | undefined): Element[] {
 function elements(bytes: Buffer): Element[] {
   const found: Element[] = []
   for (let at = 0; at < bytes.length;) {
-    const from = at
     const tag = bytes.readUInt8(at)
     const first = bytes.readUInt8(at + 1)
     const isLong = first >= 0x80
     const lengthBytes = isLong ? first - 0x80 : 0
     const start = at + 2 + lengthBytes
     at = start + (isLong ? bytes.readUIntBE(at + 2, lengthBytes) : first)
-    found.push({ tag, body: bytes.subarray(start, at), whole: bytes.subarray(from, at) })
+    found.push({ tag, body: bytes.subarray(start, at) })
   }
   return found
 }

@@ -1,18 +1,24 @@
-import { randomUUID, X509Certificate, type KeyObject } from 'node:crypto'
+import 'reflect-metadata'
+import { randomUUID, webcrypto } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { readFile, rename } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import {
+  AuthorityKeyIdentifierExtension,
+  BasicConstraintsExtension,
+  ExtendedKeyUsage,
+  ExtendedKeyUsageExtension,
+  KeyUsageFlags,
+  KeyUsagesExtension,
+  SubjectAlternativeNameExtension,
+  SubjectKeyIdentifierExtension,
+  X509Certificate,
+  X509CertificateGenerator,
+  type Extension,
+} from '@peculiar/x509'
 import { errorText } from '../../../base/index.ts'
 import { createFile, makeFolder, syncFolder } from '../../../member/real-world/index.ts'
-import { certificateFields } from '../../../rpc/index.ts'
-import {
-  distinguishedName,
-  keyText,
-  newKey,
-  readKey,
-  signCertificate,
-  type Issuer,
-} from './certificates.ts'
+import { algorithm, alternativeName, keyText, newKeys, readKeys, validFor } from './certificates.ts'
 
 const AUTHORITY_DAYS = 3650
 /** How long an issued certificate is valid. */
@@ -40,12 +46,11 @@ export interface Subject {
  */
 export class ObjectAuthority {
   readonly #certificate: X509Certificate
-  readonly #issuer: Issuer
+  readonly #key: webcrypto.CryptoKey
 
-  private constructor(certificate: X509Certificate, key: KeyObject) {
-    const { subject, keyId } = certificateFields(certificate)
+  private constructor(certificate: X509Certificate, key: webcrypto.CryptoKey) {
     this.#certificate = certificate
-    this.#issuer = { subject, keyId, key }
+    this.#key = key
   }
 
   /**
@@ -57,18 +62,21 @@ export class ObjectAuthority {
     const isNew = !existsSync(certFile)
     const keyFile = join(folder, 'ca.key')
     if (isNew) await createKeyFile(keyFile)
-    const key = await parseFile(keyFile, 'a P-256 key in PKCS #8', readKey)
+    const keys = await parseFile(keyFile, 'a P-256 key in PKCS #8', readKeys)
     // The certificate is written last, so its presence implies the key's.
-    if (isNew) await createFile(certFile, pemBytes(selfSign(distinguishedName(['CN', name]), key)))
+    if (isNew) await createFile(certFile, pemBytes(await selfSign(name, keys)))
     let certificate = await parseFile(certFile, 'a certificate', (pem) => new X509Certificate(pem))
     if (lacksStrictExtensions(certificate, name)) {
       // Signing with another key would replace the CA that every kubeconfig trusts.
-      if (!certificate.checkPrivateKey(key))
+      if (
+        !(await certificate.verify({ publicKey: keys.publicKey, signatureOnly: true }, webcrypto))
+      ) {
         throw new Error(`${keyFile} is not the key of ${certFile}`)
-      certificate = selfSign(certificateFields(certificate).subject, key)
+      }
+      certificate = await selfSign(name, keys)
       await replaceIfWritable(certFile, pemBytes(certificate))
     }
-    return new ObjectAuthority(certificate, key)
+    return new ObjectAuthority(certificate, keys.privateKey)
   }
 
   /**
@@ -88,37 +96,75 @@ export class ObjectAuthority {
 
   /** The CA certificate as PEM. */
   get cert(): string {
-    return pemOf(this.#certificate)
+    return this.#certificate.toString('pem')
   }
 
   /** Generates a key and signs a certificate for it. */
   async issue({ name, groups = [], hosts = [], isAlsoClient }: Subject): Promise<KeyPair> {
-    const usages: ('serverAuth' | 'clientAuth')[] = hosts.length > 0 ? ['serverAuth'] : []
-    if (hosts.length === 0 || isAlsoClient === true) usages.push('clientAuth')
-    const subject = distinguishedName(...groups.map((group) => ['O', group] as const), ['CN', name])
-    const key = newKey()
-    const spec = { subject, key, days: CERTIFICATE_DAYS, isAuthority: false, usages, hosts }
-    return { cert: pemOf(signCertificate(spec, this.#issuer)), key: keyText(key) }
+    const isServer = hosts.length > 0
+    const usages = [ExtendedKeyUsage[isServer ? 'serverAuth' : 'clientAuth']]
+    if (isServer && isAlsoClient === true) usages.push(ExtendedKeyUsage.clientAuth)
+    const keys = await newKeys()
+    const extensions: Extension[] = [
+      new BasicConstraintsExtension(false, undefined, true),
+      new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
+      new ExtendedKeyUsageExtension(usages),
+      await SubjectKeyIdentifierExtension.create(keys.publicKey, false, webcrypto),
+    ]
+    const issuerId = this.#certificate.getExtension(SubjectKeyIdentifierExtension)?.keyId
+    if (issuerId !== undefined) extensions.push(new AuthorityKeyIdentifierExtension(issuerId))
+    if (isServer) extensions.push(new SubjectAlternativeNameExtension(hosts.map(alternativeName)))
+    const certificate = await X509CertificateGenerator.create(
+      {
+        ...validFor(CERTIFICATE_DAYS),
+        subject: [...groups.map((group) => ({ O: [group] })), { CN: [name] }],
+        issuer: this.#certificate.subjectName,
+        publicKey: keys.publicKey,
+        signingKey: this.#key,
+        signingAlgorithm: algorithm,
+        extensions,
+      },
+      webcrypto,
+    )
+    return { cert: certificate.toString('pem'), key: await keyText(keys) }
   }
 }
 
 /** If several members start at once, the first key that is written wins. */
 async function createKeyFile(file: string): Promise<void> {
   await makeFolder(dirname(file))
-  await createFile(file, Buffer.from(keyText(newKey())))
+  await createFile(file, Buffer.from(await keyText(await newKeys())))
 }
 
-async function parseFile<T>(file: string, expected: string, parse: (pem: string) => T): Promise<T> {
+async function parseFile<T>(
+  file: string,
+  expected: string,
+  parse: (pem: string) => T | Promise<T>,
+): Promise<T> {
   const pem = await readFile(file, 'utf8')
   try {
-    return parse(pem)
+    return await parse(pem)
   } catch (cause) {
     throw new Error(`${file} is not ${expected}: ${errorText(cause)}`, { cause })
   }
 }
 
-function selfSign(subject: Uint8Array, key: KeyObject): X509Certificate {
-  return signCertificate({ subject, key, days: AUTHORITY_DAYS, isAuthority: true })
+async function selfSign(name: string, keys: webcrypto.CryptoKeyPair): Promise<X509Certificate> {
+  const usages = KeyUsageFlags.digitalSignature | KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign
+  return X509CertificateGenerator.createSelfSigned(
+    {
+      ...validFor(AUTHORITY_DAYS),
+      name: `CN=${name}`,
+      keys,
+      signingAlgorithm: algorithm,
+      extensions: [
+        new BasicConstraintsExtension(true, undefined, true),
+        new KeyUsagesExtension(usages, true),
+        await SubjectKeyIdentifierExtension.create(keys.publicKey, false, webcrypto),
+      ],
+    },
+    webcrypto,
+  )
 }
 
 /**
@@ -128,7 +174,7 @@ function selfSign(subject: Uint8Array, key: KeyObject): X509Certificate {
  */
 function lacksStrictExtensions(certificate: X509Certificate, name: string): boolean {
   const isOurs = certificate.subject === `CN=${name}` && certificate.issuer === certificate.subject
-  return isOurs && certificateFields(certificate).keyId === undefined
+  return isOurs && certificate.getExtension(SubjectKeyIdentifierExtension) === null
 }
 
 /** In a read-only directory, such as a mounted secret, the new certificate stays in memory. */
@@ -146,9 +192,5 @@ async function replaceIfWritable(file: string, bytes: Uint8Array): Promise<void>
 }
 
 function pemBytes(certificate: X509Certificate): Uint8Array {
-  return Buffer.from(pemOf(certificate))
-}
-
-function pemOf(certificate: X509Certificate): string {
-  return certificate.toString().trimEnd()
+  return Buffer.from(certificate.toString('pem'))
 }
