@@ -281,6 +281,8 @@ async function forgets(
   // The leader stays away.
   rig.restart(witness)
   await world.runUntil(() => cluster.leader() !== undefined, 30_000)
+  // While a member installs the new leader's snapshot, its state is ahead of its log.
+  await world.runFor(1000)
   for (const name of [...behind, victim, witness]) {
     await rig.up(name)
     t.strictSame(await rig.faults(name), [], `${how}, ${name} has all`)
