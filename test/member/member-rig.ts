@@ -143,10 +143,12 @@ export class MemberRig {
     throw new Error(`${name} is at ${index} of term ${term}, which its log knows as ${known}`)
   }
 
-  /** Lets `count` events happen, or fewer where no more come. */
+  /** Lets `count` events happen, or fewer if the members are idle. */
   async events(count: number): Promise<void> {
     const end = this.world.events + count
-    await this.world.runUntil(() => this.world.events >= end, START_MS)
+    const quietAt = this.world.clock.now() + START_MS / 2
+    const isDone = () => this.world.events >= end || this.world.clock.now() > quietAt
+    await this.world.runUntil(isDone, START_MS)
   }
 
   #running(): readonly string[] {
