@@ -23,8 +23,13 @@ const PARTS = [
     'test/run.mjs kubectl helm -client client-node object',
     { OBJECT_STORE: 'etcd' },
   ],
-  ['workload scenarios on Kubernetes itself', 'test/run.mjs workloads/all-upstream'],
+  [
+    'workload scenarios on Kubernetes and its parts',
+    'test/run.mjs workloads/all-upstream workloads/upstream',
+  ],
   ['pod scenarios on Kubernetes itself', 'test/run.mjs pods/all-upstream'],
+  ['leftovers of 200 pods', 'test/run.mjs pods/leftovers'],
+  ['checks of the scenarios and the benchmark', 'test/run.mjs scenarios/planted bench/compare'],
   ['fuzz, a million inputs each', 'test/run.mjs fuzz', { FUZZ_EACH: '1000000' }],
   [
     'generated requests',

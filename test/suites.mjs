@@ -43,12 +43,17 @@ export const SMOKE = [
   'cli/bundle',
 ]
 
-/** `npm run nightly`: they need a program that takes minutes to build, or check only a test. */
+/** `npm run nightly`: they take minutes, need a program that does, or check only a test. */
 export const NIGHTLY = [
   'cluster/kube/sample-apiserver',
   'conformance/beside-etcd',
   'cluster/workloads/all-upstream',
+  'cluster/workloads/upstream-api',
+  'cluster/workloads/upstream-controllers',
   'cluster/pods/all-upstream',
+  'cluster/pods/leftovers',
+  'scenarios/planted',
+  'verify/bench/compare',
 ]
 
 /** These load every core or measure the machine, so no other file runs beside them. */
