@@ -1,5 +1,6 @@
 import { readdir, rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { hasCode } from '../../kube/host/files.ts'
 import { EGRESS_SOCKET } from '../../kube/machines/addresses.ts'
 import { removeLanDir, removeLeftovers } from '../../kube/machines/leftovers.ts'
 import { MACHINES_DIR, NODE_COUNT_FILE, REAL_NODE_PREFIX, REGISTRY_DIR } from './node-names.ts'
@@ -34,8 +35,8 @@ async function removeImages(dir: string): Promise<void> {
 }
 
 function namesIn(dir: string): Promise<readonly string[]> {
-  return readdir(dir).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT' || error.code === 'ENOTDIR') return []
+  return readdir(dir).catch((error: unknown) => {
+    if (hasCode(error, 'ENOENT', 'ENOTDIR')) return []
     throw error
   })
 }

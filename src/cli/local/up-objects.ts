@@ -67,7 +67,7 @@ export class UpObjects {
     const lanFlags = [
       `--advertise-object-address=${GATEWAY_IP}`,
       `--object-egress-socket=${join(dir, MACHINES_DIR, EGRESS_SOCKET)}`,
-      // Whoever writes to the store can run a pod that mounts this host's files.
+      // A client that writes to the store can run a pod that mounts this host's files.
       '--local-origins-only',
     ]
     this.#flags = isSimulated ? flags : [...flags, ...lanFlags]
