@@ -5,7 +5,6 @@ import { ServiceAllocator } from './allocation/service-allocator.ts'
 import type { ServiceRanges } from './allocation/service-ranges.ts'
 import { notFound } from './api-error.ts'
 import type { ServiceAccountTokens } from './authn/tokens.ts'
-import type { Dialer } from './connect/dialer.ts'
 import type { ObjectTls } from './transport/http-server.ts'
 import { viewOf } from './registry/subresources.ts'
 import type { Kind } from '../api/kinds.ts'
@@ -25,8 +24,6 @@ export interface ApiContext extends WriteContext {
   readonly frontProxy: FrontProxy
   /** The credentials for requests to nodes. Undefined if no node can be called. */
   readonly nodeClient: (() => ObjectTls) | undefined
-  /** Every connection into the cluster is made by this. */
-  readonly dial: Dialer
 }
 
 /** A handler's response and the warnings for the client. */
@@ -90,6 +87,7 @@ export function writeTarget(context: ApiContext, call: Call): WriteTarget {
     isNameGenerated: false,
     subresource,
     user: call.user,
+    notes: call.notes,
     writer,
     isDryRun: isDryRun(call),
     plugins: context.admission,

@@ -5,6 +5,7 @@ import { ADMISSION_PLUGINS } from './admission/plugins.ts'
 import type { FrontProxy } from './aggregation/remote-user.ts'
 import { readRanges, type ServiceRanges } from './allocation/service-ranges.ts'
 import { ServiceAccountTokens } from './authn/tokens.ts'
+import { onlyMasters } from './authz/authorize.ts'
 import { dialDirectly, type Dialer } from './connect/dialer.ts'
 import { ObjectApi, type ObjectApiOptions } from './object-api.ts'
 import { objectStorage, type ObjectStorage } from './storage/object-storage.ts'
@@ -65,6 +66,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     frontProxy,
     nodeClient,
     dial,
+    authorize: onlyMasters,
     admission,
   }
   const api = new ObjectApi(context, elsewhere, options)

@@ -15,6 +15,7 @@ import { respond } from './http/respond.ts'
 import { checkConnect, checkScope, CONNECTS, routeOf } from './http/route.ts'
 import { KindTable, type Served } from './kind-table.ts'
 import { SelfDescription } from './openapi/self-description.ts'
+import type { RequestNotes } from './request-notes.ts'
 import type { ObjectStorage } from './storage/object-storage.ts'
 import { kindWarnings } from './validation/warnings.ts'
 import { serveWatch } from './verbs/watch/serve-watch.ts'
@@ -28,6 +29,7 @@ export interface AcceptedRequest {
   readonly info: RequestInfo
   readonly user: User
   readonly deadline: Deadline
+  readonly notes: RequestNotes
 }
 
 /** Passes each request to what serves its path: a verb, discovery, or an extension API server. */
@@ -64,9 +66,10 @@ export class Dispatcher {
   }
 
   async #serveResource(accepted: AcceptedRequest, target: Target): Promise<ApiResponse> {
-    const { request, info, user, deadline } = accepted
+    const { request, info, user, deadline, notes } = accepted
     const { kind, home, storedAs } = this.#kinds.find(target) ?? (await this.#findLatest(target))
     checkScope(kind, target, request.method)
+    for (const warning of kindWarnings(kind)) notes.warn(warning)
     const isConnect = CONNECTS.has(target.subresource)
     // What a client accepts from a pod or a log need not be a format of objects.
     const form = formOf(isConnect ? undefined : request.headers['accept'], info)
@@ -75,7 +78,19 @@ export class Dispatcher {
     const place = { ...this.#context, ...storage, store: storeUntil(deadline, home, storage.store) }
     const body = (): Promise<Buffer> => this.#bodies.read(request.body, deadline)
     const { query } = info
-    const asked = { kind, home, storedAs, target, query, form, request, user, deadline, body }
+    const asked = {
+      kind,
+      home,
+      storedAs,
+      target,
+      query,
+      form,
+      request,
+      user,
+      deadline,
+      notes,
+      body,
+    }
     const { context, call } = this.#conversions.seen(place, asked)
     if (info.isWatch) return serveWatch(context, call)
     if (isConnect) {
@@ -83,7 +98,8 @@ export class Dispatcher {
       return serveConnect(context, call, info.url)
     }
     const { answer, warnings } = await routeOf(call)(context, call)
-    return respond(request, deadline, answer, [...kindWarnings(kind), ...warnings])
+    for (const warning of warnings) notes.warn(warning)
+    return respond(request, deadline, answer)
   }
 
   /** Waits for the cache to catch up, so that a CRD is usable right after its creation. */

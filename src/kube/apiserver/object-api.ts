@@ -4,7 +4,8 @@ import { ApiError } from './api-error.ts'
 import { authenticate, impersonated } from './authn/authenticate.ts'
 import { ISSUER } from './authn/tokens.ts'
 import type { User } from './authn/user.ts'
-import { onlyMasters, refusalText, type Action } from './authz/authorize.ts'
+import type { Action } from './authz/action.ts'
+import { refusalText } from './authz/authorize.ts'
 import type { ApiContext } from './context.ts'
 import { Dispatcher } from './dispatcher.ts'
 import { Deadline } from './flow/deadline.ts'
@@ -21,7 +22,8 @@ import type {
 import { cacheMetrics, metricsAnswer, type Metric } from './http/metrics.ts'
 import { readRequestInfo, type RequestInfo } from './http/request-info.ts'
 import { timeoutIn } from './http/request.ts'
-import { refuse, respond } from './http/respond.ts'
+import { refuse, respond, withWarnings } from './http/respond.ts'
+import { RequestNotes } from './request-notes.ts'
 import type { ObjectStorage } from './storage/object-storage.ts'
 import { storeApiError } from './store-errors.ts'
 
@@ -62,29 +64,39 @@ export class ObjectApi implements RequestHandler {
   }
 
   async handle(request: ApiRequest): Promise<ApiResponse> {
+    const notes = new RequestNotes()
+    return withWarnings(await this.#answer(request, notes), notes.warnings)
+  }
+
+  async #answer(request: ApiRequest, notes: RequestNotes): Promise<ApiResponse> {
     let deadline: Deadline | undefined
     try {
       const info = readRequestInfo(request)
       const timeoutMs = info.isLong ? undefined : timeoutIn(info.query)
       deadline = new Deadline(this.#context.clock, timeoutMs, request.signal)
-      return endingWith(await deadline.race(this.#serve(request, info, deadline)), deadline)
+      return endingWith(await deadline.race(this.#serve(request, info, deadline, notes)), deadline)
     } catch (error) {
       deadline?.end()
       return refuse(request, this.#apiError(request, error))
     }
   }
 
-  async #serve(request: ApiRequest, info: RequestInfo, deadline: Deadline): Promise<ApiResponse> {
+  async #serve(
+    request: ApiRequest,
+    info: RequestInfo,
+    deadline: Deadline,
+    notes: RequestNotes,
+  ): Promise<ApiResponse> {
     const { url, query, target, action } = info
     const health = target === undefined ? await this.#health.answer(url.pathname, query) : undefined
     if (health !== undefined) return health
     const user = await this.#userOf(request)
-    permit(user, action)
+    this.#permit(user, action)
     // Before a seat is taken, because the requests that this waits for need seats too.
     if (target !== undefined) await this.#options.prepare?.(request, user)
     return await this.#flow.run(user.name, action, deadline, async () => {
       if (url.pathname !== '/metrics') {
-        return await this.#dispatcher.dispatch({ request, info, user, deadline })
+        return await this.#dispatcher.dispatch({ request, info, user, deadline, notes })
       }
       const others = this.#options.metrics?.() ?? []
       const metrics = [...cacheMetrics(this.#places), ...this.#flow.metrics(), ...others]
@@ -102,8 +114,15 @@ export class ObjectApi implements RequestHandler {
     const other = impersonated(request.headers)
     if (other === undefined) return user
     const action = { verb: 'impersonate', group: '', resource: 'users', subresource: '' } as const
-    permit(user, { type: 'resource', ...action, namespace: '', name: other.name })
+    this.#permit(user, { type: 'resource', ...action, namespace: '', name: other.name })
     return other
+  }
+
+  #permit(user: User, action: Action): void {
+    if (this.#context.authorize(user, action).isAllowed) return
+    const about = action.type === 'path' ? {} : { name: action.name, group: action.group }
+    const details = action.type === 'path' ? {} : { ...about, kind: action.resource }
+    throw new ApiError('Forbidden', refusalText(user, action), details)
   }
 
   #apiError({ url }: ApiRequest, error: unknown): ApiError {
@@ -129,11 +148,4 @@ function endingWith(response: ApiResponse, deadline: Deadline): ApiResponse {
   }
   deadline.end()
   return response
-}
-
-function permit(user: User, action: Action): void {
-  if (onlyMasters(user, action)) return
-  const about = action.type === 'path' ? {} : { name: action.name, group: action.group }
-  const details = action.type === 'path' ? {} : { ...about, kind: action.resource }
-  throw new ApiError('Forbidden', refusalText(user, action), details)
 }

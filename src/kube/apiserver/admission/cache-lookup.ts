@@ -2,7 +2,7 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { metadataOf } from '../../api/metadata.ts'
 import type { ObjectStorage } from '../storage/object-storage.ts'
 import type { StoredObject } from '../storage/stored-object.ts'
-import type { Lifecycle, Lookup } from './plugin.ts'
+import type { AdmissionServices, Lifecycle, Lookup } from './plugin.ts'
 
 /** Every pod create reads the same few objects, so each version is parsed once. */
 const parsed = new WeakMap<StoredObject, JsonObject>()
@@ -13,12 +13,14 @@ const lifecycles = new WeakMap<StoredObject, Lifecycle>()
 export class CacheLookup implements Lookup {
   /** The objects that must be unchanged when the write commits. */
   readonly guarded: StoredObject[] = []
+  readonly services: AdmissionServices
   readonly #storage: ObjectStorage
   readonly #isRetry: boolean
 
   /** A retry reads guarded objects from the store: a stale one may have failed the last attempt. */
-  constructor(storage: ObjectStorage, isRetry: boolean) {
-    this.#storage = storage
+  constructor(services: AdmissionServices, isRetry: boolean) {
+    this.services = services
+    this.#storage = services.main
     this.#isRetry = isRetry
   }
 

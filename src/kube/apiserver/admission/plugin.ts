@@ -1,9 +1,14 @@
+import type { Clock, Random } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { textIn } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { metadataOf } from '../../api/metadata.ts'
 import { forbidden, type ApiError } from '../api-error.ts'
 import type { User } from '../authn/user.ts'
+import type { Authorizer } from '../authz/action.ts'
+import type { Dialer } from '../connect/dialer.ts'
+import type { RequestNotes } from '../request-notes.ts'
+import type { ObjectStorage } from '../storage/object-storage.ts'
 
 /** What a write does, in the words of an AdmissionReview. */
 export type Operation = 'CREATE' | 'UPDATE' | 'DELETE'
@@ -22,14 +27,27 @@ export interface Attributes {
   /** Undefined for a create. */
   readonly oldObject: JsonObject | undefined
   readonly user: User
+  readonly notes: RequestNotes
   readonly isDryRun: boolean
 }
 
 /** The state of an object that contains others: a namespace or a CRD. */
 export type Lifecycle = 'missing' | 'active' | 'terminating'
 
+/** What an API server shares with its admission plugins. */
+export interface AdmissionServices {
+  /** The storage of all resources that `--etcd-servers-overrides` does not name. */
+  readonly main: ObjectStorage
+  readonly clock: Clock
+  readonly random: Random
+  /** Every connection into the cluster is made by this. */
+  readonly dial: Dialer
+  readonly authorize: Authorizer
+}
+
 /** Reads other objects by storage path, such as `serviceaccounts/default/builder`. */
 export interface Lookup {
+  readonly services: AdmissionServices
   /** Reads the cache, and the store only on a miss. */
   get(path: string): Promise<JsonObject | undefined>
   /** The cached objects below a prefix. */

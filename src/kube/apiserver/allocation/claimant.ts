@@ -1,18 +1,14 @@
-import type { Clock, Random } from '../../../base/index.ts'
+import type { AdmissionServices } from '../admission/plugin.ts'
 import { ApiError } from '../api-error.ts'
 import { creation } from '../write/changes.ts'
 import { serverTarget } from '../write/server-target.ts'
 import { write } from '../write/write.ts'
 import { canonicalObject } from '../../api/canonical.ts'
 import { holderOf, type Claim } from './claims.ts'
-import type { ObjectStorage } from '../storage/object-storage.ts'
 import type { ServiceRanges } from './service-ranges.ts'
 
 /** What the allocation of Service IPs and node ports depends on. */
-export interface AllocationContext {
-  readonly main: ObjectStorage
-  readonly clock: Clock
-  readonly random: Random
+export interface AllocationContext extends AdmissionServices {
   readonly ranges: ServiceRanges
 }
 
@@ -29,11 +25,15 @@ export class Claimant {
 
   /** Returns false if the claim already exists. */
   async take(claim: Claim): Promise<boolean> {
-    const { main, clock, random } = this.#context
+    const { main, clock, random, dial, authorize } = this.#context
     const target = serverTarget(claim.path, claim.object, '', clock, this.#isDryRun)
     try {
       const object = canonicalObject(target.kind.schema(), claim.object)
-      await write({ ...main, main, clock, random }, target, creation(target, object, random))
+      await write(
+        { ...main, main, clock, random, dial, authorize },
+        target,
+        creation(target, object, random),
+      )
       if (!this.#isDryRun) this.#taken.push(claim)
       return true
     } catch (error) {

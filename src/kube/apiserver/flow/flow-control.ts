@@ -1,6 +1,6 @@
 import { ThrottledLog, type Clock, type Log } from '../../../base/index.ts'
 import { tooManyRequests } from '../api-error.ts'
-import type { Action } from '../authz/authorize.ts'
+import type { Action } from '../authz/action.ts'
 import type { Metric } from '../http/metrics.ts'
 import type { Deadline } from './deadline.ts'
 import { Pacer } from './pacer.ts'

@@ -1,5 +1,5 @@
 import { ApiError } from '../api-error.ts'
-import { actionOf, type Action } from '../authz/authorize.ts'
+import { actionOf, type Action } from '../authz/action.ts'
 import type { ApiRequest } from './message.ts'
 import { bindingOf, readTarget, type Target } from './request-path.ts'
 import { queryOf } from './request.ts'

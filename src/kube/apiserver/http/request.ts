@@ -13,6 +13,7 @@ import { selectableField } from '../storage/selectable-fields.ts'
 import type { Selection } from '../storage/selection.ts'
 import { ApiError } from '../api-error.ts'
 import type { Deadline } from '../flow/deadline.ts'
+import type { RequestNotes } from '../request-notes.ts'
 import type { ApiRequest } from './message.ts'
 import type { Form } from './negotiate.ts'
 import type { FieldValidation } from '../verbs/read-object.ts'
@@ -31,6 +32,7 @@ export interface Call {
   readonly request: ApiRequest
   readonly deadline: Deadline
   readonly user: User
+  readonly notes: RequestNotes
   /** Reads the whole body, once. Rejects with `ApiError`. */
   readonly body: () => Promise<Buffer>
 }

@@ -14,13 +14,11 @@ export function respond(
   request: ApiRequest,
   deadline: Deadline,
   { status, type, pieces, rest, etag }: Answer,
-  warnings: readonly string[] = [],
 ): ApiResponse {
   const headers: Record<string, string | readonly string[]> = {
     'content-type': type,
     'cache-control': CACHE_CONTROL,
   }
-  if (warnings.length > 0) headers['warning'] = warningHeaders(warnings)
   if (etag !== undefined) {
     headers['etag'] = etag
     headers['vary'] = 'Accept'
@@ -37,6 +35,12 @@ export function refuse(request: ApiRequest, error: ApiError): ApiResponse {
   const retry = typeof seconds === 'number' ? { 'retry-after': String(seconds) } : {}
   const headers = { 'content-type': type, 'cache-control': CACHE_CONTROL, ...retry }
   return { status, headers, body: whole(pieces) }
+}
+
+/** The response with a `Warning` header for each text. */
+export function withWarnings(response: ApiResponse, warnings: readonly string[]): ApiResponse {
+  if (warnings.length === 0) return response
+  return { ...response, headers: { ...response.headers, warning: warningHeaders(warnings) } }
 }
 
 /** A body that pulls its chunks as fast as the client reads them, until the request ends. */

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../../../proto/index.ts'
-import type { Authorizer, Action } from '../authz/authorize.ts'
+import type { Authorizer, Action } from '../authz/action.ts'
 import { ISSUER, type ServiceAccountTokens } from '../authn/tokens.ts'
 import type { User } from '../authn/user.ts'
 import { isObject, partOf, textIn, textsOf } from '../../api/json.ts'
@@ -71,17 +71,17 @@ function access(allowed: boolean): JsonObject {
 const another: Review = (asked, { allows }) => {
   const spec = partOf(asked, 'spec')
   const user = { name: textIn(spec, 'user'), groups: textsOf(spec['groups']) }
-  return { ...asked, status: access(allows(user, deedIn(spec))) }
+  return { ...asked, status: access(allows(user, deedIn(spec)).isAllowed) }
 }
 
 /** By kind. */
 export const reviews: Readonly<Record<string, Review>> = {
   SelfSubjectReview: (asked, { user }) => ({ ...asked, status: { userInfo: userInfo(user) } }),
   SelfSubjectAccessReview: (asked, { user, allows }) => {
-    return { ...asked, status: access(allows(user, deedIn(partOf(asked, 'spec')))) }
+    return { ...asked, status: access(allows(user, deedIn(partOf(asked, 'spec'))).isAllowed) }
   },
   SelfSubjectRulesReview: (asked, { user, allows }) => {
-    const rules = allows(user, ANY)
+    const rules = allows(user, ANY).isAllowed
       ? { resourceRules: [ALL], nonResourceRules: [{ nonResourceURLs: ['*'], verbs: ['*'] }] }
       : OF_ALL
     return { ...asked, status: { ...rules, incomplete: false } }

@@ -67,7 +67,7 @@ export async function admitAction(
   posted: JsonObject,
   check: (object: JsonObject) => void = () => {},
 ): Promise<JsonObject> {
-  const lookup = new CacheLookup(context.main, false)
+  const lookup = new CacheLookup(context, false)
   const attributes = attributesOf(target, 'CREATE', posted, undefined)
   const object = await runMutating(target.plugins, attributes, lookup)
   check(object)
@@ -76,12 +76,12 @@ export async function admitAction(
 }
 
 function attributesOf(
-  { kind, subresource, namespace, name, user, isDryRun }: WriteTarget,
+  { kind, subresource, namespace, name, user, notes, isDryRun }: WriteTarget,
   operation: Operation,
   object: JsonObject,
   oldObject: JsonObject | undefined,
 ): Attributes {
-  return { operation, kind, subresource, namespace, name, object, oldObject, user, isDryRun }
+  return { operation, kind, subresource, namespace, name, object, oldObject, user, notes, isDryRun }
 }
 
 function check(

@@ -5,6 +5,7 @@ import { builtInKinds, type Kind } from '../../api/kinds.ts'
 import { metadataOf, nameOf } from '../../api/metadata.ts'
 import { timeText } from '../../api/times.ts'
 import { MASTERS } from '../authn/user.ts'
+import { RequestNotes } from '../request-notes.ts'
 import type { WriteTarget } from './target.ts'
 
 const SERVER = { name: 'system:apiserver', groups: [MASTERS] }
@@ -31,6 +32,7 @@ export function serverTarget(
     name: nameOf(object),
     subresource,
     user: SERVER,
+    notes: new RequestNotes(),
     writer: { name: 'keelson', apiVersion, subresource, time: timeText(clock.wallTime()) },
     isDryRun,
     plugins: [],

@@ -1,20 +1,16 @@
-import type { Clock, Random } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import type { Kind } from '../../api/kinds.ts'
-import type { AdmissionPlugin } from '../admission/plugin.ts'
+import type { AdmissionPlugin, AdmissionServices } from '../admission/plugin.ts'
 import type { Allocator } from '../allocation/allocator.ts'
 import type { User } from '../authn/user.ts'
 import type { Convert } from '../crd/converting-store.ts'
 import type { FieldManager } from '../merge/apply/apply.ts'
+import type { RequestNotes } from '../request-notes.ts'
 import type { ObjectStorage } from '../storage/object-storage.ts'
 import type { StoredObject } from '../storage/stored-object.ts'
 
 /** What a write works with: the storage of its resource, and shared services. */
-export interface WriteContext extends ObjectStorage {
-  /** The storage of all resources that `--etcd-servers-overrides` does not name. */
-  readonly main: ObjectStorage
-  readonly clock: Clock
-  readonly random: Random
+export interface WriteContext extends ObjectStorage, AdmissionServices {
   /** Set for a custom resource with a conversion webhook. */
   readonly convert?: Convert | undefined
 }
@@ -30,6 +26,7 @@ export interface WriteTarget {
   readonly isNameGenerated?: boolean
   readonly subresource: string
   readonly user: User
+  readonly notes: RequestNotes
   readonly writer: FieldManager
   readonly isDryRun: boolean
   /** The admission chain; empty for a write that the server makes as part of another. */

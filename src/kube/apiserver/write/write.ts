@@ -74,7 +74,7 @@ async function attempt(
   isRetry: boolean,
 ): Promise<Committed> {
   const isDeletion = change.isDeletion === true
-  const lookup = new CacheLookup(context.main, isRetry)
+  const lookup = new CacheLookup(context, isRetry)
   let live: JsonObject | undefined = seen?.read()
   if (live !== undefined && !isDeletion) live = convertObject(live, target.kind)
   let next = await change.propose(live)
