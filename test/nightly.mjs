@@ -28,6 +28,7 @@ const PARTS = [
     'test/run.mjs workloads/all-upstream workloads/upstream',
   ],
   ['pod scenarios on Kubernetes itself', 'test/run.mjs pods/all-upstream'],
+  ['recorded answers of kube-apiserver', 'test/record.mjs --check'],
   ['leftovers of 200 pods', 'test/run.mjs pods/leftovers'],
   ['checks of the scenarios and the benchmark', 'test/run.mjs scenarios/planted bench/compare'],
   ['fuzz, a million inputs each', 'test/run.mjs fuzz', { FUZZ_EACH: '1000000' }],

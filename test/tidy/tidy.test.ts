@@ -152,7 +152,8 @@ t.test('names and words', (t) => {
   const faults: string[] = []
   for (const file of [...sources, ...tests]) {
     const name = file.split('/').at(-1) ?? ''
-    if (!/^[a-z0-9-]+(\.test)?\.ts$/.test(name)) faults.push(`${file} is not in kebab-case`)
+    if (!/^[a-z0-9-]+(\.test|\.record)?\.ts$/.test(name))
+      faults.push(`${file} is not in kebab-case`)
     if (/^(utils|helpers|common)\.ts$/.test(name)) faults.push(`${file} has a vague name`)
     const lines = readFileSync(file, 'utf8').split('\n')
     // A template cannot be broken without changing what it says; a generated table is one.

@@ -23,7 +23,9 @@ export interface Parts {
   /** With a store: kube-apiserver over it. Without: Keelson's API in a member. */
   readonly upstreamApiOn?: Contender | undefined
   /** The controller manager and the scheduler. */
-  readonly controllers: 'keelson' | 'upstream'
+  readonly controllers: 'keelson' | 'upstream' | 'none'
+  /** More flags for kube-apiserver. */
+  readonly apiServerFlags?: readonly string[]
   readonly lan?: Place['lan']
   /** Runs once the API serves, while the controllers start. */
   readonly onServing?: (stack: Stack) => Promise<void>
@@ -78,7 +80,8 @@ export class Stack {
     this.#onExit()
   }
 
-  async #start({ upstreamApiOn, controllers, lan, onServing }: Parts): Promise<void> {
+  async #start(parts: Parts): Promise<void> {
+    const { upstreamApiOn, controllers, apiServerFlags = [], lan, onServing } = parts
     const { keysDir, kubeconfig, port } = this.place
     const server = `https://127.0.0.1:${port}`
     const world = { clock: realClock, log: SILENT_LOG, signal: this.#ending.signal }
@@ -88,13 +91,15 @@ export class Stack {
       flags.push(`--advertise-object-address=${lan.address}`)
       flags.push(`--object-egress-socket=${lan.egressSocket}`)
     }
-    if (controllers === 'upstream') flags.push('--controllers=', '--scheduler=false')
+    if (controllers !== 'keelson') flags.push('--controllers=', '--scheduler=false')
     this.#store = await RunningCluster.start(upstreamApiOn ?? keelson(...flags), 1)
     if (upstreamApiOn !== undefined) {
-      this.#launch(await apiServerCommand(this.place, this.#store.members[0]?.endpoint ?? ''))
+      const command = await apiServerCommand(this.place, this.#store.members[0]?.endpoint ?? '')
+      this.#launch([...command, ...apiServerFlags])
     }
     const { client } = await this.connect('stack')
     await this.#until('the API serves', () => client.api.call('GET', '/api/v1/namespaces/default'))
+    if (controllers === 'none') return
     if (controllers === 'upstream') {
       for (const command of controllerCommands(this.place)) this.#launch(command)
     } else if (upstreamApiOn !== undefined) {
