@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import type { Client } from '../../client/index.ts'
+import { apiFlagsOf, withApiFlags } from '../flags/api-flags.ts'
 import {
   controllersOption,
   loadControllers,
@@ -42,7 +43,7 @@ interface ServeFlags {
 export function objectCommand(): Command {
   const command = new Command('object')
     .description('run the Kubernetes API, controllers, scheduler or nodes alone')
-    .addCommand(serveCommand())
+    .addCommand(withApiFlags(serveCommand()))
   for (const client of objectClientCommands()) command.addCommand(client)
   return command.addCommand(kubeconfigCommand())
 }
@@ -95,7 +96,7 @@ function serveCommand(): Command {
 }
 
 /** Imports the API server here, because every command loads this file. */
-async function serve(flags: ServeFlags): Promise<void> {
+async function serve(flags: ServeFlags, command: Command): Promise<void> {
   const controllers =
     flags.controllers === false ? undefined : await loadControllers(flags.controllers)
   const { abortOnSignals, objectLog, uniqueHolder } =
@@ -105,9 +106,11 @@ async function serve(flags: ServeFlags): Promise<void> {
   const { startControlPlane } = await import('../../kube/control-plane/control-plane.ts')
   const { readRanges } = await import('../../kube/apiserver/index.ts')
   const { realClock } = await import('../../member/real-world/index.ts')
+  const { loadApiSecurity } = await import('../control-plane/api-security.ts')
   const { tuneEngineForObjects } = await import('../tune-engine.ts')
   tuneEngineForObjects()
   const log = objectLog()
+  const security = loadApiSecurity(apiFlagsOf(command), log)
   const { keysDir, kubeconfig } = flags
   const ranges = readRanges(flags.serviceClusterIpRange, flags.serviceNodePortRange)
   const main = await openStore(flags.etcdServers, flags)
@@ -126,6 +129,7 @@ async function serve(flags: ServeFlags): Promise<void> {
     }
     const controlPlane = await startControlPlane(
       {
+        ...security,
         listeners: [listener],
         keysDir,
         tlsSans: flags.tlsSan,

@@ -4,6 +4,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { errorText, printable } from '../../base/index.ts'
 import { ENDING_SIGNALS, LocalCluster, readRecord } from '../../member/supervisor/index.ts'
+import { apiFlagsOf, withApiFlags, type ApiFlagTexts } from '../flags/api-flags.ts'
 import {
   checkControllers,
   controllersOption,
@@ -18,6 +19,7 @@ import { listNodes } from '../local/node-control.ts'
 import { nodeCount } from '../local/node-names.ts'
 import { planNodes } from '../local/node-runtime.ts'
 import { tlsSanOption } from '../local/tls-san-option.ts'
+import { apiFlagsOfMembers } from '../local/up-api-flags.ts'
 import type { UpObjects } from '../local/up-objects.ts'
 import { UpScreen, type MemberView } from '../local/up-screen.ts'
 import { tuneEngineForUp } from '../tune-engine.ts'
@@ -42,6 +44,7 @@ interface UpOptions {
   readonly controllers: readonly string[]
   readonly scheduler: boolean
   readonly tlsSan: readonly string[]
+  readonly apiFlags: ApiFlagTexts
 }
 
 /** The parts of a running `keelson up`. */
@@ -64,13 +67,14 @@ export function upCommand(): Command {
     .option('--json', 'use free ports, and print one line of JSON once the cluster serves')
     .option('--no-objects', 'do not serve the Kubernetes API')
   return (
-    withNodeOptions(base)
+    withApiFlags(withNodeOptions(base), 'audit-log-path')
       .addOption(controllersOption())
       .addOption(noSchedulerOption())
       .addOption(tlsSanOption())
       // The default now; still accepted for older scripts.
       .addOption(new Option('--objects').default(true).hideHelp())
-      .action(async (options: UpOptions) => {
+      .action(async (given: Omit<UpOptions, 'apiFlags'>, command: Command) => {
+        const options = { ...given, apiFlags: apiFlagsOf(command) }
         if (!options.objects && (options.nodes ?? 0) > 0) {
           throw new InvalidArgumentError('--nodes needs the Kubernetes API: remove --no-objects')
         }
@@ -168,6 +172,7 @@ async function planObjects(
     count,
     anyPort: options.json === true,
     flags,
+    apiFlags: await apiFlagsOfMembers(options.apiFlags, dir, count),
     nodes,
     agentFlags: [`--pod-network=${options.podNetwork}`, ...(options.agentFlag ?? [])],
     isOffline: options.offline === true,

@@ -9,6 +9,7 @@ import type { ApiPort } from '../../kube/control-plane/listener.ts'
 import { realClock } from '../../member/real-world/index.ts'
 import { socketPairChannel } from '../../rpc/http2/index.ts'
 import { tuneEngineForObjects } from '../tune-engine.ts'
+import { loadApiSecurity } from './api-security.ts'
 import { memberLog, report } from './member-log.ts'
 import { STORE_FD, type Order, type Setup } from './messages.ts'
 
@@ -74,6 +75,7 @@ function start(setup: Setup, acceptors: Acceptors, stopping: Promise<void>): Pro
   const ranges = readRanges(setup.serviceNetworks, setup.nodePorts)
   return startControlPlane(
     {
+      ...loadApiSecurity(setup.apiFlags, log),
       listeners: [first, ...others],
       keysDir,
       tlsSans,

@@ -1,5 +1,6 @@
 import type { LogFields } from '../../base/index.ts'
 import type { ApiAddress } from '../../kube/control-plane/listener.ts'
+import type { ApiFlagTexts } from '../flags/api-flags.ts'
 
 /** The internal `keelson` command that a member starts its control plane with. */
 export const CONTROL_PLANE_COMMAND = '__control-plane'
@@ -14,6 +15,7 @@ export interface Setup {
   readonly tlsSans: readonly string[]
   readonly advertiseAddress: string | undefined
   readonly egressSocket: string | undefined
+  readonly apiFlags: ApiFlagTexts
   readonly serviceNetworks: string
   readonly nodePorts: string
   /** The entries of `--controllers`. */

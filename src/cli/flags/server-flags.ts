@@ -1,4 +1,5 @@
 import { availableParallelism } from 'node:os'
+import { API_FLAGS } from './api-flags.ts'
 import { CONTROLLERS_HELP } from './component-options.ts'
 import type { FeatureGate, FeatureGates } from './feature-gates.ts'
 import type { FlagKind, FlagValue } from './flag-value.ts'
@@ -39,9 +40,10 @@ const CA_SUBJECT = "a certificate with its CA's subject and no key identifiers i
  * `auto-disarm-nospace`, `auto-promote-learners`, `client-cert-allowed-cn` (in etcd only a config
  * file key), `controllers`, `listen-object-urls`, `local-origins-only`, `object-egress-socket`,
  * `object-keys-dir`, `prefix-quota`, `read-mode`, `rpc-engine`, `rpc-threads`, `scheduler`,
- * `service-cluster-ip-range`, `service-node-port-range` and `tls-san`.
+ * `service-cluster-ip-range`, `service-node-port-range` and `tls-san`; and {@link API_FLAGS}.
  */
 export const SERVER_FLAGS = {
+  ...API_FLAGS,
   'advertise-client-urls': ['urls', 'http://localhost:2379', 'used'],
   'advertise-object-address': [
     'text',
@@ -292,6 +294,10 @@ export class ServerFlags {
   constructor(values: ReadonlyMap<string, FlagValue>, given: ReadonlySet<string>) {
     this.#values = values
     this.#given = given
+  }
+
+  value(name: FlagName): FlagValue | undefined {
+    return this.#values.get(name)
   }
 
   text(name: FlagName<'text'>): string {

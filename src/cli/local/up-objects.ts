@@ -28,6 +28,8 @@ export interface UpObjectsOptions {
   readonly nodes: NodePlan
   /** More server flags for every member. */
   readonly flags: readonly string[]
+  /** More server flags for the member at each position. */
+  readonly apiFlags: readonly (readonly string[])[]
   /** More flags for every agent. */
   readonly agentFlags: readonly string[]
   /** Pods get no way out, and the registry serves only what it has. */
@@ -45,6 +47,7 @@ export class UpObjects {
   readonly #warn: (text: string) => void
   readonly #keysDir: string
   readonly #flags: readonly string[]
+  readonly #apiFlags: UpObjectsOptions['apiFlags']
   readonly #wantedPort: number
   readonly #port: number
   readonly #servers: readonly Place[]
@@ -53,7 +56,7 @@ export class UpObjects {
   #views: readonly MemberView[] = []
 
   private constructor(
-    { dir, anyPort, flags, nodes, agentFlags, isOffline, warn }: UpObjectsOptions,
+    { dir, anyPort, flags, apiFlags, nodes, agentFlags, isOffline, warn }: UpObjectsOptions,
     wantedPort: number,
     port: number,
     servers: readonly Place[],
@@ -71,6 +74,7 @@ export class UpObjects {
       '--local-origins-only',
     ]
     this.#flags = isSimulated ? flags : [...flags, ...lanFlags]
+    this.#apiFlags = apiFlags
     this.#wantedPort = wantedPort
     this.#port = port
     this.#servers = servers
@@ -108,7 +112,12 @@ export class UpObjects {
   /** The server flags of the member at a position. */
   flagsOf(at: number): readonly string[] {
     const url = `https://${HOST}:${this.#servers[at]?.port ?? 0}`
-    return [`--listen-object-urls=${url}`, `--object-keys-dir=${this.#keysDir}`, ...this.#flags]
+    return [
+      `--listen-object-urls=${url}`,
+      `--object-keys-dir=${this.#keysDir}`,
+      ...this.#flags,
+      ...(this.#apiFlags[at] ?? []),
+    ]
   }
 
   /** Opens the ports and writes the kubeconfig, whose certificate is renewed until `close`. */

@@ -1,6 +1,6 @@
 import { isIP, type Socket } from 'node:net'
 import { hostname } from 'node:os'
-import { aborted, sleep, type Log } from '../../base/index.ts'
+import { aborted, SILENT_LOG, sleep, type Log } from '../../base/index.ts'
 import { connect } from '../../client/index.ts'
 import { checkTlsSans } from '../../kube/apiserver/pki/tls-san.ts'
 import { ApiListener } from '../../kube/control-plane/listener.ts'
@@ -10,6 +10,7 @@ import { localChannel, type ServiceTable } from '../../rpc/index.ts'
 import { untilApiIsUsed } from '../control-plane/api-in-use.ts'
 import type { Setup } from '../control-plane/messages.ts'
 import { superviseControlPlane } from '../control-plane/supervise.ts'
+import { apiFlagTexts } from '../flags/api-flags.ts'
 import { serverDefaults } from '../flags/parse-server-flags.ts'
 import type { ServerFlags } from '../flags/server-flags.ts'
 
@@ -86,7 +87,13 @@ async function readSettings(
     const given = JSON.stringify(advertiseAddress)
     throw new Error(`--advertise-object-address ${given} is not an IP address`)
   }
+  const apiFlags = apiFlagTexts((name) => flags.value(name))
+  if (Object.keys(apiFlags).length > 0) {
+    const { loadApiSecurity } = await import('../control-plane/api-security.ts')
+    loadApiSecurity(apiFlags, SILENT_LOG)
+  }
   return {
+    apiFlags,
     tlsSans,
     advertiseAddress,
     egressSocket: flags.text('object-egress-socket') || undefined,

@@ -23,6 +23,11 @@ const DAY_MS = 24 * 3_600_000
 export function parseRotation(text: string): Rotation {
   const config = JSON.parse(text) as unknown
   if (typeof config !== 'object' || config === null) throw new Error('want an object')
+  return rotationOf(config)
+}
+
+/** Like {@link parseRotation}, for settings that are parsed already. */
+export function rotationOf(config: object): Rotation {
   const settings = new Map(Object.entries(config))
   const count = (name: string): number => {
     const value: unknown = settings.get(name) ?? 0
@@ -46,10 +51,13 @@ export function parseRotation(text: string): Rotation {
 export class RotatingFile {
   readonly #path: string
   readonly #rotation: Rotation
+  readonly #onError: (error: unknown) => void
   #file: number
   #bytes: number
 
-  constructor(path: string, rotation: Rotation) {
+  /** A failed write, as on a full disk, loses its line and calls `onError`. */
+  constructor(path: string, rotation: Rotation, onError: (error: unknown) => void = () => {}) {
+    this.#onError = onError
     this.#path = path
     this.#rotation = rotation
     this.#file = openSync(path, 'a', 0o600)
@@ -62,8 +70,8 @@ export class RotatingFile {
       if (this.#bytes > 0 && this.#bytes + bytes > this.#rotation.bytesMax) this.#rotate()
       writeSync(this.#file, line)
       this.#bytes += bytes
-    } catch {
-      // The member keeps running if it cannot write its log, for example on a full disk.
+    } catch (error) {
+      this.#onError(error)
     }
   }
 

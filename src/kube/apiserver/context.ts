@@ -4,6 +4,7 @@ import type { FrontProxy } from './aggregation/remote-user.ts'
 import { ServiceAllocator } from './allocation/service-allocator.ts'
 import type { ServiceRanges } from './allocation/service-ranges.ts'
 import { notFound } from './api-error.ts'
+import type { BearerReader } from './authn/bearer.ts'
 import type { ServiceAccountTokens } from './authn/tokens.ts'
 import type { ObjectTls } from './transport/http-server.ts'
 import { viewOf } from './registry/subresources.ts'
@@ -18,6 +19,7 @@ import type { WriteContext, WriteTarget } from './write/target.ts'
 /** What the verb handlers work with: the storage of the requested resource, and shared services. */
 export interface ApiContext extends WriteContext {
   readonly tokens: ServiceAccountTokens
+  readonly readBearer: BearerReader
   readonly ranges: ServiceRanges
   readonly admission: readonly AdmissionPlugin[]
   /** The credentials for requests to aggregated API servers. */

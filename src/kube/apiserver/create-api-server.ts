@@ -1,14 +1,16 @@
-import type { Clock, Random } from '../../base/index.ts'
+import type { Random } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import type { AdmissionPlugin } from './admission/plugin.ts'
 import { ADMISSION_PLUGINS } from './admission/plugins.ts'
 import type { FrontProxy } from './aggregation/remote-user.ts'
 import { readRanges, type ServiceRanges } from './allocation/service-ranges.ts'
+import { bearerReader } from './authn/bearer.ts'
+import { OidcTokens, type OidcOptions } from './authn/oidc.ts'
 import { ServiceAccountTokens } from './authn/tokens.ts'
 import { onlyMasters } from './authz/authorize.ts'
 import { dialDirectly, type Dialer } from './connect/dialer.ts'
 import { ObjectApi, type ObjectApiOptions } from './object-api.ts'
-import { objectStorage, type ObjectStorage } from './storage/object-storage.ts'
+import { objectStorage, type ObjectStorage, type StorageOptions } from './storage/object-storage.ts'
 import { homeOf } from './storage/registry-path.ts'
 import type { ObjectTls } from './transport/http-server.ts'
 
@@ -16,17 +18,16 @@ import type { ObjectTls } from './transport/http-server.ts'
 const ROOT = '/registry/'
 
 /** Options of {@link createApiServer}. */
-export interface ApiServerOptions extends ObjectApiOptions {
+export interface ApiServerOptions extends ObjectApiOptions, StorageOptions {
   readonly client: Client
-  readonly clock: Clock
   readonly random: Random
   /** The P-256 private key of service account tokens, as PEM. */
   readonly tokenKey: string
+  readonly oidc?: OidcOptions | undefined
   /** The prefix of all keys. */
   readonly root?: string | undefined
   /** Other stores, by the resource that each holds: `/events`, `apps/deployments`. */
   readonly overrides?: ReadonlyMap<string, Client> | undefined
-  readonly eventTtlMs?: number | undefined
   readonly ranges?: ServiceRanges | undefined
   /** Without it, extension API servers are shown no client certificate. */
   readonly frontProxy?: FrontProxy | undefined
@@ -56,12 +57,14 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const overrides = [...(options.overrides ?? [])]
   const elsewhere = new Map(overrides.map(([name, client]) => [homeOf(name), placeOf(client)]))
   const tokens = new ServiceAccountTokens(options.tokenKey, clock, main.store)
+  const oidc = options.oidc === undefined ? [] : [new OidcTokens(options.oidc, clock, options.log)]
   const context = {
     ...main,
     main,
     clock,
     random,
     tokens,
+    readBearer: bearerReader(tokens, oidc),
     ranges,
     frontProxy,
     nodeClient,

@@ -3,7 +3,8 @@
  *
  * - `object-api.ts` turns a plain request into a plain response. `transport/` connects it to
  *   HTTP/1.1, HTTP/2 and in-memory clients, and `flow/` bounds requests in number and in time.
- * - `http/` parses requests and writes responses; `authn/`, `authz/` and `pki/` secure them.
+ * - `http/` parses requests and writes responses; `authn/`, `authz/` and `pki/` secure them,
+ *   and `audit/` logs them.
  * - `verbs/` has the handlers. Every write takes the path in `write/`, through `merge/` (patches
  *   and server-side apply), `registry/` (per-kind preparation), `admission/`, `validation/` and
  *   `allocation/` (Service IPs and node ports).

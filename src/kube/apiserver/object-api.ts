@@ -1,28 +1,23 @@
 import { errorText, type Log } from '../../base/index.ts'
 import { MalformedObjectError } from '../api/errors.ts'
 import { ApiError } from './api-error.ts'
+import { AuditTrail, type AuditLog } from './audit/trail.ts'
 import { authenticate, impersonated } from './authn/authenticate.ts'
 import { ISSUER } from './authn/tokens.ts'
 import type { User } from './authn/user.ts'
 import type { Action } from './authz/action.ts'
 import { refusalText } from './authz/authorize.ts'
 import type { ApiContext } from './context.ts'
-import { Dispatcher } from './dispatcher.ts'
+import { Dispatcher, type AcceptedRequest } from './dispatcher.ts'
 import { Deadline } from './flow/deadline.ts'
 import { FLOW_LIMITS, FlowControl } from './flow/flow-control.ts'
 import type { FlowLimits } from './flow/seats.ts'
 import { Health } from './http/health.ts'
-import type {
-  ApiRequest,
-  ApiResponse,
-  RequestHandler,
-  StreamBody,
-  TakeoverBody,
-} from './http/message.ts'
+import type { ApiRequest, ApiResponse, RequestHandler } from './http/message.ts'
 import { cacheMetrics, metricsAnswer, type Metric } from './http/metrics.ts'
-import { readRequestInfo, type RequestInfo } from './http/request-info.ts'
+import { readRequestInfo } from './http/request-info.ts'
 import { timeoutIn } from './http/request.ts'
-import { refuse, respond, withWarnings } from './http/respond.ts'
+import { refuse, respond, whenSent, withWarnings } from './http/respond.ts'
 import { RequestNotes } from './request-notes.ts'
 import type { ObjectStorage } from './storage/object-storage.ts'
 import { storeApiError } from './store-errors.ts'
@@ -34,6 +29,7 @@ export interface ObjectApiOptions {
   readonly prepare?: ((request: ApiRequest, user: User) => Promise<void>) | undefined
   /** More metrics for `/metrics`, such as those of controllers in the same process. */
   readonly metrics?: (() => readonly Metric[]) | undefined
+  readonly audit?: AuditLog | undefined
   readonly limits?: FlowLimits | undefined
 }
 
@@ -64,34 +60,35 @@ export class ObjectApi implements RequestHandler {
   }
 
   async handle(request: ApiRequest): Promise<ApiResponse> {
+    const { audit } = this.#options
     const notes = new RequestNotes()
-    return withWarnings(await this.#answer(request, notes), notes.warnings)
-  }
-
-  async #answer(request: ApiRequest, notes: RequestNotes): Promise<ApiResponse> {
     let deadline: Deadline | undefined
+    let trail: AuditTrail | undefined
+    let response: ApiResponse
     try {
       const info = readRequestInfo(request)
       const timeoutMs = info.isLong ? undefined : timeoutIn(info.query)
       deadline = new Deadline(this.#context.clock, timeoutMs, request.signal)
-      return endingWith(await deadline.race(this.#serve(request, info, deadline, notes)), deadline)
+      trail = audit && new AuditTrail(audit, { request, info, notes }, this.#context)
+      const arrived = { request: trail?.request ?? request, info, deadline, notes }
+      response = whenSent(await deadline.race(this.#serve(arrived, trail)), deadline.end)
     } catch (error) {
       deadline?.end()
-      return refuse(request, this.#apiError(request, error))
+      response = refuse(request, this.#apiError(request, error))
     }
+    response = withWarnings(response, notes.warnings)
+    return trail?.finish(response) ?? response
   }
 
   async #serve(
-    request: ApiRequest,
-    info: RequestInfo,
-    deadline: Deadline,
-    notes: RequestNotes,
+    { request, info, deadline, notes }: Omit<AcceptedRequest, 'user'>,
+    trail: AuditTrail | undefined,
   ): Promise<ApiResponse> {
     const { url, query, target, action } = info
     const health = target === undefined ? await this.#health.answer(url.pathname, query) : undefined
     if (health !== undefined) return health
-    const user = await this.#userOf(request)
-    this.#permit(user, action)
+    const user = await this.#userOf(request, trail)
+    this.#permit(user, action, trail)
     // Before a seat is taken, because the requests that this waits for need seats too.
     if (target !== undefined) await this.#options.prepare?.(request, user)
     return await this.#flow.run(user.name, action, deadline, async () => {
@@ -105,21 +102,25 @@ export class ObjectApi implements RequestHandler {
   }
 
   /** Authenticates the request, and applies impersonation if the user is allowed to. */
-  async #userOf(request: ApiRequest): Promise<User> {
-    const { tokens } = this.#context
+  async #userOf(request: ApiRequest, trail: AuditTrail | undefined): Promise<User> {
+    const { readBearer } = this.#context
     const user = await authenticate(request, async (token) => {
-      return (await tokens.read(token, [ISSUER]))?.user
+      return (await readBearer(token, [ISSUER]))?.user
     })
     if (user === undefined) throw new ApiError('Unauthorized', 'Unauthorized')
+    trail?.authenticated(user)
     const other = impersonated(request.headers)
     if (other === undefined) return user
     const action = { verb: 'impersonate', group: '', resource: 'users', subresource: '' } as const
     this.#permit(user, { type: 'resource', ...action, namespace: '', name: other.name })
+    trail?.impersonates(other)
     return other
   }
 
-  #permit(user: User, action: Action): void {
-    if (this.#context.authorize(user, action).isAllowed) return
+  #permit(user: User, action: Action, trail?: AuditTrail): void {
+    const decision = this.#context.authorize(user, action)
+    trail?.authorized(decision)
+    if (decision.isAllowed) return
     const about = action.type === 'path' ? {} : { name: action.name, group: action.group }
     const details = action.type === 'path' ? {} : { ...about, kind: action.resource }
     throw new ApiError('Forbidden', refusalText(user, action), details)
@@ -133,19 +134,4 @@ export class ObjectApi implements RequestHandler {
     this.#options.log.error('a Kubernetes API request failed', { path, error: errorText(error) })
     return new ApiError('InternalError', 'Internal error occurred: see the server log')
   }
-}
-
-/** Ends the request once the body of its response has been produced. */
-function endingWith(response: ApiResponse, deadline: Deadline): ApiResponse {
-  const { body } = response
-  if (body.type === 'stream') {
-    const run: StreamBody['run'] = (sink) => body.run(sink).finally(deadline.end)
-    return { ...response, body: { ...body, run } }
-  }
-  if (body.type === 'takeover') {
-    const run: TakeoverBody['run'] = (client) => body.run(client).finally(deadline.end)
-    return { ...response, body: { ...body, run } }
-  }
-  deadline.end()
-  return response
 }

@@ -5,6 +5,7 @@ import { egressDialer } from '../apiserver/connect/dialer.ts'
 import {
   compactHistory,
   serveObjects,
+  type ApiServerOptions,
   type ObjectServer,
   type ServiceRanges,
 } from '../apiserver/index.ts'
@@ -16,8 +17,11 @@ import type { ComponentOptions } from './components.ts'
 import { issueIdentities } from './identities.ts'
 import type { ApiPort } from './listener.ts'
 
+/** The audit log, encryption at rest and OIDC logins. Each is off by default. */
+export type ApiSecurity = Pick<ApiServerOptions, 'audit' | 'encryptionRules' | 'oidc'>
+
 /** Options of {@link startControlPlane}. */
-export interface ControlPlaneOptions {
+export interface ControlPlaneOptions extends ApiSecurity {
   /** The first is the endpoint of the Service `kubernetes`. */
   readonly listeners: readonly [ApiPort, ...ApiPort[]]
   /** Holds the CAs and the token key. All API servers of a store must have the same. */

@@ -2,7 +2,7 @@ import t from 'tap'
 import { SILENT_LOG } from '../../../src/base/index.ts'
 import { KeyValue, type Client, type Watch, type WatchMessage } from '../../../src/client/index.ts'
 import { realClock } from '../../../src/member/index.ts'
-import { WatchCache } from '../../../src/kube/apiserver/storage/watch-cache.ts'
+import { objectStorage } from '../../../src/kube/apiserver/storage/object-storage.ts'
 import { progressOf } from '../../../src/kube/apiserver/storage/store-progress.ts'
 
 /** A store whose revision is set by hand; its watch tells it when it is asked, and nothing else. */
@@ -60,7 +60,7 @@ t.test('an old etcd is not asked how far it has come: it may answer too early', 
 t.test('the latest is what was written before the question, whoever asked before', async (t) => {
   const store = new QuietStore()
   const client = store as unknown as Client
-  const registry = new WatchCache({ client, clock: realClock, log: SILENT_LOG, root: '/r/' })
+  const { registry } = objectStorage(client, '/r/', { clock: realClock, log: SILENT_LOG })
   t.teardown(() => registry.close())
   await registry.open()
   for (let revision = 2; revision < 6; revision++) {
@@ -83,7 +83,7 @@ t.test('the latest is what was written before the question, whoever asked before
 t.test('a store that was restored is read anew', async (t) => {
   const store = new QuietStore()
   const client = store as unknown as Client
-  const registry = new WatchCache({ client, clock: realClock, log: SILENT_LOG, root: '/r/' })
+  const { registry } = objectStorage(client, '/r/', { clock: realClock, log: SILENT_LOG })
   t.teardown(() => registry.close())
   const holding = (revision: number, names: readonly string[]): void => {
     store.revision = revision

@@ -1,3 +1,5 @@
+import type { JsonObject } from '../../../proto/index.ts'
+
 /** The identity behind a request. */
 export interface User {
   readonly name: string
@@ -24,4 +26,14 @@ export function authenticatedUser(user: User): User {
 /** The groups of a service account, apart from `system:authenticated`. */
 export function accountGroups(namespace: string): readonly string[] {
   return ['system:serviceaccounts', `system:serviceaccounts:${namespace}`]
+}
+
+/** A user as the API's type `UserInfo`. */
+export function userInfo({ name, uid = '', groups, extra }: User): JsonObject {
+  return {
+    username: name,
+    ...(uid === '' ? {} : { uid }),
+    groups,
+    ...(extra === undefined ? {} : { extra }),
+  }
 }

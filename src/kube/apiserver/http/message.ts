@@ -3,7 +3,9 @@ import type { HeaderMap } from '../../client/transport.ts'
 import type { User } from '../authn/user.ts'
 
 /** What a transport knows about the client, apart from the headers of a request. */
-export type Peer =
+export type Peer = Credentials & { readonly address?: string | undefined }
+
+type Credentials =
   /** Plain HTTP. */
   | { readonly type: 'insecure' }
   /** TLS without a trusted client certificate. */

@@ -1,7 +1,7 @@
 import { deferred } from '../../../base/index.ts'
 import type { ApiError } from '../api-error.ts'
 import type { Deadline } from '../flow/deadline.ts'
-import type { ApiRequest, ApiResponse, ResponseBody, StreamBody } from './message.ts'
+import type { ApiRequest, ApiResponse, ResponseBody, StreamBody, TakeoverBody } from './message.ts'
 import { readAccept, type Form } from './negotiate.ts'
 import { metaAnswer, type Answer } from './response.ts'
 import { warningHeaders } from './warning-headers.ts'
@@ -41,6 +41,21 @@ export function refuse(request: ApiRequest, error: ApiError): ApiResponse {
 export function withWarnings(response: ApiResponse, warnings: readonly string[]): ApiResponse {
   if (warnings.length === 0) return response
   return { ...response, headers: { ...response.headers, warning: warningHeaders(warnings) } }
+}
+
+/** Calls `done` once the body of a response has been produced, which may be at once. */
+export function whenSent(response: ApiResponse, done: () => void): ApiResponse {
+  const { body } = response
+  if (body.type === 'stream') {
+    const run: StreamBody['run'] = (sink) => body.run(sink).finally(done)
+    return { ...response, body: { ...body, run } }
+  }
+  if (body.type === 'takeover') {
+    const run: TakeoverBody['run'] = (client) => body.run(client).finally(done)
+    return { ...response, body: { ...body, run } }
+  }
+  done()
+  return response
 }
 
 /** A body that pulls its chunks as fast as the client reads them, until the request ends. */

@@ -87,7 +87,7 @@ export class ObjectCache {
     this.#revision = 0
     this.#logs = new EventLogs(revision, HISTORY_BYTES)
     this.advance(revision)
-    for (const listener of this.#listeners.all()) listener()
+    this.wakeAll()
   }
 
   /** Applies all changes of one revision. */
@@ -102,6 +102,11 @@ export class ObjectCache {
     }
     this.advance(revision)
     for (const listener of notified) listener()
+  }
+
+  /** Calls the listeners of all paths, although no object has changed. */
+  protected wakeAll(): void {
+    for (const listener of this.#listeners.all()) listener()
   }
 
   /** Records that nothing else has changed up to `revision`. */

@@ -1,5 +1,6 @@
 import type { Clock, Log } from '../../../base/index.ts'
 import type { Client } from '../../../client/index.ts'
+import { Encryption, type EncryptionRule } from './encryption/encryption.ts'
 import { EventLease } from './event-lease.ts'
 import { ObjectStore, type ObjectAccess } from './object-store.ts'
 import { WatchCache } from './watch-cache.ts'
@@ -9,6 +10,7 @@ export interface ObjectStorage {
   readonly client: Client
   /** The key prefix of all objects. */
   readonly root: string
+  readonly encryption: Encryption
   readonly store: ObjectAccess
   readonly registry: WatchCache
 }
@@ -18,15 +20,18 @@ export interface StorageOptions {
   readonly log: Log
   /** How long Events are kept; one hour by default. */
   readonly eventTtlMs?: number | undefined
+  /** Which resources are encrypted at rest; none by default. */
+  readonly encryptionRules?: readonly EncryptionRule[] | undefined
 }
 
 /** Creates the storage. Its watch cache stays empty until it is opened. */
 export function objectStorage(
   client: Client,
   root: string,
-  { clock, log, eventTtlMs }: StorageOptions,
+  { clock, log, eventTtlMs, encryptionRules }: StorageOptions,
 ): ObjectStorage {
-  const registry = new WatchCache({ client, clock, log, root })
-  const store = new ObjectStore(client, root, new EventLease(client, clock, eventTtlMs))
-  return { client, root, store, registry }
+  const encryption = new Encryption(root, encryptionRules)
+  const registry = new WatchCache({ client, clock, log, root, encryption })
+  const store = new ObjectStore(client, root, new EventLease(client, clock, eventTtlMs), encryption)
+  return { client, root, encryption, store, registry }
 }

@@ -6,6 +6,7 @@ import {
   type Condition,
   type KeyValue,
 } from '../../../client/index.ts'
+import type { Encryption } from './encryption/encryption.ts'
 import type { EventLease } from './event-lease.ts'
 import { StoredObject } from './stored-object.ts'
 import { storedObject } from './stored-value.ts'
@@ -45,11 +46,13 @@ export class ObjectStore implements ObjectAccess {
   readonly #client: Client
   readonly #root: string
   readonly #events: EventLease
+  readonly #encryption: Encryption
 
-  constructor(client: Client, root: string, events: EventLease) {
+  constructor(client: Client, root: string, events: EventLease, encryption: Encryption) {
     this.#client = client
     this.#root = root
     this.#events = events
+    this.#encryption = encryption
   }
 
   async read(path: string): Promise<StoredObject | undefined> {
@@ -82,7 +85,10 @@ export class ObjectStore implements ObjectAccess {
   ): Promise<WriteResult> {
     const key = this.#keyOf(path)
     const lease = path.startsWith('events/') ? await this.#events.current() : undefined
-    const change = text === undefined ? op.delete(key) : op.put(key, text, { lease })
+    const change =
+      text === undefined
+        ? op.delete(key)
+        : op.put(key, this.#encryption.seal(path, text), { lease })
     const txn = this.#client
       .txn()
       .if(this.#isStill(path, seen), ...within.map((one) => this.#isStill(one.path, one)))
@@ -129,7 +135,7 @@ export class ObjectStore implements ObjectAccess {
   }
 
   #stored(path: string, kv: KeyValue | undefined): StoredObject | undefined {
-    return kv === undefined ? undefined : storedObject(path, kv)
+    return kv === undefined ? undefined : storedObject(path, kv, this.#encryption)
   }
 }
 

@@ -32,3 +32,17 @@ export function homeOf(resource: string): string {
 export function objectPath(namespace: string, name: string): string {
   return namespace === '' ? name : `${namespace}/${name}`
 }
+
+let builtInByPath: ReadonlyMap<string, Kind> | undefined
+
+/** The resource of the object at a storage path. Events count as those of the core group. */
+export function resourceAt(path: string): Pick<Kind, 'group' | 'plural'> {
+  builtInByPath ??= new Map(
+    builtInKinds()
+      .filter(({ group }) => group !== 'events.k8s.io')
+      .map((kind) => [resourcePath('', kind, true), kind]),
+  )
+  const [first = '', second = ''] = path.split('/', 2)
+  const builtIn = builtInByPath.get(`${first}/${second}/`) ?? builtInByPath.get(`${first}/`)
+  return builtIn ?? { group: first, plural: second }
+}

@@ -3,6 +3,7 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { canonicalObject } from '../../api/canonical.ts'
 import { kindSchema } from '../../api/kind-schema.ts'
 import { decodeObject, openEnvelope } from '../../api/protobuf/protobuf.ts'
+import type { Encryption } from './encryption/encryption.ts'
 import type { Indexed } from './indexed.ts'
 import { indexed } from './object-index.ts'
 import { StoredObject, textToStore } from './stored-object.ts'
@@ -11,19 +12,34 @@ import { StoredObject, textToStore } from './stored-object.ts'
 const OURS = Buffer.from('{"kind":"')
 const PROTOBUF = Buffer.from('k8s\0')
 
+/** The versions that were not written with the current encryption key. */
+const stale = new WeakSet<StoredObject>()
+
 /**
  * Decodes a stored value. kube-apiserver stores most kinds as protobuf; those are read too, and
- * become JSON on their next write. Throws for any other format.
+ * become JSON on their next write. Throws `DecryptionError`, or `Error` for any other format.
  */
-export function storedObject(path: string, { value, modRevision }: KeyValue): StoredObject {
-  const bytes = Buffer.from(value.buffer, value.byteOffset, value.length)
+export function storedObject(
+  path: string,
+  { value, modRevision }: KeyValue,
+  encryption: Encryption,
+): StoredObject {
+  const sealed = Buffer.from(value.buffer, value.byteOffset, value.length)
+  const { plain: bytes, isStale } = encryption.open(path, sealed)
   const text = OURS.equals(bytes.subarray(0, OURS.length)) ? bytes : textToStore(readForeign(bytes))
-  return new StoredObject(path, modRevision, text)
+  const stored = new StoredObject(path, modRevision, text)
+  if (isStale) stale.add(stored)
+  return stored
+}
+
+/** Whether even a write that changes nothing must be stored, which is how keys are rotated. */
+export function needsRewrite(stored: StoredObject | undefined): boolean {
+  return stored !== undefined && stale.has(stored)
 }
 
 /** Decodes a stored value and extracts its index keys. */
-export function indexedObject(path: string, kv: KeyValue): Indexed {
-  const stored = storedObject(path, kv)
+export function indexedObject(path: string, kv: KeyValue, encryption: Encryption): Indexed {
+  const stored = storedObject(path, kv, encryption)
   return indexed(stored, JSON.parse(stored.text.toString()) as JsonObject)
 }
 

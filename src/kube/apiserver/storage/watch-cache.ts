@@ -8,6 +8,8 @@ import {
   type RevisionBatch,
   type Watch,
 } from '../../../client/index.ts'
+import { DecryptionError, type Encryption } from './encryption/encryption.ts'
+import { Undecryptable } from './encryption/undecryptable.ts'
 import { ObjectCache } from './object-cache.ts'
 import type { Indexed } from './indexed.ts'
 import { ObjectIndex } from './object-index.ts'
@@ -20,6 +22,7 @@ export interface WatchCacheOptions {
   readonly log: Log
   /** The key prefix of all objects. */
   readonly root: string
+  readonly encryption: Encryption
 }
 
 const RETRY_MS = 500
@@ -38,6 +41,7 @@ export class WatchCache extends ObjectCache {
   readonly #options: WatchCacheOptions
   readonly #turns: Turns
   readonly #closing = new AbortController()
+  #undecryptable = new Undecryptable()
   /** When the current time slice ends. */
   #turnEnd = 0
   #watch: Watch | undefined
@@ -61,6 +65,11 @@ export class WatchCache extends ObjectCache {
 
   close(): void {
     this.#closing.abort()
+  }
+
+  /** The error of an object below a selection's prefix that cannot be decrypted. */
+  decryptionError(prefix: string): DecryptionError | undefined {
+    return this.#undecryptable.find(prefix)
   }
 
   /** Resolves with the store's revision, once the cache has every write made before the call. */
@@ -123,6 +132,7 @@ export class WatchCache extends ObjectCache {
     const { client, root } = this.#options
     const { revision } = await client.range(root, { countOnly: true })
     const index = new ObjectIndex()
+    const undecryptable = new Undecryptable()
     for await (const kvs of pages(client, prefix(root), revision)) {
       for (const kv of kvs) {
         await this.turn()
@@ -130,9 +140,11 @@ export class WatchCache extends ObjectCache {
         // After a restore, the same revision may hold different data.
         const known = this.revision === 0 ? undefined : this.index.get(path)
         const now = known?.stored.revision === kv.modRevision ? known : this.#read(path, kv)
-        if (now !== undefined) index.set(now)
+        if (now instanceof DecryptionError) undecryptable.add(path, now)
+        else if (now !== undefined) index.set(now)
       }
     }
+    this.#undecryptable = undecryptable
     this.restart(index, revision)
   }
 
@@ -167,8 +179,14 @@ export class WatchCache extends ObjectCache {
     const changes = events.flatMap(({ type, kv }) => {
       const path = this.#pathOf(kv)
       const now = type === 'put' ? this.#read(path, kv) : undefined
-      // An unreadable value, such as one that kube-apiserver encrypted, must not look like a
-      // deletion: the garbage collector would delete the object's dependents.
+      if (now instanceof DecryptionError) {
+        this.#undecryptable.add(path, now)
+        this.wakeAll()
+        return []
+      }
+      this.#undecryptable.forget(path)
+      // An unreadable value must not look like a deletion: the garbage collector would delete the
+      // object's dependents.
       return type === 'put' && now === undefined ? [] : [{ path, now }]
     })
     this.change(revision, changes)
@@ -187,13 +205,17 @@ export class WatchCache extends ObjectCache {
   }
 
   /**
-   * Returns undefined for a value that does not decode, so that one bad key cannot hide the others.
+   * Undefined for a value that is no object at all, so that a stray key cannot hide the others.
    */
-  #read(path: string, kv: KeyValue): Indexed | undefined {
+  #read(path: string, kv: KeyValue): Indexed | DecryptionError | undefined {
     if (path === MARK) return undefined
     try {
-      return indexedObject(path, kv)
+      return indexedObject(path, kv, this.#options.encryption)
     } catch (error) {
+      if (error instanceof DecryptionError) {
+        this.#options.log.error('lists of a resource fail', { error: error.message })
+        return error
+      }
       this.#options.log.warn('ignoring a key whose value is not a Kubernetes object', {
         key: kv.keyText,
         error: errorText(error),

@@ -9,27 +9,38 @@ interface KnownPeer {
   readonly validUntil: number
 }
 
-const UNIDENTIFIED: Peer = { type: 'unidentified' }
-
 /** Reading a certificate costs more than serving a small request, and it cannot change. */
 const PEERS = new WeakMap<Socket, KnownPeer>()
 
 /** The client of a connection. Call it for each request: a connection may outlive a certificate. */
 export function peerOf(socket: Socket): Peer {
-  if (!(socket instanceof TLSSocket)) return { type: 'insecure' }
+  if (!(socket instanceof TLSSocket)) return { type: 'insecure', address: addressOf(socket) }
   const known = PEERS.get(socket) ?? readPeer(socket)
   PEERS.set(socket, known)
   // The system's time, by which the handshake has checked the certificate too.
-  return Date.now() <= known.validUntil ? known.peer : UNIDENTIFIED
+  return Date.now() <= known.validUntil ? known.peer : unidentified(socket)
 }
 
 /** In a verified certificate CN is the name, and each O is a group. */
 function readPeer(socket: TLSSocket): KnownPeer {
   const certificate = socket.authorized ? socket.getPeerCertificate() : undefined
-  if (certificate?.subject?.CN === undefined) return { peer: UNIDENTIFIED, validUntil: Infinity }
+  if (certificate?.subject?.CN === undefined)
+    return { peer: unidentified(socket), validUntil: Infinity }
   const { subject, valid_to: validTo } = certificate
   // Node returns an array for a repeated attribute, contrary to its types.
   const groups = [subject.O ?? []].flat()
   const user = authenticatedUser({ name: [subject.CN].flat()[0] ?? '', groups })
-  return { peer: { type: 'identified', user }, validUntil: Date.parse(validTo) }
+  return {
+    peer: { type: 'identified', user, address: addressOf(socket) },
+    validUntil: Date.parse(validTo),
+  }
+}
+
+function unidentified(socket: Socket): Peer {
+  return { type: 'unidentified', address: addressOf(socket) }
+}
+
+/** A port that serves both families shows an IPv4 client as an IPv6 address. */
+function addressOf({ remoteAddress }: Socket): string | undefined {
+  return remoteAddress?.replace(/^::ffff:(?=\d+\.)/, '')
 }

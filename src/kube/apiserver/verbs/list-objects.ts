@@ -98,12 +98,20 @@ export async function waitFor(registry: WatchCache, revision: number): Promise<v
   throw new ApiError('Timeout', message, { causes, retryAfterSeconds: 1 })
 }
 
+/** Throws `ApiError` if the selection may include an object that cannot be decrypted. */
+export function checkDecrypted(registry: WatchCache, { prefix }: Selection): void {
+  const error = registry.decryptionError(prefix)
+  if (error !== undefined) throw error
+}
+
 function listNow(
-  { index, counts }: WatchCache,
+  registry: WatchCache,
   { selection, limit }: ListOptions,
   revision: number,
   from = selection.prefix,
 ): Listed {
+  checkDecrypted(registry, selection)
+  const { index, counts } = registry
   const objects: StoredObject[] = []
   let end: string | undefined
   counts.visited += index.select(selection, from, ({ stored }) => {
@@ -119,7 +127,7 @@ function listNow(
 
 /** Lists at a past revision, from the store's history. */
 async function listAt(
-  { client, root }: ObjectStorage,
+  { client, root, encryption }: ObjectStorage,
   { selection, limit }: ListOptions,
   revision: number,
   from: string,
@@ -137,7 +145,7 @@ async function listAt(
       })
     for (const [at, kv] of kvs.entries()) {
       const path = kv.keyText.slice(root.length)
-      const found = indexedObject(path, kv)
+      const found = indexedObject(path, kv, encryption)
       if (!isSelected(selection, found)) continue
       if (limit > 0 && objects.length === limit) {
         const next = writeContinue(revision, selection.prefix, path)

@@ -1,14 +1,15 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import type { Authorizer, Action } from '../authz/action.ts'
-import { ISSUER, type ServiceAccountTokens } from '../authn/tokens.ts'
-import type { User } from '../authn/user.ts'
+import type { BearerReader } from '../authn/bearer.ts'
+import { ISSUER } from '../authn/tokens.ts'
+import { userInfo, type User } from '../authn/user.ts'
 import { isObject, partOf, textIn, textsOf } from '../../api/json.ts'
 
 /** The requesting user, and the services that a review consults. */
 export interface ReviewContext {
   readonly user: User
   readonly allows: Authorizer
-  readonly tokens: ServiceAccountTokens
+  readonly readBearer: BearerReader
 }
 
 /** Fills in the status of a review object, which is never stored. */
@@ -88,10 +89,10 @@ export const reviews: Readonly<Record<string, Review>> = {
   },
   SubjectAccessReview: another,
   LocalSubjectAccessReview: another,
-  TokenReview: async (asked, { tokens }) => {
+  TokenReview: async (asked, { readBearer }) => {
     const spec = partOf(asked, 'spec')
     const audiences = textsOf(spec['audiences'])
-    const known = await tokens.read(
+    const known = await readBearer(
       textIn(spec, 'token'),
       audiences.length === 0 ? [ISSUER] : audiences,
     )
@@ -101,13 +102,4 @@ export const reviews: Readonly<Record<string, Review>> = {
         : { authenticated: true, user: userInfo(known.user), audiences: known.audiences }
     return { ...asked, status }
   },
-}
-
-function userInfo({ name, uid = '', groups, extra }: User): JsonObject {
-  return {
-    username: name,
-    ...(uid === '' ? {} : { uid }),
-    groups,
-    ...(extra === undefined ? {} : { extra }),
-  }
 }

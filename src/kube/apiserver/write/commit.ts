@@ -5,6 +5,7 @@ import { convertObject } from '../../api/convert.ts'
 import { contentFinalizersOf, finalizersOf, metadataOf, withMetadata } from '../../api/metadata.ts'
 import { equalIgnoringTimestamps } from '../merge/apply/apply.ts'
 import { textToStore, type StoredObject } from '../storage/stored-object.ts'
+import { needsRewrite } from '../storage/stored-value.ts'
 import type { WriteContext, WriteTarget, Written } from './target.ts'
 
 /** How long a write that admission depends on waits for the cache. */
@@ -59,7 +60,7 @@ async function swap(context: WriteContext, target: WriteTarget, step: Step): Pro
     return { type, written: { object, before: live, isGone } }
   }
   // Such an update keeps its resourceVersion and causes no watch event.
-  if (!isGone && live !== undefined && equalIgnoringTimestamps(live, next)) {
+  if (!isGone && live !== undefined && equalIgnoringTimestamps(live, next) && !needsRewrite(seen)) {
     return done(live, 'unchanged')
   }
   if (target.isDryRun) {

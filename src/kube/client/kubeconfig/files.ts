@@ -3,7 +3,8 @@ import { homedir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
 import { errorText } from '../../../base/index.ts'
 import { readYaml } from '../../../base/yaml/index.ts'
-import { KubeconfigError, Section } from './section.ts'
+import { Section } from '../config-section.ts'
+import { KubeconfigError, kubeconfigFile } from './errors.ts'
 
 /** The merged content of one or more kubeconfig files. */
 export interface Kubeconfig {
@@ -59,7 +60,7 @@ async function readIfPresent(path: string): Promise<Section | undefined> {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw new KubeconfigError('invalid', `kubeconfig ${path}: ${errorText(cause)}`, { cause })
   }
-  const root = new Section(path, '', value)
+  const root = new Section(kubeconfigFile(path), '', value)
   const kind = root.text('kind') ?? 'Config'
   if (kind !== 'Config') throw root.error(`kind is ${kind}, not Config`)
   return root

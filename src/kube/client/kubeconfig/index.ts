@@ -1,10 +1,10 @@
 /**
  * kube/client/kubeconfig: the one kubeconfig loader. It follows kubectl's rules.
  *
- * `files.ts` finds and merges the files, `section.ts` reads typed fields, `resolve.ts` turns a
+ * `files.ts` finds and merges the files, `resolve.ts` turns a
  * context into an `ApiAccess`, `user.ts` builds credentials, and `exec-plugin.ts` runs credential
  * plugins. A setting that decides where requests go or who sends them is applied or refused, never
  * ignored. Errors name the file and the field, and never quote a secret.
  */
 export { loadKubeconfig, type KubeconfigOptions } from './resolve.ts'
-export { KubeconfigError } from './section.ts'
+export { KubeconfigError } from './errors.ts'

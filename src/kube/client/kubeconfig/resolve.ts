@@ -1,6 +1,7 @@
 import type { ApiAccess } from '../access.ts'
 import { readKubeconfigFiles, type Kubeconfig } from './files.ts'
-import { KubeconfigError, Section } from './section.ts'
+import { Section } from '../config-section.ts'
+import { KubeconfigError, kubeconfigFile } from './errors.ts'
 import { credentialsOf, impersonationHeaders } from './user.ts'
 
 /** Which kubeconfig and context to use. */
@@ -49,7 +50,7 @@ function selectContext(config: Kubeconfig, chosen: string | undefined): Section 
   if (name === undefined && contexts.size === 0 && clusters.size === 1 && users.size <= 1) {
     const [cluster] = clusters.keys()
     const [user] = users.keys()
-    return new Section(files.join(', '), '', { cluster, user })
+    return new Section(kubeconfigFile(files.join(', ')), '', { cluster, user })
   }
   const refuse = (problem: string): KubeconfigError =>
     new KubeconfigError('invalid', `kubeconfig ${files.join(', ')}: ${problem}`)

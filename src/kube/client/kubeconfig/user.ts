@@ -2,7 +2,7 @@ import { createSecureContext } from 'node:tls'
 import { errorText } from '../../../base/index.ts'
 import type { Credentials, CredentialSource } from '../access.ts'
 import { ExecPlugin, type PluginContext } from './exec-plugin.ts'
-import type { Section } from './section.ts'
+import type { Section } from '../config-section.ts'
 
 const FILE_FIELDS = ['client-certificate', 'client-key', 'tokenFile']
 

@@ -1,10 +1,12 @@
 import type { Clock } from '../../../base/index.ts'
 import { prefix, type Client } from '../../../client/index.ts'
 import type { KubeObject } from '../../../kube/api/objects/resource.ts'
+import { Encryption } from '../../../kube/apiserver/storage/encryption/encryption.ts'
 import { storedObject } from '../../../kube/apiserver/storage/stored-value.ts'
 import type { StoreChange } from '../../judge/cluster/index.ts'
 
 const ROOT = '/registry/'
+const PLAIN = new Encryption(ROOT)
 
 /** Reports every change of an object from the first revision on, until `signal` aborts. */
 export async function followStore(
@@ -17,7 +19,7 @@ export async function followStore(
     if (message.type !== 'events') continue
     for (const { type, kv } of message.events) {
       const path = kv.keyText.slice(ROOT.length)
-      const object = type === 'put' ? storedObject(path, kv).read() : undefined
+      const object = type === 'put' ? storedObject(path, kv, PLAIN).read() : undefined
       const { revision } = message
       see({ revision, at: clock.wallTime(), path, object: object as KubeObject | undefined })
     }

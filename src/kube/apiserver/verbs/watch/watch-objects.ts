@@ -1,7 +1,7 @@
 import type { Clock } from '../../../../base/index.ts'
 import type { WatchCache } from '../../storage/watch-cache.ts'
 import type { StoredObject } from '../../storage/stored-object.ts'
-import { waitFor } from '../list-objects.ts'
+import { checkDecrypted, waitFor } from '../list-objects.ts'
 import { Waker } from './waker.ts'
 import { stateOf, WatchFeed, type WatchEvent } from './watch-feed.ts'
 import type { WatchOptions } from './watch-options.ts'
@@ -47,6 +47,7 @@ export async function watchObjects(
   try {
     if (from === undefined) await registry.latest()
     else await waitFor(registry, from)
+    checkDecrypted(registry, selection)
     // Convert in batches first; the per-event conversions then hit the cache.
     if (inVersion !== undefined && options.sendsState) {
       await inVersion(stateOf(registry, selection))
@@ -62,6 +63,7 @@ export async function watchObjects(
       return feed.bookmark()
     }
     await waker.run(() => {
+      checkDecrypted(registry, selection)
       for (let event = next(); event !== undefined; event = next()) {
         if (inVersion !== undefined) return converted(event, inVersion).then(sink.send)
         sink.send(event)

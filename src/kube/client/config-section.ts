@@ -1,18 +1,21 @@
 import { readFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
-import { decodeBase64, errorText, KeelsonError } from '../../../base/index.ts'
+import { decodeBase64, errorText } from '../../base/index.ts'
 
-/** A kubeconfig cannot be used. `plugin`: its credential plugin failed, which may be temporary. */
-export class KubeconfigError extends KeelsonError<'missing' | 'invalid' | 'plugin'> {}
+/** A configuration file, and how its problems are reported. */
+export interface ConfigFile {
+  readonly path: string
+  readonly error: (problem: string) => Error
+}
 
-/** A mapping in a kubeconfig file. Its getters throw `KubeconfigError` for a wrong type. */
+/** A mapping in a configuration file. Its getters throw the file's error for a wrong type. */
 export class Section {
-  readonly #file: string
+  readonly #file: ConfigFile
   readonly #label: string
   readonly #fields: Readonly<Record<string, unknown>>
 
   /** `label` locates the mapping in error messages. A null or absent value is an empty mapping. */
-  constructor(file: string, label: string, value: unknown) {
+  constructor(file: ConfigFile, label: string, value: unknown) {
     this.#file = file
     this.#label = label
     const fields = value ?? {}
@@ -21,9 +24,22 @@ export class Section {
   }
 
   /** An error that names the file and this mapping. */
-  error(problem: string): KubeconfigError {
-    const parts = [`kubeconfig ${this.#file}`, this.#label, problem]
-    return new KubeconfigError('invalid', parts.filter((part) => part !== '').join(': '))
+  error(problem: string): Error {
+    return this.#file.error(this.#labelOf(problem))
+  }
+
+  /** Throws if the mapping has any other field, so that a typing error is not ignored. */
+  allow(...keys: readonly string[]): this {
+    const unknown = this.keys().find((key) => !keys.includes(key))
+    if (unknown === undefined) return this
+    throw this.error(`unknown field ${JSON.stringify(unknown)}; expected ${keys.join(', ')}`)
+  }
+
+  /** Throws unless the mapping has this `kind` and one of these values of `apiVersion`. */
+  expectKind(kind: string, ...apiVersions: readonly string[]): this {
+    if (this.text('kind') === kind && apiVersions.includes(this.text('apiVersion') ?? ''))
+      return this
+    throw this.error(`expected kind ${kind} and apiVersion ${apiVersions[0]}`)
   }
 
   keys(): readonly string[] {
@@ -67,7 +83,7 @@ export class Section {
 
   /** Resolves a relative path against the directory of this file. */
   resolve(path: string): string {
-    return resolve(dirname(this.#file), path)
+    return resolve(dirname(this.#file.path), path)
   }
 
   /** The content of the file that a field names. */

@@ -1,0 +1,142 @@
+import type { Clock, Random } from '../../../base/index.ts'
+import type { JsonValue } from '../../../proto/index.ts'
+import { newUid } from '../../api/objects/generate-name.ts'
+import { microTimeText } from '../../api/times.ts'
+import { userInfo, type User } from '../authn/user.ts'
+import type { Decision } from '../authz/action.ts'
+import type { ApiRequest, ApiResponse, BodySink } from '../http/message.ts'
+import type { RequestInfo } from '../http/request-info.ts'
+import { whenSent } from '../http/respond.ts'
+import type { RequestNotes } from '../request-notes.ts'
+import { BodyCopy, withoutManagedFields } from './bodies.ts'
+import { objectRef, responseStatus, sourceIps } from './event.ts'
+import { ruleFor, type AuditRule, type Stage } from './policy.ts'
+
+/** An audit policy, and where its events go. */
+export interface AuditLog {
+  readonly rules: readonly AuditRule[]
+  /** Takes one event, as a line of JSON. */
+  readonly write: (line: string) => void
+}
+
+/** The request that a trail follows. */
+export interface Audited {
+  readonly request: ApiRequest
+  readonly info: RequestInfo
+  readonly notes: RequestNotes
+}
+
+/** The audit events of one request, in the format `audit.k8s.io/v1`. */
+export class AuditTrail {
+  /** Serve this request in place of the original, so that the trail sees its body. */
+  readonly request: ApiRequest
+  readonly #log: AuditLog
+  readonly #audited: Audited
+  readonly #clock: Clock
+  readonly #id: string
+  readonly #receivedAt: string
+  readonly #sent = new BodyCopy()
+  readonly #answered = new BodyCopy()
+  #user: User | undefined
+  #impersonated: User | undefined
+  #rule: AuditRule | undefined
+
+  constructor(log: AuditLog, audited: Audited, world: { clock: Clock; random: Random }) {
+    const { request, info } = audited
+    const hasObject = info.target !== undefined && !info.isLong
+    this.request = hasObject ? { ...request, body: this.#sent.reading(request.body) } : request
+    this.#log = log
+    this.#audited = audited
+    this.#clock = world.clock
+    this.#id = /^[\w-]{1,64}$/.exec(request.headers['audit-id'] ?? '')?.[0] ?? newUid(world.random)
+    this.#receivedAt = microTimeText(world.clock.wallTime())
+  }
+
+  /** The policy applies to the user that authenticated, not to one that it impersonates. */
+  authenticated(user: User): void {
+    this.#user = user
+    this.#rule = ruleFor(this.#log.rules, user, this.#audited.info.action)
+    this.#emit('RequestReceived')
+  }
+
+  impersonates(user: User): void {
+    this.#impersonated = user
+  }
+
+  authorized({ isAllowed, reason }: Decision): void {
+    const { notes } = this.#audited
+    notes.annotate('authorization.k8s.io/decision', isAllowed ? 'allow' : 'forbid')
+    notes.annotate('authorization.k8s.io/reason', reason)
+  }
+
+  /** Returns the response to send. The last event is logged when its body has been produced. */
+  finish(given: ApiResponse): ApiResponse {
+    const response = { ...given, headers: { ...given.headers, 'audit-id': this.#id } }
+    const { info } = this.#audited
+    // Health checks are answered without authentication, and are not logged.
+    if (this.#user === undefined && response.status === 401) {
+      this.#rule = ruleFor(this.#log.rules, undefined, info.action)
+    }
+    if (this.#rule === undefined) return response
+    const copying = this.#copying(response)
+    // kube-apiserver logs a failed authentication at this stage only.
+    if (info.isLong || this.#user === undefined) this.#emit('ResponseStarted', response)
+    if (this.#user === undefined) return response
+    return whenSent(copying, () => this.#emit('ResponseComplete', response))
+  }
+
+  /** Copies the body if an event will show it: as the object, or as the `Status` in its place. */
+  #copying(response: ApiResponse): ApiResponse {
+    const { body, status } = response
+    const { action, isLong } = this.#audited.info
+    const isShown = this.#showsAnswer() && !isLong
+    if (body.type === 'whole' && (isShown || status >= 400 || action.verb === 'delete')) {
+      for (const piece of body.pieces) this.#answered.add(piece)
+    }
+    if (body.type !== 'stream' || !isShown) return response
+    return {
+      ...response,
+      body: { ...body, run: (sink: BodySink) => body.run(this.#answered.writing(sink)) },
+    }
+  }
+
+  #showsAnswer(): boolean {
+    return this.#rule?.level === 'RequestResponse' && this.#audited.info.target !== undefined
+  }
+
+  #emit(stage: Stage, response?: ApiResponse): void {
+    const rule = this.#rule
+    if (rule === undefined || rule.omitStages.includes(stage)) return
+    const { request, info, notes } = this.#audited
+    const sent = response && this.#sent.decode(request.headers['content-type'] ?? 'json')
+    const answered = this.#answered.decode(String(response?.headers['content-type']))
+    const shown = (value: JsonValue | undefined): JsonValue | undefined =>
+      value !== undefined && rule.omitManagedFields ? withoutManagedFields(value) : value
+    const annotations = {
+      ...notes.annotations,
+      ...(this.#answered.isTruncated && { 'audit.k8s.io/truncated': 'true' }),
+    }
+    const event = {
+      kind: 'Event',
+      apiVersion: 'audit.k8s.io/v1',
+      level: rule.level,
+      auditID: this.#id,
+      stage,
+      requestURI: request.url,
+      verb: info.action.verb,
+      user: this.#user === undefined ? {} : userInfo(this.#user),
+      impersonatedUser: this.#impersonated && userInfo(this.#impersonated),
+      sourceIPs: sourceIps(request),
+      userAgent: request.headers['user-agent']?.slice(0, 1024),
+      objectRef: objectRef(info, sent),
+      responseStatus: response && responseStatus(response.status, answered),
+      requestObject: rule.level === 'Metadata' ? undefined : shown(sent),
+      responseObject: this.#showsAnswer() ? shown(answered) : undefined,
+      requestReceivedTimestamp: this.#receivedAt,
+      stageTimestamp:
+        stage === 'RequestReceived' ? this.#receivedAt : microTimeText(this.#clock.wallTime()),
+      annotations: Object.keys(annotations).length === 0 ? undefined : annotations,
+    }
+    this.#log.write(`${JSON.stringify(event)}\n`)
+  }
+}

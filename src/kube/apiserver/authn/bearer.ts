@@ -1,0 +1,29 @@
+import { ISSUER, type ServiceAccountTokens, type TokenUser } from './tokens.ts'
+import type { User } from './user.ts'
+
+/** Verifies a bearer token for one of `audiences`. Resolves with undefined if it is invalid. */
+export type BearerReader = (
+  token: string,
+  audiences: readonly string[],
+) => Promise<TokenUser | undefined>
+
+/** A kind of token that is valid for the API server alone. */
+export interface ApiTokens {
+  read(token: string): Promise<User | undefined>
+}
+
+/** Tries service account tokens, and then the other kinds. Requests and TokenReviews share it. */
+export function bearerReader(
+  accounts: ServiceAccountTokens,
+  others: readonly ApiTokens[],
+): BearerReader {
+  return async (token, audiences) => {
+    const account = await accounts.read(token, audiences)
+    if (account !== undefined || !audiences.includes(ISSUER)) return account
+    for (const kind of others) {
+      const user = await kind.read(token)
+      if (user !== undefined) return { user, audiences: [ISSUER] }
+    }
+    return undefined
+  }
+}
