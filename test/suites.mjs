@@ -17,6 +17,7 @@ export const QUICK = [
   'kube/host/',
   'kube/addons/',
   'kube/network/pod-network',
+  'kube/network/policy/pod-rules',
   'kube/network/rules',
   'kube/client/',
   'state/',

@@ -2,10 +2,13 @@ import { assert, errorText } from '../../base/index.ts'
 import type { Node } from '../../kube/api/generated/core.ts'
 import { amountsOf } from '../../kube/api/objects/requests.ts'
 import type { KubeWorld } from '../../kube/client/cache/informers.ts'
+import { PolicyEnforcer } from '../../kube/network/policy/enforcer.ts'
 import { runNodeAgent } from '../../kube/node/agent.ts'
 import { PodConfigurer } from '../../kube/node/config/pod-configurer.ts'
+import { attachmentLister } from '../../kube/node/cri/attachments.ts'
 import { CriClient } from '../../kube/node/cri/client.ts'
 import { CriRuntime } from '../../kube/node/cri/cri-runtime.ts'
+import type { CriRuntimeOptions } from '../../kube/node/cri/parts.ts'
 import { NodeHealth } from '../../kube/node/node-health.ts'
 import type { NodePods } from '../../kube/node/node-pods.ts'
 import { PodSources } from '../../kube/node/sources/pod-sources.ts'
@@ -106,7 +109,22 @@ export class RealNode {
       resolvConf,
     })
     await awaitSocket(this.#world, this.#cri.socketPath)
-    return CriRuntime.open(this.#world, { ...shared, cri: this.#cri, config })
+    const admit = this.#enforcePolicies()
+    return CriRuntime.open(this.#world, { ...shared, cri: this.#cri, config, admit })
+  }
+
+  /** A CNI add-on that provides the pod network also enforces its policies. */
+  #enforcePolicies(): CriRuntimeOptions['admit'] {
+    const { flags, name: nodeName } = this.#setup
+    if (flags.podNetwork === 'none') return undefined
+    const enforcer = new PolicyEnforcer(this.#world, {
+      nodeName,
+      stateDir: flags.rootDir,
+      dnsAddress: flags.dns ? (flags.clusterDns ?? NODE_DNS_IP) : undefined,
+      hasTunnel: flags.podNetwork === 'vxlan',
+      listAttachments: attachmentLister(this.#cri),
+    })
+    return (sandboxId) => enforcer.admit(sandboxId)
   }
 
   #serve(runtime: CriRuntime): Promise<number> {

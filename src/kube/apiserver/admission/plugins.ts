@@ -7,6 +7,7 @@ import type { AdmissionPlugin } from './plugin.ts'
 import { priority } from './priority.ts'
 import { runtimeClass } from './runtime-class.ts'
 import { serviceAccount } from './service-account.ts'
+import { simulatedNetworkPolicy } from './simulated-network-policy.ts'
 import { storageObjectInUseProtection } from './storage-object-in-use-protection.ts'
 import { taintNodesByCondition } from './taint-nodes-by-condition.ts'
 
@@ -20,6 +21,7 @@ export const ADMISSION_PLUGINS: readonly AdmissionPlugin[] = [
   priority,
   defaultTolerationSeconds,
   defaultStorageClass,
+  simulatedNetworkPolicy,
   storageObjectInUseProtection,
   runtimeClass,
 ]

@@ -49,6 +49,11 @@ export class Informer<Type extends KubeObject> {
     void this.#run()
   }
 
+  /** False while the informer lists or backs off, and so cannot learn of a change. */
+  get isWatching(): boolean {
+    return this.#watch !== undefined
+  }
+
   /** Reports each cached object as new, and then each change. Returns a function to unsubscribe. */
   subscribe(onChange: OnChange<Type>): () => void {
     this.#subscribers.add(onChange)

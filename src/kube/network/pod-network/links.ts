@@ -1,6 +1,6 @@
 import { runProgram } from '../../host/programs.ts'
 import type { Peer } from './peers.ts'
-import { pathCommands, pathsTo, ROUTE_PROTOCOL, TUNNEL, tunnelMac } from './routes.ts'
+import { pathCommands, pathsTo, ROUTE_PROTOCOL, TUNNEL, TUNNEL_PORT, tunnelMac } from './routes.ts'
 import type { Backend, Paths } from './routes.ts'
 
 /** A device, as `ip -json address` prints it. */
@@ -33,7 +33,7 @@ export async function prepareLinks(self: Peer, backend: Backend): Promise<number
   const lines = tunnel === undefined || isKept ? [] : [`link del ${TUNNEL}`]
   if (backend === 'vxlan') {
     const local = uplink === undefined ? '' : `local ${self.address}`
-    const kind = `type vxlan id 1 ${local} dstport 4789 nolearning`
+    const kind = `type vxlan id 1 ${local} dstport ${TUNNEL_PORT} nolearning`
     if (!isKept) lines.push(`link add ${TUNNEL} address ${mac} ${kind}`)
     lines.push(`address replace ${firstAddress}/32 dev ${TUNNEL}`)
     lines.push(`link set ${TUNNEL} mtu ${mtu} up`)

@@ -1,6 +1,7 @@
 import type { Subnet } from '../ipv4.ts'
 
-const BRIDGE = 'cni0'
+/** The bridge that joins the pods of a node. */
+export const BRIDGE = 'cni0'
 const TABLE = 'ip keelson-pods'
 
 /** The node's CNI configuration. portmap calls iptables only for a pod with a hostPort. */

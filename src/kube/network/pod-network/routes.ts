@@ -6,6 +6,9 @@ export type Backend = 'routes' | 'vxlan'
 /** The name of the VXLAN device. */
 export const TUNNEL = 'keelson-vxlan'
 
+/** The UDP port of VXLAN. */
+export const TUNNEL_PORT = 4789
+
 /** Marks our routes, so that a restarted agent finds the stale ones. No routing daemon uses it. */
 export const ROUTE_PROTOCOL = '107'
 

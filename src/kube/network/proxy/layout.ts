@@ -1,5 +1,6 @@
 // The fixed part of the proxy's table. The first packet of a connection is looked up in verdict
 // maps, so its cost does not depend on the number of Services. Conntrack handles later packets.
+import { chain } from '../nft.ts'
 
 /** The sets and maps that all Services share, with their types. */
 const SHARED_SETS = {
@@ -60,9 +61,4 @@ export function hookCommands(table: string): string {
       `meta mark & ${MARK} != 0 ${UNMARK} masquerade fully-random`,
     ]),
   ].join('\n')
-}
-
-function chain(table: string, name: string, rules: readonly string[], hook = ''): string[] {
-  const added = rules.map((rule) => `add rule ${table} ${name} ${rule}`)
-  return [`add chain ${table} ${name}${hook}`, ...added]
 }

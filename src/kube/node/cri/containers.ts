@@ -3,7 +3,7 @@ import type { Container, LifecycleHandler, Pod, Probe } from '../../api/generate
 import { containerResources, podResources } from '../config/resources.ts'
 import { runHandler, type HandlerTarget } from '../probes/handlers.ts'
 import type { RunConfig } from '../runtime/runtime.ts'
-import { RuntimeDownError } from '../runtime/start-error.ts'
+import { RuntimeDownError, StartError } from '../runtime/start-error.ts'
 import { ignoreNotFound } from './calls.ts'
 import { CALL_TIMEOUT_MS } from './client.ts'
 import type { PodSandboxStatus } from './generated/messages.ts'
@@ -21,6 +21,11 @@ export async function createContainer(parts: Parts, run: RunConfig): Promise<str
   const sandbox = record.sandboxes.get(podSandboxId)
   if (image === undefined) throw new Error(`image "${container.image}" is no longer on the node`)
   if (sandbox === undefined) throw new Error(`sandbox ${podSandboxId} no longer exists`)
+  if (!isOnHostNetwork(sandbox)) {
+    await parts.admit?.(podSandboxId).catch((error: unknown) => {
+      throw new StartError('NetworkPolicyNotApplied', errorText(error))
+    })
+  }
   const podIps = addressesOf(sandbox, parts.hostIp)
   const targetId = run.targetId && bareId(run.targetId)
   const own = await parts.config.container(pod, container, { attempt, image, podIps, targetId })

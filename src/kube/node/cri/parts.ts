@@ -35,6 +35,8 @@ export interface CriRuntimeOptions {
   readonly logsDir: string
   /** False where the agent may not make cgroups, as without root. */
   readonly cgroups: boolean
+  /** Resolves when containers may use the network of a sandbox. Absent if they always may. */
+  readonly admit?: ((sandboxId: string) => Promise<void>) | undefined
 }
 
 /** What the operations on sandboxes and containers share. */

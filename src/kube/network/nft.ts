@@ -1,0 +1,48 @@
+import { errorText } from '../../base/index.ts'
+import { runProgram } from '../host/programs.ts'
+
+/** In a user namespace nft cannot enlarge its netlink buffer, which is 208 KiB by default. */
+const SMALL_TRANSACTION_CHARS = 32_000
+
+/** The commands that add a chain with its rules. `hook` is the declaration of a base chain. */
+export function chain(table: string, name: string, rules: readonly string[], hook = ''): string[] {
+  const added = rules.map((rule) => `add rule ${table} ${name} ${rule}`)
+  return [`add chain ${table} ${name}${hook}`, ...added]
+}
+
+/** Applies steps as one transaction, or as several if the kernel cannot take so much at once. */
+export async function applySteps(steps: readonly string[]): Promise<void> {
+  if (steps.length > 0 && !(await tryTransaction(steps))) await applyInParts(steps)
+}
+
+/** Applies steps as several short transactions. No step is cut. */
+export async function applyInParts(steps: readonly string[]): Promise<void> {
+  let part: string[] = []
+  let chars = 0
+  for (const step of steps) {
+    if (chars + step.length > SMALL_TRANSACTION_CHARS) {
+      await transact(part)
+      part = []
+      chars = 0
+    }
+    part.push(step)
+    chars += step.length
+  }
+  await transact(part)
+}
+
+/** Resolves with false if the transaction is too long. Nothing has changed then. */
+export async function tryTransaction(steps: readonly string[]): Promise<boolean> {
+  try {
+    await transact(steps)
+    return true
+  } catch (error) {
+    if (errorText(error).includes('Message too long')) return false
+    throw error
+  }
+}
+
+/** Applies steps as one transaction. */
+export async function transact(steps: readonly string[]): Promise<void> {
+  await runProgram(['nft', '-f', '-'], { input: `${steps.join('\n')}\n` })
+}

@@ -1,0 +1,157 @@
+import { readFile } from 'node:fs/promises'
+import { deferred, errorText } from '../../../base/index.ts'
+import { Node } from '../../api/generated/core.ts'
+import { NetworkPolicy } from '../../api/generated/networking.ts'
+import type { Informer } from '../../client/cache/informer.ts'
+import type { KubeWorld } from '../../client/cache/informers.ts'
+import { EventRecorder, warning } from '../../client/events.ts'
+import { subnetOf } from '../pod-network/peers.ts'
+import { syncOnDemand } from '../sync-on-demand.ts'
+import { catchUpWithPolicies } from './catch-up.ts'
+import { isGuardable } from './guard-table.ts'
+import type { Attachment, NodeRules } from './model.ts'
+import { PeerWatch } from './peer-watch.ts'
+import { podRulesOf } from './pod-rules.ts'
+import { PolicyTables } from './tables.ts'
+
+/** Options of {@link PolicyEnforcer}. */
+export interface EnforcerOptions {
+  readonly nodeName: string
+  /** A directory that outlives the agent. */
+  readonly stateDir: string
+  /** Where the node serves the cluster's DNS, if it does. */
+  readonly dnsAddress: string | undefined
+  readonly hasTunnel: boolean
+  readonly listAttachments: () => Promise<readonly Attachment[]>
+}
+
+interface Waiter {
+  readonly sandboxId: string
+  readonly resolve: () => void
+  readonly reject: (error: Error) => void
+}
+
+const ADMISSION_TIMEOUT_MS = 20_000
+const BRIDGE_FILTER = '/proc/sys/net/bridge/bridge-nf-call-iptables'
+const UNFILTERED =
+  'The kernel lacks br_netfilter, so isolated pods have no direct traffic with the pods of their ' +
+  'node, even if a policy allows it; run modprobe br_netfilter'
+const UNGUARDED =
+  'The runtime does not name the bridge port of a pod, so it can use IPv6 and forged addresses'
+
+/** Keeps a node's rules for network policies until the world's signal aborts, and leaves them. */
+export class PolicyEnforcer {
+  readonly #world: KubeWorld
+  readonly #options: EnforcerOptions
+  readonly #policies: Informer<NetworkPolicy>
+  readonly #nodes: Informer<Node>
+  readonly #tables: PolicyTables
+  readonly #events: EventRecorder
+  readonly #requestSync: () => void
+  readonly #waiters = new Set<Waiter>()
+  readonly #warned = new Set<string>()
+  #peers: PeerWatch | undefined
+  #attachments: readonly Attachment[] | undefined
+
+  constructor(world: KubeWorld, options: EnforcerOptions) {
+    this.#world = world
+    this.#options = options
+    this.#policies = world.informers.of(NetworkPolicy)
+    this.#nodes = world.informers.of(Node)
+    this.#tables = new PolicyTables(options.stateDir)
+    this.#events = new EventRecorder(world, { component: 'kubelet', host: options.nodeName })
+    this.#requestSync = syncOnDemand(world, 'the rules for network policies', () => this.#sync())
+    this.#policies.subscribe(this.#requestSync)
+    this.#nodes.subscribe((now, before) => {
+      if (now?.metadata.name !== options.nodeName) return
+      if (now.spec.podCIDR !== before?.spec.podCIDR) this.#requestSync()
+    })
+    this.#requestSync()
+  }
+
+  /** Resolves when the known policies are in force for a sandbox. Rejects if they cannot be. */
+  async admit(sandboxId: string): Promise<void> {
+    const { promise, resolve, reject } = deferred<void>()
+    const waiter = { sandboxId, resolve, reject }
+    const timer = this.#world.clock.after(ADMISSION_TIMEOUT_MS, () => {
+      reject(new Error('timed out reading the network policies, pods and namespaces'))
+    })
+    try {
+      await Promise.race([catchUpWithPolicies(this.#world), promise])
+      if (this.#tables.isEmpty && this.#policies.cache.list().length === 0) return
+      this.#waiters.add(waiter)
+      this.#requestSync()
+      await promise
+    } finally {
+      timer.cancel()
+      this.#waiters.delete(waiter)
+    }
+  }
+
+  async #sync(): Promise<void> {
+    // The rules of an earlier run stay until the caches are complete.
+    await this.#policies.synced
+    if (this.#world.signal.aborted) return
+    const waiters = [...this.#waiters]
+    try {
+      const isCovered = await this.#apply()
+      for (const { sandboxId, resolve } of waiters) if (isCovered(sandboxId)) resolve()
+    } catch (error) {
+      const message = `cannot apply the network policies: ${errorText(error)}`
+      this.#record('NetworkPolicyNotApplied', message)
+      for (const { reject } of waiters) reject(new Error(message))
+      throw error
+    }
+  }
+
+  /** Resolves with a test of whether a sandbox has its rules now. */
+  async #apply(): Promise<(sandboxId: string) => boolean> {
+    if (this.#policies.cache.list().length === 0) {
+      this.#peers?.stop()
+      this.#peers = undefined
+      await this.#tables.remove()
+      return () => true
+    }
+    const rules = await this.#plan((this.#peers ??= new PeerWatch(this.#world, this.#requestSync)))
+    if (rules === undefined) return () => false
+    await this.#tables.replace(rules)
+    if (!rules.isBridgeFiltered) this.#warnOnce(UNFILTERED)
+    if (!rules.attachments.every(({ link }) => isGuardable(link))) this.#warnOnce(UNGUARDED)
+    return (id) => rules.pods.some(({ attachment }) => attachment.sandboxId === id)
+  }
+
+  /** Undefined while the node has no subnet, and when a stop may have left the caches empty. */
+  async #plan(peers: PeerWatch): Promise<NodeRules | undefined> {
+    const { nodeName, dnsAddress, hasTunnel } = this.#options
+    await peers.synced
+    const attachments = await this.#listAttachments()
+    const isBridgeFiltered = (await readFile(BRIDGE_FILTER, 'utf8').catch(() => '')).trim() === '1'
+    const node = this.#nodes.cache.get(nodeName)
+    const subnet = node && subnetOf(node)
+    if (subnet === undefined || this.#world.signal.aborted) return undefined
+    const policies = this.#policies.cache.list()
+    const pods = podRulesOf({ ...peers.list(), policies, attachments, subnet, dnsAddress })
+    return { pods, attachments, subnet, isBridgeFiltered, hasTunnel }
+  }
+
+  /** While the runtime is down its pods keep their addresses, and policies must still change. */
+  async #listAttachments(): Promise<readonly Attachment[]> {
+    this.#attachments = await this.#options.listAttachments().catch((error: unknown) => {
+      if (this.#attachments === undefined || this.#waiters.size > 0) throw error
+      return this.#attachments
+    })
+    return this.#attachments
+  }
+
+  #warnOnce(message: string): void {
+    if (this.#warned.has(message)) return
+    this.#warned.add(message)
+    this.#world.log.warn(message)
+    this.#record('NetworkPolicyLimited', message)
+  }
+
+  #record(reason: string, message: string): void {
+    const node = this.#nodes.cache.get(this.#options.nodeName)
+    if (node !== undefined) this.#events.record(node, warning(reason, message))
+  }
+}

@@ -1,0 +1,47 @@
+import { Namespace, Pod } from '../../api/generated/core.ts'
+import { isTerminal } from '../../api/objects/pods.ts'
+import { hasSameLabels } from '../../api/objects/selectors.ts'
+import { Informer } from '../../client/cache/informer.ts'
+import type { ClientWorld } from '../../client/world.ts'
+import type { PolicyInputs } from './model.ts'
+
+/** Watches all pods and namespaces. It runs only while the cluster has a policy. */
+export class PeerWatch {
+  /** Resolves when both caches are complete. */
+  readonly synced: Promise<unknown>
+  readonly #ending = new AbortController()
+  readonly #pods: Informer<Pod>
+  readonly #namespaces: Informer<Namespace>
+
+  /** `onChange` is called for the changes that can alter a rule. */
+  constructor(outer: ClientWorld, onChange: () => void) {
+    const world = { ...outer, signal: AbortSignal.any([outer.signal, this.#ending.signal]) }
+    this.#pods = new Informer(Pod, world)
+    this.#namespaces = new Informer(Namespace, world)
+    this.synced = Promise.all([this.#pods.synced, this.#namespaces.synced])
+    this.#pods.subscribe((now, before) => {
+      if (!now || !before || !isSamePeer(now, before)) onChange()
+    })
+    this.#namespaces.subscribe((now, before) => {
+      if (!now || !before || !hasSameLabels(now, before)) onChange()
+    })
+  }
+
+  list(): Pick<PolicyInputs, 'pods' | 'namespaces'> {
+    return { pods: this.#pods.cache.list(), namespaces: this.#namespaces.cache.list() }
+  }
+
+  stop(): void {
+    this.#ending.abort()
+  }
+}
+
+/** The ports of a pod's containers cannot change. */
+function isSamePeer(now: Pod, before: Pod): boolean {
+  return (
+    now.metadata.uid === before.metadata.uid &&
+    now.status.podIP === before.status.podIP &&
+    isTerminal(now) === isTerminal(before) &&
+    hasSameLabels(now, before)
+  )
+}

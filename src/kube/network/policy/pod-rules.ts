@@ -1,0 +1,77 @@
+// From the cluster's objects to what each pod of one node may do. Pure.
+import type { Pod } from '../../api/generated/core.ts'
+import type { NetworkPolicy } from '../../api/generated/networking.ts'
+import { isTerminal } from '../../api/objects/pods.ts'
+import { selectorMatches } from '../../api/objects/selectors.ts'
+import { egressGrants, ingressGrants, type Scope } from './grants.ts'
+import { groupBy } from './group-by.ts'
+import type { Attachment, Direction, Endpoint, Grants, PodRules, PolicyInputs } from './model.ts'
+import { covers, parseIpv4 } from './ranges.ts'
+
+interface LocalEndpoint extends Endpoint, Record<Direction, Grants[]> {
+  readonly attachment: Attachment
+}
+
+/** The rules of the node's pods. A sandbox whose pod is unknown is left out, and so is cut off. */
+export function podRulesOf(inputs: PolicyInputs): PodRules[] {
+  const pods = inputs.pods.filter((pod) => pod.spec.hostNetwork !== true && !isTerminal(pod))
+  const local = localEndpoints(pods, inputs)
+  const all = [...local, ...remoteEndpoints(pods, inputs)]
+  const cluster = {
+    endpoints: groupBy(all, ({ pod }) => pod.metadata.namespace),
+    namespaceLabels: new Map(
+      inputs.namespaces.map(({ metadata }) => [metadata.name, metadata.labels ?? {}]),
+    ),
+    dnsAddress: parseIpv4(inputs.dnsAddress),
+  }
+  for (const policy of inputs.policies) {
+    const { namespace } = policy.metadata
+    const selected = local
+      .filter(({ pod }) => pod.metadata.namespace === namespace)
+      .filter(({ pod }) => selectorMatches(policy.spec.podSelector ?? {}, pod.metadata.labels))
+    if (selected.length > 0) isolate(selected, policy, { ...cluster, namespace })
+  }
+  return local
+}
+
+function isolate(selected: readonly LocalEndpoint[], { spec }: NetworkPolicy, scope: Scope): void {
+  const { policyTypes = ['Ingress'], ingress = [], egress = [] } = spec
+  if (policyTypes.includes('Ingress')) {
+    const grants = ingress.flatMap(({ from: peers = [], ports = [] }) =>
+      ingressGrants({ peers, ports }, scope, selected),
+    )
+    for (const endpoint of selected) endpoint.ingress.push(grants)
+  }
+  if (policyTypes.includes('Egress')) {
+    const grants = egress.flatMap(({ to: peers = [], ports = [] }) =>
+      egressGrants({ peers, ports }, scope),
+    )
+    for (const endpoint of selected) endpoint.egress.push(grants)
+  }
+}
+
+/** The runtime knows the addresses of this node before any status does. */
+function localEndpoints(pods: readonly Pod[], inputs: PolicyInputs): LocalEndpoint[] {
+  const byUid = new Map(pods.map((pod) => [pod.metadata.uid, pod]))
+  const endpoints = inputs.attachments.flatMap((attachment) => {
+    const pod = byUid.get(attachment.podUid)
+    const address = parseIpv4(attachment.ip)
+    if (pod === undefined || address === undefined) return []
+    return { pod, address, attachment, ingress: [], egress: [] }
+  })
+  return undisputed(endpoints)
+}
+
+function remoteEndpoints(pods: readonly Pod[], { subnet }: PolicyInputs): Endpoint[] {
+  const endpoints = pods.flatMap((pod) => {
+    const address = parseIpv4(pod.status.podIP)
+    return address === undefined || covers([subnet], address) ? [] : { pod, address }
+  })
+  return undisputed(endpoints)
+}
+
+/** If two pods report one address, one report is stale. Neither pod lends it its rights. */
+function undisputed<Type extends Endpoint>(endpoints: readonly Type[]): Type[] {
+  const claims = groupBy(endpoints, ({ address }) => address)
+  return [...claims.values()].flatMap((group) => (group.length === 1 ? group : []))
+}

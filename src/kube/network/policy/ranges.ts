@@ -1,0 +1,64 @@
+import { addressText, parseAddress } from '../../api/addresses.ts'
+import type { IPBlock } from '../../api/generated/networking.ts'
+import { parseSubnet } from '../ipv4.ts'
+
+/** IPv4 addresses from `first` to `last`, inclusive. Numbers keep users' text out of the rules. */
+export interface Range {
+  readonly first: bigint
+  readonly last: bigint
+}
+
+/** Every IPv4 address. */
+export const ANYWHERE: Range = { first: 0n, last: 0xffff_ffffn }
+
+/** The number of an IPv4 address. Undefined for any other text. */
+export function parseIpv4(text: string | undefined): bigint | undefined {
+  const address = parseAddress(text ?? '')
+  return address?.family === 'IPv4' ? address.value : undefined
+}
+
+/** The range of one address. */
+export function only(address: bigint): Range {
+  return { first: address, last: address }
+}
+
+/** Whether any of the ranges has the address. */
+export function covers(ranges: readonly Range[], address: bigint): boolean {
+  return ranges.some(({ first, last }) => first <= address && address <= last)
+}
+
+/** The same addresses as sorted ranges that do not touch, which an nftables set requires. */
+export function merged(ranges: readonly Range[]): Range[] {
+  const result: Range[] = []
+  for (const range of ranges.toSorted((a, b) => Number(a.first - b.first))) {
+    const previous = result.at(-1)
+    if (previous === undefined || range.first > previous.last + 1n) result.push(range)
+    else if (range.last > previous.last) result.splice(-1, 1, { ...previous, last: range.last })
+  }
+  return result
+}
+
+/** The addresses of an ipBlock. It has none if it is IPv6, or if any part of it is unreadable. */
+export function blockRanges({ cidr, except = [] }: IPBlock): Range[] {
+  const block = parseSubnet(cidr)
+  const holes = except.flatMap((text) => parseSubnet(text) ?? [])
+  if (block === undefined || holes.length < except.length) return []
+  const ranges: Range[] = []
+  let first = block.first
+  for (const hole of merged(holes)) {
+    if (hole.last < first || hole.first > block.last) continue
+    ranges.push({ first, last: hole.first - 1n })
+    first = hole.last + 1n
+  }
+  return [...ranges, { first, last: block.last }].filter((range) => range.first <= range.last)
+}
+
+/** An address as nft reads it. */
+export function ipv4Text(value: bigint): string {
+  return addressText({ family: 'IPv4', value })
+}
+
+/** A range as nft reads it. */
+export function rangeText({ first, last }: Range): string {
+  return first === last ? ipv4Text(first) : `${ipv4Text(first)}-${ipv4Text(last)}`
+}

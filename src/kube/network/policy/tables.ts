@@ -1,0 +1,81 @@
+import { existsSync } from 'node:fs'
+import { rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { runProgram } from '../../host/programs.ts'
+import { applySteps, transact } from '../nft.ts'
+import { filterHooks, filterSteps } from './filter-table.ts'
+import { guardHooks, guardSteps } from './guard-table.ts'
+import type { NodeRules } from './model.ts'
+
+const NAME = 'keelson-policies'
+const LISTED = new RegExp(`(?<=^table )\\w+ ${NAME}-\\d+$`, 'gm')
+
+/** The kernel's tables for network policies. They stay when the agent ends. */
+export class PolicyTables {
+  /** Exists while tables may, so that an agent that never had a policy never asks nft. */
+  readonly #mark: string
+  /** With their families. Undefined while unknown: after a restart, and after a failure. */
+  #present: readonly string[] | undefined
+  #applied: string | undefined
+
+  constructor(stateDir: string) {
+    this.#mark = join(stateDir, 'network-policies')
+    this.#present = existsSync(this.#mark) ? undefined : []
+  }
+
+  /** Whether the kernel is known to have no tables. */
+  get isEmpty(): boolean {
+    return this.#present?.length === 0
+  }
+
+  /**
+   * Fills new tables, hooks them in one transaction, and only then deletes the old ones. Meanwhile
+   * a packet must pass both, so none slips through. After a failure the old ones stay in force.
+   */
+  async replace(rules: NodeRules): Promise<void> {
+    const text = stepsOf(NAME, rules).join('\n')
+    if (text === this.#applied) return
+    await writeFile(this.#mark, '')
+    const old = await this.#takePresent()
+    let number = 1
+    while (old.some((table) => table.endsWith(`-${number}`))) number++
+    const name = `${NAME}-${number}`
+    const tables = [`ip ${name}`, `bridge ${name}`]
+    await applySteps(stepsOf(name, rules)).catch(async (error: unknown) => {
+      await deleteTables(tables).catch(() => undefined)
+      throw error
+    })
+    await deleteTables(old)
+    this.#present = tables
+    this.#applied = text
+  }
+
+  async remove(): Promise<void> {
+    if (this.isEmpty) return
+    await deleteTables(await this.#takePresent())
+    await rm(this.#mark, { force: true })
+    this.#present = []
+  }
+
+  /** The tables that exist. They count as unknown until the caller's change has succeeded. */
+  async #takePresent(): Promise<readonly string[]> {
+    const known = this.#present
+    this.#present = undefined
+    this.#applied = undefined
+    if (known !== undefined && known.length > 0) return known
+    return (await runProgram(['nft', 'list', 'tables'])).match(LISTED) ?? []
+  }
+}
+
+function stepsOf(name: string, rules: NodeRules): string[] {
+  const filter = `ip ${name}`
+  const guard = `bridge ${name}`
+  const hooks = [...filterHooks(filter, rules), ...guardHooks(guard, rules)]
+  return [...filterSteps(filter, rules), ...guardSteps(guard, rules), hooks.join('\n')]
+}
+
+/** Each is added first, so that one that is already gone is no error. */
+async function deleteTables(tables: readonly string[]): Promise<void> {
+  if (tables.length === 0) return
+  await transact(tables.flatMap((table) => [`add table ${table}`, `delete table ${table}`]))
+}

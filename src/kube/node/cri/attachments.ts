@@ -1,0 +1,46 @@
+import { callsOf, ignoreNotFound, type Call } from './calls.ts'
+import type { CriClient } from './client.ts'
+import { OWNED, POD_UID } from './labels.ts'
+import { isOnHostNetwork } from './statuses.ts'
+
+/** How a running sandbox is joined to the pod network. */
+export interface SandboxAttachment {
+  readonly sandboxId: string
+  readonly podUid: string
+  readonly ip: string
+  /** The node's end of its veth pair, and the hardware address of its own end. */
+  readonly link: { readonly port: string; readonly mac: string } | undefined
+}
+
+/** The part of containerd's verbose status that holds the result of the CNI plugins. */
+interface SandboxInfo {
+  readonly cniResult?: {
+    readonly Interfaces?: Readonly<Record<string, { readonly Mac?: string } | null>> | null
+  } | null
+}
+
+/** Returns a function that lists the running sandboxes with an address. Each is read once. */
+export function attachmentLister(cri: CriClient): () => Promise<SandboxAttachment[]> {
+  const call = callsOf(cri)
+  let known = new Map<string, readonly SandboxAttachment[]>()
+  return async () => {
+    const { items = [] } = await call('ListPodSandbox', { filter: { labelSelector: OWNED } })
+    const entries = items
+      .filter(({ state }) => state === 'SANDBOX_READY')
+      .map(async ({ id = '' }) => [id, known.get(id) ?? (await read(call, id))] as const)
+    known = new Map(await Promise.all(entries))
+    return [...known.values()].flat()
+  }
+}
+
+async function read(call: Call, sandboxId: string): Promise<SandboxAttachment[]> {
+  const request = { podSandboxId: sandboxId, verbose: true }
+  const { status, info } = (await call('PodSandboxStatus', request).catch(ignoreNotFound)) ?? {}
+  const ip = status?.network?.ip
+  if (!ip || isOnHostNetwork(status)) return []
+  const interfaces = (JSON.parse(info?.['info'] ?? '{}') as SandboxInfo).cniResult?.Interfaces ?? {}
+  const port = Object.keys(interfaces).find((name) => name.startsWith('veth'))
+  const mac = interfaces['eth0']?.Mac
+  const link = port === undefined || mac === undefined ? undefined : { port, mac }
+  return [{ sandboxId, podUid: status.labels?.[POD_UID] ?? '', ip, link }]
+}

@@ -1,0 +1,214 @@
+import t, { type Test } from 'tap'
+import { Event, Namespace, Pod } from '../../../src/kube/api/generated/core.ts'
+import { isReady } from '../../../src/kube/api/objects/pods.ts'
+import { findProgram } from '../../../src/kube/host/programs.ts'
+import type { PodCluster } from '../../../src/verify/bench/index.ts'
+import { TOOLS_IMAGE } from './images.ts'
+import { ask, SERVE, shell, type PodBox } from './pod-box.ts'
+import { casesFor, DENY_ALL, intoA, outOfA, pod, space, type Case } from './policies/cases.ts'
+import { Grid } from './policies/grid.ts'
+import type { Outcome } from './policies/prober.ts'
+import { clusterFor, control, needsNodes } from './set-up.ts'
+
+type Check = (t: Test, grid: Grid, cluster: PodCluster) => Promise<void>
+
+const NOTHING = (): boolean => false
+
+async function enforce(t: Test, grid: Grid, { title, policies, denies }: Case): Promise<void> {
+  await grid.setPolicies(policies)
+  t.same(await grid.mismatches(denies), [], title)
+}
+
+function closeXa(t: Test, grid: Grid, title = 'x/a is closed'): Promise<void> {
+  return enforce(t, grid, { title, policies: { x: [intoA()] }, denies: ({ to }) => to === 'x/a' })
+}
+
+async function tcp(
+  grid: Grid,
+  from: string,
+  host: string,
+  port = 80,
+): Promise<Outcome | undefined> {
+  return (await grid.probe(from, [{ host, port, protocol: 'TCP' }])).outcomes[0]
+}
+
+function nodeEvent(box: PodBox, reason: string): Promise<unknown> {
+  return box.until(`a Node has the Event ${reason}`, async () => {
+    const { items } = await box.client.list(Event, { namespace: 'default' })
+    return items.some((event) => event.reason === reason)
+  })
+}
+
+const matrix: Check = async (t, grid) => {
+  t.same(await grid.mismatches(NOTHING), [], 'all is open at first')
+  for (const each of casesFor((name) => grid.member(name).ip)) {
+    await enforce(t, grid, each)
+    await enforce(t, grid, { title: 'and all is open again', policies: {}, denies: NOTHING })
+    if (!t.passing()) return
+  }
+}
+
+const labels: Check = async (t, grid) => {
+  const trusted = { matchLabels: { trusted: 'yes' } }
+  const admits = async (title: string, ...sources: string[]): Promise<void> => {
+    const wrong = await grid.mismatches(({ from, to }) => to === 'x/a' && !sources.includes(from))
+    t.same(wrong, [], title)
+  }
+  const from = [{ podSelector: trusted }, { namespaceSelector: trusted }]
+  await grid.setPolicies({ x: [intoA({ from })] })
+  await admits('no peer has the label')
+  await grid.box('x').patch(Pod, 'b', { metadata: { labels: trusted.matchLabels } })
+  await admits('a pod has it', 'x/b')
+  await grid.box('z').patch(Namespace, 'z', { metadata: { labels: trusted.matchLabels } })
+  await admits('a namespace has it', 'x/b', 'z/a', 'z/b')
+  await grid.box('x').patch(Pod, 'b', { metadata: { labels: { trusted: null } } })
+  await admits('the pod has lost it', 'z/a', 'z/b')
+}
+
+const nodePorts: Check = async (t, grid) => {
+  const box = grid.box('x')
+  const [own = '', other = ''] = box.nodes.map(({ ip }) => ip)
+  const { nodePort } = grid.member('x/a')
+  await enforce(t, grid, {
+    title: 'x/a admits y, and the address of the other node',
+    policies: { x: [intoA({ from: [space('y'), { ipBlock: { cidr: `${other}/32` } }] })] },
+    denies: ({ from, to }) => to === 'x/a' && !from.startsWith('y'),
+  })
+  t.equal(await tcp(grid, 'z/a', own, nodePort), 'silent', 'a node port is no way around')
+  await box.until('y passes', async () => (await tcp(grid, 'y/b', own, nodePort)) === 'open')
+  await box.until(
+    'another node forwards under its own address',
+    async () => (await tcp(grid, 'z/b', other, nodePort)) === 'open',
+  )
+  await closeXa(t, grid)
+  t.equal(await tcp(grid, 'z/b', other, nodePort), 'silent', 'that address needs a rule')
+}
+
+const names: Check = async (_, grid) => {
+  const box = grid.box('x')
+  const lookUp = 'timeout 0.5 nslookup -type=a b.x.svc.cluster.local | grep -c "^Name"'
+  const ports = [{ protocol: 'UDP' as const, port: 53 }]
+  const kubeDns = {
+    ...space('kube-system'),
+    podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } },
+  }
+  await grid.setPolicies({ x: [outOfA({ to: [pod('b')], ports })] })
+  await box.prints('no name resolves without a rule', 'a', lookUp, /^0$/m)
+  await grid.setPolicies({ x: [outOfA(), outOfA({ to: [kubeDns], ports })] })
+  await grid.mismatches(({ from }) => from === 'x/a')
+  await box.prints('the usual rule for kube-dns is enough', 'a', lookUp, '1')
+}
+
+const detours: Check = async (t, grid) => {
+  const { ip } = grid.member('x/a')
+  const listing = await grid.box('x').sh('a', 'ip -6 address show dev eth0')
+  const linkLocal = `${/fe80:[\da-f:]+/.exec(listing)?.[0]}%eth0`
+  const forged = `bind=${grid.member('y/b').ip},ip-transparent`
+  const send = async (word: string): Promise<string[]> => {
+    const script = [
+      `printf ${word}-forged | socat -u - UDP-SENDTO:${ip}:80,${forged}`,
+      `printf ${word}-broadcast | socat -u - UDP-SENDTO:255.255.255.255:80,broadcast`,
+    ]
+    t.equal(await grid.box('z').sh('a', script.join('\n')), '')
+    return (await grid.probe('x/a', [])).received.filter((text) => text.startsWith(word))
+  }
+  await enforce(t, grid, { title: 'all is open', policies: {}, denies: NOTHING })
+  t.same(await send('before'), ['before-forged', 'before-broadcast'])
+  const hasIpv6 = (await tcp(grid, 'z/a', linkLocal)) === 'open'
+  await enforce(t, grid, {
+    title: 'x/a admits y',
+    policies: { x: [intoA({ from: [space('y')] })] },
+    denies: ({ from, to }) => to === 'x/a' && !from.startsWith('y'),
+  })
+  t.same(await send('after'), [], 'neither datagram arrives')
+  t.not(await tcp(grid, 'z/a', linkLocal), 'open', 'nor does IPv6', {
+    skip: !hasIpv6 && 'NOT TRIED: pods have no IPv6 here',
+  })
+}
+
+const firstPacket: Check = async (t, grid, cluster) => {
+  const box = grid.box('x')
+  const onNode = (...command: string[]) => control(cluster, 'exec', 'node-1', '--', ...command)
+  const nft = findProgram('nft') ?? ''
+  const peers = ['y/a', 'y/b']
+  const sends = peers.flatMap((name) =>
+    [80, 81].map((port) => {
+      return `printf $HOSTNAME-${port} | socat -u - UDP-SENDTO:${grid.member(name).ip}:${port}`
+    }),
+  )
+  const spec = {
+    nodeName: 'node-1',
+    initContainers: [shell(sends.join('\n'), { name: 'init' })],
+    containers: [shell(SERVE, { readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1 } })],
+  }
+  const egress = [{ ports: [{ protocol: 'UDP' as const, port: 81 }] }]
+  await grid.setPolicies({ x: [{ ...DENY_ALL, ...pod('new'), egress }] })
+  await box.start('early', spec, { labels: { pod: 'new' } })
+
+  await onNode('mount', '--bind', findProgram('false') ?? '', nft)
+  await box.pod('held', spec, { labels: { pod: 'new' } })
+  t.match(await box.waits('held', /^NetworkPolicyNotApplied$/, 'init'), 'nft failed')
+  const { status } = await box.podWhen('held', 'has an address', (held) => held.status.podIP)
+  for (const from of peers) t.equal(await tcp(grid, from, status.podIP ?? ''), 'silent')
+  await nodeEvent(box, 'NetworkPolicyNotApplied')
+  await onNode('umount', nft)
+  await box.patch(Pod, 'held', { metadata: { annotations: { retry: 'now' } } })
+  await box.podWhen('held', 'passes the probes of its node', isReady)
+  for (const name of peers) {
+    const texts = (await grid.probe(name, [])).received.filter((text) => /^(early|held)/.test(text))
+    t.same(texts, ['early-81', 'held-81'], `${name} got only the first packets that were allowed`)
+  }
+}
+
+const restart: Check = async (t, grid, cluster) => {
+  const box = grid.box('x')
+  await closeXa(t, grid)
+  const outcomes = new Set<Outcome | undefined>()
+  let isBack = false
+  const restarting = control(cluster, 'kill', 'node-1', '--service=agent')
+    .then(() => box.server('host', { nodeName: 'node-1', hostNetwork: true }))
+    .then(() => box.start('later', { nodeName: 'node-1' }))
+    .finally(() => (isBack = true))
+  const isOver = (): boolean => isBack
+  while (!isOver()) outcomes.add(await tcp(grid, 'y/b', grid.member('x/a').ip))
+  await restarting
+  t.same([...outcomes], ['silent'], 'x/a stays closed')
+  await enforce(t, grid, {
+    title: 'the new agent follows changes',
+    policies: { x: [DENY_ALL] },
+    denies: ({ from, to }) => from.startsWith('x') || to.startsWith('x'),
+  })
+  const answer = await grid.box('y').sh('a', ask(box.nodes[0]?.ip ?? '', 8080))
+  t.equal(answer, 'node-1', 'a pod on the host network is not selected')
+}
+
+const unfiltered: Check = async (t, grid, cluster) => {
+  const turnOff = 'echo 0 >/proc/sys/net/bridge/bridge-nf-call-iptables'
+  await control(cluster, 'exec', 'node-1', '--', 'sh', '-c', turnOff)
+  await grid.setPolicies({ x: [intoA({ from: [space('z')] })] })
+  const { ip } = grid.member('x/a')
+  const box = grid.box('x')
+  await box.until('the rules apply', async () => (await tcp(grid, 'y/a', ip)) === 'silent')
+  await box.until('another node passes', async () => (await tcp(grid, 'z/b', ip)) === 'open')
+  await nodeEvent(box, 'NetworkPolicyLimited')
+  t.equal(await tcp(grid, 'y/b', ip), 'silent')
+}
+
+const CHECKS: Readonly<Record<string, Check>> = {
+  'the matrix is right before and after each policy': matrix,
+  'rules follow the labels of pods and namespaces': labels,
+  'a connection to a node port is judged at its pod': nodePorts,
+  "an egress rule for kube-dns opens the node's DNS": names,
+  'a forged source, a broadcast and IPv6 do not pass': detours,
+  'no container starts before its rules apply': firstPacket,
+  'a restart of the agent opens no gap': restart,
+  'without br_netfilter an isolated pod is closed to its neighbours': unfiltered,
+}
+
+void t.test('network policies on two nodes', await needsNodes(), async (t) => {
+  const cluster = await clusterFor(t, { agents: 'keelson', nodes: 2, images: [TOOLS_IMAGE] })
+  const grid = await Grid.start(t, cluster)
+  for (const [title, check] of Object.entries(CHECKS)) {
+    await t.test(title, (t) => check(t, grid, cluster))
+  }
+})

@@ -1,0 +1,136 @@
+import { existsSync, mkdirSync } from 'node:fs'
+import { connect } from 'node:net'
+import { join } from 'node:path'
+import { json } from 'node:stream/consumers'
+import { setTimeout as wait } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import type { Test } from 'tap'
+import { NetworkPolicy } from '../../../../src/kube/api/generated/networking.ts'
+import type { PodCluster } from '../../../../src/verify/bench/index.ts'
+import { TOOLS } from '../images.ts'
+import type { PodBox } from '../pod-box.ts'
+import { openBox } from '../run-scenarios.ts'
+import type { Case, Flow } from './cases.ts'
+import type { Report, Target } from './prober.ts'
+
+const PROBER = fileURLToPath(new URL('prober.js', import.meta.url))
+const PATIENCE_MS = 20_000
+/** A round that starts before the nodes have applied a change is wasted. */
+const SETTLE_MS = 100
+const NODES = { 'x/a': 1, 'x/b': 2, 'y/a': 2, 'y/b': 1, 'z/a': 1, 'z/b': 2 }
+const PORTS = (['TCP', 'UDP'] as const).flatMap((protocol) =>
+  [80, 81].map((port) => ({ protocol, port })),
+)
+
+/** A pod that runs prober.ts, and the NodePort Service in front of it. */
+interface Member {
+  readonly name: string
+  readonly ip: string
+  readonly clusterIp: string
+  /** Leads to TCP port 80. */
+  readonly nodePort: number
+  readonly socket: string
+}
+
+/** Six probing pods in three namespaces on two nodes. */
+export class Grid {
+  readonly #boxes: ReadonlyMap<string, PodBox>
+  readonly #members: readonly Member[]
+  readonly #policies: { readonly box: PodBox; readonly name: string }[] = []
+
+  private constructor(boxes: ReadonlyMap<string, PodBox>, members: readonly Member[]) {
+    this.#boxes = boxes
+    this.#members = members
+  }
+
+  static async start(t: Test, cluster: PodCluster): Promise<Grid> {
+    const opening = ['x', 'y', 'z'].map(async (at) => [at, await openBox(t, at, cluster)] as const)
+    const boxes = new Map(await Promise.all(opening))
+    const dir = join(cluster.dir, 'probers')
+    mkdirSync(dir)
+    const starting = Object.entries(NODES).map(([name, node]) =>
+      startMember(boxes.get(name.charAt(0)) as PodBox, name.slice(2), `node-${node}`, dir),
+    )
+    return new Grid(boxes, await Promise.all(starting))
+  }
+
+  box(namespace: string): PodBox {
+    return this.#boxes.get(namespace) as PodBox
+  }
+
+  member(name: string): Member {
+    return this.#members.find((member) => member.name === name) as Member
+  }
+
+  /** Makes a pod try each target once. */
+  probe(from: string, targets: readonly Target[]): Promise<Report> {
+    return json(connect(this.member(from).socket).end(JSON.stringify(targets))) as Promise<Report>
+  }
+
+  /** Deletes all policies, and creates these. */
+  async setPolicies(policies: Case['policies']): Promise<void> {
+    for (const { box, name } of this.#policies.splice(0)) await box.delete(NetworkPolicy, name)
+    for (const [namespace, specs] of Object.entries(policies)) {
+      for (const spec of specs) {
+        const box = this.box(namespace)
+        const name = `policy-${this.#policies.length}`
+        await box.create(NetworkPolicy, { metadata: { name }, spec })
+        this.#policies.push({ box, name })
+      }
+    }
+  }
+
+  /** Tries all connections until they are as expected. Returns those that still are not. */
+  async mismatches(denies: Case['denies']): Promise<string[]> {
+    for (const end = performance.now() + PATIENCE_MS; ;) {
+      await wait(SETTLE_MS)
+      const rows = await Promise.all(this.#members.map(({ name }) => this.#row(name, denies)))
+      if (rows.flat().length === 0 || performance.now() > end) return rows.flat()
+    }
+  }
+
+  /** A Service must behave as its pod does, and a pod always reaches itself. */
+  async #row(from: string, denies: Case['denies']): Promise<string[]> {
+    const cells = this.#members.flatMap(({ name: to, ip, clusterIp }) =>
+      [ip, clusterIp].flatMap((host) => PORTS.map((port) => ({ ...port, host, to }))),
+    )
+    const { outcomes } = await this.probe(from, cells)
+    return cells.flatMap(({ to, host, protocol, port }, at) => {
+      const flow: Flow = { from, to, port: `${protocol}/${port}` }
+      const expected = from !== to && denies(flow) ? 'silent' : 'open'
+      if (outcomes[at] === expected) return []
+      return `${from} to ${to} at ${host} ${flow.port} is ${outcomes[at]}`
+    })
+  }
+}
+
+/** The pod runs this machine's Node.js from a read-only mount, so no image needs to hold it. */
+async function startMember(box: PodBox, name: string, nodeName: string, dir: string) {
+  const socket = join(dir, box.namespace + name)
+  const container = {
+    name: 'main',
+    image: TOOLS,
+    command: ['chroot', '/host', process.execPath, PROBER, socket],
+    ports: [{ name: 'web', containerPort: name === 'a' ? 80 : 81 }],
+    volumeMounts: [
+      { name: 'root', mountPath: '/host', readOnly: true },
+      { name: 'sockets', mountPath: `/host${dir}` },
+    ],
+  }
+  const volumes = [
+    { name: 'root', hostPath: { path: '/' } },
+    { name: 'sockets', hostPath: { path: dir } },
+  ]
+  const ports = PORTS.map((port, at) => ({ ...port, name: `port-${at}` }))
+  const { spec } = await box.service(name, { type: 'NodePort', ports })
+  const labels = { app: name, pod: name }
+  const pod = await box.start(name, { nodeName, containers: [container], volumes }, { labels })
+  await box.until(`${name} listens`, () => existsSync(socket))
+  return {
+    name: `${box.namespace}/${name}`,
+    ip: pod.status.podIP ?? '',
+    clusterIp: spec.clusterIP ?? '',
+    nodePort: spec.ports?.[0]?.nodePort ?? 0,
+    socket,
+  }
+}

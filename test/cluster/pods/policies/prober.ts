@@ -1,0 +1,75 @@
+// Runs in a pod. It answers on TCP and UDP ports 80 and 81, and takes orders on a unix socket,
+// which no policy can block.
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { connect, createServer } from 'node:net'
+
+/** Where one connection goes. */
+export interface Target {
+  readonly host: string
+  readonly port: number
+  readonly protocol: 'TCP' | 'UDP'
+  /** The text of the datagram. */
+  readonly text?: string
+}
+
+/** A policy drops packets, so what it denies is `silent`. */
+export type Outcome = 'open' | 'refused' | 'silent'
+
+/** The answer to a list of targets. */
+export interface Report {
+  readonly outcomes: readonly Outcome[]
+  /** The texts of all datagrams that the pod has received. */
+  readonly received: readonly string[]
+}
+
+/** The wait ends when no target has answered for this long. */
+const SILENCE_MS = 200
+const received = new Set<string>()
+
+function open({ host, port, protocol, text = '?' }: Target, settle: (outcome: Outcome) => void) {
+  if (protocol === 'TCP') {
+    const socket = connect(port, host).on('data', () => settle('open'))
+    socket.on('error', () => settle('refused'))
+    return () => void socket.destroy()
+  }
+  const socket = createSocket('udp4', () => settle('open')).on('error', () => settle('refused'))
+  socket.connect(port, host, () => socket.send(text))
+  return () => void socket.close()
+}
+
+async function probe(targets: readonly Target[]): Promise<Report> {
+  const outcomes = targets.map((): Outcome => 'silent')
+  await new Promise<void>((resolve) => {
+    const closers = targets.map((target, at) =>
+      open(target, (outcome) => {
+        outcomes[at] = outcome
+        if (outcomes.includes('silent')) timer.refresh()
+        else finish()
+      }),
+    )
+    const timer = setTimeout(finish, SILENCE_MS)
+    function finish(): void {
+      clearTimeout(timer)
+      for (const close of closers.splice(0)) close()
+      resolve()
+    }
+  })
+  return { outcomes, received: [...received] }
+}
+
+for (const port of [80, 81]) {
+  const tcp = createServer((socket) => socket.on('error', () => undefined).end('!'))
+  const udp = createSocket('udp4', (text, from) => {
+    received.add(String(text))
+    udp.send('!', from.port, from.address, () => undefined)
+  })
+  await Promise.all([once(tcp.listen(port), 'listening'), once(udp.bind(port), 'listening')])
+}
+createServer({ allowHalfOpen: true }, (socket) => {
+  let order = ''
+  socket.on('data', (data) => (order += String(data)))
+  socket.on('end', () => {
+    void probe(JSON.parse(order) as Target[]).then((report) => socket.end(JSON.stringify(report)))
+  })
+}).listen(process.argv[2])
