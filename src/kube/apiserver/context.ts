@@ -6,6 +6,8 @@ import type { ServiceRanges } from './allocation/service-ranges.ts'
 import { notFound } from './api-error.ts'
 import type { BearerReader } from './authn/bearer.ts'
 import type { ServiceAccountTokens } from './authn/tokens.ts'
+import type { Policy } from './authz/policy.ts'
+import { writeCheckOf } from './authz/write-check.ts'
 import type { ObjectTls } from './transport/http-server.ts'
 import { viewOf } from './registry/subresources.ts'
 import type { Kind } from '../api/kinds.ts'
@@ -20,6 +22,7 @@ import type { WriteContext, WriteTarget } from './write/target.ts'
 export interface ApiContext extends WriteContext {
   readonly tokens: ServiceAccountTokens
   readonly readBearer: BearerReader
+  readonly policy: Policy
   readonly ranges: ServiceRanges
   readonly admission: readonly AdmissionPlugin[]
   /** The credentials for requests to aggregated API servers. */
@@ -92,6 +95,7 @@ export function writeTarget(context: ApiContext, call: Call): WriteTarget {
     notes: call.notes,
     writer,
     isDryRun: isDryRun(call),
+    checkRights: writeCheckOf(context, call),
     plugins: context.admission,
     allocator: subresource === '' ? allocatorOf(context, kind) : undefined,
   }

@@ -7,7 +7,9 @@ import { readRanges, type ServiceRanges } from './allocation/service-ranges.ts'
 import { bearerReader } from './authn/bearer.ts'
 import { OidcTokens, type OidcOptions } from './authn/oidc.ts'
 import { ServiceAccountTokens } from './authn/tokens.ts'
-import { onlyMasters } from './authz/authorize.ts'
+import { unionOf } from './authz/authorize.ts'
+import { Policy } from './authz/policy.ts'
+import { rbacAuthorizer } from './authz/rbac.ts'
 import { dialDirectly, type Dialer } from './connect/dialer.ts'
 import { ObjectApi, type ObjectApiOptions } from './object-api.ts'
 import { objectStorage, type ObjectStorage, type StorageOptions } from './storage/object-storage.ts'
@@ -58,6 +60,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const elsewhere = new Map(overrides.map(([name, client]) => [homeOf(name), placeOf(client)]))
   const tokens = new ServiceAccountTokens(options.tokenKey, clock, main.store)
   const oidc = options.oidc === undefined ? [] : [new OidcTokens(options.oidc, clock, options.log)]
+  const policy = new Policy((home) => (elsewhere.get(home) ?? main).registry)
   const context = {
     ...main,
     main,
@@ -69,7 +72,8 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     frontProxy,
     nodeClient,
     dial,
-    authorize: onlyMasters,
+    policy,
+    authorize: unionOf([rbacAuthorizer(policy)]),
     admission,
   }
   const api = new ObjectApi(context, elsewhere, options)

@@ -56,7 +56,7 @@ export class Dispatcher {
   async dispatch(accepted: AcceptedRequest): Promise<ApiResponse> {
     const { request, info, user, deadline } = accepted
     const { url, target } = info
-    await loaded(this.#context)
+    await loaded(this.#context.registry)
     const other = this.#others.versionAt(url.pathname)
     if (other !== undefined) return this.#others.forward(other, request, { url, user, deadline })
     if (target !== undefined) return this.#serveResource(accepted, target)
@@ -74,7 +74,7 @@ export class Dispatcher {
     // What a client accepts from a pod or a log need not be a format of objects.
     const form = formOf(isConnect ? undefined : request.headers['accept'], info)
     const storage = this.#elsewhere.get(home) ?? this.#context
-    if (storage !== this.#context) await loaded(storage)
+    if (storage !== this.#context) await loaded(storage.registry)
     const place = { ...this.#context, ...storage, store: storeUntil(deadline, home, storage.store) }
     const body = (): Promise<Buffer> => this.#bodies.read(request.body, deadline)
     const { query } = info
@@ -119,7 +119,7 @@ function formOf(accept: string | undefined, { query, isWatch }: RequestInfo): Fo
 }
 
 /** Rejects with a 503 until the cache is loaded: clients would take missing objects as deleted. */
-async function loaded({ registry }: ObjectStorage): Promise<void> {
+export async function loaded(registry: ObjectStorage['registry']): Promise<void> {
   if (await registry.reachedWithin(1, LOADING_MS)) return
   const details = { retryAfterSeconds: 1 }
   throw new ApiError('ServiceUnavailable', 'the watch cache is not loaded yet', details)

@@ -2,13 +2,13 @@ import { errorText, type Log } from '../../base/index.ts'
 import { MalformedObjectError } from '../api/errors.ts'
 import { ApiError } from './api-error.ts'
 import { AuditTrail, type AuditLog } from './audit/trail.ts'
-import { authenticate, impersonated } from './authn/authenticate.ts'
+import { authenticate } from './authn/authenticate.ts'
 import { ISSUER } from './authn/tokens.ts'
 import type { User } from './authn/user.ts'
-import type { Action } from './authz/action.ts'
-import { refusalText } from './authz/authorize.ts'
+import { isPrivileged, refusalOf } from './authz/authorize.ts'
+import { impersonatedUser } from './authz/impersonation.ts'
 import type { ApiContext } from './context.ts'
-import { Dispatcher, type AcceptedRequest } from './dispatcher.ts'
+import { Dispatcher, loaded, type AcceptedRequest } from './dispatcher.ts'
 import { Deadline } from './flow/deadline.ts'
 import { FLOW_LIMITS, FlowControl } from './flow/flow-control.ts'
 import type { FlowLimits } from './flow/seats.ts'
@@ -88,7 +88,9 @@ export class ObjectApi implements RequestHandler {
     const health = target === undefined ? await this.#health.answer(url.pathname, query) : undefined
     if (health !== undefined) return health
     const user = await this.#userOf(request, trail)
-    this.#permit(user, action, trail)
+    const decision = this.#context.authorize(user, action)
+    trail?.authorized(decision)
+    if (!decision.isAllowed) throw refusalOf(user, action, decision.reason)
     // Before a seat is taken, because the requests that this waits for need seats too.
     if (target !== undefined) await this.#options.prepare?.(request, user)
     return await this.#flow.run(user.name, action, deadline, async () => {
@@ -103,27 +105,18 @@ export class ObjectApi implements RequestHandler {
 
   /** Authenticates the request, and applies impersonation if the user is allowed to. */
   async #userOf(request: ApiRequest, trail: AuditTrail | undefined): Promise<User> {
-    const { readBearer } = this.#context
+    const { readBearer, policy, authorize } = this.#context
     const user = await authenticate(request, async (token) => {
       return (await readBearer(token, [ISSUER]))?.user
     })
     if (user === undefined) throw new ApiError('Unauthorized', 'Unauthorized')
     trail?.authenticated(user)
-    const other = impersonated(request.headers)
-    if (other === undefined) return user
-    const action = { verb: 'impersonate', group: '', resource: 'users', subresource: '' } as const
-    this.#permit(user, { type: 'resource', ...action, namespace: '', name: other.name })
-    trail?.impersonates(other)
-    return other
-  }
-
-  #permit(user: User, action: Action, trail?: AuditTrail): void {
-    const decision = this.#context.authorize(user, action)
-    trail?.authorized(decision)
-    if (decision.isAllowed) return
-    const about = action.type === 'path' ? {} : { name: action.name, group: action.group }
-    const details = action.type === 'path' ? {} : { ...about, kind: action.resource }
-    throw new ApiError('Forbidden', refusalText(user, action), details)
+    const isPlain = isPrivileged(user) && request.headers['impersonate-user'] === undefined
+    // An unloaded cache has no bindings, and clients do not retry after a 403.
+    for (const cache of policy.caches) if (cache.revision === 0 && !isPlain) await loaded(cache)
+    const other = impersonatedUser(request, user, authorize)
+    if (other !== undefined) trail?.impersonates(other)
+    return other ?? user
   }
 
   #apiError({ url }: ApiRequest, error: unknown): ApiError {

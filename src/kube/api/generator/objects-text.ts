@@ -15,6 +15,7 @@ const API_VERSIONS = new Set([
   'networking.k8s.io/v1',
   'node.k8s.io/v1',
   'policy/v1',
+  'rbac.authorization.k8s.io/v1',
   'scheduling.k8s.io/v1',
   'storage.k8s.io/v1',
 ])

@@ -29,11 +29,11 @@ export function accountGroups(namespace: string): readonly string[] {
 }
 
 /** A user as the API's type `UserInfo`. */
-export function userInfo({ name, uid = '', groups, extra }: User): JsonObject {
+export function userInfo({ name, uid = '', groups, extra = {} }: User): JsonObject {
   return {
     username: name,
     ...(uid === '' ? {} : { uid }),
     groups,
-    ...(extra === undefined ? {} : { extra }),
+    ...(Object.keys(extra).length === 0 ? {} : { extra }),
   }
 }

@@ -1,19 +1,31 @@
 import { groupVersion } from '../../api/kinds.ts'
+import {
+  parseFieldSelector,
+  parseLabelSelector,
+  SelectorError,
+  type Requirement,
+} from '../../api/selector.ts'
 import type { User } from '../authn/user.ts'
 import type { Target } from '../http/request-path.ts'
 
-/** The action that a request performs, in the terms of RBAC rules. */
+/** An action on objects, in the terms of RBAC rules. */
+export interface ResourceAction {
+  readonly type: 'resource'
+  readonly verb: string
+  readonly group: string
+  readonly resource: string
+  readonly subresource: string
+  readonly namespace: string
+  /** For a list or watch, the name that its field selector demands. */
+  readonly name: string
+  /** The selectors of a list, watch or deletecollection. A malformed one counts as none. */
+  readonly fieldSelector?: readonly Requirement[]
+  readonly labelSelector?: readonly Requirement[]
+}
+
+/** The action that a request performs. */
 export type Action =
-  | {
-      readonly type: 'resource'
-      readonly verb: string
-      readonly group: string
-      readonly resource: string
-      readonly subresource: string
-      readonly namespace: string
-      readonly name: string
-    }
-  | { readonly type: 'path'; readonly verb: string; readonly path: string }
+  ResourceAction | { readonly type: 'path'; readonly verb: string; readonly path: string }
 
 /** An authorizer's answer. The reason is shown in reviews, refusals and the audit log. */
 export interface Decision {
@@ -33,25 +45,54 @@ const VERBS: Readonly<Record<string, readonly [one: string, all: string]>> = {
   DELETE: ['delete', 'deletecollection'],
 }
 
+/** An action whose other parts are empty. */
+export function resourceAction(parts: Partial<ResourceAction>): ResourceAction {
+  const empty = { verb: '', group: '', resource: '', subresource: '', namespace: '', name: '' }
+  return { type: 'resource', ...empty, ...parts }
+}
+
 /** The action of a request. `target` is undefined for a non-resource path. */
 export function actionOf(
   method: string,
-  path: string,
+  { path, query }: { readonly path: string; readonly query: URLSearchParams },
   target: Target | undefined,
   isWatch: boolean,
 ): Action {
   if (target === undefined) return { type: 'path', verb: method.toLowerCase(), path }
-  const { apiVersion, plural: resource, subresource, namespace, name } = target
-  const verb = isWatch ? 'watch' : VERBS[method]?.[name === '' ? 1 : 0]
+  const { apiVersion, plural: resource, subresource, name, isWatched } = target
+  const verb = isWatch || isWatched ? 'watch' : (VERBS[method]?.[name === '' ? 1 : 0] ?? '')
   const { group } = groupVersion(apiVersion)
+  // A Namespace counts as being in itself.
+  const namespace = target.namespace || (resource === 'namespaces' ? name : '')
+  const action = { type: 'resource', verb, group, resource, subresource, namespace, name } as const
+  if (name !== '' || verb === 'create' || isWatched) return action
+  const selectors = selectorsOf(query.get('fieldSelector') ?? '', query.get('labelSelector') ?? '')
+  const isRead = verb === 'list' || verb === 'watch'
+  return { ...action, name: isRead ? selectedName(selectors.fieldSelector) : '', ...selectors }
+}
+
+/** Parses the selectors of an action. */
+export function selectorsOf(
+  fields: string,
+  labels: string,
+): Required<Pick<ResourceAction, 'fieldSelector' | 'labelSelector'>> {
   return {
-    type: 'resource',
-    verb: verb ?? method.toLowerCase(),
-    group,
-    resource,
-    subresource,
-    // A Namespace counts as being in itself.
-    namespace: resource === 'namespaces' ? name : namespace,
-    name,
+    fieldSelector: parsed(parseFieldSelector, fields),
+    labelSelector: parsed(parseLabelSelector, labels),
   }
+}
+
+function parsed(parse: typeof parseFieldSelector, text: string): readonly Requirement[] {
+  try {
+    return parse(text)
+  } catch (error) {
+    if (error instanceof SelectorError) return []
+    throw error
+  }
+}
+
+function selectedName(fields: readonly Requirement[]): string {
+  const named = fields.find(({ key, operator }) => key === 'metadata.name' && operator === 'in')
+  const name = named?.values[0] ?? ''
+  return /^\.\.?$|[/%]/.test(name) ? '' : name
 }

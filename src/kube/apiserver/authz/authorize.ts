@@ -1,37 +1,60 @@
-import { AUTHENTICATED, MASTERS, type User } from '../authn/user.ts'
-import type { Action, Authorizer } from './action.ts'
+import { ApiError } from '../api-error.ts'
+import { MASTERS, type User } from '../authn/user.ts'
+import type { Action, Authorizer, Decision } from './action.ts'
 
-const DISCOVERY = /^\/(api|apis|openapi|version|\.well-known|openid)(\/|$)/
-const ABOUT_ONESELF = /^selfsubject(access|rules|)reviews$/
+const PRIVILEGED: Decision = { isAllowed: true, reason: '' }
+const ENTITIES: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;' }
 
-/**
- * The policy in the absence of RBAC: `system:masters` may do everything. Other authenticated users
- * may read discovery and create self-reviews, and anonymous users may read `/version`.
- */
-export const onlyMasters: Authorizer = (user, action) => {
-  return { isAllowed: isAllowed(user, action), reason: '' }
+/** Whether a user is in `system:masters`, which may do everything whatever the roles say. */
+export function isPrivileged({ groups }: User): boolean {
+  return groups.includes(MASTERS)
 }
 
-function isAllowed({ groups }: User, action: Action): boolean {
-  if (groups.includes(MASTERS)) return true
-  if (action.type === 'path' && action.path === '/version') return true
-  if (!groups.includes(AUTHENTICATED)) return false
-  return action.type === 'path'
-    ? action.verb === 'get' && DISCOVERY.test(action.path)
-    : action.verb === 'create' && ABOUT_ONESELF.test(action.resource)
-}
-
-/** kube-apiserver's message for a 403. */
-export function refusalText({ name: user }: User, action: Action): string {
-  if (action.type === 'path') {
-    return `forbidden: User "${user}" cannot ${action.verb} path "${action.path}"`
+/** Allows `system:masters` everything, and others what one of `authorizers` allows, in order. */
+export function unionOf(authorizers: readonly Authorizer[]): Authorizer {
+  return (user, action) => {
+    if (isPrivileged(user)) return PRIVILEGED
+    const reasons: string[] = []
+    for (const authorize of authorizers) {
+      const decision = authorize(user, action)
+      if (decision.isAllowed) return decision
+      if (decision.reason !== '') reasons.push(decision.reason)
+    }
+    return { isAllowed: false, reason: reasons.join('\n') }
   }
-  const { verb, group, resource, subresource, namespace, name } = action
-  const what = group === '' ? resource : `${resource}.${group}`
+}
+
+/** Throws the 403 of {@link refusalOf} unless the user may perform the action. */
+export function permit(authorize: Authorizer, user: User, action: Action): void {
+  const { isAllowed, reason } = authorize(user, action)
+  if (!isAllowed) throw refusalOf(user, action, reason)
+}
+
+/** kube-apiserver's 403 for an action that no authorizer allows. */
+export function refusalOf(user: User, action: Action, reason: string): ApiError {
+  const quote = JSON.stringify
+  const why = (what: string): string => {
+    const text = `User ${quote(user.name)} cannot ${action.verb} ${what}`
+    const escaped = text.replaceAll(/[&<>]/g, (sign) => ENTITIES[sign] ?? sign)
+    return reason === '' ? escaped : `${escaped}: ${reason}`
+  }
+  if (action.type === 'path') {
+    return new ApiError('Forbidden', `forbidden: ${why(`path ${quote(action.path)}`)}`, {})
+  }
+  const { group, resource, subresource, namespace, name } = action
   const part = subresource === '' ? resource : `${resource}/${subresource}`
-  const where = namespace === '' ? 'at the cluster scope' : `in the namespace "${namespace}"`
-  return (
-    `${what}${name === '' ? '' : ` "${name}"`} is forbidden: User "${user}" cannot ${verb} ` +
-    `resource "${part}" in API group "${group}" ${where}`
-  )
+  const where = namespace === '' ? 'at the cluster scope' : `in the namespace ${quote(namespace)}`
+  const text = why(`resource ${quote(part)} in API group ${quote(group)} ${where}`)
+  return forbiddenResource({ group, resource, name }, text)
+}
+
+/** The 403 about an object, or without a name about its resource. */
+export function forbiddenResource(
+  { group, resource, name }: Readonly<Record<'group' | 'resource' | 'name', string>>,
+  why: string,
+): ApiError {
+  const what = group === '' ? resource : `${resource}.${group}`
+  const about = name === '' ? what : `${what} ${JSON.stringify(name)}`
+  const details = { ...(name === '' ? {} : { name }), ...(group === '' ? {} : { group }) }
+  return new ApiError('Forbidden', `${about} is forbidden: ${why}`, { ...details, kind: resource })
 }

@@ -25,6 +25,8 @@ export interface ApiRequest {
   /** The path and the query. */
   readonly url: string
   readonly headers: RequestHeaders
+  /** Names and values in turn, as they were sent. It may be absent if no header is repeated. */
+  readonly rawHeaders?: readonly string[] | undefined
   readonly body: RequestBody
   readonly peer: Peer
   /** Aborts when the client has gone. */

@@ -24,8 +24,8 @@ export function readRequestInfo({ method, url: text, headers }: ApiRequest): Req
   const named = readTarget(url.pathname)
   if (named?.isWatched === true) query.set('watch', 'true')
   const subresource = named?.subresource ?? ''
-  // The query of a proxy request is the backend's.
-  const canWatch = method === 'GET' && named !== undefined && !CONNECTS.has(subresource)
+  // A watch sends whole objects, which a right to a subresource must not reveal.
+  const canWatch = method === 'GET' && named !== undefined && subresource === ''
   const isWatch = canWatch && query.get('watch') === 'true'
   // Extension API servers may stream on subresources of any name.
   const isStream = CONNECTS.has(subresource) || (subresource !== '' && 'upgrade' in headers)
@@ -33,7 +33,7 @@ export function readRequestInfo({ method, url: text, headers }: ApiRequest): Req
     url,
     query,
     target: named && bindingOf(named, method),
-    action: actionOf(method, url.pathname, named, isWatch),
+    action: actionOf(method, { path: url.pathname, query }, named, isWatch),
     isWatch,
     isLong: isWatch || isStream,
   }

@@ -25,13 +25,21 @@ export async function serveHttp1(
   incoming: IncomingMessage,
   outgoing: ServerResponse,
 ): Promise<void> {
-  const { method = 'GET', url = '/', socket } = incoming
+  const { method = 'GET', url = '/', socket, rawHeaders } = incoming
   const gone = new AbortController()
   const leave = (): void => gone.abort()
   // On the socket, because a pipelined response is not told of the close before its turn.
   socket.setMaxListeners(0).once('close', leave)
   const headers = incoming.headers as RequestHeaders
-  const request = { method, url, headers, body: bodyOf(incoming), peer, signal: gone.signal }
+  const request = {
+    method,
+    url,
+    headers,
+    rawHeaders,
+    body: bodyOf(incoming),
+    peer,
+    signal: gone.signal,
+  }
   try {
     const response = await api.handle(request)
     // After a timeout or a failed proxy call, the rest of the body may never come.

@@ -64,10 +64,10 @@ export class Http2Connections {
       clearTimeout(idle)
       this.#sessions.delete(session)
     })
-    session.on('stream', (stream, headers) => {
+    session.on('stream', (stream, headers, _flags, rawHeaders?: readonly string[]) => {
       open++
       stream.on('error', () => {}).once('close', onStreamClose)
-      serveStream(this.#api, peerOf(socket), stream, headers).catch(this.#onError)
+      serveStream(this.#api, peerOf(socket), stream, headers, rawHeaders).catch(this.#onError)
     })
   }
 }
@@ -78,13 +78,22 @@ async function serveStream(
   peer: Peer,
   stream: ServerHttp2Stream,
   received: IncomingHttpHeaders,
+  rawHeaders: readonly string[] | undefined,
 ): Promise<void> {
   const gone = new AbortController()
   const leave = (): void => gone.abort()
   stream.on('aborted', leave).on('close', leave)
   const { ':method': method = 'GET', ':path': url = '/' } = received
   const { signal } = gone
-  const request = { method, url, headers: headersOf(received), body: bodyOf(stream), peer, signal }
+  const request = {
+    method,
+    url,
+    headers: headersOf(received),
+    rawHeaders,
+    body: bodyOf(stream),
+    peer,
+    signal,
+  }
   try {
     const { status, headers, body } = await api.handle(request)
     const start: StartResponse = (all) => {

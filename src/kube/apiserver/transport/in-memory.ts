@@ -1,7 +1,7 @@
 import { errorText, Fifo } from '../../../base/index.ts'
 import { TransportError, type HeaderMap, type Transport } from '../../client/transport.ts'
 import { authenticatedUser, type User } from '../authn/user.ts'
-import type { BodySink, RequestHandler, RequestHeaders, StreamBody } from '../http/message.ts'
+import type { ApiRequest, BodySink, RequestHandler, StreamBody } from '../http/message.ts'
 
 const NO_BODY = new Uint8Array(0)
 /** A stream pauses while this much is unread. */
@@ -15,7 +15,7 @@ export function inMemoryTransport(api: RequestHandler, user: User): Transport {
   const peer = { type: 'identified', user: authenticatedUser(user) } as const
   return async ({ method, path, headers: given, body: sent = NO_BODY, signal }) => {
     signal.throwIfAborted()
-    const request = { method, url: path, headers: joined(given), body: sent, peer, signal }
+    const request = { method, url: path, ...received(given), body: sent, peer, signal }
     const { status, headers, body } = await api.handle(request)
     if (body.type === 'upgrade' || body.type === 'takeover') {
       if (body.type === 'upgrade') body.backend.destroy()
@@ -27,12 +27,16 @@ export function inMemoryTransport(api: RequestHandler, user: User): Transport {
   }
 }
 
-function joined(headers: HeaderMap): RequestHeaders {
-  const result: Record<string, string> = {}
-  for (const [name, value] of Object.entries(headers)) {
-    if (value !== undefined) result[name] = typeof value === 'string' ? value : value.join(', ')
+function received(given: HeaderMap): Pick<ApiRequest, 'headers' | 'rawHeaders'> {
+  const headers: Record<string, string> = {}
+  const rawHeaders: string[] = []
+  for (const [name, value] of Object.entries(given)) {
+    if (value === undefined) continue
+    const values = typeof value === 'string' ? [value] : value
+    headers[name] = values.join(', ')
+    for (const one of values) rawHeaders.push(name, one)
   }
-  return result
+  return { headers, rawHeaders }
 }
 
 async function* eachOf(pieces: readonly Uint8Array[]): AsyncGenerator<Uint8Array, void, void> {

@@ -18,7 +18,6 @@ const KINDS: Readonly<Record<string, readonly string[]>> = {
   'certificates.k8s.io': ['CertificateSigningRequest'],
   'flowcontrol.apiserver.k8s.io': ['FlowSchema', 'PriorityLevelConfiguration'],
   'networking.k8s.io': ['Ingress'],
-  'rbac.authorization.k8s.io': ['ClusterRole', 'ClusterRoleBinding', 'Role', 'RoleBinding'],
   'resource.k8s.io': ['DeviceTaintRule', 'ResourceClaim', 'ResourceClaimTemplate'],
   'scheduling.k8s.io': ['CompositePodGroup', 'PodGroup', 'Workload'],
   'storage.k8s.io': ['VolumeAttachment'],

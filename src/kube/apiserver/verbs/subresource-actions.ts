@@ -76,7 +76,7 @@ async function token(context: ApiContext, call: Call): Promise<Outcome> {
 /** Handles the creation of a review, such as a TokenReview. Nothing is stored. */
 export async function review(context: ApiContext, call: Call): Promise<Outcome> {
   const { object } = await requestObject(call)
-  const requester = { user: call.user, allows: context.authorize, readBearer: context.readBearer }
+  const requester = { ...context, user: call.user, namespace: call.target.namespace }
   const answer = await reviews[call.kind.kind]?.(object, requester)
   if (answer === undefined)
     throw new ApiError('MethodNotAllowed', 'this kind of review is not implemented yet')

@@ -40,6 +40,7 @@ export async function admitVersion(
     const canonical = canonicalObject(kind.schema(), whole, { known: proposed })
     prepared = prepareForUpdate(kind, live, canonical, subresource)
   }
+  if (target.checkRights !== undefined) await target.checkRights(prepared, live)
   const planned = target.allocator?.plan(prepared, live) ?? prepared
   check(target, planned, live)
   await runValidating(plugins, { ...attributes, object: shown(planned) }, lookup)

@@ -3,6 +3,7 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { canonicalObject } from '../../api/canonical.ts'
 import { convertObject } from '../../api/convert.ts'
 import { contentFinalizersOf, finalizersOf, metadataOf, withMetadata } from '../../api/metadata.ts'
+import { POLICY_HOMES } from '../authz/policy.ts'
 import { equalIgnoringTimestamps } from '../merge/apply/apply.ts'
 import { textToStore, type StoredObject } from '../storage/stored-object.ts'
 import { needsRewrite } from '../storage/stored-value.ts'
@@ -87,13 +88,14 @@ async function swap(context: WriteContext, target: WriteTarget, step: Step): Pro
   return { type: 'done', written: { object, before: live, isGone, stored } }
 }
 
-/** Waits for the cache, so that a new LimitRange, for one, applies to its client's next pod. */
+/** Waits for the cache, so that a LimitRange or a role applies to its writer's next request. */
 function showToAdmission(
   { registry }: WriteContext,
   { plugins, path }: WriteTarget,
   revision: number,
 ): Promise<unknown> | undefined {
-  const isRead = plugins.some(({ reads }) => reads?.some((prefix) => path.startsWith(prefix)))
+  const isBelow = (prefix: string): boolean => path.startsWith(prefix)
+  const isRead = POLICY_HOMES.some(isBelow) || plugins.some(({ reads }) => reads?.some(isBelow))
   return isRead ? registry.reachedWithin(revision, CACHE_WAIT_MS) : undefined
 }
 

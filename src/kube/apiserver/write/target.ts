@@ -15,6 +15,9 @@ export interface WriteContext extends ObjectStorage, AdmissionServices {
   readonly convert?: Convert | undefined
 }
 
+/** Rejects with `ApiError` if the user may not store `object`. `live` is undefined for a create. */
+export type WriteCheck = (object: JsonObject, live: JsonObject | undefined) => Promise<void>
+
 /** The object that a write addresses, and how it is written. */
 export interface WriteTarget {
   readonly kind: Kind
@@ -29,6 +32,8 @@ export interface WriteTarget {
   readonly notes: RequestNotes
   readonly writer: FieldManager
   readonly isDryRun: boolean
+  /** The authorization that depends on the object. It runs between mutation and validation. */
+  readonly checkRights?: WriteCheck | undefined
   /** The admission chain; empty for a write that the server makes as part of another. */
   readonly plugins: readonly AdmissionPlugin[]
   readonly allocator?: Allocator | undefined

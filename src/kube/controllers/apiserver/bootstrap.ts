@@ -6,8 +6,10 @@ import type { Draft, KubeObject, ObjectName, Resource } from '../../api/objects/
 import { SYSTEM_PRIORITY_CLASSES } from '../../api/system-priority-classes.ts'
 import { ApiRefusal } from '../../client/api-client.ts'
 import type { ClientWorld } from '../../client/world.ts'
+import { reconcileDefaultRoles } from './default-roles.ts'
 
 const RETRY_MS = 500
+const RETRY_MS_MAX = 30_000
 const NAMESPACES = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
 
 /** The addresses behind the Service `kubernetes`. */
@@ -22,8 +24,8 @@ export interface ClusterAddresses {
 }
 
 /**
- * Creates the system namespaces and PriorityClasses, the default ServiceCIDR and the Service
- * `kubernetes` where they are missing. Retries until that is done or the signal aborts.
+ * Creates the system namespaces and PriorityClasses, the default roles and ServiceCIDR, and the
+ * Service `kubernetes` where they are missing. Retries until that is done or the signal aborts.
  */
 export async function bootstrapCluster(
   world: ClientWorld,
@@ -47,12 +49,34 @@ export async function bootstrapCluster(
     }
   }
   // In parallel, because the first request waits for this.
+  const namespaces = Promise.all(
+    NAMESPACES.map((name) => ensure(Namespace, { metadata: { name } })),
+  )
+  const roles = ensureRoles(world, namespaces)
   await Promise.all([
-    ...NAMESPACES.map((name) => ensure(Namespace, { metadata: { name } })),
+    namespaces,
     ...SYSTEM_PRIORITY_CLASSES.map((priorityClass) => ensure(PriorityClass, priorityClass)),
     ensure(ServiceCIDR, { metadata: { name: 'kubernetes' }, spec: { cidrs: addresses.networks } }),
   ])
   await ensure(Service, kubernetesService(addresses))
+  await roles
+}
+
+/**
+ * Resolves after the first attempt, and retries in the background. A webhook may refuse the roles
+ * while its pod is down, and only the controllers, which wait for this, can bring that back.
+ */
+function ensureRoles(world: ClientWorld, namespaces: Promise<unknown>): Promise<void> {
+  const { client, clock, log, signal } = world
+  const warnings = new ThrottledLog(clock, log)
+  const attempt = (waitMs: number): Promise<void> =>
+    reconcileDefaultRoles(client, namespaces).catch((error: unknown) => {
+      if (signal.aborted) return
+      warnings.warn('cannot reconcile the default roles; retrying', { error: errorText(error) })
+      const retry = (): Promise<void> => attempt(Math.min(waitMs * 2, RETRY_MS_MAX))
+      sleep(clock, waitMs, signal).then(retry, () => undefined)
+    })
+  return attempt(RETRY_MS)
 }
 
 function kubernetesService({ serviceAddress, port }: ClusterAddresses): Draft<Service> {

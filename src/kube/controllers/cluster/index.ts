@@ -2,6 +2,7 @@
 import type { Controller } from '../../client/runner/controller.ts'
 import { garbageCollector } from './garbage-collector.ts'
 import { namespaceController } from './namespace.ts'
+import { roleAggregation } from './role-aggregation.ts'
 import { rootCaPublisher } from './root-ca-publisher.ts'
 import { serviceAccountController } from './service-account.ts'
 import { serviceCidrController } from './service-cidr.ts'
@@ -10,6 +11,7 @@ import { serviceCidrController } from './service-cidr.ts'
 export const CLUSTER_CONTROLLERS: readonly Controller[] = [
   garbageCollector,
   namespaceController,
+  roleAggregation,
   rootCaPublisher,
   serviceAccountController,
   serviceCidrController,
