@@ -102,7 +102,7 @@ export class LocalNodes {
   async inPod(name: string, script: string, nodeName?: string): Promise<string> {
     const command = ['sh', '-c', `exec >/dev/termination-log 2>&1\n${script}`]
     await this.client.create(Pod, {
-      metadata: { namespace, name },
+      metadata: { namespace, name, labels: { name } },
       spec: { nodeName, restartPolicy: 'Never', containers: [{ name, image: IMAGE, command }] },
     })
     let ended: { readonly message?: string | undefined } | undefined

@@ -2,7 +2,8 @@ import { chmodSync, chownSync, existsSync, readdirSync, writeFileSync } from 'no
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import t from 'tap'
-import { Node } from '../../../src/kube/api/generated/core.ts'
+import { Node, Pod } from '../../../src/kube/api/generated/core.ts'
+import { NetworkPolicy } from '../../../src/kube/api/generated/networking.ts'
 import { occupy, runningCommands, temporaryDir, until } from '../processes.ts'
 import { answerAt, LocalNodes, resolveAt } from './local-nodes.ts'
 import {
@@ -124,6 +125,17 @@ for (const [ids, subordinate, runAsUser] of [
     await nodes.serve('web', 30_000, { nodeName: 'node-2', securityContext: { runAsUser } })
     t.equal(await answerAt(30_000), `${runAsUser}`)
     t.equal(await nodes.inPod('client', 'nc web 8080'), `${runAsUser}\n`)
+    await nodes.client.create(NetworkPolicy, {
+      metadata: { namespace: 'default', name: 'web' },
+      spec: {
+        podSelector: { matchLabels: { name: 'web' } },
+        ingress: [{ from: [{ podSelector: { matchLabels: { name: 'friend' } } }] }],
+      },
+    })
+    const { status } = (await nodes.client.get(Pod, { namespace: 'default', name: 'web' })) ?? {}
+    const ask = (name: string) => nodes.inPod(name, `nc -w 1 ${status?.podIP} 8080`, 'node-2')
+    t.equal(await ask('friend'), `${runAsUser}\n`, 'a network policy admits its peer')
+    t.match(await ask('stranger'), 'timed out', 'and no other pod')
     t.match(up.stderr, 'containers have no CPU or memory limits')
     t.equal(up.stderr.includes('can belong only to root'), subordinate === '')
     await nodes.run(

@@ -122,10 +122,11 @@ if (isInOwnNetwork(import.meta.url, ['--map-root-user'], ['nft', 'ip'])) {
     const sources = Array.from({ length: 10_000 }, (_, at) => only(0x0b00_0000n + BigInt(2 * at)))
     const ingress = [[{ sources }]]
     const pods = podRulesOf(cluster).map((pod) => ({ ...pod, ingress, egress: [] }))
-    await tables.replace({ ...cluster, pods, isBridgeFiltered: true, hasTunnel: false })
+    await tables.replace({ ...cluster, pods, isBridgeFiltered: true, hasTunnel: true })
     const rules = await ruleset()
     t.equal(rules.match(/\b11\.0\.\d+\.\d+/g)?.length, sources.length)
     t.equal(rules.match(/^table /gm)?.length, 2, 'no old table is left')
+    t.match(rules, /udp dport 4789 .*drop/, 'pods cannot write into the tunnel')
     await tables.remove()
   })
 
