@@ -8,6 +8,7 @@ import { explain } from './explain.ts'
 import { OUTPUT_FORMS } from './printer.ts'
 import { gatewayCommand } from './commands/gateway.ts'
 import { imageCommand } from './commands/image.ts'
+import { kubeconfigCommand } from './commands/kubeconfig.ts'
 import { objectCommand } from './commands/object.ts'
 import { recoverCommand } from './commands/recover.ts'
 import { rootCommand, runCommand, withCommands } from './run-command.ts'
@@ -43,6 +44,7 @@ function commands(): readonly Command[] {
     clusterCommand(),
     agentCommand(),
     imageCommand(),
+    kubeconfigCommand(),
     recoverCommand(),
     gatewayCommand(),
     objectCommand(),

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
 import { Command, InvalidArgumentError } from 'commander'
-import { directory } from '../flags/read-argument.ts'
+import { directory, httpsUrl } from '../flags/read-argument.ts'
 
 const NODE_NAME = /^(?=.{1,253}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
 
@@ -14,7 +14,7 @@ interface KubeconfigFlags {
 }
 
 /** `keelson object kubeconfig`: the credentials of a node on another machine. */
-export function kubeconfigCommand(): Command {
+export function nodeKubeconfigCommand(): Command {
   return new Command('kubeconfig')
     .description('print the kubeconfig of a node, for keelson agent; it gives full access')
     .requiredOption('--node <name>', 'name of the node', nodeName)
@@ -35,18 +35,16 @@ function nodeName(text: string): string {
   throw new InvalidArgumentError('Expected a DNS name in lower case, such as node-1')
 }
 
-function httpsUrl(text: string): string {
-  if (text.startsWith('https://') && URL.canParse(text)) return text
-  throw new InvalidArgumentError('Expected a URL such as https://192.0.2.1:6443')
+/** Throws unless the directory has a CA. A mistyped one would get a new CA that nothing trusts. */
+export function checkKeysDir(keysDir: string, server: string): void {
+  if (existsSync(join(keysDir, 'ca.crt'))) return
+  const advice = `the API server creates it on its first request: curl -k ${server}/version`
+  throw new Error(`${keysDir} has no ca.crt; ${advice}`)
 }
 
 async function print(flags: KubeconfigFlags): Promise<void> {
   const { node: name, address, server, objectKeysDir: keysDir } = flags
-  // A mistyped directory would get a new CA, which no API server trusts.
-  if (!existsSync(join(keysDir, 'ca.crt'))) {
-    const advice = `the API server creates it on its first request: curl -k ${server}/version`
-    throw new Error(`${keysDir} has no ca.crt; ${advice}`)
-  }
+  checkKeysDir(keysDir, server)
   const { nodeKubeconfig } = await import('../../kube/control-plane/node-kubeconfig.ts')
   process.stdout.write(await nodeKubeconfig({ keysDir, server, name, address }))
 }

@@ -10,7 +10,7 @@ import {
 import { directory, duration } from '../flags/read-argument.ts'
 import { tlsSanOption } from '../local/tls-san-option.ts'
 import { objectClientCommands } from './object-clients.ts'
-import { ipAddress, kubeconfigCommand } from './object-kubeconfig.ts'
+import { ipAddress, nodeKubeconfigCommand } from './object-kubeconfig.ts'
 
 /** kube-apiserver's default port. */
 const LISTEN = 'https://127.0.0.1:6443'
@@ -45,7 +45,7 @@ export function objectCommand(): Command {
     .description('run the Kubernetes API, controllers, scheduler or nodes alone')
     .addCommand(withApiFlags(serveCommand()))
   for (const client of objectClientCommands()) command.addCommand(client)
-  return command.addCommand(kubeconfigCommand())
+  return command.addCommand(nodeKubeconfigCommand())
 }
 
 /** The `--etcd-*` flags have kube-apiserver's names and meanings. */

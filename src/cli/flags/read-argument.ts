@@ -20,3 +20,9 @@ export function duration(text: string): number {
   if (value === undefined) throw new InvalidArgumentError('want a duration such as 30s')
   return value
 }
+
+/** Parses the URL of an API server. */
+export function httpsUrl(text: string): string {
+  if (text.startsWith('https://') && URL.canParse(text)) return text
+  throw new InvalidArgumentError('Expected a URL such as https://192.0.2.1:6443')
+}

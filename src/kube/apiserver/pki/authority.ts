@@ -38,6 +38,8 @@ export interface Subject {
   readonly hosts?: readonly string[]
   /** A server that also presents the certificate as a client, as a node does. */
   readonly isAlsoClient?: boolean
+  /** How long the certificate is valid; {@link CERTIFICATE_DAYS} by default. */
+  readonly days?: number
 }
 
 /**
@@ -100,7 +102,13 @@ export class ObjectAuthority {
   }
 
   /** Generates a key and signs a certificate for it. */
-  async issue({ name, groups = [], hosts = [], isAlsoClient }: Subject): Promise<KeyPair> {
+  async issue({
+    name,
+    groups = [],
+    hosts = [],
+    isAlsoClient,
+    days = CERTIFICATE_DAYS,
+  }: Subject): Promise<KeyPair> {
     const isServer = hosts.length > 0
     const usages = [ExtendedKeyUsage[isServer ? 'serverAuth' : 'clientAuth']]
     if (isServer && isAlsoClient === true) usages.push(ExtendedKeyUsage.clientAuth)
@@ -116,7 +124,7 @@ export class ObjectAuthority {
     if (isServer) extensions.push(new SubjectAlternativeNameExtension(hosts.map(alternativeName)))
     const certificate = await X509CertificateGenerator.create(
       {
-        ...validFor(CERTIFICATE_DAYS),
+        ...validFor(days),
         subject: [...groups.map((group) => ({ O: [group] })), { CN: [name] }],
         issuer: this.#certificate.subjectName,
         publicKey: keys.publicKey,

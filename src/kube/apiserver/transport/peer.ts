@@ -29,7 +29,9 @@ function readPeer(socket: TLSSocket): KnownPeer {
   const { subject, valid_to: validTo } = certificate
   // Node returns an array for a repeated attribute, contrary to its types.
   const groups = [subject.O ?? []].flat()
-  const user = authenticatedUser({ name: [subject.CN].flat()[0] ?? '', groups })
+  const id = `X509SHA256=${certificate.fingerprint256.replaceAll(':', '').toLowerCase()}`
+  const extra = { 'authentication.kubernetes.io/credential-id': [id] }
+  const user = authenticatedUser({ name: [subject.CN].flat()[0] ?? '', groups, extra })
   return {
     peer: { type: 'identified', user, address: addressOf(socket) },
     validUntil: Date.parse(validTo),

@@ -66,6 +66,11 @@ export class Stack {
     return withDescendants([...(this.#store?.pids ?? []), ...own])
   }
 
+  /** The client URL of the store. */
+  get storeUrl(): string {
+    return this.#store?.members[0]?.endpoint ?? ''
+  }
+
   /** A world with an administrator's client and a connection of its own. */
   async connect(name: string, signal: AbortSignal = this.#ending.signal): Promise<KubeWorld> {
     return (await connectTo(this.place.kubeconfig, name, signal)).world
@@ -94,7 +99,7 @@ export class Stack {
     if (controllers !== 'keelson') flags.push('--controllers=', '--scheduler=false')
     this.#store = await RunningCluster.start(upstreamApiOn ?? keelson(...flags), 1)
     if (upstreamApiOn !== undefined) {
-      const command = await apiServerCommand(this.place, this.#store.members[0]?.endpoint ?? '')
+      const command = await apiServerCommand(this.place, this.storeUrl)
       this.#launch([...command, ...apiServerFlags])
     }
     const { client } = await this.connect('stack')
