@@ -53,6 +53,7 @@ export const NIGHTLY = [
   'cluster/workloads/upstream-controllers',
   'cluster/pods/all-upstream',
   'cluster/pods/leftovers',
+  'cluster/pods/operator',
   'scenarios/planted',
   'verify/bench/compare',
 ]
