@@ -97,7 +97,7 @@ export const workloadColumns: Columns = {
   'apps/ControllerRevision': [
     NAME,
     column('Controller', controller),
-    column('Revision', text('revision')),
+    { ...integerColumn('Revision', 'revision'), type: 'string' },
     AGE,
   ],
   'apps/DaemonSet': [
@@ -114,8 +114,8 @@ export const workloadColumns: Columns = {
   'apps/Deployment': [
     NAME,
     READY,
-    column('Up-to-date', text('status.updatedReplicas', '0')),
-    column('Available', text('status.availableReplicas', '0')),
+    { ...integerColumn('Up-to-date', 'status.updatedReplicas'), type: 'string' },
+    { ...integerColumn('Available', 'status.availableReplicas'), type: 'string' },
     AGE,
     ...WORKLOAD,
   ],

@@ -1,0 +1,23 @@
+// Records kube-apiserver's answers to the cases: `npm run record -- differential [FILE...]`.
+import { setTimeout as wait } from 'node:timers/promises'
+import { Deltas } from './deltas.ts'
+import { startOracle } from './oracle.ts'
+import { writeRecording } from './recording.ts'
+import { runCase } from './run-case.ts'
+import { loadSuites } from './suites.ts'
+
+const SETTLE_MS = 400
+
+// Every common installer sets this flag.
+const oracle = await startOracle(['--allow-privileged=true'])
+const server = { caller: oracle.admin, settle: () => wait(SETTLE_MS) }
+for (const { recording, cases } of await loadSuites(process.argv.slice(2))) {
+  const deltas = new Deltas()
+  const lines = []
+  for (const one of cases) {
+    const answers = (await runCase(server, one)).map(({ answer }) => answer)
+    lines.push([one.title, one.hash, ...deltas.encode(answers)])
+  }
+  writeRecording(recording, lines)
+}
+await oracle.stop()
