@@ -1,5 +1,6 @@
 import { KeelsonError } from '../../base/index.ts'
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
+import { partOf, textIn } from '../api/json.ts'
 import type { Kind } from '../api/kinds.ts'
 
 /** One entry of `Status.details.causes`. */
@@ -61,6 +62,32 @@ export class ApiError extends KeelsonError<Reason> {
       code: this.status,
     }
   }
+}
+
+/** A failure with any reason and code, such as those that an admission webhook chose. */
+export class StatusError extends ApiError {
+  readonly #fields: JsonObject
+
+  /** `fields` are those of a `Status`, with a message and a code. */
+  constructor(fields: JsonObject) {
+    super('BadRequest', textIn(fields, 'message'), partOf(fields, 'details'))
+    this.#fields = fields
+  }
+
+  override get status(): number {
+    const code = Number(this.#fields['code'])
+    return code < 600 ? code : STATUS.InternalError
+  }
+
+  override toStatus(): JsonObject {
+    return { metadata: {}, ...this.#fields, kind: 'Status', apiVersion: 'v1' }
+  }
+}
+
+/** The 500 whose cause the client may see. */
+export function internalError(why: string): ApiError {
+  const details = { causes: [{ message: why }] }
+  return new ApiError('InternalError', `Internal error occurred: ${why}`, details)
 }
 
 /** A resource's name in error messages, such as `deployments.apps`. */

@@ -93,6 +93,7 @@ export function writeTarget(context: ApiContext, call: Call): WriteTarget {
     subresource,
     user: call.user,
     notes: call.notes,
+    origin: call,
     writer,
     isDryRun: isDryRun(call),
     checkRights: writeCheckOf(context, call),

@@ -11,6 +11,8 @@ import { unionOf } from './authz/authorize.ts'
 import { Policy } from './authz/policy.ts'
 import { rbacAuthorizer } from './authz/rbac.ts'
 import { dialDirectly, type Dialer } from './connect/dialer.ts'
+import { WebhookClient } from './connect/webhook-client.ts'
+import { KindTable } from './kind-table.ts'
 import { ObjectApi, type ObjectApiOptions } from './object-api.ts'
 import { objectStorage, type ObjectStorage, type StorageOptions } from './storage/object-storage.ts'
 import { homeOf } from './storage/registry-path.ts'
@@ -74,6 +76,8 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     dial,
     policy,
     authorize: unionOf([rbacAuthorizer(policy)]),
+    kinds: new KindTable(main.registry),
+    webhooks: new WebhookClient({ registry: main.registry, clock, random, dial }),
     admission,
   }
   const api = new ObjectApi(context, elsewhere, options)

@@ -13,7 +13,7 @@ import type { RequestInfo } from './http/request-info.ts'
 import type { Target } from './http/request-path.ts'
 import { respond } from './http/respond.ts'
 import { checkConnect, checkScope, CONNECTS, routeOf } from './http/route.ts'
-import { KindTable, type Served } from './kind-table.ts'
+import type { KindTable, Served } from './kind-table.ts'
 import { SelfDescription } from './openapi/self-description.ts'
 import type { RequestNotes } from './request-notes.ts'
 import type { ObjectStorage } from './storage/object-storage.ts'
@@ -46,10 +46,10 @@ export class Dispatcher {
   constructor(context: ApiContext, elsewhere: ReadonlyMap<string, ObjectStorage>) {
     this.#context = context
     this.#elsewhere = elsewhere
-    this.#kinds = new KindTable(context.main.registry)
+    this.#kinds = context.kinds
     this.#others = new ForeignServers(context)
     this.#self = new SelfDescription(this.#kinds, this.#others, context)
-    this.#conversions = new Conversions(context.main.registry, context.random, context.dial)
+    this.#conversions = new Conversions(context.webhooks, context.random)
   }
 
   /** Rejects with `ApiError`, or with an error of the store. */

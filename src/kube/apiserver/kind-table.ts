@@ -43,6 +43,12 @@ export class KindTable {
     return this.#byPath.get(kindKey(target))
   }
 
+  /** The served kinds that show the same objects as `kind`, which is among them. */
+  versionsOf(kind: Kind): readonly Kind[] {
+    const home = this.find(kind)?.home
+    return this.#all.filter((one) => one.plural === kind.plural && this.find(one)?.home === home)
+  }
+
   #refresh(): void {
     const { revision, index } = this.#registry
     if (this.#revision >= 0 && this.#revision <= revision) return

@@ -63,6 +63,7 @@ interface RigOptions {
   readonly host?: string
   readonly prepare?: () => Promise<void>
   readonly limits?: ApiServerOptions['limits']
+  readonly audit?: ApiServerOptions['audit']
   readonly admission?: ApiServerOptions['admission']
   /** Whether its store, which is then always ours, takes it at its word for who asks. */
   readonly isTrusted?: boolean
@@ -90,6 +91,7 @@ export async function startUnloaded(
     host = '127.0.0.1',
     prepare = async () => {},
     limits,
+    audit,
     admission,
     isTrusted,
     ranges = [],
@@ -124,6 +126,7 @@ export async function startUnloaded(
     frontProxy: () => frontProxy,
     prepare,
     limits,
+    audit,
     admission,
   })
   const place = { at: { host, port: 0 }, tls: undefined, log }

@@ -6,6 +6,7 @@ import { packageOf } from '../type-names.ts'
 /** The API versions that Keelson's own code reads and writes. */
 const API_VERSIONS = new Set([
   'v1',
+  'admissionregistration.k8s.io/v1',
   'apiextensions.k8s.io/v1',
   'apiregistration.k8s.io/v1',
   'apps/v1',

@@ -10,7 +10,9 @@ export async function runMutating(
   let attributes = given
   for (const plugin of plugins) {
     if (plugin.mutate === undefined || !plugin.handles(attributes)) continue
-    const object = await plugin.mutate(attributes, lookup)
+    const runEarlier = (object: JsonObject): Promise<JsonObject> =>
+      runMutating(plugins.slice(0, plugins.indexOf(plugin)), { ...given, object }, lookup)
+    const object = await plugin.mutate(attributes, lookup, runEarlier)
     if (object !== attributes.object) attributes = { ...attributes, object }
   }
   return attributes.object

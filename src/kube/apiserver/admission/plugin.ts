@@ -7,11 +7,22 @@ import { forbidden, type ApiError } from '../api-error.ts'
 import type { User } from '../authn/user.ts'
 import type { Authorizer } from '../authz/action.ts'
 import type { Dialer } from '../connect/dialer.ts'
+import type { WebhookClient } from '../connect/webhook-client.ts'
+import type { Deadline } from '../flow/deadline.ts'
+import type { KindTable } from '../kind-table.ts'
 import type { RequestNotes } from '../request-notes.ts'
 import type { ObjectStorage } from '../storage/object-storage.ts'
 
 /** What a write does, in the words of an AdmissionReview. */
-export type Operation = 'CREATE' | 'UPDATE' | 'DELETE'
+export type Operation = 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT'
+
+/** The client's request that a write is part of. */
+export interface Origin {
+  readonly deadline: Deadline
+  readonly query: URLSearchParams
+  /** The name in the URL; empty for a collection. */
+  readonly target: { readonly name: string }
+}
 
 /** A write, as admission plugins see it. */
 export interface Attributes {
@@ -28,6 +39,9 @@ export interface Attributes {
   readonly oldObject: JsonObject | undefined
   readonly user: User
   readonly notes: RequestNotes
+  readonly origin?: Origin | undefined
+  /** For a delete: the fields of its DeleteOptions. */
+  readonly deleteOptions?: (() => JsonObject) | undefined
   readonly isDryRun: boolean
 }
 
@@ -43,6 +57,8 @@ export interface AdmissionServices {
   /** Every connection into the cluster is made by this. */
   readonly dial: Dialer
   readonly authorize: Authorizer
+  readonly kinds: KindTable
+  readonly webhooks: WebhookClient
 }
 
 /** Reads other objects by storage path, such as `serviceaccounts/default/builder`. */
@@ -65,10 +81,21 @@ export interface AdmissionPlugin {
   readonly name: string
   /** The storage prefixes that it reads. Writes to them are answered once the cache has them. */
   readonly reads?: readonly string[]
+  /** Whether it is asked about exec, attach, portforward and proxy requests too. */
+  readonly admitsConnect?: boolean
+  /** Whether it may call another server about a write of this kind. */
+  callsOut?(kind: Kind, lookup: Lookup): boolean
   /** Whether the plugin takes part in a write. */
   handles(attributes: Attributes): boolean
-  /** Runs before validation. Resolves with a changed copy, or with the same object. */
-  mutate?(attributes: Attributes, lookup: Lookup): Promise<JsonObject>
+  /**
+   * Runs before validation. Resolves with a changed copy, or with the same object. `runEarlier`
+   * takes an object through the preceding plugins again.
+   */
+  mutate?(
+    attributes: Attributes,
+    lookup: Lookup,
+    runEarlier: (object: JsonObject) => Promise<JsonObject>,
+  ): Promise<JsonObject>
   /** Runs after validation, on the object as it will be stored. */
   validate?(attributes: Attributes, lookup: Lookup): Promise<void>
 }

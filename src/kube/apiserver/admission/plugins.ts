@@ -10,6 +10,8 @@ import { serviceAccount } from './service-account.ts'
 import { simulatedNetworkPolicy } from './simulated-network-policy.ts'
 import { storageObjectInUseProtection } from './storage-object-in-use-protection.ts'
 import { taintNodesByCondition } from './taint-nodes-by-condition.ts'
+import { mutatingWebhooks } from './webhook/mutating.ts'
+import { validatingWebhooks } from './webhook/validating.ts'
 
 /** The built-in admission chain, in kube-apiserver's order. */
 export const ADMISSION_PLUGINS: readonly AdmissionPlugin[] = [
@@ -24,4 +26,6 @@ export const ADMISSION_PLUGINS: readonly AdmissionPlugin[] = [
   simulatedNetworkPolicy,
   storageObjectInUseProtection,
   runtimeClass,
+  mutatingWebhooks,
+  validatingWebhooks,
 ]

@@ -25,15 +25,11 @@ export class Claimant {
 
   /** Returns false if the claim already exists. */
   async take(claim: Claim): Promise<boolean> {
-    const { main, clock, random, dial, authorize } = this.#context
+    const { main, clock, random } = this.#context
     const target = serverTarget(claim.path, claim.object, '', clock, this.#isDryRun)
     try {
       const object = canonicalObject(target.kind.schema(), claim.object)
-      await write(
-        { ...main, main, clock, random, dial, authorize },
-        target,
-        creation(target, object, random),
-      )
+      await write({ ...this.#context, ...main }, target, creation(target, object, random))
       if (!this.#isDryRun) this.#taken.push(claim)
       return true
     } catch (error) {

@@ -113,7 +113,7 @@ export class AuditTrail {
     const shown = (value: JsonValue | undefined): JsonValue | undefined =>
       value !== undefined && rule.omitManagedFields ? withoutManagedFields(value) : value
     const annotations = {
-      ...notes.annotations,
+      ...(rule.level === 'Metadata' ? withoutPatches(notes.annotations) : notes.annotations),
       ...(this.#answered.isTruncated && { 'audit.k8s.io/truncated': 'true' }),
     }
     const event = {
@@ -139,4 +139,10 @@ export class AuditTrail {
     }
     this.#log.write(`${JSON.stringify(event)}\n`)
   }
+}
+
+/** The patch of a mutating webhook is part of the object, which `Metadata` must not reveal. */
+function withoutPatches(all: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+  const isShown = (key: string): boolean => !key.startsWith('patch.webhook.admission.k8s.io/')
+  return Object.fromEntries(Object.entries(all).filter(([key]) => isShown(key)))
 }

@@ -1,13 +1,25 @@
-import type { ApiContext } from '../context.ts'
+import { ApiError } from '../api-error.ts'
+import { writeTarget, type ApiContext } from '../context.ts'
 import type { ApiResponse } from '../http/message.ts'
 import type { Call } from '../http/request.ts'
+import { admitConnect } from '../write/admit.ts'
+import { connectOptions, withOptions } from './connect-options.ts'
 import { podLog } from './pod-logs.ts'
 import { podStream } from './pod-streams.ts'
 import { proxy } from './proxy.ts'
 
 /** Serves the subresources that lead into the cluster: log, exec, attach, portforward and proxy. */
-export function serveConnect(context: ApiContext, call: Call, url: URL): Promise<ApiResponse> {
-  const { subresource } = call.target
-  if (subresource === 'proxy') return proxy(context, call, url)
-  return subresource === 'log' ? podLog(context, call) : podStream(context, call)
+export async function serveConnect(
+  context: ApiContext,
+  asked: Call,
+  askedUrl: URL,
+): Promise<ApiResponse> {
+  const { subresource } = asked.target
+  if (subresource === 'log') return podLog(context, asked)
+  if (asked.query.has('dryRun')) throw new ApiError('BadRequest', 'dryRun is not supported')
+  const connection = { call: asked, url: askedUrl }
+  const options = connectOptions(connection)
+  const admitted = await admitConnect(context, writeTarget(context, asked), options)
+  const { call, url } = admitted === options ? connection : withOptions(connection, admitted)
+  return subresource === 'proxy' ? proxy(context, call, url) : podStream(context, call)
 }

@@ -91,7 +91,8 @@ export function openRequest(backend: Backend, options: RequestOptions): ClientRe
   return sent
 }
 
-async function connectTo(backend: Backend, signal: AbortSignal): Promise<Socket> {
+/** Dials a backend and completes the TLS handshake, if it has one. */
+export async function connectTo(backend: Backend, signal: AbortSignal): Promise<Socket> {
   const { dial, host, tls } = backend
   const socket = await dial(backend, signal)
   if (tls === undefined) return socket

@@ -7,6 +7,7 @@ import type { Deadline } from '../flow/deadline.ts'
 import type { ApiResponse } from '../http/message.ts'
 import type { Call } from '../http/request.ts'
 import { streamOf } from '../http/respond.ts'
+import { proxyPrefix } from './connect-options.ts'
 import { rewriteLinks, throughProxy, type ProxyPlace } from './proxy-links.ts'
 import { proxyBackend } from './proxy-target.ts'
 import { exchange, isUpgrade, passedThrough, responseOf } from './relay.ts'
@@ -18,10 +19,10 @@ const CORS = /^access-control-allow-(credentials|headers|methods|origin)$/
 
 /** Serves the `proxy` of a pod, Service or node. Rejects with `ApiError`. */
 export async function proxy(context: ApiContext, call: Call, url: URL): Promise<ApiResponse> {
-  const { request, deadline, kind } = call
+  const { request, deadline } = call
   const { method } = request
   const backend = await proxyBackend(context, call)
-  const prefix = url.pathname.split('/', kind.isNamespaced ? 8 : 6).join('/')
+  const prefix = proxyPrefix(call, url)
   const rest = url.pathname.slice(prefix.length)
   if (rest === '' && (method === 'GET' || method === 'HEAD') && !isUpgrade(request)) {
     // Relative links resolve only below a path that ends in a slash.

@@ -1,16 +1,13 @@
 import type { Random } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
-import { serviceEndpoint } from '../aggregation/service-endpoints.ts'
-import type { Dialer } from '../connect/dialer.ts'
+import type { WebhookClient } from '../connect/webhook-client.ts'
 import { convertByWebhook } from './convert-custom.ts'
 import type { CustomKind } from './custom-kinds.ts'
-import { callWebhook, type WebhookTarget } from './webhook.ts'
 import { withMetadata } from '../../api/metadata.ts'
 import { canonicalObject } from '../../api/canonical.ts'
 import { withDefaults } from '../../api/defaults.ts'
-import { partOf, textIn, textOf } from '../../api/json.ts'
+import { partOf } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
-import type { ObjectCache } from '../storage/object-cache.ts'
 import { StoredObject, textToStore, unshared } from '../storage/stored-object.ts'
 import { ApiError } from '../api-error.ts'
 import type { Call } from '../http/request.ts'
@@ -20,21 +17,20 @@ import type { ApiContext } from '../context.ts'
 
 /** The size at which a batch for the webhook is closed. */
 const BATCH_BYTES = 1 << 20
+const TIMEOUT_MS = 30_000
 
 /**
  * Converts custom resources through their webhooks. An object is sent once per target version. The
  * result is cached while the stored object is in memory, and shared by lists and watches.
  */
 export class Conversions {
-  readonly #registry: ObjectCache
+  readonly #client: WebhookClient
   readonly #random: Random
-  readonly #dial: Dialer
   /** By the buffer of the stored JSON, then by API version. */
   readonly #known = new WeakMap<ArrayBufferLike, Map<string, Buffer>>()
 
-  constructor(registry: ObjectCache, random: Random, dial: Dialer) {
-    this.#dial = dial
-    this.#registry = registry
+  constructor(client: WebhookClient, random: Random) {
+    this.#client = client
     this.#random = random
   }
 
@@ -76,7 +72,7 @@ export class Conversions {
     )
     const uid = newUid(this.#random)
     const ask = async (review: JsonObject): Promise<JsonObject> =>
-      callWebhook(this.#placeOf(partOf(webhook, 'clientConfig')), review)
+      this.#client.call(partOf(webhook, 'clientConfig'), review, TIMEOUT_MS)
     const made = await convertByWebhook(
       ask,
       spoken as readonly string[],
@@ -93,18 +89,6 @@ export class Conversions {
       forms.set(wanted.apiVersion, unshared(textToStore(canonicalObject(type, whole))))
       this.#known.set(text.buffer, forms)
     }
-  }
-
-  /** Resolves a `clientConfig`. Throws if its Service has no endpoint. */
-  #placeOf(config: JsonObject): WebhookTarget {
-    const ca = Buffer.from(textIn(config, 'caBundle'), 'base64').toString().trim()
-    const { url, service } = config
-    if (service === undefined) return { url: new URL(textOf(url)), ca }
-    const { name = '', namespace = '', path = '', port = 443 } = partOf(config, 'service')
-    const place = { name: textOf(name), namespace: textOf(namespace), port: Number(port) }
-    const endpoint = serviceEndpoint(this.#registry, this.#random, place)
-    const host = `${place.name}.${place.namespace}.svc:${place.port}`
-    return { url: new URL(textOf(path), `https://${host}`), ca, dial: this.#dial, ...endpoint }
   }
 }
 

@@ -8,6 +8,10 @@ import { ApiError } from '../api-error.ts'
 export class Deadline {
   /** Undefined for a long-running request. */
   readonly timeoutMs: number | undefined
+  /** Set by flow control; see `suspend`. */
+  onSuspend: (() => void) | undefined
+  readonly #clock: Clock
+  readonly #endsAt: number
   readonly #listeners = new Set<() => void>()
   readonly #timer: Timer | undefined
   readonly #signal: AbortSignal | undefined
@@ -16,6 +20,8 @@ export class Deadline {
 
   constructor(clock: Clock, timeoutMs: number | undefined, signal?: AbortSignal) {
     this.timeoutMs = timeoutMs
+    this.#clock = clock
+    this.#endsAt = timeoutMs === undefined ? Infinity : clock.now() + timeoutMs
     this.#signal = signal
     if (timeoutMs !== undefined) this.#timer = clock.after(timeoutMs, () => this.#exceed())
     if (signal?.aborted === true) this.end()
@@ -25,6 +31,21 @@ export class Deadline {
   /** Whether the timeout ended the request. */
   get isExceeded(): boolean {
     return this.#isExceeded
+  }
+
+  /** The time until the timeout. */
+  get remainingMs(): number {
+    return this.#endsAt - this.#clock.now()
+  }
+
+  /**
+   * Gives up the request's seat, before it waits for a server that may need one to answer. Throws a
+   * 429 if too many requests wait in that way, and a 504 if the request has ended.
+   */
+  suspend(): void {
+    this.check()
+    this.onSuspend?.()
+    this.onSuspend = undefined
   }
 
   /** Ends the request. Later calls do nothing. */

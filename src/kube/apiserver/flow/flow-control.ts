@@ -14,12 +14,15 @@ export const FLOW_LIMITS: FlowLimits = { seats: 96, seatsPerUser: 64, queueLengt
 
 /** As in kube-apiserver, a request waits for at most this part of its timeout. */
 const WAIT_SHARE = 1 / 4
+/** How many requests may wait for webhooks, as a multiple of the seats. */
+const SUSPENDED_PER_SEAT = 8
 
 /** Decides when each request runs, and counts the outcomes. */
 export class FlowControl {
   readonly #clock: Clock
   readonly #warnings: ThrottledLog
   readonly #seats: Seats
+  readonly #suspended: Seats
   readonly #pacer: Pacer
   readonly #unseated = { exempt: 0, long: 0 }
   readonly #dispatched = { exempt: 0, limited: 0 }
@@ -30,6 +33,11 @@ export class FlowControl {
     this.#clock = clock
     this.#warnings = new ThrottledLog(clock, log)
     this.#seats = new Seats(limits)
+    this.#suspended = new Seats({
+      seats: limits.seats * SUSPENDED_PER_SEAT,
+      seatsPerUser: limits.seatsPerUser * SUSPENDED_PER_SEAT,
+      queueLength: 0,
+    })
     this.#pacer = new Pacer(clock)
   }
 
@@ -52,11 +60,13 @@ export class FlowControl {
       if (!this.#seats.tryTake(user)) await this.#wait(user, deadline, timeoutMs * WAIT_SHARE)
       await this.#pacer.next()
       this.#dispatched.limited++
+      deadline.onSuspend = () => (release = this.#suspend(user))
     }
     deadline.onEnd(() => (this.#timeouts += Number(deadline.isExceeded)))
     try {
       return await work()
     } finally {
+      deadline.onSuspend = undefined
       deadline.onEnd(release)
     }
   }
@@ -98,6 +108,16 @@ export class FlowControl {
         value: this.#timeouts,
       },
     ]
+  }
+
+  /** Moves a request from its seat to the suspended ones, and returns how to release it there. */
+  #suspend(user: string): () => void {
+    if (!this.#suspended.tryTake(user)) {
+      this.#rejected['queue-full']++
+      throw tooManyRequests()
+    }
+    this.#seats.release(user)
+    return () => this.#suspended.release(user)
   }
 
   #runUnseated(level: 'exempt' | 'long'): () => void {

@@ -20,7 +20,7 @@ export async function bindPod(
   posted: JsonObject,
 ): Promise<void> {
   const { kind, name, writer } = target
-  const binding = await admitAction(context, target, posted, (object) => {
+  const binding = await admitAction(context, asRequested(context, target), posted, (object) => {
     const problems = bindingProblems(object)
     if (problems.length > 0) throw invalid({ group: '', kind: 'Binding' }, name, problems)
   })
@@ -29,6 +29,13 @@ export async function bindPod(
     return canonicalObject(kind.schema(), bound(pod, binding, writer.time), { known: pod })
   }
   await write(context, { ...target, plugins: [] }, { startsFrom: 'cache', propose })
+}
+
+/** Admission rules tell the resource `bindings`, whose URL has no name, from `pods/binding`. */
+function asRequested({ kinds }: WriteContext, target: WriteTarget): WriteTarget {
+  if (target.origin?.target.name !== '') return target
+  const kind = kinds.find({ apiVersion: 'v1', plural: 'bindings' })?.kind
+  return kind === undefined ? target : { ...target, kind, subresource: '' }
 }
 
 function bound(pod: JsonObject, binding: JsonObject, time: string): JsonObject {

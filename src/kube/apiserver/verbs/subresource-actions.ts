@@ -46,7 +46,7 @@ async function bind(context: ApiContext, asked: Call): Promise<Outcome> {
   if (name === '') throw new ApiError('BadRequest', 'Name parameter required.')
   const call = { ...asked, target: { ...asked.target, name } }
   checkName(call, binding)
-  await bindPod(context, writeTarget(context, call), binding)
+  await bindPod(context, { ...writeTarget(context, call), origin: asked }, binding)
   return withoutWarnings(metaAnswer(201, DONE, call.form))
 }
 
@@ -55,7 +55,7 @@ async function evict(context: ApiContext, call: Call): Promise<Outcome> {
   checkName(call, object)
   const options = readDeleteOptions(call, partOf(object, 'deleteOptions'))
   const target = { ...writeTarget(context, call), isDryRun: options.isDryRun }
-  await evictPod(context, target, object, options)
+  await evictPod(context, target, inNamespace(call, object), options)
   return withoutWarnings(metaAnswer(201, DONE, call.form))
 }
 

@@ -1,6 +1,7 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { canonicalObject } from '../../api/canonical.ts'
 import { convertObject } from '../../api/convert.ts'
+import { nameOf, withMetadata } from '../../api/metadata.ts'
 import { CacheLookup } from '../admission/cache-lookup.ts'
 import { runMutating, runValidating } from '../admission/chain.ts'
 import type { Attributes, Lookup, Operation } from '../admission/plugin.ts'
@@ -11,7 +12,7 @@ import { customProblems } from '../crd/validate-custom.ts'
 import { finishCreate, prepareForUpdate } from '../registry/prepare.ts'
 import { viewOf } from '../registry/subresources.ts'
 import { validate } from '../validation/validate.ts'
-import type { WriteContext, WriteTarget } from './target.ts'
+import type { Change, WriteContext, WriteTarget } from './target.ts'
 
 /**
  * Takes a proposed version through mutating admission, validation and validating admission, and
@@ -34,7 +35,7 @@ export async function admitVersion(
   const mutated = await runMutating(plugins, unnamed, lookup)
 
   let prepared = proposed
-  if (live === undefined) prepared = finishCreate(kind, proposed, mutated, user)
+  if (live === undefined) prepared = finishCreate(kind, namedAs(proposed, mutated), mutated, user)
   else if (mutated !== attributes.object) {
     const whole = view?.write(proposed, mutated) ?? mutated
     const canonical = canonicalObject(kind.schema(), whole, { known: proposed })
@@ -42,18 +43,27 @@ export async function admitVersion(
   }
   if (target.checkRights !== undefined) await target.checkRights(prepared, live)
   const planned = target.allocator?.plan(prepared, live) ?? prepared
-  check(target, planned, live)
-  await runValidating(plugins, { ...attributes, object: shown(planned) }, lookup)
+  const name = live === undefined ? nameOf(planned) : target.name
+  check({ ...target, name }, planned, live)
+  await runValidating(plugins, { ...attributes, name, object: shown(planned) }, lookup)
   return planned
+}
+
+/** A mutating webhook may give a new object another name. */
+function namedAs(draft: JsonObject, mutated: JsonObject): JsonObject {
+  const name = nameOf(mutated)
+  return name === nameOf(draft) ? draft : withMetadata(draft, { name })
 }
 
 /** Runs the admission chain for a delete. Rejects with `ApiError`. */
 export async function admitDeletion(
   target: WriteTarget,
   live: JsonObject | undefined,
+  { deleteOptions }: Change,
   lookup: Lookup,
 ): Promise<void> {
-  const attributes = attributesOf(target, 'DELETE', {}, live && convertObject(live, target.kind))
+  const oldObject = live && convertObject(live, target.kind)
+  const attributes = { ...attributesOf(target, 'DELETE', {}, oldObject), deleteOptions }
   await runMutating(target.plugins, attributes, lookup)
   await runValidating(target.plugins, attributes, lookup)
 }
@@ -76,13 +86,39 @@ export async function admitAction(
   return object
 }
 
+/** Admits an exec, attach, portforward or proxy request by its options, and returns those. */
+export async function admitConnect(
+  context: WriteContext,
+  target: WriteTarget,
+  options: JsonObject,
+): Promise<JsonObject> {
+  const lookup = new CacheLookup(context, false)
+  const plugins = target.plugins.filter(({ admitsConnect }) => admitsConnect === true)
+  const attributes = attributesOf(target, 'CONNECT', options, undefined)
+  const object = await runMutating(plugins, attributes, lookup)
+  await runValidating(plugins, { ...attributes, object }, lookup)
+  return object
+}
+
 function attributesOf(
-  { kind, subresource, namespace, name, user, notes, isDryRun }: WriteTarget,
+  { kind, subresource, namespace, name, user, notes, origin, isDryRun }: WriteTarget,
   operation: Operation,
   object: JsonObject,
   oldObject: JsonObject | undefined,
 ): Attributes {
-  return { operation, kind, subresource, namespace, name, object, oldObject, user, notes, isDryRun }
+  return {
+    operation,
+    kind,
+    subresource,
+    namespace,
+    name,
+    object,
+    oldObject,
+    user,
+    notes,
+    origin,
+    isDryRun,
+  }
 }
 
 function check(

@@ -1,4 +1,5 @@
 import type { JsonObject } from '../../../proto/index.ts'
+import { canonicalObject } from '../../api/canonical.ts'
 import {
   contentFinalizersOf,
   finalizersOf,
@@ -10,6 +11,7 @@ import {
 import type { Kind } from '../../api/kinds.ts'
 import { isObject, partOf, textIn, textOf } from '../../api/json.ts'
 import { timeText } from '../../api/times.ts'
+import { typeSchema } from '../../api/types.ts'
 import { conflict, notFound } from '../api-error.ts'
 import type { Change, WriteTarget } from './target.ts'
 
@@ -42,8 +44,21 @@ export function deletion(target: WriteTarget, options: DeleteOptions): Change {
   return {
     startsFrom: 'cache',
     isDeletion: true,
+    deleteOptions: () => optionFields(options),
     propose: (live) => markDeleted(target, deletable(target, live, options), options),
   }
+}
+
+function optionFields(options: DeleteOptions): JsonObject {
+  const { graceSeconds = null, propagation = null, uid, resourceVersion } = options
+  const isConditional = uid !== '' || resourceVersion !== ''
+  return canonicalObject(typeSchema('meta.v1.DeleteOptions'), {
+    gracePeriodSeconds: graceSeconds,
+    preconditions: isConditional
+      ? { uid: uid || null, resourceVersion: resourceVersion || null }
+      : null,
+    propagationPolicy: propagation,
+  })
 }
 
 /** The object marked for deletion; undefined if it can be removed at once. */

@@ -1,6 +1,6 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import type { Kind } from '../../api/kinds.ts'
-import type { AdmissionPlugin, AdmissionServices } from '../admission/plugin.ts'
+import type { AdmissionPlugin, AdmissionServices, Origin } from '../admission/plugin.ts'
 import type { Allocator } from '../allocation/allocator.ts'
 import type { User } from '../authn/user.ts'
 import type { Convert } from '../crd/converting-store.ts'
@@ -30,6 +30,7 @@ export interface WriteTarget {
   readonly subresource: string
   readonly user: User
   readonly notes: RequestNotes
+  readonly origin?: Origin | undefined
   readonly writer: FieldManager
   readonly isDryRun: boolean
   /** The authorization that depends on the object. It runs between mutation and validation. */
@@ -48,6 +49,8 @@ export interface Change {
   readonly startsFrom: 'nothing' | 'cache' | 'store'
   /** A deletion sees the object in its stored version, and skips defaults and validation. */
   readonly isDeletion?: boolean
+  /** The fields of a deletion's DeleteOptions, for admission. */
+  readonly deleteOptions?: () => JsonObject
   /**
    * Computes the next version, with defaults and `managedFields`; undefined removes the object.
    * It is called again after a conflict. Throws `ApiError`.

@@ -1,8 +1,9 @@
 import { sleep } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { convertObject } from '../../api/convert.ts'
+import { nameOf } from '../../api/metadata.ts'
 import { CacheLookup } from '../admission/cache-lookup.ts'
-import { ApiError, conflict, OUTDATED } from '../api-error.ts'
+import { alreadyExists, ApiError, conflict, OUTDATED } from '../api-error.ts'
 import type { StoredObject } from '../storage/stored-object.ts'
 import { admitDeletion, admitVersion } from './admit.ts'
 import { commit, type Committed } from './commit.ts'
@@ -53,7 +54,8 @@ async function firstAttempt(
   if (change.startsFrom === 'nothing') return attempt(context, target, change, undefined, false)
   const isCacheUsable =
     change.startsFrom === 'cache' && !isDryRun && convert === undefined && allocator === undefined
-  const cached = isCacheUsable ? registry.index.get(path)?.stored : undefined
+  const cached =
+    isCacheUsable && !callsOut(context, target) ? registry.index.get(path)?.stored : undefined
   if (cached === undefined) return attempt(context, target, change, await store.read(path), false)
   const result = await attempt(context, target, change, cached, false).catch((error: unknown) => {
     if (error instanceof ApiError) return error
@@ -64,6 +66,12 @@ async function firstAttempt(
   if (stored?.revision !== cached.revision) return { type: 'changed', stored }
   if (result instanceof ApiError) throw result
   return result
+}
+
+/** A read costs less than a second call of a webhook, after one with a stale object. */
+function callsOut(context: WriteContext, { plugins, kind }: WriteTarget): boolean {
+  const lookup = new CacheLookup(context, false)
+  return plugins.some((plugin) => plugin.callsOut?.(kind, lookup) === true)
 }
 
 async function attempt(
@@ -78,9 +86,20 @@ async function attempt(
   let live: JsonObject | undefined = seen?.read()
   if (live !== undefined && !isDeletion) live = convertObject(live, target.kind)
   let next = await change.propose(live)
-  if (isDeletion) await admitDeletion(target, live, lookup)
+  if (isDeletion) await admitDeletion(target, live, change, lookup)
   else if (next !== undefined) next = await admitVersion(target, live, next, lookup)
   // A transaction cannot compare keys in another store.
   const guarded = context.client === context.main.client ? lookup.guarded : []
-  return commit(context, target, { seen, live, next, guarded, isDeletion })
+  const step = { seen, live, next, guarded, isDeletion }
+  const name = live === undefined && next !== undefined ? nameOf(next) : target.name
+  if (name === target.name) return commit(context, target, step)
+  // A mutating webhook has named the new object, which it may only do if the URL does not.
+  if (change.startsFrom !== 'nothing') {
+    const why = `does not match the name on the URL (${target.name})`
+    throw new ApiError('BadRequest', `the name of the object (${name}) ${why}`)
+  }
+  const path = target.path.slice(0, target.path.length - target.name.length) + name
+  const result = await commit(context, { ...target, name, path }, step)
+  if (result.type !== 'changed' || result.stored === undefined) return result
+  throw alreadyExists(target.kind, name)
 }

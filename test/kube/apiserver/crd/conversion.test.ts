@@ -176,7 +176,10 @@ void t.test('why it cannot be converted is said', async (t) => {
   const patch = { spec: { conversion: { webhook: { clientConfig: { caBundle: null } } } } }
   const type = 'application/merge-patch+json'
   await api.call('PATCH', `${DEFINITIONS}/shops.example.com`, patch, type)
-  await refused((answer) => answer, `failed: Post "${url}?timeout=30s": unable to get local issuer`)
+  await refused(
+    (answer) => answer,
+    `failed: Post "${url}?timeout=30s": tls: failed to verify certificate`,
+  )
   t.match(await api.call('GET', place('v1', 'a')), { spec: { size: 3 } }, 'the rest is served')
 })
 
@@ -189,7 +192,7 @@ void t.test('a webhook may be a service of the cluster', async (t) => {
   })
   await make(api, 'v1', 'a', { size: 3 })
   const refused = async (why: string): Promise<void> => {
-    const message = `Post "https://converter.default.svc/convert?timeout=30s": ${why}`
+    const message = `Post "https://converter.default.svc:443/convert?timeout=30s": ${why}`
     t.match(
       await api.call('GET', place('v2', 'a')),
       { code: 500, message: new RegExp(`${why}$`) },

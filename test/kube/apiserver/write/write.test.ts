@@ -56,13 +56,13 @@ void t.test('every verb that writes passes both phases of admission', async (t) 
   )
 })
 
-void t.test('a mutation is defaulted and validated, and cannot change the identity', async (t) => {
+void t.test('a mutation is defaulted and validated, and cannot change the uid', async (t) => {
   const injector: AdmissionPlugin = {
     name: 'Injector',
     handles: ({ kind }) => kind.kind === 'Pod',
     async mutate({ object, name }) {
       const containers = [...POD_SPEC.containers, { name, image: 'sidecar' }]
-      return { ...withMetadata(object, { name: 'other', uid: 'forged' }), spec: { containers } }
+      return { ...withMetadata(object, { uid: 'forged' }), spec: { containers } }
     },
   }
   const guard: AdmissionPlugin = {

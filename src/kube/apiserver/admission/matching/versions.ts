@@ -1,0 +1,55 @@
+import { errorText } from '../../../../base/index.ts'
+import type { JsonObject } from '../../../../proto/index.ts'
+import { convertObject } from '../../../api/convert.ts'
+import { textIn } from '../../../api/json.ts'
+import type { Kind } from '../../../api/kinds.ts'
+import { metadataOf, withMetadata } from '../../../api/metadata.ts'
+import { internalError } from '../../api-error.ts'
+import { Conversions } from '../../crd/conversions.ts'
+import { StoredObject, textToStore } from '../../storage/stored-object.ts'
+import type { AdmissionServices, Attributes } from '../plugin.ts'
+
+/** A request as a webhook or a policy sees it: in the version that its rules name. */
+export interface VersionedRequest {
+  readonly attributes: Attributes
+  readonly kind: Kind
+  /** Null for a delete. */
+  readonly object: JsonObject | null
+  readonly oldObject: JsonObject | null
+}
+
+/** Converts the objects of a request to the version of `kind`. Rejects with `ApiError`. */
+export async function versioned(
+  attributes: Attributes,
+  kind: Kind,
+  services: AdmissionServices,
+): Promise<VersionedRequest> {
+  const { operation, object, oldObject } = attributes
+  return {
+    attributes,
+    kind,
+    object: operation === 'DELETE' ? null : await inVersion(object, kind, services),
+    oldObject: oldObject === undefined ? null : await inVersion(oldObject, kind, services),
+  }
+}
+
+/**
+ * Converts an object to the version of `kind`, by the conversion webhook if there is one. An object
+ * of another kind, such as a Scale, is the same in all versions. Rejects with `ApiError`.
+ */
+export async function inVersion(
+  object: JsonObject,
+  kind: Kind,
+  { webhooks, random }: AdmissionServices,
+): Promise<JsonObject> {
+  if (object['apiVersion'] === kind.apiVersion || object['kind'] !== kind.kind) return object
+  const convert = new Conversions(webhooks, random).of(kind)
+  if (convert === undefined) return convertObject(object, kind)
+  const revision = Number(textIn(metadataOf(object), 'resourceVersion'))
+  const given = new StoredObject('', revision, textToStore(object))
+  const [converted = given] = await convert([given], kind).catch((error: unknown) => {
+    throw internalError(errorText(error))
+  })
+  const read = converted.read()
+  return revision > 0 ? read : withMetadata(read, { resourceVersion: undefined })
+}

@@ -1,0 +1,69 @@
+import type { JsonObject } from '../../../../proto/index.ts'
+import type { MutatingWebhook } from '../../../api/generated/admissionregistration.ts'
+import { objectsOf } from '../../../api/json.ts'
+import type { Kind } from '../../../api/kinds.ts'
+import { nameOf } from '../../../api/metadata.ts'
+import { Configured } from '../matching/configurations.ts'
+import { isSelected, matchedKind } from '../matching/rules.ts'
+import { versioned, type VersionedRequest } from '../matching/versions.ts'
+import type { Attributes, Lookup } from '../plugin.ts'
+
+/** A webhook of either type, as it is configured. */
+export interface Hook extends MutatingWebhook {
+  readonly configuration: string
+  /** The position among all webhooks of its type. */
+  readonly index: number
+}
+
+/** A webhook whose rules match a request, in the version `kind`. */
+export interface MatchedHook {
+  readonly hook: Hook
+  readonly kind: Kind
+}
+
+/** The webhooks of one type, ordered by the name of their configuration and then as listed. */
+export class Hooks {
+  readonly #all: Configured<readonly Hook[]>
+
+  /** `prefix` is the storage path of the configurations. */
+  constructor(prefix: string) {
+    this.#all = new Configured([prefix], (configurations) =>
+      configurations.flatMap(hooksIn).map((hook, index) => ({ ...hook, index })),
+    )
+  }
+
+  /** Whether any rule may match a write of this resource. */
+  names({ plural }: Kind, lookup: Lookup): boolean {
+    const isNamed = (resource: string): boolean =>
+      resource[0] === '*' || resource.startsWith(plural)
+    return this.#all.get(lookup).some(({ rules = [] }) => {
+      return rules.some(({ resources = [] }) => resources.some(isNamed))
+    })
+  }
+
+  matching(attributes: Attributes, lookup: Lookup): readonly MatchedHook[] {
+    return this.#all.get(lookup).flatMap((hook) => {
+      const kind = matchedKind(hook.rules, hook.matchPolicy, attributes, lookup.services.kinds)
+      return kind === undefined ? [] : [{ hook, kind }]
+    })
+  }
+}
+
+function hooksIn(configuration: JsonObject): readonly Omit<Hook, 'index'>[] {
+  const hooks = objectsOf(configuration['webhooks']) as unknown as readonly MutatingWebhook[]
+  return hooks.map((hook) => ({ ...hook, configuration: nameOf(configuration) }))
+}
+
+/**
+ * The request to send to a webhook; undefined if its selectors or match conditions leave it out.
+ * Rejects with `ApiError`.
+ */
+export async function requestFor(
+  { hook, kind }: MatchedHook,
+  attributes: Attributes,
+  lookup: Lookup,
+): Promise<VersionedRequest | undefined> {
+  if (!(await isSelected(hook, attributes, lookup))) return undefined
+  const request = await versioned(attributes, kind, lookup.services)
+  return request
+}

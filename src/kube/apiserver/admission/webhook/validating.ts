@@ -1,0 +1,30 @@
+import { isConfiguration } from '../matching/configurations.ts'
+import type { AdmissionPlugin } from '../plugin.ts'
+import { Hooks, requestFor } from './hooks.ts'
+import { review, type Invocation } from './review.ts'
+
+const PREFIX = 'validatingwebhookconfigurations/'
+const hooks = new Hooks(PREFIX)
+
+/** Calls the validating webhooks, all at once. */
+export const validatingWebhooks: AdmissionPlugin = {
+  name: 'ValidatingAdmissionWebhook',
+  reads: [PREFIX, 'namespaces/'],
+  admitsConnect: true,
+  handles: ({ kind }) => !isConfiguration(kind),
+  callsOut: (kind, lookup) => hooks.names(kind, lookup),
+
+  async validate(attributes, lookup) {
+    const invocations: Invocation[] = []
+    for (const matched of hooks.matching(attributes, lookup)) {
+      const request = await requestFor(matched, attributes, lookup)
+      if (request === undefined) continue
+      const key = `round_0_index_${invocations.length}`
+      invocations.push({ hook: matched.hook, request, type: 'validating', key })
+    }
+    if (invocations.length === 0) return
+    const reviews = invocations.map((invocation) => review(invocation, lookup.services))
+    // The first refusal to arrive wins, but the warnings of all webhooks reach the client.
+    await Promise.all(reviews).finally(() => Promise.allSettled(reviews))
+  },
+}

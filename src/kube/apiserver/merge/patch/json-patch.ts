@@ -1,0 +1,77 @@
+import jsonPatch, { type Operation } from 'fast-json-patch'
+import { errorText } from '../../../../base/index.ts'
+import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
+import { entryOf, isObject, textIn } from '../../../api/json.ts'
+import { PatchError } from './errors.ts'
+
+const OPERATIONS_MAX = 10_000
+/** Limits the bytes that a JSON patch copies or moves: repeated copies grow exponentially. */
+const COPIED_BYTES_MAX = 3 << 20
+
+/** Applies a JSON patch (RFC 6902) to a copy of `live`. Throws `PatchError`. */
+export function applyJsonPatch(live: JsonObject, patch: JsonValue): JsonObject {
+  if (!Array.isArray(patch) || !patch.every(isObject)) {
+    throw new PatchError('malformed', 'a JSON patch must be an array of operations')
+  }
+  if (patch.length > OPERATIONS_MAX) {
+    const what = `The allowed maximum operations in a JSON patch is ${OPERATIONS_MAX}`
+    throw new PatchError('tooLarge', `${what}, got ${patch.length}`)
+  }
+  let document = unshared(live)
+  let copied = 0
+  // An operation may change a value that an earlier one added, and a retry reuses the patch.
+  for (const operation of unshared<readonly JsonObject[]>(patch)) {
+    if (operation['op'] === 'copy' || operation['op'] === 'move') {
+      copied += JSON.stringify(valueAt(document, textIn(operation, 'from')) ?? null).length
+      if (copied > COPIED_BYTES_MAX) {
+        const why = `a JSON patch may copy and move at most ${COPIED_BYTES_MAX} bytes`
+        throw new PatchError('tooLarge', why)
+      }
+    }
+    document = applyOperation(document, operation)
+  }
+  return document
+}
+
+/** Unlike `structuredClone`, this also separates a value that occurs twice, such as a mount. */
+function unshared<Value extends JsonValue>(value: Value): Value {
+  return JSON.parse(JSON.stringify(value)) as Value
+}
+
+function applyOperation(document: JsonObject, operation: JsonObject): JsonObject {
+  const path = textIn(operation, 'path')
+  const parent = valueAt(document, path.slice(0, Math.max(path.lastIndexOf('/'), 0)))
+  // Kubernetes reads a missing member of an object as null, and clients rely on that.
+  const isUnset = isObject(parent) && valueAt(document, path) === undefined
+  if (isUnset && operation['op'] === 'test' && operation['value'] === null) return document
+  const done = isUnset && operation['op'] === 'replace' ? { ...operation, op: 'add' } : operation
+  try {
+    return jsonPatch.applyOperation(document, done as unknown as Operation, true, true).newDocument
+  } catch (error) {
+    const why = failureText(textIn(operation, 'op'), path, parent)
+    throw new PatchError('unfit', why ?? errorText(error).split('\n', 1)[0] ?? '')
+  }
+}
+
+function valueAt(document: JsonObject, pointer: string): JsonValue | undefined {
+  let value: JsonValue | undefined = document
+  for (const step of pointer.split('/').slice(1)) {
+    if (typeof value !== 'object' || value === null) return undefined
+    value = entryOf(value as JsonObject, jsonPatch.unescapePathComponent(step))
+  }
+  return value
+}
+
+/** Kubernetes' texts for the usual failures. */
+function failureText(op: string, path: string, parent: JsonValue | undefined): string | undefined {
+  if (!['add', 'remove', 'replace', 'test'].includes(op)) return undefined
+  if (typeof parent !== 'object' || parent === null) {
+    const subject = op === 'test' ? 'is' : 'doc is'
+    const place = op === 'add' || op === 'remove' ? `"${path}"` : path
+    return `${op} operation does not apply: ${subject} missing path: ${place}: missing value`
+  }
+  if (op === 'test') return `testing value ${path} failed: test failed`
+  if (op !== 'remove' || !isObject(parent)) return undefined
+  const key = jsonPatch.unescapePathComponent(path.slice(path.lastIndexOf('/') + 1))
+  return `error in remove for path: '${path}': Unable to remove nonexistent key: ${key}: missing value`
+}

@@ -1,0 +1,6 @@
+import { MUTATING_CASES } from './mutating-cases.ts'
+import type { Cases } from './scene.ts'
+import { VALIDATING_CASES } from './validating-cases.ts'
+
+/** Every case that is recorded from kube-apiserver. */
+export const CASES: Cases = { ...VALIDATING_CASES, ...MUTATING_CASES }

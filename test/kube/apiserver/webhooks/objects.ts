@@ -1,0 +1,31 @@
+import type { JsonObject } from '../../../../src/proto/index.ts'
+import { POD_SPEC } from '../write/upstream-rig.ts'
+
+const labels = { app: 'a' }
+
+export const DEPLOYMENT: JsonObject = {
+  metadata: { name: 'a' },
+  spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: POD_SPEC } },
+}
+
+/** A CRD in `example.com` with the versions v1 and v2, of which `stored` is the storage version. */
+export function definition(plural: string, stored = 'v1', conversion?: JsonObject): JsonObject {
+  const text = { type: 'string' }
+  const properties = { size: text, area: text, unit: { ...text, default: 'm' } }
+  const part = { type: 'object', properties }
+  const schema = { openAPIV3Schema: { type: 'object', properties: { spec: part, status: part } } }
+  const versions = ['v1', 'v2'].map((name) => {
+    return { name, served: true, storage: name === stored, schema, subresources: { status: {} } }
+  })
+  const names = { plural, kind: plural.charAt(0).toUpperCase() + plural.slice(1, -1) }
+  return {
+    metadata: { name: `${plural}.example.com` },
+    spec: {
+      group: 'example.com',
+      scope: 'Namespaced',
+      names,
+      versions,
+      conversion: conversion ?? null,
+    },
+  }
+}

@@ -1,0 +1,182 @@
+import t, { type Test } from 'tap'
+import { deferred } from '../../../../src/base/index.ts'
+import { partOf, textIn } from '../../../../src/kube/api/json.ts'
+import { readAuditPolicy } from '../../../../src/kube/apiserver/audit/policy.ts'
+import { AUTHENTICATED } from '../../../../src/kube/apiserver/authn/user.ts'
+import { inMemoryTransport } from '../../../../src/kube/apiserver/index.ts'
+import type { JsonObject } from '../../../../src/proto/index.ts'
+import { ADMIN, Caller } from '../../differential/caller.ts'
+import { readRecording } from '../../differential/recording.ts'
+import { startApi } from '../api-rig.ts'
+import { CASES } from './cases.ts'
+import { allow, deny, HookServer, setting } from './hook-server.ts'
+import { AUDIT_POLICY, namespaceFor, RECORDING, rule, Scene } from './scene.ts'
+import type { Observation, Stage } from './scene.ts'
+import { Section } from '../../../../src/kube/client/config-section.ts'
+
+t.setTimeout(60_000)
+
+async function startStage(t: Test, ...[onAnswer, options]: RigArguments): Promise<Stage> {
+  const events = new Map<string, JsonObject>()
+  const write = (line: string): void => {
+    const event = JSON.parse(line) as JsonObject
+    events.set(textIn(event, 'auditID'), event)
+  }
+  const file = { path: 'policy', error: (problem: string) => new Error(problem) }
+  const audit = { rules: readAuditPolicy(new Section(file, '', AUDIT_POLICY)), write }
+  const { server } = await startApi(t, onAnswer, { ...options, audit })
+  const hooks = await HookServer.start()
+  t.teardown(() => hooks.stop())
+  const callerOf = (name: string, groups: readonly string[] = []): Caller =>
+    new Caller(inMemoryTransport(server, { name, groups: [...groups, AUTHENTICATED] }))
+  return {
+    admin: callerOf(ADMIN.name, ADMIN.groups),
+    callerFor: async (name) => callerOf(name),
+    hooks,
+    // No wait: a configuration applies to its writer's next request.
+    settle: async () => {},
+    annotationsOf: async (id) => partOf(events.get(id) ?? {}, 'annotations'),
+  }
+}
+
+type RigArguments = Parameters<typeof startApi> extends [Test, ...infer Rest] ? Rest : never
+
+async function startScene(t: Test, ...rig: RigArguments): Promise<Scene> {
+  return new Scene(await startStage(t, ...rig), t.name, 'default')
+}
+
+/** The places where a value differs from the recorded one. */
+function differences(found: unknown, wanted: unknown, at: string): readonly string[] {
+  if (found === wanted) return []
+  if (!(found instanceof Object) || !(wanted instanceof Object)) {
+    return [`${at}: ${JSON.stringify(found)}, recorded ${JSON.stringify(wanted)}`]
+  }
+  return Object.keys({ ...found, ...wanted }).flatMap((key) =>
+    differences(Reflect.get(found, key), Reflect.get(wanted, key), `${at}/${key}`),
+  )
+}
+
+void t.test('admission answers as kube-apiserver did', async (t) => {
+  const recorded = readRecording<Observation>(RECORDING)
+  const stage = await startStage(t)
+  for (const [title, run] of Object.entries(CASES)) {
+    await t.test(title, async (t) => {
+      const seen = await new Scene(stage, title, namespaceFor(title)).play(run)
+      const wanted = recorded.filter((one) => one.case === title)
+      t.equal(seen.length, wanted.length, 'every step is recorded')
+      for (const [at, one] of seen.entries())
+        t.same(differences(one.seen, wanted[at]?.seen, ''), [], one.step)
+    })
+  }
+})
+
+void t.test('calls share a connection, and survive its loss', async (t) => {
+  const scene = await startScene(t)
+  const { hooks } = scene.stage
+  await scene.configure('validating', 'a', scene.hook('a', allow))
+  for (const step of ['a', 'b', 'c']) t.equal((await scene.configMap(step)).code, 201)
+  t.equal(hooks.connections, 1)
+  scene.hook('a', (_, http) => {
+    scene.hook('a', allow)
+    return void http.socket?.destroy()
+  })
+  t.equal((await scene.configMap('closed under the call')).code, 201)
+  t.equal(hooks.connections, 2)
+  const { caBundle: _, ...clientConfig } = hooks.serve('a', allow)
+  await scene.configure('validating', 'b', scene.hook('b', allow, { clientConfig }))
+  t.match((await scene.configMap('other roots')).text, 'unknown authority', 'not across CAs')
+})
+
+void t.test('validating webhooks run in parallel', async (t) => {
+  const scene = await startScene(t)
+  const [a, b] = [deferred<void>(), deferred<void>()]
+  const meeting = (own: typeof a, other: typeof a) => async (): Promise<JsonObject> => {
+    own.resolve()
+    await other.promise
+    return { allowed: true }
+  }
+  await scene.configure(
+    'validating',
+    'a',
+    scene.hook('a', meeting(a, b)),
+    scene.hook('b', meeting(b, a)),
+  )
+  t.equal((await scene.configMap('each waits for the other')).code, 201)
+})
+
+void t.test(
+  'a webhook that calls the API needs no free seat, and waiting is bounded',
+  async (t) => {
+    const limits = { seats: 1, seatsPerUser: 1, queueLength: 100 }
+    const scene = await startScene(t, undefined, { limits })
+    const { admin } = scene.stage
+    const refused = deferred<void>()
+    const callBack = async (): Promise<JsonObject> => {
+      await refused.promise
+      return { allowed: (await admin.call('GET', '/api/v1/namespaces/default')).code === 200 }
+    }
+    await scene.configure('mutating', 'a', scene.hook('a', callBack))
+    const create = async (name: string): Promise<number> => {
+      const { code } = await admin.call('POST', scene.path('configmaps'), { metadata: { name } })
+      refused.resolve()
+      return code
+    }
+    const codes = await Promise.all([...'abcdefghi'].map(create))
+    t.same(codes.toSorted(), [...Array.from({ length: 8 }, () => 201), 429])
+    t.equal(await create('later'), 201, 'all seats are free again')
+  },
+)
+
+void t.test('a call ends with its request, and with a response that is too large', async (t) => {
+  const scene = await startScene(t)
+  const closed = deferred<void>()
+  const hook = scene.hook('a', (_, http) => void http.once('close', () => closed.resolve()))
+  await scene.configure('validating', 'a', { ...hook, failurePolicy: 'Ignore' })
+  const map = { metadata: { name: 'a' } }
+  t.equal((await scene.observe('late', 'POST', 'configmaps?timeout=200ms', map)).code, 504)
+  t.match(scene.stage.hooks.received, [{ url: '/a?timeout=1s' }])
+  await closed.promise
+  t.equal((await scene.observe('read', 'GET', 'configmaps/a')).code, 404)
+  await scene.reset()
+  await scene.configure('validating', 'a', scene.hook('a', deny('x'.repeat(17 << 20))))
+  t.match((await scene.configMap('large')).body, { code: 500, message: /response is larger than/ })
+})
+
+void t.test('a webhook is called once per attempt, with the stored object', async (t) => {
+  const scene = await startScene(t)
+  const { admin, hooks } = scene.stage
+  await scene.configMap('create', { name: 'a' })
+  const path = scene.path('configmaps/a')
+  const rules = [rule('configmaps', 'UPDATE')]
+  await scene.configure('validating', 'a', scene.hook('a', deny('no'), { rules }))
+  await scene.observe('refused', 'PATCH', path, { data: { b: '2' } })
+  t.equal(hooks.received.length, 1)
+
+  scene.hook('a', async () => {
+    scene.hook('a', allow)
+    await admin.must('PUT', path, { metadata: { name: 'a' }, data: { other: 'writer' } })
+    return { allowed: true }
+  })
+  const { body } = await scene.observe('overtaken', 'PATCH', path, { data: { b: '2' } })
+  t.same(body['data'], { b: '2', other: 'writer' })
+  const olds = hooks.received.map(
+    ({ review }) => partOf(partOf(review, 'request'), 'oldObject')['data'],
+  )
+  t.same(olds, [{ a: '1' }, { a: '1' }, { other: 'writer' }])
+})
+
+void t.test('a mutating webhook changes the options of a connection', async (t) => {
+  const scene = await startScene(t)
+  const rules = [rule('pods/exec pods/proxy', 'CONNECT')]
+  await scene.create('pods', {
+    metadata: { name: 'a' },
+    spec: { containers: [{ name: 'c', image: 'i' }] },
+  })
+  await scene.configure('mutating', 'a', scene.hook('a', setting('/container', 'other'), { rules }))
+  const { body } = await scene.observe(
+    'exec',
+    'POST',
+    'pods/a/exec?container=c&command=ls&stdout=1',
+  )
+  t.match(body, { code: 400, message: 'container other is not valid for pod a' })
+})
