@@ -3,26 +3,27 @@ import { compiledOnce } from './compiled.ts'
 
 /** A regular expression that matches in linear time, and so is safe on untrusted input. */
 export interface LinearPattern {
-  test(text: string): boolean
-  /** Returns up to `most` matches. */
-  findAll(text: string, most: number): readonly string[]
+  /** The number of instructions, which bounds the work for each character. */
+  readonly size: number
+  readonly test: (text: string) => boolean
+  /** Yields each match with the offset of its end. */
+  findAll(text: string): Iterable<readonly [match: string, end: number]>
 }
 
 /** Compiles a pattern in Go's RE2 syntax. Throws if it is invalid or needs backtracking. */
 export const linearPattern = compiledOnce((source): LinearPattern => {
   const pattern = RE2JS.compile(source)
   return {
+    size: pattern.programSize(),
     test: (text) => pattern.matcher(text).find(),
-    findAll: (text, most) => {
-      const found: string[] = []
+    *findAll(text) {
       const matcher = pattern.matcher(text)
-      for (let end = -1; found.length < most && matcher.find(); end = matcher.end()) {
+      for (let end = -1; matcher.find(); end = matcher.end()) {
         // As in Go, an empty match directly after another match is skipped.
         if (matcher.end() > matcher.start() || matcher.start() !== end) {
-          found.push(matcher.group() ?? '')
+          yield [matcher.group() ?? '', matcher.end()]
         }
       }
-      return found
     },
   }
 })

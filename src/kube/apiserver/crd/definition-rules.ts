@@ -9,7 +9,6 @@ import {
   type Problem,
 } from '../validation/problem.ts'
 import { isObject, objectsOf, partOf, textIn } from '../../api/json.ts'
-import { celRule } from '../cel/cel.ts'
 import { conversionProblems } from './conversion-rules.ts'
 import { linearPattern } from '../cel/linear-pattern.ts'
 
@@ -81,7 +80,7 @@ function schemaProblems(schema: JsonObject, at: string): readonly Problem[] {
   return [
     ...found,
     ...keywordProblems(schema, at),
-    ...textProblems(schema, at),
+    ...patternProblems(schema, at),
     ...inner.flatMap(([step, one, what]) => partProblems(one, `${at}.${step}`, what)),
   ]
 }
@@ -109,32 +108,13 @@ function keywordProblems(schema: JsonObject, at: string): readonly Problem[] {
   ]
 }
 
-/** Checks that patterns and CEL rules compile. */
-function textProblems(schema: JsonObject, at: string): readonly Problem[] {
-  const found: Problem[] = []
+function patternProblems(schema: JsonObject, at: string): readonly Problem[] {
   const pattern = textIn(schema, 'pattern')
-  const noPattern = failureOf(() => linearPattern(pattern))
-  if (noPattern !== undefined) {
-    const why = `must be a valid regular expression, but isn't: ${noPattern}`
-    found.push(invalidValue(`${at}.pattern`, pattern, why))
-  }
-  for (const [index, rule] of objectsOf(schema['x-kubernetes-validations']).entries()) {
-    for (const name of ['rule', 'messageExpression']) {
-      const text = textIn(rule, name)
-      const place = `${at}.x-kubernetes-validations[${index}].${name}`
-      if (text === '' && name === 'rule') found.push(required(place, 'rule is not specified'))
-      const why = text === '' ? undefined : failureOf(() => celRule(text))
-      if (why !== undefined) found.push(invalidValue(place, text, `compilation failed: ${why}`))
-    }
-  }
-  return found
-}
-
-function failureOf(act: () => unknown): string | undefined {
   try {
-    act()
-    return undefined
+    linearPattern(pattern)
+    return []
   } catch (error) {
-    return errorText(error).split('\n', 1)[0]
+    const why = `must be a valid regular expression, but isn't: ${errorText(error)}`
+    return [invalidValue(`${at}.pattern`, pattern, why)]
   }
 }

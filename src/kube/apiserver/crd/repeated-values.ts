@@ -1,7 +1,7 @@
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { duplicate, type Problem } from '../validation/problem.ts'
 import { isObject } from '../../api/json.ts'
-import { schemaOf } from '../cel/values.ts'
+import { schemaOf } from '../cel/schema/json-values.ts'
 
 /** Finds duplicates in lists whose `x-kubernetes-list-type` is `set` or `map`. */
 export function repeatedValues(schema: JsonObject, value: JsonValue, at = ''): readonly Problem[] {

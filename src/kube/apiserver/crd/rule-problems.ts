@@ -1,119 +1,114 @@
-import { isDeepStrictEqual } from 'node:util'
-import { errorText } from '../../../base/index.ts'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
-import {
-  duplicate,
-  forbidden,
-  invalidValue,
-  required,
-  type Problem,
-} from '../validation/problem.ts'
-import { isObject, objectsOf, textIn } from '../../api/json.ts'
-import { isOverBudget, renewBudget } from '../cel/budget.ts'
-import { celRule, optional } from '../cel/cel.ts'
-import { celValue, schemaOf } from '../cel/values.ts'
+import { entryOf, isObject, isSameJson, partOf, textIn } from '../../api/json.ts'
+import { CostBudget } from '../cel/cost/meter.ts'
+import { schemaOf } from '../cel/schema/json-values.ts'
+import type { Problem } from '../validation/problem.ts'
+import { compileRules, hasRules, type CompiledRule } from './compiled-rules.ts'
+import { judge, subjectOf } from './rule-verdict.ts'
 import { formerItems } from './unchanged.ts'
 
-const BUDGET_EXCEEDED =
-  'validation failed due to running out of cost budget, no further validation rules will be run'
+/** The run-time cost that all rules on one object may use. */
+const OBJECT_BUDGET = 10_000_000
 
-/** Evaluates a CRD's `x-kubernetes-validations` on an object; `live` supplies `oldSelf`. */
+/** Rules are compiled when an object first has a value for them. */
+const compiled = new WeakMap<JsonObject, readonly CompiledRule[]>()
+
+/** A value of the object, with its schema and its previous version. */
+interface Place {
+  readonly schema: JsonObject
+  readonly value: JsonValue
+  readonly live: JsonValue | undefined
+  readonly at: string
+  /** An item without keys has no previous version, and is unchanged if its whole list is. */
+  readonly isKept: boolean
+}
+
+/**
+ * Evaluates a CRD's `x-kubernetes-validations` on an object; `live` supplies `oldSelf`. A rule that
+ * fails on an unchanged value only warns, so that a newer rule does not block other updates.
+ */
 export function ruleProblems(
   schema: JsonObject,
   object: JsonObject,
   live: JsonObject | undefined,
+  warn: (text: string) => void,
 ): readonly Problem[] {
-  renewBudget()
-  return within(schema, object, live, '')
+  const budget = new CostBudget(OBJECT_BUDGET)
+  const found: Problem[] = []
+  for (const place of placesIn({ schema, value: object, live, at: '', isKept: false })) {
+    const subject = subjectOf(place.schema, place.at, place.value, place.live ?? undefined)
+    for (const rule of rulesOf(place)) {
+      if (rule.program !== undefined && rule.problem !== undefined) warn(illTyped(rule))
+      const verdict = judge(rule, subject, budget)
+      if (verdict === undefined) continue
+      const { problem, isTooExpensive } = verdict
+      if (!rule.usesOldSelf && budget.left >= 0 && isUnchanged(place, rule)) {
+        warn(`${problem.field}: ${firstLine(problem.message)}`)
+        continue
+      }
+      found.push(problem)
+      if (isTooExpensive) return found
+    }
+  }
+  return found
 }
 
-function within(
-  schema: JsonObject,
-  value: JsonValue,
-  live: JsonValue | undefined,
-  at: string,
-): readonly Problem[] {
-  if (value === null || isOverBudget()) return []
-  const own = objectsOf(schema['x-kubernetes-validations']).flatMap((rule) => {
-    return isOverBudget() ? [] : evaluate(rule, schema, value, live, at)
-  })
-  return [...own, ...inside(schema, value, live, at)]
+function rulesOf({ schema, at }: Place): readonly CompiledRule[] {
+  let rules = compiled.get(schema)
+  if (rules === undefined) {
+    rules = compileRules(schema, at === '').rules
+    compiled.set(schema, rules)
+  }
+  return rules
 }
 
-function inside(
-  schema: JsonObject,
-  value: JsonValue,
-  live: JsonValue | undefined,
-  at: string,
-): readonly Problem[] {
+function firstLine(text: string): string {
+  return text.split('\n', 1)[0] ?? ''
+}
+
+/** Only a definition that was stored before rules were type-checked can have such a rule. */
+function illTyped({ rule, problem = '' }: CompiledRule): string {
+  const text = JSON.stringify(textIn(rule, 'rule'))
+  return `the definition's rule ${text} is evaluated without type checking: ${firstLine(problem)}`
+}
+
+function isUnchanged({ value, live, at, isKept }: Place, { problem }: CompiledRule): boolean {
+  // A rule that does not compile must not keep a finalizer from being removed.
+  if (at === '' && problem !== undefined && isObject(value) && isObject(live)) {
+    return isSameJson({ ...value, metadata: null }, { ...live, metadata: null })
+  }
+  return isKept || isSameJson(value, live)
+}
+
+/** Yields the values that have rules, each before those within it. */
+function* placesIn(place: Place): Generator<Place> {
+  const { schema, value, live, at } = place
+  if (value === null || !hasRules(schema)) return
+  if (schema['x-kubernetes-validations'] !== undefined) yield place
   if (Array.isArray(value)) {
-    // Items without keys have no `oldSelf`. They count as unchanged if the whole list is.
-    if (schema['x-kubernetes-list-type'] !== 'map' && isDeepStrictEqual(value, live)) return []
-    const items = isObject(schema['items']) ? schema['items'] : {}
+    const isKeyed = schema['x-kubernetes-list-type'] === 'map'
+    const isKept = place.isKept || (!isKeyed && isSameJson(value, live))
     const former = formerItems(schema, live)
-    return (value as readonly JsonValue[]).flatMap((item, index) =>
-      within(items, item, former(item), `${at}[${index}]`),
-    )
-  }
-  if (!isObject(value)) return []
-  return Object.entries(value).flatMap(([name, inner]) => {
-    const before = isObject(live) ? live[name] : undefined
-    return within(schemaOf(schema, name), inner, before, at === '' ? name : `${at}.${name}`)
-  })
-}
-
-function evaluate(
-  rule: JsonObject,
-  schema: JsonObject,
-  value: JsonValue,
-  live: JsonValue | undefined,
-  at: string,
-): readonly Problem[] {
-  const text = textIn(rule, 'rule')
-  const isOptional = rule['optionalOldSelf'] === true
-  const usesOld = /\boldSelf\b/.test(text)
-  if (usesOld && live === undefined && !isOptional) return []
-  // Ratcheting: an unchanged value passes, so that a newer rule does not block other updates.
-  if (!usesOld && isDeepStrictEqual(value, live)) return []
-  const before = live === undefined ? undefined : celValue(schema, live)
-  const variables = {
-    self: celValue(schema, value),
-    ...(usesOld ? { oldSelf: isOptional ? optional(before) : before } : {}),
-  }
-  const shown = typeof value === 'object' ? textIn(schema, 'type') || 'object' : value
-  try {
-    const holds = celRule(text)(variables)
-    if (isOverBudget()) return [invalidValue(at, shown, BUDGET_EXCEEDED)]
-    return holds === true ? [] : [broken(rule, shown, at, messageOf(rule, variables))]
-  } catch (error) {
-    const said = textIn(rule, 'message') || text
-    const why = `${errorText(error).split('\n', 1)[0] ?? ''} evaluating rule: ${said.trim()}`
-    return [invalidValue(at, shown, isOverBudget() ? BUDGET_EXCEEDED : why)]
-  }
-}
-
-function messageOf(rule: JsonObject, variables: Readonly<Record<string, unknown>>): string {
-  const expression = textIn(rule, 'messageExpression')
-  const fallback = textIn(rule, 'message') || `failed rule: ${textIn(rule, 'rule').trim()}`
-  if (expression === '') return fallback
-  try {
-    const text = celRule(expression)(variables)
-    return typeof text === 'string' && text.trim() !== '' ? text : fallback
-  } catch {
-    return fallback
-  }
-}
-
-function broken(rule: JsonObject, value: JsonValue, at: string, why: string): Problem {
-  const field = `${at}${textIn(rule, 'fieldPath')}`.replace(/^\./, '')
-  switch (rule['reason']) {
-    case 'FieldValueForbidden':
-      return forbidden(field, why)
-    case 'FieldValueRequired':
-      return required(field, why)
-    case 'FieldValueDuplicate':
-      return duplicate(field, value)
-    default:
-      return invalidValue(field, value, why)
+    const items = partOf(schema, 'items')
+    for (const [index, item] of (value as readonly JsonValue[]).entries()) {
+      yield* placesIn({
+        schema: items,
+        value: item,
+        live: former(item),
+        at: `${at}[${index}]`,
+        isKept,
+      })
+    }
+  } else if (isObject(value)) {
+    const isMap = isObject(schema['additionalProperties'])
+    for (const [name, inner] of Object.entries(value)) {
+      yield* placesIn({
+        schema: schemaOf(schema, name),
+        value: inner,
+        live: isObject(live) ? entryOf(live, name) : undefined,
+        at: isMap ? `${at}[${name}]` : at === '' ? name : `${at}.${name}`,
+        isKept: place.isKept,
+      })
+    }
   }
 }

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { entryOf, isObject, objectsOf, partOf } from '../../api/json.ts'
-import { schemaOf } from '../cel/values.ts'
+import { schemaOf } from '../cel/schema/json-values.ts'
 
 /**
  * For ratcheting: builds a test of whether an update leaves the value at a JSON pointer unchanged.

@@ -9,6 +9,7 @@ import {
   wrongType,
   type Problem,
 } from '../validation/problem.ts'
+import { hasRules } from './compiled-rules.ts'
 import type { CustomKind } from './custom-kinds.ts'
 import { linearPattern } from '../cel/linear-pattern.ts'
 import { repeatedValues } from './repeated-values.ts'
@@ -23,7 +24,7 @@ import { isObject, textOf, withFields } from '../../api/json.ts'
  * generation.
  */
 const regExp = Object.assign(
-  (source: string) => ({ ...linearPattern(source), toString: () => source }),
+  (source: string) => ({ test: linearPattern(source).test, toString: () => source }),
   { code: 'linearPattern' },
 )
 
@@ -78,6 +79,7 @@ export function customProblems(
   { openApi }: Pick<CustomKind, 'openApi'>,
   object: JsonObject,
   live: JsonObject | undefined,
+  warn: (text: string) => void = () => {},
 ): readonly Problem[] {
   let validate = compiled.get(openApi)
   if (validate === undefined) {
@@ -93,7 +95,7 @@ export function customProblems(
   const wasRepeated = live !== undefined && repeatedValues(openApi, live).length > 0
   const found = [...wrong, ...(wasRepeated ? [] : repeatedValues(openApi, object))]
   if (!found.some(({ reason }) => BLOCKING_REASONS.has(reason))) {
-    return [...found, ...ruleProblems(openApi, object, live)]
+    return [...found, ...ruleProblems(openApi, object, live, warn)]
   }
   return hasRules(openApi) ? [...found, UNCHECKED] : found
 }
@@ -106,11 +108,6 @@ function newErrors(
   const found = errors.filter(({ instancePath }) => !isUnchanged(instancePath))
   // `anyOf` is reported through the errors of its branches, which may all be in unchanged fields.
   return found.some(({ keyword }) => keyword === 'anyOf') ? errors : found
-}
-
-function hasRules(schema: JsonValue): boolean {
-  if (!isObject(schema)) return false
-  return 'x-kubernetes-validations' in schema || Object.values(schema).some(hasRules)
 }
 
 /** Translates an OpenAPI schema to JSON Schema. */

@@ -8,6 +8,7 @@ import type { Attributes, Lookup, Operation } from '../admission/plugin.ts'
 import { invalid } from '../api-error.ts'
 import type { CustomKind } from '../crd/custom-kinds.ts'
 import { defaultProblems } from '../crd/default-rules.ts'
+import { ruleDefinitionProblems } from '../crd/rule-definitions.ts'
 import { customProblems } from '../crd/validate-custom.ts'
 import { finishCreate, prepareForUpdate } from '../registry/prepare.ts'
 import { viewOf } from '../registry/subresources.ts'
@@ -122,13 +123,15 @@ function attributesOf(
 }
 
 function check(
-  { kind, name, subresource }: WriteTarget,
+  { kind, name, subresource, notes }: WriteTarget,
   object: JsonObject,
   live: JsonObject | undefined,
 ): void {
-  const own = 'openApi' in kind ? customProblems(kind as CustomKind, object, live) : []
+  const warn = (text: string): void => notes.warn(text)
+  const own = 'openApi' in kind ? customProblems(kind as CustomKind, object, live, warn) : []
   const causes = [...validate(kind, object, live, subresource), ...own]
   const isSoundDefinition = kind.group === 'apiextensions.k8s.io' && causes.length === 0
-  if (isSoundDefinition) causes.push(...defaultProblems(object, live))
+  if (isSoundDefinition) causes.push(...ruleDefinitionProblems(object, live))
+  if (isSoundDefinition && causes.length === 0) causes.push(...defaultProblems(object, live))
   if (causes.length > 0) throw invalid(kind, name, causes)
 }

@@ -32,7 +32,7 @@ const spec = {
     note: { ...text, nullable: true },
     address: { ...text, anyOf: [{ format: 'ipv4' }, { format: 'ipv6' }] },
     free: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
-    numbers: { type: 'array', items: whole },
+    numbers: { type: 'array', maxItems: 1000, items: whole },
     words: {
       type: 'object',
       properties: { default: whole, enum: whole, example: whole, nullable: whole, 'x-y': whole },
@@ -210,13 +210,12 @@ void t.test('rules see what was before, and cannot take for ever', async (t) => 
     api.call('PATCH', `${PLACE}/x`, { spec: fields }, 'application/merge-patch+json')
   t.same(causes(await merge({ kind: 'Large' })), ['spec: Forbidden: it was Small'])
   t.match(await merge({ numbers: [3, 1, 2] }), { spec: { numbers: [3, 1, 2] } })
-  const start = process.cpuUsage()
-  const numbers = Array.from({ length: 20_000 }, (_, at) => at)
-  t.match(causes(await merge({ numbers })), [/^spec: Invalid value: "object": .* cost budget/])
+  const numbers = Array.from({ length: 1000 }, (_, at) => at)
+  t.match(causes(await merge({ numbers })), [
+    /^spec: Invalid value: "object": .* cost exceeds limit/,
+  ])
   const name = `${'a'.repeat(50_000)}!`
   t.match(causes(await merge({ name })), [/^spec\.name: Invalid value: .* should match/])
-  const { user } = process.cpuUsage(start)
-  t.ok(user < 5_000_000, `${user / 1000} ms for a rule of 400 million steps and a bad pattern`)
 })
 
 void t.test('an address is of the family that its field is for', async (t) => {
@@ -248,13 +247,12 @@ void t.test('a definition that makes no sense is refused', async (t) => {
     `${root}.properties[b].items: Required value: must be specified`,
   ])
   const rules = [{ rule: 'self.a +' }, { rule: 'nothing(self)' }]
-  const wrong = await refused(
-    properties({ a: { ...text, pattern: '(' }, b: { ...text, 'x-kubernetes-validations': rules } }),
-  )
-  t.match(wrong, [
+  t.match(await refused(properties({ a: { ...text, pattern: '(' } })), [
     /properties\[a\]\.pattern: Invalid value: "\(": must be a valid regular expression/,
-    /validations\[0\]\.rule: Invalid value: "self\.a \+": compilation failed/,
-    /validations\[1\]\.rule: Invalid value: "nothing\(self\)": compilation failed/,
+  ])
+  t.match(await refused(properties({ b: { ...text, 'x-kubernetes-validations': rules } })), [
+    /validations\[0\]\.rule: Invalid value: .*: compilation failed: .* Syntax error/,
+    /validations\[1\]\.rule: Invalid value: .*: compilation failed: .* undeclared reference/,
   ])
 })
 

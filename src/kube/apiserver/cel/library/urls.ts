@@ -1,22 +1,18 @@
-import type { CelLibrary } from './library.ts'
-import { parseAddress } from '../../api/addresses.ts'
+import { parseAddress } from '../../../api/addresses.ts'
+import { CelError } from '../errors.ts'
+import { BuiltMap } from '../run/maps.ts'
+import { Opaque } from '../run/values.ts'
+import { forTypes, type Library } from './overload.ts'
 
-/** CEL's URL type. */
-class Url {
+interface Url {
   readonly scheme: string
   /** Includes the port. */
   readonly host: string
   readonly path: string
   readonly query: string
-
-  constructor(scheme: string, host: string, path: string, query: string) {
-    this.scheme = scheme
-    this.host = host
-    this.path = path
-    this.query = query
-  }
 }
 
+const TYPE = 'kubernetes.URL'
 const WHOLE = /^(?:([a-z][a-z0-9+.-]*):)?([^?]*)\??(.*)$/is
 const AUTHORITY = /^\/\/([^/]*)(.*)$/s
 const USER = /^[\w\-.:~!$&'()*+,;=%@]*$/
@@ -28,11 +24,11 @@ const PLAIN_PATH = /^[\w\-.~!$&'()*+,;=:@/%[\]]*$/
  * Parses an absolute URL or absolute path like Go's `ParseRequestURI`, which defines validity in
  * Kubernetes. Throws if invalid.
  */
-export function parseUrl(text: string): Url {
+function parseUrl(text: string): Url {
   const fail = (why: string): never => {
-    throw new Error(`parse ${JSON.stringify(text)}: ${why}`)
+    throw new CelError(`parse ${JSON.stringify(text)}: ${why}`)
   }
-  if (Array.from(text).some((letter) => letter < ' ' || letter === '\u007F')) {
+  if (/[^ -~\P{ASCII}]/u.test(text)) {
     fail('net/url: invalid control character in URL')
   }
   if (text === '') fail('empty url')
@@ -40,7 +36,7 @@ export function parseUrl(text: string): Url {
   const [, scheme = '', rest = '', query = ''] = WHOLE.exec(text) ?? []
   if (!rest.startsWith('/')) {
     if (scheme === '' && text !== '*') fail('invalid URI for request')
-    return new Url(scheme.toLowerCase(), '', '', query)
+    return { scheme: scheme.toLowerCase(), host: '', path: '', query }
   }
   const [, authority = '', path = rest] = scheme === '' ? [] : (AUTHORITY.exec(rest) ?? [])
   const user = authority.slice(0, Math.max(0, authority.lastIndexOf('@')))
@@ -51,7 +47,7 @@ export function parseUrl(text: string): Url {
   if (escape !== null) {
     fail(`invalid URL escape ${JSON.stringify(path.slice(escape.index, escape.index + 3))}`)
   }
-  return new Url(scheme.toLowerCase(), host, path, query)
+  return { scheme: scheme.toLowerCase(), host, path, query }
 }
 
 /** For http and https only a port may follow a colon. Other schemes may list several hosts. */
@@ -65,25 +61,30 @@ function isHost(text: string, isWeb: boolean): boolean {
   return HOST.test(text) && (colon < 0 || /^:\d*$/.test(text.slice(colon)))
 }
 
-/** Drops the fragment; the URL must be valid both with and without it. */
-function url(text: string): Url {
-  parseUrl(text)
-  return parseUrl(text.split('#', 1)[0] ?? '')
-}
-
-function isUrl(text: string): boolean {
+/** Why a string is not a URL; undefined if it is one. */
+export function urlProblem(text: string): string | undefined {
   try {
-    return parseUrl(text) !== undefined
-  } catch {
-    return false
+    parseUrl(text)
+    return undefined
+  } catch (error) {
+    if (error instanceof CelError) return error.message
+    throw error
   }
 }
 
-function hostname({ host }: Url): string {
+/** Drops the fragment; the URL must be valid both with and without it. */
+function url(text: string): Opaque<Url> {
+  const why = urlProblem(text)
+  if (why !== undefined) throw new CelError(`URL parse error during conversion from string: ${why}`)
+  const identity = text.replace(/^[a-z]+:/i, (scheme) => scheme.toLowerCase())
+  return new Opaque(TYPE, identity, parseUrl(text.split('#', 1)[0] ?? ''))
+}
+
+function hostname({ data: { host } }: Opaque<Url>): string {
   return host.replace(/:\d*$/, '').replace(/^\[(.*)\]$/, '$1')
 }
 
-function escapedPath({ path }: Url): string {
+function escapedPath({ data: { path } }: Opaque<Url>): string {
   if (PLAIN_PATH.test(path)) return path
   return encodeURIComponent(unescaped(path) ?? path)
     .replace(/%(?:24|26|2B|2C|2F|3A|3B|3D|40)/g, decodeURIComponent)
@@ -99,31 +100,30 @@ function unescaped(text: string): string | undefined {
   }
 }
 
-function queryOf({ query }: Url): ReadonlyMap<string, readonly string[]> {
-  const found = new Map<string, string[]>()
+function queryOf({ data: { query } }: Opaque<Url>): BuiltMap {
+  const found = new BuiltMap()
   for (const pair of query.split('&')) {
     if (pair === '' || pair.includes(';')) continue
     const [, ...parts] = /^([^=]*)=?(.*)$/s.exec(pair) ?? []
     const [key, value] = parts.map((part) => unescaped(part.replaceAll('+', ' ')))
-    if (key !== undefined && value !== undefined) found.set(key, [...(found.get(key) ?? []), value])
+    if (key === undefined || value === undefined) continue
+    const values = (found.get(key) ?? []) as string[]
+    values.push(value)
+    found.set(key, values)
   }
   return found
 }
 
 /** Kubernetes' URL library. */
-export const urls: CelLibrary = {
-  types: { URL: Url },
-  functions: {
-    'url(string): URL': url,
-    'isURL(string): bool': isUrl,
-    'URL.getScheme(): string': ({ scheme }: Url) => scheme,
-    'URL.getHost(): string': ({ host }: Url) => host,
-    'URL.getHostname(): string': hostname,
-    'URL.getPort(): string': ({ host }: Url) => /:(\d*)$/.exec(host)?.[1] ?? '',
-    'URL.getEscapedPath(): string': escapedPath,
-    'URL.getQuery(): map<string, list<string>>': queryOf,
-  },
-  operators: {
-    'URL == URL': (a: Url, b: Url) => Object.values(a).join('\n') === Object.values(b).join('\n'),
-  },
+export function urls(): Library {
+  return forTypes(TYPE, {
+    'url(string): $': url,
+    'isURL(string): bool': (text: string) => urlProblem(text) === undefined,
+    '$.getScheme(): string': ({ data }: Opaque<Url>) => data.scheme,
+    '$.getHost(): string': ({ data }: Opaque<Url>) => data.host,
+    '$.getHostname(): string': hostname,
+    '$.getPort(): string': ({ data }: Opaque<Url>) => /:(\d*)$/.exec(data.host)?.[1] ?? '',
+    '$.getEscapedPath(): string': escapedPath,
+    '$.getQuery(): map<string, list<string>>': queryOf,
+  })
 }

@@ -1,23 +1,24 @@
-import type { CelLibrary } from './library.ts'
+import { fail } from '../errors.ts'
+import { Opaque } from '../run/values.ts'
+import { forTypes, type Library } from './overload.ts'
 
-const NUMBER = '(0|[1-9]\\d*)'
+const TYPE = 'kubernetes.Semver'
+
+const NUMBER = '(0|[1-9]\\d{0,18})'
 const PART = '(?:0|[1-9]\\d*|\\d*[A-Za-z-][0-9A-Za-z-]*)'
 const BUILD = '[0-9A-Za-z-]+'
 const VERSION = new RegExp(
   `^${NUMBER}\\.${NUMBER}\\.${NUMBER}(?:-(${PART}(?:\\.${PART})*))?(?:\\+${BUILD}(?:\\.${BUILD})*)?$`,
 )
 
-/** CEL's Semver type (semver.org). */
-class Version {
+/** A version as semver.org defines it, without its build metadata. */
+interface Version {
   readonly numbers: readonly bigint[]
   /** The pre-release identifiers, as in `beta.2`. */
   readonly parts: readonly string[]
-
-  constructor(numbers: readonly bigint[], parts: readonly string[]) {
-    this.numbers = numbers
-    this.parts = parts
-  }
 }
+
+type Semver = Opaque<Version>
 
 /**
  * Returns undefined for an invalid version. `isLoose` allows a leading `v`, leading zeros, and a
@@ -27,7 +28,7 @@ function readVersion(text: string, isLoose = false): Version | undefined {
   const [, major, minor, patch, before = ''] = VERSION.exec(isLoose ? whole(text) : text) ?? []
   if (major === undefined || minor === undefined || patch === undefined) return undefined
   const numbers = [major, minor, patch].map(BigInt)
-  return new Version(numbers, before === '' ? [] : before.split('.'))
+  return { numbers, parts: before === '' ? [] : before.split('.') }
 }
 
 function whole(text: string): string {
@@ -38,13 +39,13 @@ function whole(text: string): string {
   return plain.length === 3 ? plain.join('.') : [...plain, '0', '0'].slice(0, 3).join('.')
 }
 
-function version(text: string, isLoose = false): Version {
+function version(text: string, isLoose = false): Semver {
   const found = readVersion(text, isLoose)
-  if (found === undefined) throw new Error(`${JSON.stringify(text)} is not a semantic version`)
-  return found
+  if (found === undefined) fail(`${JSON.stringify(text)} is not a semantic version`)
+  return new Opaque(TYPE, [...found.numbers, ...found.parts].join('.'), found)
 }
 
-function compare(a: Version, b: Version): bigint {
+function compare({ data: a }: Semver, { data: b }: Semver): bigint {
   for (const [at, number] of a.numbers.entries()) {
     const other = b.numbers[at] ?? 0n
     if (number !== other) return number < other ? -1n : 1n
@@ -66,25 +67,24 @@ function compareParts(a: string, b: string): bigint {
   const isNumber = /^\d+$/.test(a)
   const isOther = /^\d+$/.test(b)
   if (isNumber !== isOther) return isNumber ? -1n : 1n
-  const isLess = isNumber ? BigInt(a) < BigInt(b) : a < b
+  const isLess = isNumber && a.length !== b.length ? a.length < b.length : a < b
   return isLess ? -1n : 1n
 }
 
 /** Kubernetes' semver library. */
-export const semver: CelLibrary = {
-  types: { Semver: Version },
-  functions: {
-    'semver(string): Semver': version,
-    'semver(string, bool): Semver': version,
-    'isSemver(string): bool': (text: string) => readVersion(text) !== undefined,
-    'isSemver(string, bool): bool': (text: string, isLoose: boolean) =>
-      readVersion(text, isLoose) !== undefined,
-    'Semver.major(): int': ({ numbers }: Version) => numbers[0] ?? 0n,
-    'Semver.minor(): int': ({ numbers }: Version) => numbers[1] ?? 0n,
-    'Semver.patch(): int': ({ numbers }: Version) => numbers[2] ?? 0n,
-    'Semver.isLessThan(Semver): bool': (a: Version, b: Version) => compare(a, b) < 0n,
-    'Semver.isGreaterThan(Semver): bool': (a: Version, b: Version) => compare(a, b) > 0n,
-    'Semver.compareTo(Semver): int': compare,
-  },
-  operators: { 'Semver == Semver': (a: Version, b: Version) => compare(a, b) === 0n },
+export function semver(): Library {
+  const isSemver = (text: string, isLoose = false): boolean =>
+    readVersion(text, isLoose) !== undefined
+  return forTypes(TYPE, {
+    'semver(string): $': version,
+    'semver(string, bool): $': version,
+    'isSemver(string): bool': isSemver,
+    'isSemver(string, bool): bool': isSemver,
+    '$.major(): int': ({ data }: Semver) => data.numbers[0] ?? 0n,
+    '$.minor(): int': ({ data }: Semver) => data.numbers[1] ?? 0n,
+    '$.patch(): int': ({ data }: Semver) => data.numbers[2] ?? 0n,
+    '$.isLessThan($): bool': (a: Semver, b: Semver) => compare(a, b) < 0n,
+    '$.isGreaterThan($): bool': (a: Semver, b: Semver) => compare(a, b) > 0n,
+    '$.compareTo($): int': compare,
+  })
 }

@@ -1,0 +1,66 @@
+import { CelError, type Issue } from '../errors.ts'
+import { formatProblem } from '../library/string-format.ts'
+import { isValidPattern } from '../library/regex.ts'
+import { parseDuration, parseTimestamp } from '../library/time-text.ts'
+import type { Call, Item, Node } from '../syntax/tree.ts'
+import type { Checked } from './checker.ts'
+import { DYN, isSameType, paramOf, typeText, type Type } from './types.ts'
+
+/** Kubernetes' checks of literals: items have one type, and patterns and times are valid. */
+export function literalIssues({ types }: Checked): readonly Issue[] {
+  const issues: Issue[] = []
+  // The arguments of `format` may mix types. Parents come first in this order.
+  const exempt = new Set<Node>()
+  for (const node of [...types.keys()].toReversed()) {
+    if (node.kind === 'call') {
+      issues.push(...argumentIssues(node))
+      if (node.name === 'format' || exempt.has(node)) for (const arg of node.args) exempt.add(arg)
+    }
+    if (node.kind !== 'list' && node.kind !== 'map') continue
+    if (exempt.has(node)) for (const { value } of node.items) exempt.add(value)
+    else issues.push(...mixedItems(node.items, types))
+    if (node.kind === 'map') {
+      const keys = node.items.map(({ key }) => ({ value: key, isOptional: false }))
+      issues.push(...mixedItems(keys, types))
+    }
+  }
+  return issues
+}
+
+function mixedItems(items: readonly Item[], types: ReadonlyMap<Node, Type>): readonly Issue[] {
+  let first: Type | undefined
+  for (const { value, isOptional } of items) {
+    const given = types.get(value) ?? DYN
+    const type = isOptional ? paramOf(given) : given
+    first ??= type
+    if (isSameType(first, type)) continue
+    const message = `expected type '${typeText(first)}' but found '${typeText(type)}'`
+    return [{ at: value.at, message }]
+  }
+  return []
+}
+
+function argumentIssues({ name, isMember, args, at }: Call): readonly Issue[] {
+  const [first, second] = args
+  const given = isMember && name !== 'format' ? second : first
+  if (given?.kind !== 'literal' || typeof given.value !== 'string') return []
+  const text = given.value
+  if (name === 'format' && second?.kind === 'list') {
+    const message = formatProblem(text, second.items.length)
+    return message === undefined ? [] : [{ at, message }]
+  }
+  const isInvalid =
+    (name === 'duration' && fails(() => parseDuration(text))) ||
+    (name === 'timestamp' && fails(() => parseTimestamp(text))) ||
+    (name === 'matches' && isMember && !isValidPattern(text))
+  return isInvalid ? [{ at: given.at, message: `invalid ${name} argument` }] : []
+}
+
+function fails(read: () => unknown): boolean {
+  try {
+    return read() === undefined
+  } catch (error) {
+    if (error instanceof CelError) return true
+    throw error
+  }
+}

@@ -1,0 +1,92 @@
+import type { JsonValue } from '../../../proto/index.ts'
+import { DYN, typeOf, typeText, type Type } from './check/types.ts'
+import { compiledOnce } from './compiled.ts'
+import { metered, type CostBudget } from './cost/meter.ts'
+import { CelError, fail } from './errors.ts'
+import { AUTHORIZER, RESOURCE_CHECK } from './library/authorizer.ts'
+import { compile, type Program } from './program.ts'
+import { LazyMap } from './run/maps.ts'
+import { kindOf, type Value } from './run/values.ts'
+import { fromJson, toJson } from './schema/json-values.ts'
+
+export { CostBudget } from './cost/meter.ts'
+export { CelError, CostLimitError } from './errors.ts'
+export { celAuthorizer } from './library/authorizer.ts'
+
+/** What an expression of an admission policy or a webhook may use and must return. */
+export interface ExpressionOptions {
+  /** All are dynamic, but `authorizer`, which also declares `authorizer.requestResource`. */
+  readonly variables: readonly string[]
+  readonly returns?: keyof typeof RESULTS
+}
+
+/** A compiled expression. */
+export interface Expression {
+  /** Takes and returns JSON. A missing variable is null. Throws `CelError`. */
+  evaluate(values: Readonly<Record<string, unknown>>, budget: CostBudget): unknown
+  /**
+   * The same, but the result stays a CEL value, which only another expression can use. A variable
+   * keeps its type that way, such as quantity or double.
+   */
+  evaluateRaw(values: Readonly<Record<string, unknown>>, budget: CostBudget): unknown
+}
+
+const RESULTS = { bool: ['bool'], string: ['string'], 'string-or-null': ['string', 'null_type'] }
+
+/** A CEL value on its way from one expression to another. */
+class Raw {
+  readonly value: Value
+
+  constructor(value: Value) {
+    this.value = value
+  }
+}
+
+const cached = compiledOnce((key) => build(...(JSON.parse(key) as Parameters<typeof build>)))
+
+/** Compiles an expression, or finds it in the cache. Throws `CelError`. */
+export function compileExpression(text: string, options: ExpressionOptions): Expression {
+  return cached(JSON.stringify([text, options]))
+}
+
+/** The value of `variables`: an object whose fields are computed on first use, once. */
+export function lazyFields(fields: Readonly<Record<string, () => unknown>>): unknown {
+  return new Raw(new LazyMap(fields, (name) => valueOf(fields[name]?.())))
+}
+
+function valueOf(given: unknown): Value {
+  return given instanceof Raw ? given.value : fromJson((given ?? null) as JsonValue)
+}
+
+function build(text: string, { variables, returns }: ExpressionOptions): Expression {
+  const scope = new Map<string, Type>(variables.map((name) => [name, DYN]))
+  if (scope.has('authorizer')) {
+    scope.set('authorizer', typeOf(AUTHORIZER))
+    scope.set('authorizer.requestResource', typeOf(RESOURCE_CHECK))
+  }
+  const program = wellTyped(text, scope)
+  const expect = (type: Type): void => {
+    if (returns === undefined || RESULTS[returns].includes(type.name)) return
+    const wanted = returns === 'string-or-null' ? 'one of [string null_type]' : returns
+    fail(`must evaluate to ${wanted} but got ${typeText(type)}`)
+  }
+  if (program.type.name !== DYN.name) expect(program.type)
+  const run = (values: Readonly<Record<string, unknown>>): Value => {
+    const result = program.run(Array.from(scope.keys(), (name) => valueOf(values[name])))
+    expect(typeOf(kindOf(result)))
+    return result
+  }
+  return {
+    evaluate: (values, budget) => metered(budget, () => toJson(run(values))),
+    evaluateRaw: (values, budget) => new Raw(metered(budget, () => run(values))),
+  }
+}
+
+function wellTyped(text: string, scope: ReadonlyMap<string, Type>): Program {
+  try {
+    const program = compile(text, scope)
+    return program.problem === undefined ? program : fail(program.problem)
+  } catch (error) {
+    throw error instanceof CelError ? new CelError(`compilation failed: ${error.message}`) : error
+  }
+}

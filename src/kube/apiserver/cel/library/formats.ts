@@ -1,0 +1,73 @@
+import { entryOf } from '../../../api/json.ts'
+import { isBase64, isDate, isDateTime, isUuid } from '../../crd/text-formats.ts'
+import {
+  labelKeyProblem,
+  labelProblem,
+  labelValueProblem,
+  subdomainProblem,
+} from '../../validation/names.ts'
+import { Opaque, Optional } from '../run/values.ts'
+import type { Library } from './overload.ts'
+import { urlProblem } from './urls.ts'
+
+/** Returns undefined for a valid string. */
+type Check = (text: string) => string | undefined
+
+const TYPE = 'kubernetes.NamedFormat'
+const OLD_LABEL = /^[a-z]([-a-z0-9]*[a-z0-9])?$/
+const OLD_LABEL_RULE =
+  "a DNS-1035 label must consist of lower case alphanumeric characters or '-', start with an " +
+  'alphabetic character, and end with an alphanumeric character (e.g. ' +
+  `'my-name',  or 'abc-123', regex used for validation is '${OLD_LABEL.source.slice(1, -1)}')`
+
+function oldLabelProblem(text: string): string | undefined {
+  if (text.length > 63) return 'must be no more than 63 characters'
+  return OLD_LABEL.test(text) ? undefined : OLD_LABEL_RULE
+}
+
+function matching(isRight: (text: string) => boolean, why: string): Check {
+  return (text) => (isRight(text) ? undefined : why)
+}
+
+/** The format of a `generateName` prefix, which may end with a dash. */
+function prefixOf(problem: Check): Check {
+  return (text) => problem(text.replace(/(?<=.)-$/, 'a'))
+}
+
+/** By their names in CEL. */
+const FORMATS: Readonly<Record<string, Check>> = {
+  dns1123Label: labelProblem,
+  dns1123Subdomain: subdomainProblem,
+  dns1035Label: oldLabelProblem,
+  qualifiedName: labelKeyProblem,
+  dns1123LabelPrefix: prefixOf(labelProblem),
+  dns1123SubdomainPrefix: prefixOf(subdomainProblem),
+  dns1035LabelPrefix: prefixOf(oldLabelProblem),
+  labelValue: labelValueProblem,
+  uri: urlProblem,
+  uuid: matching(isUuid, 'does not match the UUID format'),
+  byte: matching(isBase64, 'invalid base64'),
+  date: matching(isDate, 'invalid date'),
+  datetime: matching(isDateTime, 'invalid datetime'),
+}
+
+/** Kubernetes' format library. */
+export function formats(): Library {
+  const constants = Object.entries(FORMATS).map(([name, check]) => {
+    return [`format::${name}(): ${TYPE}`, () => new Opaque(TYPE, name, check)] as const
+  })
+  return {
+    ...Object.fromEntries(constants),
+    [`format::named(string): optional<${TYPE}>`]: (name: string) => {
+      const check = entryOf(FORMATS, name)
+      return new Optional(check && new Opaque(TYPE, name, check))
+    },
+    [`${TYPE}.validate(string): optional<list<string>>`]: (
+      { data }: Opaque<Check>,
+      text: string,
+    ) => {
+      const why = data(text)
+      return new Optional(why === undefined ? undefined : [why])
+    },
+  }
+}

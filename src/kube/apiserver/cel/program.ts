@@ -1,0 +1,32 @@
+import { check, type Checked, type Scope } from './check/checker.ts'
+import { literalIssues } from './check/literals.ts'
+import { DYN, type Type } from './check/types.ts'
+import { sourceError } from './errors.ts'
+import { overloadsOf, TYPE_NAMES } from './library/index.ts'
+import { plan } from './run/planner.ts'
+import type { List, Value } from './run/values.ts'
+import { parse } from './syntax/parser.ts'
+
+/** A parsed and checked expression. */
+export interface Program {
+  readonly checked: Checked
+  readonly type: Type
+  /** The type errors, as cel-go words them. A program that has some can still run. */
+  readonly problem: string | undefined
+  /** Takes the values of the variables in the scope's order. Call it within `metered`. */
+  readonly run: (values: List) => Value
+}
+
+/** Compiles an expression. Throws `CelError` if it does not parse, or is too deep to check. */
+export function compile(text: string, scope: Scope): Program {
+  const isDeclared = (name: string): boolean =>
+    scope.has(name) || TYPE_NAMES.has(name) || overloadsOf(name).length > 0
+  const checked = check(text, parse(text, isDeclared), scope)
+  const issues = checked.issues.length > 0 ? checked.issues : literalIssues(checked)
+  return {
+    checked,
+    type: checked.types.get(checked.tree) ?? DYN,
+    problem: issues.length === 0 ? undefined : sourceError(text, issues).message,
+    run: plan(checked, [...scope.keys()]),
+  }
+}

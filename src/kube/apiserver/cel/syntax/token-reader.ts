@@ -1,0 +1,55 @@
+import { sourceError } from '../errors.ts'
+import { tokenize, type Token } from './tokens.ts'
+
+/** A cursor over the tokens of one expression. */
+export class TokenReader {
+  readonly #source: string
+  readonly #tokens: readonly Token[]
+  #index = 0
+
+  constructor(source: string) {
+    this.#source = source
+    this.#tokens = tokenize(source)
+  }
+
+  /** The next token, or the one `ahead` places after it. */
+  peek(ahead = 0): Token {
+    return this.#tokens[Math.min(this.#index + ahead, this.#tokens.length - 1)] as Token
+  }
+
+  take(): Token {
+    const token = this.peek()
+    this.#index += 1
+    return token
+  }
+
+  /** Takes the next token if it is `text`. */
+  accept(text: string): boolean {
+    const isThere = this.peek().text === text
+    if (isThere) this.#index += 1
+    return isThere
+  }
+
+  expect(text: string): void {
+    if (!this.accept(text)) this.mismatch(this.peek(), text === '<EOF>' ? text : `'${text}'`)
+  }
+
+  mismatch({ at, text }: Token, expected: string): never {
+    this.fail(at, `Syntax error: mismatched input '${text}' expecting ${expected}`)
+  }
+
+  fail(at: number, message: string): never {
+    throw sourceError(this.#source, [{ at, message }])
+  }
+
+  /** Reads items with commas between them, up to and including `close`. */
+  separated<T>(close: string, read: () => T): readonly T[] {
+    const items: T[] = []
+    if (this.accept(close)) return items
+    // Literals may end with a comma; argument lists may not.
+    do items.push(read())
+    while (this.accept(',') && (close === ')' || this.peek().text !== close))
+    this.expect(close)
+    return items
+  }
+}
