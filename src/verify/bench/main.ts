@@ -6,6 +6,7 @@ import { exitOnSignals } from '../../member/supervisor/index.ts'
 import { title, type BenchTimes } from './case.ts'
 import { CASES } from './cases.ts'
 import { chart } from './chart.ts'
+import { measureAuthorization, showAuthorization } from './cluster/authorization.ts'
 import { upstreamVersion } from './cluster/commands.ts'
 import { compareClusters } from './cluster/compare.ts'
 import { CONTROL_PLANE } from './cluster/control-plane.ts'
@@ -20,6 +21,7 @@ interface Flags {
   readonly quick?: true
   readonly cluster?: true
   readonly pods?: true
+  readonly authorization?: true
   readonly only?: RegExp
   readonly peerBin?: string
   readonly json?: string
@@ -54,6 +56,15 @@ const flags: Flags = new Command('bench')
       'benchmark real pods instead, beside the Kubernetes on PATH; needs root',
     ).conflicts(['only', 'chart', 'cluster']),
   )
+  .addOption(
+    new Option('--authorization', 'measure what RBAC adds to the CPU of a get instead').conflicts([
+      'only',
+      'chart',
+      'cluster',
+      'pods',
+      'peerBin',
+    ]),
+  )
   .option('--peer-bin <path>', 'the etcd to compare with (default: the one on PATH, if any)')
   .option('--json <file>', 'also write all results to this file')
   .option('--chart <file.svg>', 'draw a chart of the results relative to etcd')
@@ -74,6 +85,7 @@ async function main(): Promise<void> {
   const file = [flags.json, flags.chart].find((path) => path !== undefined && !isWritable(path))
   if (file !== undefined) return refuse(`${file} cannot be written`)
   exitOnSignals()
+  if (flags.authorization === true) return benchAuthorization()
   return flags.cluster === true || flags.pods === true ? benchCluster(other) : benchStore(other)
 }
 
@@ -95,6 +107,15 @@ async function benchCluster(store: Contender | undefined): Promise<void> {
   const bench = flags.pods === true ? PODS : CONTROL_PLANE
   const result = await compareClusters(bench, peer, rounds, (text) => progress(text, begin))
   finish(contenders, result, showClusterResult(contenders, result, bench.method))
+}
+
+async function benchAuthorization(): Promise<void> {
+  const begin = performance.now()
+  const times = flags.quick === true ? QUICK : WHOLE
+  const costs = await measureAuthorization(times, (text) => progress(text, begin))
+  if (process.stderr.isTTY) process.stderr.write(CLEAR_LINE)
+  process.stdout.write(`${showAuthorization(costs)}\n`)
+  if (flags.json !== undefined) writeFileSync(flags.json, `${JSON.stringify(costs)}\n`)
 }
 
 async function benchStore(other: Contender | undefined): Promise<void> {

@@ -6,7 +6,7 @@ import type { User } from '../authn/user.ts'
 import { accessReviewProblems } from './review-problems.ts'
 import { resourceAction, selectorsOf, type Action } from './action.ts'
 import type { Authorization } from './escalation.ts'
-import { heldRules } from './rbac.ts'
+import { heldRules, notFoundText } from './rbac.ts'
 
 /** Who asks for a review, and where. */
 export interface Reviewer extends Authorization {
@@ -24,20 +24,26 @@ const OPERATORS = new Map<string, Requirement['operator']>([
 
 /** Answers a SubjectAccessReview, or its `Self` or `Local` form. Throws `ApiError`. */
 export function reviewAccess(review: JsonObject, reviewer: Reviewer): JsonObject {
-  const kind = textIn(review, 'kind')
   const causes = accessReviewProblems(review, reviewer.namespace)
-  if (causes.length > 0) throw invalid({ group: 'authorization.k8s.io', kind }, '', causes)
+  if (causes.length > 0) throw invalid({ group: 'authorization.k8s.io', kind: '' }, '', causes)
   const spec = partOf(review, 'spec')
-  const user = kind === 'SelfSubjectAccessReview' ? reviewer.user : userIn(spec)
-  const { isAllowed, reason } = reviewer.authorize(user, actionIn(spec))
-  return { ...review, status: { allowed: isAllowed, ...(reason === '' ? {} : { reason }) } }
+  const user = review['kind'] === 'SelfSubjectAccessReview' ? reviewer.user : userIn(spec)
+  const { action, errors } = questionIn(spec)
+  const { isAllowed, reason } = reviewer.authorize(user, action)
+  const status = {
+    allowed: isAllowed,
+    ...(reason === '' ? {} : { reason }),
+    ...(errors.length === 0 ? {} : { evaluationError: errors.join('; ') }),
+  }
+  return { ...review, status }
 }
 
 /** Answers a SelfSubjectRulesReview with the rules of the user's bindings. Throws `ApiError`. */
 export function reviewRules(review: JsonObject, { user, policy }: Reviewer): JsonObject {
   const namespace = textIn(partOf(review, 'spec'), 'namespace')
   if (namespace === '') throw new ApiError('BadRequest', 'no namespace on request')
-  const { rules, error } = heldRules(policy.index, user, namespace)
+  const { rules, missing } = heldRules(policy.index, user, namespace)
+  const error = notFoundText(missing)
   // The Node authorizer's decisions cannot be listed as rules.
   const isNode = user.name.startsWith('system:node:') && user.groups.includes('system:nodes')
   const errors = [isNode ? 'node authorizer does not support user rule resolution' : '', error]
@@ -61,30 +67,46 @@ function userIn(spec: JsonObject): User {
   }
 }
 
-function actionIn(spec: JsonObject): Action {
+/** `errors` name the selectors that are ignored, which can only widen the question. */
+function questionIn(spec: JsonObject): {
+  readonly action: Action
+  readonly errors: readonly string[]
+} {
   const url = spec['nonResourceAttributes']
-  if (isObject(url)) return { type: 'path', verb: textIn(url, 'verb'), path: textIn(url, 'path') }
+  if (isObject(url)) {
+    const action = { type: 'path', verb: textIn(url, 'verb'), path: textIn(url, 'path') } as const
+    return { action, errors: [] }
+  }
   const asked = partOf(spec, 'resourceAttributes')
-  const byField = partOf(asked, 'fieldSelector')
-  const byLabel = partOf(asked, 'labelSelector')
-  const raw = selectorsOf(textIn(byField, 'rawSelector'), textIn(byLabel, 'rawSelector'))
-  return resourceAction({
+  const rawIn = (name: string): string => textIn(partOf(asked, name), 'rawSelector')
+  const raw = selectorsOf(rawIn('fieldSelector'), rawIn('labelSelector'))
+  const errors: string[] = []
+  const selector = (name: keyof typeof raw): readonly Requirement[] => {
+    const given = objectsOf(partOf(asked, name)['requirements'])
+    const read = [...raw[name], ...given.flatMap((one) => requirementOf(name, one))]
+    if (read.length < given.length + Math.sign(rawIn(name).length)) {
+      const how = read.length > 0 ? 'partially ignored' : 'ignored'
+      errors.push(`spec.resourceAttributes.${name} ${how} due to parse error`)
+    }
+    return read
+  }
+  const action = resourceAction({
     verb: textIn(asked, 'verb'),
     group: textIn(asked, 'group'),
     resource: textIn(asked, 'resource'),
     subresource: textIn(asked, 'subresource'),
     namespace: textIn(asked, 'namespace'),
     name: textIn(asked, 'name'),
-    fieldSelector: [...raw.fieldSelector, ...requirementsIn(byField)],
-    labelSelector: [...raw.labelSelector, ...requirementsIn(byLabel)],
+    fieldSelector: selector('fieldSelector'),
+    labelSelector: selector('labelSelector'),
   })
+  return { action, errors }
 }
 
-/** A requirement with an unknown operator is left out, which can only widen the question. */
-function requirementsIn(selector: JsonObject): readonly Requirement[] {
-  return objectsOf(selector['requirements']).flatMap((one) => {
-    const operator = OPERATORS.get(textIn(one, 'operator'))
-    const values = textsOf(one['values'])
-    return operator === undefined ? [] : [{ key: textIn(one, 'key'), operator, values }]
-  })
+/** Empty if the selector cannot express the requirement. A field is compared with one value. */
+function requirementOf(selector: string, requirement: JsonObject): readonly Requirement[] {
+  const operator = OPERATORS.get(textIn(requirement, 'operator'))
+  const values = textsOf(requirement['values'])
+  if (operator === undefined || (selector === 'fieldSelector' && values.length !== 1)) return []
+  return [{ key: textIn(requirement, 'key'), operator, values }]
 }

@@ -58,7 +58,8 @@ export function actionOf(
   target: Target | undefined,
   isWatch: boolean,
 ): Action {
-  if (target === undefined) return { type: 'path', verb: method.toLowerCase(), path }
+  if (target === undefined)
+    return { type: 'path', verb: method.toLowerCase(), path: decodeURIComponent(path) }
   const { apiVersion, plural: resource, subresource, name, isWatched } = target
   const verb = isWatch || isWatched ? 'watch' : (VERBS[method]?.[name === '' ? 1 : 0] ?? '')
   const { group } = groupVersion(apiVersion)

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../../../proto/index.ts'
-import type { PolicyRule, RoleRef } from '../../api/generated/rbac.ts'
+import type { PolicyRule } from '../../api/generated/rbac.ts'
 import { isSameJson } from '../../api/json.ts'
 import { withMetadata } from '../../api/metadata.ts'
 import type { PolicyObject } from '../../api/rbac/default-roles/default-policy.ts'
@@ -10,7 +10,7 @@ import { resourceAction, type Authorizer, type ResourceAction } from './action.t
 import { forbiddenResource } from './authorize.ts'
 import { rolePath } from './policy-index.ts'
 import type { Policy } from './policy.ts'
-import { heldRules, type HeldRules } from './rbac.ts'
+import { heldRules, notFoundText } from './rbac.ts'
 
 /** The lists of a rule multiply, so a small role could otherwise hold the thread for minutes. */
 const PERMISSIONS_MAX = 100_000
@@ -50,9 +50,13 @@ export async function checkEscalation(
   // Another API server may just have stored the role, or added to it.
   await policy.catchUp()
   const granted = roleRef === undefined ? rules : policy.index.rulesAt(rolePath(roleRef, namespace))
-  if (roleRef !== undefined && granted === undefined) throw roleNotFound(resource, roleRef)
+  // For a missing role, kube-apiserver names the resource of the request, and not the role's.
+  if (roleRef !== undefined && granted === undefined) {
+    const details = { name: roleRef.name, group: RBAC_GROUP, kind: resource }
+    throw new ApiError('NotFound', notFoundText([roleRef], resource), details)
+  }
   const held = heldRules(policy.index, user, namespace)
-  let why = escalationText(user, held, granted ?? [])
+  let why = escalationText(user, held.rules, granted ?? [], notFoundText(held.missing, resource))
   if (why === '' && [object, live].some(isAggregated)) {
     const isAdmin = uncoveredRules(held.rules, EVERYTHING).length === 0
     if (!isAdmin) why = 'must have cluster-admin privileges to use the aggregationRule'
@@ -70,23 +74,22 @@ function isAggregated(object: JsonObject | undefined): boolean {
   return (role?.aggregationRule?.clusterRoleSelectors?.length ?? 0) > 0
 }
 
-/** kube-apiserver names the resource of the request here, and not that of the role. */
-function roleNotFound(resource: string, { name }: RoleRef): ApiError {
-  const message = `${resource}.${RBAC_GROUP} ${JSON.stringify(name)} not found`
-  return new ApiError('NotFound', message, { name, group: RBAC_GROUP, kind: resource })
-}
-
 /** Empty if the user holds every permission of `granted`. */
-function escalationText(user: User, held: HeldRules, granted: readonly PolicyRule[]): string {
+function escalationText(
+  user: User,
+  held: readonly PolicyRule[],
+  granted: readonly PolicyRule[],
+  error: string,
+): string {
   const count = granted.reduce((sum, rule) => sum + permissionCount(rule), 0)
   if (count > PERMISSIONS_MAX) {
     return `granting more than ${PERMISSIONS_MAX} permissions needs the verb escalate or bind`
   }
-  const missing = uncoveredRules(held.rules, granted)
+  const missing = uncoveredRules(held, granted)
   if (missing.length === 0) return ''
   const who = `user ${JSON.stringify(user.name)} (groups=${listText(user.groups)})`
   const lines = [...new Set(joinVerbs(missing).map(ruleText))].toSorted()
-  const errors = held.error === '' ? '' : `; resolution errors: [${held.error}]`
+  const errors = error === '' ? '' : `; resolution errors: [${error}]`
   const what = 'is attempting to grant RBAC permissions not currently held'
   return `${who} ${what}:\n${lines.join('\n')}${errors}`
 }

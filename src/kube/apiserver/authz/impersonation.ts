@@ -29,7 +29,7 @@ export function impersonatedUser(
   if (asked.name === '') {
     if (needed.length === 0) return undefined
     const why = 'requested groups, a uid or extra values without impersonating a user'
-    throw new ApiError('BadRequest', why)
+    throw new ApiError('InternalError', `Internal error occurred: ${why}`)
   }
   const self =
     namespace === undefined

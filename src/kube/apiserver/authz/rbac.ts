@@ -1,4 +1,4 @@
-import type { PolicyRule } from '../../api/generated/rbac.ts'
+import type { PolicyRule, RoleRef } from '../../api/generated/rbac.ts'
 import {
   includesOrAll,
   namesObject,
@@ -8,29 +8,29 @@ import {
 } from '../../api/rbac/rules.ts'
 import type { User } from '../authn/user.ts'
 import type { Action, Authorizer } from './action.ts'
-import type { Grant, PolicyIndex } from './policy-index.ts'
+import type { PolicyIndex } from './policy-index.ts'
 import type { Policy } from './policy.ts'
 
 /** What a user's bindings grant in one namespace. */
 export interface HeldRules {
   readonly rules: readonly PolicyRule[]
-  /** Names the bound roles that do not exist; empty if all do. */
-  readonly error: string
+  /** The bound roles that do not exist. */
+  readonly missing: readonly RoleRef[]
 }
 
 /** Allows what a rule of a role that is bound to the user allows. */
 export function rbacAuthorizer(policy: Policy): Authorizer {
   return (user, action) => {
     const { index } = policy
-    const dangling: Grant[] = []
+    const missing: RoleRef[] = []
     const allows = (rule: PolicyRule): boolean => ruleAllows(rule, action)
     const grant = index.find(user, action.type === 'path' ? '' : action.namespace, (one) => {
       const rules = index.rulesAt(one.role)
-      if (rules === undefined) dangling.push(one)
+      if (rules === undefined) missing.push(one.roleRef)
       return rules?.some(allows) === true
     })
     if (grant !== undefined) return { isAllowed: true, reason: grant.reason }
-    return { isAllowed: false, reason: dangling.length > 0 ? `RBAC: ${notFound(dangling)}` : '' }
+    return { isAllowed: false, reason: missing.length > 0 ? `RBAC: ${notFoundText(missing)}` : '' }
   }
 }
 
@@ -39,7 +39,7 @@ export function heldRules(index: PolicyIndex, user: User, namespace: string): He
   const grants = index.grantsOf(user, namespace)
   return {
     rules: grants.flatMap(({ role }) => index.rulesAt(role) ?? []),
-    error: notFound(grants.filter(({ role }) => index.rulesAt(role) === undefined)),
+    missing: grants.flatMap(({ role, roleRef }) => (index.rulesAt(role) ? [] : [roleRef])),
   }
 }
 
@@ -54,9 +54,10 @@ export function ruleAllows(rule: PolicyRule, action: Action): boolean {
   )
 }
 
-function notFound(grants: readonly Grant[]): string {
-  const texts = grants.map(({ roleRef: { kind, name } }) => {
-    return `${kind.toLowerCase()}.${RBAC_GROUP} ${JSON.stringify(name)} not found`
+/** kube-apiserver's error for missing roles; empty for none. `resource` replaces their kinds. */
+export function notFoundText(roles: readonly RoleRef[], resource?: string): string {
+  const texts = roles.map(({ kind, name }) => {
+    return `${resource ?? kind.toLowerCase()}.${RBAC_GROUP} ${JSON.stringify(name)} not found`
   })
   const distinct = [...new Set(texts)]
   return distinct.length > 1 ? `[${distinct.join(', ')}]` : distinct.join()

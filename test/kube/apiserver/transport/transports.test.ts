@@ -135,10 +135,12 @@ for (const [name, open] of Object.entries(TRANSPORTS)) {
 
   void t.test(`${name}: headers, impersonation and responses without a body`, async (t) => {
     const transport = await open(t, (await startApi(t)).server)
-    const as = { 'impersonate-user': 'bob', 'impersonate-group': ['a', 'b'] }
+    const as = { 'impersonate-user': 'bob', 'impersonate-group': ['a', 'cn=b, o=c'] }
     const bob = clientOn((sent) => transport({ ...sent, headers: { ...sent.headers, ...as } }))
     const { status } = await bob.call('POST', REVIEWS, {})
-    t.match(status, { userInfo: { username: 'bob', groups: ['a', 'b', 'system:authenticated'] } })
+    t.match(status, {
+      userInfo: { username: 'bob', groups: ['a', 'cn=b, o=c', 'system:authenticated'] },
+    })
     await t.rejects(bob.call('GET', MAPS), { code: 'Forbidden' })
     const accept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
     const { etag } = (await get(transport, '/api', { accept })).headers

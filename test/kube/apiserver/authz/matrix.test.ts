@@ -1,0 +1,43 @@
+import { isDeepStrictEqual } from 'node:util'
+import t from 'tap'
+import { Namespace } from '../../../../src/kube/api/generated/core.ts'
+import { inMemoryTransport } from '../../../../src/kube/apiserver/index.ts'
+import { KubeClient } from '../../../../src/kube/client/kube-client.ts'
+import { reconcileDefaultRoles } from '../../../../src/kube/controllers/apiserver/default-roles.ts'
+import { ADMIN, Caller } from '../../differential/caller.ts'
+import { readRecording } from '../../differential/recording.ts'
+import { startApi } from '../api-rig.ts'
+import { MATRIX, runMatrix, SEED, type Line } from './matrix.ts'
+
+t.setTimeout(120_000)
+
+const recorded = readRecording<Line>(MATRIX)
+
+void t.test('the recorded matrix has a good share of each outcome', async (t) => {
+  const count = (pattern: RegExp): number => {
+    return recorded.filter(([, outcome]) => pattern.test(String(outcome))).length
+  }
+  t.ok(count(/^true,/) > 700, 'allowed reviews')
+  t.ok(count(/^false,/) > 700, 'denied reviews')
+  t.ok(count(/^allowed$/) > 150, 'allowed requests')
+  t.ok(count(/forbidden: User/) > 150, 'denied requests')
+  t.ok(count(/^20[01]$/) > 50, 'allowed grants')
+  t.ok(count(/not currently held/) > 50, 'denied grants')
+})
+
+void t.test(`each case of seed ${SEED} gets kube-apiserver's answer`, async (t) => {
+  const api = await startApi(t)
+  const client = new KubeClient(api.client())
+  const namespaces = ['kube-system', 'kube-public'].map((name) => {
+    return client.create(Namespace, { metadata: { name } })
+  })
+  await reconcileDefaultRoles(client, Promise.all(namespaces))
+  const callerFor = async (name: string, groups: readonly string[] = []): Promise<Caller> =>
+    new Caller(inMemoryTransport(api.server, { name, groups }))
+  const lines = await runMatrix({ admin: await callerFor(ADMIN.name, ADMIN.groups), callerFor })
+  t.equal(lines.length, recorded.length)
+  const different = lines.flatMap((ours, at) => {
+    return isDeepStrictEqual(ours, recorded[at]) ? [] : [{ ours, recorded: recorded[at] }]
+  })
+  t.strictSame(different, [])
+})

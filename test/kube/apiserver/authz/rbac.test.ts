@@ -1,0 +1,225 @@
+import t, { type Test } from 'tap'
+import { partOf, textIn } from '../../../../src/kube/api/json.ts'
+import { parseRules } from '../../../../src/kube/api/rbac/default-roles/notation.ts'
+import { accountGroups } from '../../../../src/kube/apiserver/authn/user.ts'
+import { Policy } from '../../../../src/kube/apiserver/authz/policy.ts'
+import {
+  inMemoryTransport,
+  type ApiRequest,
+  type ObjectApi,
+} from '../../../../src/kube/apiserver/index.ts'
+import { ObjectCache } from '../../../../src/kube/apiserver/storage/object-cache.ts'
+import { indexed, ObjectIndex } from '../../../../src/kube/apiserver/storage/object-index.ts'
+import { StoredObject, textToStore } from '../../../../src/kube/apiserver/storage/stored-object.ts'
+import type { WatchCache } from '../../../../src/kube/apiserver/storage/watch-cache.ts'
+import { ADMIN, Caller } from '../../differential/caller.ts'
+import { startApi, startUnloaded } from '../api-rig.ts'
+import { APPLY, as, AUTHORIZATION, MERGE, RBAC } from './cases.ts'
+
+const HOME = '/api/v1/namespaces/default'
+const ROLES = `${RBAC}/namespaces/default/roles`
+const BINDINGS = `${RBAC}/namespaces/default/rolebindings`
+const ROBOT = { name: 'system:serviceaccount:default:robot', groups: accountGroups('default') }
+
+function role(name: string, rules: string) {
+  const type = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role' }
+  return { ...type, metadata: { name }, rules: parseRules(rules) }
+}
+
+function binding(name: string, kind = 'Role') {
+  const subjects = [{ kind: 'ServiceAccount', namespace: 'default', name: 'robot' }]
+  return { metadata: { name }, roleRef: { kind, name }, subjects }
+}
+
+/** A caller that shows only a bearer token. */
+function bearerOf(server: ObjectApi, token: string): Caller {
+  const handle = (request: ApiRequest) => {
+    const headers = { ...request.headers, authorization: `Bearer ${token}` }
+    return server.handle({ ...request, headers, peer: { type: 'unidentified' } })
+  }
+  return new Caller(inMemoryTransport({ handle }, ROBOT))
+}
+
+/** The service account `robot`, bound to the Role `own` with these rules. */
+async function startWithRobot(t: Test, rules: string): Promise<{ admin: Caller; robot: Caller }> {
+  const { server } = await startApi(t)
+  const admin = new Caller(inMemoryTransport(server, ADMIN))
+  await admin.must('POST', `${HOME}/serviceaccounts`, { metadata: { name: 'robot' } })
+  const { status } = await admin.must('POST', `${HOME}/serviceaccounts/robot/token`, {})
+  await admin.must('POST', ROLES, role('own', rules))
+  await admin.must('POST', BINDINGS, binding('own'))
+  return { admin, robot: bearerOf(server, (status as { token: string }).token) }
+}
+
+void t.test('a write of a role or binding applies to the very next request', async (t) => {
+  const { admin, robot } = await startWithRobot(t, 'list on pods')
+  const code = async (): Promise<number> => (await robot.call('GET', `${HOME}/secrets`)).code
+  for (let round = 0; round < 10; round++) {
+    await admin.must('PUT', `${ROLES}/more`, role('more', 'list on secrets'))
+    const codes = [await code()]
+    const writes = [
+      () => admin.must('POST', BINDINGS, binding('more')),
+      () => admin.must('PUT', `${ROLES}/more`, role('more', 'get on secrets')),
+      () => admin.must('PUT', `${ROLES}/more`, role('more', '* on secrets')),
+      () => admin.must('PATCH', `${BINDINGS}/more`, { subjects: null }, MERGE),
+      () => admin.must('PUT', `${BINDINGS}/more`, binding('more')),
+      () => admin.must('DELETE', `${round % 2 === 0 ? BINDINGS : ROLES}/more`),
+    ]
+    for (const write of writes) codes.push(await write().then(code))
+    t.strictSame(codes, [403, 200, 403, 200, 403, 200, 403])
+    await admin.call('DELETE', `${BINDINGS}/more`)
+  }
+})
+
+void t.test('access reviews agree with what the impersonated account can do', async (t) => {
+  const { admin } = await startWithRobot(t, 'list on pods; get delete on secrets named one')
+  const requests = [
+    ['GET', 'list', 'pods', '', true],
+    ['GET', 'list', 'secrets', '', false],
+    ['GET', 'get', 'secrets', 'one', true],
+    ['GET', 'get', 'secrets', 'two', false],
+    ['DELETE', 'delete', 'secrets', 'one', true],
+    ['DELETE', 'deletecollection', 'secrets', '', false],
+    ['POST', 'create', 'pods', '', false],
+  ] as const
+  for (const namespace of ['default', 'other']) {
+    for (const [method, verb, resource, name, isGranted] of requests) {
+      const resourceAttributes = { verb, resource, name, namespace }
+      const spec = { resourceAttributes, user: ROBOT.name, groups: ROBOT.groups }
+      const reviews = await Promise.all([
+        admin.must('POST', `${AUTHORIZATION}/subjectaccessreviews`, { spec }),
+        admin.must('POST', `${AUTHORIZATION}/namespaces/${namespace}/localsubjectaccessreviews`, {
+          spec,
+        }),
+        admin.must('POST', `${AUTHORIZATION}/selfsubjectaccessreviews`, { spec }, as(ROBOT)),
+      ])
+      const path = `/api/v1/namespaces/${namespace}/${resource}/${name}`
+      const { code } = await admin.call(method, path, undefined, as(ROBOT))
+      const answers = [...reviews.map((one) => partOf(one, 'status')['allowed']), code !== 403]
+      const expected = isGranted && namespace === 'default'
+      t.strictSame(answers, [expected, expected, expected, expected], `${verb} ${path}`)
+    }
+  }
+})
+
+void t.test('a service account cannot raise its rights by roles or bindings', async (t) => {
+  const writes = 'get create update patch on roles rolebindings in rbac.authorization.k8s.io'
+  const { admin, robot } = await startWithRobot(t, `list on pods; ${writes}`)
+  const more = role('own', `list on pods secrets; ${writes}`)
+  await admin.must('POST', ROLES, role('secrets', 'list on secrets'))
+  await admin.must('POST', BINDINGS, { ...binding('secrets'), subjects: [] })
+  const addition = [{ op: 'add', path: '/rules/0/resources/-', value: 'secrets' }]
+  const attempts: Parameters<Caller['call']>[] = [
+    ['POST', ROLES, role('new', 'list on secrets')],
+    ['POST', ROLES, role('new', 'escalate bind on roles in rbac.authorization.k8s.io')],
+    ['POST', ROLES, role('new', 'impersonate on serviceaccounts')],
+    ['POST', ROLES, role('new', '* on pods')],
+    ['POST', ROLES, role('new', 'list on pods/*')],
+    ['PUT', `${ROLES}/own`, more],
+    ['PUT', `${ROLES}/new`, role('new', 'list on secrets')],
+    ['PATCH', `${ROLES}/own`, { ...more, metadata: { finalizers: ['a/b'] } }, MERGE],
+    ['PATCH', `${ROLES}/own`, more, { 'content-type': 'application/strategic-merge-patch+json' }],
+    ['PATCH', `${ROLES}/own`, addition, { 'content-type': 'application/json-patch+json' }],
+    ['PATCH', `${ROLES}/own?fieldManager=m&force=true`, more, APPLY],
+    ['POST', BINDINGS, binding('cluster-admin', 'ClusterRole')],
+    ['POST', BINDINGS, binding('edit', 'ClusterRole')],
+    ['PUT', `${BINDINGS}/secrets`, binding('secrets')],
+    ['PATCH', `${BINDINGS}/secrets`, binding('secrets'), MERGE],
+  ]
+  for (const attempt of attempts) {
+    const { code, text } = await robot.call(...attempt)
+    t.match(`${code} ${text}`, /^403 .*not currently held/, `${attempt[0]} ${attempt[1]}`)
+  }
+  const cluster = binding('cluster-admin', 'ClusterRole')
+  t.equal((await robot.call('POST', `${RBAC}/clusterrolebindings`, cluster)).code, 403)
+  t.equal((await robot.call('POST', BINDINGS, binding('later'))).code, 404, 'a future role')
+  t.equal((await robot.call('GET', `${HOME}/secrets`)).code, 403)
+
+  await robot.must('POST', ROLES, role('pods', 'list on pods named one'))
+  t.equal((await robot.call('POST', BINDINGS, binding('pods'))).code, 201, 'it shares its own')
+
+  const words = Array.from({ length: 1000 }, (_, at) => `w${at}`).join(' ')
+  const huge = await robot.call('POST', ROLES, role('huge', `${words} on ${words} in ${words}`))
+  t.match(huge.body, { code: 403, message: /more than 100000 permissions/ })
+})
+
+void t.test('a service account cannot raise its rights by impersonation', async (t) => {
+  const { robot } = await startWithRobot(t, 'impersonate on serviceaccounts users groups')
+  const other = 'system:serviceaccount:default:other'
+  const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews'
+  const attempts = [
+    ['users', { 'impersonate-user': 'system:kube-controller-manager' }],
+    ['serviceaccounts', { 'impersonate-user': 'system:serviceaccount:kube-system:job-controller' }],
+    ['groups', { 'impersonate-user': other, 'impersonate-group': 'system:masters' }],
+    ['uids', { 'impersonate-user': other, 'impersonate-uid': '1' }],
+    ['userextras', { 'impersonate-user': other, 'impersonate-extra-scopes': 'all' }],
+  ] as const
+  for (const [kind, headers] of attempts) {
+    t.match((await robot.call('POST', path, {}, headers)).body, { code: 403, details: { kind } })
+  }
+  const review = await robot.must('POST', path, {}, { 'impersonate-user': other })
+  t.equal(textIn(partOf(partOf(review, 'status'), 'userInfo'), 'username'), other)
+})
+
+void t.test('a right to a name or a subresource reveals no other object', async (t) => {
+  const { admin, robot } = await startWithRobot(t, 'list on secrets named one; watch on */status')
+  for (const name of ['one', 'one-more', 'two']) {
+    await admin.must('POST', `${HOME}/secrets`, { metadata: { name } })
+  }
+  const listed = await robot.must('GET', `${HOME}/secrets?fieldSelector=metadata.name%3Done`)
+  t.match(listed, { items: { length: 1, 0: { metadata: { name: 'one' } } } })
+  for (const path of ['two/status', '/status']) {
+    t.equal((await robot.call('GET', `${HOME}/secrets/${path}?watch=true`)).code, 403)
+  }
+})
+
+void t.test('a request is not authorized before the cache is loaded', async (t) => {
+  const { caller, load } = await startUnloaded(t)
+  const admin = new Caller(inMemoryTransport(caller.server, ADMIN))
+  const rules = parseRules('list on pods')
+  const asked = [
+    new Caller(inMemoryTransport(caller.server, ROBOT)).call('GET', `${HOME}/pods`),
+    admin.call('GET', `${HOME}/pods`, undefined, as(ROBOT)),
+  ]
+  for (const { body } of await Promise.all(asked)) {
+    t.match(body, { code: 503, details: { retryAfterSeconds: 1 } })
+  }
+  await load()
+  await admin.must('POST', `${RBAC}/clusterroles`, { metadata: { name: 'own' }, rules })
+  await admin.must('POST', `${RBAC}/clusterrolebindings`, binding('own', 'ClusterRole'))
+  t.equal((await admin.call('GET', `${HOME}/pods`, undefined, as(ROBOT))).code, 200)
+})
+
+void t.test('the index follows single changes, and is rebuilt only after a gap', async (t) => {
+  const cache = new ObjectCache()
+  const policy = new Policy(() => cache as WatchCache)
+  const entry = (name: string) => {
+    const object = binding(name, 'ClusterRole')
+    const path = `clusterrolebindings/${name}`
+    return { path, now: indexed(new StoredObject(path, 1, textToStore(object)), object) }
+  }
+  const change = (name: string): void => cache.change(cache.revision + 1, [entry(name)])
+  const held = (): string => {
+    const grants = policy.index.grantsOf({ ...ROBOT, groups: ['system:unauthenticated'] }, '')
+    return grants.map(({ roleRef }) => roleRef.name).join()
+  }
+  cache.restart(new ObjectIndex(), 1)
+  t.equal(held(), 'system:public-info-viewer', 'the defaults count before the bootstrap')
+  change('cluster-admin')
+  t.equal(held(), 'cluster-admin')
+  const { index } = policy
+  change('a')
+  cache.change(cache.revision + 1, [{ path: entry('cluster-admin').path, now: undefined }])
+  t.equal(held(), 'a', 'and never again')
+  t.equal(policy.index, index)
+
+  change('b')
+  change('c')
+  cache.logs.of('clusterrolebindings/').forgetHalf()
+  cache.logs.of('clusterrolebindings/').forgetHalf()
+  t.equal(held(), 'a,b,c', 'changes that the log has dropped')
+  const reloaded = new ObjectIndex()
+  reloaded.set(entry('d').now)
+  cache.restart(reloaded, cache.revision + 1)
+  t.equal(held(), 'd', 'a reload')
+})
