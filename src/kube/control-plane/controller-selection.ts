@@ -22,6 +22,7 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
   ['pvc-protection', 'persistentvolumeclaim-protection-controller'],
   ['replicaset', 'replicaset-controller'],
   ['replicationcontroller', 'replicationcontroller-controller'],
+  ['resourcequota', 'resourcequota-controller'],
   ['root-ca-cert-publisher', 'root-ca-certificate-publisher-controller'],
   ['serviceaccount', 'serviceaccount-controller'],
   ['statefulset', 'statefulset-controller'],

@@ -11,6 +11,7 @@ import { CLUSTER_CONTROLLERS } from './cluster/index.ts'
 import { DISRUPTION_CONTROLLERS } from './disruption/index.ts'
 import { NETWORK_CONTROLLERS } from './network/index.ts'
 import { NODES_CONTROLLERS } from './nodes/index.ts'
+import { resourceQuotaController } from './quota/resource-quota.ts'
 import { STORAGE_CONTROLLERS } from './storage/index.ts'
 
 export { runControllerManager, type ControllerManager } from './manager.ts'
@@ -24,4 +25,5 @@ export const CONTROLLERS: readonly Controller[] = [
   ...NETWORK_CONTROLLERS,
   ...NODES_CONTROLLERS,
   ...STORAGE_CONTROLLERS,
+  resourceQuotaController,
 ]

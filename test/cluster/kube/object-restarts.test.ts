@@ -63,6 +63,20 @@ void t.test(
   },
 )
 
+void t.test('a quota also limits a resource that has a store of its own', async (t) => {
+  const other = `--etcd-servers-overrides=/secrets#${await startStore(t)}`
+  const [api] = await startApi(t, await startStore(t), other)
+  const spec = { hard: { secrets: '1' } }
+  await api.call('POST', `${HOME}/resourcequotas`, { metadata: { name: 'q' }, spec })
+  await until('it is counted', async () => {
+    return 'used' in partOf(await api.call('GET', `${HOME}/resourcequotas/q`), 'status')
+  })
+  t.match(await api.call('POST', `${HOME}/secrets`, { metadata: { name: 'a' } }), {
+    kind: 'Secret',
+  })
+  t.match(await api.call('POST', `${HOME}/secrets`, { metadata: { name: 'b' } }), { code: 403 })
+})
+
 void t.test('events that have a store of their own are there and nowhere else', async (t) => {
   const main = await startStore(t)
   const other = await startStore(t)

@@ -117,11 +117,14 @@ void t.test('who first asks for what nothing does yet is told', async (t) => {
     const type = { 'content-type': APPLY }
     return (await api.send('PATCH', path, JSON.stringify(config), type)).headers.get('warning')
   }
-  const guarded = { metadata: { labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } } }
-  t.equal(await told('/api/v1/namespaces', { metadata }), null)
-  t.match(await told('/api/v1/namespaces', guarded), /enforce\] has no effect yet/)
-  t.equal(await told('/api/v1/namespaces', guarded), null)
-  t.match(await told(`${HOME}/resourcequotas`, {}), /no effect yet/)
+  const ports = [{ port: 80 }]
+  const balanced = { spec: { ports, type: 'LoadBalancer' } }
+  t.equal(await told(`${HOME}/services`, { spec: { ports } }), null)
+  t.match(await told(`${HOME}/services`, balanced), /LoadBalancer has no effect yet/)
+  t.equal(await told(`${HOME}/services`, balanced), null)
+  const ingress = { spec: { defaultBackend: { service: { name: 'a', port: { number: 80 } } } } }
+  const ingresses = '/apis/networking.k8s.io/v1/namespaces/default/ingresses'
+  t.match(await told(ingresses, ingress), /no effect yet/)
   t.equal(await told('/apis/scheduling.k8s.io/v1/priorityclasses', { value: 1 }), null)
 })
 

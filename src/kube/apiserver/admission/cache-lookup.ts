@@ -2,7 +2,7 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { metadataOf } from '../../api/metadata.ts'
 import type { ObjectStorage } from '../storage/object-storage.ts'
 import type { StoredObject } from '../storage/stored-object.ts'
-import type { AdmissionServices, Lifecycle, Lookup } from './plugin.ts'
+import type { AdmissionServices, Lifecycle, Lookup, StoreHook } from './plugin.ts'
 
 /** Every pod create reads the same few objects, so each version is parsed once. */
 const parsed = new WeakMap<StoredObject, JsonObject>()
@@ -14,6 +14,7 @@ export class CacheLookup implements Lookup {
   /** The objects that must be unchanged when the write commits. */
   readonly guarded: StoredObject[] = []
   readonly services: AdmissionServices
+  storeHook: StoreHook | undefined
   readonly #storage: ObjectStorage
   readonly #isRetry: boolean
 
@@ -25,7 +26,9 @@ export class CacheLookup implements Lookup {
   }
 
   async get(path: string): Promise<JsonObject | undefined> {
-    const stored = this.#cached(path) ?? (await this.#storage.store.read(path))
+    // A guarded version may be newer than the cached one, and is the one that the commit checks.
+    const guarded = this.guarded.find((one) => one.path === path)
+    const stored = guarded ?? this.#cached(path) ?? (await this.#storage.store.read(path))
     return stored === undefined ? undefined : objectOf(stored)
   }
 
@@ -46,6 +49,10 @@ export class CacheLookup implements Lookup {
     if (stored === undefined) return 'missing'
     this.guarded.push(stored)
     return lifecycleOf(stored)
+  }
+
+  storeThrough(hook: StoreHook): void {
+    this.storeHook = hook
   }
 
   #cached(path: string): StoredObject | undefined {

@@ -11,10 +11,14 @@ const CONTAINER_LISTS = { containers: 'container', initContainers: 'init contain
 export const limitRanger: AdmissionPlugin = {
   name: 'LimitRanger',
   reads: [RANGES],
-  handles: (attributes) =>
-    isWriteOf(attributes, '/pods', 'CREATE') ||
-    isWriteOf(attributes, '/persistentvolumeclaims', 'CREATE', 'UPDATE') ||
-    attributes.subresource === 'resize',
+  handles(attributes) {
+    const isLimited =
+      isWriteOf(attributes, '/pods', 'CREATE') ||
+      isWriteOf(attributes, '/persistentvolumeclaims', 'CREATE', 'UPDATE') ||
+      attributes.subresource === 'resize'
+    // A claim that is being deleted must be able to lose its finalizers.
+    return isLimited && metadataOf(attributes.oldObject ?? {})['deletionTimestamp'] === undefined
+  },
 
   async mutate({ kind, namespace, object }, lookup) {
     if (kind.kind !== 'Pod') return object
@@ -23,8 +27,6 @@ export const limitRanger: AdmissionPlugin = {
 
   async validate(attributes, lookup) {
     const { namespace, object } = attributes
-    // A claim that is being deleted must be able to lose its finalizers.
-    if (metadataOf(object)['deletionTimestamp'] !== undefined) return
     for (const range of lookup.list(`${RANGES}${namespace}/`)) {
       const violations = [
         ...new Set(limitsOf(range).flatMap((one) => limitViolations(one, object))),

@@ -11,6 +11,8 @@ interface Usage {
 /** Says how a usage breaks a bound, as the end of a sentence; undefined if it does not. */
 type Check = (usage: Usage, bound: bigint) => string | undefined
 
+/** The resources of a pod itself that LimitRanges look at. */
+const POD_LEVEL = new Set(['cpu', 'memory'])
 const NO_REQUEST = '.  No request is specified'
 
 const minimum: Check = ({ request, limit }, bound) => {
@@ -88,7 +90,8 @@ function podUsage(spec: JsonObject, resource: string): Usage {
       starting = larger(starting, together)
     }
     const main = objectsOf(spec['containers']).map((one) => usageOf(one, resource)[side])
-    return usageOf(spec, resource)[side] ?? larger(main.reduce(sum, sidecars), starting)
+    const own = POD_LEVEL.has(resource) ? usageOf(spec, resource)[side] : undefined
+    return own ?? larger(main.reduce(sum, sidecars), starting)
   }
   return { request: peak('request'), limit: peak('limit') }
 }

@@ -12,6 +12,7 @@ import type { Deadline } from '../flow/deadline.ts'
 import type { KindTable } from '../kind-table.ts'
 import type { RequestNotes } from '../request-notes.ts'
 import type { ObjectStorage } from '../storage/object-storage.ts'
+import type { Attachment, WriteResult } from '../storage/object-store.ts'
 
 /** What a write does, in the words of an AdmissionReview. */
 export type Operation = 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT'
@@ -61,6 +62,12 @@ export interface AdmissionServices {
   readonly webhooks: WebhookClient
 }
 
+/** Tries once to store the admitted object, in one transaction with the attachment. */
+export type Store = (attachment?: Attachment) => Promise<WriteResult>
+
+/** Stores an admitted object by one or more calls of `store`. May reject with `ApiError`. */
+export type StoreHook = (store: Store) => Promise<WriteResult>
+
 /** Reads other objects by storage path, such as `serviceaccounts/default/builder`. */
 export interface Lookup {
   readonly services: AdmissionServices
@@ -70,6 +77,8 @@ export interface Lookup {
   list(prefix: string): readonly JsonObject[]
   /** Reports an object's state. If that is active, the write commits only while it is unchanged. */
   guard(path: string): Promise<Lifecycle>
+  /** Lets the last plugin take part in the commit. A dry run never calls the hook. */
+  storeThrough(hook: StoreHook): void
 }
 
 /**

@@ -1,14 +1,16 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import {
   entryOf,
+  isObject,
   isSameJson,
   objectsOf,
   partOf,
   textIn,
   textOf,
+  valueAt,
   withFields,
 } from '../../api/json.ts'
-import { nanoOf } from '../../api/quantity.ts'
+import { isSameList, parseList, type Quantities } from '../../api/quota/resource-list.ts'
 import { isWriteOf, refusal, type AdmissionPlugin, type Attributes, type Lookup } from './plugin.ts'
 
 const CLASSES = 'runtimeclasses/'
@@ -24,32 +26,53 @@ export const runtimeClass: AdmissionPlugin = {
     const found = await classOf(attributes, lookup)
     if (found === undefined) return pod
     const spec = partOf(pod, 'spec')
-    const scheduling = partOf(found, 'scheduling')
-    const own = objectsOf(spec['tolerations'])
-    const added = objectsOf(scheduling['tolerations']).filter((one) => {
-      return !own.some((other) => isSameJson(one, other))
-    })
-    const changes = {
-      overhead: spec['overhead'] ?? partOf(found, 'overhead')['podFixed'],
-      nodeSelector: mergedSelector(attributes, partOf(scheduling, 'nodeSelector')),
-      tolerations: [...own, ...added],
-    }
-    return { ...pod, spec: withFields(spec, changes) }
+    const fixed = valueAt(found, 'overhead.podFixed')
+    if (fixed !== undefined && spec['overhead'] !== undefined) checkOverhead(attributes, found)
+    const overhead = fixed ?? spec['overhead']
+    const { scheduling } = found
+    if (!isObject(scheduling)) return { ...pod, spec: withFields(spec, { overhead }) }
+    const nodeSelector = mergedSelector(attributes, partOf(scheduling, 'nodeSelector'))
+    const tolerations = essential(
+      [spec, scheduling].flatMap((one) => objectsOf(one['tolerations'])),
+    )
+    return { ...pod, spec: withFields(spec, { overhead, nodeSelector, tolerations }) }
   },
 
   async validate(attributes, lookup) {
-    const overhead = partOf(partOf(attributes.object, 'spec'), 'overhead')
-    const fixed = partOf(partOf((await classOf(attributes, lookup)) ?? {}, 'overhead'), 'podFixed')
-    const isSame = Object.keys({ ...overhead, ...fixed }).every((name) => {
-      return nanoOf(overhead[name] ?? '0') === nanoOf(fixed[name] ?? '0')
-    })
-    if (isSame) return
-    const why =
-      Object.keys(fixed).length > 0
-        ? "Pod's Overhead doesn't match RuntimeClass's defined Overhead"
-        : 'Pod Overhead set without corresponding RuntimeClass defined Overhead'
-    throw refusal(attributes, `pod rejected: ${why}`)
+    checkOverhead(attributes, (await classOf(attributes, lookup)) ?? {})
   },
+}
+
+function checkOverhead(attributes: Attributes, found: JsonObject): void {
+  const own = partOf(partOf(attributes.object, 'spec'), 'overhead') as Quantities
+  const fixed = partOf(partOf(found, 'overhead'), 'podFixed') as Quantities
+  if (isSameList(parseList(own), parseList(fixed))) return
+  const why =
+    found['overhead'] === undefined
+      ? 'Pod Overhead set without corresponding RuntimeClass defined Overhead'
+      : "Pod's Overhead doesn't match RuntimeClass's defined Overhead"
+  throw refusal(attributes, `pod rejected: ${why}`)
+}
+
+/** Drops each toleration that another one covers. Of equal ones the first stays. */
+function essential(all: readonly JsonObject[]): readonly JsonObject[] {
+  const kept: JsonObject[] = []
+  for (const [at, one] of all.entries()) {
+    const later = all.slice(at + 1).filter((other) => !isSameJson(one, other))
+    if (![...kept, ...later].some((other) => covers(other, one))) kept.push(one)
+  }
+  return kept
+}
+
+function covers(wide: JsonObject, narrow: JsonObject): boolean {
+  if (isSameJson(wide, narrow)) return true
+  const isAnyValue = wide['operator'] === 'Exists'
+  const agree = (field: string): boolean => textIn(wide, field) === textIn(narrow, field)
+  const secondsOf = (one: JsonObject): number => Number(one['tolerationSeconds'] ?? Infinity)
+  if (!agree('key') && !(isAnyValue && textIn(wide, 'key') === '')) return false
+  if (!agree('effect') && textIn(wide, 'effect') !== '') return false
+  if (wide['effect'] === 'NoExecute' && secondsOf(narrow) > secondsOf(wide)) return false
+  return isAnyValue || (narrow['operator'] === 'Equal' && agree('value'))
 }
 
 async function classOf(attributes: Attributes, lookup: Lookup): Promise<JsonObject | undefined> {

@@ -1,5 +1,5 @@
 import type { Kind } from '../../api/kinds.ts'
-import type { ObjectAccess, WriteResult } from '../storage/object-store.ts'
+import type { Attachment, ObjectAccess, WriteResult } from '../storage/object-store.ts'
 import { StoredObject } from '../storage/stored-object.ts'
 
 /** Converts stored objects of any version to the version of `kind`. Rejects with `ApiError`. */
@@ -28,14 +28,20 @@ export class ConvertingStore implements ObjectAccess {
     return this.#convertStored(await this.#store.read(path))
   }
 
+  list(below: string): Promise<readonly StoredObject[]> {
+    return this.#store.list(below)
+  }
+
   async write(
     path: string,
     seen: StoredObject | undefined,
     text: Buffer,
     within?: readonly StoredObject[],
+    attachment?: Attachment,
   ): Promise<WriteResult> {
     const [kept] = await this.#convert([new StoredObject(path, 0, text)], this.#storedAs)
-    return this.#convertResult(await this.#store.write(path, seen, kept?.text ?? text, within))
+    const result = await this.#store.write(path, seen, kept?.text ?? text, within, attachment)
+    return this.#convertResult(result)
   }
 
   async remove(path: string, seen: StoredObject): Promise<WriteResult> {

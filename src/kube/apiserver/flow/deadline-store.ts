@@ -8,6 +8,7 @@ import type { Deadline } from './deadline.ts'
 export function storeUntil(deadline: Deadline, home: string, store: ObjectAccess): ObjectAccess {
   return {
     read: (path) => store.read(path),
+    list: (below) => store.list(below),
     write: async (path, ...change) => {
       if (path.startsWith(home)) deadline.check()
       return await store.write(path, ...change)

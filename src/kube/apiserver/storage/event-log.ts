@@ -80,6 +80,19 @@ export class EventLog {
     return this.#first + low
   }
 
+  /**
+   * Where a client goes on that has seen `revision`. A write that charges several quotas changes
+   * them at one revision, and the client may have got only the first, so the others are repeated.
+   */
+  resumedAfter(revision: number): number | undefined {
+    let position = this.after(revision)
+    if (position === undefined) return undefined
+    while (this.at(position - 2)?.revision === revision && isCharge(this.at(position - 1))) {
+      position--
+    }
+    return position
+  }
+
   /** Drops the older half by size, so that the cost of copying is amortized. */
   forgetHalf(): void {
     const left = this.#bytes / 2
@@ -95,6 +108,11 @@ export class EventLog {
     this.#events = this.#events.slice(count)
     this.#first += count
   }
+}
+
+function isCharge(event: ObjectEvent | undefined): boolean {
+  if (event?.now === undefined || event.before === undefined) return false
+  return event.path.startsWith('resourcequotas/')
 }
 
 function sizeOf({ now, before }: ObjectEvent): number {

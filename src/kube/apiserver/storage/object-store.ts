@@ -2,9 +2,11 @@ import {
   ClientError,
   compare,
   op,
+  prefix,
   type Client,
   type Condition,
   type KeyValue,
+  type Op,
 } from '../../../client/index.ts'
 import type { Encryption } from './encryption/encryption.ts'
 import type { EventLease } from './event-lease.ts'
@@ -20,10 +22,21 @@ export type WriteResult =
   | { readonly type: 'done'; readonly stored: StoredObject }
   | { readonly type: 'changed'; readonly stored: StoredObject | undefined }
 
+/** What a write's transaction also does to the objects below a prefix, such as charging quotas. */
+export interface Attachment {
+  readonly prefix: string
+  /** The write fails if an object below the prefix is newer than this. */
+  readonly revision: number
+  /** New texts of some of those objects, which must still exist. */
+  readonly updates: readonly { readonly seen: StoredObject; readonly text: Buffer }[]
+}
+
 /** Reads and writes single objects by path. */
 export interface ObjectAccess {
   /** Reads the current object from the store. */
   read(path: string): Promise<StoredObject | undefined>
+  /** Reads the few objects below a prefix from the store, in their stored version. */
+  list(below: string): Promise<readonly StoredObject[]>
   /**
    * Writes `text` if the object is still `seen` (undefined: absent) and all objects in `within` are
    * unchanged.
@@ -33,15 +46,13 @@ export interface ObjectAccess {
     seen: StoredObject | undefined,
     text: Buffer,
     within?: readonly StoredObject[],
+    attachment?: Attachment,
   ): Promise<WriteResult>
   /** Deletes the object if it is still `seen`. The result carries the revision of the deletion. */
   remove(path: string, seen: StoredObject): Promise<WriteResult>
 }
 
-/**
- * Writes objects by compare-and-swap on their revision. It takes no locks, and no write changes
- * more than one object.
- */
+/** Writes objects by compare-and-swap on their revision. It takes no locks. */
 export class ObjectStore implements ObjectAccess {
   readonly #client: Client
   readonly #root: string
@@ -59,13 +70,19 @@ export class ObjectStore implements ObjectAccess {
     return this.#stored(path, await this.#client.get(this.#root + path))
   }
 
+  async list(below: string): Promise<readonly StoredObject[]> {
+    const { kvs } = await this.#client.range(prefix(this.#root + below))
+    return kvs.flatMap((kv) => this.#stored(kv.keyText.slice(this.#root.length), kv) ?? [])
+  }
+
   write(
     path: string,
     seen: StoredObject | undefined,
     text: Buffer,
     within?: readonly StoredObject[],
+    attachment?: Attachment,
   ): Promise<WriteResult> {
-    return this.#replace(path, seen, text, within)
+    return this.#replace(path, seen, text, within, attachment)
   }
 
   remove(path: string, seen: StoredObject): Promise<WriteResult> {
@@ -82,17 +99,16 @@ export class ObjectStore implements ObjectAccess {
     seen: StoredObject | undefined,
     text: Buffer | undefined,
     within: readonly StoredObject[] = [],
+    attachment?: Attachment,
   ): Promise<WriteResult> {
     const key = this.#keyOf(path)
     const lease = path.startsWith('events/') ? await this.#events.current() : undefined
-    const change =
-      text === undefined
-        ? op.delete(key)
-        : op.put(key, this.#encryption.seal(path, text), { lease })
+    const change = text === undefined ? op.delete(key) : this.#put(path, text, lease)
+    const updates = attachment?.updates.map((one) => this.#put(one.seen.path, one.text)) ?? []
     const txn = this.#client
       .txn()
-      .if(this.#isStill(path, seen), ...within.map((one) => this.#isStill(one.path, one)))
-      .then(change)
+      .if(this.#isStill(path, seen), ...this.#guards(within, attachment))
+      .then(change, ...updates)
       .else(op.get(key))
     let unknown: ClientError | undefined
     for (let attempt = 1; ; attempt++) {
@@ -117,6 +133,18 @@ export class ObjectStore implements ObjectAccess {
         if (seen === undefined && text !== undefined) return this.#look(path, text, error)
       }
     }
+  }
+
+  #put(path: string, text: Buffer, lease?: bigint): Op {
+    return op.put(this.#keyOf(path), this.#encryption.seal(path, text), { lease })
+  }
+
+  #guards(within: readonly StoredObject[], attachment: Attachment | undefined): Condition[] {
+    const updated = attachment?.updates.map(({ seen }) => seen) ?? []
+    const guards = [...within, ...updated].map((one) => this.#isStill(one.path, one))
+    if (attachment === undefined) return guards
+    const revisions = compare.modRevision(prefix(this.#root + attachment.prefix))
+    return [...guards, revisions.lessThan(attachment.revision + 1)]
   }
 
   #isStill(path: string, seen: StoredObject | undefined): Condition {

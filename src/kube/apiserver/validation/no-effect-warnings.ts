@@ -1,11 +1,9 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { partOf } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
-import { metadataOf } from '../../api/metadata.ts'
 
 /** Kinds that are stored and served, but that no Keelson component acts on yet. */
 const KINDS: Readonly<Record<string, readonly string[]>> = {
-  '': ['ResourceQuota'],
   autoscaling: ['HorizontalPodAutoscaler'],
   'admissionregistration.k8s.io': [
     'MutatingAdmissionPolicy',
@@ -24,10 +22,6 @@ const KINDS: Readonly<Record<string, readonly string[]>> = {
 
 /** Fields of other kinds that have no effect yet, by `apiVersion/Kind`. */
 const FEATURES: Readonly<Record<string, (object: JsonObject) => readonly string[]>> = {
-  'v1/Namespace': (namespace) =>
-    Object.keys(partOf(metadataOf(namespace), 'labels'))
-      .filter((key) => /^pod-security\.kubernetes\.io\/(enforce|audit|warn)$/.test(key))
-      .map((key) => `metadata.labels[${key}]`),
   'v1/Secret': ({ type }) =>
     type === 'kubernetes.io/service-account-token' ? [`type ${type}`] : [],
   'v1/Service': (service) =>

@@ -3,8 +3,11 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { canonicalObject } from '../../api/canonical.ts'
 import { convertObject } from '../../api/convert.ts'
 import { contentFinalizersOf, finalizersOf, metadataOf, withMetadata } from '../../api/metadata.ts'
+import type { StoreHook } from '../admission/plugin.ts'
+import { ApiError } from '../api-error.ts'
 import { POLICY_HOMES } from '../authz/policy.ts'
 import { equalIgnoringTimestamps } from '../merge/apply/apply.ts'
+import type { Attachment, WriteResult } from '../storage/object-store.ts'
 import { textToStore, type StoredObject } from '../storage/stored-object.ts'
 import { needsRewrite } from '../storage/stored-value.ts'
 import type { WriteContext, WriteTarget, Written } from './target.ts'
@@ -21,6 +24,7 @@ export interface Step {
   readonly next: JsonObject | undefined
   /** Other objects that must be unchanged. */
   readonly guarded: readonly StoredObject[]
+  readonly storeHook: StoreHook | undefined
   /** Whether `live` and `next` are in the stored version. */
   readonly isDeletion: boolean
 }
@@ -43,8 +47,11 @@ export async function commit(
   if (next !== undefined && !step.isDeletion) {
     next = canonicalObject(kind.schema(), await allocator.allocate(next, live, isDryRun))
   }
-  // If the write throws, all claims are kept: a leaked claim is safer than a missing one.
-  const result = await swap(context, target, { ...step, next })
+  const result = await swap(context, target, { ...step, next }).catch(async (error: unknown) => {
+    // If the store fails, all claims are kept: a leaked claim is safer than a missing one.
+    if (error instanceof ApiError && !isDryRun) await allocator.release(next, live)
+    throw error
+  })
   if (isDryRun) return result
   if (result.type === 'changed') await allocator.release(next, live)
   else await allocator.release(live, result.written.isGone ? undefined : next)
@@ -76,7 +83,7 @@ async function swap(context: WriteContext, target: WriteTarget, step: Step): Pro
     return done(next ?? result.stored.read())
   }
   const kept = isDeletion ? next : convertObject(next, storedAs)
-  const result = await store.write(path, seen, textToStore(kept), step.guarded)
+  const result = await put(context, path, step, textToStore(kept))
   if (result.type === 'changed') return result
   const { stored } = result
   await showToAdmission(context, target, stored.revision)
@@ -86,6 +93,22 @@ async function swap(context: WriteContext, target: WriteTarget, step: Step): Pro
   }
   const object = withMetadata(next, { resourceVersion: String(stored.revision) })
   return { type: 'done', written: { object, before: live, isGone, stored } }
+}
+
+function put(context: WriteContext, path: string, step: Step, text: Buffer): Promise<WriteResult> {
+  const { store, client, main } = context
+  const { seen, guarded, storeHook } = step
+  const together = (attachment?: Attachment): Promise<WriteResult> =>
+    store.write(path, seen, text, guarded, attachment)
+  // No transaction spans two stores, so the attached updates go first, as in kube-apiserver.
+  const apart = async (attachment?: Attachment): Promise<WriteResult> => {
+    const [first, ...updates] = attachment?.updates ?? []
+    if (attachment === undefined || first === undefined) return together()
+    const rest = { ...attachment, updates }
+    const { type } = await main.store.write(first.seen.path, first.seen, first.text, [], rest)
+    return type === 'done' ? together() : { type, stored: seen }
+  }
+  return storeHook?.(client === main.client ? together : apart) ?? together()
 }
 
 /** Waits for the cache, so that a LimitRange or a role applies to its writer's next request. */

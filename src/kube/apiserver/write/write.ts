@@ -90,7 +90,7 @@ async function attempt(
   else if (next !== undefined) next = await admitVersion(target, live, next, lookup)
   // A transaction cannot compare keys in another store.
   const guarded = context.client === context.main.client ? lookup.guarded : []
-  const step = { seen, live, next, guarded, isDeletion }
+  const step = { seen, live, next, guarded, storeHook: lookup.storeHook, isDeletion }
   const name = live === undefined && next !== undefined ? nameOf(next) : target.name
   if (name === target.name) return commit(context, target, step)
   // A mutating webhook has named the new object, which it may only do if the URL does not.

@@ -61,9 +61,14 @@ export class Informer<Type extends KubeObject> {
     return () => void this.#subscribers.delete(onChange)
   }
 
+  /** Whether the cache shows every write up to this resourceVersion. */
+  hasReached(resourceVersion: string): boolean {
+    return Number(this.#version) >= Number(resourceVersion)
+  }
+
   /** Resolves when the cache shows a write that got this resourceVersion. */
   reached(resourceVersion: string): Promise<void> {
-    return this.#until(() => Number(this.#version) >= Number(resourceVersion))
+    return this.#until(() => this.hasReached(resourceVersion))
   }
 
   /** Resolves when the cache no longer holds an object that is known to be deleted. */

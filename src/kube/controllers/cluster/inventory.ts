@@ -83,6 +83,11 @@ export class Inventory {
     return undefined
   }
 
+  /** A resource and its informer, by a name such as `secrets` or `deployments.apps`. */
+  named(name: string): Omit<Followed, 'stop'> | undefined {
+    return this.#followed.get(name.includes('.') ? name : `${name}.`)
+  }
+
   /** The objects in a namespace, for each resource that has some. */
   contentsOf(namespace: string): ReadonlyMap<Resource, readonly KubeObject[]> {
     const contents = new Map<Resource, readonly KubeObject[]>()

@@ -44,7 +44,9 @@ export class WatchFeed {
     this.#logs = cache.logs
     this.#log = this.#logs.of(selection.prefix)
     this.#revision = sendsState ? cache.revision : from || cache.revision
-    this.#position = this.#log.after(this.#revision) ?? this.#expire()
+    const isResumed = !sendsState && this.#revision === from
+    const position = isResumed ? this.#log.resumedAfter(from) : this.#log.after(this.#revision)
+    this.#position = position ?? this.#expire()
     this.#state = sendsState ? stateOf(cache, selection) : []
     this.#owesBookmark = marksState
   }

@@ -1,0 +1,119 @@
+import type { JsonObject } from '../../../../proto/index.ts'
+import type { PodTemplateSpec } from '../../../api/generated/core.ts'
+import { isObject, objectsOf, partOf, valueAt } from '../../../api/json.ts'
+import { metadataOf } from '../../../api/metadata.ts'
+import type { Labels } from '../../../api/objects/selectors.ts'
+import { invalid, resourceName, type Cause } from '../../api-error.ts'
+import { refusal, type AdmissionPlugin, type Attributes, type Lookup } from '../plugin.ts'
+import { existingPodWarnings } from './existing-pods.ts'
+import {
+  mayBeStricter,
+  policyOf,
+  PREFIX,
+  standardText,
+  violationsOf,
+  type Policy,
+  type Standard,
+} from './policy.ts'
+
+/** Where each workload has its pod template. */
+const TEMPLATES: ReadonlyMap<string, string> = new Map([
+  ['podtemplates', 'template'],
+  ['replicationcontrollers', 'spec.template'],
+  ['replicasets.apps', 'spec.template'],
+  ['deployments.apps', 'spec.template'],
+  ['statefulsets.apps', 'spec.template'],
+  ['daemonsets.apps', 'spec.template'],
+  ['jobs.batch', 'spec.template'],
+  ['cronjobs.batch', 'spec.jobTemplate.spec.template'],
+])
+const POD_PARTS = new Set(['', 'ephemeralcontainers', 'resize'])
+
+/** The cache gives every pod of a namespace the same object, so its labels are read once. */
+const policies = new WeakMap<JsonObject, Policy>()
+
+/** Holds pods to the level of the Pod Security Standards that their namespace's labels name. */
+export const podSecurity: AdmissionPlugin = {
+  name: 'PodSecurity',
+  reads: ['namespaces/'],
+  handles({ operation, kind, subresource }) {
+    if (operation !== 'CREATE' && operation !== 'UPDATE') return false
+    const resource = resourceName(kind)
+    if (resource === 'pods') return POD_PARTS.has(subresource)
+    return subresource === '' && (resource === 'namespaces' || TEMPLATES.has(resource))
+  },
+
+  async validate(attributes, lookup) {
+    const { kind, namespace, object } = attributes
+    if (kind.plural === 'namespaces') return checkNamespace(attributes, lookup)
+    const policy = policyIn((await lookup.get(`namespaces/${namespace}`)) ?? {})
+    const path = TEMPLATES.get(resourceName(kind))
+    if (path === undefined) return checkPod(attributes, policy)
+    // A workload is never refused: its pods are, and may differ after mutating admission.
+    const template = valueAt(object, path)
+    if (!isObject(template)) return
+    audit(attributes, policy, template)
+    warn(attributes, policy, template)
+  },
+}
+
+function checkPod(attributes: Attributes, policy: Policy): void {
+  const { object: pod, oldObject, notes } = attributes
+  // A pod that the level would now refuse can still get labels and lose finalizers.
+  if (oldObject !== undefined && imagesOf(pod) === imagesOf(oldObject)) return
+  notes.annotate(`${PREFIX}enforce-policy`, standardText(policy.enforce))
+  audit(attributes, policy, pod)
+  const found = findingOf(policy.enforce, pod)
+  if (found !== undefined) throw refusal(attributes, `violates ${found}`)
+  warn(attributes, policy, pod)
+}
+
+function audit({ notes }: Attributes, policy: Policy, pod: JsonObject): void {
+  if (policy.problems.length > 0) {
+    notes.annotate(`${PREFIX}error`, `Failed to parse policy: ${problemsText(policy.problems)}`)
+  }
+  const found = findingOf(policy.audit, pod)
+  if (found !== undefined) notes.annotate(`${PREFIX}audit-violations`, `would violate ${found}`)
+}
+
+function warn({ notes }: Attributes, policy: Policy, pod: JsonObject): void {
+  const found = findingOf(policy.warn, pod)
+  if (found !== undefined) notes.warn(`would violate ${found}`)
+}
+
+function findingOf(standard: Standard, pod: JsonObject): string | undefined {
+  const violations = violationsOf(standard, pod as unknown as PodTemplateSpec)
+  const text = violations.map(({ reason, detail }) => `${reason} (${detail})`).join(', ')
+  return text === '' ? undefined : `PodSecurity "${standardText(standard)}": ${text}`
+}
+
+async function checkNamespace(attributes: Attributes, { services }: Lookup): Promise<void> {
+  const { kind, name, object, oldObject, notes } = attributes
+  const { enforce, problems } = policyIn(object)
+  const before = policyIn(oldObject ?? {})
+  // Labels that were stored before they were checked do not block other changes.
+  if (problems.length > 0 && problemsText(problems) !== problemsText(before.problems)) {
+    throw invalid(kind, name, problems)
+  }
+  if (oldObject === undefined || !mayBeStricter(enforce, before.enforce)) return
+  for (const text of await existingPodWarnings(services.main, name, enforce)) notes.warn(text)
+}
+
+function policyIn(namespace: JsonObject): Policy {
+  const policy =
+    policies.get(namespace) ?? policyOf(partOf(metadataOf(namespace), 'labels') as Labels)
+  policies.set(namespace, policy)
+  return policy
+}
+
+/** Changes when a container gets another image, or an ephemeral one is added. */
+function imagesOf(pod: JsonObject): string {
+  const { containers, initContainers, ephemeralContainers } = partOf(pod, 'spec')
+  const all = [containers, initContainers, ephemeralContainers].flatMap(objectsOf)
+  return JSON.stringify(all.map(({ image }) => image))
+}
+
+function problemsText(problems: readonly Cause[]): string {
+  const text = problems.map(({ field, message }) => `${field}: ${message}`).join(', ')
+  return problems.length > 1 ? `[${text}]` : text
+}
