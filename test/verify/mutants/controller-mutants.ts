@@ -117,6 +117,26 @@ export const CONTROLLERS: readonly Mutant[] = [
     seedsMax: 40,
   },
   {
+    name: 'runs a quota controller that trusts a cache which is behind the last charge',
+    patch: {
+      file: 'kube/controllers/quota/resource-quota',
+      find: '!agrees && !informer.hasReached(resourceVersion)',
+      instead: 'false',
+    },
+    world: cluster(['deployments', 'quotas', 'quotas'], ['lagWatch']),
+    seedsMax: 20,
+  },
+  {
+    name: 'runs a quota controller that does not wake when an object is deleted',
+    patch: {
+      file: 'kube/controllers/quota/counted',
+      find: 'if (!isSame)',
+      instead: 'if (!isSame && now !== undefined)',
+    },
+    world: cluster(['deployments', 'quotas']),
+    seedsMax: 20,
+  },
+  {
     name: 'runs a scheduler that gives away the room of a pod that is still stopping',
     patch: {
       file: 'kube/scheduler/tracker',

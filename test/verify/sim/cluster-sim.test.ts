@@ -10,7 +10,16 @@ t.test('a run with every activity passes, and judges each kind of workload', asy
   const options = { ...drawClusterRun(1), users, lifeMs: 40_000, quietMs: 5000, losesNode: false }
   const { problem, inconclusive, checks } = await runClusterSeed(1, options)
   t.strictSame({ problem, inconclusive }, { problem: undefined, inconclusive: undefined })
-  const rules = ['surge', 'ordinal', 'overcommit', 'jobRun', 'jobCount', 'settled', 'quiet']
+  const rules = [
+    'surge',
+    'ordinal',
+    'overcommit',
+    'jobRun',
+    'jobCount',
+    'quota',
+    'settled',
+    'quiet',
+  ]
   for (const rule of rules) t.ok(checks.has(rule), `the rule ${rule} was applied`)
 })
 

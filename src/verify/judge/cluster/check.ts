@@ -13,6 +13,7 @@ import { exists, type ClusterHistory, type Lifetime, type Step } from './history
  * - `jobCount`: a Job counted a pod or an index twice, or one that did not finish.
  * - `jobRun`: a Job, an index or a scheduled time ran once too often.
  * - `collected`: an object that has a living owner, or that was orphaned, was deleted.
+ * - `quota`: a create took the usage of a namespace above its ResourceQuota.
  * - `settled`: the cluster did not reach the declared state after the faults ended.
  * - `quiet`: the settled cluster wrote something other than a Lease.
  */
@@ -27,6 +28,7 @@ export type ClusterRule =
   | 'jobCount'
   | 'jobRun'
   | 'collected'
+  | 'quota'
   | 'settled'
   | 'quiet'
 

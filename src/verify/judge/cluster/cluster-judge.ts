@@ -9,6 +9,7 @@ import { ClusterHistory, type StoreChange } from './history.ts'
 import { judgeJobCounts, judgeJobPods, judgeSchedule } from './job-rules.ts'
 import { judgeBinding, judgeTaintEviction } from './node-rules.ts'
 import { judgeCollection } from './owner-rules.ts'
+import { judgeQuotas } from './quota-rules.ts'
 import { judgeSettled } from './settled.ts'
 import { showObject } from './show-object.ts'
 import { judgeOrdinals } from './stateful-set-rules.ts'
@@ -25,6 +26,7 @@ const JUDGES: readonly StepJudge[] = [
   judgeOf(Pod, judgeTaintEviction),
   judgeOf(Pod, judgeEviction),
   judgeCollection,
+  judgeQuotas,
 ]
 
 /** The most objects that one violation shows, and the most violations of the final state. */

@@ -1,4 +1,4 @@
-import { Endpoints, Node, Pod, Service } from '../../../kube/api/generated/core.ts'
+import { Endpoints, Node, Pod, ResourceQuota, Service } from '../../../kube/api/generated/core.ts'
 import { EndpointSlice } from '../../../kube/api/generated/discovery.ts'
 import { PodDisruptionBudget } from '../../../kube/api/generated/policy.ts'
 import { isTrue } from '../../../kube/api/objects/conditions.ts'
@@ -7,6 +7,7 @@ import { hasLabels, selectorMatches } from '../../../kube/api/objects/selectors.
 import { expectations, type Check, type Expected } from './check.ts'
 import { exists, type ClusterHistory } from './history.ts'
 import { isHealthy } from './pod-facts.ts'
+import { settledQuota } from './quota-rules.ts'
 import { settledWorkloads } from './settled-workloads.ts'
 
 /**
@@ -20,6 +21,7 @@ export function judgeSettled(history: ClusterHistory): readonly Check[] {
     ...settledWorkloads(history),
     ...expectations(history, Service, service),
     ...expectations(history, PodDisruptionBudget, budget),
+    ...expectations(history, ResourceQuota, settledQuota),
     ...history.all().flatMap((object) => leftover(object, history)),
   ]
 }

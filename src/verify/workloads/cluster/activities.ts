@@ -6,6 +6,7 @@ import type { KubeObject } from '../../../kube/api/objects/resource.ts'
 import { DAEMON_SETS, DEPLOYMENTS, STATEFUL_SETS } from './apps.ts'
 import { DRAINS, EVICTIONS, SCARCITY } from './disruptions.ts'
 import { CRON_JOBS, JOBS } from './jobs.ts'
+import { QUOTAS_IN_USE } from './quotas.ts'
 import { deleteAnyhow, listOf, NAMESPACE, type Behaviour } from './user.ts'
 
 /** The things that users can do. */
@@ -20,6 +21,7 @@ export const ACTIVITIES = [
   'evictions',
   'drains',
   'scarcity',
+  'quotas',
 ] as const
 
 /** One of {@link ACTIVITIES}. */
@@ -72,4 +74,5 @@ export const BEHAVIOURS: Readonly<Record<Activity, Behaviour>> = {
   evictions: EVICTIONS,
   drains: DRAINS,
   scarcity: SCARCITY,
+  quotas: QUOTAS_IN_USE,
 }
