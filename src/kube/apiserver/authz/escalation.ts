@@ -49,7 +49,8 @@ export async function checkEscalation(
   if (live !== undefined && isSameJson(withoutOwners(object), withoutOwners(live))) return
   // Another API server may just have stored the role, or added to it.
   await policy.catchUp()
-  const granted = roleRef === undefined ? rules : policy.index.rulesAt(rolePath(roleRef, namespace))
+  const granted =
+    roleRef === undefined ? rules : policy.index.roles.rulesAt(rolePath(roleRef, namespace))
   // For a missing role, kube-apiserver names the resource of the request, and not the role's.
   if (roleRef !== undefined && granted === undefined) {
     const details = { name: roleRef.name, group: RBAC_GROUP, kind: resource }

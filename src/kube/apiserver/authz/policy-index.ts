@@ -1,7 +1,8 @@
-import type { PolicyRule, RoleRef, Subject } from '../../api/generated/rbac.ts'
+import type { RoleRef, Subject } from '../../api/generated/rbac.ts'
 import { compareText } from '../../api/objects/resource.ts'
 import type { PolicyObject } from '../../api/rbac/default-roles/default-policy.ts'
 import type { User } from '../authn/user.ts'
+import { RoleIndex } from './role-index.ts'
 
 /** A role that a binding gives to one of its subjects. */
 export interface Grant {
@@ -16,14 +17,17 @@ export interface Grant {
   readonly position: number
 }
 
-/** The grants of a user or a group, by namespace. Those of ClusterRoleBindings are under ''. */
-type Holdings = Map<string, Set<Grant>>
+/** The grants of one subject in one scope, by role and then by binding. */
+export type Holdings = ReadonlyMap<string, ReadonlyMap<string, Grant>>
+
+/** By subject, and then by namespace. The grants of ClusterRoleBindings are under ''. */
+type Holders = Map<string, Map<string, Map<string, Map<string, Grant>>>>
 
 /** The rules of each role and the grants of each subject. A change costs only its own size. */
 export class PolicyIndex {
-  readonly #roles = new Map<string, readonly PolicyRule[]>()
-  readonly #users = new Map<string, Holdings>()
-  readonly #groups = new Map<string, Holdings>()
+  readonly roles = new RoleIndex()
+  readonly #users: Holders = new Map()
+  readonly #groups: Holders = new Map()
   /** For each binding, the functions that take its grants out of the index. */
   readonly #revocations = new Map<string, readonly (() => void)[]>()
 
@@ -31,73 +35,66 @@ export class PolicyIndex {
   set(path: string, object: PolicyObject | undefined): void {
     for (const revoke of this.#revocations.get(path) ?? []) revoke()
     this.#revocations.delete(path)
-    this.#roles.delete(path)
-    if (object === undefined) return
+    if (object === undefined) return this.roles.set(path, undefined)
     const { metadata, roleRef, subjects = [], rules } = object
-    if (roleRef === undefined) return void this.#roles.set(path, rules ?? [])
+    if (roleRef === undefined) return this.roles.set(path, rules ?? [])
     const { name, namespace = '' } = metadata
     const role = rolePath(roleRef, namespace)
-    const revocations = subjects.map((subject, position) => {
+    const revocations = subjects.flatMap((subject, position) => {
       const reason = reasonOf(name, namespace, roleRef, subject)
-      return this.#add(subject, namespace, { binding: path, roleRef, role, reason, position })
+      return this.#add(subject, namespace, { binding: path, roleRef, role, reason, position }) ?? []
     })
     this.#revocations.set(path, revocations)
   }
 
-  /** The rules of the role at a storage path; undefined if there is none. */
-  rulesAt(path: string): readonly PolicyRule[] | undefined {
-    return this.#roles.get(path)
-  }
-
-  /** The first of a user's grants that passes `test`. ClusterRoleBindings come first. */
-  find(user: User, namespace: string, test: (grant: Grant) => boolean): Grant | undefined {
-    const found = this.#findIn(user, '', test)
-    return found ?? (namespace === '' ? undefined : this.#findIn(user, namespace, test))
-  }
-
-  /** A user's grants, one for each binding, ordered by storage path. */
-  grantsOf(user: User, namespace: string): readonly Grant[] {
-    const byBinding = new Map<string, Grant>()
-    this.find(user, namespace, (grant) => {
-      const first = byBinding.get(grant.binding)?.position ?? Infinity
-      if (grant.position < first) byBinding.set(grant.binding, grant)
-      return false
-    })
-    return [...byBinding.values()].toSorted((a, b) => compareText(a.binding, b.binding))
-  }
-
-  #findIn(user: User, scope: string, test: (grant: Grant) => boolean): Grant | undefined {
-    let found: Grant | undefined
-    for (let at = -1; at < user.groups.length; at++) {
-      const holdings = at < 0 ? this.#users.get(user.name) : this.#groups.get(user.groups[at] ?? '')
-      for (const grant of holdings?.get(scope) ?? NONE) {
-        // Of a binding that names the user in several ways, the reason gives the first subject.
-        if (found === undefined) found = test(grant) ? grant : undefined
-        else if (grant.binding === found.binding && grant.position < found.position) found = grant
-        if (found?.position === 0) return found
+  /** What the user and each of its groups hold: first in the whole cluster, then in `namespace`. */
+  holdingsOf(user: User, namespace: string): readonly Holdings[] {
+    const found: Holdings[] = []
+    const holders = [this.#users.get(user.name)]
+    for (const group of user.groups) holders.push(this.#groups.get(group))
+    for (const scope of namespace === '' ? [''] : ['', namespace]) {
+      for (const byScope of holders) {
+        const holdings = byScope?.get(scope)
+        if (holdings !== undefined) found.push(holdings)
       }
     }
     return found
   }
 
-  #add(subject: Subject, scope: string, grant: Grant): () => void {
+  /** A user's grants, one for each binding, ordered by storage path. */
+  grantsOf(user: User, namespace: string): readonly Grant[] {
+    const all = this.holdingsOf(user, namespace).flatMap((holdings) => [...holdings.values()])
+    const byBinding = new Map(all.flatMap((grants) => [...grants]))
+    return [...byBinding.values()].toSorted((a, b) => compareText(a.binding, b.binding))
+  }
+
+  /** Returns what removes the grant; undefined if the binding has named the subject before. */
+  #add(subject: Subject, scope: string, grant: Grant): (() => void) | undefined {
     const holders = subject.kind === 'Group' ? this.#groups : this.#users
     const name =
       subject.kind === 'ServiceAccount'
         ? `system:serviceaccount:${subject.namespace || scope}:${subject.name}`
         : subject.name
-    const holdings: Holdings = holders.get(name) ?? new Map()
-    const grants = holdings.get(scope) ?? new Set()
-    holders.set(name, holdings.set(scope, grants.add(grant)))
+    const byScope = inner(holders, name)
+    const byRole = inner(byScope, scope)
+    const byBinding = inner(byRole, grant.role)
+    if (byBinding.has(grant.binding)) return undefined
+    byBinding.set(grant.binding, grant)
     return () => {
-      grants.delete(grant)
-      if (grants.size === 0) holdings.delete(scope)
-      if (holdings.size === 0) holders.delete(name)
+      byBinding.delete(grant.binding)
+      if (byBinding.size === 0) byRole.delete(grant.role)
+      if (byRole.size === 0) byScope.delete(scope)
+      if (byScope.size === 0) holders.delete(name)
     }
   }
 }
 
-const NONE: ReadonlySet<Grant> = new Set()
+/** The map under a key, which is added if it is missing. */
+function inner<Value>(outer: Map<string, Map<string, Value>>, key: string): Map<string, Value> {
+  const map = outer.get(key) ?? new Map<string, Value>()
+  outer.set(key, map)
+  return map
+}
 
 /** The storage path of the role that a binding in `namespace` refers to. */
 export function rolePath({ kind, name }: RoleRef, namespace: string): string {

@@ -8,8 +8,12 @@ import {
 } from '../../api/rbac/rules.ts'
 import type { User } from '../authn/user.ts'
 import type { Action, Authorizer } from './action.ts'
-import type { PolicyIndex } from './policy-index.ts'
+import type { Grant, Holdings, PolicyIndex } from './policy-index.ts'
 import type { Policy } from './policy.ts'
+import type { RoleIndex } from './role-index.ts'
+
+/** A subject's roles are tried one by one up to this number, which is faster than a lookup. */
+const FEW_ROLES = 8
 
 /** What a user's bindings grant in one namespace. */
 export interface HeldRules {
@@ -22,24 +26,55 @@ export interface HeldRules {
 export function rbacAuthorizer(policy: Policy): Authorizer {
   return (user, action) => {
     const { index } = policy
-    const missing: RoleRef[] = []
-    const allows = (rule: PolicyRule): boolean => ruleAllows(rule, action)
-    const grant = index.find(user, action.type === 'path' ? '' : action.namespace, (one) => {
-      const rules = index.rulesAt(one.role)
-      if (rules === undefined) missing.push(one.roleRef)
-      return rules?.some(allows) === true
-    })
-    if (grant !== undefined) return { isAllowed: true, reason: grant.reason }
-    return { isAllowed: false, reason: missing.length > 0 ? `RBAC: ${notFoundText(missing)}` : '' }
+    const all = index.holdingsOf(user, action.type === 'path' ? '' : action.namespace)
+    for (const holdings of all) {
+      const grant = allowingGrant(index.roles, holdings, action)
+      if (grant !== undefined) return { isAllowed: true, reason: firstOf(grant, all).reason }
+    }
+    const error = notFoundText(missingRoles(index.roles, all))
+    return { isAllowed: false, reason: error && `RBAC: ${error}` }
   }
+}
+
+/** Tries the subject's roles or the roles that mention the target, whichever are fewer. */
+function allowingGrant(roles: RoleIndex, holdings: Holdings, action: Action): Grant | undefined {
+  const candidates = holdings.size > FEW_ROLES ? roles.candidatesFor(action) : undefined
+  const count = candidates?.reduce((sum, { size }) => sum + size, 0) ?? Infinity
+  const allows = (rule: PolicyRule): boolean => ruleAllows(rule, action)
+  for (const paths of (count < holdings.size ? candidates : undefined) ?? [holdings]) {
+    for (const path of paths.keys()) {
+      const grants = holdings.get(path)
+      if (grants && roles.rulesAt(path)?.some(allows)) return grants.values().next().value
+    }
+  }
+  return undefined
+}
+
+/** Of a binding that names the user in several ways, the reason gives the first subject. */
+function firstOf(grant: Grant, all: readonly Holdings[]): Grant {
+  return all.reduce((first, holdings) => {
+    const other = holdings.get(grant.role)?.get(grant.binding)
+    return other !== undefined && other.position < first.position ? other : first
+  }, grant)
+}
+
+function missingRoles(roles: RoleIndex, all: readonly Holdings[]): readonly RoleRef[] {
+  const missing: RoleRef[] = []
+  for (const holdings of all) {
+    for (const path of holdings.keys()) {
+      if (roles.rulesAt(path) !== undefined) continue
+      const [grant] = holdings.get(path)?.values() ?? []
+      if (grant !== undefined) missing.push(grant.roleRef)
+    }
+  }
+  return missing
 }
 
 /** All rules that apply to a user in a namespace, or with '' in the whole cluster. */
 export function heldRules(index: PolicyIndex, user: User, namespace: string): HeldRules {
-  const grants = index.grantsOf(user, namespace)
   return {
-    rules: grants.flatMap(({ role }) => index.rulesAt(role) ?? []),
-    missing: grants.flatMap(({ role, roleRef }) => (index.rulesAt(role) ? [] : [roleRef])),
+    rules: index.grantsOf(user, namespace).flatMap(({ role }) => index.roles.rulesAt(role) ?? []),
+    missing: missingRoles(index.roles, index.holdingsOf(user, namespace)),
   }
 }
 

@@ -97,6 +97,8 @@ async function createIfMissing<Type extends KubeObject>(
   resource: Resource<Type>,
   object: Draft<Type>,
 ): Promise<void> {
+  // A create passes admission even if the object exists, and a webhook that is down refuses it.
+  if ((await client.get(resource, nameIn(object))) !== undefined) return
   try {
     await client.create(resource, object)
   } catch (error) {

@@ -14,12 +14,15 @@ import { Stack } from './stack.ts'
 
 const BINDINGS = 1000
 const IN_FLIGHT = 16
+const FIRST_WARM_MS = 3000
 const GETS_PER_CHANGE = 100
 /** Each round alternates this often between the two users, so that drift affects both alike. */
 const SLICES = 8
 /** The share of a get's CPU that authorization may add. */
 const ADDED_MAX = 0.1
 const AT = { namespace: 'default', name: `map-${BINDINGS - 1}` }
+
+const stop = new AbortController().signal
 
 /** Each binding gives one role to one user and to the group `all`. Only the last allows the get. */
 const CASES = [
@@ -51,6 +54,8 @@ export async function measureAuthorization(
   try {
     const admin = await clientOf(stack, 'admin', [MASTERS])
     await createPolicy(admin)
+    // The first gets run before the JIT compiler has finished, which would count against one user.
+    await closedLoop(getOf(admin, undefined), IN_FLIGHT, { ms: FIRST_WARM_MS, stop })
     const costs: AuthorizationCost[] = []
     for (const { name, user, groups, isChanging } of CASES) {
       progress(name)
@@ -124,7 +129,6 @@ async function cpuOfEach(
   gets: readonly (() => Promise<void>)[],
   { rounds, warmMs, measureMs }: BenchTimes,
 ): Promise<readonly number[]> {
-  const stop = new AbortController().signal
   const tallies = gets.map((get) => ({ get, calls: 0, cpuMs: 0 }))
   for (const get of gets) await closedLoop(get, IN_FLIGHT, { ms: warmMs, stop })
   for (let slice = 0; slice < rounds * SLICES; slice++) {

@@ -64,7 +64,7 @@ export class RandomCases {
     // Which of several bindings kube-apiserver names depends on the order of a Go map.
     const isAmbiguous =
       this.#index.grantsOf(user, namespace).filter(({ role }) => {
-        return this.#index.rulesAt(role)?.some((rule) => ruleAllows(rule, action))
+        return this.#index.roles.rulesAt(role)?.some((rule) => ruleAllows(rule, action))
       }).length > 1
     return {
       title: `may ${nameOf(user)} ${Object.values(attributes).join('|')}`,

@@ -1,7 +1,12 @@
 import t, { type Test } from 'tap'
+import { pick, seededRandom } from '../../../../src/base/index.ts'
 import { partOf, textIn } from '../../../../src/kube/api/json.ts'
+import type { PolicyRule } from '../../../../src/kube/api/generated/rbac.ts'
 import { parseRules } from '../../../../src/kube/api/rbac/default-roles/notation.ts'
 import { accountGroups } from '../../../../src/kube/apiserver/authn/user.ts'
+import { resourceAction, type Action } from '../../../../src/kube/apiserver/authz/action.ts'
+import { PolicyIndex } from '../../../../src/kube/apiserver/authz/policy-index.ts'
+import { rbacAuthorizer, ruleAllows } from '../../../../src/kube/apiserver/authz/rbac.ts'
 import { Policy } from '../../../../src/kube/apiserver/authz/policy.ts'
 import {
   inMemoryTransport,
@@ -15,6 +20,7 @@ import type { WatchCache } from '../../../../src/kube/apiserver/storage/watch-ca
 import { ADMIN, Caller } from '../../differential/caller.ts'
 import { startApi, startUnloaded } from '../api-rig.ts'
 import { APPLY, as, AUTHORIZATION, MERGE, RBAC } from './cases.ts'
+import { NAMES, randomRule, RESOURCES, URLS, VERBS } from './random-policy.ts'
 
 const HOME = '/api/v1/namespaces/default'
 const ROLES = `${RBAC}/namespaces/default/roles`
@@ -188,6 +194,41 @@ void t.test('a request is not authorized before the cache is loaded', async (t) 
   await admin.must('POST', `${RBAC}/clusterroles`, { metadata: { name: 'own' }, rules })
   await admin.must('POST', `${RBAC}/clusterrolebindings`, binding('own', 'ClusterRole'))
   t.equal((await admin.call('GET', `${HOME}/pods`, undefined, as(ROBOT))).code, 200)
+})
+
+void t.test('a subject of many changing roles gets what a scan of all rules gives', async (t) => {
+  const seed = 25
+  const random = seededRandom(seed)
+  const index = new PolicyIndex()
+  const authorize = rbacAuthorizer({ index } as Policy)
+  const held = new Map<string, PolicyRule>()
+  const counts = { allowed: 0, wrong: 0 }
+  for (let step = 0; step < 5000; step++) {
+    const name = `role-${random.below(40)}`
+    const rule = randomRule(random, true)
+    const { roleRef, subjects } = binding(name, 'ClusterRole')
+    const bound = { metadata: { name }, roleRef: { ...roleRef, apiGroup: '' }, subjects }
+    const lacks = pick(random, ['nothing', 'nothing', 'role', 'binding'])
+    index.set(
+      `clusterroles/${name}`,
+      lacks === 'role' ? undefined : { metadata: { name }, rules: [rule] },
+    )
+    index.set(`clusterrolebindings/${name}`, lacks === 'binding' ? undefined : bound)
+    if (lacks === 'nothing') held.set(name, rule)
+    else held.delete(name)
+    const [group, resources] = pick(random, Object.entries(RESOURCES))
+    const [resource = '', subresource = ''] = pick(random, resources).split('/')
+    const target = { group, resource, subresource, name: pick(random, ['', ...NAMES]) }
+    const action: Action =
+      step % 5 === 0
+        ? { type: 'path', verb: 'get', path: pick(random, URLS) }
+        : resourceAction({ verb: pick(random, VERBS), ...target })
+    const isAllowed = [...held.values()].some((one) => ruleAllows(one, action))
+    counts.allowed += Number(isAllowed)
+    counts.wrong += Number(authorize(ROBOT, action).isAllowed !== isAllowed)
+  }
+  t.equal(counts.wrong, 0, `seed ${seed}`)
+  t.ok(counts.allowed > 1000 && counts.allowed < 4000, `${counts.allowed} are allowed`)
 })
 
 void t.test('the index follows single changes, and is rebuilt only after a gap', async (t) => {
