@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { errorText, sleep, type Log } from '../../base/index.ts'
 import { Node, Pod } from '../../kube/api/generated/core.ts'
-import { MASTERS } from '../../kube/apiserver/authn/user.ts'
+import { UP_NODES } from '../../kube/api/rbac/default-roles/keelson.ts'
 import { ObjectAuthority } from '../../kube/apiserver/pki/authority.ts'
 import { keepRenewed } from '../../kube/apiserver/pki/renewal.ts'
 import type { ApiAccess } from '../../kube/client/access.ts'
@@ -57,10 +57,9 @@ async function issueAccess(
   signal: AbortSignal,
 ): Promise<ApiAccess> {
   const authority = await ObjectAuthority.open(keysDir)
-  const user = { name: 'keelson-nodes', groups: [MASTERS] }
-  let keyPair = await authority.issue(user)
+  let keyPair = await authority.issue(UP_NODES)
   const renew = async (): Promise<void> => {
-    keyPair = await authority.issue(user)
+    keyPair = await authority.issue(UP_NODES)
   }
   void keepRenewed('client of the nodes', renew, { clock: realClock, log, signal })
   return { url, ca: authority.cert, credentials: { get: async () => keyPair } }

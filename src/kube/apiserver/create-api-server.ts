@@ -8,6 +8,7 @@ import { bearerReader } from './authn/bearer.ts'
 import { OidcTokens, type OidcOptions } from './authn/oidc.ts'
 import { ServiceAccountTokens } from './authn/tokens.ts'
 import { unionOf } from './authz/authorize.ts'
+import { nodeAuthorizer } from './authz/node/node-authorizer.ts'
 import { Policy } from './authz/policy.ts'
 import { rbacAuthorizer } from './authz/rbac.ts'
 import { dialDirectly, type Dialer } from './connect/dialer.ts'
@@ -47,6 +48,7 @@ export interface ApiServerOptions extends ObjectApiOptions, StorageOptions {
 export interface ApiServer {
   readonly api: ObjectApi
   readonly main: ObjectStorage
+  readonly tokens: ServiceAccountTokens
   /** All stores, `main` first. The caller opens and closes the `registry` of each. */
   readonly places: readonly ObjectStorage[]
 }
@@ -60,7 +62,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const main = placeOf(options.client)
   const overrides = [...(options.overrides ?? [])]
   const elsewhere = new Map(overrides.map(([name, client]) => [homeOf(name), placeOf(client)]))
-  const tokens = new ServiceAccountTokens(options.tokenKey, clock, main.store)
+  const tokens = new ServiceAccountTokens(options.tokenKey, clock, main)
   const oidc = options.oidc === undefined ? [] : [new OidcTokens(options.oidc, clock, options.log)]
   const policy = new Policy((home) => (elsewhere.get(home) ?? main).registry)
   const context = {
@@ -75,11 +77,11 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     nodeClient,
     dial,
     policy,
-    authorize: unionOf([rbacAuthorizer(policy)]),
+    authorize: unionOf([nodeAuthorizer(main.registry), rbacAuthorizer(policy)]),
     kinds: new KindTable(main.registry),
     webhooks: new WebhookClient({ registry: main.registry, clock, random, dial }),
     admission,
   }
   const api = new ObjectApi(context, elsewhere, options)
-  return { api, main, places: [main, ...elsewhere.values()] }
+  return { api, main, tokens, places: [main, ...elsewhere.values()] }
 }

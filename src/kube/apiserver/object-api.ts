@@ -6,6 +6,7 @@ import { authenticate } from './authn/authenticate.ts'
 import { ISSUER } from './authn/tokens.ts'
 import type { User } from './authn/user.ts'
 import { isPrivileged, refusalOf } from './authz/authorize.ts'
+import { componentOf, ComponentRefusals } from './authz/component-refusals.ts'
 import { impersonatedUser } from './authz/impersonation.ts'
 import type { ApiContext } from './context.ts'
 import { Dispatcher, loaded, type AcceptedRequest } from './dispatcher.ts'
@@ -44,6 +45,7 @@ export class ObjectApi implements RequestHandler {
   readonly #health: Health
   readonly #flow: FlowControl
   readonly #dispatcher: Dispatcher
+  readonly #refusals: ComponentRefusals
 
   /** `elsewhere` holds the resources with a store of their own, by storage path. */
   constructor(
@@ -57,6 +59,7 @@ export class ObjectApi implements RequestHandler {
     this.#health = new Health(this.#places, context.clock)
     this.#flow = new FlowControl(options.limits ?? FLOW_LIMITS, context.clock, options.log)
     this.#dispatcher = new Dispatcher(context, elsewhere)
+    this.#refusals = new ComponentRefusals(context, options.log)
   }
 
   async handle(request: ApiRequest): Promise<ApiResponse> {
@@ -88,7 +91,10 @@ export class ObjectApi implements RequestHandler {
     const health = target === undefined ? await this.#health.answer(url.pathname, query) : undefined
     if (health !== undefined) return health
     const user = await this.#userOf(request, trail)
-    const decision = this.#context.authorize(user, action)
+    let decision = this.#context.authorize(user, action)
+    const isOwnRefusal = !decision.isAllowed && !('impersonate-user' in request.headers)
+    const component = isOwnRefusal ? componentOf(user) : undefined
+    if (component !== undefined) decision = await this.#refusals.reconsider(component, user, action)
     trail?.authorized(decision)
     if (!decision.isAllowed) throw refusalOf(user, action, decision.reason)
     // Before a seat is taken, because the requests that this waits for need seats too.
@@ -97,7 +103,7 @@ export class ObjectApi implements RequestHandler {
       if (url.pathname !== '/metrics') {
         return await this.#dispatcher.dispatch({ request, info, user, deadline, notes })
       }
-      const others = this.#options.metrics?.() ?? []
+      const others = [this.#refusals.metric(), ...(this.#options.metrics?.() ?? [])]
       const metrics = [...cacheMetrics(this.#places), ...this.#flow.metrics(), ...others]
       return respond(request, deadline, metricsAnswer(metrics))
     })
@@ -107,7 +113,7 @@ export class ObjectApi implements RequestHandler {
   async #userOf(request: ApiRequest, trail: AuditTrail | undefined): Promise<User> {
     const { readBearer, policy, authorize } = this.#context
     const user = await authenticate(request, async (token) => {
-      return (await readBearer(token, [ISSUER]))?.user
+      return (await readBearer(token, [ISSUER])).user
     })
     if (user === undefined) throw new ApiError('Unauthorized', 'Unauthorized')
     trail?.authenticated(user)

@@ -63,6 +63,19 @@ export class KubeClient {
     }
   }
 
+  /** Like `get`, for a user that may only list, as is true of most controllers. */
+  async find<Type extends KubeObject>(
+    resource: Resource<Type>,
+    at: ObjectName,
+  ): Promise<Type | undefined> {
+    try {
+      return (await this.list(resource, selectionByName(at))).items[0]
+    } catch (error) {
+      if (hasStatus(error, 404)) return undefined
+      throw error
+    }
+  }
+
   /** Reads the current objects, in pages. */
   async list<Type extends KubeObject>(
     resource: Resource<Type>,
@@ -148,6 +161,11 @@ export class KubeClient {
   #call<Type>(method: string, path: string, body?: object, type?: string): Promise<Type> {
     return this.api.call(method, path, body as JsonObject | undefined, type) as Promise<Type>
   }
+}
+
+/** The selection of one object. */
+export function selectionByName({ namespace, name }: ObjectName): Selection {
+  return { namespace, fieldSelector: `metadata.name=${name.replace(/[\\,=]/g, '\\$&')}` }
 }
 
 /** Whether an error is an error response with one of these HTTP status codes. */

@@ -45,7 +45,7 @@ export function assembleControlPlane(options: AssemblyOptions): Assembly {
     metrics: () => components?.metrics() ?? [],
   })
   const components: Components | undefined =
-    options.components && new Components(server.api, options.components, world)
+    options.components && new Components(server, options.components, world)
   const firstUse = components && new FirstUse(server.main.registry, clock, () => components.start())
   const ready = Promise.all(server.places.map((place) => loadObjects(place, world))).then(() => {
     if (closing.signal.aborted) return false

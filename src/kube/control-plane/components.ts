@@ -1,5 +1,5 @@
-import { MASTERS } from '../apiserver/authn/user.ts'
-import { inMemoryTransport, type Metric, type ObjectApi } from '../apiserver/index.ts'
+import { accountGroups, MASTERS } from '../apiserver/authn/user.ts'
+import { inMemoryTransport, type ApiServer, type Metric } from '../apiserver/index.ts'
 import { ApiClient } from '../client/api-client.ts'
 import { Informers, type KubeWorld } from '../client/cache/informers.ts'
 import { KubeClient } from '../client/kube-client.ts'
@@ -8,6 +8,8 @@ import type { Transport } from '../client/transport.ts'
 import type { ClientWorld } from '../client/world.ts'
 import { announceServer } from '../controllers/apiserver/identity.ts'
 import { bootstrapCluster, type ClusterAddresses } from '../controllers/apiserver/bootstrap.ts'
+import { controllerUser, MANAGER_USER } from '../controllers/accounts.ts'
+import { withTokenSigner } from '../controllers/cluster/token-secrets.ts'
 import { runControllerManager, type ControllerManager } from '../controllers/index.ts'
 import type { Authorities } from '../controllers/apiserver/authentication-trust.ts'
 import { runScheduler } from '../scheduler/scheduler.ts'
@@ -36,18 +38,18 @@ export type ComponentWorld = Omit<ClientWorld, 'client'>
 
 /** The built-in clients of an API server: bootstrap, controllers and scheduler. */
 export class Components {
-  readonly #api: ObjectApi
+  readonly #server: ApiServer
   readonly #options: ComponentOptions
   readonly #world: ComponentWorld
   readonly #informers: Informers
   readonly #managers: ControllerManager[] = []
   #scheduling: Promise<void> | undefined
 
-  constructor(api: ObjectApi, options: ComponentOptions, world: ComponentWorld) {
-    this.#api = api
+  constructor(server: ApiServer, options: ComponentOptions, world: ComponentWorld) {
+    this.#server = server
     this.#options = options
     this.#world = world
-    const client = new KubeClient(this.#clientOf('system:kube-controller-manager'))
+    const client = new KubeClient(this.#clientOf(MANAGER_USER))
     this.#informers = new Informers({ ...world, client })
   }
 
@@ -58,13 +60,16 @@ export class Components {
     await bootstrapCluster(own, addresses)
     if (own.signal.aborted) return
     if (addresses.address !== undefined) void announceServer(own, addresses.address, addresses.port)
-    const managing = this.#worldOf('system:kube-controller-manager')
+    const managing = this.#worldOf(MANAGER_USER)
     this.#managers.push(
       runControllers(own, holder, authorities),
       runControllerManager(managing, {
         holder,
-        controllers,
+        controllers: withTokenSigner(controllers, (account, secret) => {
+          return this.#server.tokens.issueForSecret(account.namespace, account, secret)
+        }),
         rootCa: authorities.clients,
+        clientOf: (name) => new KubeClient(this.#clientOf(controllerUser(name), MANAGER_USER)),
       }),
     )
     if (!runsScheduler) return
@@ -85,11 +90,16 @@ export class Components {
     return { ...this.#world, api, client: new KubeClient(api), informers: this.#informers }
   }
 
-  /** The name without `system:` is the user agent, and so the field manager, as upstream's is. */
-  #clientOf(user: string): ApiClient {
-    const direct = inMemoryTransport(this.#api, { name: user, groups: [MASTERS] })
+  /** `program` without `system:` is the user agent, and so the field manager, as upstream's is. */
+  #clientOf(user: string, program = user): ApiClient {
+    const direct = inMemoryTransport(this.#server.api, { name: user, groups: groupsOf(user) })
     const transport = this.#options.wrapTransport?.(direct, user) ?? direct
-    const name = user.replace(/^system:/, '')
+    const name = program.replace(/^system:/, '')
     return new ApiClient({ transport, clock: this.#world.clock, name })
   }
+}
+
+function groupsOf(user: string): readonly string[] {
+  if (user === API_SERVER_USER) return [MASTERS]
+  return user.startsWith('system:serviceaccount:') ? accountGroups('kube-system') : []
 }

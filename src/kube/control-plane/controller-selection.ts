@@ -25,6 +25,7 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
   ['resourcequota', 'resourcequota-controller'],
   ['root-ca-cert-publisher', 'root-ca-certificate-publisher-controller'],
   ['serviceaccount', 'serviceaccount-controller'],
+  ['serviceaccount-token', 'serviceaccount-token-controller'],
   ['statefulset', 'statefulset-controller'],
   ['ttl-after-finished', 'ttl-after-finished-controller'],
 ])

@@ -1,5 +1,5 @@
+import { KUBELET_CLIENT } from '../api/rbac/default-roles/keelson.ts'
 import { FRONT_PROXY } from '../api/request-headers.ts'
-import { MASTERS } from '../apiserver/authn/user.ts'
 import type { ObjectTls } from '../apiserver/index.ts'
 import { ObjectAuthority, type KeyPair } from '../apiserver/pki/authority.ts'
 import type { Authorities } from '../controllers/apiserver/authentication-trust.ts'
@@ -26,7 +26,7 @@ export async function issueIdentities(
   const [serving, frontProxy, nodeClient] = await Promise.all([
     main.issue({ name: 'keelson', hosts: [...new Set(hosts)] }),
     proxy.issue({ name: FRONT_PROXY }),
-    main.issue({ name: 'kube-apiserver-kubelet-client', groups: [MASTERS] }),
+    main.issue({ name: KUBELET_CLIENT }),
   ])
   return {
     authorities: { clients: main.cert, frontProxy: proxy.cert },

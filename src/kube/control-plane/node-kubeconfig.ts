@@ -1,4 +1,4 @@
-import { MASTERS } from '../apiserver/authn/user.ts'
+import { nodeUser } from '../apiserver/authz/node/node-user.ts'
 import { kubeconfigText } from './kubeconfig-text.ts'
 
 /** The node that a kubeconfig is for, and its API. */
@@ -11,14 +11,10 @@ export interface NodeKubeconfig {
   readonly address: string
 }
 
-/**
- * The text of a node's kubeconfig. Its certificate is also the agent's serving certificate. It is
- * in `system:masters`, because the API server authorizes no other group.
- */
+/** The text of a node's kubeconfig. Its certificate is also the agent's serving certificate. */
 export function nodeKubeconfig(node: NodeKubeconfig): Promise<string> {
   return kubeconfigText(node.keysDir, node.server, {
-    name: `system:node:${node.name}`,
-    groups: ['system:nodes', MASTERS],
+    ...nodeUser(node.name),
     hosts: [node.address],
     isAlsoClient: true,
   })

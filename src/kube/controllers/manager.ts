@@ -1,4 +1,5 @@
 import type { KubeWorld } from '../client/cache/informers.ts'
+import type { KubeClient } from '../client/kube-client.ts'
 import { whileLeading } from '../client/leader-election.ts'
 import type { Controller } from '../client/runner/controller.ts'
 import { Runner, type ControllerMetrics } from '../client/runner/runner.ts'
@@ -15,6 +16,8 @@ export interface ControllerManagerOptions {
   readonly lease?: string
   /** The CA of the API server, as PEM, which is published to every namespace. */
   readonly rootCa?: string | undefined
+  /** The client of a controller with this name. By default all use the world's. */
+  readonly clientOf?: (controller: string) => KubeClient
 }
 
 /** A running set of controllers. */
@@ -28,11 +31,14 @@ export interface ControllerManager {
 /** Runs controllers whenever this process holds the Lease. The caches load on first leading. */
 export function runControllerManager(
   world: KubeWorld,
-  { holder, controllers, lease = LEASE, rootCa }: ControllerManagerOptions,
+  { holder, controllers, lease = LEASE, rootCa, clientOf }: ControllerManagerOptions,
 ): ControllerManager {
   let runners: readonly Runner[] | undefined
   const lead = async (leading: AbortSignal): Promise<void> => {
-    runners ??= controllers.map((controller) => new Runner(controller, world, rootCa))
+    runners ??= controllers.map((controller) => {
+      const client = clientOf?.(controller.name) ?? world.client
+      return new Runner(controller, { ...world, client }, rootCa)
+    })
     await Promise.all(runners.map((runner) => runner.run(leading)))
   }
   return {

@@ -85,7 +85,7 @@ void t.test('who may use the object API', async (t) => {
       ask(place, 'POST', path, { body: { spec } })
     const { object: known } = await review({ token: elsewhere, audiences: ['vault', 'other'] })
     t.match(known, { status: { authenticated: true, audiences: ['vault'] } })
-    t.match((await review({ token: elsewhere })).object, { status: { authenticated: false } })
+    t.match((await review({ token: elsewhere })).object, { status: { error: /token audiences/ } })
 
     const brief = await newToken(place, { expirationSeconds: 5 })
     t.match(brief.object, { code: 422, message: /less than 10 minutes/ })
@@ -96,12 +96,14 @@ void t.test('who may use the object API', async (t) => {
   await t.test('a token ends with the pod that it is bound to', async (t) => {
     const account = { metadata: { name: 'robot' } }
     await ask(place, 'POST', '/api/v1/namespaces/default/serviceaccounts', { body: account })
-    const spec = { containers: [{ name: 'c', image: 'i' }] }
+    const spec = { serviceAccountName: 'robot', containers: [{ name: 'c', image: 'i' }] }
     await ask(place, 'POST', PODS, { body: { metadata: { name: 'p' }, spec } })
     const boundObjectRef = { kind: 'Pod', apiVersion: 'v1', name: 'p' }
     const token = tokenIn(await newToken(place, { boundObjectRef }))
     t.equal((await asToken(place, token, '/apis')).status, 200)
     await ask(place, 'DELETE', `${PODS}/p`)
+    // A list waits until the cache, against which tokens are checked, is current.
+    await ask(place, 'GET', PODS)
     t.equal((await asToken(place, token, '/apis')).status, 401)
     const none = await newToken(place, { boundObjectRef })
     t.match(none.object, { code: 404, message: 'pods "p" not found' })

@@ -4,6 +4,7 @@ import { EndpointSlice } from '../../../src/kube/api/generated/discovery.ts'
 import type { Resource } from '../../../src/kube/api/objects/resource.ts'
 import type { Connection } from '../../../src/verify/bench/index.ts'
 import { PodBox, type PodScenario } from './pod-box.ts'
+import { ACCOUNTS } from './scenarios/accounts.ts'
 import { DNS } from './scenarios/dns.ts'
 import { ENVIRONMENT } from './scenarios/environment.ts'
 import { LIFECYCLE } from './scenarios/lifecycle.ts'
@@ -23,6 +24,7 @@ export const SCENARIOS = [
   ENVIRONMENT,
   STREAMS,
   OBJECTS,
+  ACCOUNTS,
 ].flat()
 const AT_ONCE = 6
 const WATCHED: readonly Resource[] = [...Object.values(core), EndpointSlice]

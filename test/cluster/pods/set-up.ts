@@ -8,7 +8,9 @@ import {
   type PodClusterSpec,
 } from '../../../src/verify/bench/index.ts'
 import { MAIN } from '../processes.ts'
+import { expectNoRefusals } from '../workloads/refusals.ts'
 import { SCENARIO_IMAGES } from './images.ts'
+import { checkNodeRights, NODE_RIGHTS } from './node-rights.ts'
 import { runScenarios, SCENARIOS } from './run-scenarios.ts'
 
 const TOOLS = ['busybox', 'socat', 'kubectl', 'cc']
@@ -46,7 +48,12 @@ export async function runSuite(t: Test, controlPlane: Whose, agents: Whose): Pro
     const upstreamApiOn = controlPlane === 'upstream' ? etcd('etcd') : undefined
     const spec = { upstreamApiOn, agents, nodes: 2, images: SCENARIO_IMAGES, hasCoreDns: true }
     const chosen = SCENARIOS.filter(({ isCore }) => isCore === true || controlPlane === agents)
-    await runScenarios(t, await clusterFor(t, spec), chosen)
+    const cluster = await clusterFor(t, spec)
+    await runScenarios(t, cluster, chosen)
+    if (controlPlane !== 'keelson') return
+    await expectNoRefusals(t, cluster.kubeconfig)
+    // Last, because the API server counts these refusals.
+    if (agents === 'keelson') await t.test(NODE_RIGHTS, (t) => checkNodeRights(t, cluster))
   })
 }
 

@@ -6,6 +6,7 @@ import * as discovery from '../../../src/kube/api/generated/discovery.ts'
 import * as policy from '../../../src/kube/api/generated/policy.ts'
 import * as scheduling from '../../../src/kube/api/generated/scheduling.ts'
 import type { Resource } from '../../../src/kube/api/objects/resource.ts'
+import { UP_NODES } from '../../../src/kube/api/rbac/default-roles/keelson.ts'
 import { runSimulatedNodes } from '../../../src/kube/node/simulated-nodes.ts'
 import { exitOnSignals } from '../../../src/member/supervisor/index.ts'
 import { etcd, Stack, upstreamVersion, type Parts } from '../../../src/verify/bench/index.ts'
@@ -13,6 +14,7 @@ import { DAEMON_SETS } from './daemon-sets.ts'
 import { DEPLOYMENTS } from './deployments.ts'
 import { DISRUPTIONS } from './disruptions.ts'
 import { JOBS } from './jobs.ts'
+import { expectNoRefusals } from './refusals.ts'
 import { REPLICAS } from './replicas.ts'
 import { Sandbox, type AddNodes } from './sandbox.ts'
 import { SCHEDULING } from './scheduling.ts'
@@ -52,7 +54,7 @@ export function runSuite(t: Test, api: Whose, controllers: Whose): void {
     exitOnSignals()
     const stack = await Stack.start({ upstreamApiOn, controllers })
     const world = await stack.connect('scenarios')
-    const nodes = await stack.connect('nodes')
+    const nodes = await (api === 'keelson' ? stack.connectAs(UP_NODES) : stack.connect('nodes'))
     t.teardown(() => stack.stop())
     // A cache that starts on first use would be empty, and "nothing exists" would hold.
     await Promise.all(WATCHED.map((resource) => world.informers.of(resource).synced))
@@ -65,13 +67,15 @@ export function runSuite(t: Test, api: Whose, controllers: Whose): void {
     addNodes(['shared-1', 'shared-2', 'shared-3'], { pool: 'shared' })
     const pattern = new RegExp(process.env['SCENARIO'] ?? '')
     t.jobs = AT_ONCE
-    for (const [at, { title, run }] of SCENARIOS.entries()) {
-      if (!pattern.test(title)) continue
-      void t.test(title, async (t) => {
+    const runs = SCENARIOS.map(async ({ title, run }, at) => {
+      if (!pattern.test(title)) return
+      await t.test(title, async (t) => {
         const box = new Sandbox(t, `scenario-${at}`, world, addNodes)
         await box.open()
         await run(box, t)
       })
-    }
+    })
+    await Promise.all(runs)
+    if (api === 'keelson') await expectNoRefusals(t, stack.place.kubeconfig)
   })
 }

@@ -60,6 +60,8 @@ export async function startApi(
 /** What may be other than usual. */
 interface RigOptions {
   readonly onAnswer?: OnAnswer | undefined
+  /** Delays each message of the store's watches, so that the cache lags. */
+  readonly beforeEvent?: () => Promise<void>
   readonly host?: string
   readonly prepare?: () => Promise<void>
   readonly limits?: ApiServerOptions['limits']
@@ -88,6 +90,7 @@ export async function startUnloaded(
   t: Test,
   {
     onAnswer = async () => {},
+    beforeEvent,
     host = '127.0.0.1',
     prepare = async () => {},
     limits,
@@ -105,7 +108,10 @@ export async function startUnloaded(
   const openChannel = (): Channel => {
     const channel = openStore(isTrusted ?? true)
     return {
-      stream: (method, options) => channel.stream(method, options),
+      stream: (method, options) => {
+        const stream = channel.stream(method, options)
+        return beforeEvent === undefined ? stream : delayed(stream, beforeEvent)
+      },
       close: () => channel.close(),
       unary: async (method, request, options) => {
         const reply = await channel.unary(method, request, options)
@@ -142,6 +148,15 @@ export async function startUnloaded(
     freeze: () => here.registry.close(),
     openStore,
   }
+}
+
+function delayed<Stream extends AsyncIterable<unknown>>(stream: Stream, wait: () => Promise<void>) {
+  const messages = { [Symbol.asyncIterator]: stream[Symbol.asyncIterator].bind(stream) }
+  return Object.assign(stream, {
+    async *[Symbol.asyncIterator]() {
+      for await (const message of messages) yield await wait().then(() => message)
+    },
+  })
 }
 
 type OpenStore = (isTrusted?: boolean) => Channel

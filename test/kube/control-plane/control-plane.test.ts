@@ -116,12 +116,13 @@ void t.test('a node gets in with its kubeconfig, and finds the advertised addres
   writeFileSync(file, await nodeKubeconfig(node))
   const access = await loadKubeconfig({ file, env: {} })
   const own = new X509Certificate((await access.credentials?.get())?.cert ?? '')
-  t.match(own.subject, 'CN=system:node:n1')
+  t.same(own.subject.split('\n').toSorted(), ['CN=system:node:n1', 'O=system:nodes'])
   t.equal(own.checkIP(node.address), node.address)
   t.ok((await servingCertificate(listener.url, access.ca)).checkIP('192.0.2.1'))
   const api = httpClient({ ...access, name: 'test' })
-  await until('the advertised address in the Endpoints', async () => {
-    return JSON.stringify(await api.call('GET', '/api/v1/endpoints')).includes('"192.0.2.1"')
+  const slices = '/apis/discovery.k8s.io/v1/endpointslices'
+  await until('the advertised address in an EndpointSlice', async () => {
+    return JSON.stringify(await api.call('GET', slices)).includes('"192.0.2.1"')
   })
 })
 

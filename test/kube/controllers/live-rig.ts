@@ -4,11 +4,13 @@ import type { Plan } from '../../../src/kube/client/runner/controller.ts'
 import { viewWith, writesOf } from './plan-rig.ts'
 
 /** A client that reads these objects, which may differ from those that a plan saw. */
-export function readerOf(live: readonly KubeObject[]): Pick<KubeClient, 'get' | 'list'> {
+export function readerOf(live: readonly KubeObject[]): Pick<KubeClient, 'get' | 'find' | 'list'> {
   const view = viewWith(live)
+  const get = <Type extends KubeObject>(resource: Resource<Type>, at: ObjectName) =>
+    Promise.resolve(view.get(resource, at))
   return {
-    get: <Type extends KubeObject>(resource: Resource<Type>, at: ObjectName) =>
-      Promise.resolve(view.get(resource, at)),
+    get,
+    find: get,
     list: (resource) => Promise.resolve({ items: view.list(resource), resourceVersion: '1' }),
   }
 }

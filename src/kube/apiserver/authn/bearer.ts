@@ -1,11 +1,11 @@
-import { ISSUER, type ServiceAccountTokens, type TokenUser } from './tokens.ts'
+import { ISSUER, type ServiceAccountTokens, type TokenRefusal, type TokenUser } from './tokens.ts'
 import type { User } from './user.ts'
 
-/** Verifies a bearer token for one of `audiences`. Resolves with undefined if it is invalid. */
+/** Verifies a bearer token for one of `audiences`. */
 export type BearerReader = (
   token: string,
   audiences: readonly string[],
-) => Promise<TokenUser | undefined>
+) => Promise<TokenUser | TokenRefusal>
 
 /** A kind of token that is valid for the API server alone. */
 export interface ApiTokens {
@@ -18,12 +18,12 @@ export function bearerReader(
   others: readonly ApiTokens[],
 ): BearerReader {
   return async (token, audiences) => {
-    const account = await accounts.read(token, audiences)
-    if (account !== undefined || !audiences.includes(ISSUER)) return account
+    const account = await accounts.check(token, audiences)
+    if (account.user !== undefined || !audiences.includes(ISSUER)) return account
     for (const kind of others) {
       const user = await kind.read(token)
       if (user !== undefined) return { user, audiences: [ISSUER] }
     }
-    return undefined
+    return account
   }
 }

@@ -1,35 +1,30 @@
-import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto'
-import { calculateJwkThumbprint, errors, exportJWK, jwtVerify, SignJWT, type JWK } from 'jose'
 import type { Clock } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
-import { uidOf } from '../../api/metadata.ts'
-import { isObject, partOf, textIn } from '../../api/json.ts'
-import type { ObjectAccess } from '../storage/object-store.ts'
-import { accountGroups, AUTHENTICATED, type User } from './user.ts'
+import { textIn, textsOf } from '../../api/json.ts'
+import type { ObjectStorage } from '../storage/object-storage.ts'
+import type { StoredObject } from '../storage/stored-object.ts'
+import {
+  holderOf,
+  ISSUER,
+  requestedClaims,
+  SECRET_ISSUER,
+  secretClaims,
+  timeProblem,
+  userOf,
+  type Grant,
+  type Named,
+} from './token-claims.ts'
+import {
+  requestedDependencies,
+  secretDependencies,
+  standingOf,
+  type Dependency,
+  type Standing,
+} from './token-dependencies.ts'
+import { TokenKey } from './token-key.ts'
+import type { User } from './user.ts'
 
-/** The issuer of tokens, and their default audience. */
-export const ISSUER = 'https://kubernetes.default.svc.cluster.local'
-const ALGORITHM = 'ES256'
-/** Kubernetes' allowance for clock skew between API servers. */
-const TOLERANCE_S = 60
-
-/** An object that a token is bound to. Deleting the object invalidates the token. */
-export interface BoundObject {
-  readonly kind: 'Pod' | 'Secret' | 'Node'
-  readonly name: string
-  readonly uid: string
-}
-
-/** The claims of a new token. */
-export interface TokenClaims {
-  readonly namespace: string
-  readonly name: string
-  readonly uid: string
-  readonly audiences: readonly string[]
-  readonly seconds: number
-  readonly id: string
-  readonly bound: BoundObject | undefined
-}
+export { ISSUER }
 
 /** The user of a valid token, and the requested audiences that the token has. */
 export interface TokenUser {
@@ -37,129 +32,99 @@ export interface TokenUser {
   readonly audiences: readonly string[]
 }
 
+/** Why a token is refused. The problem is empty if this cluster has not signed the token. */
+export interface TokenRefusal {
+  readonly user?: undefined
+  readonly problem: string
+}
+
 /** Resolves with undefined for an invalid token. */
 export type TokenReader = (token: string) => Promise<User | undefined>
 
-/** The storage prefixes of the kinds that a token depends on. */
-const PLACES = {
-  ServiceAccount: 'serviceaccounts',
-  Pod: 'pods',
-  Secret: 'secrets',
-  Node: 'minions',
+/** What a signed token says, worked out once for all its requests. */
+interface Meaning {
+  readonly user: User
+  readonly audiences: readonly string[]
+  readonly dependencies: readonly Dependency[]
 }
 
-/** Signs and verifies service account tokens. */
+/** Issues and checks service account tokens. A valid one is checked without a read of the store. */
 export class ServiceAccountTokens {
-  readonly #key: KeyObject
-  readonly #publicKey: KeyObject
+  readonly #key: TokenKey
   readonly #clock: Clock
-  readonly #store: ObjectAccess
+  readonly #storage: Pick<ObjectStorage, 'store' | 'registry'>
+  readonly #meanings = new WeakMap<JsonObject, Meaning>()
+  readonly #standings = new WeakMap<StoredObject, Standing>()
 
   /** `key` is a P-256 private key as PEM. All API servers of a cluster need the same one. */
-  constructor(key: string, clock: Clock, store: ObjectAccess) {
-    this.#key = createPrivateKey(key)
-    this.#publicKey = createPublicKey(this.#key)
+  constructor(key: string, clock: Clock, storage: Pick<ObjectStorage, 'store' | 'registry'>) {
+    this.#key = new TokenKey(key)
     this.#clock = clock
-    this.#store = store
+    this.#storage = storage
   }
 
-  async issue(claims: TokenClaims): Promise<string> {
-    const { namespace, name, uid, audiences, seconds, id, bound } = claims
-    const now = Math.floor(this.#clock.wallTime() / 1000)
-    const own = {
-      namespace,
-      ...(bound === undefined
-        ? {}
-        : { [bound.kind.toLowerCase()]: { name: bound.name, uid: bound.uid } }),
-      serviceaccount: { name, uid },
-    }
-    const { kid = '' } = await this.#jwk()
-    return new SignJWT({ 'kubernetes.io': own })
-      .setProtectedHeader({ alg: ALGORITHM, kid })
-      .setIssuer(ISSUER)
-      .setSubject(`system:serviceaccount:${namespace}:${name}`)
-      .setAudience([...audiences])
-      .setIssuedAt(now)
-      .setNotBefore(now)
-      .setExpirationTime(now + seconds)
-      .setJti(id)
-      .sign(this.#key)
+  /** The token of a TokenRequest. */
+  issue(grant: Grant): string {
+    return this.#key.sign(requestedClaims(grant, this.#clock.wallTime()))
   }
 
-  /**
-   * Verifies a token for one of `audiences`. Undefined if its signature is wrong, it has expired,
-   * or its service account or bound object is gone.
-   */
-  async read(token: string, audiences: readonly string[]): Promise<TokenUser | undefined> {
-    const options = {
-      issuer: ISSUER,
-      algorithms: [ALGORITHM],
-      audience: [...audiences],
-      currentDate: new Date(this.#clock.wallTime()),
-      clockTolerance: TOLERANCE_S,
+  /** A token that is valid for as long as the Secret `secret` holds it. */
+  issueForSecret(namespace: string, account: Named, secret: string): string {
+    return this.#key.sign(secretClaims(namespace, account, secret))
+  }
+
+  /** Checks a token's signature, its times, that it has one of `audiences`, and its objects. */
+  async check(token: string, audiences: readonly string[]): Promise<TokenUser | TokenRefusal> {
+    const claims = this.#key.verify(token)
+    const isOurs = claims?.['iss'] === ISSUER || claims?.['iss'] === SECRET_ISSUER
+    if (claims === undefined || !isOurs) return { problem: '' }
+    const meaning = this.#meanings.get(claims) ?? meaningOf(claims, token)
+    this.#meanings.set(claims, meaning)
+    const shared = meaning.audiences.filter((one) => audiences.includes(one))
+    if (shared.length === 0) {
+      const has = `token audiences ${quoted(meaning.audiences)}`
+      return { problem: `${has} is invalid for the target audiences ${quoted(audiences)}` }
     }
-    try {
-      const { payload } = await jwtVerify(token, this.#publicKey, options)
-      const own = payload['kubernetes.io'] as JsonObject | undefined
-      const user = await this.#userOf(isObject(own) ? own : {}, payload.jti ?? '')
-      const taken = [payload.aud ?? []].flat().filter((one) => audiences.includes(one))
-      return user === undefined ? undefined : { user, audiences: taken }
-    } catch (error) {
-      if (error instanceof errors.JOSEError) return undefined
-      throw error
-    }
+    const now = this.#clock.wallTime()
+    const problem = timeProblem(claims, now) ?? (await this.#objectProblem(meaning, now))
+    return problem === undefined ? { user: meaning.user, audiences: shared } : { problem }
   }
 
   /** The JSON Web Key Set with which other services verify tokens. */
-  async keySet(): Promise<JsonObject> {
-    return { keys: [{ ...(await this.#jwk()) }] }
+  keySet(): JsonObject {
+    return { keys: [this.#key.jwk] }
   }
 
-  async #userOf(own: JsonObject, id: string): Promise<User | undefined> {
-    const namespace = textIn(own, 'namespace')
-    const account = partOf(own, 'serviceaccount')
-    const name = textIn(account, 'name')
-    if (!(await this.#isThere('ServiceAccount', namespace, name, textIn(account, 'uid'))))
-      return undefined
-    const extra: Record<string, readonly string[]> = {
-      'authentication.kubernetes.io/credential-id': [`JTI=${id}`],
+  /** The cache may lack an object that is newer than it, so only the store can refuse a token. */
+  async #objectProblem({ dependencies }: Meaning, now: number): Promise<string | undefined> {
+    const { registry, store } = this.#storage
+    for (const { path, problem } of dependencies) {
+      if (problem(this.#standing(registry.index.get(path)?.stored), now) === undefined) continue
+      const confirmed = problem(this.#standing(await store.read(path)), now)
+      if (confirmed !== undefined) return confirmed
     }
-    for (const kind of ['Pod', 'Secret', 'Node'] as const) {
-      const bound = own[kind.toLowerCase()]
-      if (!isObject(bound)) continue
-      const boundName = textIn(bound, 'name')
-      const uid = textIn(bound, 'uid')
-      if (!(await this.#isThere(kind, namespace, boundName, uid))) return undefined
-      const place = `authentication.kubernetes.io/${kind.toLowerCase()}`
-      extra[`${place}-name`] = [boundName]
-      extra[`${place}-uid`] = [uid]
-    }
-    return {
-      name: `system:serviceaccount:${namespace}:${name}`,
-      uid: textIn(account, 'uid'),
-      groups: [...accountGroups(namespace), AUTHENTICATED],
-      extra,
-    }
+    return undefined
   }
 
-  /** Whether the object exists and still has the uid in the token. */
-  async #isThere(
-    kind: keyof typeof PLACES,
-    namespace: string,
-    name: string,
-    uid: string,
-  ): Promise<boolean> {
-    const stored = await this.#store.read(boundPath(kind, namespace, name))
-    return stored !== undefined && uidOf(stored.read()) === uid
-  }
-
-  async #jwk(): Promise<JWK> {
-    const jwk = await exportJWK(this.#publicKey)
-    return { ...jwk, use: 'sig', alg: ALGORITHM, kid: await calculateJwkThumbprint(jwk) }
+  #standing(stored: StoredObject | undefined): Standing | undefined {
+    if (stored === undefined) return undefined
+    const standing = this.#standings.get(stored) ?? standingOf(stored.read())
+    this.#standings.set(stored, standing)
+    return standing
   }
 }
 
-/** The storage path of an object that a token depends on. */
-export function boundPath(kind: keyof typeof PLACES, namespace: string, name: string): string {
-  return `${PLACES[kind]}/${kind === 'Node' ? name : `${namespace}/${name}`}`
+function meaningOf(claims: JsonObject, token: string): Meaning {
+  const holder = holderOf(claims)
+  const user = userOf(holder, textIn(claims, 'jti'))
+  if (claims['iss'] === SECRET_ISSUER) {
+    return { user, audiences: [ISSUER], dependencies: secretDependencies(holder, token) }
+  }
+  const audiences = textsOf([claims['aud'] ?? []].flat())
+  return { user, audiences, dependencies: requestedDependencies(holder) }
+}
+
+/** A list as Go's `%q` prints it. */
+function quoted(texts: readonly string[]): string {
+  return `[${texts.map((text) => JSON.stringify(text)).join(' ')}]`
 }

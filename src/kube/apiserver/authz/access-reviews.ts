@@ -6,6 +6,7 @@ import type { User } from '../authn/user.ts'
 import { accessReviewProblems } from './review-problems.ts'
 import { resourceAction, selectorsOf, type Action } from './action.ts'
 import type { Authorization } from './escalation.ts'
+import { nodeOf } from './node/node-user.ts'
 import { heldRules, notFoundText } from './rbac.ts'
 
 /** Who asks for a review, and where. */
@@ -45,7 +46,7 @@ export function reviewRules(review: JsonObject, { user, policy }: Reviewer): Jso
   const { rules, missing } = heldRules(policy.index, user, namespace)
   const error = notFoundText(missing)
   // The Node authorizer's decisions cannot be listed as rules.
-  const isNode = user.name.startsWith('system:node:') && user.groups.includes('system:nodes')
+  const isNode = nodeOf(user) !== undefined
   const errors = [isNode ? 'node authorizer does not support user rule resolution' : '', error]
   const evaluationError = isNode && error !== '' ? `[${errors.join(', ')}]` : errors.join('')
   const status = {

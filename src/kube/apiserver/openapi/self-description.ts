@@ -65,7 +65,7 @@ export class SelfDescription {
     const accept = headers['accept'] ?? ''
     if (place.startsWith('/openapi/')) return this.#document(place, accept)
     if (place === KEYS) {
-      const pieces = [jsonBytes(await this.#context.tokens.keySet())]
+      const pieces = [jsonBytes(this.#context.tokens.keySet())]
       return { status: 200, type: 'application/jwk-set+json', pieces }
     }
     const version = place === '/api' || place === '/apis' ? discoveryVersion(accept) : undefined

@@ -22,8 +22,6 @@ const KINDS: Readonly<Record<string, readonly string[]>> = {
 
 /** Fields of other kinds that have no effect yet, by `apiVersion/Kind`. */
 const FEATURES: Readonly<Record<string, (object: JsonObject) => readonly string[]>> = {
-  'v1/Secret': ({ type }) =>
-    type === 'kubernetes.io/service-account-token' ? [`type ${type}`] : [],
   'v1/Service': (service) =>
     partOf(service, 'spec')['type'] === 'LoadBalancer' ? ['spec.type LoadBalancer'] : [],
   // Claims are bound to existing volumes of a class, but no volume is provisioned.

@@ -13,6 +13,8 @@ export interface ReviewContext extends Reviewer {
 /** Fills in the status of a review object, which is never stored. */
 type Review = (asked: JsonObject, requester: ReviewContext) => JsonObject | Promise<JsonObject>
 
+const INVALID = 'invalid bearer token'
+
 /** By kind. */
 export const reviews: Readonly<Record<string, Review>> = {
   SelfSubjectReview: (asked, { user }) => ({ ...asked, status: { userInfo: userInfo(user) } }),
@@ -28,8 +30,8 @@ export const reviews: Readonly<Record<string, Review>> = {
       audiences.length === 0 ? [ISSUER] : audiences,
     )
     const status =
-      known === undefined
-        ? { authenticated: false, error: 'invalid bearer token' }
+      known.user === undefined
+        ? { user: {}, error: known.problem === '' ? INVALID : `[${INVALID}, ${known.problem}]` }
         : { authenticated: true, user: userInfo(known.user), audiences: known.audiences }
     return { ...asked, status }
   },

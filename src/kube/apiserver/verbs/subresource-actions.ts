@@ -11,7 +11,6 @@ import { requestObject, inNamespace } from './request-object.ts'
 import { reviews } from './reviews.ts'
 import { requestToken } from './token-request.ts'
 import {
-  namedObject,
   withoutWarnings,
   writeTarget,
   objectResponse,
@@ -69,7 +68,7 @@ function checkName({ target, kind }: Call, object: JsonObject): void {
 
 async function token(context: ApiContext, call: Call): Promise<Outcome> {
   const { object } = await requestObject(call)
-  const answer = await requestToken(context, await namedObject(context, call), object)
+  const answer = await requestToken(context, writeTarget(context, call), object)
   return withoutWarnings(objectResponse(context, call, answer, true))
 }
 

@@ -1,46 +1,74 @@
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
-import { boundPath, ISSUER, type BoundObject } from '../authn/tokens.ts'
+import { isObject, partOf, textIn, textsOf } from '../../api/json.ts'
+import { groupVersion } from '../../api/kinds.ts'
 import { metadataOf, nameOf, uidOf } from '../../api/metadata.ts'
-import { invalidValue, type Problem } from '../validation/problem.ts'
-import { isObject, partOf, textIn } from '../../api/json.ts'
-import { ApiError } from '../api-error.ts'
 import { newUid } from '../../api/objects/generate-name.ts'
+import { ApiError, invalid, notFound } from '../api-error.ts'
+import { boundReference, staleUid } from '../authn/bound-reference.ts'
+import { ISSUER, type Bindings } from '../authn/token-claims.ts'
 import { timeIn, type ApiContext } from '../context.ts'
+import { invalidValue, type Problem } from '../validation/problem.ts'
+import { admitAction } from '../write/admit.ts'
+import type { WriteTarget } from '../write/target.ts'
 
+const TOKEN_REQUEST = { group: 'authentication.k8s.io', kind: 'TokenRequest' }
 const SECONDS_MIN = 600
 const SECONDS_MAX = 2 ** 32
-const KINDS = ['Pod', 'Secret', 'Node'] as const
+/**
+ * The life that the automatic token volume asks for. Such a token is good for a year, as upstream's
+ * is, because some clients never read the file again. It still ends with its pod.
+ */
+const AUTOMATIC_SECONDS = 3607
+const EXTENDED_SECONDS = 365 * 24 * 3600
 
-/** Issues a service account token for a TokenRequest. Throws `ApiError`. */
+/** Issues a token of the target's service account for a TokenRequest. Rejects with `ApiError`. */
 export async function requestToken(
   context: ApiContext,
-  account: JsonObject,
-  request: JsonObject,
+  target: WriteTarget,
+  posted: JsonObject,
 ): Promise<JsonObject> {
+  const { namespace, name } = target
+  const request = await admitAction(context, target, posted, (object) => check(target, object))
+  const stored = await context.store.read(target.path)
+  if (stored === undefined) throw notFound(target.kind, name)
+  const uid = uidOf(stored.read())
+  if (![uid, ''].includes(uidOf(request))) {
+    const why = `the UID in the token request (${uidOf(request)}) does not match the UID of the`
+    throw conflictOn(TOKEN_REQUEST, name, `${why} service account (${uid})`)
+  }
   const spec = partOf(request, 'spec')
-  const asked = spec['audiences']
-  const audiences = Array.isArray(asked) && asked.length > 0 ? (asked as string[]) : [ISSUER]
-  const seconds = Number(spec['expirationSeconds'] ?? 3600)
-  const problem = expirationProblem(seconds)
-  if (problem !== undefined) throw refused(problem)
-  const namespace = textIn(metadataOf(account), 'namespace')
-  const boundTo = await boundObject(context, namespace, spec['boundObjectRef'])
-  const token = await context.tokens.issue({
-    namespace,
-    name: nameOf(account),
-    uid: uidOf(account),
-    audiences,
-    seconds,
-    id: newUid(context.random),
-    bound: boundTo,
-  })
+  const asked = textsOf(spec['audiences'])
+  const audiences = asked.length > 0 ? asked : [ISSUER]
+  const seconds = secondsOf(request)
+  const bindings = await bindingsOf(context, target, spec['boundObjectRef'])
+  const isExtended =
+    bindings.pod && seconds === AUTOMATIC_SECONDS && audiences.every((one) => one === ISSUER)
+  const life = isExtended ? { seconds: EXTENDED_SECONDS, warnAfterSeconds: seconds } : { seconds }
+  const grant = { namespace, account: { name, uid }, id: newUid(context.random), audiences }
   return {
     kind: 'TokenRequest',
     apiVersion: 'authentication.k8s.io/v1',
-    metadata: { name: nameOf(account), namespace, creationTimestamp: timeIn(context, 0) },
+    metadata: { name, namespace, uid, creationTimestamp: timeIn(context, 0) },
     spec: { ...spec, audiences, expirationSeconds: seconds },
-    status: { token, expirationTimestamp: timeIn(context, seconds) },
+    status: {
+      token: context.tokens.issue({ ...grant, ...bindings, ...life }),
+      expirationTimestamp: timeIn(context, seconds),
+    },
   }
+}
+
+function secondsOf(request: JsonObject): number {
+  return Number(partOf(request, 'spec')['expirationSeconds'] ?? 3600)
+}
+
+function check({ name }: WriteTarget, request: JsonObject): void {
+  const given = textIn(metadataOf(request), 'name')
+  if (given !== '' && given !== name) {
+    const why = 'must match the service account name if specified'
+    throw invalid(TOKEN_REQUEST, name, [invalidValue('metadata.name', given, why)])
+  }
+  const problem = expirationProblem(secondsOf(request))
+  if (problem !== undefined) throw invalid(TOKEN_REQUEST, '', [problem])
 }
 
 function expirationProblem(seconds: number): Problem | undefined {
@@ -52,35 +80,46 @@ function expirationProblem(seconds: number): Problem | undefined {
   return invalidValue(field, seconds, 'may not specify a duration larger than 2^32 seconds')
 }
 
-function refused({ field, message, reason }: Problem): ApiError {
-  const what = 'TokenRequest.authentication.k8s.io "" is invalid'
-  return new ApiError('Invalid', `${what}: ${field}: ${message}`, {
-    group: 'authentication.k8s.io',
-    kind: 'TokenRequest',
-    causes: [{ reason, message, field }],
-  })
+/** Resolves `boundObjectRef`. The object must exist, and match the UID if one is given. */
+async function bindingsOf(
+  { main }: ApiContext,
+  account: WriteTarget,
+  reference: JsonValue | undefined,
+): Promise<Bindings> {
+  if (!isObject(reference)) return {}
+  const { kind, name, uid, apiVersion } = boundReference(reference)
+  const { group, version } = groupVersion(apiVersion)
+  if (group !== '' || !['Pod', 'Secret', 'Node'].includes(kind)) {
+    const type = `${group}/${version}, Kind=${kind}`
+    throw new ApiError('BadRequest', `cannot bind token to object of type ${type}`)
+  }
+  const plural = `${kind.toLowerCase()}s`
+  const prefix = kind === 'Node' ? 'minions/' : `${plural}/${account.namespace}/`
+  const object = (await main.store.read(prefix + name))?.read()
+  if (object === undefined) {
+    throw new ApiError('NotFound', `${plural} "${name}" not found`, { name, kind: plural })
+  }
+  const spec = partOf(object, 'spec')
+  if (kind === 'Pod' && spec['serviceAccountName'] !== account.name) {
+    const what = `cannot bind token for serviceaccount "${account.name}"`
+    throw new ApiError('BadRequest', `${what} to pod running with different serviceaccount name.`)
+  }
+  if (uid !== '' && uid !== uidOf(object)) throw conflictOn({ group, kind }, name, staleUid(uid))
+  const named = { name: nameOf(object), uid: uidOf(object) }
+  if (kind !== 'Pod') return kind === 'Node' ? { node: named } : { secret: named }
+  const nodeName = textIn(spec, 'nodeName')
+  if (nodeName === '') return { pod: named }
+  const path = `minions/${nodeName}`
+  const node = main.registry.index.get(path)?.stored ?? (await main.store.read(path))
+  return { pod: named, node: { name: nodeName, uid: uidOf(node?.read() ?? {}) } }
 }
 
-/** Resolves `boundObjectRef`. The object must exist, and match the UID if one is given. */
-async function boundObject(
-  { store }: ApiContext,
-  namespace: string,
-  reference: JsonValue | undefined,
-): Promise<BoundObject | undefined> {
-  if (!isObject(reference)) return undefined
-  const given = textIn(reference, 'kind')
-  const name = textIn(reference, 'name')
-  const kind = KINDS.find((one) => one === given)
-  if (kind === undefined) {
-    throw new ApiError('BadRequest', `cannot bind token for serviceaccount to a ${given}`)
-  }
-  const stored = await store.read(boundPath(kind, namespace, name))
-  const plural = `${kind.toLowerCase()}s`
-  if (stored === undefined) throw new ApiError('NotFound', `${plural} "${name}" not found`)
-  const uid = uidOf(stored.read())
-  const seen = textIn(reference, 'uid')
-  if (seen === '' || seen === uid) return { kind, name, uid }
-  const why = `the UID in the bound object reference (${seen}) does not match the UID in record`
-  const message = `Operation cannot be fulfilled on ${plural} "${name}": ${why}`
-  throw new ApiError('Conflict', message)
+function conflictOn({ group, kind }: typeof TOKEN_REQUEST, name: string, why: string): ApiError {
+  const what = group === '' ? kind : `${kind}.${group}`
+  const details = group === '' ? { name, kind } : { name, group, kind }
+  return new ApiError(
+    'Conflict',
+    `Operation cannot be fulfilled on ${what} "${name}": ${why}`,
+    details,
+  )
 }

@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events'
-import type { KubeObject, Resource } from '../../api/objects/resource.ts'
+import type { KubeObject, ObjectName, Resource } from '../../api/objects/resource.ts'
 import type { Selection } from '../kube-client.ts'
 import type { ClientWorld } from '../world.ts'
 import { Informer } from './informer.ts'
@@ -32,6 +32,11 @@ export class Informers {
   /** The informer of a resource, if any part has asked for it. */
   running<Type extends KubeObject>(resource: Resource<Type>): Informer<Type> | undefined {
     return this.#running.get(idOf(resource)) as Informer<Type> | undefined
+  }
+
+  /** Reads the current object as the informers' user, which may list what a writer may not get. */
+  read(resource: Resource, at: ObjectName): Promise<KubeObject | undefined> {
+    return this.#world.client.find(resource, at)
   }
 
   /** Resolves when all caches show every write that ended before this call. */

@@ -158,10 +158,10 @@ export class Execution {
 
   /** Learns the state that the caches must reach, however long the API server is unavailable. */
   async #readAfresh(write: ObjectWrite): Promise<void> {
-    const { client, clock, random, signal } = this.#world
+    const { informers, clock, random, signal } = this.#world
     for (let attempt = 1; !signal.aborted; attempt++) {
       try {
-        const live = await client.get(write.resource, nameIn(write))
+        const live = await informers.read(write.resource, nameIn(write))
         return live === undefined ? await this.#dropped(write) : this.#expect(write.resource, live)
       } catch (error) {
         if (!isOutcomeUnknown(error) && !hasStatus(error, 429)) return

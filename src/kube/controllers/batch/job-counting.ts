@@ -76,7 +76,7 @@ function indexCounters({ job, succeeded, completedIndexes, failedIndexes }: Prog
 /** After a change of leader, the cache may show the finalizer of a pod that is counted already. */
 function checkTracked({ metadata }: Pod): Write {
   return confirm(`pod ${metadata.name} is tracked`, async (client) => {
-    const live = await client.get(Pod, metadata)
+    const live = await client.find(Pod, metadata)
     return live?.metadata.uid === metadata.uid && isTracked(live)
   })
 }

@@ -6,6 +6,7 @@ import { roleAggregation } from './role-aggregation.ts'
 import { rootCaPublisher } from './root-ca-publisher.ts'
 import { serviceAccountController } from './service-account.ts'
 import { serviceCidrController } from './service-cidr.ts'
+import { tokenSecrets } from './token-secrets.ts'
 
 /** The controllers of this folder. */
 export const CLUSTER_CONTROLLERS: readonly Controller[] = [
@@ -15,4 +16,5 @@ export const CLUSTER_CONTROLLERS: readonly Controller[] = [
   rootCaPublisher,
   serviceAccountController,
   serviceCidrController,
+  tokenSecrets,
 ]

@@ -5,7 +5,7 @@ import { isDeleting, keyOf, oldestFirst } from '../../api/objects/resource.ts'
 import type { Index } from '../../client/cache/cache.ts'
 import { PODS_BY_NODE } from '../../client/cache/indexes.ts'
 import { defineController, watch, type Controller } from '../../client/runner/controller.ts'
-import { remove, task, update, type Write } from '../../client/runner/writes.ts'
+import { patch, remove, task, type Write } from '../../client/runner/writes.ts'
 import { withDisruptionTarget } from './disruption-mark.ts'
 
 /** How long a node must be missing, since a pod may be seen before its node is. */
@@ -82,7 +82,8 @@ function confirmMissing(name: string): Write {
 function discard(pod: Pod): readonly Write[] {
   const removal = remove(Pod, pod, { gracePeriodSeconds: 0 })
   if (isTerminal(pod)) return [removal]
-  const observedGeneration = pod.metadata.generation
-  const status = { ...pod.status, phase: 'Failed', observedGeneration } as const
-  return [update(Pod, { ...pod, status }, { subresource: 'status' }), removal]
+  const { generation: observedGeneration, resourceVersion } = pod.metadata
+  const status = { conditions: pod.status.conditions, phase: 'Failed', observedGeneration }
+  const changes = { metadata: { resourceVersion }, status }
+  return [patch(Pod, pod, changes, { subresource: 'status' }), removal]
 }

@@ -2,6 +2,7 @@ import { sleep } from '../../../base/index.ts'
 import type { Pod } from '../../api/generated/core.ts'
 import { keyOf, type KubeObject, type Resource } from '../../api/objects/resource.ts'
 import { Informer } from '../../client/cache/informer.ts'
+import { selectionByName } from '../../client/kube-client.ts'
 import type { ClientWorld } from '../../client/world.ts'
 
 /** How long a read waits for the first list of an object. */
@@ -69,8 +70,7 @@ export class PodSources {
     this.#world.signal.throwIfAborted()
     const ending = new AbortController()
     const world = { ...this.#world, signal: ending.signal }
-    const fieldSelector = `metadata.name=${name.replace(/[\\,=]/g, '\\$&')}`
-    const informer = new Informer(resource, world, { namespace, fieldSelector })
+    const informer = new Informer(resource, world, selectionByName({ namespace, name }))
     const podUids = new Set<string>()
     const source: Source = { informer, podUids, ending, isSynced: false, isOverdue: false }
     informer.subscribe(() => source.isSynced && this.#announce(source))

@@ -1,11 +1,13 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { SILENT_LOG } from '../../../base/index.ts'
 import { ServiceAccount } from '../../../kube/api/generated/core.ts'
+import type { Subject } from '../../../kube/apiserver/pki/authority.ts'
 import type { KubeWorld } from '../../../kube/client/cache/informers.ts'
 import { maintainAdminKubeconfig } from '../../../kube/control-plane/admin-kubeconfig.ts'
+import { kubeconfigText } from '../../../kube/control-plane/kubeconfig-text.ts'
 import { realClock } from '../../../member/index.ts'
 import { freePorts } from '../../../member/supervisor/index.ts'
 import { keelson, keelsonCommand, type Contender } from '../contender.ts'
@@ -74,6 +76,14 @@ export class Stack {
   /** A world with an administrator's client and a connection of its own. */
   async connect(name: string, signal: AbortSignal = this.#ending.signal): Promise<KubeWorld> {
     return (await connectTo(this.place.kubeconfig, name, signal)).world
+  }
+
+  /** A world with the client of another user. */
+  async connectAs(user: Subject): Promise<KubeWorld> {
+    const { dir, keysDir, port } = this.place
+    const file = join(dir, `${user.name}.kubeconfig`)
+    writeFileSync(file, await kubeconfigText(keysDir, `https://127.0.0.1:${port}`, user))
+    return (await connectTo(file, user.name, this.#ending.signal)).world
   }
 
   /** Ends the worlds and the processes, and deletes the data. */

@@ -1,5 +1,6 @@
 import { connect, type Client } from '../../../client/index.ts'
-import type { ObjectApi } from '../../../kube/apiserver/index.ts'
+import { nodeUser } from '../../../kube/apiserver/authz/node/node-user.ts'
+import { inMemoryTransport, type ObjectApi } from '../../../kube/apiserver/index.ts'
 import type { Transport } from '../../../kube/client/transport.ts'
 import type { ClientWorld } from '../../../kube/client/world.ts'
 import { runNodeAgent } from '../../../kube/node/agent.ts'
@@ -53,6 +54,7 @@ export class KubeCluster {
   addClient(
     name: string,
     run: (world: ClientWorld, host: SimHost) => void | Promise<void>,
+    transportTo = (api: ObjectApi): Transport => directTransport(api, name),
   ): KubeProcess {
     return this.#start(name, (host, link) => {
       let server = ''
@@ -60,7 +62,7 @@ export class KubeCluster {
         const running = [...this.#apis.keys()]
         if (!running.includes(server) && running.length > 0) server = pick(host.random, running)
         const api = this.#apis.get(server)
-        return api && { server, transport: directTransport(api, name) }
+        return api && { server, transport: transportTo(api) }
       })
       return run(clientWorld(host, this.#filter(transport), link.crashed), host)
     })
@@ -94,13 +96,14 @@ export class KubeCluster {
   #startNode(name: string): KubeProcess {
     const { clock, random } = this.#world
     let runtime: SimulatedRuntime | undefined
-    return this.addClient(name, (world) => {
+    const run = (world: ClientWorld): Promise<void> => {
       if (runtime === undefined || chance(random, REBOOT_RATE)) {
         runtime?.close()
         runtime = new SimulatedRuntime(clock, name)
       }
       return runNodeAgent(world, { name, runtime })
-    })
+    }
+    return this.addClient(name, run, (api) => inMemoryTransport(api, nodeUser(name)))
   }
 
   async #bootControlPlane(host: SimHost, link: Link): Promise<void> {

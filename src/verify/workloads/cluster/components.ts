@@ -1,6 +1,7 @@
 import { generateKeyPairSync } from 'node:crypto'
 import { errorText, type Log } from '../../../base/index.ts'
 import { MASTERS } from '../../../kube/apiserver/authn/user.ts'
+import { COMPONENT_REFUSED } from '../../../kube/apiserver/authz/component-refusals.ts'
 import { inMemoryTransport, type ObjectApi } from '../../../kube/apiserver/index.ts'
 import { ApiClient } from '../../../kube/client/api-client.ts'
 import { KubeClient } from '../../../kube/client/kube-client.ts'
@@ -42,7 +43,14 @@ export function startControlPlane(
     authorities: { clients: 'ca', frontProxy: 'ca' },
     wrapTransport: wrap,
   }
-  return assembleControlPlane({ ...store, clock, random, log, tokenKey: TOKEN_KEY, components })
+  return assembleControlPlane({
+    ...store,
+    clock,
+    random,
+    log: strict(log),
+    tokenKey: TOKEN_KEY,
+    components,
+  })
 }
 
 /** An administrator's transport to an API server. */
@@ -55,6 +63,13 @@ export function clientWorld(host: Host, transport: Transport, signal: AbortSigna
   const { name, clock, random, log } = host
   const client = new KubeClient(new ApiClient({ transport, clock, name }))
   return { client, clock, random, log, signal }
+}
+
+/** No run takes rights away, so a component that lacks one is an error. */
+function strict(log: Log): Log {
+  const warn: Log['warn'] = (message, fields) =>
+    log[message === COMPONENT_REFUSED ? 'error' : 'warn'](message, fields)
+  return { ...log, warn }
 }
 
 /** The runner survives a plan that throws, but no object of a run excuses one. */

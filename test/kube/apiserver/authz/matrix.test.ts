@@ -28,7 +28,7 @@ void t.test('the recorded matrix has a good share of each outcome', async (t) =>
 void t.test(`each case of seed ${SEED} gets kube-apiserver's answer`, async (t) => {
   const api = await startApi(t)
   const client = new KubeClient(api.client())
-  const namespaces = ['kube-system', 'kube-public'].map((name) => {
+  const namespaces = ['kube-system', 'kube-public', 'kube-node-lease'].map((name) => {
     return client.create(Namespace, { metadata: { name } })
   })
   await reconcileDefaultRoles(client, Promise.all(namespaces))

@@ -163,7 +163,7 @@ void t.test('each node gets a free /24, or an Event once', async (t) => {
 })
 
 void t.test('pods that no agent will finish are failed and deleted', async (t) => {
-  const discarded = ['update pods default/p', 'delete pods default/p']
+  const discarded = ['patch pods default/p', 'delete pods default/p']
   const metadata = { deletionTimestamp: ago(5), deletionGracePeriodSeconds: 30 }
   const taints = [taint('out-of-service', 'NoExecute')]
   const cases: [KubeObject[], string[]][] = [
@@ -180,10 +180,8 @@ void t.test('pods that no agent will finish are failed and deleted', async (t) =
   t.same([actionsOf(waiting), waiting.wakeAt], [[], NOW + 40_000])
   const plan = planOf(podGarbage, [pod()], { now: NOW + 40_000, memory: waiting.memory })
   t.same(actionsOf(plan), ['confirm that the node n is gone', ...discarded])
-  t.match(objectsOf<Pod>(plan)[0]?.status, {
-    phase: 'Failed',
-    conditions: [{ type: 'Ready' }, { type: 'DisruptionTarget', reason: 'DeletionByPodGC' }],
-  })
+  const conditions = [{ type: 'Ready' }, { type: 'DisruptionTarget', reason: 'DeletionByPodGC' }]
+  t.match(plan.writes?.[1], { patch: { status: { phase: 'Failed', conditions } } })
 })
 
 void t.test('beyond 12,500 terminated pods, evicted and then old ones go', async (t) => {

@@ -38,5 +38,6 @@ export const SUBJECTS: Readonly<Record<string, readonly Subject[]>> = {
 
 /** The role of each binding whose name differs from it. */
 export const ROLE_NAMES: Readonly<Record<string, string>> = {
+  'keelson:kubelet-client': 'system:kubelet-api-admin',
   'system::extension-apiserver-authentication-reader': 'extension-apiserver-authentication-reader',
 }

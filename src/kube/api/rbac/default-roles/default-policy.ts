@@ -15,6 +15,7 @@ import { RBAC_GROUP } from '../rules.ts'
 import { ROLE_NAMES, SUBJECTS } from './bindings.ts'
 import { CLUSTER_CONTROLLER_ROLES } from './cluster-controllers.ts'
 import { COMPONENT_ROLES } from './components.ts'
+import { KEELSON_ROLES, KEELSON_SUBJECTS } from './keelson.ts'
 import { NAMESPACED_ROLES } from './namespaced.ts'
 import { account, parseRules } from './notation.ts'
 import { USER_ROLES } from './users.ts'
@@ -58,11 +59,11 @@ const PART_OF: Readonly<Record<string, string>> = {
   edit: 'admin',
 }
 
-/** The default roles and bindings of Kubernetes 1.34. Aggregated roles have their rules. */
+/** The default roles and bindings of Kubernetes 1.34 and Keelson. Aggregated roles have rules. */
 export function defaultPolicy(): readonly DefaultObject[] {
   const controllers = Object.entries(CONTROLLER_ROLES)
   const roles = [
-    ...Object.entries({ ...USER_ROLES, ...COMPONENT_ROLES, ...NAMESPACED_ROLES }),
+    ...Object.entries({ ...USER_ROLES, ...COMPONENT_ROLES, ...NAMESPACED_ROLES, ...KEELSON_ROLES }),
     ...controllers.map(([name, rules]) => [CONTROLLER + name, rules] as const),
   ].map(([key, rules]): PolicyObject => {
     return { metadata: metadataOf(key, PART_OF[key]), rules: parseRules(rules) }
@@ -77,7 +78,9 @@ export function defaultPolicy(): readonly DefaultObject[] {
       resource: object.metadata.namespace ? Role : ClusterRole,
       object,
     })),
-    ...Object.entries(SUBJECTS).map(([key, subjects]) => binding(key, subjects)),
+    ...Object.entries({ ...SUBJECTS, ...KEELSON_SUBJECTS }).map(([key, subjects]) =>
+      binding(key, subjects),
+    ),
     ...controllers.map(([name]) => binding(CONTROLLER + name, [account(name)])),
   ]
 }

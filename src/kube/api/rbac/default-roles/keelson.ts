@@ -1,0 +1,50 @@
+// What Keelson's parts need beyond upstream's roles, which stay as they are.
+import type { Subject } from '../../generated/rbac.ts'
+import { account, EVENTS, group, user, type RoleTable } from './notation.ts'
+
+/** The user of the API server's calls to the agents of nodes. */
+export const KUBELET_CLIENT = 'kube-apiserver-kubelet-client'
+/** The user with which `keelson up` follows its nodes, and runs all simulated ones. */
+export const UP_NODES = { name: 'keelson-nodes', groups: ['keelson:up-nodes'] } as const
+
+const CONTROLLER = 'keelson:controller:'
+
+/** By the controller's service account. */
+const CONTROLLER_ROLES: RoleTable = {
+  // It records a run even if the CronJob has changed meanwhile.
+  'cronjob-controller': 'patch on cronjobs/status in batch',
+  // It reads the pods afresh before it allows more disruptions.
+  'disruption-controller': 'list on pods',
+  'kubelet-serving-approving-controller': `${EVENTS};
+    update on certificatesigningrequests/approval in certificates.k8s.io;
+    approve on signers in certificates.k8s.io named kubernetes.io/kubelet-serving`,
+  'pod-garbage-collector': EVENTS,
+}
+
+/** Keelson's own roles, by name; a Role's is `namespace/name`. */
+export const KEELSON_ROLES: RoleTable = {
+  // An agent is also its node's service proxy, DNS server, router and firewall.
+  'keelson:node-network': `get list watch on namespaces nodes pods services;
+    get list watch on endpointslices in discovery.k8s.io;
+    get list watch on networkpolicies in networking.k8s.io`,
+  'keelson:up-nodes': `${EVENTS};
+    create delete get list patch watch on nodes;
+    delete list watch on pods;
+    update on nodes/status pods/status;
+    list watch on services`,
+  'kube-node-lease/keelson:up-nodes': 'create patch on leases in coordination.k8s.io',
+  ...Object.fromEntries(
+    Object.entries(CONTROLLER_ROLES).map(([name, rules]) => [CONTROLLER + name, rules]),
+  ),
+}
+
+/** The subjects of Keelson's own bindings, by name. */
+export const KEELSON_SUBJECTS: Readonly<Record<string, readonly Subject[]>> = {
+  'keelson:kubelet-client': [user(KUBELET_CLIENT)],
+  'keelson:node-network': [group('system:nodes')],
+  'keelson:up-nodes': UP_NODES.groups.map(group),
+  'kube-node-lease/keelson:up-nodes': UP_NODES.groups.map(group),
+  ...Object.fromEntries(
+    Object.keys(CONTROLLER_ROLES).map((name) => [CONTROLLER + name, [account(name)]]),
+  ),
+}

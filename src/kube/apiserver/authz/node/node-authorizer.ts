@@ -1,0 +1,27 @@
+import type { ObjectCache } from '../../storage/object-cache.ts'
+import type { Authorizer, Decision } from '../action.ts'
+import { ALLOWED, IF_RELATED, NODE_RULES } from './node-rules.ts'
+import { nodeOf } from './node-user.ts'
+import { NodeRelations } from './relations.ts'
+
+const ALLOW: Decision = { isAllowed: true, reason: '' }
+const NO_OPINION: Decision = { isAllowed: false, reason: '' }
+
+/** How the reason begins if no pod of the node needs the object. */
+export const UNRELATED = 'no relationship found'
+
+/** Kubernetes' Node authorizer. What it does not allow, a role may still allow. */
+export function nodeAuthorizer(cache: Pick<ObjectCache, 'index'>): Authorizer {
+  const relations = new NodeRelations(cache)
+  return (user, action) => {
+    const node = nodeOf(user)
+    if (node === '') return { isAllowed: false, reason: `unknown node for user "${user.name}"` }
+    if (node === undefined || action.type === 'path') return NO_OPINION
+    const verdict = NODE_RULES.get(`${action.group}/${action.resource}`)?.(action, node) ?? ''
+    if (verdict === ALLOWED) return ALLOW
+    if (verdict !== IF_RELATED) return { isAllowed: false, reason: verdict }
+    if (action.name === '') return { isAllowed: false, reason: 'No Object name found' }
+    if (relations.concerns(node, action)) return ALLOW
+    return { isAllowed: false, reason: `${UNRELATED} between node '${node}' and this object` }
+  }
+}
