@@ -5,7 +5,12 @@ import {
   StatefulSet,
 } from '../../../src/kube/api/generated/apps.ts'
 import { CronJob, Job } from '../../../src/kube/api/generated/batch.ts'
-import { LimitRange, Pod, ReplicationController } from '../../../src/kube/api/generated/core.ts'
+import {
+  LimitRange,
+  Pod,
+  ReplicationController,
+  ResourceQuota,
+} from '../../../src/kube/api/generated/core.ts'
 import { conditionOf } from '../../../src/kube/api/objects/conditions.ts'
 import { controllerOf } from '../../../src/kube/api/objects/owners.ts'
 import type { Resource } from '../../../src/kube/api/objects/resource.ts'
@@ -158,10 +163,30 @@ const deletionPolicies: Scenario = {
   },
 }
 
+const beyondQuota: Scenario = {
+  title: 'a quota holds a ReplicationController back, which says so, and follows its pods',
+  async run(box) {
+    const used = () => box.get(ResourceQuota, 'few')?.status.used?.['pods']
+    const failure = () =>
+      conditionOf(box.get(ReplicationController, 'web')?.status.conditions, 'ReplicaFailure')
+    await box.create(ResourceQuota, { metadata: { name: 'few' }, spec: { hard: { pods: '2' } } })
+    await box.until('the quota is counted', () => used() === '0')
+    await createWeb(box, ReplicationController, 3)
+    await box.until('a condition names the quota', () =>
+      failure()?.message?.includes('exceeded quota: few, requested: pods=1'),
+    )
+    await box.running(2)
+    await box.patch(ReplicationController, 'web', { spec: { replicas: 1 } })
+    await box.until('the condition is gone', () => failure() === undefined)
+    await box.until('the usage falls', () => used() === '1')
+  },
+}
+
 export const REPLICAS: readonly Scenario[] = [
   ...keepsCount(ReplicaSet),
   ...keepsCount(ReplicationController),
   ...[Deployment, ReplicaSet, ReplicationController, StatefulSet].map(scales),
   allVerbs,
   deletionPolicies,
+  beyondQuota,
 ]
