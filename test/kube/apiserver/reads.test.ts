@@ -53,8 +53,7 @@ void t.test(
     const store = connect({ endpoints: ['127.0.0.1:1'], openChannel: () => openStore() })
     t.teardown(() => store.close())
     await store.put('/registry/configmaps/default/a', 'k8s:enc:aescbc:v1:key:bytes')
-    await api.call('POST', MAPS, { metadata: { name: 'b' } })
-    t.match(await next(), { type: 'ADDED', object: { metadata: { name: 'b' } } })
+    t.match(await next(), { type: 'ERROR', object: { message: /cannot decrypt/ } })
     t.match(await api.call('GET', `${MAPS}/a`), { code: 500 }, 'nor does a read call it missing')
   },
 )

@@ -2,6 +2,8 @@ import type { OutgoingHttpHeaders } from 'node:http'
 import { errorText } from '../../../base/index.ts'
 import { switchIn } from '../../api/objects/stream-options.ts'
 import { ApiError } from '../api-error.ts'
+import { resourceAction } from '../authz/action.ts'
+import { permit } from '../authz/authorize.ts'
 import { namedObject, type ApiContext } from '../context.ts'
 import type { ApiResponse } from '../http/message.ts'
 import type { Call } from '../http/request.ts'
@@ -36,6 +38,10 @@ interface NodeStream {
 export async function podStream(context: ApiContext, call: Call): Promise<ApiResponse> {
   const { request, target } = call
   const pod = await namedObject(context, call)
+  // A WebSocket starts with a GET, and a role that may read everything must not run commands.
+  const { subresource, namespace, name } = target
+  const about = { resource: 'pods', subresource, namespace, name }
+  permit(context.authorize, call.user, resourceAction({ verb: 'create', ...about }))
   const isForward = target.subresource === 'portforward'
   const path = isForward ? forwardPath(call) : commandPath(call, containerOf(call, pod))
   const node = nodeNameOf(pod)

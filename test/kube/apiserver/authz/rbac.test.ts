@@ -264,3 +264,14 @@ void t.test('the index follows single changes, and is rebuilt only after a gap',
   cache.restart(reloaded, cache.revision + 1)
   t.equal(held(), 'd', 'a reload')
 })
+
+void t.test('a role that may read everything cannot exec, as since Kubernetes 1.35', async (t) => {
+  const { admin, robot } = await startWithRobot(t, 'get on *')
+  await admin.must('POST', `${HOME}/serviceaccounts`, { metadata: { name: 'default' } })
+  const spec = { containers: [{ name: 'c', image: 'i' }] }
+  await admin.must('POST', `${HOME}/pods`, { metadata: { name: 'a' }, spec })
+  for (const stream of ['exec', 'attach', 'portforward']) {
+    const { text } = await robot.call('GET', `${HOME}/pods/a/${stream}?stdout=true&command=id`)
+    t.match(text, new RegExp(`cannot create resource .*pods/${stream}`))
+  }
+})
