@@ -6,6 +6,9 @@ import { ensurePauseImage } from '../../../kube/addons/images/pause.ts'
 import type { ImageStore } from '../../../kube/addons/images/store.ts'
 import { registryHandler } from '../../../kube/addons/registry/handler.ts'
 import { Node } from '../../../kube/api/generated/core.ts'
+import { ClusterRoleBinding } from '../../../kube/api/generated/rbac.ts'
+import { defaultPolicy } from '../../../kube/api/rbac/default-roles/default-policy.ts'
+import { RBAC_GROUP } from '../../../kube/api/rbac/rules.ts'
 import { nodeKubeconfig } from '../../../kube/control-plane/node-kubeconfig.ts'
 import { GATEWAY_IP, machineIp } from '../../../kube/machines/addresses.ts'
 import { CNI_CONF_DIR } from '../../../kube/machines/containerd-config.ts'
@@ -15,6 +18,7 @@ import { keelsonCommand, type Contender } from '../contender.ts'
 import type { Launched } from './launched.ts'
 import { podCidrOf, upstreamNode, type NodePlace } from './upstream-node.ts'
 
+const NODE_NETWORK = 'keelson:node-network'
 const MIRROR_PORT = 5000
 /** Those of pods and Services, which the egress socket must dial inside the LAN. */
 const CLUSTER_CIDRS = ['10.244.0.0/16', '10.0.0.0/24']
@@ -49,6 +53,7 @@ export async function assemble(
       lan: { address: GATEWAY_IP, egressSocket: lan.egressSocket },
       onServing: async (serving) => {
         await lan.relayIn(serving.place.port, serving.place.port)
+        await grantNetworkRights(serving, assembly)
         for (let index = 1; index <= nodes; index++) {
           const place = await registerNode(serving, lan, index)
           const parts =
@@ -78,6 +83,24 @@ export async function assemble(
     await lan.stop()
     throw error
   }
+}
+
+/** The service proxy and the DNS server use their node's certificate, and need more rights. */
+async function grantNetworkRights(
+  stack: Stack,
+  { upstreamApiOn, agents }: Assembly,
+): Promise<void> {
+  const { client } = await stack.connect('rights')
+  if (upstreamApiOn !== undefined) {
+    const wanted = defaultPolicy().filter(({ object }) => object.metadata.name === NODE_NETWORK)
+    for (const { resource, object } of wanted) await client.create(resource, object)
+  }
+  if (agents === 'keelson') return
+  await client.create(ClusterRoleBinding, {
+    metadata: { name: 'kube-proxy-on-nodes' },
+    roleRef: { apiGroup: RBAC_GROUP, kind: 'ClusterRole', name: 'system:node-proxier' },
+    subjects: [{ apiGroup: RBAC_GROUP, kind: 'Group', name: 'system:nodes' }],
+  })
 }
 
 /** Creates the Node with a known subnet, so that routes to its pods need no controller. */
