@@ -9,6 +9,7 @@ import { nodeUser } from '../../../../src/kube/apiserver/authz/node/node-user.ts
 import { indexed, ObjectIndex } from '../../../../src/kube/apiserver/storage/object-index.ts'
 import { StoredObject, textToStore } from '../../../../src/kube/apiserver/storage/stored-object.ts'
 import { KubeClient } from '../../../../src/kube/client/kube-client.ts'
+import type { JsonObject } from '../../../../src/proto/index.ts'
 import { startApi, type RigCaller } from '../api-rig.ts'
 import { NODE_RECORDING, nodeCases } from './node-cases.ts'
 import { replay } from './replay.ts'
@@ -44,7 +45,7 @@ void t.test('with the default roles, an agent reads only the Secrets of its pods
   const firstEvent = (fieldSelector?: string) => {
     const options = { namespace: 'default', fieldSelector, resourceVersion: '0' }
     const events = agent.watch(Secret, options, new AbortController().signal)
-    return events.next().finally(() => events.return())
+    return events.next().finally(() => void events.return())
   }
   t.ok(await agent.get(Secret, at('mine')))
   t.ok(await agent.find(Secret, at('mine')))
@@ -88,7 +89,9 @@ void t.test("a decision reads only the node's own pods, each version once", asyn
     const pod = { metadata: at(`p${count}`), spec: specOn(`n${count % 100}`, `s${count}`) }
     index.set(indexed(new StoredObject(`pods/default/p${count}`, 1, textToStore(pod)), pod))
   }
-  const reads = t.capture(StoredObject.prototype, 'read', StoredObject.prototype.read)
+  const reads = t.capture(StoredObject.prototype, 'read', function (this: StoredObject) {
+    return JSON.parse(this.text.toString()) as JsonObject
+  })
   const authorize = nodeAuthorizer({ index })
   const mayGet = (name: string): boolean => {
     const action = resourceAction({ verb: 'get', resource: 'secrets', ...at(name) })

@@ -1,5 +1,6 @@
-import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../api/generated/core.ts'
+import { PersistentVolume, PersistentVolumeClaim, type Pod } from '../../../api/generated/core.ts'
 import { valueAt } from '../../../api/json.ts'
+import type { KubeObject, Resource } from '../../../api/objects/resource.ts'
 import type { ObjectCache } from '../../storage/object-cache.ts'
 import { objectPath } from '../../storage/registry-path.ts'
 import type { StoredObject } from '../../storage/stored-object.ts'
@@ -41,7 +42,7 @@ export class NodeRelations {
       case 'resourceslices':
         return valueAt(this.#cache.index.get(path)?.stored.read() ?? {}, NODE_NAME) === node
       case 'persistentvolumes': {
-        const claim = this.#read<PersistentVolume>(path)?.spec.claimRef
+        const claim = this.#read(PersistentVolume, name)?.spec.claimRef
         if (!claim?.namespace || !claim.name) return false
         return this.#isUsed(node, 'persistentvolumeclaims', claim.namespace, claim.name)
       }
@@ -63,12 +64,8 @@ export class NodeRelations {
     return this.#somePod(node, 'pods/', ({ persistentvolumeclaims }, path) => {
       const [, namespace] = path.split('/')
       return persistentvolumeclaims.some((name) => {
-        const claim = this.#read<PersistentVolumeClaim>(
-          `persistentvolumeclaims/${namespace}/${name}`,
-        )
-        const volume = this.#read<PersistentVolume>(
-          `persistentvolumes/${claim?.spec.volumeName ?? ''}`,
-        )
+        const claim = this.#read(PersistentVolumeClaim, `${namespace}/${name}`)
+        const volume = this.#read(PersistentVolume, claim?.spec.volumeName ?? '')
         const bound = volume?.spec.claimRef
         const isBound = volume && bound?.namespace === namespace && bound?.name === name
         return isBound === true && mountSecretsOf(volume).includes(key)
@@ -91,8 +88,8 @@ export class NodeRelations {
     return isFound
   }
 
-  #read<Type>(path: string): Type | undefined {
-    return this.#cache.index.get(path)?.stored.read() as Type | undefined
+  #read<Type extends KubeObject>({ plural }: Resource<Type>, key: string): Type | undefined {
+    return this.#cache.index.get(`${plural}/${key}`)?.stored.read() as Type | undefined
   }
 }
 
