@@ -1,5 +1,6 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
-import { isObject, objectsOf, partOf, textOf } from './json.ts'
+import { isObject, objectsOf, partOf, textOf, valueAt } from './json.ts'
+import { inThousandths } from './quantity.ts'
 
 /** Returns the defaults that follow from an object's other fields. */
 type Derive = (object: JsonObject) => JsonObject
@@ -18,8 +19,8 @@ const INT_MAX = 2_147_483_647
 export const dependentDefaults: Readonly<Record<string, Derive>> = {
   'apps.v1.DeploymentStrategy': rolling,
   'apps.v1.DaemonSetUpdateStrategy': rolling,
-  'apps.v1.StatefulSetUpdateStrategy': rolling,
-  'apps.v1.StatefulSetSpec': absent('persistentVolumeClaimRetentionPolicy', () => ({})),
+  'apps.v1.StatefulSetUpdateStrategy': (strategy) => ('type' in strategy ? {} : rolling(strategy)),
+  'apps.v1.StatefulSetSpec': statefulSet,
   'apiextensions.v1.CustomResourceDefinitionSpec': absent('conversion', () => ({
     strategy: 'None',
   })),
@@ -28,6 +29,7 @@ export const dependentDefaults: Readonly<Record<string, Derive>> = {
     ...absent('listKind', ({ kind }) => `${textOf(kind)}List`)(names),
   }),
   'autoscaling.v2.HorizontalPodAutoscalerBehavior': scalingBehavior,
+  'batch.v1.Job': withTemplateLabels,
   'batch.v1.JobSpec': (job) => ({
     ...absent('parallelism', () => 1)(job),
     ...(job['parallelism'] === undefined ? absent('completions', () => 1)(job) : {}),
@@ -50,6 +52,7 @@ export const dependentDefaults: Readonly<Record<string, Derive>> = {
   // A volume without a source is an `emptyDir`.
   'core.v1.Volume': (volume) => (Object.values(volume).some(isObject) ? {} : { emptyDir: {} }),
   'core.v1.ReplicationController': replicationController,
+  'core.v1.ResourceRequirements': roundedAmounts,
   'core.v1.ServiceSpec': service,
   // Go's types cannot tell port 0 from an unset port.
   'core.v1.ServicePort': ({ port = 0, targetPort = 0 }) =>
@@ -150,16 +153,41 @@ function limits(item: JsonObject): JsonObject {
   return { default: most, defaultRequest: { ...min, ...most, ...partOf(item, 'defaultRequest') } }
 }
 
+/** Amounts are rounded up to thousandths. */
+function roundedAmounts(resources: JsonObject): JsonObject {
+  const rounded: { [list: string]: JsonValue } = {}
+  for (const list of ['limits', 'requests']) {
+    const amounts = Object.entries(partOf(resources, list))
+    // In canonical form, only these suffixes are finer.
+    if (!amounts.some(([, amount]) => /([nu]|e-[69])$/.test(textOf(amount)))) continue
+    rounded[list] = Object.fromEntries(amounts.map(([name, one]) => [name, inThousandths(one)]))
+  }
+  return rounded
+}
+
+function statefulSet(spec: JsonObject): JsonObject {
+  const claims = objectsOf(spec['volumeClaimTemplates']).map((claim) => {
+    return { ...claim, kind: 'PersistentVolumeClaim', apiVersion: 'v1' }
+  })
+  return {
+    ...absent('persistentVolumeClaimRetentionPolicy', () => ({}))(spec),
+    ...(claims.length === 0 ? {} : { volumeClaimTemplates: claims }),
+  }
+}
+
+/** An object without labels gets those of its pod template. */
+function withTemplateLabels(object: JsonObject): JsonObject {
+  const metadata = partOf(object, 'metadata')
+  const labels = valueAt(object, 'spec.template.metadata.labels')
+  return 'labels' in metadata || !isObject(labels) ? {} : { metadata: { ...metadata, labels } }
+}
+
 /** A ReplicationController's selector and labels default to its template's labels. */
 function replicationController(controller: JsonObject): JsonObject {
   const spec = partOf(controller, 'spec')
-  const metadata = partOf(controller, 'metadata')
-  const { labels } = partOf(partOf(spec, 'template'), 'metadata')
+  const labels = valueAt(spec, 'template.metadata.labels')
   if (!isObject(labels)) return {}
-  return {
-    metadata: { ...metadata, labels: metadata['labels'] ?? labels },
-    spec: { ...spec, selector: spec['selector'] ?? labels },
-  }
+  return { ...withTemplateLabels(controller), spec: { selector: labels, ...spec } }
 }
 
 function service(spec: JsonObject): JsonObject {

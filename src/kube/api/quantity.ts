@@ -39,6 +39,14 @@ export function nanoOf(value: JsonValue): bigint {
   return parseQuantity(textOf(value))?.nano ?? 0n
 }
 
+/** A field's quantity, rounded away from zero to thousandths. */
+export function inThousandths(value: JsonValue): JsonValue {
+  const quantity = parseQuantity(textOf(value))
+  return quantity
+    ? formatQuantity({ ...quantity, nano: scaled(scaled(quantity.nano, -6), 6) })
+    : value
+}
+
 /** The canonical text: no fraction, and the largest unit that needs none. */
 export function formatQuantity({ nano, form }: Quantity): string {
   if (nano === 0n) return '0'

@@ -32,6 +32,8 @@ export function parseLabelSelector(text: string): readonly Requirement[] {
     if (rest === '') break
     if (!rest.startsWith(',')) throw unreadable(text, rest)
     rest = rest.slice(1).trimStart()
+    if (rest === '')
+      throw new SelectorError('malformed', "found '', expected: identifier after ','")
   }
   return found
 }

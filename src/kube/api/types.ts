@@ -104,7 +104,7 @@ function readField(words: readonly string[], home: string): FieldSchema {
     isKept: flags.includes('keep') || (isStruct && !flags.includes('omitZero')),
     isRequired: flags.includes('req'),
     isWrapped: flags.includes('wrap'),
-    relation: relationOf(shape, keys, flags),
+    relation: type === 'raw' ? 'atomic' : relationOf(shape, keys, flags),
     keys,
     mergeKey,
     isMerged: mergeKey !== undefined || flags.includes('merge'),

@@ -2,6 +2,7 @@ import { KeelsonError } from '../../base/index.ts'
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { partOf, textIn } from '../api/json.ts'
 import type { Kind } from '../api/kinds.ts'
+import { metadataOf, nameOf } from '../api/metadata.ts'
 
 /** One entry of `Status.details.causes`. */
 export interface Cause {
@@ -115,8 +116,9 @@ export function tooManyRequests(): ApiError {
   return new ApiError('TooManyRequests', message, { retryAfterSeconds: 1 })
 }
 
-export function alreadyExists(kind: Kind, name: string): ApiError {
-  const message = `${resourceName(kind)} "${name}" already exists`
+export function alreadyExists(kind: Kind, name: string, isBeingDeleted = false): ApiError {
+  const state = isBeingDeleted ? 'object is being deleted: ' : ''
+  const message = `${state}${resourceName(kind)} "${name}" already exists`
   return new ApiError('AlreadyExists', message, detailsOf(kind, name))
 }
 
@@ -154,9 +156,17 @@ export function invalid(
   return new ApiError('Invalid', `${full} "${name}" is invalid: ${what}`, {
     ...(name === '' ? {} : { name }),
     ...(group === '' ? {} : { group }),
-    kind: kind.kind,
+    ...(kind.kind === '' ? {} : { kind: kind.kind }),
     causes: causes as unknown as JsonValue,
   })
+}
+
+/** The 400 for an apply configuration that does not fit the schema of its kind. */
+export function untypedConfig(config: JsonObject, reasons: readonly string[]): ApiError {
+  const place = `${textIn(metadataOf(config), 'namespace')}/${nameOf(config)}`
+  const about = `${place}; ${textIn(config, 'apiVersion')}, Kind=${textIn(config, 'kind')}`
+  const why = reasons.length === 1 ? reasons[0] : ['errors:', ...reasons].join('\n  ')
+  return new ApiError('BadRequest', `failed to create typed patch object (${about}): ${why}`)
 }
 
 /** The response to a successful request that returns no object. */

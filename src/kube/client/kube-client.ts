@@ -1,3 +1,5 @@
+import { errorText } from '../../base/index.ts'
+import { objectsOf } from '../api/json.ts'
 import type { JsonObject } from '../../proto/index.ts'
 import { versionPath } from '../api/kinds.ts'
 import type { Draft, KubeObject, ObjectName, Resource } from '../api/objects/resource.ts'
@@ -139,7 +141,12 @@ export class KubeClient {
     patch: object,
     { type = 'merge', subresource }: PatchOptions = {},
   ): Promise<Type> {
-    return this.#call('PATCH', objectPath(resource, at, subresource), patch, `${type}-patch+json`)
+    return this.#call<Type>(
+      'PATCH',
+      objectPath(resource, at, subresource),
+      patch,
+      `${type}-patch+json`,
+    ).catch(uidMismatchAsConflict)
   }
 
   /** Resolves with the object if the server returns it, as it does while the deletion lasts. */
@@ -166,6 +173,13 @@ export class KubeClient {
 /** The selection of one object. */
 export function selectionByName({ namespace, name }: ObjectName): Selection {
   return { namespace, fieldSelector: `metadata.name=${name.replace(/[\\,=]/g, '\\$&')}` }
+}
+
+/** The server refuses a patch for a replaced object as invalid, though it is a lost race. */
+function uidMismatchAsConflict(error: unknown): never {
+  const causes = hasStatus(error, 422) ? objectsOf(error.details['causes']) : []
+  if (!causes.some(({ field }) => field === 'metadata.uid')) throw error
+  throw new ApiRefusal('Conflict', errorText(error), 409)
 }
 
 /** Whether an error is an error response with one of these HTTP status codes. */

@@ -147,8 +147,9 @@ void t.test('whose a field is can be settled by hand', async (t) => {
   t.same(await managersAfter([{ ...entry, fieldsV1 }]), ['me'])
   t.same(await managersAfter([{ ...entry, manager: 'x', fieldsV1: { 'k:{': {} } }]), ['me'])
   t.same(await managersAfter([{ manager: 'x' }]), ['me'], 'what does not read is not heard')
-  t.same(await managersAfter([]), ['me'], 'nor who knows of no managers')
-  t.same(await managersAfter([{}]), [], 'but who wants none')
+  t.same(await managersAfter([]), [], 'an empty list resets the managers')
+  t.same(await managersAfter([{ ...entry, fieldsV1 }]), ['me'])
+  t.same(await managersAfter([{}]), [], 'so does one empty entry')
 })
 
 void t.test('nothing comes into a namespace that has gone meanwhile', async (t) => {

@@ -168,10 +168,10 @@ void t.test('fields that nobody knows, or that stand twice', async (t) => {
   const merge = 'application/merge-patch+json'
   const patch = ['PATCH', `${PLACE}/d?fieldValidation=Strict`] as const
   t.match(await send(api, '{"color":1}', merge, patch), {
-    code: 400,
+    code: 422,
     message: /unknown field "color"/,
   })
-  t.match(await send(api, '{}', merge, ['PATCH', `${PLACE}/d?fieldValidation=X`]), { code: 400 })
+  t.match(await send(api, '{}', merge, ['PATCH', `${PLACE}/d?fieldValidation=X`]), { code: 422 })
 })
 
 void t.test('bodies that would fill the memory or the stack', async (t) => {

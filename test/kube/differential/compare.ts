@@ -9,8 +9,10 @@ const REWORDED: readonly (readonly [RegExp, string])[] = [
 ]
 
 /** Messages that quote Go's parsers and types. Only their code and reason are compared. */
-const GO_MESSAGE =
-  /cannot unmarshal|json parse error|invalid character|end of JSON|yaml: |strconv\.|parsing time/
+const GO_MESSAGE = new RegExp(
+  'cannot unmarshal|json parse error|invalid character|end of JSON|yaml: |strconv\\.|' +
+    'parsing time|illegal base64|unrecognized type|unknown conversion|in scheme "',
+)
 
 /** Keelson's own warning about kinds and fields that it stores but does not act on. */
 const NO_EFFECT = 'has no effect yet'
@@ -71,10 +73,12 @@ function comparable(answer: JsonObject) {
   }
 }
 
-/** Drops the dumps of Go's internal structures, and the diff that follows a refused update. */
+/** Drops Go's dumps of structures and the diff after a refused update, and sorts listed values. */
 function stable(message: string): string {
   const text = message
     .replace(/^((?:Invalid|Duplicate|Unsupported) value): (?:[[{].*?[\]}]|null)(?=: |$)/s, '$1')
+    .replace(/^(Invalid value): "(?:\{|map\[).*[\]}]"(?=: )/s, '$1')
+    .replace(/(?<=supported values: ).*/, (values) => values.split(', ').toSorted().join(', '))
     .replace(/\n(@@ | {2}core\.).*/s, '')
   return REWORDED.reduce((result, [old, current]) => result.replace(old, current), text)
 }

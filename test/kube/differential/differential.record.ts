@@ -8,8 +8,12 @@ import { loadSuites } from './suites.ts'
 
 const SETTLE_MS = 400
 
-// Every common installer sets this flag.
-const oracle = await startOracle(['--allow-privileged=true'])
+const oracle = await startOracle([
+  // Every common installer sets this flag.
+  '--allow-privileged=true',
+  // These are on by default in the release that Keelson reports.
+  '--feature-gates=EnvFiles=true,MaxUnavailableStatefulSet=true',
+])
 const server = { caller: oracle.admin, settle: () => wait(SETTLE_MS) }
 for (const { recording, cases } of await loadSuites(process.argv.slice(2))) {
   const deltas = new Deltas()

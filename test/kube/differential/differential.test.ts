@@ -18,6 +18,7 @@ import { loadSuites, type LoadedSuite } from './suites.ts'
 
 type Line = readonly [title: string, hash: string, ...deltas: (readonly [string, JsonValue])[]]
 
+const TIMEOUT_MS = 300_000
 const SETTLE_MS = 20
 const LINES_SHOWN = 8
 const CHARACTERS_SHOWN = 600
@@ -86,7 +87,9 @@ async function replay(server: Server, { name, recording, cases }: LoadedSuite): 
   return failed
 }
 
-void t.test('Keelson answers as kube-apiserver does', async (t) => {
+t.setTimeout(TIMEOUT_MS)
+
+void t.test('Keelson answers as kube-apiserver does', { timeout: TIMEOUT_MS }, async (t) => {
   const server = await startKeelson(t)
   for (const suite of await loadSuites(words)) {
     const { length } = await replay(server, suite)

@@ -11,6 +11,7 @@ const VARIABLE: readonly (readonly [RegExp, string])[] = [
   [/(?<=kube-api-access-)\w{5}/g, '<suffix>'],
   [/\b10\.0\.0\.\d+\b(?!\/)/g, '<address>'],
   [/(?<=ResourceVersion in (record|the precondition) \()\d+\)/g, '<version>)'],
+  [/(?<=resourceVersion\\":\\")\d+/g, '<version>'],
   [/(?<=current: )\d+(?=$|\))/g, '<version>'],
   [/(?<=\()\w+ ago(?=\))/g, '<age> ago'],
   [/^eyJ[\w.-]+$/g, '<token>'],

@@ -22,7 +22,7 @@ export async function podLog(context: ApiContext, call: Call): Promise<ApiRespon
   const pod = await namedObject(context, call)
   const container = containerOf(call, pod)
   const node = nodeNameOf(pod)
-  if (node === '') return { status: 200, headers: HEADERS, body: { type: 'whole', pieces: [] } }
+  if (node === '') return { status: 204, headers: {}, body: { type: 'whole', pieces: [] } }
   const agent = await agentOf(context, node)
   const path = `/containerLogs/${target.namespace}/${target.name}/${container}${query}`
   const { answer } = await exchange(agent, { path }, deadline).catch((error: unknown) => {

@@ -36,10 +36,12 @@ const AS: Readonly<Record<string, Form['as']>> = {
   PartialObjectMetadataList: 'metadata',
 }
 
-/** The first supported form in an `Accept` header. Throws `ApiError`. */
+/** The most preferred supported form in an `Accept` header. Throws `ApiError`. */
 export function readAccept(header: string | undefined): Form {
-  for (const choice of (header ?? '*/*').split(',')) {
-    const { type, parameters: asked } = readParameters(choice)
+  const choices = (header ?? '*/*').split(',').map(readParameters)
+  const weight = ({ parameters }: (typeof choices)[number]): number =>
+    Number(parameters.get('q') ?? 1)
+  for (const { type, parameters: asked } of choices.toSorted((a, b) => weight(b) - weight(a))) {
     const encoding = entryOf(ENCODINGS, type)
     if (encoding === undefined) continue
     const as = asked.get('as')
@@ -60,7 +62,8 @@ export function readAccept(header: string | undefined): Form {
 export function readIncludes(asked: string): 'None' | 'Metadata' | 'Object' {
   if (asked === 'None' || asked === 'Metadata' || asked === 'Object') return asked
   if (asked === '') return 'Metadata'
-  throw new ApiError('BadRequest', `unrecognized includeObject value: "${asked}"`)
+  const why = `Invalid value: "${asked}": must be 'Metadata', 'Object', 'None', or empty`
+  throw new ApiError('BadRequest', `Unable to convert to Table as requested: includeObject: ${why}`)
 }
 
 /** The encoding that a `Content-Type` header names. Throws `ApiError`. */

@@ -9,7 +9,7 @@ import {
   SelectorError,
   type Requirement,
 } from '../../api/selector.ts'
-import { selectableField } from '../storage/selectable-fields.ts'
+import { selectableField, unselectableText } from '../storage/selectable-fields.ts'
 import type { Selection } from '../storage/selection.ts'
 import { ApiError } from '../api-error.ts'
 import type { Deadline } from '../flow/deadline.ts'
@@ -41,9 +41,11 @@ const TIMEOUT_MS_MAX = 60_000
 
 /** The request's `timeout`, limited to Kubernetes' default of one minute. Throws `ApiError`. */
 export function timeoutIn(query: URLSearchParams): number {
-  const asked = parseDuration(query.get('timeout') || '0')
+  const text = query.get('timeout') || '0'
+  const asked = parseDuration(text)
   if (asked !== undefined) return Math.min(asked || Infinity, TIMEOUT_MS_MAX)
-  throw new ApiError('BadRequest', 'invalid timeout specified in the request URL')
+  const why = `time: invalid duration "${text}"`
+  throw new ApiError('BadRequest', `invalid timeout specified in the request URL - ${why}`)
 }
 
 /** The storage path of a call's object. */
@@ -75,7 +77,7 @@ export function selectionOf({ home, kind, target, query }: Call): Selection {
 function whereStored(kind: Kind, field: string): string {
   const stored = selectableField(kind, field)
   if (stored !== undefined) return stored
-  throw new ApiError('BadRequest', `field label not supported: ${field}`)
+  throw new ApiError('BadRequest', unselectableText(kind, field))
 }
 
 function nameIn(fields: readonly Requirement[]): string {
@@ -87,26 +89,19 @@ function nameIn(fields: readonly Requirement[]): string {
 export function managerOf({ query, request }: Call): string {
   const named = query.get('fieldManager')
   if (named !== null && named !== '') return named
-  const program = request.headers['user-agent']?.split(/[/ ]/, 1)[0] ?? ''
+  const program = request.headers['user-agent']?.split('/', 1)[0]?.slice(0, 128) ?? ''
   return program === '' ? 'unknown' : program
 }
 
-/** Throws `ApiError`. */
+/** How the request wants unknown and duplicate fields handled. */
 export function validationOf({ query }: Call): FieldValidation {
-  const asked = query.get('fieldValidation') ?? ''
-  if (asked === '') return 'Warn'
-  if (asked === 'Ignore' || asked === 'Warn' || asked === 'Strict') return asked
-  const message = `invalid fieldValidation: "${asked}": supported values: "Ignore", "Strict", "Warn"`
-  throw new ApiError('BadRequest', message)
+  const asked = query.get('fieldValidation')
+  return asked === 'Ignore' || asked === 'Strict' ? asked : 'Warn'
 }
 
-/** Whether the request is a dry run. Throws `ApiError`. */
+/** Whether the request is a dry run. */
 export function isDryRun({ query }: Call): boolean {
-  const asked = query.getAll('dryRun')
-  if (asked.some((one) => one !== 'All' && one !== '')) {
-    throw new ApiError('BadRequest', 'dryRun: Unsupported value: supported values: "All"')
-  }
-  return asked.includes('All')
+  return query.getAll('dryRun').includes('All')
 }
 
 const SWITCHES = ['allowWatchBookmarks', 'force', 'orphanDependents', 'sendInitialEvents', 'watch']
@@ -120,10 +115,9 @@ export function queryOf({ search }: URL): URLSearchParams {
   return query
 }
 
-/** A non-negative integer parameter, or `fallback` if it is absent. Throws `ApiError`. */
-export function numberIn(query: URLSearchParams, name: string, fallback: number): number {
+/** An integer parameter; 0, which means no limit, if absent or negative. Throws `ApiError`. */
+export function limitIn(query: URLSearchParams, name: string): number {
   const text = query.get(name) ?? ''
-  const value = text === '' ? fallback : Number(text)
-  if (Number.isSafeInteger(value) && value >= 0) return value
+  if (Number.isSafeInteger(Number(text))) return Math.max(Number(text), 0)
   throw new ApiError('BadRequest', `${name}: invalid value "${text}": must be a whole number`)
 }

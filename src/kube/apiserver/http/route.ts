@@ -4,8 +4,10 @@ import { ApiError, pathNotFound } from '../api-error.ts'
 import type { Call } from './request.ts'
 import { remove, removeMany } from '../verbs/delete-verbs.ts'
 import type { Target } from './request-path.ts'
-import { create, get, list, patch, update } from '../verbs/verbs.ts'
+import { patch } from '../verbs/patch-verb.ts'
+import { create, get, list, update } from '../verbs/verbs.ts'
 import type { Outcome, ApiContext } from '../context.ts'
+import { checkWriteOptions } from './options.ts'
 
 /** A handler, with the verb under which discovery and authorization know it. */
 interface Route {
@@ -34,15 +36,16 @@ export const CONNECTS: ReadonlySet<string> = new Set([
 
 const PROXY_METHODS = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'])
 
-/** The handler of a call. Throws `ApiError` if the kind lacks the subresource or the verb. */
+/** The handler of a call. Throws `ApiError` if the kind lacks it, or for invalid options. */
 export function routeOf(call: Call): Route['run'] {
   const { kind, target } = call
   const asked = target.subresource
   const served = asked === '' ? kind : kind.subresources.find(({ name }) => name === asked)
   if (served === undefined) throw pathNotFound()
   const found = findRoute(call)
-  if (found !== undefined && served.verbs.includes(found.verb)) return found.run
-  throw notAllowed()
+  if (found === undefined || !served.verbs.includes(found.verb)) throw notAllowed()
+  checkWriteOptions(call, found.verb)
+  return found.run
 }
 
 /** Throws `ApiError` if the kind lacks a subresource of `CONNECTS`, or that lacks the method. */

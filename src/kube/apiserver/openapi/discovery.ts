@@ -51,7 +51,9 @@ export function resourceList(kinds: readonly Kind[], apiVersion: string): JsonOb
     resourceEntry(kind),
     ...kind.subresources.map((one) => subresourceEntry(kind, one)),
   ])
-  return { kind: 'APIResourceList', apiVersion: 'v1', groupVersion: apiVersion, resources }
+  // The list of the core group is older than the field `apiVersion`.
+  const typed = apiVersion === 'v1' ? {} : { apiVersion: 'v1' }
+  return { kind: 'APIResourceList', ...typed, groupVersion: apiVersion, resources }
 }
 
 function resourceEntry(kind: Kind): JsonObject {

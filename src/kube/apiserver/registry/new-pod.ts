@@ -1,7 +1,17 @@
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
-import { entryOf, isObject, objectsOf, partOf, textIn, textsOf } from '../../api/json.ts'
+import type { PodSpec } from '../../api/generated/core.ts'
+import {
+  entryOf,
+  isObject,
+  objectsOf,
+  partOf,
+  textIn,
+  textsOf,
+  withFields,
+} from '../../api/json.ts'
 import { metadataOf } from '../../api/metadata.ts'
-import { nanoOf } from '../../api/quantity.ts'
+import { podRequests } from '../../api/objects/requests.ts'
+import { formatQuantity, NANO, nanoOf } from '../../api/quantity.ts'
 import { withPodCondition } from './pod-conditions.ts'
 
 const GATED = {
@@ -9,6 +19,12 @@ const GATED = {
   status: 'False',
   reason: 'SchedulingGated',
   message: 'Scheduling is blocked due to non-empty scheduling gates',
+}
+/** Followed by a container's name, this is the annotation that `appArmorProfile` replaces. */
+export const APP_ARMOR_PREFIX = 'container.apparmor.security.beta.kubernetes.io/'
+const APP_ARMOR_PROFILES: Readonly<Record<string, JsonObject>> = {
+  'runtime/default': { type: 'RuntimeDefault' },
+  unconfined: { type: 'Unconfined' },
 }
 const OPERATORS = { matchLabelKeys: 'In', mismatchLabelKeys: 'NotIn' }
 
@@ -20,9 +36,41 @@ export function newPod(draft: JsonObject): JsonObject {
     const value = spec[field]
     if (value !== undefined) spec[field] = withLabelKeys(value, partOf(metadata, 'labels'))
   }
+  if (isObject(spec['resources'])) spec['resources'] = withPodRequests(spec)
+  const annotations = partOf(metadata, 'annotations')
+  for (const list of ['containers', 'initContainers']) {
+    if (list in spec)
+      spec[list] = objectsOf(spec[list]).map((one) => withAppArmor(one, annotations))
+  }
   const pod = { ...draft, spec, status: { phase: 'Pending', qosClass: qosClass(spec) } }
   if (objectsOf(spec['schedulingGates']).length === 0) return pod
   return withPodCondition(pod, GATED, textIn(metadata, 'creationTimestamp'))
+}
+
+/** The requests of a pod with its own limits default to its containers', or else to the limits. */
+function withPodRequests(spec: JsonObject): JsonObject {
+  const resources = partOf(spec, 'resources')
+  if (!isObject(resources['limits'])) return resources
+  const requests = { ...resources['limits'] }
+  const summed = podRequests(
+    withFields(spec, { resources: undefined, overhead: undefined }) as unknown as PodSpec,
+  )
+  const cpu = summed.get('cpu')
+  const memory = summed.get('memory')
+  if (cpu) requests['cpu'] = formatQuantity({ nano: (BigInt(cpu) * NANO) / 1000n, form: 'decimal' })
+  if (memory) requests['memory'] = formatQuantity({ nano: BigInt(memory) * NANO, form: 'binary' })
+  return { ...resources, requests: { ...requests, ...partOf(resources, 'requests') } }
+}
+
+/** Turns a container's deprecated AppArmor annotation into its field. */
+function withAppArmor(container: JsonObject, annotations: JsonObject): JsonObject {
+  const named = textIn(annotations, APP_ARMOR_PREFIX + textIn(container, 'name'))
+  const appArmorProfile = named.startsWith('localhost/')
+    ? { type: 'Localhost', localhostProfile: named.slice('localhost/'.length) }
+    : entryOf(APP_ARMOR_PROFILES, named)
+  if (appArmorProfile === undefined) return container
+  const securityContext = { appArmorProfile, ...partOf(container, 'securityContext') }
+  return { ...container, securityContext }
 }
 
 /** Adds the pod's values of `matchLabelKeys` and `mismatchLabelKeys` to their selector. */

@@ -11,7 +11,8 @@ export function withEphemeralContainers(live: JsonObject, next: JsonObject): Jso
 /** The live pod with the resources and resize policies of `next`. */
 export function withResizedContainers(live: JsonObject, next: JsonObject): JsonObject {
   const wanted = partOf(next, 'spec')
-  const resized = (list: string): readonly JsonObject[] => {
+  const resized = (list: string): readonly JsonObject[] | undefined => {
+    if (wanted[list] === undefined) return undefined
     const known = objectsOf(partOf(live, 'spec')[list])
     // A container that was added, removed or moved stays so, and validation refuses it.
     return objectsOf(wanted[list]).map((container) => {

@@ -1,16 +1,10 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import type { User } from '../authn/user.ts'
 import { isObject, partOf, withFields } from '../../api/json.ts'
-import {
-  contentFinalizersOf,
-  finalizersOf,
-  metadataOf,
-  nameOf,
-  withMetadata,
-} from '../../api/metadata.ts'
+import { contentFinalizersOf, finalizersOf, metadataOf, withMetadata } from '../../api/metadata.ts'
+import { withOwnSelector } from './new-job.ts'
 import { newPod } from './new-pod.ts'
 import { withAddressList } from './service-values.ts'
-import { newTemplateGeneration } from './template-generation.ts'
 
 /** Sets the server-owned fields of a new object, by `apiVersion/Kind`. */
 export const onCreate: Readonly<Record<string, (draft: JsonObject, user: User) => JsonObject>> = {
@@ -21,7 +15,6 @@ export const onCreate: Readonly<Record<string, (draft: JsonObject, user: User) =
   },
   'apiextensions.k8s.io/v1/CustomResourceDefinition': established,
   'apiregistration.k8s.io/v1/APIService': available,
-  'apps/v1/DaemonSet': newTemplateGeneration,
   'batch/v1/Job': withOwnSelector,
   'certificates.k8s.io/v1/CertificateSigningRequest': withRequestor,
   'networking.k8s.io/v1/ServiceCIDR': readyNetwork,
@@ -72,32 +65,4 @@ function available(apiService: JsonObject): JsonObject {
   const message = 'Local APIServices are always available'
   const condition = { type: 'Available', status: 'True', reason: 'Local', message }
   return { ...apiService, status: { conditions: [{ ...condition, lastTransitionTime }] } }
-}
-
-/** Generates a Job's selector and pod labels from its UID, unless `manualSelector` is set. */
-function withOwnSelector(job: JsonObject): JsonObject {
-  const spec = partOf(job, 'spec')
-  if (spec['manualSelector'] === true) return job
-  const { uid = '' } = metadataOf(job)
-  const name = nameOf(job)
-  const owner = { 'batch.kubernetes.io/controller-uid': uid }
-  const template = partOf(spec, 'template')
-  const metadata = partOf(template, 'metadata')
-  const older = { 'controller-uid': uid, 'job-name': name }
-  const labels = {
-    ...owner,
-    'batch.kubernetes.io/job-name': name,
-    ...older,
-    ...partOf(metadata, 'labels'),
-  }
-  const selector = partOf(spec, 'selector')
-  const matchLabels = { ...owner, ...partOf(selector, 'matchLabels') }
-  return {
-    ...job,
-    spec: {
-      ...spec,
-      selector: { ...selector, matchLabels },
-      template: { ...template, metadata: { ...metadata, labels } },
-    },
-  }
 }

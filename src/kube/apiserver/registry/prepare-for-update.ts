@@ -2,7 +2,7 @@ import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { isObject, objectsOf, partOf, textIn, textOf, textsOf, withFields } from '../../api/json.ts'
 import { metadataOf, nameOf, withMetadata } from '../../api/metadata.ts'
 import { withAllocatedValues } from './service-values.ts'
-import { nextTemplateGeneration } from './template-generation.ts'
+import { newTemplateGeneration, nextTemplateGeneration } from './template-generation.ts'
 
 /** Sets the derived fields of an object. */
 type Complete = (object: JsonObject) => JsonObject
@@ -25,6 +25,7 @@ export const onUpdate: Readonly<Record<string, Continue>> = {
 /** The same for a write to `status`. */
 export const onStatusUpdate: Readonly<Record<string, Continue>> = {
   'apps/v1/DaemonSet': nextTemplateGeneration,
+  'apps/v1/Deployment': (next, live) => withMetadata(next, { labels: metadataOf(live)['labels'] }),
   'v1/Pod': (pod, live) => {
     // A kubelet's stale copy must not undo an adoption or an orphaning.
     const owned = withMetadata(pod, { ownerReferences: metadataOf(live)['ownerReferences'] })
@@ -68,6 +69,7 @@ function withStoredVersions(definition: JsonObject): JsonObject {
 /** Normalizes an object on every write, by `apiVersion/Kind`. */
 export const onWrite: Readonly<Record<string, Complete>> = {
   'apiextensions.k8s.io/v1/CustomResourceDefinition': withStoredVersions,
+  'apps/v1/DaemonSet': newTemplateGeneration,
   'v1/Namespace': (namespace) => {
     const labels = partOf(metadataOf(namespace), 'labels')
     return withMetadata(namespace, { labels: { ...labels, [NAMESPACE_LABEL]: nameOf(namespace) } })

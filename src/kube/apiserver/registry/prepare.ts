@@ -5,6 +5,7 @@ import { isSameJson, partOf, withFields } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { metadataOf, withMetadata } from '../../api/metadata.ts'
 import type { User } from '../authn/user.ts'
+import { withInheritedLabels } from './new-job.ts'
 import { withEphemeralContainers, withResizedContainers } from './pod-subresources.ts'
 import { onCreate } from './prepare-for-create.ts'
 import { onStatusUpdate, onUpdate, onWrite } from './prepare-for-update.ts'
@@ -59,7 +60,7 @@ export function draftForCreate(
   const named = withMetadata(object, {
     uid,
     creationTimestamp: time,
-    generation: hasGeneration(kind) ? 1 : undefined,
+    generation: hasGeneration(kind) ? 1 : metadataOf(object)['generation'],
     resourceVersion: undefined,
     selfLink: undefined,
     deletionTimestamp: undefined,
@@ -68,6 +69,12 @@ export function draftForCreate(
   // A node registers itself with its status.
   const isWhole = !hasStatus(kind) || nameOf(kind) === 'v1/Node'
   return complete(kind, isWhole ? named : without(named, 'status'))
+}
+
+/** Adds what follows from the object as it was given, and what its creator does not own. */
+export function finishDraft(kind: Kind, given: JsonObject, draft: JsonObject): JsonObject {
+  if (nameOf(kind) !== 'batch/v1/Job' || 'labels' in metadataOf(given)) return draft
+  return canonicalObject(kind.schema(), withInheritedLabels(draft), { known: draft })
 }
 
 /** Adds the server-set fields to what admission made of a draft. No field manager owns either. */
@@ -104,8 +111,8 @@ export function prepareForUpdate(
     if (name !== 'metadata' && isSameJson(whole[name], value)) whole[name] = value
   }
   const generation = Number(metadataOf(live)['generation'] ?? 0)
-  if (generation === 0 || subresource === 'status' || !raisesGeneration(kind, live, whole))
-    return whole
+  const isCounted = generation > 0 && hasGeneration(kind) && subresource !== 'status'
+  if (!isCounted || !raisesGeneration(kind, live, whole)) return whole
   return withMetadata(whole, { generation: generation + 1 })
 }
 

@@ -30,7 +30,7 @@ const scale: View = {
       kind: 'Scale',
       apiVersion: 'autoscaling/v1',
       metadata: Object.fromEntries(known) as JsonObject,
-      spec: { replicas: spec['replicas'] ?? 0 },
+      spec: scaleSpec(spec['replicas']),
       status: { replicas: status['replicas'] ?? 0, selector: selectorText(spec['selector']) },
     }
   },
@@ -43,6 +43,11 @@ const scale: View = {
     }
     return { ...object, metadata, spec: { ...partOf(object, 'spec'), replicas } }
   },
+}
+
+/** A Scale omits a count of zero. */
+function scaleSpec(replicas: JsonValue = 0): JsonObject {
+  return replicas === 0 ? {} : { replicas }
 }
 
 /** The view for a subresource; undefined if the subresource returns the object itself. */
@@ -64,7 +69,7 @@ function customScale(paths: JsonObject): View {
       const status = { replicas, ...(selector === undefined ? {} : { selector }) }
       return {
         ...scale.read(object),
-        spec: { replicas: at(object, specReplicasPath) ?? 0 },
+        spec: scaleSpec(at(object, specReplicasPath)),
         status,
       }
     },

@@ -56,3 +56,10 @@ export function selectableField(kind: Kind, name: string): string | undefined {
   if (!known.includes(name)) return undefined
   return STORED[name] ?? name.replace(/^regarding\./, 'involvedObject.')
 }
+
+/** Kubernetes' message for a selector field that a kind lacks. */
+export function unselectableText(kind: Kind, name: string): string {
+  return 'definition' in kind || `${kind.group}/${kind.kind}` in FIELDS
+    ? `field label not supported: ${name}`
+    : `"${name}" is not a known field selector: only "metadata.name", "metadata.namespace"`
+}

@@ -116,3 +116,11 @@ export function readinessGates(pod: JsonObject): string {
   if (gates.length === 0) return '<none>'
   return `${gates.filter((type) => isTrue(pod, type)).length}/${gates.length}`
 }
+
+/** The `conditions` of a finished pod's row. */
+export function podRowConditions(pod: JsonObject): JsonObject {
+  const reason = textOf(at(pod, 'status.phase'))
+  if (reason !== 'Succeeded' && reason !== 'Failed') return {}
+  const message = reason === 'Failed' ? 'The pod failed.' : 'The pod has completed successfully.'
+  return { conditions: [{ type: 'Completed', status: 'True', reason, message }] }
+}

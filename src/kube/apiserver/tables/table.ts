@@ -3,6 +3,7 @@ import { metadataOf } from '../../api/metadata.ts'
 import type { Shown } from './columns.ts'
 import { columnsOf } from './kind-columns.ts'
 import type { Form } from '../http/negotiate.ts'
+import { podRowConditions } from './pod-cells.ts'
 
 /** Builds the `Table` that `kubectl get` prints. */
 export function tableOf(
@@ -28,6 +29,7 @@ export function tableOf(
       : null,
     rows: objects.map((object) => ({
       cells: columns.map(({ cell }) => cell(object, now)),
+      ...(kind.kind === 'Pod' && kind.group === '' ? podRowConditions(object) : {}),
       object: included(object, version, includes),
     })),
   }

@@ -141,7 +141,7 @@ export const workloadColumns: Columns = {
     AGE,
   ],
   'autoscaling/Scale': [
-    NAME,
+    column('Name', text('metadata.name')),
     integerColumn('Desired', 'spec.replicas'),
     integerColumn('Available', 'status.replicas'),
     AGE,

@@ -1,3 +1,4 @@
+import { textOf } from '../../api/json.ts'
 import { addressProblem, endpointAddress, networkProblem } from './kinds/addresses.ts'
 import { labelKeyProblem, labelProblem, labelValueProblem, subdomainProblem } from './names.ts'
 import { scheduleProblem } from './cron-schedule.ts'
@@ -14,6 +15,7 @@ import {
   headerNameProblem,
   innerPathProblem,
   limitTypeProblem,
+  oneOf,
   ownPathProblem,
   portNameProblem,
   portNumber,
@@ -26,7 +28,9 @@ import {
 } from './value-rules.ts'
 
 const count = atLeast(0)
-const weight = between(1, 100)
+const weight: ValueRule = (value) => between(1, 100)(value) && 'must be in the range 1-100'
+const OPERATORS = ['In', 'NotIn', 'Exists', 'DoesNotExist']
+const NO_OPERATOR = 'not a valid selector operator'
 const userId = between(0, 2_147_483_647)
 const fileMode: ValueRule = (value) =>
   Number(value) >= 0 && Number(value) <= 0o777
@@ -56,8 +60,17 @@ export const fieldRules: Readonly<Record<string, ValueRule>> = {
   'core.EnvFromSource.prefix': text(variableNameProblem),
   'core.ConfigMapKeySelector.key': text(dataKeyProblem),
   'core.SecretKeySelector.key': text(dataKeyProblem),
-  'core.ConfigMapKeySelector.name': text(subdomainProblem),
-  'core.SecretKeySelector.name': text(subdomainProblem),
+  'core.ConfigMapKeySelector.name': (name) => subdomainProblem(textOf(name)),
+  'core.SecretKeySelector.name': (name) => subdomainProblem(textOf(name)),
+  'core.ConfigMapEnvSource.name': text(subdomainProblem),
+  'core.SecretEnvSource.name': text(subdomainProblem),
+  'core.CSIVolumeSource.driver': text((name) => subdomainProblem(name.toLowerCase())),
+  'core.HostPathVolumeSource.path': text((path) =>
+    path.split('/').includes('..') ? "must not contain '..'" : undefined,
+  ),
+  'core.NFSVolumeSource.path': text((path) =>
+    path.startsWith('/') ? undefined : 'must be an absolute path',
+  ),
   'core.KeyToPath.key': text(dataKeyProblem),
   'core.Volume.name': text(labelProblem),
   'core.HTTPGetAction.port': portOrName,
@@ -69,6 +82,8 @@ export const fieldRules: Readonly<Record<string, ValueRule>> = {
   'core.Probe.periodSeconds': count,
   'core.Probe.successThreshold': count,
   'core.Probe.failureThreshold': count,
+  'core.Probe.terminationGracePeriodSeconds': (value) =>
+    Number(value) > 0 ? undefined : 'must be greater than 0',
   'core.ResourceRequirements.limits': nonNegativeQuantity,
   'core.ResourceRequirements.requests': nonNegativeQuantity,
   'core.PodSpec.activeDeadlineSeconds': positiveInt,
@@ -89,8 +104,6 @@ export const fieldRules: Readonly<Record<string, ValueRule>> = {
   'core.DownwardAPIVolumeFile.path': text(ownPathProblem),
   'core.KeyToPath.mode': fileMode,
   'core.KeyToPath.path': text(ownPathProblem),
-  'core.VolumeMount.subPath': text(innerPathProblem),
-  'core.VolumeMount.subPathExpr': text(innerPathProblem),
   'core.PodSpec.hostname': text(labelProblem),
   'core.PodSpec.hostnameOverride': text(subdomainProblem),
   'core.PodSpec.subdomain': text(labelProblem),
@@ -99,13 +112,14 @@ export const fieldRules: Readonly<Record<string, ValueRule>> = {
   'core.PodSpec.priorityClassName': text(subdomainProblem),
   'core.PodSpec.runtimeClassName': text(subdomainProblem),
   'core.PodDNSConfig.nameservers': text(addressProblem),
-  'core.PodAffinityTerm.topologyKey': text(labelKeyProblem),
   'core.PodAffinityTerm.namespaces': text(labelProblem),
   'core.PodReadinessGate.conditionType': text(labelKeyProblem),
   'core.PodSchedulingGate.name': text(labelKeyProblem),
   'core.Taint.key': text(labelKeyProblem),
   'core.Toleration.key': text(labelKeyProblem),
   'core.NodeSelectorRequirement.key': text(labelKeyProblem),
+  'core.NodeSelectorRequirement.operator': oneOf([...OPERATORS, 'Gt', 'Lt'], NO_OPERATOR),
+  'core.TopologySpreadConstraint.minDomains': aboveZero,
   'core.TopologySpreadConstraint.maxSkew': aboveZero,
   'core.WeightedPodAffinityTerm.weight': weight,
   'core.PreferredSchedulingTerm.weight': weight,
@@ -114,6 +128,7 @@ export const fieldRules: Readonly<Record<string, ValueRule>> = {
   'core.EndpointPort.port': portNumber,
   'core.EndpointPort.appProtocol': text(labelKeyProblem),
   'core.ReplicationControllerSpec.replicas': count,
+  'core.ReplicationControllerSpec.minReadySeconds': count,
   'core.ServiceSpec.externalIPs': endpointAddress,
   'core.ServicePort.name': text(labelProblem),
   'core.ServicePort.port': portNumber,
@@ -123,6 +138,7 @@ export const fieldRules: Readonly<Record<string, ValueRule>> = {
   'core.LimitRangeItem.type': text(limitTypeProblem),
   'core.ResourceQuotaSpec.hard': nonNegativeQuantity,
   'meta.LabelSelectorRequirement.key': text(labelKeyProblem),
+  'meta.LabelSelectorRequirement.operator': oneOf(OPERATORS, NO_OPERATOR),
   'meta.LabelSelectorRequirement.values': text(labelValueProblem),
   'meta.OwnerReference.apiVersion': text(apiVersionProblem),
   'apps.ControllerRevision.revision': count,
@@ -138,9 +154,16 @@ export const fieldRules: Readonly<Record<string, ValueRule>> = {
   'apps.ReplicaSetSpec.minReadySeconds': count,
   'apps.StatefulSetSpec.replicas': count,
   'apps.StatefulSetSpec.minReadySeconds': count,
+  'apps.StatefulSetSpec.serviceName': text(labelProblem),
+  'apps.StatefulSetSpec.podManagementPolicy': oneOf(
+    ['OrderedReady', 'Parallel'],
+    "must be 'OrderedReady' or 'Parallel'",
+  ),
   'apps.StatefulSetOrdinals.start': count,
   'apps.RollingUpdateStatefulSetStrategy.partition': count,
   'apps.DaemonSetSpec.minReadySeconds': count,
+  'apps.DaemonSetSpec.revisionHistoryLimit': count,
+  'batch.JobSpec.managedBy': text(domainPathProblem),
   'batch.JobSpec.parallelism': count,
   'batch.JobSpec.completions': count,
   'batch.JobSpec.backoffLimit': count,
@@ -195,6 +218,10 @@ export const alsoRequired: Readonly<Record<string, string>> = {
   'core.SecretEnvSource.name': '',
   'core.SecretVolumeSource.secretName': '',
   'core.ExecAction.command': '',
+  'core.EphemeralVolumeSource.volumeClaimTemplate': '',
+  'core.PodAffinityTerm.topologyKey': 'can not be empty',
+  'core.TopologySpreadConstraint.topologyKey': 'can not be empty',
+  'core.ReplicationControllerSpec.template': '',
   'batch.PodFailurePolicyOnExitCodesRequirement.operator': 'valid values: ["In" "NotIn"]',
   'batch.PodFailurePolicyRule.action': 'valid values: ["Count" "FailIndex" "FailJob" "Ignore"]',
   'batch.SuccessPolicy.rules':
@@ -220,6 +247,7 @@ export const mayBeEmpty: ReadonlySet<string> = new Set([
   // Checked with the rest of a webhook's `clientConfig`.
   'admissionregistration.ServiceReference.name',
   'admissionregistration.ServiceReference.namespace',
+  'apps.DaemonSetSpec.selector',
   'batch.PodFailurePolicy.rules',
   'batch.PodFailurePolicyOnExitCodesRequirement.values',
   'core.HTTPHeader.value',
@@ -228,4 +256,22 @@ export const mayBeEmpty: ReadonlySet<string> = new Set([
   'core.Event.involvedObject',
   'meta.GroupResource.group',
   'storage.CSINodeSpec.drivers',
+])
+
+/** Fields whose empty value is refused by their rule or their enum, not as missing. */
+export const checkedWhenEmpty: ReadonlySet<string> = new Set([
+  'core.ConfigMapKeySelector.name',
+  'core.NodeSelectorRequirement.operator',
+  'core.SecretKeySelector.name',
+  'core.TopologySpreadConstraint.whenUnsatisfiable',
+  'meta.LabelSelectorRequirement.operator',
+])
+
+/** Fields that a type rule checks, because Kubernetes reports them at another path. */
+export const checkedByParent: ReadonlySet<string> = new Set([
+  'apps.DaemonSetUpdateStrategy.type',
+  'apps.DeploymentStrategy.type',
+  'apps.StatefulSetUpdateStrategy.type',
+  'core.PodOS.name',
+  'core.ServiceAccountTokenProjection.path',
 ])

@@ -1,6 +1,6 @@
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { isObject, partOf, textOf } from '../../api/json.ts'
-import { labelKeyProblem, labelValueProblem } from './names.ts'
+import { labelKeyProblems, labelValueProblems } from './names.ts'
 import {
   forbidden,
   invalidValue,
@@ -15,14 +15,10 @@ const ANNOTATION_BYTES_MAX = 256 << 10
 
 /** Validates label keys and values. */
 export function labelProblems(field: string, labels: JsonValue | undefined): readonly Problem[] {
-  return Object.entries(isObject(labels) ? labels : {}).flatMap(([key, value]) => {
-    const inKey = labelKeyProblem(key)
-    const inValue = labelValueProblem(textOf(value))
-    return [
-      ...(inKey === undefined ? [] : [invalidValue(field, key, inKey)]),
-      ...(inValue === undefined ? [] : [invalidValue(field, value, inValue)]),
-    ]
-  })
+  return Object.entries(isObject(labels) ? labels : {}).flatMap(([key, value]) => [
+    ...labelKeyProblems(key).map((why) => invalidValue(field, key, why)),
+    ...labelValueProblems(textOf(value)).map((why) => invalidValue(field, value, why)),
+  ])
 }
 
 /** Validates annotations. Their keys follow the rule for label keys, ignoring case. */
@@ -33,10 +29,9 @@ export function annotationProblems(
   const all = Object.entries(isObject(annotations) ? annotations : {})
   const bytes = all.map(([key, value]) => Buffer.byteLength(key) + Buffer.byteLength(textOf(value)))
   const isLong = bytes.reduce((sum, one) => sum + one, 0) > ANNOTATION_BYTES_MAX
-  const wrong = all.flatMap(([key]) => {
-    const problem = labelKeyProblem(key.toLowerCase())
-    return problem === undefined ? [] : [invalidValue(field, key, problem)]
-  })
+  const wrong = all.flatMap(([key]) =>
+    labelKeyProblems(key.toLowerCase()).map((why) => invalidValue(field, key, why)),
+  )
   return isLong ? [...wrong, tooLong(field, ANNOTATION_BYTES_MAX)] : wrong
 }
 
@@ -62,6 +57,14 @@ function templateProblems(template: JsonObject, at: string): readonly Problem[] 
   return [
     ...labelProblems(`${at}.labels`, labels),
     ...annotationProblems(`${at}.annotations`, annotations),
+    ...('ephemeralContainers' in partOf(template, 'spec')
+      ? [
+          forbidden(
+            `${at}.spec.ephemeralContainers`,
+            'ephemeral containers not allowed in pod template',
+          ),
+        ]
+      : []),
   ]
 }
 

@@ -18,6 +18,12 @@ const QUALIFIED_RULE =
   "alphanumeric character (e.g. 'MyName',  or 'my.name',  or '123-abc', regex used for " +
   "validation is '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]')"
 
+const VALUE_RULE =
+  'a valid label must be an empty string or consist of alphanumeric characters, ' +
+  "'-', '_' or '.', and must start and end with an alphanumeric character " +
+  "(e.g. 'MyValue',  or 'my_value',  or " +
+  "'12345', regex used for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')"
+
 /** Kinds whose name may be any valid path segment. */
 const FREE = new Set([
   'Role',
@@ -56,35 +62,45 @@ export function subdomainProblem(text: string): string | undefined {
 
 /** Validates an RFC 1123 label, the rule for container and port names. */
 export function labelProblem(text: string): string | undefined {
-  return tooLong(text, 63) ?? (LABEL.test(text) ? undefined : LABEL_RULE)
+  if (LABEL.test(text) || text.length > 63) return tooLong(text, 63)
+  return SUBDOMAIN.test(text) ? 'must not contain dots' : LABEL_RULE
 }
 
 /** Validates a label key: a name with an optional DNS prefix and slash. */
-export function labelKeyProblem(key: string): string | undefined {
+export function labelKeyProblems(key: string): readonly string[] {
   const [first = '', second, ...more] = key.split('/')
   if (more.length > 0) {
     const example = "with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')"
-    return `a valid label key ${QUALIFIED_RULE} ${example}`
+    return [`a valid label key ${QUALIFIED_RULE} ${example}`]
   }
+  const found: string[] = []
   if (second !== undefined) {
     const inDomain = first === '' ? 'must be non-empty' : subdomainProblem(first)
-    if (inDomain !== undefined) return `prefix part ${inDomain}`
+    if (inDomain !== undefined) found.push(`prefix part ${inDomain}`)
   }
   const name = second ?? first
-  if (name === '') return 'name part must be non-empty'
-  if (name.length > 63) return 'name part must be no more than 63 bytes'
-  return QUALIFIED.test(name) ? undefined : `name part ${QUALIFIED_RULE}`
+  if (name === '') found.push('name part must be non-empty')
+  if (name.length > 63) found.push('name part must be no more than 63 bytes')
+  if (!QUALIFIED.test(name)) found.push(`name part ${QUALIFIED_RULE}`)
+  return found
 }
 
+/** The first of {@link labelKeyProblems}. */
+export function labelKeyProblem(key: string): string | undefined {
+  return labelKeyProblems(key)[0]
+}
+
+/** Validates a label value. */
+export function labelValueProblems(value: string): readonly string[] {
+  return [
+    ...(value.length > 63 ? ['must be no more than 63 bytes'] : []),
+    ...(value === '' || QUALIFIED.test(value) ? [] : [VALUE_RULE]),
+  ]
+}
+
+/** The first of {@link labelValueProblems}. */
 export function labelValueProblem(value: string): string | undefined {
-  if (value === '' || (QUALIFIED.test(value) && value.length <= 63)) return undefined
-  if (value.length > 63) return 'must be no more than 63 bytes'
-  return (
-    'a valid label must be an empty string or consist of alphanumeric characters, ' +
-    "'-', '_' or '.', and must start and end with an alphanumeric character " +
-    "(e.g. 'MyValue',  or 'my_value',  or " +
-    "'12345', regex used for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')"
-  )
+  return labelValueProblems(value)[0]
 }
 
 function tooLong(text: string, bytesMax: number): string | undefined {

@@ -7,8 +7,12 @@ export interface Problem {
   readonly field: string
 }
 
-/** The cross-field validation of an object at the path `at`. */
-export type TypeRule = (object: JsonObject, at: string) => readonly Problem[]
+/** The cross-field validation of an object at the path `at`, whose fields have `found`. */
+export type TypeRule = (
+  object: JsonObject,
+  at: string,
+  found?: readonly Problem[],
+) => readonly Problem[]
 
 export function required(field: string, why = ''): Problem {
   return problem('FieldValueRequired', field, 'Required value', why)
@@ -33,13 +37,13 @@ export function wrongType(field: string, type: string, why: string): Problem {
 }
 
 /** Like `invalidValue`, for a value that is too large to show. */
-export function invalid(field: string, why: string): Problem {
+export function invalid(field: string, why = ''): Problem {
   return problem('FieldValueInvalid', field, 'Invalid value', why)
 }
 
-export function unsupported(field: string, value: string, known: readonly string[]): Problem {
+export function unsupported(field: string, value: JsonValue, known: readonly string[]): Problem {
   const values = known.map((one) => `"${one}"`).join(', ')
-  const what = `Unsupported value: "${value}"`
+  const what = `Unsupported value: ${JSON.stringify(value)}`
   return problem('FieldValueNotSupported', field, what, `supported values: ${values}`)
 }
 

@@ -8,6 +8,7 @@ import { metadataOf } from '../../api/metadata.ts'
 import { labelKeyProblem, subdomainProblem } from './names.ts'
 import { forbidden, invalidIf, invalidValue, type Problem } from './problem.ts'
 import { nonNegativeQuantity, atLeast, text } from './value-rules.ts'
+import { jobStatusProblems } from './kinds/workloads/job-status.ts'
 
 type StatusRule = (status: JsonObject, before: JsonObject, whole: JsonObject) => readonly Problem[]
 
@@ -17,15 +18,15 @@ const RULES: Readonly<Record<string, readonly StatusRule[]>> = {
   '/Node': [quantities('capacity', 'allocatable')],
   '/PersistentVolumeClaim': [quantities('capacity')],
   '/Pod': [podProblems],
-  '/ReplicationController': [counts(), replicaProblems],
+  '/ReplicationController': [counts(), replicas('fullyLabeled')],
   '/ResourceQuota': [quantities('hard', 'used')],
   '/Service': [serviceProblems, balancerProblems],
-  'apps/DaemonSet': [counts()],
-  'apps/Deployment': [counts(), replicaProblems],
-  'apps/ReplicaSet': [counts(), replicaProblems],
-  'apps/StatefulSet': [counts(), replicaProblems],
+  'apps/DaemonSet': [counts(), collisionProblems],
+  'apps/Deployment': [counts(), replicas('updated'), collisionProblems],
+  'apps/ReplicaSet': [counts(), replicas('fullyLabeled')],
+  'apps/StatefulSet': [counts(), replicas('current', 'updated'), collisionProblems],
   'autoscaling/HorizontalPodAutoscaler': [counts(/Replicas$/)],
-  'batch/Job': [counts()],
+  'batch/Job': [counts(), jobStatusProblems],
   'certificates.k8s.io/CertificateSigningRequest': [csrStatusProblems],
   'networking.k8s.io/Ingress': [balancerProblems],
   'policy/PodDisruptionBudget': [counts(/(Allowed|Healthy|Pods)$/)],
@@ -61,16 +62,31 @@ function quantities(...lists: readonly string[]): StatusRule {
     )
 }
 
-function replicaProblems(status: JsonObject): readonly Problem[] {
-  const atMost = (name: string, whole: string, told: string): readonly Problem[] =>
-    Number(status[name]) > Number(status[whole] ?? 0)
-      ? [invalidValue(`status.${name}`, status[name], `cannot be greater than ${told}`)]
-      : []
-  const parts = ['fullyLabeled', 'current', 'updated', 'ready', 'available']
-  return [
-    ...parts.flatMap((part) => atMost(`${part}Replicas`, 'replicas', 'status.replicas')),
-    ...atMost('availableReplicas', 'readyReplicas', 'readyReplicas'),
-  ]
+/** Requires the ready, the available and these other counts to be parts of `replicas`. */
+function replicas(...parts: readonly string[]): StatusRule {
+  return (status, _, { kind }) => {
+    const atMost = (name: string, whole: string, told: string): readonly Problem[] =>
+      Number(status[name] ?? 0) > Number(status[whole] ?? 0)
+        ? [invalidValue(`status.${name}`, status[name] ?? 0, `cannot be greater than ${told}`)]
+        : []
+    const ready = kind === 'StatefulSet' ? 'status.readyReplicas' : 'readyReplicas'
+    return [
+      ...[...parts, 'ready', 'available'].flatMap((part) => {
+        return atMost(`${part}Replicas`, 'replicas', 'status.replicas')
+      }),
+      ...atMost('availableReplicas', 'readyReplicas', ready),
+    ]
+  }
+}
+
+function collisionProblems(
+  { collisionCount = 0 }: JsonObject,
+  before: JsonObject,
+): readonly Problem[] {
+  const isLowered = Number(collisionCount) < Number(before['collisionCount'] ?? 0)
+  return isLowered
+    ? [invalidValue('status.collisionCount', collisionCount, 'cannot be decremented')]
+    : []
 }
 
 function phaseProblems(
@@ -84,13 +100,16 @@ function phaseProblems(
   return (phase ?? 'Active') === due ? [] : [invalidValue('status.Phase', phase, why)]
 }
 
-function podProblems(status: JsonObject): readonly Problem[] {
+function podProblems(status: JsonObject, before: JsonObject): readonly Problem[] {
+  const { qosClass } = status
+  const isReclassed = 'qosClass' in before && qosClass !== before['qosClass']
   const node = textIn(status, 'nominatedNodeName')
   return [
     ...objectsOf(status['conditions']).flatMap((condition, at) => {
       const type = textIn(condition, 'type')
       return invalidIf(`status.conditions[${at}].Type`, type, labelKeyProblem(type))
     }),
+    ...(isReclassed ? [invalidValue('status.qosClass', qosClass, 'field is immutable')] : []),
     ...invalidIf('status.nominatedNodeName', node, text(subdomainProblem)(node)),
     ...['podIPs', 'hostIPs'].flatMap((list) => {
       const addresses = objectsOf(status[list]).map((one) => textIn(one, 'ip'))

@@ -2,10 +2,16 @@ import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { enumValues } from '../../api/enums.ts'
 import { isObject, textOf } from '../../api/json.ts'
 import type { FieldSchema, TypeSchema } from '../../api/schema.ts'
-import { alsoRequired, fieldRules, mayBeEmpty } from './field-rules.ts'
+import {
+  alsoRequired,
+  checkedByParent,
+  checkedWhenEmpty,
+  fieldRules,
+  mayBeEmpty,
+} from './field-rules.ts'
 import { invalidValue, required, unsupported, type Problem } from './problem.ts'
 import { typeRules } from './type-rules.ts'
-import { withEffectiveTemplate } from './kinds/workloads.ts'
+import { withEffectiveTemplate } from './kinds/workloads/workloads.ts'
 
 /** Top-level fields that are validated separately. */
 const VALIDATED_SEPARATELY = new Set(['metadata', 'status'])
@@ -13,6 +19,8 @@ const VALIDATED_SEPARATELY = new Set(['metadata', 'status'])
 /** The rules of one field. */
 interface FieldCheck {
   readonly field: FieldSchema
+  /** Whether an empty or absent value goes through the rule, as an empty string. */
+  readonly isEmptyChecked: boolean
   readonly isNeeded: boolean
   /** Why a field that its schema does not require is needed. For such a field 0 counts as unset. */
   readonly why: string | undefined
@@ -43,11 +51,12 @@ export function typeProblems(
   const found: Problem[] = []
   for (const check of fields) {
     const value = object[check.field.name]
-    if (value === undefined ? !check.isNeeded : value === accepted?.[check.field.name]) continue
+    const isOptional = !check.isNeeded && !check.isEmptyChecked
+    if (value === undefined ? isOptional : value === accepted?.[check.field.name]) continue
     const place = at === '' ? check.field.name : `${at}.${check.field.name}`
     for (const problem of fieldProblems(check, value, place)) found.push(problem)
   }
-  const own = typeRules[name]?.(object, at)
+  const own = typeRules[name]?.(object, at, found)
   return own === undefined ? found : found.concat(own)
 }
 
@@ -62,12 +71,15 @@ function checkOf(type: TypeSchema): TypeCheck {
   const name = type.name.replace(/\.v[^.]+\./, '.')
   const fields = [...type.byName.values()]
     .filter((field) => !type.isKind || !VALIDATED_SEPARATELY.has(field.name))
+    .filter((field) => !checkedByParent.has(`${name}.${field.name}`))
     .map((field): FieldCheck => {
       const key = `${name}.${field.name}`
       const why = alsoRequired[key]
-      const isNeeded = why !== undefined || (field.isRequired && !mayBeEmpty.has(key))
+      const isEmptyChecked = checkedWhenEmpty.has(key)
+      const isRequired = field.isRequired && !mayBeEmpty.has(key) && !isEmptyChecked
+      const isNeeded = why !== undefined || isRequired
       const known = field.enumName === undefined ? undefined : enumValues(field.enumName)
-      return { field, isNeeded, why, rule: fieldRules[key], known }
+      return { field, isEmptyChecked, isNeeded, why, rule: fieldRules[key], known }
     })
     .filter(({ field, isNeeded, rule, known }) => isNeeded || (rule ?? known ?? field.object))
   const check = { name, fields }
@@ -82,7 +94,8 @@ function fieldProblems(
 ): readonly Problem[] {
   const { field, isNeeded, why } = check
   if (isMissing(value) || (value === 0 && why !== undefined)) {
-    return isNeeded ? [required(at, why)] : []
+    if (isNeeded) return [required(at, why)]
+    return check.isEmptyChecked ? valueProblems(check, value ?? '', at) : []
   }
   if (field.shape === 'single') return valueProblems(check, value ?? null, at)
   return valuesOf(field, value, at).flatMap(([place, one]) => valueProblems(check, one, place))

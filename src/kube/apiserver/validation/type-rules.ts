@@ -2,21 +2,24 @@ import { definitionProblems } from '../crd/definition-rules.ts'
 import { rbacRules } from './kinds/rbac.ts'
 import { apiServiceRules } from './kinds/api-services.ts'
 import { certificateRules } from './kinds/certificates.ts'
-import { containerRules } from './kinds/containers.ts'
-import { downwardApiRules } from './kinds/downward-api.ts'
+import { containerRules } from './kinds/pods/containers.ts'
+import { downwardApiRules } from './kinds/pods/downward-api.ts'
 import { eventRules } from './kinds/events.ts'
-import { jobRules } from './kinds/jobs.ts'
+import { jobRules } from './kinds/workloads/jobs.ts'
 import { labelRules } from './label-rules.ts'
 import { limitRangeRules } from './kinds/limit-ranges.ts'
 import { networkingRules } from './kinds/networking.ts'
 import { nodeRules } from './kinds/nodes.ts'
-import { podRules } from './kinds/pods.ts'
+import { placementRules } from './kinds/pods/placement.ts'
+import { securityRules } from './kinds/pods/security.ts'
+import { podVolumeRules } from './kinds/pods/volumes.ts'
+import { podRules } from './kinds/pods/pod-spec.ts'
 import type { TypeRule } from './problem.ts'
 import { quotaRules } from './kinds/quotas.ts'
 import { autoscalingRules } from './kinds/autoscaling.ts'
 import { volumeRules } from './kinds/volumes.ts'
 import { webhookRules } from './kinds/webhooks.ts'
-import { workloadRules } from './kinds/workloads.ts'
+import { workloadRules } from './kinds/workloads/workloads.ts'
 
 /** By `package.Type`. */
 export const typeRules: Readonly<Record<string, TypeRule>> = {
@@ -31,7 +34,10 @@ export const typeRules: Readonly<Record<string, TypeRule>> = {
   ...limitRangeRules,
   ...networkingRules,
   ...nodeRules,
+  ...placementRules,
   ...podRules,
+  ...podVolumeRules,
+  ...securityRules,
   ...quotaRules,
   ...autoscalingRules,
   ...volumeRules,

@@ -1,6 +1,7 @@
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { entryOf, isObject, objectsOf, partOf, textIn, textOf } from '../../api/json.ts'
 import { NANO, nanoOf } from '../../api/quantity.ts'
+import { oldAnnotationWarnings } from './pod-warnings.ts'
 
 /** Returns warnings about valid but probably unintended values in an object at the path `at`. */
 type WarningRule = (object: JsonObject, at: string) => readonly string[]
@@ -41,6 +42,11 @@ function podWarnings(spec: JsonObject, at: string): readonly string[] {
     ...labels,
     ...repeated(spec['hostAliases'], 'ip', `${at}.hostAliases`),
     ...repeated(spec['imagePullSecrets'], 'name', `${at}.imagePullSecrets`),
+    ...objectsOf(spec['imagePullSecrets']).flatMap((secret, index) => {
+      return 'name' in secret
+        ? []
+        : [`${at}.imagePullSecrets[${index}].name: invalid empty name ""`]
+    }),
     ...portWarnings(spec, at),
     ...(isNegative ? [`${grace}; negative values are invalid and will be treated as 1`] : []),
   ]
@@ -124,6 +130,17 @@ function volumeWarnings(volume: JsonObject, at: string): readonly string[] {
   })
 }
 
+function oldLabelWarnings(object: JsonObject, field: string, at: string): readonly string[] {
+  const key = textIn(object, field)
+  const why = entryOf(OLD_LABELS, key)
+  return why === undefined ? [] : [`${at}.${field}: ${key} is ${why}`]
+}
+
+function historyWarnings({ revisionHistoryLimit }: JsonObject, at: string): readonly string[] {
+  const what = 'a negative value retains all historical revisions; a value >= 0 is recommended'
+  return Number(revisionHistoryLimit) < 0 ? [`${at}.revisionHistoryLimit: ${what}`] : []
+}
+
 /** A null selector matches no pod. */
 function selectorWarnings(object: JsonObject, at: string): readonly string[] {
   if (isObject(object['labelSelector'])) return []
@@ -160,13 +177,20 @@ function serviceWarnings(spec: JsonObject): readonly string[] {
 
 /** By `package.Type`. */
 export const typeWarnings: Readonly<Record<string, WarningRule>> = {
+  'apps.StatefulSetSpec': historyWarnings,
   'core.Container': containerWarnings,
   'core.EphemeralContainer': containerWarnings,
+  'core.NodeSelectorRequirement': (one, at) => oldLabelWarnings(one, 'key', at),
+  'core.Pod': oldAnnotationWarnings,
+  'core.PodTemplateSpec': oldAnnotationWarnings,
   'core.PodAffinityTerm': selectorWarnings,
   'core.PodSpec': podWarnings,
   'core.ResourceRequirements': quantityWarnings,
   'core.ServiceSpec': serviceWarnings,
-  'core.TopologySpreadConstraint': selectorWarnings,
+  'core.TopologySpreadConstraint': (one, at) => [
+    ...oldLabelWarnings(one, 'topologyKey', at),
+    ...selectorWarnings(one, at),
+  ],
   'core.Volume': volumeWarnings,
   'core.VolumeResourceRequirements': quantityWarnings,
 }

@@ -1,13 +1,14 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { JsonObject, JsonValue } from '../../../proto/index.ts'
-import { isObject, partOf, withFields } from '../../api/json.ts'
+import type { JsonObject } from '../../../proto/index.ts'
+import { valueAt } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { nodeUpdateProblems } from './kinds/nodes.ts'
-import { ephemeralUpdateProblems, resizeProblems } from './kinds/pod-subresources.ts'
-import { podUpdateProblems } from './kinds/pod-updates.ts'
+import { ephemeralUpdateProblems, resizeProblems } from './kinds/pods/subresources.ts'
+import { podUpdateProblems } from './kinds/pods/updates.ts'
 import { forbidden, invalidValue, type Problem } from './problem.ts'
 import { serviceUpdateProblems } from './kinds/services.ts'
 import { claimUpdateProblems, volumeUpdateProblems } from './kinds/volume-updates.ts'
+import { jobUpdateProblems } from './kinds/workloads/job-updates.ts'
 
 /** Validates an update of one kind. */
 type UpdateRule = (object: JsonObject, live: JsonObject) => readonly Problem[]
@@ -65,7 +66,7 @@ const RULES: Readonly<Record<string, UpdateRule>> = {
   '/PersistentVolumeClaim': claimUpdateProblems,
   '/Pod': podUpdateProblems,
   '/Service': serviceUpdateProblems,
-  'batch/Job': (job, live) => [...templateProblems(job, live), ...completionsProblems(job, live)],
+  'batch/Job': jobUpdateProblems,
   'scheduling.k8s.io/PriorityClass': (object, live) =>
     object['value'] === live['value']
       ? []
@@ -91,42 +92,10 @@ export function updateProblems(
   return [...kept, ...(RULES[name]?.(object, live) ?? [])]
 }
 
-function valueAt(object: JsonObject, path: string): JsonValue | undefined {
-  let value: JsonValue | undefined = object
-  for (const step of path.split('.')) value = isObject(value) ? value[step] : undefined
-  return value
-}
-
 /** With `immutable: true`, neither the data nor that flag can change. */
 function immutableDataProblems(object: JsonObject, live: JsonObject): readonly Problem[] {
   if (live['immutable'] !== true) return []
   return ['immutable', 'data', 'binaryData']
     .filter((name) => !isDeepStrictEqual(object[name], live[name]))
     .map((name) => forbidden(name, 'field is immutable when `immutable` is set'))
-}
-
-/** A Job's template is immutable, except for its placement while the Job has never been resumed. */
-function templateProblems(job: JsonObject, live: JsonObject): readonly Problem[] {
-  const isQueued = valueAt(live, 'spec.suspend') === true && !valueAt(live, 'status.startTime')
-  const templateOf = (one: JsonObject): JsonObject => partOf(partOf(one, 'spec'), 'template')
-  const fixed = (one: JsonObject): JsonObject => {
-    if (!isQueued) return templateOf(one)
-    const spec = partOf(templateOf(one), 'spec')
-    return withFields(spec, {
-      affinity: withFields(partOf(spec, 'affinity'), { nodeAffinity: undefined }),
-      nodeSelector: undefined,
-      tolerations: undefined,
-      schedulingGates: undefined,
-    })
-  }
-  if (isDeepStrictEqual(fixed(job), fixed(live))) return []
-  return [invalidValue('spec.template', templateOf(job), 'field is immutable')]
-}
-
-/** `completions` may change only in an indexed Job, and only to equal `parallelism`. */
-function completionsProblems(job: JsonObject, live: JsonObject): readonly Problem[] {
-  const { completions, parallelism, completionMode } = partOf(job, 'spec')
-  if (isDeepStrictEqual(completions, partOf(live, 'spec')['completions'])) return []
-  if (completionMode === 'Indexed' && completions === parallelism) return []
-  return [invalidValue('spec.completions', completions, 'field is immutable')]
 }

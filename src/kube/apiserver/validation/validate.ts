@@ -9,12 +9,14 @@ import { labelKeyProblem, nameProblem } from './names.ts'
 import { forbidden, invalidIf, invalidValue, required, type Problem } from './problem.ts'
 import { statusProblems } from './status-rules.ts'
 import { typeProblems } from './type-problems.ts'
+import { canonicalObject } from '../../api/canonical.ts'
+import { withDefaults } from '../../api/defaults.ts'
 
 const STANDARD_FINALIZERS = new Set(['foregroundDeletion', 'kubernetes', 'orphan'])
 
 /**
- * Validates an object and, for an update, its change from `live`. A spec that is shared with `live`
- * is not validated again, so an object that a newer rule refuses can still be finalized.
+ * Validates an object and, for an update, its change from `live`. An update may keep a fault that
+ * `live` has, so an object that an older release stored can still be changed and finalized.
  */
 export function validate(
   kind: Kind,
@@ -22,20 +24,34 @@ export function validate(
   live: JsonObject | undefined,
   subresource = '',
 ): readonly Problem[] {
+  const type = kind.schema()
   const isSpecKept = live?.['spec'] !== undefined && live['spec'] === object['spec']
   // A Binding sets only the node name, and was validated itself.
   const isSpecValid = subresource === 'binding' || (isSpecKept && subresource === 'status')
-  const problems = [
-    ...metadataProblems(kind, object, live),
-    ...(isSpecValid ? [] : typeProblems(kind.schema(), object, '', live)),
-    ...statusProblems(kind, object, live),
-  ]
-  if (live === undefined) return problems
+  const inMetadata = metadataProblems(kind, object, live)
+  const inFields = isSpecValid ? [] : typeProblems(type, object, '', live)
+  const inStatus = statusProblems(kind, object, live)
+  if (live === undefined) return [...inMetadata, ...inFields, ...inStatus]
+  const inChange = isSpecValid ? [] : updateProblems(kind, object, live, subresource)
+  // The stored object may lack a default that the new version has got.
+  const defaulted = (): JsonObject => canonicalObject(type, withDefaults(type, live))
   return [
-    ...problems,
-    ...(isSpecValid ? [] : updateProblems(kind, object, live, subresource)),
+    ...inMetadata,
+    ...unlessAmong(inFields, () => typeProblems(type, defaulted())),
+    ...unlessAmong(inStatus, () => statusProblems(kind, live)),
+    ...(inChange.length === 0 ? [] : updateProblems(kind, object, defaulted(), subresource)),
     ...lateFinalizerProblems(object, live),
   ]
+}
+
+function unlessAmong(
+  problems: readonly Problem[],
+  findOld: () => readonly Problem[],
+): readonly Problem[] {
+  if (problems.length === 0) return problems
+  const textOf = ({ field, message }: Problem): string => `${field}: ${message}`
+  const old = new Set(findOld().map(textOf))
+  return problems.filter((problem) => !old.has(textOf(problem)))
 }
 
 /** No finalizer may be added once deletion has begun. */
@@ -98,9 +114,15 @@ function metadataProblems(
   const name = textIn(metadata, 'name')
   if (name === '') return [required('metadata.name', 'name or generateName is required')]
   const why = changed('name') === undefined ? undefined : nameProblem(kind, name)
+  const prefix = textIn(metadata, 'generateName')
+  // The suffix completes a prefix that ends in a hyphen.
+  const inPrefix = changed('generateName') && nameProblem(kind, prefix.replace(/-$/, 'a'))
   const owner = typeSchema('meta.v1.OwnerReference')
   return [
     ...(why === undefined ? [] : [invalidValue('metadata.name', name, why)]),
+    ...(typeof inPrefix === 'string'
+      ? [invalidValue('metadata.generateName', prefix, inPrefix)]
+      : []),
     ...labelProblems('metadata.labels', changed('labels')),
     ...annotationProblems('metadata.annotations', changed('annotations')),
     ...finalizersOf(object).flatMap((one) =>

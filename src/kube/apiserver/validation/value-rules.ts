@@ -27,6 +27,11 @@ export function text(rule: (text: string) => string | undefined): ValueRule {
   return (value) => (typeof value === 'string' && value !== '' ? rule(value) : undefined)
 }
 
+/** Allows the listed values, where Kubernetes reports another one as invalid, not unsupported. */
+export function oneOf(values: readonly string[], why: string): ValueRule {
+  return (value) => (values.includes(textOf(value)) ? undefined : why)
+}
+
 /** Validates a named container port. */
 export function portNameProblem(name: string): string | undefined {
   if (name.length > 15) return 'must be no more than 15 characters'

@@ -30,5 +30,5 @@ export function readContinue(text: string, prefix: string): Continue {
   } catch {
     // Reported below.
   }
-  throw new ApiError('BadRequest', 'continue key is not valid')
+  throw new ApiError('BadRequest', 'invalid continue token: continue key is not valid')
 }

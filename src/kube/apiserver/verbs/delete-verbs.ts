@@ -1,11 +1,12 @@
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { uidOf } from '../../api/metadata.ts'
 import { convertObject } from '../../api/convert.ts'
-import { isObject, textIn, textOf } from '../../api/json.ts'
+import { isObject, textIn, textOf, textsOf } from '../../api/json.ts'
 import { typeSchema } from '../../api/types.ts'
 import { metaAnswer } from '../http/response.ts'
 import { ApiError, successStatus } from '../api-error.ts'
-import { isDryRun, selectionOf, type Call } from '../http/request.ts'
+import { dryRunProblems, invalidOptions } from '../http/options.ts'
+import { selectionOf, type Call } from '../http/request.ts'
 import { deletion, orphansByDefault, type DeleteOptions } from '../write/deletion.ts'
 import { write } from '../write/write.ts'
 import { returnsDeletedObject } from './returns-deleted.ts'
@@ -13,13 +14,15 @@ import { listResponse } from './list-response.ts'
 import { readContentType } from '../http/negotiate.ts'
 import { readObject } from './read-object.ts'
 import {
-  withoutWarnings,
   listConverted,
   writeTarget,
   objectResponse,
   type Outcome,
   type ApiContext,
 } from '../context.ts'
+import { invalidValue, unsupported } from '../validation/problem.ts'
+
+const POLICIES = ['Foreground', 'Background', 'Orphan'] as const
 
 const ORPHANED_PODS =
   'child pods are preserved by default when jobs are deleted; set propagationPolicy=Background ' +
@@ -35,8 +38,11 @@ export async function remove(context: ApiContext, call: Call): Promise<Outcome> 
     !isGone || returnsDeletedObject(kind)
       ? objectResponse(context, call, convertObject(object, kind), false)
       : metaAnswer(200, successStatus(kind, target.name, uidOf(object)), form)
-  const isWarned = kind.kind === 'Job' && orphansByDefault(kind) && !options.propagation
-  return { answer, warnings: isWarned ? [ORPHANED_PODS] : [] }
+  return { answer, warnings: orphanWarnings(call, options) }
+}
+
+function orphanWarnings({ kind }: Call, { propagation }: DeleteOptions): readonly string[] {
+  return kind.kind === 'Job' && orphansByDefault(kind) && !propagation ? [ORPHANED_PODS] : []
 }
 
 /** How many objects a `deletecollection` deletes at once, so that they share the store's syncs. */
@@ -60,9 +66,9 @@ export async function removeMany(context: ApiContext, call: Call): Promise<Outco
   for (let at = 0; at < listed.objects.length; at += DELETES_MAX) {
     await Promise.all(listed.objects.slice(at, at + DELETES_MAX).map(({ path }) => removeOne(path)))
   }
-  return withoutWarnings(
-    await listResponse(kind, listed, form, context.clock.wallTime(), () => context.registry.turn()),
-  )
+  const now = context.clock.wallTime()
+  const answer = await listResponse(kind, listed, form, now, () => context.registry.turn())
+  return { answer, warnings: listed.objects.length === 0 ? [] : orphanWarnings(call, options) }
 }
 
 async function deleteOptions(call: Call): Promise<DeleteOptions> {
@@ -74,21 +80,31 @@ async function deleteOptions(call: Call): Promise<DeleteOptions> {
   return readDeleteOptions(call, readObject(body, encoding, expected, 'Ignore').object)
 }
 
-/** Reads the delete options from the body and the query. Throws `ApiError`. */
+/** Reads the delete options from the body, or else the query. Throws `ApiError`. */
 export function readDeleteOptions(call: Call, given: JsonObject): DeleteOptions {
   const { query } = call
   const { preconditions, gracePeriodSeconds, propagationPolicy, orphanDependents } = given
   const seen = isObject(preconditions) ? preconditions : {}
-  const grace = query.get('gracePeriodSeconds') ?? gracePeriodSeconds
-  const policy = query.get('propagationPolicy') ?? propagationPolicy
-  const orphans = query.get('orphanDependents') ?? textOf(orphanDependents)
+  const policy = textOf(propagationPolicy ?? query.get('propagationPolicy'))
+  const orphans = textOf(orphanDependents ?? query.get('orphanDependents'))
+  const dryRun = [...textsOf(given['dryRun']), ...query.getAll('dryRun')]
+  const named = POLICIES.find((one) => one === policy)
+  const problems = [...dryRunProblems(dryRun)]
+  if (policy !== '' && orphans !== '') {
+    const why = 'orphanDependents and deletionPropagation cannot be both set'
+    problems.push(invalidValue('propagationPolicy', policy, why))
+  }
+  if (policy !== '' && named === undefined) {
+    problems.push(unsupported('propagationPolicy', policy, [...POLICIES, 'nil']))
+  }
+  if (problems.length > 0) throw invalidOptions('DeleteOptions', problems)
   const olderPolicy = orphans === 'true' ? 'Orphan' : 'Background'
   return {
-    graceSeconds: readGrace(grace),
-    propagation: readPropagation(policy) ?? (orphans === '' ? undefined : olderPolicy),
+    graceSeconds: readGrace(gracePeriodSeconds ?? query.get('gracePeriodSeconds') ?? undefined),
+    propagation: named ?? (orphans === '' ? undefined : olderPolicy),
     uid: textIn(seen, 'uid'),
     resourceVersion: textIn(seen, 'resourceVersion'),
-    isDryRun: isDryRun(call) || (Array.isArray(given['dryRun']) && given['dryRun'].includes('All')),
+    isDryRun: dryRun.includes('All'),
   }
 }
 
@@ -96,11 +112,4 @@ function readGrace(grace: JsonValue | undefined): number | undefined {
   if (grace === undefined) return undefined
   if (Number.isInteger(Number(grace))) return Number(grace)
   throw new ApiError('BadRequest', `strconv.ParseInt: parsing "${textOf(grace)}": invalid syntax`)
-}
-
-function readPropagation(policy: JsonValue | undefined): DeleteOptions['propagation'] {
-  if (policy === undefined || policy === null || policy === '') return undefined
-  if (policy === 'Background' || policy === 'Foreground' || policy === 'Orphan') return policy
-  const message = `propagationPolicy: Unsupported value: "${textOf(policy)}"`
-  throw new ApiError('Invalid', message)
 }

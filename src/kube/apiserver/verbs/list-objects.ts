@@ -38,14 +38,16 @@ export interface Listed {
 const FUTURE_MS = 3000
 /** The keys per range request: a balance between response size and round trips. */
 const PAGE = 500
-const MATCHES = ['Exact', 'NotOlderThan']
 
 /** Lists objects from the cache, or from the store for an older revision. Throws `ApiError`. */
 export async function listObjects(source: ObjectStorage, options: ListOptions): Promise<Listed> {
   const { selection, limit, continued, resourceVersion, match } = options
-  checkVersionMatch(options)
   const { registry } = source
   if (continued !== '') {
+    if (resourceVersion !== '' && resourceVersion !== '0') {
+      const message = 'specifying resource version is not allowed when using continue'
+      throw new ApiError('BadRequest', message)
+    }
     const { revision, start } = readContinue(continued, selection.prefix)
     if (revision < 0) {
       // The list's revision was compacted, and the client accepts an inconsistent remainder.
@@ -66,27 +68,6 @@ export async function listObjects(source: ObjectStorage, options: ListOptions): 
     return listAt(source, options, asked, selection.prefix)
   }
   return listNow(registry, options, isExact ? asked || registry.revision : registry.revision)
-}
-
-/** Throws `ApiError` for an invalid combination of options. */
-function checkVersionMatch({ match, continued, resourceVersion }: ListOptions): void {
-  if (continued !== '' && resourceVersion !== '' && resourceVersion !== '0') {
-    const message = 'specifying resource version is not allowed when using continue'
-    throw new ApiError('BadRequest', message)
-  }
-  if (match === '') return
-  const isForbidden = 'Forbidden: resourceVersionMatch is forbidden'
-  const rules: readonly (readonly [isBroken: boolean, text: string])[] = [
-    [
-      !MATCHES.includes(match),
-      `Unsupported value: "${match}": supported values: ${MATCHES.join()}`,
-    ],
-    [continued !== '', `${isForbidden} when continue is provided`],
-    [resourceVersion === '', `${isForbidden} unless resourceVersion is provided`],
-    [match === 'Exact' && resourceVersion === '0', `${isForbidden} as Exact for version "0"`],
-  ]
-  const broken = rules.find(([isBroken]) => isBroken)
-  if (broken !== undefined) throw new ApiError('Invalid', `resourceVersionMatch: ${broken[1]}`)
 }
 
 /** Waits for a revision, which may come from another API server. Throws `ApiError` on timeout. */

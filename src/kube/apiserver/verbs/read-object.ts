@@ -5,10 +5,12 @@ import { MalformedObjectError } from '../../api/errors.ts'
 import { parseJson } from '../../api/nesting.ts'
 import { decodeObject, openEnvelope } from '../../api/protobuf/protobuf.ts'
 import type { TypeSchema } from '../../api/schema.ts'
-import { ApiError } from '../api-error.ts'
+import { ApiError, untypedConfig } from '../api-error.ts'
 import type { Encoding } from '../http/negotiate.ts'
 import { parseJsonStrictly, parseYaml, parseYamlStrictly } from '../http/parse-body.ts'
 import { isObject, textOf } from '../../api/json.ts'
+import { groupVersion } from '../../api/kinds.ts'
+import { metadataOf, withMetadata } from '../../api/metadata.ts'
 
 /** How unknown and duplicate fields are handled. */
 export type FieldValidation = 'Ignore' | 'Warn' | 'Strict'
@@ -28,52 +30,77 @@ export interface ReadObject {
   readonly warnings: readonly string[]
 }
 
-/**
- * Decodes a request body: an object or, with `isPart`, an apply configuration. Throws `ApiError`.
- */
+/** Decodes a request body. Throws `ApiError`. */
 export function readObject(
   body: Buffer,
   encoding: Encoding,
   expected: Expected,
   validation: FieldValidation,
-  isPart = false,
 ): ReadObject {
   const { value, doubles } = parseBody(body, encoding, expected, validation !== 'Ignore')
   checkKind(value, expected)
-  return checkFields(value, expected, validation, { isPart, doubles })
+  const read = readFields(value, expected, validation, { doubles })
+  if (typeof read === 'string') throw unreadable(expected, read)
+  return read
 }
 
-/**
- * Canonicalizes an object, with a warning for each unknown or duplicate field. Throws `ApiError`
- * for a value of the wrong type and, under `Strict`, instead of warning.
- */
-export function checkFields(
+/** Decodes an apply configuration, which may have no unknown field. Throws `ApiError`. */
+export function readConfig(
+  body: Buffer,
+  expected: Expected,
+  validation: FieldValidation,
+): ReadObject {
+  const { value, doubles } = parseBody(body, 'yaml', expected, validation !== 'Ignore')
+  checkKind(value, expected)
+  const undeclared: string[] = []
+  const unknown = (path: string): unknown =>
+    undeclared.push(`.${path}: field not declared in schema`)
+  const read = readFields(value, expected, validation, { doubles, isPart: true, unknown })
+  if (typeof read === 'string') throw untypedConfig(value, [read])
+  if (undeclared.length > 0) throw untypedConfig(value, undeclared)
+  return read
+}
+
+/** Canonicalizes the result of a patch. Returns the reason if it is not an object of its kind. */
+export function readPatched(
   value: JsonObject,
   expected: Expected,
   validation: FieldValidation,
-  {
-    doubles = [],
-    isPart = false,
-    known,
-  }: CanonicalOptions & { readonly doubles?: readonly string[] } = {},
-): ReadObject {
-  const { apiVersion, kind, schema } = expected
+  known: JsonObject | undefined,
+): ReadObject | string {
+  const { kind = expected.kind } = value
+  if (kind !== expected.kind) return `a ${expected.kind} cannot become a ${textOf(kind)}`
+  return readFields(value, expected, validation, { known })
+}
+
+/**
+ * Canonicalizes an object, with a warning for each unknown or duplicate field. Returns the reason
+ * for a value of the wrong type and, under `Strict`, instead of warnings.
+ */
+function readFields(
+  value: JsonObject,
+  { apiVersion, kind, schema }: Expected,
+  validation: FieldValidation,
+  { doubles = [], ...options }: CanonicalOptions & { readonly doubles?: readonly string[] },
+): ReadObject | string {
   const problems = doubles.map((path) => `duplicate field "${path}"`)
-  const unknown =
-    validation === 'Ignore'
-      ? undefined
-      : (path: string): unknown => problems.push(`unknown field "${path}"`)
+  const warn = (path: string): unknown => problems.push(`unknown field "${path}"`)
+  const unknown = options.unknown ?? (validation === 'Ignore' ? undefined : warn)
   try {
-    const object = canonicalObject(
-      schema,
-      { ...value, apiVersion, kind },
-      { isPart, known, unknown },
-    )
+    const given = { ...withResetSpelledOut(value), apiVersion, kind }
+    const object = canonicalObject(schema, given, { ...options, unknown })
     if (validation !== 'Strict' || problems.length === 0) return { object, warnings: problems }
   } catch (error) {
-    throw unreadable(expected, error)
+    return errorText(error)
   }
-  throw unreadable(expected, `strict decoding error: ${problems.join(', ')}`)
+  return `strict decoding error: ${problems.join(', ')}`
+}
+
+/** An empty `managedFields` resets them, as `[{}]` does, but the canonical form would omit it. */
+function withResetSpelledOut(value: JsonObject): JsonObject {
+  const { managedFields } = metadataOf(value)
+  const isReset = Array.isArray(managedFields) && managedFields.length === 0
+  return isReset ? withMetadata(value, { managedFields: [{}] }) : value
 }
 
 const PARSERS = { json: (body: Buffer) => parseJson(body.toString()), yaml: parseYaml }
@@ -101,15 +128,14 @@ function parseBody(
 
 function checkKind(value: JsonObject, expected: Expected): void {
   const { apiVersion = expected.apiVersion, kind = expected.kind } = value
-  const isVersion = expected.anyVersion === true || apiVersion === expected.apiVersion
-  if (isVersion && kind === expected.kind) return
-  const given = `${textOf(apiVersion)}, Kind=${textOf(kind)}`
-  const wanted = `${expected.apiVersion}, Kind=${expected.kind}`
-  throw new ApiError(
-    'BadRequest',
-    `the object provided is unrecognized (must be of type ${expected.kind}): ` +
-      `got ${given}, where ${wanted} is expected`,
-  )
+  if (expected.anyVersion !== true && apiVersion !== expected.apiVersion) {
+    const why = `does not match the expected API version (${expected.apiVersion})`
+    throw new ApiError('BadRequest', `the API version in the data (${textOf(apiVersion)}) ${why}`)
+  }
+  if (kind === expected.kind) return
+  const { version } = groupVersion(expected.apiVersion)
+  const message = `${textOf(kind)} in version "${version}" cannot be handled as a ${expected.kind}`
+  throw new ApiError('BadRequest', message)
 }
 
 function unreadable({ apiVersion, kind }: Expected, problem: unknown): ApiError {

@@ -1,17 +1,35 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { metadataOf, withMetadata } from '../../api/metadata.ts'
 import { kindSchema } from '../../api/kind-schema.ts'
-import { textIn } from '../../api/json.ts'
+import { objectsOf, textIn } from '../../api/json.ts'
 import { ApiError } from '../api-error.ts'
 import { validationOf, type Call } from '../http/request.ts'
 import { readContentType } from '../http/negotiate.ts'
 import { readObject, type Expected, type ReadObject } from './read-object.ts'
 
+const REPEATED_OWNERS =
+  '.metadata.ownerReferences contains duplicate entries; API server dedups owner references in ' +
+  '1.20+, and may reject such requests as early as 1.24; please fix your requests'
+
 /** Decodes the object in a request's body. Throws `ApiError`. */
-export async function requestObject(call: Call): Promise<ReadObject> {
+export async function requestObject(call: Call): Promise<{ readonly object: JsonObject }> {
   const body = await call.body()
   const encoding = readContentType(call.request.headers['content-type'])
-  return readObject(body, encoding, expected(call), validationOf(call))
+  const read = readObject(body, encoding, expected(call), validationOf(call))
+  return { object: noted(call, read) }
+}
+
+/** The object, after its warnings are noted: they reach the client with a refusal too. */
+export function noted({ notes }: Call, { object, warnings }: ReadObject): JsonObject {
+  for (const warning of warnings) notes.warn(warning)
+  const owners = objectsOf(metadataOf(object)['ownerReferences'])
+  if (owners.length < 2) return object
+  const firsts = new Map(owners.map((owner) => [JSON.stringify(owner), owner]))
+  if (firsts.size === owners.length) return object
+  const kept = new Set(firsts.values())
+  const uids = owners.filter((owner) => !kept.has(owner)).map((owner) => textIn(owner, 'uid'))
+  notes.warn(`${REPEATED_OWNERS}; duplicate UID(s) observed: ${uids.join(', ')}`)
+  return withMetadata(object, { ownerReferences: [...kept] })
 }
 
 /** The type of a request's body; a subresource may have its own. */
@@ -28,14 +46,17 @@ export function checkName({ target: { name } }: Call, given: string): void {
   throw new ApiError('BadRequest', message)
 }
 
-/** Sets the object's namespace from the URL. Throws `ApiError` if the two conflict. */
-export function inNamespace({ target }: Call, object: JsonObject): JsonObject {
+/** Throws `ApiError` if the object names another namespace than the URL. */
+export function checkNamespace({ target }: Call, object: JsonObject): void {
   const given = textIn(metadataOf(object), 'namespace')
-  if (given !== '' && target.namespace !== '' && given !== target.namespace) {
-    const message =
-      'the namespace of the provided object does not match the namespace sent on the request'
-    throw new ApiError('BadRequest', message)
-  }
-  const namespace = target.namespace === '' ? undefined : target.namespace
-  return withMetadata(object, { namespace })
+  if (given === '' || target.namespace === '' || given === target.namespace) return
+  const message =
+    'the namespace of the provided object does not match the namespace sent on the request'
+  throw new ApiError('BadRequest', message)
+}
+
+/** Sets the object's namespace from the URL. Throws `ApiError` if the two conflict. */
+export function inNamespace(call: Call, object: JsonObject): JsonObject {
+  checkNamespace(call, object)
+  return withMetadata(object, { namespace: call.target.namespace || undefined })
 }

@@ -3,17 +3,16 @@ import { metadataOf, nameOf, withMetadata } from '../../api/metadata.ts'
 import { viewOf } from '../registry/subresources.ts'
 import { warningsOf } from '../validation/warnings.ts'
 import { convertObject } from '../../api/convert.ts'
-import { partOf } from '../../api/json.ts'
+import { textIn } from '../../api/json.ts'
 import { precisionWarnings } from '../../api/rounded-numbers.ts'
+import { checkListOptions } from '../http/options.ts'
 import { MEDIA_TYPES } from '../http/negotiate.ts'
 import { ApiError, notFound } from '../api-error.ts'
-import { numberIn, pathOf, selectionOf, validationOf, type Call } from '../http/request.ts'
-import { checkName, expected, requestObject, inNamespace } from './request-object.ts'
+import { isDryRun, limitIn, pathOf, selectionOf, type Call } from '../http/request.ts'
+import { checkName, requestObject, inNamespace } from './request-object.ts'
 import { generatedName } from '../../api/objects/generate-name.ts'
 import { listResponse } from './list-response.ts'
 import { readVersion, waitFor } from './list-objects.ts'
-import { readPatch, readPatchType } from './patch-object.ts'
-import { checkFields, readObject } from './read-object.ts'
 import {
   withoutWarnings,
   listConverted,
@@ -22,7 +21,7 @@ import {
   type Outcome,
   type ApiContext,
 } from '../context.ts'
-import { adjustment, application, creation, modification } from '../write/changes.ts'
+import { adjustment, creation } from '../write/changes.ts'
 import { replacement } from '../write/replacement.ts'
 import type { Written } from '../write/target.ts'
 import { write } from '../write/write.ts'
@@ -46,9 +45,10 @@ export async function get(context: ApiContext, call: Call): Promise<Outcome> {
 /** The `list` verb. */
 export async function list(context: ApiContext, call: Call): Promise<Outcome> {
   const { kind, query, form } = call
+  checkListOptions(query, false)
   const listed = await listConverted(context, kind, {
     selection: selectionOf(call),
-    limit: numberIn(query, 'limit', 0),
+    limit: limitIn(query, 'limit'),
     continued: query.get('continue') ?? '',
     resourceVersion: query.get('resourceVersion') ?? '',
     match: query.get('resourceVersionMatch') ?? '',
@@ -60,9 +60,13 @@ export async function list(context: ApiContext, call: Call): Promise<Outcome> {
 
 /** The `create` verb, with support for `generateName`. */
 export async function create(context: ApiContext, call: Call): Promise<Outcome> {
-  const { object, warnings } = await requestObject(call)
+  const { object } = await requestObject(call)
+  // Only a dry run may send an object as it was read.
+  if (Number(textIn(metadataOf(object), 'resourceVersion')) > 0 && !isDryRun(call)) {
+    throw new ApiError('BadRequest', 'resourceVersion should not be set on objects to be created')
+  }
   const written = await createNamed(context, call, inNamespace(call, object))
-  return writeOutcome(context, call, written, warnings)
+  return writeOutcome(context, call, written)
 }
 
 async function createNamed(context: ApiContext, call: Call, object: JsonObject): Promise<Written> {
@@ -82,12 +86,11 @@ async function createNamed(context: ApiContext, call: Call, object: JsonObject):
   }
 }
 
-/** The response to a write. Warnings about the object follow those from decoding the request. */
-function writeOutcome(
+/** The response to a write, with the warnings about the object. */
+export function writeOutcome(
   context: ApiContext,
   call: Call,
   { object, before, stored }: Written,
-  warnings: readonly string[],
 ): Outcome {
   const { kind, target, form } = call
   const isNew = before === undefined
@@ -105,12 +108,12 @@ function writeOutcome(
         }
       : objectResponse(context, call, object, isNew)
   const own = target.subresource === '' ? warningsOf(kind, object, before) : []
-  return { answer, warnings: [...warnings, ...own, ...precisionWarnings(object)] }
+  return { answer, warnings: [...own, ...precisionWarnings(object)] }
 }
 
 /** The `update` verb. */
 export async function update(context: ApiContext, call: Call): Promise<Outcome> {
-  const { object, warnings } = await requestObject(call)
+  const { object } = await requestObject(call)
   checkName(call, nameOf(object))
   const target = writeTarget(context, call)
   const whole = inNamespace(call, object)
@@ -120,60 +123,5 @@ export async function update(context: ApiContext, call: Call): Promise<Outcome> 
       ? replacement(target, whole, context.random)
       : adjustment(target, (live) => view.write(live, whole))
   const written = await write(context, target, change)
-  return writeOutcome(context, call, written, warnings)
-}
-
-/** The `patch` verb: JSON patch, merge patch, strategic merge patch or server-side apply. */
-export async function patch(context: ApiContext, call: Call): Promise<Outcome> {
-  const { kind, query, request } = call
-  const type = readPatchType(kind, request.headers['content-type'])
-  const body = await call.body()
-  const target = writeTarget(context, call)
-  if (type !== 'apply') return applyPatch(context, call, readPatch(kind, type, body))
-  if (query.get('fieldManager') === null) {
-    throw new ApiError('BadRequest', 'fieldManager is required for apply patch')
-  }
-  const { object, warnings } = readObject(body, 'yaml', expected(call), validationOf(call), true)
-  const force = query.get('force') === 'true'
-  if (metadataOf(object)['managedFields'] !== undefined) {
-    throw new ApiError('BadRequest', 'metadata.managedFields must be nil')
-  }
-  checkName(call, nameOf(object) || call.target.name)
-  const stated = ofWhole(call, object)
-  const config = inNamespace(call, withMetadata(stated, { name: call.target.name }))
-  const written = await write(context, target, application(target, config, force, context.random))
-  return writeOutcome(context, call, written, warnings)
-}
-
-/** Translates a configuration applied to `scale` into one for the object itself. */
-function ofWhole({ kind, target }: Call, config: JsonObject): JsonObject {
-  const view = viewOf(kind, target.subresource)
-  if (view === undefined) return config
-  const bare = { apiVersion: kind.apiVersion, kind: kind.kind }
-  return partOf(config, 'spec')['replicas'] === undefined ? bare : view.write(bare, config)
-}
-
-/** Patches an object, or the view of it that the subresource presents. */
-async function applyPatch(
-  context: ApiContext,
-  call: Call,
-  patch: (live: JsonObject) => JsonObject,
-): Promise<Outcome> {
-  const view = viewOf(call.kind, call.target.subresource)
-  const validation = validationOf(call)
-  let warnings: readonly string[] = []
-  const changed = (seen: JsonObject, known?: JsonObject): JsonObject => {
-    const read = checkFields(patch(seen), expected(call), validation, { known })
-    warnings = read.warnings
-    checkName(call, nameOf(read.object) || call.target.name)
-    return inNamespace(call, read.object)
-  }
-  const target = writeTarget(context, call)
-  // The schema of a stored custom resource may have changed since it was written.
-  const isTrusted = !('definition' in call.kind)
-  const change =
-    view === undefined
-      ? modification(target, (live) => changed(live, isTrusted ? live : undefined))
-      : adjustment(target, (live) => view.write(live, changed(view.read(live))))
-  return writeOutcome(context, call, await write(context, target, change), warnings)
+  return writeOutcome(context, call, written)
 }

@@ -133,5 +133,7 @@ function check(
   const isSoundDefinition = kind.group === 'apiextensions.k8s.io' && causes.length === 0
   if (isSoundDefinition) causes.push(...ruleDefinitionProblems(object, live))
   if (isSoundDefinition && causes.length === 0) causes.push(...defaultProblems(object, live))
-  if (causes.length > 0) throw invalid(kind, name, causes)
+  if (causes.length === 0) return
+  const view = 'openApi' in kind ? undefined : viewOf(kind, subresource)
+  throw invalid(view?.shown ?? kind, name, causes)
 }

@@ -4,14 +4,29 @@ import { canonicalObject } from '../../api/canonical.ts'
 import { textIn } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { metadataOf, uidOf, withMetadata } from '../../api/metadata.ts'
-import { ApiError, alreadyExists, conflict, notFound, OUTDATED } from '../api-error.ts'
+import {
+  ApiError,
+  alreadyExists,
+  conflict,
+  invalid,
+  notFound,
+  OUTDATED,
+  untypedConfig,
+} from '../api-error.ts'
 import { applyConfig, recordUpdate } from '../merge/apply/apply.ts'
 import { conflictCauses, conflictText } from '../merge/apply/conflicts.ts'
 import { repeatedItems } from '../merge/apply/repeated-items.ts'
 import { rootTopology } from '../merge/apply/topology.ts'
-import { applicablePart, draftForCreate, prepareForUpdate } from '../registry/prepare.ts'
+import {
+  applicablePart,
+  draftForCreate,
+  finishDraft,
+  prepareForUpdate,
+} from '../registry/prepare.ts'
 import { newUid } from '../../api/objects/generate-name.ts'
 import type { Change, WriteTarget } from './target.ts'
+import { withSavedConfig } from '../merge/apply/last-applied.ts'
+import { invalidValue } from '../validation/problem.ts'
 
 /** Creates an object from its canonical form. */
 export function creation(target: WriteTarget, given: JsonObject, random: Random): Change {
@@ -19,9 +34,10 @@ export function creation(target: WriteTarget, given: JsonObject, random: Random)
   return {
     startsFrom: 'nothing',
     propose(live) {
-      if (live !== undefined) throw alreadyExists(kind, name)
+      if (live !== undefined)
+        throw alreadyExists(kind, name, 'deletionTimestamp' in metadataOf(live))
       const draft = draftForCreate(kind, given, { uid: newUid(random), time: writer.time })
-      return recordUpdate(kind.schema(), emptyObject(kind), draft, writer)
+      return finishDraft(kind, given, recordUpdate(kind.schema(), emptyObject(kind), draft, writer))
     },
   }
 }
@@ -35,6 +51,7 @@ export function modification(target: WriteTarget, edit: (live: JsonObject) => Js
       if (live === undefined) throw notFound(kind, name)
       const given = edit(live)
       checkIdentity(target, live, given)
+      checkDeletionMark(target, live, given)
       const prepared = prepareForUpdate(kind, live, given, subresource)
       return recordUpdate(kind.schema(), live, prepared, writer)
     },
@@ -56,14 +73,16 @@ export function application(
 ): Change {
   const { kind, name, subresource, writer } = target
   const type = kind.schema()
-  const applicable = applicablePart(kind, config, subresource)
+  const placed = withMetadata(config, { name, namespace: target.namespace || undefined })
+  const applicable = applicablePart(kind, placed, subresource)
   const repeated = repeatedItems(rootTopology(type), applicable)
-  if (repeated.length > 0) throw duplicateEntries(kind, config, repeated)
+  if (repeated.length > 0) throw untypedConfig(placed, repeated)
   return {
     startsFrom: 'cache',
     propose(live) {
       const isNew = live === undefined
       if (isNew && subresource !== '') throw notFound(kind, name)
+      if (isNew) checkCreatable(target, config)
       const base = live ?? emptyObject(kind)
       checkIdentity(target, base, config)
       const result = applyConfig(type, base, applicable, writer, { force, isNew })
@@ -71,9 +90,14 @@ export function application(
         const causes = conflictCauses(result.conflicts).map((cause) => ({ ...cause }))
         throw new ApiError('Conflict', conflictText(result.conflicts), { causes })
       }
-      const merged = canonicalObject(type, result.object, { known: base })
+      const saved = withSavedConfig(result.object, config, writer.name)
+      const merged = canonicalObject(type, saved, { known: base })
       const prepared = isNew
-        ? draftForCreate(kind, merged, { uid: newUid(random), time: writer.time })
+        ? finishDraft(
+            kind,
+            merged,
+            draftForCreate(kind, merged, { uid: newUid(random), time: writer.time }),
+          )
         : prepareForUpdate(kind, live, merged, subresource)
       return withMetadata(prepared, { managedFields: metadataOf(result.object)['managedFields'] })
     },
@@ -90,7 +114,7 @@ export function checkIdentity(
 ): void {
   const version = textIn(metadataOf(given), 'resourceVersion')
   const now = textIn(metadataOf(live), 'resourceVersion')
-  const isCurrent = version === '' || now === '' || version === now
+  const isCurrent = version === '' || version === '0' || now === '' || version === now
   if (!isCurrent) throw conflict(kind, name, OUTDATED)
   const uid = uidOf(given)
   if (uid === '' || uid === uidOf(live)) return
@@ -98,16 +122,23 @@ export function checkIdentity(
   throw conflict(kind, name, why)
 }
 
-function duplicateEntries(
-  { kind, apiVersion }: Kind,
-  config: JsonObject,
-  what: readonly string[],
-): ApiError {
-  const metadata = metadataOf(config)
-  const place = `${textIn(metadata, 'namespace')}/${textIn(metadata, 'name')}`
-  const about = `${place}; ${apiVersion}, Kind=${kind}`
-  const why = what.length === 1 ? what[0] : ['errors:', ...what].join('\n  ')
-  return new ApiError('BadRequest', `failed to create typed patch object (${about}): ${why}`)
+/** Only a delete may mark an object for deletion. */
+function checkDeletionMark({ kind, name }: WriteTarget, live: JsonObject, given: JsonObject): void {
+  const { deletionTimestamp } = metadataOf(given)
+  if (deletionTimestamp === undefined || 'deletionTimestamp' in metadataOf(live)) return
+  const problem = invalidValue(
+    'metadata.deletionTimestamp',
+    deletionTimestamp,
+    'field is immutable',
+  )
+  throw invalid(kind, name, [problem])
+}
+
+/** A uid in an applied configuration refers to an object that must exist. */
+function checkCreatable({ kind, name }: WriteTarget, config: JsonObject): void {
+  if (uidOf(config) === '') return
+  const what = `the provided object specified uid ${uidOf(config)}`
+  throw conflict(kind, name, `uid mismatch: ${what}, and no existing object was found`)
 }
 
 const emptyObjects = new WeakMap<Kind, JsonObject>()

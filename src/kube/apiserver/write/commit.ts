@@ -80,7 +80,9 @@ async function swap(context: WriteContext, target: WriteTarget, step: Step): Pro
     const result = await store.remove(path, seen)
     if (result.type === 'changed') return result
     await showToAdmission(context, target, result.stored.revision)
-    return done(next ?? result.stored.read())
+    const resourceVersion = String(result.stored.revision)
+    if (next === undefined) return done(result.stored.read())
+    return done(isDeletion ? withMetadata(next, { resourceVersion }) : next)
   }
   const kept = isDeletion ? next : convertObject(next, storedAs)
   const result = await put(context, path, step, textToStore(kept))

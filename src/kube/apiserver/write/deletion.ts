@@ -76,7 +76,8 @@ export function markDeleted(
     ? graceOf(kind, live, graceSeconds)
     : Math.min(earlier, graceOf(kind, live, graceSeconds ?? earlier))
   const isHeld = finalizers.length > 0 || contentFinalizersOf(live).length > 0
-  if (!isHeld && grace === 0) return undefined
+  // A pod that is removed at once is still answered with its mark.
+  if (!isHeld && grace === 0 && !isPod(kind)) return undefined
   const start = Date.parse(isFirst ? writer.time : textOf(deletionTimestamp)) - earlier * 1000
   const marked = withMetadata(live, {
     generation: isFirst && Number(generation ?? 0) > 0 ? Number(generation) + 1 : generation,
@@ -108,12 +109,15 @@ function finalizersFor(
 /** Only an unfinished pod on a node gets a grace period: no kubelet would finalize any other. */
 function graceOf(kind: Kind, live: JsonObject, asked: number | undefined): number {
   const { spec, status } = live
-  const isPod = kind.apiVersion === 'v1' && kind.kind === 'Pod'
-  if (!isPod || !isObject(spec) || textIn(spec, 'nodeName') === '') return 0
+  if (!isPod(kind) || !isObject(spec) || textIn(spec, 'nodeName') === '') return 0
   const phase = isObject(status) ? textIn(status, 'phase') : ''
   if (phase === 'Succeeded' || phase === 'Failed') return 0
   const grace = asked ?? Number(spec['terminationGracePeriodSeconds'] ?? 30)
   return grace < 0 ? 1 : grace
+}
+
+function isPod({ apiVersion, kind }: Kind): boolean {
+  return apiVersion === 'v1' && kind === 'Pod'
 }
 
 /** Returns the object if it exists and meets the preconditions. Throws `ApiError`. */
@@ -123,12 +127,14 @@ export function deletable(
   { uid, resourceVersion }: DeleteOptions,
 ): JsonObject {
   if (live === undefined) throw notFound(kind, name)
+  // Kubernetes names the kind here, and the resource in other conflicts.
+  const named = { ...kind, plural: kind.kind }
   if (uid !== '' && uid !== uidOf(live)) {
     const why = `the UID in the precondition (${uid}) does not match the UID in record (${uidOf(live)}). The object might have been deleted and then recreated`
-    throw conflict(kind, name, why)
+    throw conflict(named, name, why)
   }
   const current = textOf(metadataOf(live)['resourceVersion'])
   if (resourceVersion === '' || resourceVersion === current) return live
   const why = `the ResourceVersion in the precondition (${resourceVersion}) does not match the ResourceVersion in record (${current}). The object might have been modified`
-  throw conflict(kind, name, why)
+  throw conflict(named, name, why)
 }

@@ -1,10 +1,11 @@
 import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
 import { canonicalObject } from '../../../api/canonical.ts'
-import { withMetadata } from '../../../api/metadata.ts'
+import { uidOf, withMetadata } from '../../../api/metadata.ts'
 import type { TypeSchema } from '../../../api/schema.ts'
 import { compareValues, statedFields } from './compare.ts'
 import type { Conflict } from './conflicts.ts'
-import { difference, intersection, isEmptyTree, NO_FIELDS, sameTree, union } from './field-tree.ts'
+import { difference, intersection, isEmptyTree, NO_FIELDS, union } from './field-tree.ts'
+import { fieldsLastApplied } from './last-applied.ts'
 import { managersToJson, ownable, readManagers, statedManagers, type Manager } from './managers.ts'
 import { mergeValues, removeFields } from './merge-values.ts'
 import { rootTopology } from './topology.ts'
@@ -49,8 +50,9 @@ export function applyConfig(
   const object = removeFields(topology, merged, dropped, owned) as JsonObject
 
   const changes = compareValues(topology, withoutManagers(live), object)
+  const taken = difference(changes.written, fieldsLastApplied(type, live, writer.name))
   const conflicts = others
-    .map((manager) => ({ manager, fields: intersection(manager.fields, changes.written) }))
+    .map((manager) => ({ manager, fields: intersection(manager.fields, taken) }))
     .filter(({ fields }) => !isEmptyTree(fields))
     .toSorted((a, b) => (a.manager.name < b.manager.name ? -1 : 1))
   if (conflicts.length > 0 && !force) return { type: 'conflicts', conflicts }
@@ -59,7 +61,10 @@ export function applyConfig(
     ...manager,
     fields: difference(difference(manager.fields, changes.written), changes.removed),
   }))
-  const mine = entry(writer, 'Apply', stated, own)
+  // An entry's time is that of its manager's last change.
+  const isChanged = !isEmptyTree(changes.written) || !isEmptyTree(changes.removed)
+  const time = isChanged ? writer.time : (own?.time ?? '')
+  const mine: Manager = { ...writer, operation: 'Apply', fields: stated, time }
   return { type: 'applied', object: withManagers(object, [...left, mine]) }
 }
 
@@ -76,6 +81,8 @@ export function recordUpdate(
   const isStated = writer.subresource === '' && entriesOf(object) !== entriesOf(live)
   const stated = isStated ? statedManagers(object) : undefined
   const managers = stated ?? readManagers(live)
+  // An object whose managers were reset is not tracked until it is applied.
+  if (managers.length === 0 && uidOf(live) !== '') return withManagers(object, managers)
   // A write that changes no field, even in another API version, takes no ownership.
   if (isEmptyTree(written) && isEmptyTree(changes.removed)) return withManagers(object, managers)
   const own = managers.find((manager) => isSame(manager, writer, 'Update'))
@@ -85,22 +92,14 @@ export function recordUpdate(
       ...manager,
       fields: difference(difference(manager.fields, written), changes.removed),
     }))
-  const fields = union(difference(own?.fields ?? NO_FIELDS, changes.removed), written)
-  return withManagers(object, [...others, entry(writer, 'Update', fields, own)])
-}
-
-/** Builds an entry, keeping its timestamp if its fields and API version are unchanged. */
-function entry(
-  writer: FieldManager,
-  operation: Manager['operation'],
-  fields: Manager['fields'],
-  before: Manager | undefined,
-): Manager {
-  const isUnchanged =
-    before !== undefined &&
-    before.apiVersion === writer.apiVersion &&
-    sameTree(before.fields, fields)
-  return { operation, fields, ...writer, time: isUnchanged ? before.time : writer.time }
+  const kept = difference(own?.fields ?? NO_FIELDS, changes.removed)
+  // A Scale omits a count of zero, so its writer does not come to own the field.
+  const isScale = writer.subresource === 'scale'
+  const isOmitted = isScale && partOf(object, 'spec')['replicas'] === 0
+  const fields = isOmitted ? difference(kept, written) : union(kept, written)
+  // Kubernetes records no time for a write to `scale`.
+  const time = isScale ? '' : writer.time
+  return withManagers(object, [...others, { ...writer, operation: 'Update', fields, time }])
 }
 
 function isSame(manager: Manager, writer: FieldManager, operation: Manager['operation']): boolean {

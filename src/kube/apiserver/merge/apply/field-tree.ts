@@ -78,15 +78,6 @@ export function outside(a: FieldTree, b: FieldTree): FieldTree {
   return treeOf(a.isMember, inner)
 }
 
-export function sameTree(a: FieldTree, b: FieldTree): boolean {
-  if (a.isMember !== b.isMember || a.inner.size !== b.inner.size) return false
-  for (const [step, tree] of a.inner) {
-    const other = b.inner.get(step)
-    if (other === undefined || !sameTree(tree, other)) return false
-  }
-  return true
-}
-
 /** Yields the path of every member: direct children first, then their descendants. */
 export function* membersOf(
   { inner }: FieldTree,

@@ -55,7 +55,22 @@ export function partsOf(
 ): ReadonlyMap<string, Part> | undefined {
   if (topology.type === 'fields' && isObject(value)) return fieldsOf(topology, value)
   const parts = allPartsOf(topology, value)
-  return parts === undefined ? undefined : new Map(parts)
+  if (parts === undefined) return undefined
+  const distinct = new Map(parts)
+  return distinct.size === parts.length ? distinct : withRepeatsJoined(parts)
+}
+
+/** List items that share a key are owned together, as one atomic value. */
+function withRepeatsJoined(parts: readonly (readonly [string, Part])[]): ReadonlyMap<string, Part> {
+  const joined = new Map<string, Part>()
+  const repeats = new Map<string, JsonValue[]>()
+  for (const [step, part] of parts) {
+    const values = repeats.get(step) ?? []
+    repeats.set(step, values)
+    values.push(part.value)
+    joined.set(step, values.length === 1 ? part : { topology: LEAF, value: values })
+  }
+  return joined
 }
 
 type Steps = ReadonlyMap<string, { readonly step: string; readonly topology: Topology }>
@@ -123,7 +138,10 @@ export function keyStep(
   item: JsonObject,
 ): string {
   const named = keys.toSorted().map((key): [string, JsonValue] => {
-    return [key, item[key] ?? (items.byName.get(key)?.filled as JsonValue | undefined) ?? null]
+    const field = items.byName.get(key)
+    const unset =
+      (field?.filled as JsonValue | undefined) ?? (field?.scalar === 'string' ? '' : null)
+    return [key, item[key] ?? unset]
   })
   return `k:${JSON.stringify(Object.fromEntries(named))}`
 }

@@ -44,7 +44,13 @@ function applyOperation(document: JsonObject, operation: JsonObject): JsonObject
   // Kubernetes reads a missing member of an object as null, and clients rely on that.
   const isUnset = isObject(parent) && valueAt(document, path) === undefined
   if (isUnset && operation['op'] === 'test' && operation['value'] === null) return document
-  const done = isUnset && operation['op'] === 'replace' ? { ...operation, op: 'add' } : operation
+  const op = isUnset && operation['op'] === 'replace' ? 'add' : operation['op']
+  // A negative index counts from the end, where an addition has one more position.
+  const end = Array.isArray(parent) ? parent.length + Number(op === 'add') : undefined
+  const absolute = path.replace(/(?<=\/)-\d+$/, (at) =>
+    end === undefined ? at : `${end + Number(at)}`,
+  )
+  const done = { ...operation, op, ...(absolute === path ? {} : { path: absolute }) }
   try {
     return jsonPatch.applyOperation(document, done as unknown as Operation, true, true).newDocument
   } catch (error) {

@@ -1,7 +1,7 @@
 import { ApiError } from '../../api-error.ts'
 import type { ApiContext } from '../../context.ts'
 import type { ApiResponse, BodySink } from '../../http/message.ts'
-import { numberIn, selectionOf, type Call } from '../../http/request.ts'
+import { limitIn, selectionOf, type Call } from '../../http/request.ts'
 import type { StoredObject } from '../../storage/stored-object.ts'
 import { storeApiError } from '../../store-errors.ts'
 import { watchObjects } from './watch-objects.ts'
@@ -13,7 +13,7 @@ const WATCH_MS = 1800_000
 /** The response that streams a watch until it ends. Throws `ApiError` for invalid options. */
 export function serveWatch({ clock, registry, convert }: ApiContext, call: Call): ApiResponse {
   const { kind, form, query } = call
-  const timeoutMs = numberIn(query, 'timeoutSeconds', 0) * 1000 || WATCH_MS
+  const timeoutMs = limitIn(query, 'timeoutSeconds') * 1000 || WATCH_MS
   const options = readWatchOptions(query, selectionOf(call), timeoutMs)
   const inVersion = convert && ((objects: readonly StoredObject[]) => convert(objects, kind))
   const run = async (body: BodySink): Promise<void> => {

@@ -1,5 +1,5 @@
 import type { Selection } from '../../storage/selection.ts'
-import { ApiError } from '../../api-error.ts'
+import { checkListOptions } from '../../http/options.ts'
 import { readVersion } from '../list-objects.ts'
 
 /** The parsed options of a watch. */
@@ -22,19 +22,9 @@ export function readWatchOptions(
   timeoutMs: number,
 ): WatchOptions {
   const text = query.get('resourceVersion') ?? ''
-  const match = query.get('resourceVersionMatch') ?? ''
   const initial = query.get('sendInitialEvents') ?? ''
   const wantsBookmarks = query.get('allowWatchBookmarks') === 'true'
-  const forbidden = (field: string, why: string): ApiError =>
-    new ApiError('Invalid', `ListOptions.meta.k8s.io "" is invalid: ${field}: Forbidden: ${why}`)
-  if (initial === '' && match !== '') {
-    const why = 'resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided'
-    throw forbidden('resourceVersionMatch', why)
-  }
-  if (initial !== '' && match !== 'NotOlderThan') {
-    const why = 'sendInitialEvents requires setting resourceVersionMatch to NotOlderThan'
-    throw forbidden('sendInitialEvents', why)
-  }
+  checkListOptions(query, true)
   const from = text === '' ? undefined : readVersion(text)
   // With no resourceVersion, or "0", initial events are sent unless the client opts out.
   const sendsState = initial === 'true' || (initial === '' && (from ?? 0) === 0)

@@ -59,22 +59,4 @@ export const suite: Suite = {
       merge({ 'status.collisionCount': 1 }, '/status'),
     ],
   },
-  known: {
-    'Not mended yet.': [
-      'has a name with dots',
-      'has a pod deadline',
-      'has ephemeral containers',
-      'has no spec',
-      'has no selector',
-      'selects by In without values',
-      'selects by an unknown operator',
-      'is scaled by an update',
-      'is scaled to zero by a patch',
-      'is scaled below zero',
-      'reports negative replicas',
-      'has an unknown strategy',
-      'changes its labels through status',
-      'lowers its collision count',
-    ],
-  },
 }

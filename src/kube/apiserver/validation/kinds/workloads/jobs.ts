@@ -1,18 +1,73 @@
-import type { JsonObject } from '../../../../proto/index.ts'
-import { isObject, partOf, textIn } from '../../../api/json.ts'
+import type { JsonObject } from '../../../../../proto/index.ts'
+import { isObject, partOf, textIn, textOf } from '../../../../api/json.ts'
 import { failureProblems, successProblems } from './job-policies.ts'
-import { invalidValue, required, type Problem, type TypeRule } from '../problem.ts'
+import { invalidValue, required, unsupported, type Problem, type TypeRule } from '../../problem.ts'
+import { labelsMatch } from '../../../../api/label-selector.ts'
+import { metadataOf, nameOf } from '../../../../api/metadata.ts'
+import { generatedLabels } from '../../../registry/new-job.ts'
+import { labelProblem } from '../../names.ts'
+import { selectorProblems } from './workloads.ts'
 
 /** The status lists indexes, and must fit into one object. */
 const INDEXES_MAX = 100_000
 /** The lower limit with `backoffLimitPerIndex`, where the status also lists failed indexes. */
 const FAILING_MAX = 10_000
 
-/** A CronJob's name must leave space for the timestamp suffix of its Jobs. */
 function cronJobProblems(cronJob: JsonObject): readonly Problem[] {
-  const name = textIn(partOf(cronJob, 'metadata'), 'name')
-  const why = 'must be no more than 52 characters'
-  return name.length > 52 ? [invalidValue('metadata.name', name, why)] : []
+  const name = nameOf(cronJob)
+  const spec = partOf(cronJob, 'spec')
+  const { selector, manualSelector } = partOf(partOf(spec, 'jobTemplate'), 'spec')
+  const at = 'spec.jobTemplate.spec'
+  const found: Problem[] = []
+  // The name must leave space for the timestamp suffix of its Jobs.
+  if (name.length > 52) {
+    found.push(invalidValue('metadata.name', name, 'must be no more than 52 characters'))
+  }
+  if (spec['timeZone'] === '') {
+    found.push(invalidValue('spec.timeZone', '', 'timeZone must be nil or non-empty string'))
+  }
+  if (selector !== undefined) {
+    found.push(invalidValue(`${at}.selector`, selector, '`selector` will be auto-generated'))
+  }
+  if (manualSelector === true)
+    found.push(unsupported(`${at}.manualSelector`, true, ['nil', 'false']))
+  return found
+}
+
+/** Validates what a Job has and a CronJob's template lacks: a name and a selector. */
+function ownJobProblems(
+  job: JsonObject,
+  _: string,
+  found: readonly Problem[] = [],
+): readonly Problem[] {
+  const spec = partOf(job, 'spec')
+  const isNew = !('resourceVersion' in metadataOf(job))
+  const lastPod = `${nameOf(job)}-${Number(spec['completions']) - 1}`
+  const isUnnamable =
+    spec['completionMode'] === 'Indexed' && Number(spec['completions']) > 0 && labelProblem(lastPod)
+  const why = `will not able to create pod with invalid DNS label: ${lastPod}`
+  return [
+    ...(isUnnamable ? [invalidValue('metadata.name', nameOf(job), why)] : []),
+    ...('selector' in spec ? [] : [required('spec.selector')]),
+    ...selectorProblems(spec, 'spec', found),
+    ...(spec['manualSelector'] === true || !isNew ? [] : generatedSelectorProblems(job)),
+  ]
+}
+
+/** Without `manualSelector`, a Job could otherwise take over the pods of another. */
+function generatedSelectorProblems(job: JsonObject): readonly Problem[] {
+  const { selector } = partOf(job, 'spec')
+  if (selector === undefined) return []
+  const generated = generatedLabels(job)
+  const labels = partOf(metadataOf(partOf(partOf(job, 'spec'), 'template')), 'labels')
+  const found = Object.entries(generated)
+    .filter(([key, value]) => labels[key] !== value)
+    .map(([key, value]) => {
+      const place = `spec.template.metadata.labels[${key}]`
+      return invalidValue(place, labels, `must be '${textOf(value)}'`)
+    })
+  if (labelsMatch(selector, generated)) return found
+  return [...found, invalidValue('spec.selector', selector, '`selector` not auto-generated')]
 }
 
 function jobProblems(spec: JsonObject, at: string): readonly Problem[] {
@@ -24,6 +79,9 @@ function jobProblems(spec: JsonObject, at: string): readonly Problem[] {
       : []),
     ...(isIndexed ? indexedProblems(spec, at) : unindexedProblems(spec, at)),
     ...failureProblems(spec, at),
+    ...('podFailurePolicy' in spec && spec['podReplacementPolicy'] === 'TerminatingOrFailed'
+      ? [unsupported(`${at}.podReplacementPolicy`, 'TerminatingOrFailed', ['Failed'])]
+      : []),
     ...(isIndexed ? successProblems(spec, at) : []),
     ...restartProblems(spec, `${at}.template.spec.restartPolicy`),
   ]
@@ -72,5 +130,6 @@ function indexedProblems(spec: JsonObject, at: string): readonly Problem[] {
 
 export const jobRules: Readonly<Record<string, TypeRule>> = {
   'batch.CronJob': cronJobProblems,
+  'batch.Job': ownJobProblems,
   'batch.JobSpec': jobProblems,
 }

@@ -1,7 +1,7 @@
-import type { JsonObject } from '../../../../proto/index.ts'
-import { isSameJson, objectsOf, partOf, textIn, withFields } from '../../../api/json.ts'
-import { qosClass } from '../../registry/new-pod.ts'
-import { forbidden, invalidValue, type Problem } from '../problem.ts'
+import type { JsonObject } from '../../../../../proto/index.ts'
+import { isSameJson, objectsOf, partOf, textIn, withFields } from '../../../../api/json.ts'
+import { qosClass } from '../../../registry/new-pod.ts'
+import { forbidden, invalidValue, type Problem } from '../../problem.ts'
 
 const RESIZABLE = { cpu: undefined, memory: undefined }
 

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
-import { objectsOf, partOf, textIn, withFields } from '../../../api/json.ts'
-import { forbidden, invalidValue, type Problem } from '../problem.ts'
+import type { JsonObject, JsonValue } from '../../../../../proto/index.ts'
+import { objectsOf, partOf, textIn, withFields } from '../../../../api/json.ts'
+import { forbidden, invalidValue, type Problem } from '../../problem.ts'
 
 /** Validates a pod update. Most of the spec is immutable. */
 export function podUpdateProblems(pod: JsonObject, live: JsonObject): readonly Problem[] {

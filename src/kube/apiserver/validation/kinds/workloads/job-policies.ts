@@ -1,7 +1,7 @@
-import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
-import { isObject, objectsOf, partOf, textIn } from '../../../api/json.ts'
-import { duplicate, invalid, invalidValue, required, tooLong, tooMany } from '../problem.ts'
-import type { Problem } from '../problem.ts'
+import type { JsonObject, JsonValue } from '../../../../../proto/index.ts'
+import { isObject, objectsOf, partOf, textIn } from '../../../../api/json.ts'
+import { duplicate, invalid, invalidValue, required, tooLong, tooMany } from '../../problem.ts'
+import type { Problem } from '../../problem.ts'
 
 const RULES_MAX = 20
 const CONDITIONS_MAX = 20

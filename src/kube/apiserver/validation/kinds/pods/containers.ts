@@ -1,11 +1,17 @@
-import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
-import { isObject, isSameJson, objectsOf, partOf, textOf } from '../../../api/json.ts'
-import { NANO, nanoOf } from '../../../api/quantity.ts'
-import { forbidden, invalidValue, required, type Problem, type TypeRule } from '../problem.ts'
-import { repeatedNames } from '../repeated-names.ts'
-import { isContainerResource, isIntegerResource, resourceNameProblems } from '../resource-names.ts'
+import type { JsonObject, JsonValue } from '../../../../../proto/index.ts'
+import { isObject, isSameJson, objectsOf, partOf, textOf } from '../../../../api/json.ts'
+import { NANO, nanoOf } from '../../../../api/quantity.ts'
+import { forbidden, invalidValue, required, unsupported } from '../../problem.ts'
+import type { Problem, TypeRule } from '../../problem.ts'
+import { repeatedNames } from '../../repeated-names.ts'
+import {
+  isContainerResource,
+  isIntegerResource,
+  resourceNameProblems,
+} from '../../resource-names.ts'
 
 const HANDLERS = ['exec', 'httpGet', 'tcpSocket', 'grpc', 'sleep']
+const RESIZABLE = ['cpu', 'memory']
 const NOT_EPHEMERAL = [
   'ports',
   'resources',
@@ -22,6 +28,11 @@ function containerProblems(container: JsonObject, at: string): readonly Problem[
   return [
     ...repeatedNames(objectsOf(container['ports']), `${at}.ports`),
     ...probeProblems(container, at),
+    ...envFromProblems(container, at),
+    ...objectsOf(container['resizePolicy']).flatMap(({ resourceName = '' }) => {
+      const isKnown = resourceName === '' || RESIZABLE.includes(textOf(resourceName))
+      return isKnown ? [] : [unsupported(`${at}.resizePolicy`, resourceName, RESIZABLE)]
+    }),
   ]
 }
 
@@ -33,13 +44,8 @@ function ephemeralProblems(container: JsonObject, at: string): readonly Problem[
     return given.map((name) => `volumeMounts[${index}].${name}`)
   })
   const why = 'cannot be set for an Ephemeral Container'
-  return [...fields, ...paths].map((field) => forbidden(`${at}.${field}`, why))
-}
-
-function subPathProblems({ subPath, subPathExpr }: JsonObject, at: string): readonly Problem[] {
-  if (subPath === undefined || subPathExpr === undefined) return []
-  const why = 'subPathExpr and subPath are mutually exclusive'
-  return [invalidValue(`${at}.subPathExpr`, subPathExpr, why)]
+  const refused = [...fields, ...paths].map((field) => forbidden(`${at}.${field}`, why))
+  return [...refused, ...envFromProblems(container, at)]
 }
 
 /** Liveness and startup probes need `successThreshold` 1; readiness probes take no grace period. */
@@ -78,16 +84,27 @@ function variableProblems(variable: JsonObject, at: string): readonly Problem[] 
   return why === undefined ? [] : [invalidValue(`${at}.valueFrom`, '', why)]
 }
 
-function envFromProblems(source: JsonObject, at: string): readonly Problem[] {
-  if (isObject(source['configMapRef']) || isObject(source['secretRef'])) return []
-  return [invalidValue(at, '', 'must specify one of: `configMapRef` or `secretRef`')]
+function envFromProblems({ envFrom }: JsonObject, at: string): readonly Problem[] {
+  return objectsOf(envFrom).flatMap((source) => {
+    const count = ['configMapRef', 'secretRef'].filter((name) => name in source).length
+    const why =
+      count === 0
+        ? 'must specify one of: `configMapRef` or `secretRef`'
+        : 'may not have more than one field specified at a time'
+    return count === 1 ? [] : [invalidValue(`${at}.envFrom`, '', why)]
+  })
 }
 
 /** Requests may not exceed limits, and extended resources must be integers. */
 function requirementsProblems(resources: JsonObject, at: string): readonly Problem[] {
   const limits = partOf(resources, 'limits')
   const requests = partOf(resources, 'requests')
+  const names = Object.keys({ ...limits, ...requests })
+  const arePagesAlone =
+    names.some((name) => name.startsWith('hugepages-')) &&
+    !names.some((name) => RESIZABLE.includes(name))
   return [
+    ...(arePagesAlone ? [forbidden(at, 'HugePages require cpu or memory')] : []),
     ...Object.entries(limits).flatMap(([name, value]) => {
       return resourceProblems(name, value, `${at}.limits[${name}]`)
     }),
@@ -124,21 +141,11 @@ function requestProblems(
   return [invalidValue(`${at}.requests`, asked, why)]
 }
 
-function securityContextProblems(context: JsonObject, at: string): readonly Problem[] {
-  const { privileged, allowPrivilegeEscalation } = context
-  if (privileged !== true || allowPrivilegeEscalation !== false) return []
-  const why = 'cannot set `allowPrivilegeEscalation` to false and `privileged` to true'
-  return [invalidValue(at, context, why)]
-}
-
 export const containerRules: Readonly<Record<string, TypeRule>> = {
   'core.Container': containerProblems,
-  'core.EnvFromSource': envFromProblems,
   'core.EnvVar': variableProblems,
   'core.EphemeralContainer': ephemeralProblems,
   'core.LifecycleHandler': handlerProblems,
   'core.Probe': handlerProblems,
   'core.ResourceRequirements': requirementsProblems,
-  'core.SecurityContext': securityContextProblems,
-  'core.VolumeMount': subPathProblems,
 }

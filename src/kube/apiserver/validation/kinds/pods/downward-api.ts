@@ -1,7 +1,7 @@
-import type { JsonObject } from '../../../../proto/index.ts'
-import { isObject, textIn } from '../../../api/json.ts'
-import { labelKeyProblem } from '../names.ts'
-import { invalidValue, required, unsupported, type Problem, type TypeRule } from '../problem.ts'
+import type { JsonObject } from '../../../../../proto/index.ts'
+import { isObject, textIn } from '../../../../api/json.ts'
+import { labelKeyProblem } from '../../names.ts'
+import { invalidValue, required, unsupported, type Problem, type TypeRule } from '../../problem.ts'
 
 const IDENTITY = ['metadata.name', 'metadata.namespace', 'metadata.uid']
 const MAPS = ['metadata.annotations', 'metadata.labels']

@@ -1,49 +1,62 @@
-import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
-import { isObject, objectsOf, partOf, textIn, textOf } from '../../../api/json.ts'
-import { labelsMatch } from '../../../api/label-selector.ts'
-import { nameOf } from '../../../api/metadata.ts'
+import type { JsonObject, JsonValue } from '../../../../../proto/index.ts'
+import { isObject, objectsOf, partOf, textIn, textOf, valueAt } from '../../../../api/json.ts'
+import { labelsMatch } from '../../../../api/label-selector.ts'
+import { nameOf } from '../../../../api/metadata.ts'
 import {
   forbidden,
+  invalid,
   invalidValue,
   required,
   unsupported,
   type Problem,
   type TypeRule,
-} from '../problem.ts'
+} from '../../problem.ts'
 
-/** A workload's selector must match its own pod template. */
-function workloadRule(kind: string): TypeRule {
-  return (spec, at) => {
+/** A workload's selector must be well-formed, and match its own pod template. */
+export function selectorProblems(
+  spec: JsonObject,
+  at: string,
+  found: readonly Problem[],
+  whenMalformed?: string,
+): readonly Problem[] {
+  const { selector } = spec
+  if (isObject(selector) && found.some(({ field }) => field.startsWith(`${at}.selector.`))) {
+    return whenMalformed === undefined ? [] : [invalid(`${at}.selector`, whenMalformed)]
+  }
+  const labels = valueAt(spec, 'template.metadata.labels')
+  if (isObject(selector) && labelsMatch(selector, labels)) return []
+  const why = '`selector` does not match template `labels`'
+  return [invalidValue(`${at}.template.metadata.labels`, labels, why)]
+}
+
+/** The rule of a workload. Kubernetes' texts differ by kind, and at times name another kind. */
+function workloadRule(kind: string, podOwner: string, whenMalformed?: string): TypeRule {
+  return (spec, at, found = []) => {
     const { selector } = spec
-    const template = partOf(spec, 'template')
-    const pod = partOf(template, 'spec')
-    const { labels } = partOf(template, 'metadata')
-    const found: Problem[] = []
-    if (isEmptySelector(selector)) {
-      const why = `empty selector is invalid for ${kind}`
-      found.push(invalidValue(`${at}.selector`, selector, why))
-    } else if (isObject(selector) && !labelsMatch(selector, labels)) {
-      const why = '`selector` does not match template `labels`'
-      found.push(invalidValue(`${at}.template.metadata.labels`, labels, why))
-    }
-    return [...found, ...alwaysProblems(pod, `${at}.template.spec`)]
+    const why = `empty selector is invalid for ${kind}`
+    return [
+      ...(isEmptySelector(selector) ? [invalidValue(`${at}.selector`, selector, why)] : []),
+      ...selectorProblems(spec, at, found, whenMalformed),
+      ...alwaysProblems(spec, at, podOwner),
+    ]
   }
 }
 
 /** The pods of a long-running workload must not terminate by themselves. */
-function alwaysProblems(pod: JsonObject, at: string): readonly Problem[] {
-  const policy = textIn(pod, 'restartPolicy')
-  const isForEver = policy === '' || policy === 'Always'
+function alwaysProblems(spec: JsonObject, at: string, kind: string): readonly Problem[] {
+  const { restartPolicy = 'Always', activeDeadlineSeconds } = partOf(
+    partOf(spec, 'template'),
+    'spec',
+  )
+  const place = `${at}.template.spec`
+  const why = `activeDeadlineSeconds in ${kind} is not Supported`
   return [
-    ...(isForEver ? [] : [unsupported(`${at}.restartPolicy`, policy, ['Always'])]),
-    ...(pod['activeDeadlineSeconds'] === undefined
+    ...(restartPolicy === 'Always'
       ? []
-      : [
-          forbidden(
-            `${at}.activeDeadlineSeconds`,
-            'may not be set in the pod template of a long-running workload',
-          ),
-        ]),
+      : [unsupported(`${place}.restartPolicy`, restartPolicy, ['Always'])]),
+    ...(activeDeadlineSeconds === undefined
+      ? []
+      : [forbidden(`${place}.activeDeadlineSeconds`, why)]),
   ]
 }
 
@@ -68,12 +81,12 @@ export function withEffectiveTemplate(spec: JsonObject): JsonObject {
 
 /** A ReplicationController's selector is a plain label map. */
 function replicationProblems(spec: JsonObject, at: string): readonly Problem[] {
-  const selector = partOf(spec, 'selector')
-  if (Object.keys(selector).length === 0) return [required(`${at}.selector`)]
-  const { labels } = partOf(partOf(spec, 'template'), 'metadata')
-  if (labelsMatch({ matchLabels: selector }, labels)) return []
-  const why = '`selector` does not match template `labels`'
-  return [invalidValue(`${at}.template.metadata.labels`, labels, why)]
+  const matchLabels = partOf(spec, 'selector')
+  return [
+    ...(Object.keys(matchLabels).length === 0 ? [required(`${at}.selector`)] : []),
+    ...('template' in spec ? selectorProblems({ ...spec, selector: { matchLabels } }, at, []) : []),
+    ...alwaysProblems(spec, at, 'ReplicationController'),
+  ]
 }
 
 function rolloutProblems(rolling: JsonObject, at: string): readonly Problem[] {
@@ -83,8 +96,16 @@ function rolloutProblems(rolling: JsonObject, at: string): readonly Problem[] {
   return [invalidValue(`${at}.maxUnavailable`, rolling['maxUnavailable'], why)]
 }
 
-function strategyProblems({ type, rollingUpdate }: JsonObject, at: string): readonly Problem[] {
-  if (type !== 'Recreate' || !isObject(rollingUpdate)) return []
+/** Kubernetes reports an unknown type at the strategy itself. */
+function strategyTypeProblems(strategy: JsonObject, at: string, other: string): readonly Problem[] {
+  const known = [other, 'RollingUpdate']
+  return known.includes(textIn(strategy, 'type')) ? [] : [unsupported(at, strategy, known)]
+}
+
+function strategyProblems(strategy: JsonObject, at: string): readonly Problem[] {
+  const { type, rollingUpdate } = strategy
+  if (type !== 'Recreate') return strategyTypeProblems(strategy, at, 'Recreate')
+  if (!isObject(rollingUpdate)) return []
   const why = "may not be specified when strategy `type` is 'Recreate'"
   return [forbidden(`${at}.rollingUpdate`, why)]
 }
@@ -99,7 +120,9 @@ function progressDeadlineProblems(spec: JsonObject, at: string): readonly Proble
 
 /** `rollingUpdate` is not allowed with the strategy `OnDelete`. */
 function updateProblems({ type, rollingUpdate }: JsonObject, at: string): readonly Problem[] {
-  if (type !== 'OnDelete' || !isObject(rollingUpdate)) return []
+  if (type === 'RollingUpdate') return []
+  if (type !== 'OnDelete') return [invalid(at, "must be 'RollingUpdate' or 'OnDelete'")]
+  if (!isObject(rollingUpdate)) return []
   const why = "only allowed for updateStrategy 'RollingUpdate'"
   return [invalidValue(`${at}.rollingUpdate`, rollingUpdate, why)]
 }
@@ -119,14 +142,17 @@ function budgetProblems(spec: JsonObject, at: string): readonly Problem[] {
   return [invalidValue(at, spec, 'minAvailable and maxUnavailable cannot be both set')]
 }
 
+const replicaSetRule = workloadRule('deployment', 'ReplicaSet', 'invalid label selector')
+
 export const workloadRules: Readonly<Record<string, TypeRule>> = {
-  'apps.DaemonSetSpec': workloadRule('daemonset'),
-  'apps.DeploymentSpec': (spec, at) => [
-    ...workloadRule('deployment')(spec, at),
+  'apps.DaemonSetSpec': workloadRule('daemonset', 'DaemonSet'),
+  'apps.DeploymentSpec': (spec, at, found) => [
+    ...replicaSetRule(spec, at, found),
     ...progressDeadlineProblems(spec, at),
   ],
-  'apps.ReplicaSetSpec': workloadRule('deployment'),
-  'apps.StatefulSetSpec': workloadRule('statefulset'),
+  'apps.ReplicaSetSpec': replicaSetRule,
+  'apps.StatefulSetSpec': workloadRule('statefulset', 'StatefulSet', ''),
+  'apps.DaemonSetUpdateStrategy': (strategy, at) => strategyTypeProblems(strategy, at, 'OnDelete'),
   'apps.DeploymentStrategy': strategyProblems,
   'apps.RollingUpdateDaemonSet': surgeProblems,
   'apps.RollingUpdateDeployment': rolloutProblems,
