@@ -9,9 +9,11 @@ import { OUTPUT_FORMS } from './printer.ts'
 import { gatewayCommand } from './commands/gateway.ts'
 import { imageCommand } from './commands/image.ts'
 import { kubeconfigCommand } from './commands/kubeconfig.ts'
+import { initCommand, joinCommand } from './commands/join.ts'
 import { objectCommand } from './commands/object.ts'
 import { recoverCommand } from './commands/recover.ts'
 import { rootCommand, runCommand, withCommands } from './run-command.ts'
+import { tokenCommand } from './commands/token.ts'
 import { upCommand } from './commands/up.ts'
 
 /** Runs one command. Resolves with the exit status: 0 success, 1 failure, 2 usage error. */
@@ -42,6 +44,9 @@ function commands(): readonly Command[] {
     upCommand(),
     downCommand(),
     clusterCommand(),
+    initCommand(),
+    tokenCommand(),
+    joinCommand(),
     agentCommand(),
     imageCommand(),
     kubeconfigCommand(),

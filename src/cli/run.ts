@@ -1,5 +1,6 @@
 import { CTL_COMMANDS } from './ctl-commands.ts'
 import { CONTROL_PLANE_COMMAND } from './control-plane/messages.ts'
+import { NODE_COMMAND } from './join/flags.ts'
 
 const ETCDCTL = new Set(Object.values(CTL_COMMANDS).flatMap((group) => Object.keys(group)))
 
@@ -29,6 +30,10 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
     return (await import('./commands/ctl.ts')).runCtlHere(first === 'ctl' ? args.slice(1) : args)
   }
   if (first === 'agent') return (await import('./commands/agent.ts')).runAgentCommand(args)
+  if (first === 'join' || first === 'init') {
+    return (await import('./commands/join.ts')).runJoinCommand(args)
+  }
+  if (first === NODE_COMMAND) return (await import('./join/joined-node.ts')).runNodeChild()
   if (first === 'sim') return (await import('../verify/sim/index.ts')).runSim(args.slice(1))
   if (first === 'chaos')
     return (await import('../verify/chaos/index.ts')).runChaosProgram(args.slice(1))

@@ -1,7 +1,7 @@
 // What the agent needs from its machine, and what it reports about it.
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
-import { networkInterfaces, release } from 'node:os'
+import { hostname, networkInterfaces, release } from 'node:os'
 import { join } from 'node:path'
 import { createSecureContext } from 'node:tls'
 import { errorText, sleep } from '../../base/index.ts'
@@ -20,13 +20,28 @@ const SOCKET_WAIT_MS = 10_000
 const SOCKET_POLL_MS = 20
 
 /** Throws if containerd's socket does not appear soon. */
-export async function awaitSocket({ clock, signal }: ClientWorld, path: string): Promise<void> {
+export async function awaitSocket(
+  { clock, signal }: Pick<ClientWorld, 'clock' | 'signal'>,
+  path: string,
+): Promise<void> {
   for (const deadline = clock.now() + SOCKET_WAIT_MS; !existsSync(path);) {
     if (clock.now() > deadline) {
       throw new Error(`there is no socket ${path}; start containerd, or pass --runtime-endpoint`)
     }
     await sleep(clock, SOCKET_POLL_MS, signal)
   }
+}
+
+/** Throws unless this process may run a node. */
+export function assertRoot(): void {
+  if (process.platform === 'linux' && process.getuid?.() === 0) return
+  throw new Error('the agent must run as root on Linux; keelson up runs nodes without root')
+}
+
+/** Claims the agent's directory. Throws if that or the pod network belongs to another program. */
+export async function prepareMachine(flags: AgentFlags): Promise<void> {
+  await claimRootDir(flags.rootDir)
+  if (flags.podNetwork !== 'none') await assertNoOtherNetwork(flags.cniConfDir)
 }
 
 /** Marks the directory as an agent's. Throws if it has a kubelet's pods, which would be deleted. */
@@ -47,6 +62,11 @@ export async function assertNoOtherNetwork(dir: string): Promise<void> {
   if (first === undefined) return
   const advice = 'remove it, or pass --pod-network none to use it'
   throw new Error(`containerd would give pods the network of ${join(dir, first)}; ${advice}`)
+}
+
+/** The name of a node that is given none. */
+export function defaultName(): string {
+  return hostname().toLowerCase()
 }
 
 /** The IPv4 address of the interface that has the default route. Throws if there is none. */

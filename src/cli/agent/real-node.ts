@@ -23,11 +23,10 @@ import { awaitSocket, describeMachine } from './host.ts'
 const STATUS_DELAY_MS = 1000
 
 /** The flags, and what stands for those that were left out. */
-export interface NodeSetup {
+export interface NodeSetup extends Pick<AgentApiOptions, 'tls' | 'onCertificate'> {
   readonly flags: AgentFlags
   readonly name: string
   readonly ip: string
-  readonly tls: AgentApiOptions['tls']
 }
 
 /** Joins the node agent with containerd, volumes, the HTTPS server and upkeep. */
@@ -128,13 +127,14 @@ export class RealNode {
   }
 
   #serve(runtime: CriRuntime): Promise<number> {
-    const { flags, name: nodeName, ip: address, tls } = this.#setup
+    const { flags, name: nodeName, ip: address, tls, onCertificate } = this.#setup
     const pods: AgentApiOptions['pods'] = () => this.#pods?.pods() ?? []
     return serveAgentApi(this.#world, {
       nodeName,
       address,
       port: flags.port,
       tls,
+      onCertificate,
       cri: this.#cri,
       pods,
       podOf: (namespace, name) => {

@@ -1,39 +1,47 @@
-import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { InvalidArgumentError } from 'commander'
 import { aborted } from '../../base/index.ts'
 import type { KubeWorld } from '../../kube/client/cache/informers.ts'
+import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
 import { runClusterDns } from '../../kube/network/dns/cluster-dns.ts'
 import { runPodNetwork } from '../../kube/network/pod-network/pod-network.ts'
 import { runServiceProxy } from '../../kube/network/proxy/service-proxy.ts'
 import { parseResolvConf } from '../../kube/node/config/resolver.ts'
 import { textOf } from '../../kube/node/upkeep/machine.ts'
-import { objectLog, openKubeconfig } from '../control-plane/remote-world.ts'
 import { tuneEngineForAgent } from '../tune-engine.ts'
+import { failoverWorld } from './api-servers.ts'
 import { NODE_DNS_IP, type AgentFlags } from './flags.ts'
-import { assertNoOtherNetwork, claimRootDir, defaultAddress, servingKeys } from './host.ts'
+import { assertRoot, defaultAddress, defaultName, prepareMachine, servingKeys } from './host.ts'
 import { RealNode, type NodeSetup } from './real-node.ts'
 
-/** Runs a node until SIGINT or SIGTERM. Its containers, routes and rules stay in place. */
+/** `keelson agent`: runs a node with the credentials of a kubeconfig, until SIGINT or SIGTERM. */
 export async function runAgent(given: AgentFlags): Promise<void> {
-  tuneEngineForAgent()
-  if (given.imageGcLowThreshold > given.imageGcHighThreshold) {
-    throw new InvalidArgumentError('--image-gc-low-threshold is above --image-gc-high-threshold')
-  }
-  const flags = { ...given, rootDir: resolve(given.rootDir), podLogsDir: resolve(given.podLogsDir) }
-  const { world, access } = await openKubeconfig(flags, 'kubelet', objectLog())
-  if (process.platform !== 'linux' || process.getuid?.() !== 0) {
-    throw new Error('the agent must run as root on Linux; keelson up runs nodes without root')
-  }
+  const flags = checkedFlags(given)
+  const { kubeconfig: file, context } = flags
+  const access = await loadKubeconfig({ file, context, env: process.env })
+  assertRoot()
   const setup: NodeSetup = {
     flags,
-    name: flags.name ?? hostname().toLowerCase(),
+    name: flags.name ?? defaultName(),
     ip: flags.nodeIp ?? defaultAddress(),
     tls: await servingKeys(flags, access),
   }
-  await claimRootDir(flags.rootDir)
-  if (flags.podNetwork !== 'none') await assertNoOtherNetwork(flags.cniConfDir)
-  world.log.info('starting the agent', { node: setup.name, ip: setup.ip, server: access.url })
+  await prepareMachine(flags)
+  await runNode(failoverWorld(access, flags.rootDir), setup)
+}
+
+/** The flags with absolute directories. Throws if they contradict each other. */
+export function checkedFlags<Flags extends AgentFlags>(given: Flags): Flags {
+  if (given.imageGcLowThreshold > given.imageGcHighThreshold) {
+    throw new InvalidArgumentError('--image-gc-low-threshold is above --image-gc-high-threshold')
+  }
+  return { ...given, rootDir: resolve(given.rootDir), podLogsDir: resolve(given.podLogsDir) }
+}
+
+/** Runs a node until the world's signal aborts. Its containers, routes and rules stay in place. */
+export async function runNode(world: KubeWorld, setup: NodeSetup): Promise<void> {
+  tuneEngineForAgent()
+  world.log.info('starting the agent', { node: setup.name, ip: setup.ip })
   try {
     await Promise.race([runParts(world, setup), aborted(world.signal)])
   } catch (error) {

@@ -23,16 +23,31 @@ export function agentCommand(): Command {
     .description("run pods on this machine's containerd, as a node of any Kubernetes")
     .option('--kubeconfig <file>', 'kubeconfig file (default: $KUBECONFIG, or ~/.kube/config)')
     .option('--context <name>', 'kubeconfig context (default: the current context)')
+  withNodeOptions(command)
+    .option('--tls-cert-file <file>', "serving certificate (default: the kubeconfig's)")
+    .option('--tls-private-key-file <file>', 'its key')
+    .option(
+      '--client-ca-file <file>',
+      "CA of API servers' certificates (default: the kubeconfig's)",
+    )
+  return command.action(async (flags: AgentFlags) => {
+    // Imported late, because every command loads this file.
+    await (await import('../agent/run-agent.ts')).runAgent(flags)
+  })
+}
+
+/** Adds the flags of `keelson agent` that are not about credentials. */
+export function withNodeOptions(command: Command): Command {
+  command
     .option('--name <name>', 'name of the node (default: the host name)')
     .option('--label <key=value>', 'a label of the node; repeatable', pairs)
     .option('--runtime-endpoint <path>', "containerd's socket", '/run/containerd/containerd.sock')
     .option('--root-dir <dir>', "directory of the pods' volumes", '/var/lib/keelson')
     .option('--pod-logs-dir <dir>', "directory of the containers' logs", '/var/log/pods')
-  for (const addOptions of [networkOptions, resourceOptions, servingOptions]) addOptions(command)
-  return command.action(async (flags: AgentFlags) => {
-    // Imported late, because every command loads this file.
-    await (await import('../agent/run-agent.ts')).runAgent(flags)
-  })
+  for (const addOptions of [networkOptions, resourceOptions]) addOptions(command)
+  return command
+    .optionsGroup('Logs, exec and port-forward:')
+    .option('--port <port>', 'HTTPS port for API servers', numberUpTo(65_535), 10_250)
 }
 
 function networkOptions(command: Command): void {
@@ -75,18 +90,6 @@ function resourceOptions(command: Command): void {
       85,
     )
     .option('--image-gc-low-threshold <percent>', 'disk use that ends it', percent, 80)
-}
-
-function servingOptions(command: Command): void {
-  command
-    .optionsGroup('Logs, exec and port-forward:')
-    .option('--port <port>', 'HTTPS port for API servers', numberUpTo(65_535), 10_250)
-    .option('--tls-cert-file <file>', "serving certificate (default: the kubeconfig's)")
-    .option('--tls-private-key-file <file>', 'its key')
-    .option(
-      '--client-ca-file <file>',
-      "CA of API servers' certificates (default: the kubeconfig's)",
-    )
 }
 
 function pairs(text: string, earlier: Pairs = {}): Pairs {

@@ -30,7 +30,8 @@ export function ipAddress(text: string): string {
   throw new InvalidArgumentError('Expected an IP address')
 }
 
-function nodeName(text: string): string {
+/** Parses the name of a node. */
+export function nodeName(text: string): string {
   if (NODE_NAME.test(text)) return text
   throw new InvalidArgumentError('Expected a DNS name in lower case, such as node-1')
 }

@@ -7,6 +7,7 @@ import { withInformers, type KubeWorld } from '../../kube/client/cache/informers
 import { httpTransport } from '../../kube/client/http/http-transport.ts'
 import { KubeClient } from '../../kube/client/kube-client.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
+import type { Transport } from '../../kube/client/transport.ts'
 import { realClock, realRandom } from '../../member/real-world/index.ts'
 import { serverDefaults } from '../flags/parse-server-flags.ts'
 import { createServerLog } from '../server/server-log.ts'
@@ -25,9 +26,10 @@ export function remoteWorld(
   access: ApiAccess,
   name: string,
   { log, signal }: Pick<KubeWorld, 'log' | 'signal'>,
+  transport: Transport = httpTransport(access),
 ): RemoteWorld {
   const clock = realClock
-  const api = new ApiClient({ transport: httpTransport(access), clock, name })
+  const api = new ApiClient({ transport, clock, name })
   const client = new KubeClient(api)
   return { ...withInformers({ client, clock, random: realRandom(), log, signal }), api }
 }

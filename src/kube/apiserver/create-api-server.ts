@@ -5,6 +5,7 @@ import { ADMISSION_PLUGINS } from './admission/plugins.ts'
 import type { FrontProxy } from './aggregation/remote-user.ts'
 import { readRanges, type ServiceRanges } from './allocation/service-ranges.ts'
 import { bearerReader } from './authn/bearer.ts'
+import { bootstrapTokens } from './authn/bootstrap-tokens.ts'
 import { OidcTokens, type OidcOptions } from './authn/oidc.ts'
 import { ServiceAccountTokens } from './authn/tokens.ts'
 import { unionOf } from './authz/authorize.ts'
@@ -71,7 +72,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     clock,
     random,
     tokens,
-    readBearer: bearerReader(tokens, oidc),
+    readBearer: bearerReader(tokens, [bootstrapTokens(main, clock), ...oidc]),
     ranges,
     frontProxy,
     nodeClient,

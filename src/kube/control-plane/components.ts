@@ -10,6 +10,7 @@ import { announceServer } from '../controllers/apiserver/identity.ts'
 import { bootstrapCluster, type ClusterAddresses } from '../controllers/apiserver/bootstrap.ts'
 import { controllerUser, MANAGER_USER } from '../controllers/accounts.ts'
 import { withTokenSigner } from '../controllers/cluster/token-secrets.ts'
+import { recordHosts } from '../controllers/certificates/api-server-hosts.ts'
 import { runControllerManager, type ControllerManager } from '../controllers/index.ts'
 import type { Authorities } from '../controllers/apiserver/authentication-trust.ts'
 import { runScheduler } from '../scheduler/scheduler.ts'
@@ -59,6 +60,7 @@ export class Components {
     const own = this.#worldOf(API_SERVER_USER)
     await bootstrapCluster(own, addresses)
     if (own.signal.aborted) return
+    if (addresses.hosts !== undefined) void recordHosts(own, addresses.hosts)
     if (addresses.address !== undefined) void announceServer(own, addresses.address, addresses.port)
     const managing = this.#worldOf(MANAGER_USER)
     this.#managers.push(

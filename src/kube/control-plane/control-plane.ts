@@ -11,6 +11,7 @@ import {
 } from '../apiserver/index.ts'
 import { ObjectAuthority } from '../apiserver/pki/authority.ts'
 import { keepRenewed } from '../apiserver/pki/renewal.ts'
+import { withSigner } from '../controllers/certificates/index.ts'
 import { clusterAddresses, servingHosts } from './addresses.ts'
 import { assembleControlPlane, type Assembly } from './assembly.ts'
 import type { ComponentOptions } from './components.ts'
@@ -74,7 +75,12 @@ export async function startControlPlane(
     frontProxy: () => identities.frontProxy,
     nodeClient: () => identities.nodeClient,
     dial: egressSocket === undefined ? undefined : egressDialer(egressSocket),
-    components: components && { ...components, addresses, authorities },
+    components: components && {
+      ...components,
+      controllers: withSigner(components.controllers, (grant) => identities.sign(grant)),
+      addresses: { ...addresses, hosts },
+      authorities,
+    },
   })
   const servers: ObjectServer[] = []
   for (const listener of listeners) {

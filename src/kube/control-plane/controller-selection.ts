@@ -3,7 +3,11 @@ import { CONTROLLERS } from '../controllers/index.ts'
 
 /** The older names that kube-controller-manager still takes. */
 const ALIASES: ReadonlyMap<string, string> = new Map([
+  ['bootstrapsigner', 'bootstrap-signer-controller'],
   ['cronjob', 'cronjob-controller'],
+  ['csrapproving', 'certificatesigningrequest-approving-controller'],
+  ['csrcleaner', 'certificatesigningrequest-cleaner-controller'],
+  ['csrsigning', 'certificatesigningrequest-signing-controller'],
   ['daemonset', 'daemonset-controller'],
   ['deployment', 'deployment-controller'],
   ['disruption', 'disruption-controller'],
@@ -27,6 +31,7 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
   ['serviceaccount', 'serviceaccount-controller'],
   ['serviceaccount-token', 'serviceaccount-token-controller'],
   ['statefulset', 'statefulset-controller'],
+  ['tokencleaner', 'token-cleaner-controller'],
   ['ttl-after-finished', 'ttl-after-finished-controller'],
 ])
 

@@ -1,4 +1,5 @@
 import { KUBELET_CLIENT } from '../api/rbac/default-roles/keelson.ts'
+import type { Sign } from '../api/objects/signing-requests.ts'
 import { FRONT_PROXY } from '../api/request-headers.ts'
 import type { ObjectTls } from '../apiserver/index.ts'
 import { ObjectAuthority, type KeyPair } from '../apiserver/pki/authority.ts'
@@ -12,6 +13,8 @@ export interface Identities {
   readonly frontProxy: KeyPair
   /** For requests to the agents of nodes, with the CA that their certificates must come from. */
   readonly nodeClient: ObjectTls
+  /** For the signer of signing requests. */
+  readonly sign: Sign
 }
 
 /** Issues fresh certificates from the CAs in `keysDir`. `hosts` go into the serving certificate. */
@@ -33,5 +36,6 @@ export async function issueIdentities(
     serving: { ...serving, ca: main.cert },
     frontProxy,
     nodeClient: { ...nodeClient, ca: main.cert },
+    sign: (grant) => main.sign(grant),
   }
 }

@@ -7,6 +7,7 @@
 import type { Controller } from '../client/runner/controller.ts'
 import { APPS_CONTROLLERS } from './apps/index.ts'
 import { BATCH_CONTROLLERS } from './batch/index.ts'
+import { CERTIFICATES_CONTROLLERS } from './certificates/index.ts'
 import { CLUSTER_CONTROLLERS } from './cluster/index.ts'
 import { DISRUPTION_CONTROLLERS } from './disruption/index.ts'
 import { NETWORK_CONTROLLERS } from './network/index.ts'
@@ -20,6 +21,7 @@ export { runControllerManager, type ControllerManager } from './manager.ts'
 export const CONTROLLERS: readonly Controller[] = [
   ...APPS_CONTROLLERS,
   ...BATCH_CONTROLLERS,
+  ...CERTIFICATES_CONTROLLERS,
   ...CLUSTER_CONTROLLERS,
   ...DISRUPTION_CONTROLLERS,
   ...NETWORK_CONTROLLERS,

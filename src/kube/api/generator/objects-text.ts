@@ -11,6 +11,7 @@ const API_VERSIONS = new Set([
   'apiregistration.k8s.io/v1',
   'apps/v1',
   'batch/v1',
+  'certificates.k8s.io/v1',
   'coordination.k8s.io/v1',
   'discovery.k8s.io/v1',
   'networking.k8s.io/v1',

@@ -1,3 +1,8 @@
+import {
+  certificateApproval,
+  certificateSigning,
+  certificateSubjectRestriction,
+} from './certificates.ts'
 import { defaultStorageClass } from './default-storage-class.ts'
 import { defaultTolerationSeconds } from './default-toleration-seconds.ts'
 import { definitionLifecycle } from './definition-lifecycle.ts'
@@ -31,6 +36,9 @@ export const ADMISSION_PLUGINS: readonly AdmissionPlugin[] = [
   simulatedNetworkPolicy,
   storageObjectInUseProtection,
   runtimeClass,
+  certificateApproval,
+  certificateSigning,
+  certificateSubjectRestriction,
   mutatingWebhooks,
   validatingWebhooks,
   resourceQuota,

@@ -10,6 +10,7 @@ import {
   ExtendedKeyUsageExtension,
   KeyUsageFlags,
   KeyUsagesExtension,
+  PublicKey,
   SubjectAlternativeNameExtension,
   SubjectKeyIdentifierExtension,
   X509Certificate,
@@ -18,7 +19,9 @@ import {
 } from '@peculiar/x509'
 import { errorText } from '../../../base/index.ts'
 import { createFile, makeFolder, syncFolder } from '../../../member/real-world/index.ts'
+import type { Grant } from '../../api/objects/signing-requests.ts'
 import { algorithm, alternativeName, keyText, newKeys, readKeys, validFor } from './certificates.ts'
+import { grantedLeaf, type Leaf } from './leaf.ts'
 
 const AUTHORITY_DAYS = 3650
 /** How long an issued certificate is valid. */
@@ -110,31 +113,46 @@ export class ObjectAuthority {
     days = CERTIFICATE_DAYS,
   }: Subject): Promise<KeyPair> {
     const isServer = hosts.length > 0
-    const usages = [ExtendedKeyUsage[isServer ? 'serverAuth' : 'clientAuth']]
-    if (isServer && isAlsoClient === true) usages.push(ExtendedKeyUsage.clientAuth)
+    const purposes = [ExtendedKeyUsage[isServer ? 'serverAuth' : 'clientAuth']]
+    if (isServer && isAlsoClient === true) purposes.push(ExtendedKeyUsage.clientAuth)
     const keys = await newKeys()
+    const cert = await this.#certify({
+      ...validFor(days),
+      subject: [...groups.map((group) => ({ O: [group] })), { CN: [name] }],
+      publicKey: await PublicKey.create(keys.publicKey, webcrypto),
+      usages: KeyUsageFlags.digitalSignature,
+      purposes,
+      names: hosts.map(alternativeName),
+    })
+    return { cert, key: await keyText(keys) }
+  }
+
+  /** Signs the key of a signing request, and resolves with the certificate as PEM. */
+  sign(grant: Grant): Promise<string> {
+    return this.#certify(grantedLeaf(grant, CERTIFICATE_DAYS, this.#certificate.notAfter))
+  }
+
+  async #certify({ usages, purposes, names, ...leaf }: Leaf): Promise<string> {
     const extensions: Extension[] = [
       new BasicConstraintsExtension(false, undefined, true),
-      new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
-      new ExtendedKeyUsageExtension(usages),
-      await SubjectKeyIdentifierExtension.create(keys.publicKey, false, webcrypto),
+      new ExtendedKeyUsageExtension(purposes),
+      await SubjectKeyIdentifierExtension.create(leaf.publicKey, false, webcrypto),
     ]
+    if (usages !== 0) extensions.push(new KeyUsagesExtension(usages, true))
     const issuerId = this.#certificate.getExtension(SubjectKeyIdentifierExtension)?.keyId
     if (issuerId !== undefined) extensions.push(new AuthorityKeyIdentifierExtension(issuerId))
-    if (isServer) extensions.push(new SubjectAlternativeNameExtension(hosts.map(alternativeName)))
+    if (names.length > 0) extensions.push(new SubjectAlternativeNameExtension(names))
     const certificate = await X509CertificateGenerator.create(
       {
-        ...validFor(days),
-        subject: [...groups.map((group) => ({ O: [group] })), { CN: [name] }],
+        ...leaf,
         issuer: this.#certificate.subjectName,
-        publicKey: keys.publicKey,
         signingKey: this.#key,
         signingAlgorithm: algorithm,
         extensions,
       },
       webcrypto,
     )
-    return { cert: certificate.toString('pem'), key: await keyText(keys) }
+    return certificate.toString('pem')
   }
 }
 

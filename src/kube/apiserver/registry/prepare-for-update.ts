@@ -26,6 +26,7 @@ export const onUpdate: Readonly<Record<string, Continue>> = {
 export const onStatusUpdate: Readonly<Record<string, Continue>> = {
   'apps/v1/DaemonSet': nextTemplateGeneration,
   'apps/v1/Deployment': (next, live) => withMetadata(next, { labels: metadataOf(live)['labels'] }),
+  'certificates.k8s.io/v1/CertificateSigningRequest': withLastDecision,
   'v1/Pod': (pod, live) => {
     // A kubelet's stale copy must not undo an adoption or an orphaning.
     const owned = withMetadata(pod, { ownerReferences: metadataOf(live)['ownerReferences'] })
@@ -35,6 +36,16 @@ export const onStatusUpdate: Readonly<Record<string, Continue>> = {
 
 function withLastSpec(next: JsonObject, live: JsonObject): JsonObject {
   return { ...next, spec: partOf(live, 'spec') }
+}
+
+/** A signing request is approved or denied only through `approval`, which needs other rights. */
+function withLastDecision(next: JsonObject, live: JsonObject): JsonObject {
+  const conditionsOf = (request: JsonObject, areDecisions: boolean): readonly JsonObject[] =>
+    objectsOf(partOf(request, 'status')['conditions']).filter(({ type }) => {
+      return (type === 'Approved' || type === 'Denied') === areDecisions
+    })
+  const conditions = [...conditionsOf(live, true), ...conditionsOf(next, false)]
+  return { ...next, status: { ...partOf(next, 'status'), conditions } }
 }
 
 /** Takes those of the named fields from `live` that `next` omits. */

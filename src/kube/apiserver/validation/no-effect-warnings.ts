@@ -11,7 +11,6 @@ const KINDS: Readonly<Record<string, readonly string[]>> = {
     'ValidatingAdmissionPolicy',
     'ValidatingAdmissionPolicyBinding',
   ],
-  'certificates.k8s.io': ['CertificateSigningRequest'],
   'flowcontrol.apiserver.k8s.io': ['FlowSchema', 'PriorityLevelConfiguration'],
   'networking.k8s.io': ['Ingress'],
   'resource.k8s.io': ['DeviceTaintRule', 'ResourceClaim', 'ResourceClaimTemplate'],

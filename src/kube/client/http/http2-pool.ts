@@ -4,8 +4,8 @@ import { connect, type ConnectionOptions } from 'node:tls'
 import { TransportError, type TransportRequest, type TransportResponse } from '../transport.ts'
 import { Http2Connection } from './http2-connection.ts'
 
-/** The timeout of a TCP connect and a TLS handshake. It is long, for servers that lack CPU. */
-const CONNECT_MS = 30_000
+/** A TCP connect and a TLS handshake may take two ping intervals, and at least this long. */
+const CONNECT_LEAST_MS = 5000
 /** How often a request is sent that the server turns away unprocessed, as when it shuts down. */
 const ATTEMPTS_MAX = 3
 
@@ -57,7 +57,7 @@ export class Http2Pool {
     const giveUp = (): void => {
       socket.destroy(new TransportError('ETIMEDOUT', `cannot connect to ${this.#url.host} in time`))
     }
-    const timer = setTimeout(giveUp, CONNECT_MS)
+    const timer = setTimeout(giveUp, Math.max(2 * this.#pingMs, CONNECT_LEAST_MS))
     try {
       await once(socket.setNoDelay().setKeepAlive(true, this.#pingMs), 'secureConnect')
       this.#isOffered = socket.alpnProtocol === 'h2'

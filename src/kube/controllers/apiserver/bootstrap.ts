@@ -21,6 +21,8 @@ export interface ClusterAddresses {
   /** The IP address at which others reach this API server, if it has one. */
   readonly address: string | undefined
   readonly port: number
+  /** The names and addresses in its serving certificate, if it has one. */
+  readonly hosts?: readonly string[]
 }
 
 /**

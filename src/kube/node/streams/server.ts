@@ -21,8 +21,11 @@ export interface AgentApiOptions extends AgentState {
   readonly nodeName: string
   readonly address: string
   readonly port: number
-  /** As PEM. `ca` verifies the clients. */
-  readonly tls: { readonly ca: string; readonly cert: string; readonly key: string }
+  /** As PEM. `ca` verifies the clients. Handshakes fail while there is no certificate. */
+  readonly tls: { readonly ca: string; readonly cert?: string; readonly key?: string }
+  /** Registers a listener for new serving certificates, which later connections get. */
+  readonly onCertificate?:
+    ((listener: (pair: { cert: string; key: string }) => void) => void) | undefined
 }
 
 /**
@@ -33,6 +36,7 @@ export async function serveAgentApi(world: ClientWorld, options: AgentApiOptions
   const { address: host, port, tls } = options
   const logs = new ContainerLogs(options, world.clock, world.signal)
   const server = createServer({ ...tls, requestCert: true, maxHeaderSize: HEADER_BYTES_MAX })
+  options.onCertificate?.((pair) => server.setSecureContext({ ...tls, ...pair }))
   server.on('request', (request, response) => {
     serveRequest(world, options, logs, request, response).catch((error: unknown) => {
       if (response.headersSent) return void response.destroy()

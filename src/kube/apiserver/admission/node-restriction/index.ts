@@ -2,6 +2,7 @@ import type { JsonObject } from '../../../../proto/index.ts'
 import { isSameJson, partOf, textIn, valueAt, withFields } from '../../../api/json.ts'
 import { withMetadata } from '../../../api/metadata.ts'
 import { parseCertificateRequest } from '../../../api/objects/certificate-request.ts'
+import { SIGNERS } from '../../../api/objects/signing-requests.ts'
 import { ONLY_NODE_LEASES, onlyOwn } from '../../authz/node/node-rules.ts'
 import { nodeOf } from '../../authz/node/node-user.ts'
 import { signingRequestProblem } from '../../validation/kinds/signing-request.ts'
@@ -11,10 +12,7 @@ import { checkNode } from './nodes.ts'
 import { checkPod } from './pods.ts'
 import { checkTokenRequest } from './tokens.ts'
 
-const NODE_SIGNERS = [
-  'kubernetes.io/kubelet-serving',
-  'kubernetes.io/kube-apiserver-client-kubelet',
-]
+const NODE_SIGNERS: readonly string[] = [SIGNERS.nodeServing, SIGNERS.nodeClient]
 
 const checkLease: Check = (node, { namespace, name }) => {
   if (namespace !== 'kube-node-lease') return ONLY_NODE_LEASES

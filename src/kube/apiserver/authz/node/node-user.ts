@@ -1,14 +1,14 @@
+import { NODE_USER_PREFIX, NODES_GROUP } from '../../../api/objects/signing-requests.ts'
 import type { User } from '../../authn/user.ts'
-
-const PREFIX = 'system:node:'
-const GROUP = 'system:nodes'
 
 /** The user of a node's agent. */
 export function nodeUser(node: string): Pick<User, 'name' | 'groups'> {
-  return { name: PREFIX + node, groups: [GROUP] }
+  return { name: NODE_USER_PREFIX + node, groups: [NODES_GROUP] }
 }
 
 /** The node whose agent a user is; undefined for any other user. The name may be empty. */
 export function nodeOf({ name, groups }: User): string | undefined {
-  return name.startsWith(PREFIX) && groups.includes(GROUP) ? name.slice(PREFIX.length) : undefined
+  return name.startsWith(NODE_USER_PREFIX) && groups.includes(NODES_GROUP)
+    ? name.slice(NODE_USER_PREFIX.length)
+    : undefined
 }

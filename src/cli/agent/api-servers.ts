@@ -1,0 +1,70 @@
+import { join } from 'node:path'
+import { endpointUrl, errorText } from '../../base/index.ts'
+import { EndpointSlice } from '../../kube/api/generated/discovery.ts'
+import type { ApiAccess } from '../../kube/client/access.ts'
+import { Informer } from '../../kube/client/cache/informer.ts'
+import { Failover } from '../../kube/client/http/failover.ts'
+import type { ClientWorld } from '../../kube/client/world.ts'
+import { textOrEmpty } from '../../kube/host/files.ts'
+import { realClock, realRandom, replaceFile } from '../../member/real-world/index.ts'
+import {
+  abortOnSignals,
+  objectLog,
+  remoteWorld,
+  type RemoteWorld,
+} from '../control-plane/remote-world.ts'
+
+const FILE = 'api-servers'
+const SLICES = { namespace: 'default', labelSelector: 'kubernetes.io/service-name=kubernetes' }
+
+/**
+ * The world of an agent, which SIGINT and SIGTERM stop. It fails over between the endpoints of the
+ * Service `kubernetes`, and remembers them in `dir` for a start at which its own server is down.
+ */
+export function failoverWorld(access: ApiAccess, dir: string): RemoteWorld {
+  const basics = { log: objectLog(), signal: abortOnSignals() }
+  basics.log.info('connecting', { server: access.url })
+  // Only the cluster's CA can tell whether an endpoint may be trusted.
+  if (!access.url.startsWith('https:') || access.ca === undefined || access.skipsVerification) {
+    return remoteWorld(access, 'kubelet', basics)
+  }
+  const failover = new Failover(access, { ...basics, clock: realClock, random: realRandom() })
+  const world = remoteWorld(access, 'kubelet', basics, failover.transport)
+  followApiServers(world, join(dir, FILE), (origins) => failover.setServers(origins))
+  return world
+}
+
+/** Reports the origins that `file` holds, and then each new list, which it also writes there. */
+export function followApiServers(
+  world: ClientWorld,
+  file: string,
+  onServers: (origins: readonly string[]) => void,
+): void {
+  let known = textOrEmpty(file)
+    .split('\n')
+    .filter((line) => line.startsWith('https://') && URL.canParse(line))
+  let saved = Promise.resolve()
+  onServers(known)
+  const slices = new Informer(EndpointSlice, world, SLICES)
+  const update = (): void => {
+    const origins = [...new Set(slices.cache.list().flatMap(originsOf))].toSorted()
+    if (origins.length === 0 || origins.join() === known.join()) return
+    known = origins
+    onServers(origins)
+    saved = saved
+      .then(() => replaceFile(file, Buffer.from(`${origins.join('\n')}\n`)))
+      .catch((error: unknown) => {
+        world.log.warn('cannot save the list of API servers', { error: errorText(error) })
+      })
+  }
+  void slices.synced.then(() => slices.subscribe(update))
+}
+
+function originsOf({ endpoints, ports }: EndpointSlice): readonly string[] {
+  const port = ports?.[0]?.port
+  return (endpoints ?? []).flatMap(({ addresses }) => {
+    const [address] = addresses ?? []
+    const url = address === undefined || !port ? '' : endpointUrl(address, port, true)
+    return URL.canParse(url) ? [new URL(url).origin] : []
+  })
+}

@@ -1,0 +1,48 @@
+import { Command, InvalidArgumentError } from 'commander'
+import { directory, duration, httpsUrl } from '../flags/read-argument.ts'
+import { MACHINE_DIR } from '../join/flags.ts'
+import type * as Tokens from '../join/tokens.ts'
+
+/** `keelson token`: the bootstrap tokens with which machines join. */
+export function tokenCommand(): Command {
+  const create = subcommand('create', 'create a token, and print the line that joins a machine')
+    .option('--ttl <duration>', 'its life; 0 is unlimited (default: 24h, or 2h for members)', ttl)
+    .option('--control-plane', 'let the machine become a member and an API server too')
+    .option('--server <url>', "API server for the line (default: the kubeconfig's)", httpsUrl)
+    .option('--description <text>', 'a note for keelson token list')
+    .action(async (_: object, command: Command) => {
+      await (await load()).createToken(command.optsWithGlobals())
+    })
+  const list = subcommand('list', 'list the valid tokens, without their secrets').action(
+    async (_: object, command: Command) => (await load()).listTokens(command.optsWithGlobals()),
+  )
+  const remove = subcommand('delete', 'delete tokens; the machines that have joined stay')
+    .argument('<id...>', 'a token, or its first six characters')
+    .action(async (ids: readonly string[], _: object, command: Command) => {
+      await (await load()).deleteTokens(ids, command.optsWithGlobals())
+    })
+  return new Command('token')
+    .description('create, list and delete the tokens with which machines join')
+    .addCommand(create)
+    .addCommand(list)
+    .addCommand(remove)
+}
+
+function subcommand(name: string, description: string): Command {
+  return new Command(name)
+    .description(description)
+    .option('--data-dir <dir>', 'the directory of keelson init or join', directory, MACHINE_DIR)
+    .option('--kubeconfig <file>', "kubeconfig file (default: the data directory's, or kubectl's)")
+    .option('--context <name>', 'kubeconfig context (default: the current context)')
+}
+
+/** Imported late, because every command loads this file. */
+function load(): Promise<typeof Tokens> {
+  return import('../join/tokens.ts')
+}
+
+function ttl(text: string): number {
+  const ms = duration(text)
+  if (ms === 0 || ms >= 1000) return ms
+  throw new InvalidArgumentError('want 0, or a duration of at least 1s')
+}

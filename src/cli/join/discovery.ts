@@ -1,0 +1,69 @@
+import { createHash, X509Certificate } from 'node:crypto'
+import { errorText, printable } from '../../base/index.ts'
+import { ConfigMap } from '../../kube/api/generated/core.ts'
+import { CLUSTER_INFO } from '../../kube/api/objects/bootstrap-token.ts'
+import type { ApiAccess } from '../../kube/client/access.ts'
+import { ApiClient, ApiRefusal } from '../../kube/client/api-client.ts'
+import { httpTransport } from '../../kube/client/http/http-transport.ts'
+import { hasStatus, KubeClient } from '../../kube/client/kube-client.ts'
+import { realClock } from '../../member/real-world/index.ts'
+
+const CALL_MS = 20_000
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
+
+/** A client for the few calls of a command, which gives up sooner than a component's. */
+export function commandClient(access: ApiAccess): KubeClient {
+  const transport = httpTransport(access)
+  return new KubeClient(
+    new ApiClient({ transport, clock: realClock, name: 'keelson', callMs: CALL_MS }),
+  )
+}
+
+/** kubeadm's hash of a CA: that of its public key, which stays if the CA is signed again. */
+export function caHashOf(pem: string): string {
+  const key = new X509Certificate(pem).publicKey.export({ type: 'spki', format: 'der' })
+  return `sha256:${createHash('sha256').update(key).digest('hex')}`
+}
+
+/** The kubeconfig that `cluster-info` publishes. */
+export function clusterInfoText(server: string, ca: string): string {
+  return [
+    'apiVersion: v1',
+    'kind: Config',
+    'clusters:',
+    '- name: ""',
+    '  cluster:',
+    `    certificate-authority-data: ${Buffer.from(ca).toString('base64')}`,
+    `    server: ${server}`,
+    '',
+  ].join('\n')
+}
+
+/** Fetches the CA that has this hash from an API server, to which it sends no credentials. */
+export async function discoverCa(url: string, hash: string): Promise<string> {
+  const claimed = await publishedCa({ url, skipsVerification: true }, hash)
+  // Anyone can publish a copy of the CA. Only this request proves that the server belongs to it.
+  return publishedCa({ url, ca: claimed }, hash)
+}
+
+async function publishedCa(access: ApiAccess, hash: string): Promise<string> {
+  const info = await commandClient(access)
+    .get(ConfigMap, CLUSTER_INFO)
+    .catch((cause: unknown) => {
+      if (hasStatus(cause, 401, 403)) return undefined
+      const what = cause instanceof ApiRefusal ? 'got an error from' : 'cannot reach'
+      const text = `${what} the API server at ${access.url}: ${printable(errorText(cause))}`
+      throw new Error(text, { cause })
+    })
+  const kubeconfig = info?.data?.['kubeconfig'] ?? ''
+  const [, data = ''] = /certificate-authority-data: *(\S+)/.exec(kubeconfig) ?? []
+  const all = Buffer.from(data, 'base64').toString().match(CERTIFICATE) ?? []
+  if (all.length === 0) {
+    throw new Error(`${access.url} publishes no CA; run keelson token create on that cluster`)
+  }
+  // Other certificates in the same text are not covered by the hash.
+  const found = all.find((pem) => caHashOf(pem) === hash)
+  if (found !== undefined) return `${found}\n`
+  const advice = 'check the URL and copy the line again; the token was not sent'
+  throw new Error(`the CA of ${access.url} does not match --ca-hash: ${advice}`)
+}

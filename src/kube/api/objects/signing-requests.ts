@@ -1,0 +1,61 @@
+import type {
+  CertificateSigningRequest,
+  CertificateSigningRequestCondition,
+} from '../generated/certificates.ts'
+import { timeText } from '../times.ts'
+import type { CertificateRequest } from './certificate-request.ts'
+
+/** The built-in signers. */
+export const SIGNERS = {
+  client: 'kubernetes.io/kube-apiserver-client',
+  nodeClient: 'kubernetes.io/kube-apiserver-client-kubelet',
+  nodeServing: 'kubernetes.io/kubelet-serving',
+} as const
+
+/** A node's user is this prefix and its name. */
+export const NODE_USER_PREFIX = 'system:node:'
+/** The group of all nodes. */
+export const NODES_GROUP = 'system:nodes'
+
+/** A certificate that a signer has decided to issue. */
+export interface Grant {
+  readonly request: CertificateRequest
+  /** As in `spec.usages`. */
+  readonly usages: readonly string[]
+  /** Unix milliseconds. */
+  readonly now: number
+  /** The CA may shorten it. */
+  readonly seconds: number | undefined
+}
+
+/** Signs a certificate with the cluster's CA, and resolves with it as PEM. */
+export type Sign = (grant: Grant) => Promise<string>
+
+type Verdict = 'Approved' | 'Denied' | 'Failed'
+
+/** The first condition of one of these types. */
+export function verdictOf(
+  { status }: CertificateSigningRequest,
+  ...types: readonly Verdict[]
+): CertificateSigningRequestCondition | undefined {
+  return status?.conditions?.find((one) => {
+    return one.status === 'True' && types.some((type) => type === one.type)
+  })
+}
+
+/** Whether a request has been neither approved nor denied, and has not failed. */
+export function isPending(csr: CertificateSigningRequest): boolean {
+  return verdictOf(csr, 'Approved', 'Denied', 'Failed') === undefined
+}
+
+/** The request with one more condition. `now` is in Unix milliseconds. */
+export function withVerdict(
+  csr: CertificateSigningRequest,
+  verdict: { readonly type: Verdict; readonly reason: string; readonly message: string },
+  now: number,
+): CertificateSigningRequest {
+  const time = timeText(now)
+  const added = { ...verdict, status: 'True', lastUpdateTime: time, lastTransitionTime: time }
+  const conditions = [...(csr.status?.conditions ?? []), added]
+  return { ...csr, status: { ...csr.status, conditions } }
+}

@@ -1,0 +1,58 @@
+import { isSameJson, partOf, textIn } from '../../api/json.ts'
+import { parseCertificateRequest } from '../../api/objects/certificate-request.ts'
+import { SIGNERS } from '../../api/objects/signing-requests.ts'
+import { MASTERS } from '../authn/user.ts'
+import { isWriteOf, refusal, type AdmissionPlugin, type Attributes, type Lookup } from './plugin.ts'
+
+const GROUP = 'certificates.k8s.io'
+const REQUESTS = `${GROUP}/certificatesigningrequests`
+
+/** Lets a user approve or deny a signing request only with the verb `approve` on its signer. */
+export const certificateApproval: AdmissionPlugin = {
+  name: 'CertificateApproval',
+  handles: (attributes) => isUpdateOf(attributes, 'approval'),
+  validate: async (attributes, lookup) => requireOnSigner('approve', attributes, lookup),
+}
+
+/** Lets a user write the status of a signing request only with the verb `sign` on its signer. */
+export const certificateSigning: AdmissionPlugin = {
+  name: 'CertificateSigning',
+  handles: (attributes) => isUpdateOf(attributes, 'status'),
+
+  async validate(attributes, lookup) {
+    const { object, oldObject = {} } = attributes
+    if (isSameJson(partOf(object, 'status'), partOf(oldObject, 'status'))) return
+    requireOnSigner('sign', attributes, lookup)
+  },
+}
+
+/** Refuses requests for a client certificate in `system:masters`, which nothing could revoke. */
+export const certificateSubjectRestriction: AdmissionPlugin = {
+  name: 'CertificateSubjectRestriction',
+  handles: (attributes) => isWriteOf(attributes, REQUESTS, 'CREATE'),
+
+  async validate(attributes) {
+    const spec = partOf(attributes.object, 'spec')
+    if (spec['signerName'] !== SIGNERS.client) return
+    if (!parseCertificateRequest(textIn(spec, 'request'))?.organizations.includes(MASTERS)) return
+    const why = `use of ${SIGNERS.client} signer with ${MASTERS} group is not allowed`
+    throw refusal(attributes, why)
+  },
+}
+
+function isUpdateOf({ kind, subresource, operation }: Attributes, wanted: string): boolean {
+  if (subresource !== wanted || operation !== 'UPDATE') return false
+  return `${kind.group}/${kind.plural}` === REQUESTS
+}
+
+/** A rule may name the signer, or all signers of its domain as `example.com/*`. */
+function requireOnSigner(verb: string, attributes: Attributes, { services }: Lookup): void {
+  const signer = textIn(partOf(attributes.oldObject ?? {}, 'spec'), 'signerName')
+  const signers = { group: GROUP, resource: 'signers', subresource: '', namespace: '' }
+  const isAllowed = [signer, signer.replace(/\/.*/, '/*')].some((name) => {
+    const action = { type: 'resource', verb, ...signers, name } as const
+    return services.authorize(attributes.user, action).isAllowed
+  })
+  if (isAllowed) return
+  throw refusal(attributes, `user not permitted to ${verb} requests with signerName "${signer}"`)
+}

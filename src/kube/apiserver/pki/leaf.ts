@@ -1,0 +1,51 @@
+import 'reflect-metadata'
+import {
+  ExtendedKeyUsage,
+  KeyUsageFlags,
+  Name,
+  PublicKey,
+  type JsonGeneralName,
+  type JsonName,
+} from '@peculiar/x509'
+import type { Grant } from '../../api/objects/signing-requests.ts'
+import { validFor } from './certificates.ts'
+
+/** Upstream's allowance for a verifier whose clock is behind. */
+const BACKDATE_MS = 5 * 60_000
+const DAY_SECONDS = 86_400
+
+/** The content of a certificate that is not a CA's. */
+export interface Leaf {
+  readonly serialNumber: string
+  readonly notBefore: Date
+  readonly notAfter: Date
+  readonly subject: JsonName | Name
+  readonly publicKey: PublicKey
+  /** A sum of `KeyUsageFlags`. */
+  readonly usages: number
+  readonly purposes: ExtendedKeyUsage[]
+  readonly names: JsonGeneralName[]
+}
+
+/**
+ * The certificate for a granted request. It lasts at most `days`, and ends no later than its CA.
+ * Names are encoded anew, so that the certificate says exactly what its approver has read.
+ */
+export function grantedLeaf(grant: Grant, days: number, caEnd: Date): Leaf {
+  const { request, usages, now, seconds = Infinity } = grant
+  const end = now + 1000 * Math.min(seconds, days * DAY_SECONDS)
+  const types = ['dns', 'ip', 'email', 'url'] as const
+  return {
+    serialNumber: validFor(days).serialNumber,
+    notBefore: new Date(now - BACKDATE_MS),
+    notAfter: new Date(Math.min(end, caEnd.getTime())),
+    // The library would decode a plain string that starts with # or has a backslash.
+    subject: new Name(request.subject.map(([oid, text]) => ({ [oid]: [{ utf8String: text }] }))),
+    publicKey: new PublicKey(request.publicKey),
+    usages:
+      (usages.includes('digital signature') ? KeyUsageFlags.digitalSignature : 0) +
+      (usages.includes('key encipherment') ? KeyUsageFlags.keyEncipherment : 0),
+    purposes: [ExtendedKeyUsage[usages.includes('server auth') ? 'serverAuth' : 'clientAuth']],
+    names: types.flatMap((type) => request.names[type].map((value) => ({ type, value }))),
+  }
+}

@@ -1,0 +1,74 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import { CertificateSigningRequest } from '../../api/generated/certificates.ts'
+import { Node } from '../../api/generated/core.ts'
+import { partOf } from '../../api/json.ts'
+import {
+  isPending,
+  NODE_USER_PREFIX,
+  SIGNERS,
+  withVerdict,
+} from '../../api/objects/signing-requests.ts'
+import type { KubeClient } from '../../client/kube-client.ts'
+import { defineController, watch, type Controller } from '../../client/runner/controller.ts'
+import { task } from '../../client/runner/writes.ts'
+import { checkedRequest } from './signer-rules.ts'
+
+const REVIEWS = '/apis/authorization.k8s.io/v1/subjectaccessreviews'
+/** A request that is not allowed is reviewed again, since its binding may come later. */
+const REVIEW_AGAIN_MS = { least: 1000, most: 600_000 }
+
+/**
+ * Approves the client certificate of a node if its requester may create `nodeclient`, or is that
+ * node and may create `selfnodeclient`. Unlike upstream, it denies a newcomer the name of a Node
+ * that exists, because the name gives access to the Secrets of that node's pods.
+ */
+export const approvingController: Controller = defineController({
+  name: 'certificatesigningrequest-approving-controller',
+  for: CertificateSigningRequest,
+  watches: [watch(Node)],
+  plan(csr, { get, now }) {
+    if (csr.spec.signerName !== SIGNERS.nodeClient || !isPending(csr)) return {}
+    const request = checkedRequest(csr)
+    if (typeof request === 'string') return {}
+    const name = request.commonName.slice(NODE_USER_PREFIX.length)
+    const isSelf = csr.spec.username === request.commonName
+    const isTaken = !isSelf && get(Node, { name }) !== undefined
+    const decide = task(`review ${csr.metadata.name}`, async (client) => {
+      const isRenewal = isSelf && (await mayCreate(client, csr, 'selfnodeclient'))
+      if (!isRenewal && !(await mayCreate(client, csr, 'nodeclient'))) return
+      const verdict = isTaken ? denial(name) : approval(isRenewal)
+      await client.update(CertificateSigningRequest, withVerdict(csr, verdict, now), 'approval')
+    })
+    const ageMs = now - Date.parse(csr.metadata.creationTimestamp)
+    const { least, most } = REVIEW_AGAIN_MS
+    return { writes: [decide], wakeAt: now + Math.min(Math.max(ageMs, least), most) }
+  },
+})
+
+type Verdict = Parameters<typeof withVerdict>[1]
+
+function approval(isRenewal: boolean): Verdict {
+  const what = `${isRenewal ? 'self ' : ''}kubelet client certificate`
+  const message = `Auto approving ${what} after SubjectAccessReview.`
+  return { type: 'Approved', reason: 'AutoApproved', message }
+}
+
+function denial(name: string): Verdict {
+  return { type: 'Denied', reason: 'NodeExists', message: `a Node named ${name} already exists` }
+}
+
+async function mayCreate(
+  { api }: KubeClient,
+  { spec }: CertificateSigningRequest,
+  subresource: string,
+): Promise<boolean> {
+  const { username: user, uid, groups, extra } = spec
+  const resource = { group: 'certificates.k8s.io', resource: CertificateSigningRequest.plural }
+  const resourceAttributes = { verb: 'create', version: '*', ...resource, subresource }
+  const review = await api.call('POST', REVIEWS, {
+    apiVersion: 'authorization.k8s.io/v1',
+    kind: 'SubjectAccessReview',
+    spec: { user, uid, groups, extra, resourceAttributes } as JsonObject,
+  })
+  return partOf(review, 'status')['allowed'] === true
+}

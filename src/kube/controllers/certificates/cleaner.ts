@@ -1,0 +1,37 @@
+import { X509Certificate } from 'node:crypto'
+import { CertificateSigningRequest } from '../../api/generated/certificates.ts'
+import { verdictOf } from '../../api/objects/signing-requests.ts'
+import { defineController, type Controller } from '../../client/runner/controller.ts'
+import { remove } from '../../client/runner/writes.ts'
+
+const HOUR_MS = 3_600_000
+
+/** Deletes a signing request an hour after it was settled, and any other after a day. */
+export const requestCleaner: Controller = defineController({
+  name: 'certificatesigningrequest-cleaner-controller',
+  for: CertificateSigningRequest,
+  plan(csr, { now }) {
+    const wakeAt = deletionTime(csr)
+    return wakeAt > now ? { wakeAt } : { writes: [remove(CertificateSigningRequest, csr)] }
+  },
+})
+
+function deletionTime(csr: CertificateSigningRequest): number {
+  const { creationTimestamp } = csr.metadata
+  const certificate = csr.status?.certificate
+  const refusal = verdictOf(csr, 'Denied', 'Failed')
+  const decision = refusal ?? verdictOf(csr, 'Approved')
+  const decidedAt = Date.parse(decision?.lastUpdateTime ?? creationTimestamp)
+  if (refusal !== undefined) return decidedAt + HOUR_MS
+  if (decision === undefined || !certificate) return decidedAt + 24 * HOUR_MS
+  return Math.min(decidedAt + HOUR_MS, expiryOf(certificate))
+}
+
+/** Another signer may have written something that is no certificate. */
+function expiryOf(base64: string): number {
+  try {
+    return Date.parse(new X509Certificate(Buffer.from(base64, 'base64')).validTo)
+  } catch {
+    return Infinity
+  }
+}
