@@ -9,6 +9,8 @@ export const QUICK = [
   'scenarios/leadership',
   'member/crash',
   'cli/usage',
+  'kube/apiserver/cel/',
+  'kube/apiserver/crd/definitions',
   'kube/apiserver/writes',
   'kube/apiserver/reads',
   'kube/controllers/',

@@ -162,7 +162,10 @@ class Reader {
 
   #value(field: FieldSchema, value: JsonValue, canonical?: JsonValue): JsonValue {
     const { scalar, object, nested } = field
-    if (value === null && field.nullItems === 'kept') return null
+    if (value === null && field.nullItems === 'kept') {
+      const { itemDefault = null } = field
+      return itemDefault === null ? null : this.#value(field, itemDefault as JsonValue)
+    }
     if (nested !== undefined) return this.#shaped(nested, value)
     if (object !== undefined) return this.object(object(), value ?? {}, canonical)
     if (scalar !== undefined && SCHEMA_OR.has(scalar)) return this.#schemaOr(value)

@@ -30,7 +30,9 @@ export interface Kind {
   readonly schema: () => TypeSchema
   /** For a custom resource: the CRD's OpenAPI schema. */
   readonly openApi?: JsonObject
-  /** For a custom resource with defaults: applies the CRD's current defaults to a stored object. */
+  /** For a deprecated version of a custom resource: the warning for each request. */
+  readonly deprecation?: string | undefined
+  /** For a custom resource: prunes and defaults a stored object by the CRD's current schema. */
   readonly filled?: ((stored: JsonObject) => JsonObject) | undefined
   /** For a custom resource: the CRD's `selectableFields`. */
   readonly selectableFields?: readonly string[]

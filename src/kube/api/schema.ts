@@ -39,6 +39,8 @@ export interface FieldSchema {
   readonly keepsNull: boolean
   /** How a CRD's list or map treats null items. In built-in types they become zero values. */
   readonly nullItems?: 'kept' | 'dropped'
+  /** The default that replaces a null item of a CRD's list or map. */
+  readonly itemDefault?: unknown
   /** Whether it is written to JSON even when empty. */
   readonly isKept: boolean
   readonly isRequired: boolean

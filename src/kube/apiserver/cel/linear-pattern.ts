@@ -26,4 +26,20 @@ export const linearPattern = compiledOnce((source): LinearPattern => {
       }
     },
   }
-})
+}, expandedSize)
+
+const TOKEN = /\\[^]|\[(?:\\[^]|[^\]])*\]?|\{(?:\d+,)?(\d+),?\}|[^]/g
+
+/** About how long a pattern is with its counted repetitions written out, as compiling does. */
+export function expandedSize(source: string): number {
+  const starts: number[] = []
+  let size = 0
+  let last = 0
+  for (const [token, count] of source.matchAll(TOKEN)) {
+    if (token === '(') starts.push(size)
+    const repeats = Math.min(Number(count ?? 1), 1000)
+    size += count === undefined ? 1 : last * repeats
+    if (count === undefined) last = token === ')' ? size - (starts.pop() ?? 0) : 1
+  }
+  return source.length + size
+}

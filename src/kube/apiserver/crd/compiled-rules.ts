@@ -64,6 +64,15 @@ function compileText(
   }
 }
 
+/** The steps, such as `allOf[0]`, to the combined schemas that have rules. None is evaluated. */
+export function combinedRules(schema: JsonObject): readonly string[] {
+  const { not } = schema
+  const steps = ['allOf', 'anyOf', 'oneOf'].flatMap((word) =>
+    objectsOf(schema[word]).flatMap((one, at) => (hasRules(one) ? [`${word}[${at}]`] : [])),
+  )
+  return isObject(not) && hasRules(not) ? [...steps, 'not'] : steps
+}
+
 const withRules = new WeakMap<JsonObject, boolean>()
 
 /** Whether a schema, or any schema within it, has rules. */
@@ -73,6 +82,7 @@ export function hasRules(schema: JsonObject): boolean {
     const { items, additionalProperties } = schema
     const inner = [items, additionalProperties, ...Object.values(partOf(schema, 'properties'))]
     has =
+      combinedRules(schema).length > 0 ||
       objectsOf(schema['x-kubernetes-validations']).length > 0 ||
       inner.filter(isObject).some(hasRules)
     withRules.set(schema, has)

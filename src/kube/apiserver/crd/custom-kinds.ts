@@ -1,5 +1,8 @@
 import type { JsonObject } from '../../../proto/index.ts'
-import { nameOf } from '../../api/metadata.ts'
+import { canonicalObject } from '../../api/canonical.ts'
+import { MalformedObjectError } from '../../api/errors.ts'
+import type { TypeSchema } from '../../api/schema.ts'
+import { metadataOf, nameOf } from '../../api/metadata.ts'
 import { hasDefaults, withDefaults } from '../../api/defaults.ts'
 import type { Kind, Subresource } from '../../api/kinds.ts'
 import { structuralType } from './structural-schema.ts'
@@ -12,13 +15,40 @@ const OF_OBJECT = ['get', 'patch', 'update']
 export function customKinds(definition: JsonObject): readonly CustomKind[] {
   const kinds = allVersions(definition)
   const types = new Map(kinds.map(({ apiVersion, schema }) => [apiVersion, schema()]))
+  // Only a change of the definition can leave stored objects with unknown fields.
+  const hasChanged = Number(metadataOf(definition)['generation']) > 1
   // Defaults come from the version that the object is stored in, which need not be served.
   const fill = (stored: JsonObject): JsonObject => {
     const type = types.get(textIn(stored, 'apiVersion'))
-    return type === undefined ? stored : withDefaults(type, stored)
+    if (type === undefined) return stored
+    return withDefaults(type, hasChanged ? pruned(type, stored) : stored)
   }
-  const filled = [...types.values()].some(hasDefaults) ? fill : undefined
+  const filled = hasChanged || [...types.values()].some(hasDefaults) ? fill : undefined
   return kinds.flatMap((kind) => (kind.isServed ? [{ ...kind, filled }] : []))
+}
+
+/** An object whose fields no longer have the schema's types is served as it was stored. */
+function pruned(type: TypeSchema, stored: JsonObject): JsonObject {
+  try {
+    return canonicalObject(type, stored, { known: { metadata: metadataOf(stored) } })
+  } catch (error) {
+    if (error instanceof MalformedObjectError) return stored
+    throw error
+  }
+}
+
+/** The warning of a deprecated version. By default it names the best version that is newer. */
+function deprecationOf(spec: JsonObject, entry: JsonObject): string | undefined {
+  if (entry['deprecated'] !== true) return undefined
+  const shown = (version: string): string =>
+    `${textIn(spec, 'group')}/${version} ${textIn(partOf(spec, 'names'), 'kind')}`
+  const own = textIn(entry, 'name')
+  const [best = own] = objectsOf(spec['versions'])
+    .filter(({ served, deprecated }) => served === true && deprecated !== true)
+    .map((other) => textIn(other, 'name'))
+    .toSorted(compareVersions)
+  const advice = compareVersions(best, own) < 0 ? `; use ${shown(best)}` : ''
+  return textIn(entry, 'deprecationWarning') || `${shown(own)} is deprecated${advice}`
 }
 
 function allVersions(definition: JsonObject): readonly CustomKind[] {
@@ -53,6 +83,7 @@ function allVersions(definition: JsonObject): readonly CustomKind[] {
         schema: () => type,
         definition: nameOf(definition),
         openApi,
+        deprecation: deprecationOf(spec, entry),
         columns: objectsOf(entry['additionalPrinterColumns']),
         selectableFields: objectsOf(entry['selectableFields']).map((field) => {
           return textIn(field, 'jsonPath').replace(/^\./, '')

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util'
 import type { JsonObject } from '../../../proto/index.ts'
 import { forbidden, type Problem } from '../validation/problem.ts'
 import { canonicalObject } from '../../api/canonical.ts'
@@ -11,9 +10,8 @@ import { customProblems } from './validate-custom.ts'
  * Validates the defaults of a CRD whose schemas are valid. All defaults are checked as one object
  * with a field for each, named by its path, so there is one schema to compile and one cost budget.
  */
-export function defaultProblems(definition: JsonObject, live: JsonObject = {}): readonly Problem[] {
+export function defaultProblems(definition: JsonObject): readonly Problem[] {
   const { versions } = partOf(definition, 'spec')
-  if (isDeepStrictEqual(versions, partOf(live, 'spec')['versions'])) return []
   const places = objectsOf(versions).flatMap((version, at) => {
     const schema = partOf(partOf(version, 'schema'), 'openAPIV3Schema')
     return [...withDefault(schema, `spec.versions[${at}].schema.openAPIV3Schema`)]

@@ -9,7 +9,14 @@ import {
   unsupported,
   type Problem,
 } from '../validation/problem.ts'
-import { compileRules, fieldPathOf, hasRules, type CompiledRule } from './compiled-rules.ts'
+import {
+  combinedRules,
+  compileRules,
+  fieldPathOf,
+  hasRules,
+  type Compiled,
+  type CompiledRule,
+} from './compiled-rules.ts'
 
 /** The most that one rule, and all rules of a schema, may be estimated to cost for one object. */
 const RULE_LIMIT = 10_000_000
@@ -53,7 +60,7 @@ export function ruleDefinitionProblems(
     const at = `spec.${isShared ? 'validation' : `versions[${index}].schema`}.openAPIV3Schema`
     const costs: Costs = new Map()
     const places = [...placesIn({ schema, at, isRoot: true, count: 1, unkeyed: undefined })]
-    const malformed = places.flatMap(fieldProblems)
+    const malformed = [...places.flatMap(fieldProblems), ...places.flatMap(combinedProblems)]
     if (malformed.length > 0) return malformed
     return [
       ...places.flatMap((place) => compileProblems(place, costs)),
@@ -71,7 +78,8 @@ function schemasOf(definition: JsonObject): readonly JsonObject[] {
 function* placesIn(place: Place): Generator<Place> {
   const { schema, at, count, unkeyed } = place
   if (!hasRules(schema)) return
-  if (objectsOf(schema['x-kubernetes-validations']).length > 0) yield place
+  const hasOwn = objectsOf(schema['x-kubernetes-validations']).length > 0
+  if (hasOwn || combinedRules(schema).length > 0) yield place
   const { items, additionalProperties: values } = schema
   const most = isObject(items)
     ? schema['maxItems']
@@ -89,6 +97,12 @@ function* placesIn(place: Place): Generator<Place> {
   if (!isObject(items)) return
   const own = schema['x-kubernetes-list-type'] === 'map' ? undefined : at
   yield* placesIn({ ...inner, schema: items, at: `${at}.items`, unkeyed: unkeyed ?? own })
+}
+
+function combinedProblems({ schema, at }: Place): readonly Problem[] {
+  return combinedRules(schema).map((step) => {
+    return forbidden(`${at}.${step}.x-kubernetes-validations`, 'must be empty to be structural')
+  })
 }
 
 function fieldProblems({ schema, at: base }: Place): readonly Problem[] {
@@ -131,24 +145,24 @@ function compileProblems(place: Place, costs: Costs): readonly Problem[] {
   const count = place.count ?? Math.floor(REQUEST_BYTES / (shape.bytesMin + 1))
   return rules.flatMap((compiled, index) => {
     const at = `${base}[${index}]`
-    const found: Problem[] = []
-    for (const [name, part, times] of [
-      ['rule', compiled, count],
-      ['messageExpression', compiled.message, 1],
-    ] as const) {
-      if (part === undefined) continue
+    const check = (
+      name: string,
+      { program, problem }: Compiled,
+      times: number,
+    ): readonly Problem[] => {
       const field = `${at}.${name}`
-      if (part.problem !== undefined || part.program === undefined) {
-        found.push(invalidValue(field, compiled.rule, part.problem ?? ''))
-        if (name === 'rule') return found
-        continue
-      }
-      const cost = estimateCost(part.program.checked, shape) * times
+      if (problem !== undefined) return [invalidValue(field, compiled.rule, problem)]
+      const cost = program === undefined ? 0 : estimateCost(program.checked, shape) * times
       costs.set(field, cost)
-      if (cost > RULE_LIMIT)
-        found.push(overBudget(field, `estimated ${name} cost`, cost / RULE_LIMIT))
+      return cost > RULE_LIMIT
+        ? [overBudget(field, `estimated ${name} cost`, cost / RULE_LIMIT)]
+        : []
     }
-    return [...found, ...oldSelfProblems(compiled, at, place)]
+    const found = check('rule', compiled, count)
+    if (compiled.problem !== undefined) return found
+    const { message } = compiled
+    const ofMessage = message === undefined ? [] : check('messageExpression', message, 1)
+    return [...found, ...ofMessage, ...oldSelfProblems(compiled, at, place)]
   })
 }
 

@@ -3,7 +3,7 @@ import { entryOf, isObject, isSameJson, partOf, textIn } from '../../api/json.ts
 import { CostBudget } from '../cel/cost/meter.ts'
 import { schemaOf } from '../cel/schema/json-values.ts'
 import type { Problem } from '../validation/problem.ts'
-import { compileRules, hasRules, type CompiledRule } from './compiled-rules.ts'
+import { combinedRules, compileRules, hasRules, type CompiledRule } from './compiled-rules.ts'
 import { judge, subjectOf } from './rule-verdict.ts'
 import { formerItems } from './unchanged.ts'
 
@@ -37,12 +37,15 @@ export function ruleProblems(
   const found: Problem[] = []
   for (const place of placesIn({ schema, value: object, live, at: '', isKept: false })) {
     const subject = subjectOf(place.schema, place.at, place.value, place.live ?? undefined)
+    for (const step of combinedRules(place.schema)) {
+      warn(`${place.at || '<nil>'}: the definition's rules within ${step} are not evaluated`)
+    }
     for (const rule of rulesOf(place)) {
       if (rule.program !== undefined && rule.problem !== undefined) warn(illTyped(rule))
       const verdict = judge(rule, subject, budget)
       if (verdict === undefined) continue
       const { problem, isTooExpensive } = verdict
-      if (!rule.usesOldSelf && budget.left >= 0 && isUnchanged(place, rule)) {
+      if (!rule.usesOldSelf && budget.left >= 0 && isUnchanged(place)) {
         warn(`${problem.field}: ${firstLine(problem.message)}`)
         continue
       }
@@ -72,19 +75,21 @@ function illTyped({ rule, problem = '' }: CompiledRule): string {
   return `the definition's rule ${text} is evaluated without type checking: ${firstLine(problem)}`
 }
 
-function isUnchanged({ value, live, at, isKept }: Place, { problem }: CompiledRule): boolean {
-  // A rule that does not compile must not keep a finalizer from being removed.
-  if (at === '' && problem !== undefined && isObject(value) && isObject(live)) {
-    return isSameJson({ ...value, metadata: null }, { ...live, metadata: null })
+function isUnchanged({ value, live, at, isKept }: Place): boolean {
+  if (at !== '' || !isObject(value) || !isObject(live)) return isKept || isSameJson(value, live)
+  // A rule on the whole object must not keep a finalizer from being removed.
+  const content = (object: JsonObject): JsonObject => {
+    const { labels = null, annotations = null } = partOf(object, 'metadata')
+    return { ...object, metadata: { labels, annotations } }
   }
-  return isKept || isSameJson(value, live)
+  return isSameJson(content(value), content(live))
 }
 
 /** Yields the values that have rules, each before those within it. */
 function* placesIn(place: Place): Generator<Place> {
   const { schema, value, live, at } = place
   if (value === null || !hasRules(schema)) return
-  if (schema['x-kubernetes-validations'] !== undefined) yield place
+  if ('x-kubernetes-validations' in schema || combinedRules(schema).length > 0) yield place
   if (Array.isArray(value)) {
     const isKeyed = schema['x-kubernetes-list-type'] === 'map'
     const isKept = place.isKept || (!isKeyed && isSameJson(value, live))

@@ -39,9 +39,12 @@ function fieldOf(path: string, name: string, schema: JsonObject): FieldSchema {
   const inner = innerOf(schema)
   if (inner === undefined) return field(name, schema, objectIn(path, schema))
   const nested = innerOf(inner) === undefined ? undefined : fieldOf(path, name, inner)
-  const many = { ...field(name, schema, nested ? undefined : objectIn(path, inner)), nested }
+  const itemDefault = inner['nullable'] === true ? undefined : inner['default']
+  const object = nested ? undefined : objectIn(path, inner)
+  const many = { ...field(name, schema, object), nested, itemDefault }
   if (schema['type'] === 'array') return { ...many, shape: 'list', nullItems: 'kept' }
-  return { ...many, shape: 'map', nullItems: inner['nullable'] === true ? 'kept' : 'dropped' }
+  const keepsNulls = inner['nullable'] === true || itemDefault !== undefined
+  return { ...many, shape: 'map', nullItems: keepsNulls ? 'kept' : 'dropped' }
 }
 
 /** The schema of a list's items, or of a map's values. */

@@ -68,7 +68,7 @@ function uuid(version: string, variant: string): Check {
 
 /** Whether a string is padded base64. */
 export function isBase64(text: string): boolean {
-  return text.length % 4 === 0 && /^[A-Za-z\d+/]*={0,2}$/.test(text)
+  return text.length % 4 === 0 && /^[A-Za-z\d+/]+={0,2}$/.test(text)
 }
 
 /** Whether a string is an RFC 3339 date. */

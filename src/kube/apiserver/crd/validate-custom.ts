@@ -176,7 +176,7 @@ function problemOf({ keyword, instancePath, params, data }: ErrorObject): readon
       return [invalidValue(field, value, `${body} should match '${String(given['pattern'])}'`)]
     case 'format': {
       const wanted = `${body} must be of type ${String(given['format'])}: "${textOf(value)}"`
-      return [invalidValue(field, value, wanted)]
+      return [{ ...invalidValue(field, value, wanted), reason: 'FieldValueTypeInvalid' }]
     }
     case 'minimum':
       return [invalidValue(field, value, `${body} should be greater than or equal to ${limit}`)]

@@ -140,7 +140,11 @@ function writablePart(
   subresource: string,
 ): JsonObject {
   if (subresource === 'status') {
-    return withPart({ ...live, metadata: metadataOf(next) }, 'status', next)
+    // The status of a custom resource carries no change of metadata.
+    const metadata = isCustom(kind)
+      ? withPart(metadataOf(live), 'managedFields', metadataOf(next))
+      : metadataOf(next)
+    return withPart({ ...live, metadata }, 'status', next)
   }
   if (subresource === 'approval') {
     const status = withPart(partOf(live, 'status'), 'conditions', partOf(next, 'status'))
@@ -157,6 +161,15 @@ function writablePart(
  * applies an object it has read would own its status.
  */
 export function applicablePart(kind: Kind, config: JsonObject, subresource: string): JsonObject {
+  if (subresource === 'status' && isCustom(kind)) {
+    const ignored = {
+      labels: undefined,
+      annotations: undefined,
+      finalizers: undefined,
+      ownerReferences: undefined,
+    }
+    return withMetadata(without(config, 'spec'), ignored)
+  }
   if (subresource === 'status' || subresource === 'approval') return without(config, 'spec')
   return hasStatus(kind) ? without(config, 'status') : config
 }

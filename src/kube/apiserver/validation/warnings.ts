@@ -15,7 +15,8 @@ const DEPRECATED_KINDS: Readonly<Record<string, string>> = {
 }
 
 /** The deprecation warning for any request for a kind. */
-export function kindWarnings({ apiVersion, kind }: Kind): readonly string[] {
+export function kindWarnings({ apiVersion, kind, deprecation }: Kind): readonly string[] {
+  if (deprecation !== undefined) return [deprecation]
   const name = `${apiVersion} ${kind}`
   const why = entryOf(DEPRECATED_KINDS, name)
   return why === undefined ? [] : [`${name} is ${why}`]

@@ -7,8 +7,7 @@ import { runMutating, runValidating } from '../admission/chain.ts'
 import type { Attributes, Lookup, Operation } from '../admission/plugin.ts'
 import { invalid } from '../api-error.ts'
 import type { CustomKind } from '../crd/custom-kinds.ts'
-import { defaultProblems } from '../crd/default-rules.ts'
-import { ruleDefinitionProblems } from '../crd/rule-definitions.ts'
+import { definitionChangeProblems } from '../crd/definition-changes.ts'
 import { customProblems } from '../crd/validate-custom.ts'
 import { finishCreate, prepareForUpdate } from '../registry/prepare.ts'
 import { viewOf } from '../registry/subresources.ts'
@@ -131,8 +130,7 @@ function check(
   const own = 'openApi' in kind ? customProblems(kind as CustomKind, object, live, warn) : []
   const causes = [...validate(kind, object, live, subresource), ...own]
   const isSoundDefinition = kind.group === 'apiextensions.k8s.io' && causes.length === 0
-  if (isSoundDefinition) causes.push(...ruleDefinitionProblems(object, live))
-  if (isSoundDefinition && causes.length === 0) causes.push(...defaultProblems(object, live))
+  if (isSoundDefinition) causes.push(...definitionChangeProblems(object, live))
   if (causes.length === 0) return
   const view = 'openApi' in kind ? undefined : viewOf(kind, subresource)
   throw invalid(view?.shown ?? kind, name, causes)

@@ -136,6 +136,7 @@ t.test('the cost limit ends whatever would take long or fill memory', (t) => {
     'self.items.all(a, self.items.all(b, 1 / 0 == 1))',
     "self.text.matches('[a-z]{1000}b')",
     "self.text.replace('a', self.text)",
+    `''.matches(self.items.slice(0, 2000).join('{1000}'))`,
     'self.items.join(self.text)',
     "'%s'.format([self.items.map(a, self.text)])",
     'lists.range(9000000).size()',

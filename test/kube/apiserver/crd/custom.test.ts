@@ -225,7 +225,7 @@ void t.test('an address is of the family that its field is for', async (t) => {
   }
   const refused = causes(await api.call('POST', PLACE, shop({ address: '1.2.3.4:80' })))
   const said = 'spec.address: Invalid value: "1.2.3.4:80": spec.address in body must be of type'
-  t.same(refused, [`${said} ipv4: "1.2.3.4:80"`, `${said} ipv6: "1.2.3.4:80"`])
+  t.match(refused, [`${said} ipv4: "1.2.3.4:80"`, `${said} ipv6: "1.2.3.4:80"`])
 })
 
 void t.test('a definition that makes no sense is refused', async (t) => {

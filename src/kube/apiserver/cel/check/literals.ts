@@ -13,7 +13,7 @@ export function literalIssues({ types }: Checked): readonly Issue[] {
   const exempt = new Set<Node>()
   for (const node of [...types.keys()].toReversed()) {
     if (node.kind === 'call') {
-      issues.push(...argumentIssues(node))
+      issues.push(...argumentIssues(node, types))
       if (node.name === 'format' || exempt.has(node)) for (const arg of node.args) exempt.add(arg)
     }
     if (node.kind !== 'list' && node.kind !== 'map') continue
@@ -40,19 +40,23 @@ function mixedItems(items: readonly Item[], types: ReadonlyMap<Node, Type>): rea
   return []
 }
 
-function argumentIssues({ name, isMember, args, at }: Call): readonly Issue[] {
+function argumentIssues(
+  { name, isMember, args, at }: Call,
+  types: ReadonlyMap<Node, Type>,
+): readonly Issue[] {
   const [first, second] = args
   const given = isMember && name !== 'format' ? second : first
   if (given?.kind !== 'literal' || typeof given.value !== 'string') return []
   const text = given.value
   if (name === 'format' && second?.kind === 'list') {
-    const message = formatProblem(text, second.items.length)
+    const names = second.items.map(({ value }) => (types.get(value) ?? DYN).name)
+    const message = formatProblem(text, names)
     return message === undefined ? [] : [{ at, message }]
   }
   const isInvalid =
     (name === 'duration' && fails(() => parseDuration(text))) ||
     (name === 'timestamp' && fails(() => parseTimestamp(text))) ||
-    (name === 'matches' && isMember && !isValidPattern(text))
+    (['matches', 'find', 'findAll'].includes(name) && isMember && !isValidPattern(text))
   return isInvalid ? [{ at: given.at, message: `invalid ${name} argument` }] : []
 }
 

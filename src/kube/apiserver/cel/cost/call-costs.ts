@@ -42,14 +42,16 @@ const sorting = (list: Value): number => {
   return Math.floor(sizeOf(list) ** 2 * factor) + NEW_LIST_COST
 }
 
-/** Kubernetes' costs. A function whose result can outgrow its arguments also charges for that. */
+/** Kubernetes' costs, raised where they would not bound the work. Some bodies charge more. */
 const COSTS = byFunction<Cost>({
   '_==_ _!=_ _<_ _<=_ _>_ _>=_': (a, b) => scanCost(Math.min(sizeOf(a), sizeOf(b))),
   '_+_': (a, b) => (isText(a) ? scanCost(a.length + sizeOf(b)) : 1),
   '@in': (_, within) => (isList(within) ? within.length : 1),
   'startsWith endsWith bytes strings.quote format lowerAscii upperAscii substring trim': scan,
-  'url isURL isIP cidr isCIDR quantity isQuantity semver isSemver charAt': scan,
-  'ip int uint double duration timestamp': scan,
+  'charAt int uint double duration timestamp semver isSemver': scan,
+  // These take far longer here than a step does, and a long number more than linear time.
+  'url isURL ip isIP cidr isCIDR isGlobalUnicast': (text) => 10 + scanCost(sizeOf(text)),
+  'quantity isQuantity': (text) => scanCost(sizeOf(text)) + Math.floor((sizeOf(text) / 500) ** 2),
   string: (value) => (value instanceof Uint8Array ? scanCost(value.length) : 1),
   'replace split ip.isCanonical': (text) => scanCost(2 * sizeOf(text)),
   contains: (text, part) => scanCost(sizeOf(text)) * scanCost(sizeOf(part)),

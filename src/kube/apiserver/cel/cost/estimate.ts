@@ -137,7 +137,8 @@ class Estimator {
     const start = this.estimate(node.start, locals)
     const outer = new Map(locals).set(node.accumulator, start)
     const result = this.estimate(node.result, outer)
-    const once = range.cost + start.cost + result.cost
+    // cel-go's `optMap` repeats its receiver where this one binds it, and builds no list for that.
+    const once = (node.accumulator === '@optional' ? 0 : range.cost) + start.cost + result.cost
     if (node.accumulator !== RESULT) return { ...result, path: undefined, cost: once }
     const isList = this.#typeOf(node.range).name === 'list'
     const key = { path: extended(range, isList ? '@indices' : '@keys'), size: range.entries?.[0] }

@@ -41,10 +41,10 @@ export function spend(units: number): void {
 }
 
 /** Charges once per budget for work whose result is cached, whether or not the cache has it. */
-export function spendOnce(key: string, units: number): void {
+export function spendOnce(key: string, units: () => number): void {
   if (budget.paid.has(key)) return
+  spend(units())
   budget.paid.add(key)
-  spend(units)
 }
 
 /** The cost of reading or writing a string of this length. */

@@ -1,12 +1,15 @@
 import { errorText } from '../../../../base/index.ts'
 import { spend, spendOnce } from '../cost/meter.ts'
 import { CelError } from '../errors.ts'
-import { linearPattern, type LinearPattern } from '../linear-pattern.ts'
+import { expandedSize, linearPattern, type LinearPattern } from '../linear-pattern.ts'
 import type { Library } from './overload.ts'
 
 /** Running this many instructions on one character each costs a unit. */
 const STEPS_PER_UNIT = 200
-const COMPILE_COST = 10
+/** Compiling a pattern costs this for each instruction, once in a request. */
+const COMPILE_COST = 5
+/** A larger pattern would exceed the cost limit of a call. */
+const SIZE_MAX = 200_000
 
 /** `matches`, and Kubernetes' regex library. */
 export function regex(): Library {
@@ -21,10 +24,10 @@ export function regex(): Library {
   }
 }
 
-/** Whether a pattern compiles. */
+/** Whether a pattern compiles, and is small enough to be used. */
 export function isValidPattern(source: string): boolean {
   try {
-    return linearPattern(source).size > 0
+    return expandedSize(source) < SIZE_MAX && linearPattern(source).size > 0
   } catch {
     return false
   }
@@ -32,6 +35,7 @@ export function isValidPattern(source: string): boolean {
 
 /** Kubernetes charges by the pattern's length alone, but `a{1000}` is short and slow. */
 function patternFor(text: string, source: string): LinearPattern {
+  spendOnce(`pattern ${source}`, () => expandedSize(source) * COMPILE_COST)
   let pattern: LinearPattern
   try {
     pattern = linearPattern(source)
@@ -39,7 +43,6 @@ function patternFor(text: string, source: string): LinearPattern {
     spend(source.length * COMPILE_COST)
     throw new CelError(errorText(error))
   }
-  spendOnce(`pattern ${source}`, (source.length + pattern.size) * COMPILE_COST)
   spend(Math.floor((text.length * pattern.size) / STEPS_PER_UNIT))
   return pattern
 }
@@ -47,10 +50,11 @@ function patternFor(text: string, source: string): LinearPattern {
 function findAll(text: string, source: string, most = -1n): readonly string[] {
   const found: string[] = []
   if (most === 0n) return found
-  for (const [match, end] of patternFor(text, source).findAll(text)) {
+  const pattern = patternFor(text, source)
+  for (const [match, end] of pattern.findAll(text)) {
     if (found.push(match) === Number(most)) break
     // The search for each match may read all the rest.
-    spend(1 + Math.floor((text.length - end) / STEPS_PER_UNIT))
+    spend(1 + Math.floor(((text.length - end) * pattern.size) / STEPS_PER_UNIT))
   }
   return found
 }

@@ -15,7 +15,31 @@ import { doubleText, utf8Text } from './conversions.ts'
 import { durationText, timestampText } from './time-text.ts'
 
 const CLAUSE = /%(?:\.(\d*))?([^]?)/g
-const VERBS = new Set('sdfeboxX')
+const HEX = 'only integers, byte buffers, and strings can be formatted as hex'
+/** Each verb, with the error for a value that does not fit it. */
+const VERBS = new Map([
+  [
+    's',
+    'string clause can only be used on strings, bools, bytes, ints, doubles, maps, lists, ' +
+      'types, durations, and timestamps',
+  ],
+  ['d', 'decimal clause can only be used on integers'],
+  ['f', 'fixed-point clause can only be used on doubles'],
+  ['e', 'scientific clause can only be used on doubles'],
+  ['b', 'only integers and bools can be formatted as binary'],
+  ['o', 'octal clause can only be used on integers'],
+  ['x', HEX],
+  ['X', HEX],
+])
+/** The types that each verb but `s` takes. A string may name a special double. */
+const TYPES: Readonly<Record<string, string>> = {
+  d: 'int uint',
+  o: 'int uint',
+  b: 'int uint bool',
+  f: 'double string',
+  e: 'double string',
+  x: 'int uint string bytes',
+}
 const RADIX: Readonly<Record<string, number>> = { b: 2, o: 8, d: 10, x: 16, X: 16 }
 const SPECIAL = new Map([
   ['NaN', NaN],
@@ -25,11 +49,17 @@ const SPECIAL = new Map([
 /** The most decimals that JavaScript prints. */
 const PRECISION_MAX = 100
 
-/** Why a template does not fit this many arguments; undefined if it does. */
-export function formatProblem(template: string, count: number): string | undefined {
+/** Why a template does not fit arguments of these types; undefined if it does. */
+export function formatProblem(template: string, types: readonly string[]): string | undefined {
+  const count = types.length
   const used = clausesOf(template)
   const wrong = used.slice(0, count).find((verb) => !VERBS.has(verb))
   if (wrong !== undefined) return badClause(wrong)
+  for (const [at, verb] of used.slice(0, count).entries()) {
+    const type = types[at] ?? 'dyn'
+    const fits = type === 'dyn' || (TYPES[verb.toLowerCase()]?.split(' ').includes(type) ?? true)
+    if (!fits) return unfitText(verb, type)
+  }
   if (used.length > count) return `index ${count} out of range`
   if (used.length === count) return undefined
   return `too many arguments supplied to string.format (expected ${used.length}, got ${count})`
@@ -56,7 +86,9 @@ export function formatted(template: string, args: List): string {
     if (!VERBS.has(verb)) fail(badClause(verb))
     if (verb === 's') return charged(plainText(value))
     const precision = Math.min(Number(digits ?? 6), PRECISION_MAX)
-    return charged('fe'.includes(verb) ? decimal(value, verb, precision) : integer(value, verb))
+    if (!'fe'.includes(verb)) return charged(integer(value, verb))
+    // cel-go takes the precision of `%e` for a width.
+    return charged(decimal(value, verb, precision).padStart(verb === 'e' ? precision : 0))
   })
 }
 
@@ -66,7 +98,11 @@ function charged(text: string): string {
 }
 
 function unfit(verb: string, value: Value): never {
-  return fail(`error during formatting: clause %${verb} cannot be used on ${kindOf(value)}`)
+  return fail(unfitText(verb, kindOf(value)))
+}
+
+function unfitText(verb: string, type: string): string {
+  return `error during formatting: ${VERBS.get(verb)}, was given ${type}`
 }
 
 function integer(value: Value, verb: string): string {
@@ -92,7 +128,7 @@ function decimal(value: Value, verb: string, precision: number): string {
   }
   const [digits = '', exponent = ''] = number.toExponential(6).split('e')
   const raised = Array.from(exponent.slice(1).padStart(2, '0'), (one) => '⁰¹²³⁴⁵⁶⁷⁸⁹'[Number(one)])
-  return `${digits}\u202F×\u202F10${exponent.startsWith('-') ? '⁻' : ''}${raised.join('')}`
+  return `${digits}×10${exponent.startsWith('-') ? '⁻' : ''}${raised.join('')}`
 }
 
 /** Like `toFixed`, but an exact half rounds to even, and large numbers get no exponent. */

@@ -78,13 +78,16 @@ function chargeSearch(text: string, part: string): void {
 }
 
 function indexOf(text: string, part: string, from = 0n): bigint {
+  if (part === '') return from
   chargeSearch(text, part)
-  return indexAt(text, text.indexOf(part, offsetOf(text, from)))
+  return from >= size(text) ? -1n : indexAt(text, text.indexOf(part, offsetOf(text, from)))
 }
 
 function lastIndexOf(text: string, part: string, from?: bigint): bigint {
+  if (part === '') return from ?? size(text)
   chargeSearch(text, part)
-  return indexAt(text, text.lastIndexOf(part, from === undefined ? Infinity : offsetOf(text, from)))
+  if (from === undefined) return indexAt(text, text.lastIndexOf(part))
+  return from >= size(text) ? -1n : indexAt(text, text.lastIndexOf(part, offsetOf(text, from)))
 }
 
 function substring(text: string, start: bigint, end?: bigint): string {

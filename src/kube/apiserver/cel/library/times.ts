@@ -95,7 +95,7 @@ function zoneOffset(zone: string, millis: number): number {
 
 function namedOffset(zone: string, millis: number): string {
   spend(ZONE_COST)
-  spendOnce(`zone ${zone}`, NEW_ZONE_COST)
+  spendOnce(`zone ${zone}`, () => NEW_ZONE_COST)
   const format = zone.length < 64 ? zoneFormat(zone) : undefined
   return format === undefined ? '' : format.format(millis).split('GMT')[1] || '00:00'
 }

@@ -1,6 +1,7 @@
 import { spend } from '../cost/meter.ts'
 import { CelError, CostLimitError, fail } from '../errors.ts'
 import type { Call } from '../syntax/tree.ts'
+import { entry } from './access.ts'
 import { CelMap, isList, kindOf, Optional, type List, type Value } from './values.ts'
 
 /** The values of the variables in scope. A loop's accumulator may hold an error. */
@@ -32,7 +33,7 @@ function attempt(step: Step, frame: Frame): Value | CelError {
   }
 }
 
-/** The step of a call that does not simply evaluate all its arguments; otherwise undefined. */
+/** The step of a call that needs no dispatch, or may skip arguments; otherwise undefined. */
 export function controlStep(
   call: Call,
   args: readonly Step[],
@@ -53,6 +54,11 @@ export function controlStep(
       return (frame) => {
         spend(1)
         return attempt(first, frame) !== false
+      }
+    case '_[_]':
+      return (frame) => {
+        spend(1)
+        return entry(first(frame), second(frame))
       }
     case 'or':
     case 'orValue':

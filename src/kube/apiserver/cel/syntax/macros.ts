@@ -25,7 +25,6 @@ const MACROS = new Map<string, Macro>([
   ['exists/3', { variables: 2, expand: exists }],
   ['exists_one/2', { variables: 1, expand: existsOne }],
   ['exists_one/3', { variables: 2, expand: existsOne }],
-  ['existsOne/2', { variables: 1, expand: existsOne }],
   ['existsOne/3', { variables: 2, expand: existsOne }],
   ['map/2', { variables: 1, expand: toList }],
   ['map/3', { variables: 1, expand: toList }],

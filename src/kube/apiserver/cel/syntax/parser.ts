@@ -9,6 +9,10 @@ const SIZE_MAX = 100_000
 /** How deep an expression may nest. */
 export const DEPTH_MAX = 250
 
+const STARTS =
+  "{'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', " +
+  'NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}'
+
 const CONSTANTS = new Map<string, Value>([
   ['true', true],
   ['false', false],
@@ -173,7 +177,7 @@ class Parser {
     if (text === '.' && tokens.peek().kind === 'word') return this.#name(tokens.take())
     if (text === '[') return { kind: 'list', at, items: tokens.separated(']', () => this.#item()) }
     if (text === '{') return { kind: 'map', at, items: tokens.separated('}', () => this.#entry()) }
-    if (text !== '(') tokens.mismatch(token, 'an expression')
+    if (text !== '(') tokens.mismatch(token, STARTS)
     const inner = this.expression()
     tokens.expect(')')
     return inner

@@ -47,8 +47,9 @@ export class TokenReader {
     const items: T[] = []
     if (this.accept(close)) return items
     // Literals may end with a comma; argument lists may not.
+    const hasMore = (): boolean => this.accept(',') && (close === ')' || this.peek().text !== close)
     do items.push(read())
-    while (this.accept(',') && (close === ')' || this.peek().text !== close))
+    while (hasMore())
     this.expect(close)
     return items
   }
