@@ -66,6 +66,16 @@ const MORE: Readonly<Record<string, JsonObject>> = {
   ServiceCIDR: { spec: { cidrs: ['10.1.0.0/16'] } },
   StatefulSet: workload,
   StorageVersionMigration: { spec: { resource: { group: 'apps', resource: 'deployments' } } },
+  ValidatingAdmissionPolicy: {
+    spec: {
+      matchConstraints: {
+        resourceRules: [
+          { apiGroups: ['x'], apiVersions: ['v1'], operations: ['*'], resources: ['xs'] },
+        ],
+      },
+      validations: [{ expression: 'true' }],
+    },
+  },
 }
 
 /** Kinds whose name follows from what they say. */

@@ -90,8 +90,8 @@ export interface AdmissionPlugin {
   readonly name: string
   /** The storage prefixes that it reads. Writes to them are answered once the cache has them. */
   readonly reads?: readonly string[]
-  /** Whether it is asked about exec, attach, portforward and proxy requests too. */
-  readonly admitsConnect?: boolean
+  /** Whether objects of the API configure it. Only such plugins see connections and reviews. */
+  readonly isDynamic?: boolean
   /** Whether it may call another server about a write of this kind. */
   callsOut?(kind: Kind, lookup: Lookup): boolean
   /** Whether the plugin takes part in a write. */

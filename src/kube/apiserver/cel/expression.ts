@@ -17,6 +17,8 @@ export { celAuthorizer } from './library/authorizer.ts'
 export interface ExpressionOptions {
   /** All are dynamic, but `authorizer`, which also declares `authorizer.requestResource`. */
   readonly variables: readonly string[]
+  /** Declares `variables` as an object with these dynamic fields. */
+  readonly fields?: readonly string[] | undefined
   readonly returns?: keyof typeof RESULTS
 }
 
@@ -58,8 +60,12 @@ function valueOf(given: unknown): Value {
   return given instanceof Raw ? given.value : fromJson((given ?? null) as JsonValue)
 }
 
-function build(text: string, { variables, returns }: ExpressionOptions): Expression {
+function build(text: string, { variables, fields, returns }: ExpressionOptions): Expression {
   const scope = new Map<string, Type>(variables.map((name) => [name, DYN]))
+  if (fields !== undefined) {
+    const field = (name: string): Type | undefined => (fields.includes(name) ? DYN : undefined)
+    scope.set('variables', { ...typeOf('kubernetes.variables'), field })
+  }
   if (scope.has('authorizer')) {
     scope.set('authorizer', typeOf(AUTHORIZER))
     scope.set('authorizer.requestResource', typeOf(RESOURCE_CHECK))
@@ -84,7 +90,8 @@ function build(text: string, { variables, returns }: ExpressionOptions): Express
 
 function wellTyped(text: string, scope: ReadonlyMap<string, Type>): Program {
   try {
-    const program = compile(text, scope)
+    // Kubernetes knows the types of `request` and `variables`, and accepts `[request.name, 'a']`.
+    const program = compile(text, scope, true)
     return program.problem === undefined ? program : fail(program.problem)
   } catch (error) {
     throw error instanceof CelError ? new CelError(`compilation failed: ${error.message}`) : error

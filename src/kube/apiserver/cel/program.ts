@@ -17,12 +17,15 @@ export interface Program {
   readonly run: (values: List) => Value
 }
 
-/** Compiles an expression. Throws `CelError` if it does not parse, or is too deep to check. */
-export function compile(text: string, scope: Scope): Program {
+/**
+ * Compiles an expression. Throws `CelError` if it does not parse, or is too deep to check. With
+ * `mixesDyn`, a list or map literal may hold dynamic values beside those of one other type.
+ */
+export function compile(text: string, scope: Scope, mixesDyn = false): Program {
   const isDeclared = (name: string): boolean =>
     scope.has(name) || TYPE_NAMES.has(name) || overloadsOf(name).length > 0
   const checked = check(text, parse(text, isDeclared), scope)
-  const issues = checked.issues.length > 0 ? checked.issues : literalIssues(checked)
+  const issues = checked.issues.length > 0 ? checked.issues : literalIssues(checked, mixesDyn)
   return {
     checked,
     type: checked.types.get(checked.tree) ?? DYN,

@@ -2,7 +2,7 @@ import { ApiError } from '../api-error.ts'
 import { writeTarget, type ApiContext } from '../context.ts'
 import type { ApiResponse } from '../http/message.ts'
 import type { Call } from '../http/request.ts'
-import { admitConnect } from '../write/admit.ts'
+import { admitDynamically } from '../write/admit.ts'
 import { connectOptions, withOptions } from './connect-options.ts'
 import { podLog } from './pod-logs.ts'
 import { podStream } from './pod-streams.ts'
@@ -19,7 +19,7 @@ export async function serveConnect(
   if (asked.query.has('dryRun')) throw new ApiError('BadRequest', 'dryRun is not supported')
   const connection = { call: asked, url: askedUrl }
   const options = connectOptions(connection)
-  const admitted = await admitConnect(context, writeTarget(context, asked), options)
+  const admitted = await admitDynamically(context, writeTarget(context, asked), 'CONNECT', options)
   const { call, url } = admitted === options ? connection : withOptions(connection, admitted)
   return subresource === 'proxy' ? proxy(context, call, url) : podStream(context, call)
 }

@@ -247,6 +247,12 @@ export const mayBeEmpty: ReadonlySet<string> = new Set([
   // Checked with the rest of a webhook's `clientConfig`.
   'admissionregistration.ServiceReference.name',
   'admissionregistration.ServiceReference.namespace',
+  // Checked with the rest of an admission policy.
+  'admissionregistration.AuditAnnotation.valueExpression',
+  'admissionregistration.ValidatingAdmissionPolicyBindingSpec.validationActions',
+  'admissionregistration.Validation.expression',
+  'admissionregistration.Variable.expression',
+  'admissionregistration.Variable.name',
   'apps.DaemonSetSpec.selector',
   'batch.PodFailurePolicy.rules',
   'batch.PodFailurePolicyOnExitCodesRequirement.values',

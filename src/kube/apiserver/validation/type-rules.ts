@@ -1,5 +1,6 @@
 import { definitionProblems } from '../crd/definition-rules.ts'
 import { rbacRules } from './kinds/rbac.ts'
+import { admissionPolicyRules } from './kinds/admission-policies.ts'
 import { apiServiceRules } from './kinds/api-services.ts'
 import { certificateRules } from './kinds/certificates.ts'
 import { containerRules } from './kinds/pods/containers.ts'
@@ -24,6 +25,7 @@ import { workloadRules } from './kinds/workloads/workloads.ts'
 /** By `package.Type`. */
 export const typeRules: Readonly<Record<string, TypeRule>> = {
   ...rbacRules,
+  ...admissionPolicyRules,
   ...apiServiceRules,
   ...certificateRules,
   ...containerRules,

@@ -3,6 +3,7 @@ import { nameOf } from '../../api/metadata.ts'
 import { partOf } from '../../api/json.ts'
 import { metaAnswer } from '../http/response.ts'
 import { ApiError, pathNotFound } from '../api-error.ts'
+import { admitDynamically } from '../write/admit.ts'
 import { bindPod } from './bind-pod.ts'
 import type { Call } from '../http/request.ts'
 import { readDeleteOptions } from './delete-verbs.ts'
@@ -74,7 +75,8 @@ async function token(context: ApiContext, call: Call): Promise<Outcome> {
 
 /** Handles the creation of a review, such as a TokenReview. Nothing is stored. */
 export async function review(context: ApiContext, call: Call): Promise<Outcome> {
-  const { object } = await requestObject(call)
+  const { object: posted } = await requestObject(call)
+  const object = await admitDynamically(context, writeTarget(context, call), 'CREATE', posted)
   const requester = { ...context, user: call.user, namespace: call.target.namespace }
   const answer = await reviews[call.kind.kind]?.(object, requester)
   if (answer === undefined)

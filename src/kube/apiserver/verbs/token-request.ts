@@ -1,7 +1,7 @@
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { isObject, partOf, textIn, textsOf } from '../../api/json.ts'
 import { groupVersion } from '../../api/kinds.ts'
-import { metadataOf, nameOf, uidOf } from '../../api/metadata.ts'
+import { metadataOf, nameOf, uidOf, withMetadata } from '../../api/metadata.ts'
 import { newUid } from '../../api/objects/generate-name.ts'
 import { ApiError, invalid, notFound } from '../api-error.ts'
 import { boundReference, staleUid } from '../authn/bound-reference.ts'
@@ -28,7 +28,12 @@ export async function requestToken(
   posted: JsonObject,
 ): Promise<JsonObject> {
   const { namespace, name } = target
-  const request = await admitAction(context, target, posted, (object) => check(target, object))
+  const defaulted = { ...partOf(posted, 'spec'), expirationSeconds: secondsOf(posted) }
+  const shown = withMetadata(
+    { ...posted, spec: defaulted },
+    { name: nameOf(posted) || name, namespace },
+  )
+  const request = await admitAction(context, target, shown, (object) => check(target, object))
   const stored = await context.store.read(target.path)
   if (stored === undefined) throw notFound(target.kind, name)
   const uid = uidOf(stored.read())

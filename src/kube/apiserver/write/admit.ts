@@ -4,8 +4,10 @@ import { convertObject } from '../../api/convert.ts'
 import { nameOf, withMetadata } from '../../api/metadata.ts'
 import { CacheLookup } from '../admission/cache-lookup.ts'
 import { runMutating, runValidating } from '../admission/chain.ts'
+import { isConfiguration } from '../admission/matching/configurations.ts'
 import type { Attributes, Lookup, Operation } from '../admission/plugin.ts'
-import { invalid } from '../api-error.ts'
+import { configurationProblems } from '../admission/policy/configuration-problems.ts'
+import { invalid, type Cause } from '../api-error.ts'
 import type { CustomKind } from '../crd/custom-kinds.ts'
 import { definitionChangeProblems } from '../crd/definition-changes.ts'
 import { customProblems } from '../crd/validate-custom.ts'
@@ -44,8 +46,10 @@ export async function admitVersion(
   if (target.checkRights !== undefined) await target.checkRights(prepared, live)
   const planned = target.allocator?.plan(prepared, live) ?? prepared
   const name = live === undefined ? nameOf(planned) : target.name
-  check({ ...target, name }, planned, live)
-  await runValidating(plugins, { ...attributes, name, object: shown(planned) }, lookup)
+  const final = { ...attributes, name, object: shown(planned) }
+  const found = isConfiguration(kind) ? await configurationProblems(final, lookup) : []
+  check({ ...target, name }, planned, live, found)
+  await runValidating(plugins, final, lookup)
   return planned
 }
 
@@ -86,15 +90,19 @@ export async function admitAction(
   return object
 }
 
-/** Admits an exec, attach, portforward or proxy request by its options, and returns those. */
-export async function admitConnect(
+/**
+ * Runs webhooks and policies for a request that changes no object: a review, or the options of an
+ * exec, attach, portforward or proxy. Rejects with `ApiError`.
+ */
+export async function admitDynamically(
   context: WriteContext,
   target: WriteTarget,
-  options: JsonObject,
+  operation: 'CREATE' | 'CONNECT',
+  given: JsonObject,
 ): Promise<JsonObject> {
   const lookup = new CacheLookup(context, false)
-  const plugins = target.plugins.filter(({ admitsConnect }) => admitsConnect === true)
-  const attributes = attributesOf(target, 'CONNECT', options, undefined)
+  const plugins = target.plugins.filter(({ isDynamic }) => isDynamic === true)
+  const attributes = attributesOf(target, operation, given, undefined)
   const object = await runMutating(plugins, attributes, lookup)
   await runValidating(plugins, { ...attributes, object }, lookup)
   return object
@@ -125,10 +133,11 @@ function check(
   { kind, name, subresource, notes }: WriteTarget,
   object: JsonObject,
   live: JsonObject | undefined,
+  found: readonly Cause[],
 ): void {
   const warn = (text: string): void => notes.warn(text)
   const own = 'openApi' in kind ? customProblems(kind as CustomKind, object, live, warn) : []
-  const causes = [...validate(kind, object, live, subresource), ...own]
+  const causes = [...validate(kind, object, live, subresource), ...own, ...found]
   const isSoundDefinition = kind.group === 'apiextensions.k8s.io' && causes.length === 0
   if (isSoundDefinition) causes.push(...definitionChangeProblems(object, live))
   if (causes.length === 0) return

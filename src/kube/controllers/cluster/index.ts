@@ -2,6 +2,7 @@
 import type { Controller } from '../../client/runner/controller.ts'
 import { garbageCollector } from './garbage-collector.ts'
 import { namespaceController } from './namespace.ts'
+import { policyStatus } from './policy-status.ts'
 import { roleAggregation } from './role-aggregation.ts'
 import { rootCaPublisher } from './root-ca-publisher.ts'
 import { serviceAccountController } from './service-account.ts'
@@ -12,6 +13,7 @@ import { tokenSecrets } from './token-secrets.ts'
 export const CLUSTER_CONTROLLERS: readonly Controller[] = [
   garbageCollector,
   namespaceController,
+  policyStatus,
   roleAggregation,
   rootCaPublisher,
   serviceAccountController,

@@ -1,5 +1,6 @@
 import type { JsonObject } from '../../../../src/proto/index.ts'
 import { POD_SPEC } from '../write/upstream-rig.ts'
+import { rule } from './scene.ts'
 
 const labels = { app: 'a' }
 
@@ -28,4 +29,17 @@ export function definition(plural: string, stored = 'v1', conversion?: JsonObjec
       conversion: conversion ?? null,
     },
   }
+}
+
+/** A policy for the creation of ConfigMaps, unless `spec` has other constraints. */
+export function policy(name: string, spec: object): object {
+  return {
+    metadata: { name },
+    spec: { matchConstraints: { resourceRules: [rule('configmaps')] }, ...spec },
+  }
+}
+
+/** A binding that denies, unless `spec` has other actions. */
+export function binding(name: string, policyName: string, spec: object = {}): object {
+  return { metadata: { name }, spec: { policyName, validationActions: ['Deny'], ...spec } }
 }

@@ -6,6 +6,8 @@ import type { Handler, HookServer } from './hook-server.ts'
 
 export const RECORDING = 'test/kube/apiserver/webhooks/recorded.jsonl'
 export const REGISTRATION = '/apis/admissionregistration.k8s.io/v1'
+export const POLICIES = `${REGISTRATION}/validatingadmissionpolicies`
+export const BINDINGS = `${REGISTRATION}/validatingadmissionpolicybindings`
 export const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 const CONFIGURATIONS = [
   'mutatingwebhookconfigurations',

@@ -106,6 +106,7 @@ export const VALIDATING_CASES: Cases = {
     for (const [method, path, body] of steps) {
       await scene.observe(`${method} ${path}`, method, path, body, WITH_REVIEWS)
     }
+    await scene.observe('a token', 'POST', 'serviceaccounts/default/token', { spec: {} })
   },
 
   async 'each kind of response has its own result under both failure policies'(scene) {
@@ -172,6 +173,42 @@ export const VALIDATING_CASES: Cases = {
     const classes = '/apis/scheduling.k8s.io/v1/priorityclasses?dryRun=All'
     await scene.observe('no namespace', 'POST', classes, { metadata: { name: 'a' }, value: 1 })
     await scene.observe('the namespace loses it', 'PATCH', own, labels(null))
+    await scene.configMap('another labelled object', { name: 'b', labels: guarded.matchLabels })
+    const objectSelector = { matchExpressions: [{ key: 'guarded', operator: 'DoesNotExist' }] }
+    await scene.configure(
+      'mutating',
+      'a',
+      scene.hook('unlabelled', allow, { rules, objectSelector }),
+    )
+    await scene.observe('a delete has only the old object', 'DELETE', 'configmaps/b')
+  },
+
+  async 'match conditions narrow a webhook, and their errors obey the failure policy'(scene) {
+    const conditions = (...expressions: readonly string[]): JsonObject => ({
+      matchConditions: expressions.map((expression, at) => ({ name: `c${at}`, expression })),
+    })
+    const narrow = conditions(
+      "object.data.a == 'call'",
+      "request.userInfo.username == 'admin' && oldObject == null",
+      "authorizer.requestResource.check('delete').allowed()",
+      "object.metadata.name != 'skipped'",
+    )
+    await scene.configure(
+      'mutating',
+      'a',
+      scene.hook('open', allow, { ...narrow, failurePolicy: 'Ignore' }),
+    )
+    await scene.configure('validating', 'a', scene.hook('closed', deny('called'), narrow))
+    await scene.configMap('all hold', {}, { a: 'call' })
+    await scene.configMap('one is false')
+    await scene.configMap('one fails', {}, { b: '1' })
+    await scene.configMap('one fails and one is false', { name: 'skipped' }, { b: '1' })
+  },
+
+  async 'reviews pass through webhooks'(scene) {
+    const rules = [rule('selfsubjectreviews')]
+    await scene.configure('validating', 'a', scene.hook('no', deny('who knows'), { rules }))
+    await scene.observe('whoami', 'POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', {})
   },
 
   async 'configurations take effect at once and are exempt from webhooks'(scene) {

@@ -7,6 +7,7 @@ import { startOracle } from '../../differential/oracle.ts'
 import { writeRecording } from '../../differential/recording.ts'
 import { CASES } from './cases.ts'
 import { HookServer } from './hook-server.ts'
+import { POLICY_CASES } from './policy-cases.ts'
 import { AUDIT_POLICY, namespaceFor, RECORDING, Scene, type Observation } from './scene.ts'
 
 /** kube-apiserver reads configurations through informers, and policies once a second. */
@@ -31,7 +32,7 @@ async function annotationsOf(auditId: string): Promise<JsonObject> {
 
 const observations: Observation[] = []
 for (const [title, run] of Object.entries(CASES)) {
-  const settleMs = /polic(y|ies) /.test(title) ? SETTLE_MS.policies : SETTLE_MS.informers
+  const settleMs = title in POLICY_CASES ? SETTLE_MS.policies : SETTLE_MS.informers
   const stage = { ...oracle, hooks, annotationsOf, settle: () => wait(settleMs) }
   observations.push(...(await new Scene(stage, title, namespaceFor(title)).play(run)))
 }

@@ -51,7 +51,7 @@ function differences(found: unknown, wanted: unknown, at: string): readonly stri
   if (!(found instanceof Object) || !(wanted instanceof Object)) {
     return [`${at}: ${JSON.stringify(found)}, recorded ${JSON.stringify(wanted)}`]
   }
-  return Object.keys({ ...found, ...wanted }).flatMap((key) =>
+  return [...new Set([found, wanted].flatMap(Object.keys))].flatMap((key) =>
     differences(Reflect.get(found, key), Reflect.get(wanted, key), `${at}/${key}`),
   )
 }
@@ -121,7 +121,7 @@ void t.test(
       refused.resolve()
       return code
     }
-    const codes = await Promise.all([...'abcdefghi'].map(create))
+    const codes = await Promise.all('abcdefghi'.split('').map(create))
     t.same(codes.toSorted(), [...Array.from({ length: 8 }, () => 201), 429])
     t.equal(await create('later'), 201, 'all seats are free again')
   },

@@ -1,4 +1,5 @@
 import t from 'tap'
+import * as registration from '../../../../src/kube/api/generated/admissionregistration.ts'
 import { Lease } from '../../../../src/kube/api/generated/coordination.ts'
 import {
   ConfigMap,
@@ -37,6 +38,26 @@ void t.test('every namespace has its account and the CA, also after a change', a
   await eventually('the account is created', () => client.get(ServiceAccount, account))
   await client.delete(ServiceAccount, account)
   t.ok(await eventually('the account is restored', () => client.get(ServiceAccount, account)))
+})
+
+void t.test('the status of an admission policy follows its generation', async (t) => {
+  const world = await startWorld(t)
+  const { client } = world
+  runControllerManager(world, { holder: 'test', controllers: CLUSTER_CONTROLLERS, rootCa: 'ca' })
+  const { ValidatingAdmissionPolicy } = registration
+  const at = { name: 'a' }
+  const all = ['*'] as const
+  const rule = { apiGroups: all, apiVersions: all, operations: all, resources: ['pods'] }
+  const spec = {
+    matchConstraints: { resourceRules: [rule] },
+    validations: [{ expression: 'true' }],
+  }
+  const hasSeen = (generation: number) => async () =>
+    (await client.get(ValidatingAdmissionPolicy, at))?.status.observedGeneration === generation
+  await client.create(ValidatingAdmissionPolicy, { metadata: at, spec })
+  t.ok(await eventually('the first generation is seen', hasSeen(1)))
+  await client.patch(ValidatingAdmissionPolicy, at, { spec: { failurePolicy: 'Ignore' } })
+  t.ok(await eventually('the second generation is seen', hasSeen(2)))
 })
 
 void t.test('the Service kubernetes lists the API servers whose Leases are current', async (t) => {

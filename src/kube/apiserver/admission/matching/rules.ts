@@ -38,7 +38,7 @@ export function matchedKind(
 }
 
 function fitsAnyVersion(rule: NamedRuleWithOperations, attributes: Attributes): boolean {
-  const { operations, resources = [], resourceNames = [], scope = '*' } = rule
+  const { operations, resources = [], resourceNames = [], scope } = rule
   const { operation, kind, subresource, name } = attributes
   if (!allows(operations, operation)) return false
   if (scope !== '*' && (scope === 'Namespaced') !== kind.isNamespaced) return false

@@ -6,7 +6,7 @@ import { nameOf } from '../../../api/metadata.ts'
 import { Configured } from '../matching/configurations.ts'
 import { isSelected, matchedKind } from '../matching/rules.ts'
 import { versioned, type VersionedRequest } from '../matching/versions.ts'
-import type { Attributes, Lookup } from '../plugin.ts'
+import { refusal, type Attributes, type Lookup } from '../plugin.ts'
 
 /** A webhook of either type, as it is configured. */
 export interface Hook extends MutatingWebhook {
@@ -65,5 +65,10 @@ export async function requestFor(
 ): Promise<VersionedRequest | undefined> {
   if (!(await isSelected(hook, attributes, lookup))) return undefined
   const request = await versioned(attributes, kind, lookup.services)
-  return request
+  if (hook.matchConditions === undefined) return request
+  const { meetsConditions } = await import('../matching/evaluator.ts')
+  const isMet = meetsConditions(hook.matchConditions, request, lookup.services)
+  if (isMet === true) return request
+  if (isMet === false || hook.failurePolicy === 'Ignore') return undefined
+  throw refusal(attributes, isMet.error)
 }

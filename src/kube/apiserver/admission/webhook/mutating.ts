@@ -18,7 +18,7 @@ const hooks = new Hooks(PREFIX)
 export const mutatingWebhooks: AdmissionPlugin = {
   name: 'MutatingAdmissionWebhook',
   reads: [PREFIX, 'namespaces/'],
-  admitsConnect: true,
+  isDynamic: true,
   handles: ({ kind }) => !isConfiguration(kind),
   callsOut: (kind, lookup) => hooks.names(kind, lookup),
 
@@ -59,7 +59,8 @@ class Rounds {
     if (round === 1 && this.#due.size === 0) return given
     const attributes = this.#attributes
     const { services } = this.#lookup
-    const shown = withoutServerFields(attributes, normalized(attributes, given))
+    const isDelete = attributes.operation === 'DELETE'
+    const shown = isDelete ? given : withoutServerFields(attributes, normalized(attributes, given))
     let object = shown
     for (const matched of this.#matched) {
       const { hook } = matched

@@ -56,7 +56,7 @@ async function ask(
   { hook, request, type }: Invocation,
   { webhooks, random }: AdmissionServices,
 ): Promise<JsonObject> {
-  const { clientConfig, timeoutSeconds = 10, sideEffects, admissionReviewVersions } = hook
+  const { clientConfig, timeoutSeconds, sideEffects, admissionReviewVersions } = hook
   const { isDryRun, origin } = request.attributes
   // Only a configuration that was stored through v1beta1 can have other side effects.
   if (isDryRun && sideEffects !== 'None' && sideEffects !== 'NoneOnDryRun') {

@@ -10,7 +10,7 @@ const hooks = new Hooks(PREFIX)
 export const validatingWebhooks: AdmissionPlugin = {
   name: 'ValidatingAdmissionWebhook',
   reads: [PREFIX, 'namespaces/'],
-  admitsConnect: true,
+  isDynamic: true,
   handles: ({ kind }) => !isConfiguration(kind),
   callsOut: (kind, lookup) => hooks.names(kind, lookup),
 
@@ -25,6 +25,10 @@ export const validatingWebhooks: AdmissionPlugin = {
     if (invocations.length === 0) return
     const reviews = invocations.map((invocation) => review(invocation, lookup.services))
     // The first refusal to arrive wins, but the warnings of all webhooks reach the client.
-    await Promise.all(reviews).finally(() => Promise.allSettled(reviews))
+    try {
+      await Promise.all(reviews)
+    } finally {
+      await Promise.allSettled(reviews)
+    }
   },
 }

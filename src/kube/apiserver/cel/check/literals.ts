@@ -7,7 +7,7 @@ import type { Checked } from './checker.ts'
 import { DYN, isSameType, paramOf, typeText, type Type } from './types.ts'
 
 /** Kubernetes' checks of literals: items have one type, and patterns and times are valid. */
-export function literalIssues({ types }: Checked): readonly Issue[] {
+export function literalIssues({ types }: Checked, mixesDyn: boolean): readonly Issue[] {
   const issues: Issue[] = []
   // The arguments of `format` may mix types. Parents come first in this order.
   const exempt = new Set<Node>()
@@ -18,26 +18,35 @@ export function literalIssues({ types }: Checked): readonly Issue[] {
     }
     if (node.kind !== 'list' && node.kind !== 'map') continue
     if (exempt.has(node)) for (const { value } of node.items) exempt.add(value)
-    else issues.push(...mixedItems(node.items, types))
+    else issues.push(...mixedItems(node.items, types, mixesDyn))
     if (node.kind === 'map') {
       const keys = node.items.map(({ key }) => ({ value: key, isOptional: false }))
-      issues.push(...mixedItems(keys, types))
+      issues.push(...mixedItems(keys, types, mixesDyn))
     }
   }
   return issues
 }
 
-function mixedItems(items: readonly Item[], types: ReadonlyMap<Node, Type>): readonly Issue[] {
+function mixedItems(
+  items: readonly Item[],
+  types: ReadonlyMap<Node, Type>,
+  mixesDyn: boolean,
+): readonly Issue[] {
   let first: Type | undefined
   for (const { value, isOptional } of items) {
     const given = types.get(value) ?? DYN
     const type = isOptional ? paramOf(given) : given
+    if (mixesDyn && hasDyn(type)) continue
     first ??= type
     if (isSameType(first, type)) continue
     const message = `expected type '${typeText(first)}' but found '${typeText(type)}'`
     return [{ at: value.at, message }]
   }
   return []
+}
+
+function hasDyn({ name, params }: Type): boolean {
+  return name === DYN.name || params.some(hasDyn)
 }
 
 function argumentIssues(

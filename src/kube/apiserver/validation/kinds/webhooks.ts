@@ -1,16 +1,19 @@
 import type { JsonObject } from '../../../../proto/index.ts'
 import { clientProblems, REVIEW_VERSIONS } from '../../crd/conversion-rules.ts'
 import { objectsOf, textIn, textsOf } from '../../../api/json.ts'
-import { subdomainProblem } from '../names.ts'
+import { labelKeyProblem, subdomainProblem } from '../names.ts'
 import {
   invalidIf,
   invalidValue,
   required,
+  tooMany,
   unsupported,
   type Problem,
   type TypeRule,
 } from '../problem.ts'
 import { repeatedNames, repeats } from '../repeated-names.ts'
+
+const CONDITIONS_MAX = 64
 
 /** The lists of a rule: field name, wildcard, and the noun for error texts. */
 const LISTS = [
@@ -31,11 +34,30 @@ function webhookProblems(webhook: JsonObject, at: string): readonly Problem[] {
       ? [unsupported(`${at}.sideEffects`, sideEffects, ['None', 'NoneOnDryRun'])]
       : []),
     ...(isInTime ? [] : [invalidValue(`${at}.timeoutSeconds`, timeoutSeconds, why)]),
-    ...repeatedNames(objectsOf(webhook['matchConditions']), `${at}.matchConditions`),
+    ...conditionListProblems(webhook, at),
     ...versionProblems(
       textsOf(webhook['admissionReviewVersions']),
       `${at}.admissionReviewVersions`,
     ),
+  ]
+}
+
+/** Validates the `matchConditions` of a webhook or a policy. Admission compiles their CEL. */
+export function conditionListProblems(parent: JsonObject, at: string): readonly Problem[] {
+  const conditions = objectsOf(parent['matchConditions'])
+  const place = `${at}.matchConditions`
+  const count = conditions.length
+  return [
+    ...(count > CONDITIONS_MAX ? [tooMany(place, count, CONDITIONS_MAX)] : []),
+    ...conditions.flatMap((condition, index) => {
+      const name = textIn(condition, 'name')
+      const isBlank = /^\s+$/.test(textIn(condition, 'expression'))
+      return [
+        ...(isBlank ? [required(`${place}[${index}].expression`)] : []),
+        ...(name === '' ? [] : invalidIf(`${place}[${index}].name`, name, labelKeyProblem(name))),
+      ]
+    }),
+    ...repeatedNames(conditions, place),
   ]
 }
 
@@ -61,13 +83,41 @@ function clientConfigProblems(config: JsonObject, at: string): readonly Problem[
   return clientProblems(clientConfig, at)
 }
 
-function ruleProblems(rule: JsonObject, at: string): readonly Problem[] {
-  return LISTS.flatMap(([name, all, what]) => {
+/** Validates a rule of a webhook, a policy or a binding. */
+export function ruleProblems(rule: JsonObject, at: string): readonly Problem[] {
+  const problems = LISTS.flatMap(([name, all, what]) => {
     const list = textsOf(rule[name])
     if (list.length === 0) return [required(`${at}.${name}`)]
+    const mayHaveEmpty = name === 'apiGroups' || name === 'operations'
     const why = `if '${all}' is present, must not specify other ${what}`
-    return list.length > 1 && list.includes(all) ? [invalidValue(`${at}.${name}`, list, why)] : []
+    return [
+      ...invalidIf(`${at}.${name}`, list, list.length > 1 && list.includes(all) ? why : undefined),
+      ...list.flatMap((item, index) => {
+        return item === '' && !mayHaveEmpty ? [required(`${at}.${name}[${index}]`)] : []
+      }),
+    ]
   })
+  return [...problems, ...overlapProblems(textsOf(rule['resources']), `${at}.resources`)]
+}
+
+/** A resource must not follow a wildcard that covers it. */
+function overlapProblems(resources: readonly string[], at: string): readonly Problem[] {
+  const earlier = new Set<string>()
+  const problems = resources.flatMap((resource, index) => {
+    const [plural, sub] = resource.split('/')
+    const wildcards = sub === undefined ? [] : [`${plural}/*`, `*/${sub}`]
+    const covering = wildcards.filter((wildcard) => earlier.has(wildcard))
+    earlier.add(resource)
+    return covering.map((wildcard) => {
+      const why = `if '${wildcard}' is present, must not specify ${resource}`
+      return invalidValue(`${at}[${index}]`, resource, why)
+    })
+  })
+  // As in kube-apiserver, `*` is accepted if it is the last resource without a subresource.
+  const last = resources.findLast((resource) => resource !== '' && !resource.includes('/'))
+  const why = "if '*' is present, must not specify other resources without subresources"
+  const isCovered = resources.includes('*') && last !== '*'
+  return isCovered ? [...problems, invalidValue(at, resources, why)] : problems
 }
 
 const configurationProblems: TypeRule = ({ webhooks }) =>
@@ -76,7 +126,6 @@ const configurationProblems: TypeRule = ({ webhooks }) =>
 export const webhookRules: Readonly<Record<string, TypeRule>> = {
   'admissionregistration.MutatingWebhook': webhookProblems,
   'admissionregistration.MutatingWebhookConfiguration': configurationProblems,
-  'admissionregistration.NamedRuleWithOperations': ruleProblems,
   'admissionregistration.RuleWithOperations': ruleProblems,
   'admissionregistration.ValidatingWebhook': webhookProblems,
   'admissionregistration.ValidatingWebhookConfiguration': configurationProblems,

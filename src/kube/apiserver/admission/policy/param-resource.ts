@@ -1,0 +1,13 @@
+import type { ParamKind } from '../../../api/generated/admissionregistration.ts'
+import type { KindTable, Served } from '../../kind-table.ts'
+
+/** The storage path of ValidatingAdmissionPolicies. */
+export const POLICIES = 'validatingadmissionpolicies/'
+
+/** The resource of a policy's parameters; undefined if it is not served. */
+export function paramResource(wanted: ParamKind, kinds: KindTable): Served | undefined {
+  const kind = kinds.all.find((one) => {
+    return one.apiVersion === wanted.apiVersion && one.kind === wanted.kind
+  })
+  return kind && kinds.find(kind)
+}

@@ -1,0 +1,153 @@
+import type { JsonObject } from '../../../../proto/index.ts'
+import { objectsOf, partOf, textIn, textsOf } from '../../../api/json.ts'
+import { nameOf } from '../../../api/metadata.ts'
+import { labelKeyProblem, pathSegmentProblem, subdomainProblem } from '../names.ts'
+import {
+  duplicate,
+  forbidden,
+  invalidIf,
+  required,
+  unsupported,
+  type Problem,
+  type TypeRule,
+} from '../problem.ts'
+import { repeats } from '../repeated-names.ts'
+import { conditionListProblems, ruleProblems } from './webhooks.ts'
+
+const ANNOTATIONS_MAX = 20
+const REASONS = ['Forbidden', 'Invalid', 'RequestEntityTooLarge']
+const RESERVED_WORDS = [
+  'true false null in as break const continue else for function if import let loop package',
+  'namespace return var void while',
+].flatMap((words) => words.split(' '))
+
+function when(isWrong: boolean, ...problems: readonly Problem[]): readonly Problem[] {
+  return isWrong ? problems : []
+}
+
+function policyProblems(policy: JsonObject): readonly Problem[] {
+  const spec = partOf(policy, 'spec')
+  const { matchConstraints, validations, auditAnnotations } = spec
+  const hasRules = 'resourceRules' in partOf(spec, 'matchConstraints')
+  const rules = matchConstraints === undefined ? '' : '.resourceRules'
+  const why = 'validations or auditAnnotations must contain at least one item'
+  return [
+    ...when(!hasRules, required(`spec.matchConstraints${rules}`)),
+    ...conditionListProblems(spec, 'spec'),
+    ...when(
+      validations === undefined && auditAnnotations === undefined,
+      required('spec.validations', why),
+      required('spec.auditAnnotations', why),
+    ),
+    ...annotationProblems(nameOf(policy), objectsOf(auditAnnotations), 'spec.auditAnnotations'),
+  ]
+}
+
+function annotationProblems(
+  policy: string,
+  annotations: readonly JsonObject[],
+  at: string,
+): readonly Problem[] {
+  const keys = annotations.map((one) => textIn(one, 'key'))
+  const tooMany = `must not have more than ${ANNOTATIONS_MAX} auditAnnotations`
+  return [
+    ...invalidIf(at, annotations, keys.length > ANNOTATIONS_MAX ? tooMany : undefined),
+    ...keys.flatMap((key, index) => {
+      const full = `${policy}/${key}`
+      return invalidIf(`${at}[${index}].key`, full, labelKeyProblem(full))
+    }),
+    ...repeats(keys).map(([index, key]) => duplicate(`${at}[${index}].key`, key)),
+  ]
+}
+
+function validationProblems(validation: JsonObject, at: string): readonly Problem[] {
+  const blank = (field: string): readonly Problem[] => {
+    const text = textIn(validation, field)
+    const isBlank = text !== '' && text.trim() === ''
+    return invalidIf(`${at}.${field}`, text, isBlank ? 'must be non-empty if specified' : undefined)
+  }
+  const message = textIn(validation, 'message')
+  const broken = /[\n\r]/.test(message.trim()) ? 'must not contain line breaks' : undefined
+  const reason = 'reason' in validation ? textIn(validation, 'reason') : 'Invalid'
+  return [
+    ...specified(validation, at, 'expression'),
+    ...blank('messageExpression'),
+    ...blank('message'),
+    ...invalidIf(`${at}.message`, message, broken),
+    ...when(!REASONS.includes(reason), unsupported(`${at}.reason`, reason, REASONS)),
+  ]
+}
+
+function specified(object: JsonObject, at: string, field: string): readonly Problem[] {
+  const isBlank = textIn(object, field).trim() === ''
+  return when(isBlank, required(`${at}.${field}`, `${field} is not specified`))
+}
+
+function variableProblems(variable: JsonObject, at: string): readonly Problem[] {
+  const name = textIn(variable, 'name')
+  const isSound =
+    name.trim() === '' || (/^[_a-z]\w*$/i.test(name) && !RESERVED_WORDS.includes(name))
+  return [
+    ...specified(variable, at, 'name'),
+    ...invalidIf(`${at}.name`, name, isSound ? undefined : 'must be a valid CEL identifier'),
+    ...specified(variable, at, 'expression'),
+  ]
+}
+
+function namedRuleProblems(rule: JsonObject, at: string): readonly Problem[] {
+  const names = textsOf(rule['resourceNames'])
+  const place = (index: number): string => `${at}.resourceNames[${index}]`
+  return [
+    ...names.flatMap((name, index) => invalidIf(place(index), name, pathSegmentProblem(name))),
+    ...repeats(names).map(([index, name]) => duplicate(place(index), name)),
+    ...ruleProblems(rule, at),
+  ]
+}
+
+function bindingProblems(spec: JsonObject, at: string): readonly Problem[] {
+  const name = textIn(spec, 'policyName')
+  const actions = textsOf(spec['validationActions'])
+  const place = `${at}.validationActions`
+  const both =
+    'must not contain both Deny and Warn (repeating the same validation failure information in ' +
+    'the API response and headers serves no purpose)'
+  const isBoth = actions.includes('Deny') && actions.includes('Warn')
+  return [
+    ...invalidIf(`${at}.policyName`, name, name === '' ? undefined : subdomainProblem(name)),
+    ...repeats(actions).map(([index, action]) => duplicate(`${place}[${index}]`, action)),
+    ...invalidIf(place, actions, isBoth ? both : undefined),
+    ...when(actions.length === 0, required(place, 'at least one validation action is required')),
+  ]
+}
+
+function paramRefProblems(reference: JsonObject, at: string): readonly Problem[] {
+  const name = textIn(reference, 'name')
+  const hasSelector = 'selector' in reference
+  const why = 'name and selector are mutually exclusive'
+  const action = 'parameterNotFoundAction'
+  return [
+    ...invalidIf(`${at}.name`, name, pathSegmentProblem(name)),
+    ...when(
+      name !== '' && hasSelector,
+      forbidden(`${at}.name`, why),
+      forbidden(`${at}.selector`, why),
+    ),
+    ...when(name === '' && !hasSelector, required(at, 'one of name or selector must be specified')),
+    ...when(textIn(reference, action) === '', required(`${at}.${action}`)),
+  ]
+}
+
+const paramKindProblems: TypeRule = (paramKind, at) =>
+  ['apiVersion', 'kind'].flatMap((field) => when(!(field in paramKind), required(`${at}.${field}`)))
+
+/** The rules of ValidatingAdmissionPolicies and their bindings. Admission compiles their CEL. */
+export const admissionPolicyRules: Readonly<Record<string, TypeRule>> = {
+  'admissionregistration.AuditAnnotation': (one, at) => specified(one, at, 'valueExpression'),
+  'admissionregistration.NamedRuleWithOperations': namedRuleProblems,
+  'admissionregistration.ParamKind': paramKindProblems,
+  'admissionregistration.ParamRef': paramRefProblems,
+  'admissionregistration.ValidatingAdmissionPolicy': policyProblems,
+  'admissionregistration.ValidatingAdmissionPolicyBindingSpec': bindingProblems,
+  'admissionregistration.Validation': validationProblems,
+  'admissionregistration.Variable': variableProblems,
+}
