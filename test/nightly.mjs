@@ -30,7 +30,7 @@ const PARTS = [
   ['pod scenarios on Kubernetes itself', 'test/run.mjs pods/all-upstream'],
   ['recorded answers of kube-apiserver', 'test/record.mjs --check'],
   ['leftovers of 200 pods', 'test/run.mjs pods/leftovers'],
-  ['an operator installed by Helm', 'test/run.mjs pods/operator'],
+  ['an operator and an extension server as pods', 'test/run.mjs pods/operator pods/extension'],
   ['checks of the scenarios and the benchmark', 'test/run.mjs scenarios/planted bench/compare'],
   ['fuzz, a million inputs each', 'test/run.mjs fuzz', { FUZZ_EACH: '1000000' }],
   [

@@ -54,6 +54,7 @@ export const NIGHTLY = [
   'cluster/workloads/upstream-api',
   'cluster/workloads/upstream-controllers',
   'cluster/pods/all-upstream',
+  'cluster/pods/extension-server',
   'cluster/pods/leftovers',
   'cluster/pods/operator',
   'scenarios/planted',

@@ -1,8 +1,7 @@
-import { spawnSync } from 'node:child_process'
-import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { freePort, readRecord } from '../../../src/member/supervisor/index.ts'
 import { check, refused, step, type Step } from '../command-steps.ts'
+import { buildGo } from './go-program.ts'
 import { findKubectls } from './kubectls.ts'
 import { startObjects, type ObjectPlace } from './object-client.ts'
 import { startProgram, temporaryDir, type Program } from '../processes.ts'
@@ -11,25 +10,8 @@ import { startProgram, temporaryDir, type Program } from '../processes.ts'
 // takes minutes to build it: `npm run nightly -- foreign` does, or SAMPLE_APISERVER names it.
 t.setTimeout(900_000)
 
-const BUILD_MS = 600_000
-
-/** Where the program is, or why there is none. */
-function findServer(dir: string): { readonly program: string } | { readonly missing: string } {
-  const named = process.env['SAMPLE_APISERVER'] ?? ''
-  if (named === '') return { missing: 'npm run nightly -- foreign does' }
-  if (named !== 'build') return { program: named }
-  const program = join(dir, 'sample-apiserver')
-  const env = { ...process.env, GOTOOLCHAIN: 'local', GOFLAGS: '-mod=readonly' }
-  const cwd = join('test', 'cluster', 'kube', 'sample-apiserver')
-  const args = ['build', '-o', program, 'k8s.io/sample-apiserver']
-  const { status, error, stderr } = spawnSync('go', args, {
-    cwd,
-    env,
-    timeout: BUILD_MS,
-    encoding: 'utf8',
-  })
-  return status === 0 ? { program } : { missing: error?.message ?? stderr.slice(-500) }
-}
+const NAMED = process.env['SAMPLE_APISERVER'] ?? ''
+const skip = NAMED === '' && 'NOT TRIED: npm run nightly -- foreign does'
 
 /** It asks ours who its callers are and what they may do, as it would in a cluster. */
 async function startServer(
@@ -138,15 +120,14 @@ const cared: readonly Step[] = [
   refused('kubectl get namespace $NS', /NotFound/),
 ]
 
-void t.test('a foreign server is plugged in, and its objects are as ours', async (t) => {
-  const found = findServer(temporaryDir(t))
-  if ('missing' in found) {
-    await t.test('sample-apiserver', { skip: `NOT TRIED: ${found.missing}` }, () => undefined)
-    return
-  }
+void t.test('a foreign server is plugged in, and its objects are as ours', { skip }, async (t) => {
+  const program =
+    NAMED === 'build'
+      ? await buildGo(t, 'test/cluster/kube/sample-apiserver', 'k8s.io/sample-apiserver')
+      : NAMED
   const place = await startObjects(t)
   const port = await freePort(0)
-  await startServer(t, found.program, place, port)
+  await startServer(t, program, place, port)
   const kubectls = findKubectls(temporaryDir(t), place.kubeconfig)
   t.not(kubectls.length, 0, 'there is a kubectl')
   for (const [at, { minor, env }] of kubectls.entries()) {

@@ -1,8 +1,8 @@
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { ConfigMap, Pod } from '../../../src/kube/api/generated/core.ts'
 import { runProgram } from '../../../src/kube/host/programs.ts'
+import { buildGo } from '../kube/go-program.ts'
 import { temporaryDir } from '../processes.ts'
 import { openBox } from './run-scenarios.ts'
 import { clusterFor, needsNodes } from './set-up.ts'
@@ -10,12 +10,11 @@ import { clusterFor, needsNodes } from './set-up.ts'
 // The first build of the operator takes Go about five minutes of CPU.
 t.setTimeout(900_000)
 
-const SOURCE = fileURLToPath(new URL('../../../../test/cluster/pods/operator', import.meta.url))
+const SOURCE = 'test/cluster/pods/operator'
 
 void t.test('Helm installs an operator, which works', await needsNodes('go', 'helm'), async (t) => {
   const dir = temporaryDir(t)
-  const program = join(dir, 'greeter')
-  await runProgram(['env', 'CGO_ENABLED=0', 'go', 'build', '-C', SOURCE, '-o', program])
+  const program = await buildGo(t, SOURCE)
   const image = { name: 'keelson.test/greeter:1', programs: { greeter: program }, cmd: ['greeter'] }
   const cluster = await clusterFor(t, { agents: 'keelson', nodes: 2, images: [image] })
   const box = await openBox(t, 'greeter', cluster)

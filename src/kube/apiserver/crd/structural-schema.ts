@@ -4,6 +4,7 @@ import { typeSchema } from '../../api/types.ts'
 import { isObject, textOf } from '../../api/json.ts'
 
 const KEEPS_UNKNOWN = 'x-kubernetes-preserve-unknown-fields'
+const EMBEDDED = 'x-kubernetes-embedded-resource'
 
 /**
  * Builds the type that a structural schema describes. Unlike a Go type, it never omits zero values.
@@ -18,9 +19,8 @@ export function structuralType(name: string, schema: JsonObject): TypeSchema {
 
 function objectType(name: string, schema: JsonObject): TypeSchema {
   const properties = isObject(schema['properties']) ? schema['properties'] : {}
-  const isKind = schema['x-kubernetes-embedded-resource'] === true
-  // An embedded resource keeps its metadata, whatever the schema says.
-  const all = isKind ? { ...properties, metadata: {} } : properties
+  const isKind = schema[EMBEDDED] === true
+  const all = isKind ? { ...properties, metadata: embeddedMetadata() } : properties
   const fields = Object.entries(all).map(([key, inner]) => {
     return fieldOf(`${name}.${key}`, key, isObject(inner) ? inner : {})
   })
@@ -33,6 +33,12 @@ function objectType(name: string, schema: JsonObject): TypeSchema {
     fields,
     byName: new Map(fields.map((one) => [one.name, one])),
   }
+}
+
+/** The fields of ObjectMeta, whatever the schema says. Their values stay as they were sent. */
+function embeddedMetadata(): JsonObject {
+  const { fields } = typeSchema('meta.v1.ObjectMeta')
+  return { type: 'object', properties: Object.fromEntries(fields.map(({ name }) => [name, {}])) }
 }
 
 function fieldOf(path: string, name: string, schema: JsonObject): FieldSchema {
@@ -58,7 +64,8 @@ function innerOf(schema: JsonObject): JsonObject | undefined {
 /** Returns undefined for values that are not pruned: scalars and free-form objects. */
 function objectIn(path: string, schema: JsonObject): (() => TypeSchema) | undefined {
   const isFree = schema[KEEPS_UNKNOWN] === true || schema['additionalProperties'] === true
-  if (schema['type'] !== 'object' || (isFree && !isObject(schema['properties']))) return undefined
+  const hasFields = isObject(schema['properties']) || schema[EMBEDDED] === true
+  if (schema['type'] !== 'object' || (isFree && !hasFields)) return undefined
   let type: TypeSchema | undefined
   return () => (type ??= objectType(path, schema))
 }

@@ -75,6 +75,7 @@ async function token(context: ApiContext, call: Call): Promise<Outcome> {
 
 /** Handles the creation of a review, such as a TokenReview. Nothing is stored. */
 export async function review(context: ApiContext, call: Call): Promise<Outcome> {
+  if (call.form.as === 'table') throw new ApiError('NotAcceptable', 'a review has no Table')
   const { object: posted } = await requestObject(call)
   const object = await admitDynamically(context, writeTarget(context, call), 'CREATE', posted)
   const requester = { ...context, user: call.user, namespace: call.target.namespace }
