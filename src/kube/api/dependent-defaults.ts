@@ -26,7 +26,7 @@ export const dependentDefaults: Readonly<Record<string, Derive>> = {
   })),
   'apiextensions.v1.CustomResourceDefinitionNames': (names) => ({
     ...absent('singular', ({ kind }) => textOf(kind).toLowerCase())(names),
-    ...absent('listKind', ({ kind }) => `${textOf(kind)}List`)(names),
+    ...absent('listKind', ({ kind }) => textOf(kind) && `${textOf(kind)}List`)(names),
   }),
   'autoscaling.v2.HorizontalPodAutoscalerBehavior': scalingBehavior,
   'batch.v1.Job': withTemplateLabels,

@@ -5,6 +5,7 @@ import type { JsonObject, JsonValue } from '../../../src/proto/index.ts'
 /** Texts that Kubernetes reworded between the recorded release and the one that Keelson reports. */
 const REWORDED: readonly (readonly [RegExp, string])[] = [
   [/(must be no more than \d+) (characters|bytes)/g, '$1 bytes'],
+  [/cannot change roleRef/g, 'field is immutable'],
   [/a qualified name must consist/g, 'a valid label key must consist'],
 ]
 

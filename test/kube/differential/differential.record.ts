@@ -3,7 +3,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { Deltas } from './deltas.ts'
 import { startOracle } from './oracle.ts'
 import { writeRecording } from './recording.ts'
-import { runCase } from './run-case.ts'
+import { runCase, setUp } from './run-case.ts'
 import { loadSuites } from './suites.ts'
 
 const SETTLE_MS = 400
@@ -15,13 +15,15 @@ const oracle = await startOracle([
   '--feature-gates=EnvFiles=true,MaxUnavailableStatefulSet=true',
 ])
 const server = { caller: oracle.admin, settle: () => wait(SETTLE_MS) }
-for (const { recording, cases } of await loadSuites(process.argv.slice(2))) {
+for (const { recording, setup, cases } of await loadSuites(process.argv.slice(2))) {
   const deltas = new Deltas()
   const lines = []
+  const tearDown = await setUp(server, setup)
   for (const one of cases) {
     const answers = (await runCase(server, one)).map(({ answer }) => answer)
     lines.push([one.title, one.hash, ...deltas.encode(answers)])
   }
+  await tearDown()
   writeRecording(recording, lines)
 }
 await oracle.stop()

@@ -13,7 +13,7 @@ import { ADMIN, Caller } from './caller.ts'
 import { compareAnswers, hasNoEffectWarning, type Difference } from './compare.ts'
 import { Deltas } from './deltas.ts'
 import { readRecording } from './recording.ts'
-import { runCase, type Exchange, type Server } from './run-case.ts'
+import { runCase, setUp, type Exchange, type Server } from './run-case.ts'
 import { loadSuites, type LoadedSuite } from './suites.ts'
 
 type Line = readonly [title: string, hash: string, ...deltas: (readonly [string, JsonValue])[]]
@@ -92,7 +92,9 @@ t.setTimeout(TIMEOUT_MS)
 void t.test('Keelson answers as kube-apiserver does', { timeout: TIMEOUT_MS }, async (t) => {
   const server = await startKeelson(t)
   for (const suite of await loadSuites(words)) {
+    const tearDown = await setUp(server, suite.setup)
     const { length } = await replay(server, suite)
+    await tearDown()
     const outcome = `${length} of ${suite.cases.length} cases are not as expected`
     t.equal(length, 0, `${suite.name}: ${outcome}`, { diagnostic: false })
   }

@@ -28,12 +28,29 @@ export async function runCase(server: Server, { id, steps }: Case): Promise<read
   const { caller } = server
   if (steps.some(({ path }) => path.includes('/namespaces/$id/'))) await addNamespace(caller, id)
   const run = new Run(caller, id, steps)
-  for (const step of steps) await (step.method === SETTLE.method ? server.settle() : run.send(step))
+  await sendAll(server, run, steps)
   const last = run.created.at(-1)
   if (last !== undefined) {
     const { code } = await run.send({ method: 'GET', path: last })
     if (code === 200) await run.send({ method: 'GET', path: last, headers: AS_TABLE })
   }
+  await cleanUp(server, run, steps)
+  return run.exchanges
+}
+
+/** Sends the setup of a suite. Returns the function that removes what it created. */
+export async function setUp(server: Server, steps: readonly Step[]): Promise<() => Promise<void>> {
+  const run = new Run(server.caller, 'setup', steps)
+  await sendAll(server, run, steps)
+  return () => cleanUp(server, run, steps)
+}
+
+async function sendAll(server: Server, run: Run, steps: readonly Step[]): Promise<void> {
+  for (const step of steps) await (step.method === SETTLE.method ? server.settle() : run.send(step))
+}
+
+async function cleanUp(server: Server, run: Run, steps: readonly Step[]): Promise<void> {
+  const { caller } = server
   // Services hold addresses and ports, of which there are few.
   const shared = run.created.filter((path) => !/\/namespaces\/[^/]+\/(?!services\/)/.test(path))
   for (const path of shared.toReversed()) {
@@ -41,7 +58,6 @@ export async function runCase(server: Server, { id, steps }: Case): Promise<read
     await caller.call('PATCH', path, { metadata: { finalizers: null } }, MERGE_PATCH)
   }
   if (shared.length > 0 && steps.includes(SETTLE)) await server.settle()
-  return run.exchanges
 }
 
 /** No controller runs, so the default ServiceAccount is created here. */

@@ -28,6 +28,8 @@ export type Cases = Readonly<Record<string, Step | readonly Step[]>>
 
 /** What a file in cases/ exports as `suite`. */
 export interface Suite {
+  /** Creates cluster-scoped objects that all the cases share. Its answers are not compared. */
+  readonly setup?: readonly Step[]
   readonly cases: Cases
   /** The titles of the cases that Keelson answers differently, by the reason for it. */
   readonly known?: Readonly<Record<string, readonly string[]>>

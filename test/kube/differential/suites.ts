@@ -21,6 +21,7 @@ export interface Case {
 export interface LoadedSuite {
   readonly name: string
   readonly recording: string
+  readonly setup: readonly Step[]
   readonly cases: readonly Case[]
 }
 
@@ -37,7 +38,7 @@ export async function loadSuites(words: readonly string[]): Promise<readonly Loa
     if (suite === undefined) continue
     const recording = `${FOLDER}/recorded/${basename(name)}.jsonl`
     if (suites.some((one) => one.recording === recording)) throw new Error(`${name} is not unique`)
-    suites.push({ name, recording, cases: casesOf(name, suite) })
+    suites.push({ name, recording, setup: suite.setup ?? [], cases: casesOf(name, suite) })
   }
   return suites
 }

@@ -3,6 +3,7 @@ import {
   certificateSigning,
   certificateSubjectRestriction,
 } from './certificates.ts'
+import { claimResize } from './claim-resize.ts'
 import { defaultStorageClass } from './default-storage-class.ts'
 import { defaultTolerationSeconds } from './default-toleration-seconds.ts'
 import { definitionLifecycle } from './definition-lifecycle.ts'
@@ -36,6 +37,7 @@ export const ADMISSION_PLUGINS: readonly AdmissionPlugin[] = [
   defaultStorageClass,
   simulatedNetworkPolicy,
   storageObjectInUseProtection,
+  claimResize,
   runtimeClass,
   certificateApproval,
   certificateSigning,

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import type { JsonObject } from '../../../proto/index.ts'
 import { canonicalObject } from '../../api/canonical.ts'
 import { MalformedObjectError } from '../../api/errors.ts'
@@ -57,6 +58,7 @@ function allVersions(definition: JsonObject): readonly CustomKind[] {
   const group = textIn(spec, 'group')
   const conversion = partOf(spec, 'conversion')
   const stored = objectsOf(spec['versions']).find(({ storage }) => storage === true)
+  const storageVersion = `${group}/${textIn(stored ?? {}, 'name')}`
   return objectsOf(spec['versions'])
     .toSorted((a, b) => compareVersions(textIn(a, 'name'), textIn(b, 'name')))
     .map((entry): CustomKind => {
@@ -78,7 +80,7 @@ function allVersions(definition: JsonObject): readonly CustomKind[] {
         isNamespaced: spec['scope'] === 'Namespaced',
         isServed: entry['served'] === true,
         verbs: STORED,
-        storageVersionHash: undefined,
+        storageVersionHash: hashOf(`${storageVersion}/${kind}`),
         subresources: subresourcesOf(apiVersion, kind, partOf(entry, 'subresources')),
         schema: () => type,
         definition: nameOf(definition),
@@ -91,10 +93,15 @@ function allVersions(definition: JsonObject): readonly CustomKind[] {
         scale: isObject(partOf(entry, 'subresources')['scale'])
           ? partOf(partOf(entry, 'subresources'), 'scale')
           : undefined,
-        storageVersion: `${group}/${textIn(stored ?? {}, 'name')}`,
+        storageVersion,
         webhook: conversion['strategy'] === 'Webhook' ? partOf(conversion, 'webhook') : undefined,
       }
     })
+}
+
+/** The hash by which discovery shows that the storage version has changed. */
+function hashOf(storedKind: string): string {
+  return createHash('sha256').update(storedKind).digest().toString('base64', 0, 8)
 }
 
 /** A kind defined by a CRD. */

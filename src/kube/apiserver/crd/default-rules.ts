@@ -2,7 +2,8 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { forbidden, type Problem } from '../validation/problem.ts'
 import { canonicalObject } from '../../api/canonical.ts'
 import { withDefaults } from '../../api/defaults.ts'
-import { isObject, objectsOf, partOf } from '../../api/json.ts'
+import { isObject, partOf } from '../../api/json.ts'
+import type { PlacedSchema } from './new-schemas.ts'
 import { structuralType } from './structural-schema.ts'
 import { customProblems } from './validate-custom.ts'
 
@@ -10,17 +11,19 @@ import { customProblems } from './validate-custom.ts'
  * Validates the defaults of a CRD whose schemas are valid. All defaults are checked as one object
  * with a field for each, named by its path, so there is one schema to compile and one cost budget.
  */
-export function defaultProblems(definition: JsonObject): readonly Problem[] {
-  const { versions } = partOf(definition, 'spec')
-  const places = objectsOf(versions).flatMap((version, at) => {
-    const schema = partOf(partOf(version, 'schema'), 'openAPIV3Schema')
-    return [...withDefault(schema, `spec.versions[${at}].schema.openAPIV3Schema`)]
-  })
+export function defaultProblems(schemas: readonly PlacedSchema[]): readonly Problem[] {
+  const places = schemas.flatMap(([at, schema]) => [...withDefault(schema, at)])
   if (places.length === 0) return []
   const openApi = { type: 'object', properties: Object.fromEntries(places) }
   const type = structuralType('defaults', openApi)
   const defaults = withDefaults(type, {})
-  const found = [...customProblems({ openApi }, defaults, undefined)]
+  // A message names the faulty value by its path within the default.
+  const found = customProblems({ openApi }, defaults, undefined).map((problem) => {
+    return {
+      ...problem,
+      message: problem.message.replace(/spec\.\S+?\.default\.?(?=\S* in body)/, ''),
+    }
+  })
   const unknown = (at: string): unknown => found.push(forbidden(at, 'must not have unknown fields'))
   if (found.length === 0) canonicalObject(type, defaults, { unknown })
   return found

@@ -3,7 +3,9 @@ import { isSameJson, objectsOf, partOf } from '../../api/json.ts'
 import { invalidIf, type Problem } from '../validation/problem.ts'
 import { approvalProblems } from './approval.ts'
 import { defaultProblems } from './default-rules.ts'
+import { newSchemas } from './new-schemas.ts'
 import { ruleDefinitionProblems } from './rule-definitions.ts'
+import { schemaProblems } from './schema-rules.ts'
 
 /**
  * The checks of an otherwise valid CRD that apply only to what a write changes. They are slow, and
@@ -16,12 +18,14 @@ export function definitionChangeProblems(
   const { versions } = partOf(definition, 'spec')
   const approval = approvalProblems(definition, live)
   if (isSameJson(versions, partOf(live ?? {}, 'spec')['versions'])) return approval
-  const rules = ruleDefinitionProblems(definition, live)
+  const schemas = newSchemas(definition, live)
+  const malformed = schemas.flatMap(([at, schema]) => schemaProblems(schema, at))
+  const rules = malformed.length > 0 ? malformed : ruleDefinitionProblems(schemas)
   return [
     ...approval,
     ...objectsOf(versions).flatMap((one, at) => deprecationProblems(one, `spec.versions[${at}]`)),
     // Defaults are checked by the rules.
-    ...(rules.length > 0 ? rules : defaultProblems(definition)),
+    ...(rules.length > 0 ? rules : defaultProblems(schemas)),
   ]
 }
 

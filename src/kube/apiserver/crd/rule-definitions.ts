@@ -1,5 +1,6 @@
 import type { JsonObject } from '../../../proto/index.ts'
-import { isObject, isSameJson, objectsOf, partOf, textIn } from '../../api/json.ts'
+import { isObject, objectsOf, partOf, textIn } from '../../api/json.ts'
+import type { PlacedSchema } from './new-schemas.ts'
 import { estimateCost } from '../cel/cost/estimate.ts'
 import { REQUEST_BYTES } from '../cel/schema/shapes.ts'
 import {
@@ -43,21 +44,10 @@ interface Place {
 /** The estimated cost of each expression, by its path. */
 type Costs = Map<string, number>
 
-/**
- * Checks the rules of a CRD whose schemas are valid: their fields, types and estimated costs. A
- * schema that `live` has too is skipped, so that a CRD from before these checks can be updated.
- */
-export function ruleDefinitionProblems(
-  definition: JsonObject,
-  live: JsonObject = {},
-): readonly Problem[] {
-  const stored = schemasOf(live)
-  const schemas = schemasOf(definition)
-  // Like Kubernetes, this reports a schema that all versions share only once.
-  const isShared = schemas.every((schema) => isSameJson(schema, schemas[0]))
-  return (isShared ? schemas.slice(0, 1) : schemas).flatMap((schema, index) => {
-    if (!hasRules(schema) || stored.some((one) => isSameJson(one, schema))) return []
-    const at = `spec.${isShared ? 'validation' : `versions[${index}].schema`}.openAPIV3Schema`
+/** Checks the rules in valid schemas: their fields, types and estimated costs. */
+export function ruleDefinitionProblems(schemas: readonly PlacedSchema[]): readonly Problem[] {
+  return schemas.flatMap(([at, schema]) => {
+    if (!hasRules(schema)) return []
     const costs: Costs = new Map()
     const places = [...placesIn({ schema, at, isRoot: true, count: 1, unkeyed: undefined })]
     const malformed = [...places.flatMap(fieldProblems), ...places.flatMap(combinedProblems)]
@@ -67,11 +57,6 @@ export function ruleDefinitionProblems(
       ...totalProblems(at, costs),
     ]
   })
-}
-
-function schemasOf(definition: JsonObject): readonly JsonObject[] {
-  const versions = objectsOf(partOf(definition, 'spec')['versions'])
-  return versions.map((version) => partOf(partOf(version, 'schema'), 'openAPIV3Schema'))
 }
 
 /** Yields the places that have rules. */

@@ -14,6 +14,7 @@ import type { CustomKind } from './custom-kinds.ts'
 import { linearPattern } from '../cel/linear-pattern.ts'
 import { repeatedValues } from './repeated-values.ts'
 import { ruleProblems } from './rule-problems.ts'
+import { scaleProblems } from './scale-problems.ts'
 import { textFormats } from './text-formats.ts'
 import { unchangedIn } from './unchanged.ts'
 import { isObject, textOf, withFields } from '../../api/json.ts'
@@ -76,7 +77,7 @@ const UNCHECKED = invalidValue(
  * if the object has the right shape.
  */
 export function customProblems(
-  { openApi }: Pick<CustomKind, 'openApi'>,
+  { openApi, scale }: Pick<CustomKind, 'openApi'> & Partial<Pick<CustomKind, 'scale'>>,
   object: JsonObject,
   live: JsonObject | undefined,
   warn: (text: string) => void = () => {},
@@ -93,7 +94,8 @@ export function customProblems(
   const wrong = errors.flatMap((one) => problemOf(one))
   // Ratcheting: an object that already had duplicates can still be updated.
   const wasRepeated = live !== undefined && repeatedValues(openApi, live).length > 0
-  const found = [...wrong, ...(wasRepeated ? [] : repeatedValues(openApi, object))]
+  const inScale = scale === undefined ? [] : scaleProblems(scale, object, live)
+  const found = [...wrong, ...inScale, ...(wasRepeated ? [] : repeatedValues(openApi, object))]
   if (!found.some(({ reason }) => BLOCKING_REASONS.has(reason))) {
     return [...found, ...ruleProblems(openApi, object, live, warn)]
   }

@@ -3,7 +3,9 @@ import type { User } from '../authn/user.ts'
 import { isObject, partOf, withFields } from '../../api/json.ts'
 import { contentFinalizersOf, finalizersOf, metadataOf, withMetadata } from '../../api/metadata.ts'
 import { withOwnSelector } from './new-job.ts'
+import { withMirroredSources } from './claim-sources.ts'
 import { newPod } from './new-pod.ts'
+import { withoutEmptyRules } from './prepare-for-update.ts'
 import { withAddressList } from './service-values.ts'
 
 /** Sets the server-owned fields of a new object, by `apiVersion/Kind`. */
@@ -18,10 +20,13 @@ export const onCreate: Readonly<Record<string, (draft: JsonObject, user: User) =
   'batch/v1/Job': withOwnSelector,
   'certificates.k8s.io/v1/CertificateSigningRequest': withRequestor,
   'networking.k8s.io/v1/ServiceCIDR': readyNetwork,
+  'rbac.authorization.k8s.io/v1/ClusterRole': withoutEmptyRules,
+  'rbac.authorization.k8s.io/v1/Role': withoutEmptyRules,
   'v1/PersistentVolume': (volume) => {
     const lastPhaseTransitionTime = metadataOf(volume)['creationTimestamp'] ?? null
     return { ...volume, status: { phase: 'Pending', lastPhaseTransitionTime } }
   },
+  'v1/PersistentVolumeClaim': withMirroredSources,
   'v1/Pod': newPod,
   'v1/Service': (service) => ({ ...service, spec: withAddressList(partOf(service, 'spec')) }),
 }

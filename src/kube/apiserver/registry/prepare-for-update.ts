@@ -1,6 +1,7 @@
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { isObject, objectsOf, partOf, textIn, textOf, textsOf, withFields } from '../../api/json.ts'
 import { metadataOf, nameOf, withMetadata } from '../../api/metadata.ts'
+import { withLastSources } from './claim-sources.ts'
 import { withAllocatedValues } from './service-values.ts'
 import { newTemplateGeneration, nextTemplateGeneration } from './template-generation.ts'
 
@@ -16,8 +17,11 @@ const NAMESPACE_LABEL = 'kubernetes.io/metadata.name'
 export const onUpdate: Readonly<Record<string, Continue>> = {
   'apps/v1/DaemonSet': nextTemplateGeneration,
   'certificates.k8s.io/v1/CertificateSigningRequest': withLastSpec,
+  'rbac.authorization.k8s.io/v1/ClusterRole': withoutEmptyRules,
+  'rbac.authorization.k8s.io/v1/Role': withoutEmptyRules,
   // `spec.finalizers` changes only through the `finalize` subresource.
   'v1/Namespace': withLastSpec,
+  'v1/PersistentVolumeClaim': withLastSources,
   'v1/Pod': (pod, live) => withKept(pod, live, 'spec', ['serviceAccountName', 'serviceAccount']),
   'v1/Service': withAllocatedValues,
 }
@@ -71,10 +75,16 @@ function withStoredVersions(definition: JsonObject): JsonObject {
   const now = objectsOf(partOf(definition, 'spec')['versions'])
     .filter(({ storage }) => storage === true)
     .map(({ name }) => name ?? '')
+    .slice(0, 1)
   return {
     ...definition,
     status: { ...status, storedVersions: [...new Set([...before, ...now])] },
   }
+}
+
+/** Kubernetes serves an empty list of rules as null. */
+export function withoutEmptyRules(role: JsonObject): JsonObject {
+  return objectsOf(role['rules']).length > 0 ? role : withFields(role, { rules: null })
 }
 
 /** Normalizes an object on every write, by `apiVersion/Kind`. */

@@ -182,6 +182,7 @@ function withPart(object: JsonObject, name: string, from: JsonObject): JsonObjec
 
 /** Whether the desired state changed: anything but metadata and status. */
 function raisesGeneration(kind: Kind, live: JsonObject, next: JsonObject): boolean {
+  if (nameOf(kind) === 'scheduling.k8s.io/v1/PriorityClass') return false
   const isStatusDesired = isCustom(kind) && !hasStatus(kind)
   const isChanged = Object.keys({ ...live, ...next }).some((name) => {
     if (name === 'metadata' || (name === 'status' && !isStatusDesired)) return false
@@ -210,7 +211,8 @@ function nameOf({ apiVersion, kind }: Kind): string {
   return `${apiVersion}/${kind}`
 }
 
-function hasStatus({ subresources }: Kind): boolean {
+/** Whether the kind has the subresource `status`. */
+export function hasStatus({ subresources }: Kind): boolean {
   return subresources.some(({ name }) => name === 'status')
 }
 

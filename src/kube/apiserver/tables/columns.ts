@@ -51,7 +51,7 @@ export function customColumns({ columns }: CustomKind): readonly Column[] {
       priority: Number(one['priority'] ?? 0),
       cell: (object, now) => {
         const [value] = valuesAt(object, path)
-        if (value === undefined) return ''
+        if (value === undefined) return null
         return type === 'date' ? ageOf(value, now) : isObject(value) ? JSON.stringify(value) : value
       },
     }

@@ -1,7 +1,7 @@
 import { hostAndPort } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { isObject, textIn, textOf } from '../../api/json.ts'
-import { at, isTrue, labels, listAt, objectsAt, size, someOf, text } from './cells.ts'
+import { at, isTrue, labels, listAt, objectsAt, size, someOf, text, type Cell } from './cells.ts'
 import { AGE, column, NAME, integerColumn, type Column, type Columns } from './columns.ts'
 import { summarizePod, readinessGates } from './pod-cells.ts'
 
@@ -91,6 +91,11 @@ function accessModes(path: string): (object: JsonObject) => string {
   }
 }
 
+/** A cell that is empty until the claim names its volume. */
+function withVolume(cell: Cell): Cell {
+  return (claim, now) => (at(claim, 'spec.volumeName') === undefined ? '' : cell(claim, now))
+}
+
 function volumePhase(object: JsonObject): string {
   const isTerminating = at(object, 'metadata.deletionTimestamp') !== undefined
   return isTerminating ? 'Terminating' : textOf(at(object, 'status.phase'))
@@ -178,8 +183,8 @@ export const coreColumns: Columns = {
     NAME,
     column('Status', volumePhase),
     column('Volume', text('spec.volumeName')),
-    column('Capacity', text('status.capacity.storage')),
-    column('Access Modes', accessModes('status.accessModes')),
+    column('Capacity', withVolume(text('status.capacity.storage', '0'))),
+    column('Access Modes', withVolume(accessModes('status.accessModes'))),
     column('StorageClass', storageClass),
     column('VolumeAttributesClass', text('spec.volumeAttributesClassName', '<unset>')),
     AGE,

@@ -171,7 +171,10 @@ export const policyColumns: Columns = {
   'flowcontrol.apiserver.k8s.io/PriorityLevelConfiguration': [
     NAME,
     column('Type', text('spec.type')),
-    column('NominalConcurrencyShares', text('spec.limited.nominalConcurrencyShares', '<none>')),
+    column(
+      'NominalConcurrencyShares',
+      (level) => at(level, 'spec.limited.nominalConcurrencyShares') ?? '<none>',
+    ),
     column('Queues', queuing('queues')),
     column('HandSize', queuing('handSize')),
     column('QueueLengthLimit', queuing('queueLengthLimit')),

@@ -1,6 +1,7 @@
 import { textOf } from '../../api/json.ts'
 import { addressProblem, endpointAddress, networkProblem } from './kinds/addresses.ts'
 import { labelKeyProblem, labelProblem, labelValueProblem, subdomainProblem } from './names.ts'
+import { flowControlFieldRules } from './kinds/policy/flow-control.ts'
 import { scheduleProblem } from './cron-schedule.ts'
 import { signingRequestProblem } from './kinds/signing-request.ts'
 import {
@@ -14,7 +15,6 @@ import {
   domainPathProblem,
   headerNameProblem,
   innerPathProblem,
-  limitTypeProblem,
   oneOf,
   ownPathProblem,
   portNameProblem,
@@ -135,7 +135,6 @@ export const fieldRules: Readonly<Record<string, ValueRule>> = {
   'core.ServicePort.targetPort': portOrName,
   'core.ServicePort.nodePort': portNumber,
   'core.ServicePort.appProtocol': text(labelKeyProblem),
-  'core.LimitRangeItem.type': text(limitTypeProblem),
   'core.ResourceQuotaSpec.hard': nonNegativeQuantity,
   'meta.LabelSelectorRequirement.key': text(labelKeyProblem),
   'meta.LabelSelectorRequirement.operator': oneOf(OPERATORS, NO_OPERATOR),
@@ -198,8 +197,12 @@ export const fieldRules: Readonly<Record<string, ValueRule>> = {
   'coordination.LeaseSpec.leaseDurationSeconds': (value) =>
     Number(value) > 0 ? undefined : 'must be greater than 0',
   'coordination.LeaseSpec.leaseTransitions': count,
-  'node.Overhead.podFixed': nonNegativeQuantity,
-  'node.RuntimeClass.handler': text(labelProblem),
+  ...flowControlFieldRules,
+  'core.PersistentVolumeClaimSpec.storageClassName': text(subdomainProblem),
+  'core.PersistentVolumeClaimSpec.volumeAttributesClassName': text(subdomainProblem),
+  'core.PersistentVolumeSpec.storageClassName': text(subdomainProblem),
+  'core.PersistentVolumeSpec.volumeAttributesClassName': text(subdomainProblem),
+  'node.RuntimeClass.handler': (value) => labelProblem(textOf(value)),
   'storage.StorageClass.provisioner': text((name) => labelKeyProblem(name.toLowerCase())),
   'certificates.CertificateSigningRequestSpec.request': text(signingRequestProblem),
   'discovery.Endpoint.hostname': text(labelProblem),
@@ -227,9 +230,6 @@ export const alsoRequired: Readonly<Record<string, string>> = {
   'batch.SuccessPolicy.rules':
     'at least one rules must be specified when the successPolicy is specified',
   'core.NodeSelector.nodeSelectorTerms': 'must have at least one node selector term',
-  'core.PersistentVolumeClaimSpec.accessModes': 'at least 1 access mode is required',
-  'core.PersistentVolumeSpec.accessModes': '',
-  'core.PersistentVolumeSpec.capacity': '',
   'autoscaling.HorizontalPodAutoscalerSpec.maxReplicas': 'must be set and greater than 0',
   'meta.OwnerReference.apiVersion': 'must not be empty',
   'meta.OwnerReference.kind': 'must not be empty',
@@ -239,6 +239,10 @@ export const alsoRequired: Readonly<Record<string, string>> = {
   'networking.ServiceCIDRSpec.cidrs': 'at least one CIDR required',
   'apps.ControllerRevision.data': 'data is mandatory',
   'certificates.CertificateSigningRequestSpec.usages': '',
+  'flowcontrol.PolicyRulesWithSubjects.subjects': 'subjects must contain at least one value',
+  'flowcontrol.PriorityLevelConfigurationReference.name': 'must reference a priority level',
+  'rbac.AggregationRule.clusterRoleSelectors':
+    'at least one clusterRoleSelector required if aggregationRule is non-nil',
   'rbac.PolicyRule.verbs': 'verbs must contain at least one value',
 }
 
@@ -253,6 +257,7 @@ export const mayBeEmpty: ReadonlySet<string> = new Set([
   'admissionregistration.Validation.expression',
   'admissionregistration.Variable.expression',
   'admissionregistration.Variable.name',
+  'apiextensions.CustomResourceDefinitionSpec.versions',
   'apps.DaemonSetSpec.selector',
   'batch.PodFailurePolicy.rules',
   'batch.PodFailurePolicyOnExitCodesRequirement.values',
@@ -271,6 +276,7 @@ export const checkedWhenEmpty: ReadonlySet<string> = new Set([
   'core.SecretKeySelector.name',
   'core.TopologySpreadConstraint.whenUnsatisfiable',
   'meta.LabelSelectorRequirement.operator',
+  'node.RuntimeClass.handler',
 ])
 
 /** Fields that a type rule checks, because Kubernetes reports them at another path. */
@@ -280,4 +286,13 @@ export const checkedByParent: ReadonlySet<string> = new Set([
   'apps.StatefulSetUpdateStrategy.type',
   'core.PodOS.name',
   'core.ServiceAccountTokenProjection.path',
+  'core.PersistentVolumeClaimSpec.accessModes',
+  'core.PersistentVolumeSpec.accessModes',
+  'rbac.ClusterRoleBinding.roleRef',
+  'rbac.RoleBinding.roleRef',
+  'rbac.Subject.kind',
+  'core.LimitRangeItem.type',
+  'core.ResourceQuotaSpec.scopes',
+  'core.ScopeSelector.matchExpressions',
+  'storage.StorageClass.reclaimPolicy',
 ])

@@ -4,6 +4,7 @@ import { isSameJson, objectsOf, partOf, textIn } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { addressProblem, familyProblems } from './kinds/addresses.ts'
 import { csrStatusProblems } from './kinds/certificates.ts'
+import { claimStatusProblems } from './kinds/storage/claims.ts'
 import { metadataOf } from '../../api/metadata.ts'
 import { labelKeyProblem, subdomainProblem } from './names.ts'
 import { forbidden, invalidIf, invalidValue, type Problem } from './problem.ts'
@@ -16,7 +17,7 @@ type StatusRule = (status: JsonObject, before: JsonObject, whole: JsonObject) =>
 const RULES: Readonly<Record<string, readonly StatusRule[]>> = {
   '/Namespace': [phaseProblems],
   '/Node': [quantities('capacity', 'allocatable')],
-  '/PersistentVolumeClaim': [quantities('capacity')],
+  '/PersistentVolumeClaim': [claimStatusProblems],
   '/Pod': [podProblems],
   '/ReplicationController': [counts(), replicas('fullyLabeled')],
   '/ResourceQuota': [quantities('hard', 'used')],

@@ -1,6 +1,7 @@
 import { definitionProblems } from '../crd/definition-rules.ts'
-import { rbacRules } from './kinds/rbac.ts'
 import { admissionPolicyRules } from './kinds/admission-policies.ts'
+import { policyRules } from './kinds/policy/rules.ts'
+import { storageRules } from './kinds/storage/rules.ts'
 import { apiServiceRules } from './kinds/api-services.ts'
 import { certificateRules } from './kinds/certificates.ts'
 import { containerRules } from './kinds/pods/containers.ts'
@@ -8,7 +9,6 @@ import { downwardApiRules } from './kinds/pods/downward-api.ts'
 import { eventRules } from './kinds/events.ts'
 import { jobRules } from './kinds/workloads/jobs.ts'
 import { labelRules } from './label-rules.ts'
-import { limitRangeRules } from './kinds/limit-ranges.ts'
 import { networkingRules } from './kinds/networking.ts'
 import { nodeRules } from './kinds/nodes.ts'
 import { placementRules } from './kinds/pods/placement.ts'
@@ -16,7 +16,6 @@ import { securityRules } from './kinds/pods/security.ts'
 import { podVolumeRules } from './kinds/pods/volumes.ts'
 import { podRules } from './kinds/pods/pod-spec.ts'
 import type { TypeRule } from './problem.ts'
-import { quotaRules } from './kinds/quotas.ts'
 import { autoscalingRules } from './kinds/autoscaling.ts'
 import { volumeRules } from './kinds/volumes.ts'
 import { webhookRules } from './kinds/webhooks.ts'
@@ -24,8 +23,9 @@ import { workloadRules } from './kinds/workloads/workloads.ts'
 
 /** By `package.Type`. */
 export const typeRules: Readonly<Record<string, TypeRule>> = {
-  ...rbacRules,
   ...admissionPolicyRules,
+  ...policyRules,
+  ...storageRules,
   ...apiServiceRules,
   ...certificateRules,
   ...containerRules,
@@ -33,14 +33,12 @@ export const typeRules: Readonly<Record<string, TypeRule>> = {
   ...eventRules,
   ...jobRules,
   ...labelRules,
-  ...limitRangeRules,
   ...networkingRules,
   ...nodeRules,
   ...placementRules,
   ...podRules,
   ...podVolumeRules,
   ...securityRules,
-  ...quotaRules,
   ...autoscalingRules,
   ...volumeRules,
   ...webhookRules,

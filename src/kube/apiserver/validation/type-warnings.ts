@@ -1,5 +1,6 @@
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { entryOf, isObject, objectsOf, partOf, textIn, textOf } from '../../api/json.ts'
+import { storageWarnings } from './kinds/storage/warnings.ts'
 import { NANO, nanoOf } from '../../api/quantity.ts'
 import { oldAnnotationWarnings } from './pod-warnings.ts'
 
@@ -192,5 +193,11 @@ export const typeWarnings: Readonly<Record<string, WarningRule>> = {
     ...selectorWarnings(one, at),
   ],
   'core.Volume': volumeWarnings,
+  ...storageWarnings,
+  'core.PersistentVolumeSpec': volumeWarnings,
+  'core.TopologySelectorLabelRequirement': (one, at) => {
+    const why = entryOf(OLD_LABELS, textIn(one, 'key'))
+    return why === undefined ? [] : [`${at}.key: ${why}`]
+  },
   'core.VolumeResourceRequirements': quantityWarnings,
 }

@@ -7,7 +7,7 @@ import { ephemeralUpdateProblems, resizeProblems } from './kinds/pods/subresourc
 import { podUpdateProblems } from './kinds/pods/updates.ts'
 import { forbidden, invalidValue, type Problem } from './problem.ts'
 import { serviceUpdateProblems } from './kinds/services.ts'
-import { claimUpdateProblems, volumeUpdateProblems } from './kinds/volume-updates.ts'
+import { claimUpdateProblems, volumeUpdateProblems } from './kinds/storage/updates.ts'
 import { jobUpdateProblems } from './kinds/workloads/job-updates.ts'
 
 /** Validates an update of one kind. */

@@ -1,7 +1,7 @@
 import type { JsonValue } from '../../../proto/index.ts'
 import { textOf } from '../../api/json.ts'
 import { parseQuantity } from '../../api/quantity.ts'
-import { labelKeyProblem, subdomainProblem } from './names.ts'
+import { subdomainProblem } from './names.ts'
 
 /** Returns why a value is invalid, or undefined if it is valid. */
 export type ValueRule = (value: JsonValue) => string | undefined
@@ -111,13 +111,6 @@ export const nonNegativeQuantity: ValueRule = (value) => {
   return quantity !== undefined && quantity.nano < 0n
     ? 'must be greater than or equal to 0'
     : undefined
-}
-
-/** Validates a LimitRange type: a standard one or a qualified name. */
-export function limitTypeProblem(type: string): string | undefined {
-  const isKnown = type.includes('/') || ['Container', 'PersistentVolumeClaim', 'Pod'].includes(type)
-  const why = isKnown ? undefined : 'must be a standard limit type or fully qualified'
-  return labelKeyProblem(type) ?? why
 }
 
 /** Validates a domain-prefixed path, such as `example.com/controller`. */

@@ -65,7 +65,11 @@ export async function listResponse(
 /** The list object without its items. */
 function headOf(kind: Kind, form: Form, metadata: JsonObject): JsonObject {
   const { as, version } = form
-  if (as === 'object') return { kind: `${kind.kind}List`, apiVersion: kind.apiVersion, metadata }
+  if (as === 'object') {
+    // A list of custom resources always has the field `continue`.
+    const all = 'definition' in kind ? { continue: '', ...metadata } : metadata
+    return { kind: `${kind.kind}List`, apiVersion: kind.apiVersion, metadata: all }
+  }
   if (as === 'metadata') {
     return { kind: 'PartialObjectMetadataList', apiVersion: `meta.k8s.io/${version}`, metadata }
   }

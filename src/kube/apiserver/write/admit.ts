@@ -9,10 +9,12 @@ import type { Attributes, Lookup, Operation } from '../admission/plugin.ts'
 import { configurationProblems } from '../admission/policy/configuration-problems.ts'
 import { invalid, type Cause } from '../api-error.ts'
 import type { CustomKind } from '../crd/custom-kinds.ts'
+import { finalizerWarnings, formatWarnings } from '../crd/custom-warnings.ts'
 import { definitionChangeProblems } from '../crd/definition-changes.ts'
 import { customProblems } from '../crd/validate-custom.ts'
 import { finishCreate, prepareForUpdate } from '../registry/prepare.ts'
 import { viewOf } from '../registry/subresources.ts'
+import { withPhaseTime } from '../registry/volume-phase.ts'
 import { validate } from '../validation/validate.ts'
 import type { Change, WriteContext, WriteTarget } from './target.ts'
 
@@ -42,6 +44,9 @@ export async function admitVersion(
     const whole = view?.write(proposed, mutated) ?? mutated
     const canonical = canonicalObject(kind.schema(), whole, { known: proposed })
     prepared = prepareForUpdate(kind, live, canonical, subresource)
+  }
+  if (live !== undefined && subresource === 'status') {
+    prepared = withPhaseTime(kind, prepared, live, target.writer.time)
   }
   if (target.checkRights !== undefined) await target.checkRights(prepared, live)
   const planned = target.allocator?.plan(prepared, live) ?? prepared
@@ -140,7 +145,11 @@ function check(
   const causes = [...validate(kind, object, live, subresource), ...own, ...found]
   const isSoundDefinition = kind.group === 'apiextensions.k8s.io' && causes.length === 0
   if (isSoundDefinition) causes.push(...definitionChangeProblems(object, live))
-  if (causes.length === 0) return
+  if (causes.length === 0) {
+    if (isSoundDefinition) formatWarnings(object, live).forEach(warn)
+    if ('openApi' in kind) finalizerWarnings(object, live).forEach(warn)
+    return
+  }
   const view = 'openApi' in kind ? undefined : viewOf(kind, subresource)
   throw invalid(view?.shown ?? kind, name, causes)
 }

@@ -1,7 +1,7 @@
 import type { Random } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { canonicalObject } from '../../api/canonical.ts'
-import { textIn } from '../../api/json.ts'
+import { textIn, withFields } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { metadataOf, uidOf, withMetadata } from '../../api/metadata.ts'
 import {
@@ -21,6 +21,7 @@ import {
   applicablePart,
   draftForCreate,
   finishDraft,
+  hasStatus,
   prepareForUpdate,
 } from '../registry/prepare.ts'
 import { newUid } from '../../api/objects/generate-name.ts'
@@ -37,7 +38,11 @@ export function creation(target: WriteTarget, given: JsonObject, random: Random)
       if (live !== undefined)
         throw alreadyExists(kind, name, 'deletionTimestamp' in metadataOf(live))
       const draft = draftForCreate(kind, given, { uid: newUid(random), time: writer.time })
-      return finishDraft(kind, given, recordUpdate(kind.schema(), emptyObject(kind), draft, writer))
+      return finishDraft(
+        kind,
+        given,
+        recordUpdate(kind.schema(), unowned(kind, draft), draft, writer),
+      )
     },
   }
 }
@@ -139,6 +144,12 @@ function checkCreatable({ kind, name }: WriteTarget, config: JsonObject): void {
   if (uidOf(config) === '') return
   const what = `the provided object specified uid ${uidOf(config)}`
   throw conflict(kind, name, `uid mismatch: ${what}, and no existing object was found`)
+}
+
+/** A creator owns neither the fields of an empty object nor a status with its own endpoint. */
+function unowned(kind: Kind, { status }: JsonObject): JsonObject {
+  const empty = emptyObject(kind)
+  return status === undefined || !hasStatus(kind) ? empty : withFields(empty, { status })
 }
 
 const emptyObjects = new WeakMap<Kind, JsonObject>()

@@ -67,7 +67,9 @@ export function replacement(target: WriteTarget, given: JsonObject, random: Rand
       }
       if (needsVersion && metadataOf(given)['resourceVersion'] === undefined) {
         const why = 'must be specified for an update'
-        throw invalid(kind, name, [invalidValue('metadata.resourceVersion', 0, why)])
+        // Here Kubernetes names the resource in place of the kind.
+        const resource = { group: kind.group, kind: kind.plural }
+        throw invalid(resource, name, [invalidValue('metadata.resourceVersion', 0, why)])
       }
       return modification(target, () => given).propose(live)
     },

@@ -231,14 +231,19 @@ void t.test('an address is of the family that its field is for', async (t) => {
 void t.test('a definition that makes no sense is refused', async (t) => {
   const api = await startApi(t)
   const refused = async (version: JsonObject, more?: JsonObject): Promise<JsonValue> => {
-    return causes(await api.call('POST', DEFINITIONS, definition(version, more)))
+    return causes(
+      await api.call('POST', DEFINITIONS, definition({ selectableFields: [], ...version }, more)),
+    )
   }
-  const root = 'spec.versions[0].schema.openAPIV3Schema'
+  const root = 'spec.validation.openAPIV3Schema'
   const properties = (of: JsonObject): JsonObject => {
     return { schema: { openAPIV3Schema: { type: 'object', properties: of } } }
   }
-  t.same(await refused({ schema: {} }), [`${root}: Required value: schemas are required`])
-  t.match(await refused({ storage: false }), [/exactly one version marked as storage version/])
+  t.same(await refused({ schema: {} }), ['spec.versions[0].schema.openAPIV3Schema: Required value'])
+  t.match(await refused({ storage: false }), [
+    /at least one stored version/,
+    /exactly one version marked as storage version/,
+  ])
   t.same(await refused({}, { names: { plural: 'stores', kind: 'Shop' } }), [
     'metadata.name: Invalid value: "shops.example.com": must be spec.names.plural+"."+spec.group',
   ])

@@ -2,6 +2,7 @@ import t, { type Test } from 'tap'
 import { connect } from '../../../../src/client/index.ts'
 import { metadataOf } from '../../../../src/kube/api/metadata.ts'
 import { approvalProblems } from '../../../../src/kube/apiserver/crd/approval.ts'
+import { newSchemas } from '../../../../src/kube/apiserver/crd/new-schemas.ts'
 import { ruleDefinitionProblems } from '../../../../src/kube/apiserver/crd/rule-definitions.ts'
 import { customProblems } from '../../../../src/kube/apiserver/crd/validate-custom.ts'
 import type { JsonObject } from '../../../../src/proto/index.ts'
@@ -125,8 +126,12 @@ t.test('a stored rule that is ill-typed is still enforced, with a warning', (t) 
   t.match(warnings, [/"self.n != 1.0" is evaluated without type checking: .* no matching overload/])
   t.strictSame(judged(schema, { spec: { n: 2 } }), { errors: [], warnings })
   const definition = definitionOf({ spec })
-  t.equal(ruleDefinitionProblems(definition).length, 1, 'a new definition may not have it')
-  t.strictSame(ruleDefinitionProblems(definition, definitionOf({ spec })), [], 'an update may')
+  t.equal(
+    ruleDefinitionProblems(newSchemas(definition)).length,
+    1,
+    'a new definition may not have it',
+  )
+  t.strictSame(newSchemas(definition, definitionOf({ spec })), [], 'an update may')
   t.end()
 })
 

@@ -1,16 +1,7 @@
 import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
 import { entryOf, isObject, partOf, textIn, textOf } from '../../../api/json.ts'
-import { nanoOf } from '../../../api/quantity.ts'
 import { metadataOf } from '../../../api/metadata.ts'
-import {
-  forbidden,
-  invalidValue,
-  required,
-  tooLong,
-  unsupported,
-  type Problem,
-  type TypeRule,
-} from '../problem.ts'
+import { invalidValue, required, tooLong, type Problem, type TypeRule } from '../problem.ts'
 import { dataKeyProblem } from '../value-rules.ts'
 
 /** The data limit of a ConfigMap or Secret, a little below the store's request limit. */
@@ -26,47 +17,6 @@ const SECRET_KEYS: Readonly<Record<string, readonly string[]>> = {
 
 /** The annotation that names a token Secret's service account. */
 const ACCOUNT = 'kubernetes.io/service-account.name'
-
-/** A volume has exactly one source. */
-function sourceProblems(volume: JsonObject, at: string): readonly Problem[] {
-  const given = Object.entries(volume).filter(([, value]) => isObject(value))
-  if (given.length === 0) return [required(at, 'must specify a volume type')]
-  const why = 'may not specify more than 1 volume type'
-  return given.slice(1).map(([name]) => forbidden(`${at}.${name}`, why))
-}
-
-function claimProblems(spec: JsonObject, at: string): readonly Problem[] {
-  const { storage } = partOf(partOf(spec, 'resources'), 'requests')
-  const place = `${at}.resources[storage]`
-  const modes = spec['accessModes']
-  const isMixed = Array.isArray(modes) && modes.length > 1 && modes.includes('ReadWriteOncePod')
-  const why = 'may not use ReadWriteOncePod with other access modes'
-  const isNothing = storage !== undefined && nanoOf(storage) === 0n
-  return [
-    ...(isMixed ? [forbidden(`${at}.accessModes`, why)] : []),
-    ...(storage === undefined ? [required(place)] : []),
-    ...(isNothing ? [invalidValue(place, storage, 'must be greater than zero')] : []),
-  ]
-}
-
-/** The object-valued fields of a PersistentVolume spec that are not volume sources. */
-const NO_SOURCES = new Set(['capacity', 'claimRef', 'nodeAffinity'])
-
-/** The volume sources in a PersistentVolume spec, with their field names. */
-export function sourcesOf(spec: JsonObject): readonly (readonly [string, JsonValue])[] {
-  return Object.entries(spec).filter(([name, value]) => isObject(value) && !NO_SOURCES.has(name))
-}
-
-function persistentProblems(spec: JsonObject, at: string): readonly Problem[] {
-  const sources = sourcesOf(spec)
-  if (sources.length === 0) return [required(at, 'must specify a volume type')]
-  const many = 'may not specify more than 1 volume type'
-  const isBound = !isObject(spec['local']) || isObject(spec['nodeAffinity'])
-  return [
-    ...sources.slice(1).map(([name]) => forbidden(`${at}.${name}`, many)),
-    ...(isBound ? [] : [required(`${at}.nodeAffinity`, 'Local volume requires node affinity')]),
-  ]
-}
 
 function dataProblems(object: JsonObject, encoded: 'data' | 'binaryData'): readonly Problem[] {
   const found: Problem[] = []
@@ -117,15 +67,7 @@ function isJson(base64: string): boolean {
   }
 }
 
-function classProblems({ reclaimPolicy: policy }: JsonObject): readonly Problem[] {
-  return policy === 'Recycle' ? [unsupported('reclaimPolicy', policy, ['Delete', 'Retain'])] : []
-}
-
 export const volumeRules: Readonly<Record<string, TypeRule>> = {
-  'core.Volume': sourceProblems,
-  'core.PersistentVolumeClaimSpec': claimProblems,
-  'core.PersistentVolumeSpec': persistentProblems,
   'core.ConfigMap': (map) => dataProblems(map, 'binaryData'),
   'core.Secret': secretProblems,
-  'storage.StorageClass': classProblems,
 }

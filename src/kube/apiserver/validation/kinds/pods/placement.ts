@@ -1,6 +1,5 @@
 import type { JsonObject } from '../../../../../proto/index.ts'
 import { objectsOf, textIn, textOf, textsOf } from '../../../../api/json.ts'
-import { labelProblems } from '../../label-rules.ts'
 import { labelKeyProblems, labelValueProblem } from '../../names.ts'
 import { duplicate, invalidIf, invalidValue, required } from '../../problem.ts'
 import type { Problem, TypeRule } from '../../problem.ts'
@@ -77,5 +76,4 @@ export const placementRules: Readonly<Record<string, TypeRule>> = {
   'core.PodAffinityTerm': topologyKeyProblems,
   'core.Toleration': tolerationProblems,
   'core.TopologySpreadConstraint': spreadProblems,
-  'node.Scheduling': ({ nodeSelector }, at) => labelProblems(`${at}.nodeSelector`, nodeSelector),
 }

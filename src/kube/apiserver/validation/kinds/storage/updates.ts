@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
-import { entryOf, isObject, partOf, textOf, withFields } from '../../../api/json.ts'
-import { forbidden, invalidValue, type Problem } from '../problem.ts'
+import type { JsonObject, JsonValue } from '../../../../../proto/index.ts'
+import { entryOf, isObject, partOf, textOf, valueAt, withFields } from '../../../../api/json.ts'
+import { nanoOf } from '../../../../api/quantity.ts'
+import { forbidden, invalidValue, type Problem } from '../../problem.ts'
 import { sourcesOf } from './volumes.ts'
 
 /** Beta node labels and their GA replacements. */
@@ -17,7 +18,7 @@ const RENAMED: Readonly<Record<string, string>> = {
 export function volumeUpdateProblems(volume: JsonObject, live: JsonObject): readonly Problem[] {
   const now = partOf(volume, 'spec')
   const before = partOf(live, 'spec')
-  const { volumeMode: mode, nodeAffinity: place } = now
+  const { nodeAffinity: place } = now
   const known = before['nodeAffinity']
   const isMoved =
     known !== undefined && ![known, renamed(known)].some((one) => isDeepStrictEqual(place, one))
@@ -27,11 +28,14 @@ export function volumeUpdateProblems(volume: JsonObject, live: JsonObject): read
     ...(isDeepStrictEqual(sourcesOf(withoutNewSecret(now, before)), sourcesOf(before))
       ? []
       : [forbidden('spec.persistentvolumesource', source)]),
-    ...(mode === before['volumeMode']
-      ? []
-      : [invalidValue('volumeMode', mode, 'field is immutable')]),
+    ...modeProblems(now, before),
     ...(isMoved ? [invalidValue('nodeAffinity', place, moved)] : []),
   ]
+}
+
+function modeProblems({ volumeMode }: JsonObject, before: JsonObject): readonly Problem[] {
+  if (volumeMode === before['volumeMode']) return []
+  return [invalidValue('volumeMode', volumeMode, 'field is immutable')]
 }
 
 /** `controllerExpandSecretRef` may be added after creation, to allow expansion. */
@@ -48,6 +52,7 @@ function renamed(affinity: JsonValue): JsonValue {
   }) as JsonValue
 }
 
+const SIZE = 'spec.resources.requests.storage'
 const CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class'
 
 /**
@@ -66,8 +71,18 @@ export function claimUpdateProblems(claim: JsonObject, live: JsonObject): readon
   const field = `metadata.annotations.${CLASS_ANNOTATION}`
   return [
     ...claimSpecProblems(claim, live, isClassSet),
+    ...shrinkProblems(claim, live),
+    ...modeProblems(partOf(claim, 'spec'), before),
     ...(isAnnotationKept ? [] : [invalidValue(field, annotation ?? '', 'field is immutable')]),
   ]
+}
+
+/** A request may shrink, to recover from a failed expansion, while it exceeds the capacity. */
+function shrinkProblems(claim: JsonObject, live: JsonObject): readonly Problem[] {
+  const size = nanoOf(valueAt(claim, SIZE) ?? 0)
+  const isKept = size >= nanoOf(valueAt(live, SIZE) ?? 0)
+  if (isKept || size > nanoOf(valueAt(live, 'status.capacity.storage') ?? 0)) return []
+  return [forbidden(SIZE, 'field can not be less than status.capacity')]
 }
 
 function classAnnotationOf(claim: JsonObject): JsonValue | undefined {
@@ -84,11 +99,19 @@ function claimSpecProblems(
     withFields(partOf(object, 'spec'), {
       ...('volumeName' in partOf(live, 'spec') ? {} : { volumeName: undefined }),
       ...(isClassSet ? { storageClassName: undefined } : {}),
-      ...(isBound ? { resources: undefined, volumeAttributesClassName: undefined } : {}),
+      ...(isBound ? { resources: withoutSize(object), volumeAttributesClassName: undefined } : {}),
     })
   if (isDeepStrictEqual(fixed(claim), fixed(live))) return []
   const why =
     'spec is immutable after creation except resources.requests and ' +
     'volumeAttributesClassName for bound claims'
   return [forbidden('spec', why)]
+}
+
+function withoutSize(claim: JsonObject): JsonObject {
+  const resources = partOf(partOf(claim, 'spec'), 'resources')
+  return {
+    ...resources,
+    requests: withFields(partOf(resources, 'requests'), { storage: undefined }),
+  }
 }

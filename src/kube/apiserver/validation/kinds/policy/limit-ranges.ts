@@ -1,6 +1,6 @@
-import type { JsonObject } from '../../../../proto/index.ts'
-import { objectsOf, partOf, textIn, textOf } from '../../../api/json.ts'
-import { NANO, nanoOf } from '../../../api/quantity.ts'
+import type { JsonObject } from '../../../../../proto/index.ts'
+import { objectsOf, partOf, textIn, textOf } from '../../../../api/json.ts'
+import { NANO, nanoOf } from '../../../../api/quantity.ts'
 import {
   duplicate,
   forbidden,
@@ -8,8 +8,9 @@ import {
   required,
   type Problem,
   type TypeRule,
-} from '../problem.ts'
-import { resourceNameProblems } from '../resource-names.ts'
+} from '../../problem.ts'
+import { labelKeyProblems } from '../../names.ts'
+import { resourceNameProblems } from '../../resource-names.ts'
 
 const DEFAULTS = ['default', 'defaultRequest']
 const AMOUNTS = ['max', 'min', ...DEFAULTS, 'maxLimitRequestRatio']
@@ -48,6 +49,7 @@ function itemProblems(item: JsonObject, at: string): readonly Problem[] {
   const fields = AMOUNTS.filter((field) => !barred.includes(field))
   const names = new Set(fields.flatMap((field) => Object.keys(partOf(item, field))))
   return [
+    ...typeProblems(type).map((why) => invalidValue(`${at}.type`, type, why)),
     ...fields.flatMap((field) => nameProblems(type, partOf(item, field), `${at}.${field}`)),
     ...barred
       .filter((field) => Object.keys(partOf(item, field)).length > 0)
@@ -58,8 +60,30 @@ function itemProblems(item: JsonObject, at: string): readonly Problem[] {
         return orderProblems(item, name, order, at)
       }),
       ...ratioProblems(item, name, at),
+      ...overcommitProblems(item, name, at),
     ]),
   ]
+}
+
+/** A type is a standard one or a qualified name. */
+function typeProblems(type: string): readonly string[] {
+  const malformed = labelKeyProblems(type)
+  const isKnown = type.includes('/') || ['Container', 'PersistentVolumeClaim', 'Pod'].includes(type)
+  return malformed.length > 0 || isKnown
+    ? malformed
+    : ['must be a standard limit type or fully qualified']
+}
+
+/** Huge pages and extended resources cannot be overcommitted. */
+function overcommitProblems(item: JsonObject, name: string, at: string): readonly Problem[] {
+  const isExtended = name.includes('/') && !name.includes('kubernetes.io/')
+  if (!isExtended && !name.startsWith('hugepages-')) return []
+  const [limit, request] = DEFAULTS.map((field) => partOf(item, field)[name])
+  if (limit === undefined || request === undefined || nanoOf(limit) === nanoOf(request)) return []
+  const why =
+    `default value ${textOf(limit)} must equal to ` +
+    `defaultRequest value ${textOf(request)} in ${name}`
+  return [invalidValue(`${at}.defaultRequest[${name}]`, request, why)]
 }
 
 function nameProblems(type: string, amounts: JsonObject, at: string): readonly Problem[] {

@@ -1,8 +1,8 @@
-import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
-import { objectsOf, partOf, textIn, textOf } from '../../../api/json.ts'
-import { NANO, nanoOf } from '../../../api/quantity.ts'
-import { invalidValue, required, type Problem, type TypeRule } from '../problem.ts'
-import { isQuotaResource, isIntegerResource, resourceNameProblems } from '../resource-names.ts'
+import type { JsonObject, JsonValue } from '../../../../../proto/index.ts'
+import { objectsOf, partOf, textIn, textOf } from '../../../../api/json.ts'
+import { NANO, nanoOf } from '../../../../api/quantity.ts'
+import { invalidValue, required, type Problem, type TypeRule } from '../../problem.ts'
+import { isQuotaResource, isIntegerResource, resourceNameProblems } from '../../resource-names.ts'
 
 const OF_PODS = /^(pods|((limits|requests)\.)?(cpu|memory))$/
 /** The standard resources that a quota may limit in each scope. */
@@ -27,9 +27,16 @@ function quotaProblems(spec: JsonObject, at: string): readonly Problem[] {
   const names = Array.isArray(scopes) ? scopes.map(textOf) : []
   return [
     ...Object.entries(hard).flatMap(([name, value]) => hardProblems(name, value, `${at}.hard`)),
+    ...names
+      .filter((name) => !isScope(name))
+      .map(() => invalidValue(`${at}.scopes`, scopes, 'unsupported scope')),
     ...scopeProblems(names, hard).map((why) => invalidValue(`${at}.scopes`, scopes, why)),
     ...selectorProblems(partOf(spec, 'scopeSelector'), hard, `${at}.scopeSelector`),
   ]
+}
+
+function isScope(name: string): boolean {
+  return Object.hasOwn(IN_SCOPE, name)
 }
 
 function hardProblems(name: string, value: JsonValue, at: string): readonly Problem[] {
@@ -70,12 +77,20 @@ function conditionProblems(condition: JsonObject, at: string): readonly Problem[
   const isSome = Array.isArray(values) && values.length > 0
   const isAsked = operator === 'In' || operator === 'NotIn'
   const found: Problem[] = []
-  if (!BY_VALUE.has(textIn(condition, 'scopeName')) && operator !== 'Exists') {
+  const scope = textIn(condition, 'scopeName')
+  if (!isScope(scope)) found.push(invalidValue(`${at}.scopeName`, scope, 'unsupported scope'))
+  else if (!BY_VALUE.has(scope) && operator !== 'Exists') {
     const why =
       "must be 'Exists' when scope is any of ResourceQuotaScopeTerminating, " +
       'ResourceQuotaScopeNotTerminating, ResourceQuotaScopeBestEffort, ' +
       'ResourceQuotaScopeNotBestEffort or ResourceQuotaScopeCrossNamespacePodAffinity'
     found.push(invalidValue(`${at}.operator`, operator, why))
+  }
+  if (!isAsked && operator !== 'Exists' && operator !== 'DoesNotExist') {
+    return [
+      ...found,
+      invalidValue(`${at}.operator`, operator ?? '', 'not a valid selector operator'),
+    ]
   }
   if (isAsked && !isSome) {
     const why = "must be at least one value when `operator` is 'In' or 'NotIn' for scope selector"

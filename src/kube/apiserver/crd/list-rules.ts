@@ -1,0 +1,79 @@
+import type { JsonObject } from '../../../proto/index.ts'
+import { isObject, partOf, textIn, textsOf } from '../../api/json.ts'
+import {
+  forbidden,
+  invalidValue,
+  required,
+  unsupported,
+  type Problem,
+} from '../validation/problem.ts'
+
+const LIST_TYPE = 'x-kubernetes-list-type'
+const KEYS = 'x-kubernetes-list-map-keys'
+
+/** The keywords that say how values merge, with the type that each is for and its values. */
+const TOPOLOGIES = [
+  { word: LIST_TYPE, type: 'array', known: ['atomic', 'set', 'map'] },
+  { word: 'x-kubernetes-map-type', type: 'object', known: ['atomic', 'granular'] },
+]
+
+/** Validates the keywords of one schema that server-side apply merges by. */
+export function topologyProblems(schema: JsonObject, at: string): readonly Problem[] {
+  const found = TOPOLOGIES.filter(({ word }) => word in schema).flatMap(({ word, type, known }) => [
+    ...mustBe(schema, 'type', type, at, `if ${word} is specified`),
+    ...(known.includes(textIn(schema, word))
+      ? []
+      : [unsupported(`${at}.${word}`, textIn(schema, word), known)]),
+  ])
+  const keys = textsOf(schema[KEYS])
+  if (keys.length > 0)
+    found.push(...mustBe(schema, LIST_TYPE, 'map', at, `if ${KEYS} is non-empty`))
+  return schema[LIST_TYPE] === 'map' ? [...found, ...keyProblems(schema, keys, at)] : found
+}
+
+/** Requires a keyword to have a value. */
+export function mustBe(
+  schema: JsonObject,
+  word: string,
+  value: string,
+  at: string,
+  when: string,
+): readonly Problem[] {
+  const given = textIn(schema, word)
+  if (given === value) return []
+  const why = `must be ${value} ${when}`
+  return [given === '' ? required(`${at}.${word}`, why) : invalidValue(`${at}.${word}`, given, why)]
+}
+
+function keyProblems(
+  { items }: JsonObject,
+  keys: readonly string[],
+  at: string,
+): readonly Problem[] {
+  if (keys.length === 0)
+    return [required(`${at}.${KEYS}`, `must not be empty if ${LIST_TYPE} is map`)]
+  if (!isObject(items))
+    return [required(`${at}.items`, `must have a schema if ${LIST_TYPE} is map`)]
+  const inMap = `if parent array's ${LIST_TYPE} is map`
+  const type = textIn(items, 'type')
+  if (type !== 'object') return [invalidValue(`${at}.items.type`, type, `must be object ${inMap}`)]
+  return keys.flatMap((key) => {
+    const field = partOf(items, 'properties')[key]
+    if (!isObject(field)) {
+      return [invalidValue(`${at}.${KEYS}`, keys, 'entries must all be names of item properties')]
+    }
+    const place = `${at}.items.properties[${key}]`
+    const isKey = `this property is in ${KEYS}, so it`
+    const isSet = 'default' in field || textsOf(items['required']).includes(key)
+    const isScalar = field['type'] !== 'array' && field['type'] !== 'object'
+    return [
+      ...(isScalar ? [] : [invalidValue(`${place}.type`, type, `must be a scalar type ${inMap}`)]),
+      ...(isSet
+        ? []
+        : [required(`${place}.default`, `${isKey} must have a default or be a required property`)]),
+      ...(field['nullable'] === true
+        ? [forbidden(`${place}.nullable`, `${isKey} cannot be nullable`)]
+        : []),
+    ]
+  })
+}

@@ -1,0 +1,64 @@
+import type { JsonObject } from '../../../../../proto/index.ts'
+import { isObject, textIn } from '../../../../api/json.ts'
+import { labelProblem, subdomainProblem } from '../../names.ts'
+import { invalidIf, required, tooLong, type Problem, type TypeRule } from '../../problem.ts'
+import { between, text } from '../../value-rules.ts'
+
+const DRIVER_BYTES_MAX = 63
+const CSI_SECRETS = ['controllerPublish', 'controllerExpand', 'nodePublish', 'nodeExpand']
+
+/** The three forms of an iSCSI name. */
+const ISCSI_NAME =
+  /^(?:iqn\.\d{4}-\d\d\.[a-zA-Z\d.-]+:[^,;*&$|\s]+|eui.[a-zA-Z\d]{16}|naa.[a-zA-Z\d]{32})$/
+
+/** The rule that checks the non-empty `field` of an object. */
+function checking(field: string, problem: (value: string) => string | undefined): TypeRule {
+  return (object, at) => {
+    const value = textIn(object, field)
+    return invalidIf(`${at}.${field}`, value, text(problem)(value))
+  }
+}
+
+const withoutBacksteps = checking('path', (path) =>
+  path.split('/').includes('..') ? "must not contain '..'" : undefined,
+)
+
+const iscsiName = checking('iqn', (name) =>
+  ISCSI_NAME.test(name) ? undefined : 'must be valid format',
+)
+
+function iscsiProblems(source: JsonObject, at: string): readonly Problem[] {
+  const { lun = 0 } = source
+  return [...iscsiName(source, at), ...invalidIf(`${at}.lun`, lun, between(0, 255)(lun))]
+}
+
+const driverName = checking('driver', (name) => subdomainProblem(name.toLowerCase()))
+
+function csiProblems(source: JsonObject, at: string): readonly Problem[] {
+  const isLong = textIn(source, 'driver').length > DRIVER_BYTES_MAX
+  return [
+    ...(isLong ? [tooLong(`${at}.driver`, DRIVER_BYTES_MAX)] : []),
+    ...driverName(source, at),
+    ...CSI_SECRETS.flatMap((use) => {
+      const secret = source[`${use}SecretRef`]
+      return isObject(secret) ? secretProblems(secret, `${at}.${use}SecretRef`) : []
+    }),
+  ]
+}
+
+function secretProblems(secret: JsonObject, at: string): readonly Problem[] {
+  const rules = Object.entries({ name: subdomainProblem, namespace: labelProblem })
+  return rules.flatMap(([field, problem]) =>
+    textIn(secret, field) === ''
+      ? [required(`${at}.${field}`)]
+      : checking(field, problem)(secret, at),
+  )
+}
+
+/** The rules of the volume sources that a PersistentVolume can have, by `package.Type`. */
+export const sourceRules: Readonly<Record<string, TypeRule>> = {
+  'core.CSIPersistentVolumeSource': csiProblems,
+  'core.ISCSIPersistentVolumeSource': iscsiProblems,
+  'core.ISCSIVolumeSource': iscsiProblems,
+  'core.LocalVolumeSource': withoutBacksteps,
+}
