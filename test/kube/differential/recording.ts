@@ -7,6 +7,7 @@ import { dirname } from 'node:path'
 const LINES_SHOWN = 5
 
 /** The values of a recording. */
+// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows the lines
 export function readRecording<Line>(path: string): readonly Line[] {
   return linesOf(path).map((line) => JSON.parse(line) as Line)
 }

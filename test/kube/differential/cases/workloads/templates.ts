@@ -1,4 +1,4 @@
-import { below, stepsFor, type Cases, type Edits } from '../../steps.ts'
+import { below, type stepsFor, type Cases, type Edits } from '../../steps.ts'
 
 export const CONTAINER = { name: 'app', image: 'nginx:1.27' }
 export const LABELS = { app: 'web' }
