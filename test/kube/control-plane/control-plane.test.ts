@@ -260,3 +260,11 @@ void t.test('members that start at once on one folder have one authority', async
   const authority = new X509Certificate(readFileSync(join(folder, 'ca.crt')))
   t.ok(new X509Certificate(cert).verify(authority.publicKey))
 })
+
+void t.test('a certificate has exactly the name and the groups that were asked for', async (t) => {
+  const authority = await ObjectAuthority.open(temporaryDir(t))
+  for (const name of ['CORP\\ann', '#ann', '"ann"', 'cn=jörg,ou=dev']) {
+    const { cert } = await authority.issue({ name, groups: [name] })
+    t.same({ ...new X509Certificate(cert).toLegacyObject().subject }, { O: name, CN: name })
+  }
+})

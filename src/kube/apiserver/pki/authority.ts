@@ -21,7 +21,7 @@ import { errorText } from '../../../base/index.ts'
 import { createFile, makeFolder, syncFolder } from '../../../member/real-world/index.ts'
 import type { Grant } from '../../api/objects/signing-requests.ts'
 import { algorithm, alternativeName, keyText, newKeys, readKeys, validFor } from './certificates.ts'
-import { grantedLeaf, type Leaf } from './leaf.ts'
+import { grantedLeaf, literalName, type Leaf } from './leaf.ts'
 
 const AUTHORITY_DAYS = 3650
 /** How long an issued certificate is valid. */
@@ -118,7 +118,7 @@ export class ObjectAuthority {
     const keys = await newKeys()
     const cert = await this.#certify({
       ...validFor(days),
-      subject: [...groups.map((group) => ({ O: [group] })), { CN: [name] }],
+      subject: literalName([...groups.map((group) => ['O', group] as const), ['CN', name]]),
       publicKey: await PublicKey.create(keys.publicKey, webcrypto),
       usages: KeyUsageFlags.digitalSignature,
       purposes,

@@ -5,7 +5,6 @@ import {
   Name,
   PublicKey,
   type JsonGeneralName,
-  type JsonName,
 } from '@peculiar/x509'
 import type { Grant } from '../../api/objects/signing-requests.ts'
 import { validFor } from './certificates.ts'
@@ -19,7 +18,7 @@ export interface Leaf {
   readonly serialNumber: string
   readonly notBefore: Date
   readonly notAfter: Date
-  readonly subject: JsonName | Name
+  readonly subject: Name
   readonly publicKey: PublicKey
   /** A sum of `KeyUsageFlags`. */
   readonly usages: number
@@ -39,8 +38,7 @@ export function grantedLeaf(grant: Grant, days: number, caEnd: Date): Leaf {
     serialNumber: validFor(days).serialNumber,
     notBefore: new Date(now - BACKDATE_MS),
     notAfter: new Date(Math.min(end, caEnd.getTime())),
-    // The library would decode a plain string that starts with # or has a backslash.
-    subject: new Name(request.subject.map(([oid, text]) => ({ [oid]: [{ utf8String: text }] }))),
+    subject: literalName(request.subject),
     publicKey: new PublicKey(request.publicKey),
     usages:
       (usages.includes('digital signature') ? KeyUsageFlags.digitalSignature : 0) +
@@ -48,4 +46,9 @@ export function grantedLeaf(grant: Grant, days: number, caEnd: Date): Leaf {
     purposes: [ExtendedKeyUsage[usages.includes('server auth') ? 'serverAuth' : 'clientAuth']],
     names: types.flatMap((type) => request.names[type].map((value) => ({ type, value }))),
   }
+}
+
+/** A subject with these exact texts. The library would decode #, quotes and backslashes. */
+export function literalName(attributes: readonly (readonly [type: string, text: string])[]): Name {
+  return new Name(attributes.map(([type, text]) => ({ [type]: [{ utf8String: text }] })))
 }
