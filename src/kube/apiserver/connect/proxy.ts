@@ -2,6 +2,8 @@ import type { IncomingMessage } from 'node:http'
 import { gunzipSync } from 'node:zlib'
 import { errorText, hostAndPort } from '../../../base/index.ts'
 import { ApiError } from '../api-error.ts'
+import { resourceAction } from '../authz/action.ts'
+import { permit } from '../authz/authorize.ts'
 import type { ApiContext } from '../context.ts'
 import type { Deadline } from '../flow/deadline.ts'
 import type { ApiResponse } from '../http/message.ts'
@@ -21,6 +23,11 @@ const CORS = /^access-control-allow-(credentials|headers|methods|origin)$/
 export async function proxy(context: ApiContext, call: Call, url: URL): Promise<ApiResponse> {
   const { request, deadline } = call
   const { method } = request
+  if (call.kind.kind === 'Node' && isUpgrade(request)) {
+    // The agent sees only this server's certificate, and its upgrades are exec and the like.
+    const about = { resource: 'nodes', subresource: 'proxy', name: call.target.name }
+    permit(context.authorize, call.user, resourceAction({ verb: 'create', ...about }))
+  }
   const backend = await proxyBackend(context, call)
   const prefix = proxyPrefix(call, url)
   const rest = url.pathname.slice(prefix.length)

@@ -1,5 +1,5 @@
 import type { Kind } from '../../api/kinds.ts'
-import { ApiError } from '../api-error.ts'
+import { ApiError, pathNotFound } from '../api-error.ts'
 
 /** What a request path names: a collection, an object, or a subresource. */
 export interface Target {
@@ -14,7 +14,10 @@ export interface Target {
   readonly isWatched: boolean
 }
 
-/** Parses `/api/v1/...` and `/apis/GROUP/VERSION/...`. Undefined if the path names no resource. */
+/**
+ * Parses `/api/v1/...` and `/apis/GROUP/VERSION/...`. Undefined if the path names no resource.
+ * Throws `ApiError`.
+ */
 export function readTarget(path: string): Target | undefined {
   const steps = path.split('/').slice(1).map(decoded)
   const isCore = steps[0] === 'api'
@@ -23,11 +26,15 @@ export function readTarget(path: string): Target | undefined {
   const inside = steps.slice(isCore ? 2 : 3)
   const isWatched = inside[0] === 'watch'
   if (isWatched) inside.shift()
-  if (inside[0] === undefined || inside[0] === '') return undefined
+  if (inside.every((step) => step === '')) return undefined
   const isScoped =
     inside[0] === 'namespaces' && inside.length > 2 && !OF_NAMESPACE.has(inside[2] ?? '')
   const [plural = '', name = '', subresource = '', ...rest] = isScoped ? inside.slice(2) : inside
   const namespace = isScoped ? (inside[1] ?? '') : ''
+  // `/api/apps/v1%2Fdeployments` would be authorized in the core group, and served from `apps`.
+  if (steps.slice(0, steps.length - rest.length).some((step) => step.includes('/'))) {
+    throw pathNotFound()
+  }
   return { apiVersion, plural, namespace, name, subresource, rest: rest.join('/'), isWatched }
 }
 

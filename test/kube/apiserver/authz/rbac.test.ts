@@ -179,6 +179,22 @@ void t.test('a right to a name or a subresource reveals no other object', async 
   }
 })
 
+void t.test('an encoded slash does not lead from one API group to another', async (t) => {
+  const { robot } = await startWithRobot(t, '* on *')
+  t.equal((await robot.call('GET', `${HOME}/secrets`)).code, 200)
+  t.equal((await robot.call('GET', ROLES)).code, 403)
+  const disguised = '/api/rbac.authorization.k8s.io/namespaces/default/v1%2Froles'
+  t.equal((await robot.call('GET', disguised)).code, 404)
+  t.equal((await robot.call('DELETE', `${disguised}/own`)).code, 404)
+})
+
+void t.test('an empty step does not make a resource path one of discovery', async (t) => {
+  const { robot } = await startWithRobot(t, 'list on pods')
+  // An extension API server would get the request, and may ignore the empty step.
+  t.equal((await robot.call('GET', '/apis/apps/v1//deployments')).code, 403)
+  t.equal((await robot.call('GET', '/apis/apps/v1/')).code, 200)
+})
+
 void t.test('a request is not authorized before the cache is loaded', async (t) => {
   const { caller, load } = await startUnloaded(t)
   const admin = new Caller(inMemoryTransport(caller.server, ADMIN))
@@ -274,4 +290,12 @@ void t.test('a role that may read everything cannot exec, as since Kubernetes 1.
     const { text } = await robot.call('GET', `${HOME}/pods/a/${stream}?stdout=true&command=id`)
     t.match(text, new RegExp(`cannot create resource .*pods/${stream}`))
   }
+  const rules = parseRules('get on nodes/proxy')
+  await admin.must('POST', `${RBAC}/clusterroles`, { metadata: { name: 'own' }, rules })
+  await admin.must('POST', `${RBAC}/clusterrolebindings`, binding('own', 'ClusterRole'))
+  const exec = '/api/v1/nodes/n/proxy/exec/default/a/c?command=id'
+  const upgrade = { connection: 'Upgrade', upgrade: 'websocket' }
+  const { text } = await robot.call('GET', exec, undefined, upgrade)
+  t.match(text, /cannot create resource .*nodes\/proxy/, "nor through the node's proxy")
+  t.equal((await robot.call('GET', '/api/v1/nodes/n/proxy/healthz')).code, 404, 'a read passes')
 })
