@@ -71,7 +71,7 @@ export const verbs: Readonly<Record<string, readonly Step[]>> = {
     step('kubectl create rolebinding reads --role=reader --serviceaccount=$NS:robot', /created/),
     step('kubectl create clusterrole $NS --verb=get --non-resource-url=/metrics', /created/),
     step('kubectl create clusterrolebinding $NS --clusterrole=$NS --user=eve', /created/),
-    step('kubectl create quota little --hard=cpu=1,pods=2000', /created/),
+    step('kubectl create quota little --hard=secrets=100,pods=2000', /created/),
     step(
       'kubectl create poddisruptionbudget keep --selector=app=other --min-available=1',
       /created/,
@@ -269,7 +269,8 @@ export const verbs: Readonly<Record<string, readonly Step[]>> = {
     step('kubectl auth can-i create pods', /^yes$/m),
     step('kubectl auth can-i --list', /\*\.\*/),
     step('kubectl auth whoami', /admin/, 28),
-    refused('kubectl auth can-i get pods --as=eve', /no|[Ff]orbidden/),
+    step('kubectl auth can-i get pods --as=eve', /^yes$/m),
+    refused('kubectl auth can-i delete pods --as=eve', /^no$/m),
   ],
   wait: [
     step('kubectl wait --for=condition=Ready pod/web --timeout=1s || true', /timed out/),

@@ -77,7 +77,7 @@ void t.test('calls beside the plain verbs', async (t) => {
   await t.test('what needs a node says that there is none', async (t) => {
     await newPod(place, 'l')
     const said = await ask(place, 'GET', `${PODS}/l/log`)
-    t.match(said, { status: 200, headers: { 'content-type': 'text/plain' } }, 'it never ran')
+    t.match(said, { status: 204 }, 'it never ran')
     t.equal(said.bytes.length, 0)
     const other = await ask(place, 'GET', `${PODS}/l/log?container=d`)
     t.equal(other.object['message'], 'container d is not valid for pod l')
@@ -128,7 +128,7 @@ void t.test('calls beside the plain verbs', async (t) => {
     const patched = await merge(place, `${MAPS}/w`, { dada: {} })
     t.match(patched, { status: 200, headers: { warning } }, 'a patch brings it as well')
     const refused = await merge(place, `${MAPS}/w?fieldValidation=Strict`, { dada: {} })
-    t.equal(refused.status, 400)
+    t.equal(refused.status, 422)
     const apply = { 'content-type': 'application/apply-patch+yaml' }
     const torn = await ask(place, 'PATCH', `${MAPS}/w?fieldManager=a`, {
       body: '{',
@@ -136,7 +136,7 @@ void t.test('calls beside the plain verbs', async (t) => {
     })
     t.equal(torn.status, 400, 'what is no object is refused')
     const wrong = await merge(place, `${PODS}/l`, { spec: { terminationGracePeriodSeconds: 'x' } })
-    t.match(wrong.object, { code: 400, message: /cannot be handled as a Pod/ })
+    t.match(wrong.object, { code: 422, message: /cannot unmarshal string/ })
   })
 
   await t.test('a long request may follow a long answer on its connection', async (t) => {

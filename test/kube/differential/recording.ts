@@ -8,6 +8,7 @@ const LINES_SHOWN = 5
 
 /** The values of a recording. */
 // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows the lines
+// oxlint-disable-next-line no-unnecessary-type-parameters -- the recorder wrote this type
 export function readRecording<Line>(path: string): readonly Line[] {
   return linesOf(path).map((line) => JSON.parse(line) as Line)
 }

@@ -63,7 +63,7 @@ function valueAt(document: JsonObject, pointer: string): JsonValue | undefined {
   let value: JsonValue | undefined = document
   for (const step of pointer.split('/').slice(1)) {
     if (typeof value !== 'object' || value === null) return undefined
-    value = entryOf(value as JsonObject, jsonPatch.unescapePathComponent(step))
+    value = entryOf(value as JsonObject, unescaped(step))
   }
   return value
 }
@@ -78,6 +78,11 @@ function failureText(op: string, path: string, parent: JsonValue | undefined): s
   }
   if (op === 'test') return `testing value ${path} failed: test failed`
   if (op !== 'remove' || !isObject(parent)) return undefined
-  const key = jsonPatch.unescapePathComponent(path.slice(path.lastIndexOf('/') + 1))
+  const key = unescaped(path.slice(path.lastIndexOf('/') + 1))
   return `error in remove for path: '${path}': Unable to remove nonexistent key: ${key}: missing value`
+}
+
+/** One step of a JSON pointer (RFC 6901). */
+function unescaped(step: string): string {
+  return step.replaceAll('~1', '/').replaceAll('~0', '~')
 }
