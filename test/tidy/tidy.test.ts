@@ -143,6 +143,9 @@ t.test('nobody but the two who make certificates for tests has a private key in 
   t.equal(found.error, undefined)
   t.strictSame(found.stdout.split('\n').filter(Boolean), [
     'src/kube/apiserver/pki/certificates.ts',
+    // These two name the type of a PEM block, for the warning about a TLS Secret, and hold no key.
+    'src/kube/apiserver/validation/kinds/core/warnings.ts',
+    'test/kube/differential/cases/core/secrets.ts',
     'test/rpc/certificates.ts',
   ])
   t.end()

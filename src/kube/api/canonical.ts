@@ -175,7 +175,7 @@ class Reader {
     if (typeof value !== 'string' || form.unreadable === undefined) {
       throw this.#mismatch(value, form.goType)
     }
-    throw new MalformedObjectError(form.unreadable)
+    throw new MalformedObjectError(form.unreadable(value))
   }
 
   /** A CRD schema field that holds a schema, a list, or a boolean. */

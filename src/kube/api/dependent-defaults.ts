@@ -1,6 +1,7 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { isObject, objectsOf, partOf, textOf, valueAt } from './json.ts'
 import { inThousandths } from './quantity.ts'
+import { autoscalerV1Defaults } from './autoscaling/versions.ts'
 
 /** Returns the defaults that follow from an object's other fields. */
 type Derive = (object: JsonObject) => JsonObject
@@ -28,6 +29,7 @@ export const dependentDefaults: Readonly<Record<string, Derive>> = {
     ...absent('singular', ({ kind }) => textOf(kind).toLowerCase())(names),
     ...absent('listKind', ({ kind }) => textOf(kind) && `${textOf(kind)}List`)(names),
   }),
+  'autoscaling.v1.HorizontalPodAutoscaler': autoscalerV1Defaults,
   'autoscaling.v2.HorizontalPodAutoscalerBehavior': scalingBehavior,
   'batch.v1.Job': withTemplateLabels,
   'batch.v1.JobSpec': (job) => ({
@@ -44,6 +46,8 @@ export const dependentDefaults: Readonly<Record<string, Derive>> = {
   'core.v1.Container': pullPolicy,
   'core.v1.EphemeralContainer': pullPolicy,
   'core.v1.LimitRangeItem': limits,
+  'core.v1.LoadBalancerIngress': (ingress) =>
+    'ip' in ingress ? absent('ipMode', () => 'VIP')(ingress) : {},
   'core.v1.NodeStatus': ({ allocatable, capacity }) =>
     allocatable === undefined && capacity !== undefined ? { allocatable: capacity } : {},
   // These defaults apply to pods, but not to pod templates.
@@ -191,14 +195,15 @@ function replicationController(controller: JsonObject): JsonObject {
 }
 
 function service(spec: JsonObject): JsonObject {
-  const { type = 'ClusterIP', sessionAffinity, sessionAffinityConfig, externalIPs } = spec
+  const { type = 'ClusterIP', sessionAffinity, externalIPs } = spec
+  const isTimed = 'timeoutSeconds' in partOf(partOf(spec, 'sessionAffinityConfig'), 'clientIP')
   const isNamed = type === 'ClusterIP' && Array.isArray(externalIPs) && externalIPs.length > 0
   const isOutside = type === 'NodePort' || type === 'LoadBalancer' || isNamed
   return {
     ...(isOutside ? absent('externalTrafficPolicy', () => 'Cluster')(spec) : {}),
     ...(type === 'LoadBalancer' ? absent('allocateLoadBalancerNodePorts', () => true)(spec) : {}),
     ...(type === 'ExternalName' ? {} : absent('internalTrafficPolicy', () => 'Cluster')(spec)),
-    ...(sessionAffinity === 'ClientIP' && sessionAffinityConfig === undefined
+    ...(sessionAffinity === 'ClientIP' && !isTimed
       ? { sessionAffinityConfig: { clientIP: { timeoutSeconds: 10_800 } } }
       : {}),
   }

@@ -23,6 +23,11 @@ export function uidOf(object: JsonObject): string {
   return textIn(metadataOf(object), 'uid')
 }
 
+/** An object's annotations; empty if it has none. */
+export function annotationsIn(object: JsonObject): JsonObject {
+  return partOf(metadataOf(object), 'annotations')
+}
+
 export function finalizersOf(object: JsonObject): readonly string[] {
   return listIn(metadataOf(object), 'finalizers')
 }

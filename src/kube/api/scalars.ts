@@ -12,7 +12,7 @@ interface JsonForm {
   /** The Go type name, for Kubernetes' error texts. */
   readonly goType: string
   /** Kubernetes' error text for an invalid string, if it has a specific one. */
-  readonly unreadable?: string
+  readonly unreadable?: (text: string) => string
 }
 
 function whole(bits: 32 | 64): JsonForm {
@@ -35,6 +35,7 @@ function moment(digits: 0 | 6, goType: string): JsonForm {
     read: (value) => {
       if (typeof value !== 'string') return undefined
       if (digits === 0 && PLAIN_TIME.test(value)) return value
+      if (digits === 6 && !/\.\d{6}\D/.test(value)) return undefined
       const at = parseTime(value)
       return at === undefined ? undefined : formatTime(at, digits)
     },
@@ -55,6 +56,13 @@ function readQuantity(value: JsonValue): JsonValue | undefined {
   if (typeof value !== 'string' && typeof value !== 'number') return undefined
   const quantity = parseQuantity(String(value))
   return quantity === undefined ? undefined : formatQuantity(quantity)
+}
+
+/** Names the first foreign character, or else the start of the last, incomplete group. */
+function base64Problem(text: string): string {
+  const foreign = text.search(/[^A-Za-z0-9+/=\r\n]/)
+  const at = foreign === -1 ? text.length - (text.length % 4) : foreign
+  return `illegal base64 data at input byte ${at}`
 }
 
 /** The JSON encoding of every scalar. */
@@ -81,10 +89,19 @@ export const jsonForms: { readonly [S in Scalar]: JsonForm } = {
       typeof value === 'string' ? decodeBase64(value)?.toString('base64') : undefined,
     zero: '',
     goType: '[]uint8',
+    unreadable: base64Problem,
   },
   time: moment(0, 'v1.Time'),
-  microTime: moment(6, 'v1.MicroTime'),
-  quantity: { read: readQuantity, zero: '0', goType: 'resource.Quantity', unreadable: QUANTITY },
+  microTime: {
+    ...moment(6, 'v1.MicroTime'),
+    unreadable: (text) => `parsing time "${text}": RFC 3339 with six decimal places is required`,
+  },
+  quantity: {
+    read: readQuantity,
+    zero: '0',
+    goType: 'resource.Quantity',
+    unreadable: () => QUANTITY,
+  },
   intOrString: {
     read: (value) => (typeof value === 'string' ? value : whole(32).read(value)),
     zero: 0,

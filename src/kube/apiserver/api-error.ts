@@ -151,7 +151,8 @@ export function invalid(
 ): ApiError {
   const texts = causes.map(({ field, message }) => `${field}: ${message}`)
   const what = texts.length === 1 ? texts[0] : `[${texts.join(', ')}]`
-  const { group } = kind
+  // Both groups of events are validated as the core group's.
+  const group = kind.group === 'events.k8s.io' ? '' : kind.group
   const full = group === '' ? kind.kind : `${kind.kind}.${group}`
   return new ApiError('Invalid', `${full} "${name}" is invalid: ${what}`, {
     ...(name === '' ? {} : { name }),

@@ -45,6 +45,22 @@ const MORE: Readonly<Record<string, JsonObject>> = {
   },
   DaemonSet: workload,
   Deployment: workload,
+  Event: {
+    eventTime: '2025-01-01T00:00:00.000000Z',
+    type: 'Normal',
+    reason: 'Made',
+    action: 'Make',
+    reportingComponent: 'x',
+    reportingController: 'x',
+    reportingInstance: 'x',
+  },
+  HorizontalPodAutoscaler: {
+    spec: {
+      scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'x' },
+      maxReplicas: 1,
+    },
+  },
+  IngressClass: { spec: { controller: 'example.com/x' } },
   Ingress: { spec: { defaultBackend: { service: { name: 'x', port: { number: 80 } } } } },
   Job: { spec: job },
   PersistentVolume: {
@@ -185,7 +201,9 @@ async function checkPatches(t: Test, subject: Subject): Promise<Reply> {
     t.match(last, wanted, `${subject.what} is patched by ${type}`)
     t.same(await ways[type](), last, `${subject.what}: ${type} again is no change`)
   }
-  t.equal((last['metadata'] as JsonObject)['generation'], generation, 'labels are no new wish')
+  // The labels of an EndpointSlice name its Service, and count as a change.
+  const expected = kind === 'EndpointSlice' ? 1 + PATCHES.length : generation
+  t.equal((last['metadata'] as JsonObject)['generation'], expected, 'labels keep the generation')
   return last
 }
 

@@ -14,6 +14,7 @@ import {
   finishCreate,
   prepareForUpdate,
 } from '../../../src/kube/apiserver/registry/prepare.ts'
+import { continuedService } from '../../../src/kube/apiserver/registry/service-values.ts'
 import { validate } from '../../../src/kube/apiserver/validation/validate.ts'
 import { builtInKinds, type Kind } from '../../../src/kube/api/kinds.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
@@ -61,17 +62,25 @@ export class ObjectScript {
     return canonicalObject(this.#of.schema(), named)
   }
 
+  /** The server's allocator does this for a Service. */
+  #continued(object: JsonObject, live: JsonObject | undefined): JsonObject {
+    return this.#of.kind === 'Service' ? continuedService(object, live) : object
+  }
+
   #act(command: string, object: JsonObject, who: string): readonly string[] {
     const type = this.#of.schema()
     switch (command) {
       case 'new': {
         const draft = draftForCreate(this.#of, this.#named(object), { uid: 'u', time: TIME })
-        this.#live = finishCreate(this.#of, draft, draft, OWNER)
+        this.#live = this.#continued(finishCreate(this.#of, draft, draft, OWNER), undefined)
         return this.#problems(this.#live, undefined)
       }
       case 'change':
         return this.#problems(
-          prepareForUpdate(this.#of, this.#live, this.#named(object), ''),
+          this.#continued(
+            prepareForUpdate(this.#of, this.#live, this.#named(object), ''),
+            this.#live,
+          ),
           this.#live,
         )
       case 'status': {

@@ -12,7 +12,8 @@ const oracle = await startOracle([
   // Every common installer sets this flag.
   '--allow-privileged=true',
   // These are on by default in the release that Keelson reports.
-  '--feature-gates=EnvFiles=true,MaxUnavailableStatefulSet=true',
+  '--feature-gates=EnvFiles=true,MaxUnavailableStatefulSet=true,HPAScaleToZero=true',
+  '--feature-gates=RelaxedServiceNameValidation=true,StrictIPCIDRValidation=true',
 ])
 const server = { caller: oracle.admin, settle: () => wait(SETTLE_MS) }
 for (const { recording, setup, cases } of await loadSuites(process.argv.slice(2))) {

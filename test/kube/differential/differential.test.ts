@@ -12,6 +12,7 @@ import { startUnloaded } from '../apiserver/api-rig.ts'
 import { ADMIN, Caller } from './caller.ts'
 import { compareAnswers, hasNoEffectWarning, type Difference } from './compare.ts'
 import { Deltas } from './deltas.ts'
+import { withoutLaterChanges } from './later-release.ts'
 import { readRecording } from './recording.ts'
 import { runCase, setUp, type Exchange, type Server } from './run-case.ts'
 import { loadSuites, type LoadedSuite } from './suites.ts'
@@ -25,7 +26,7 @@ const CHARACTERS_SHOWN = 600
 
 const words = process.argv.slice(2).filter((word) => word !== '--known')
 const showsKnown = process.argv.includes('--known')
-const totals = { cases: 0, equal: 0, wording: 0, noEffect: 0 }
+const totals = { cases: 0, equal: 0, wording: 0, noEffect: 0, later: 0 }
 
 async function startKeelson(t: Test): Promise<Server> {
   const { caller, load } = await startUnloaded(t)
@@ -73,12 +74,16 @@ async function replay(server: Server, { name, recording, cases }: LoadedSuite): 
     const theirs = recorded.get(`${one.title} ${one.hash}`)
     if (theirs === undefined) throw new Error(`run: npm run record -- differential ${name}`)
     const ours = await runCase(server, one)
-    const differences = firstDifferences(theirs, ours)
+    const differences = firstDifferences(
+      theirs.map(withoutLaterChanges),
+      ours.map(({ request, answer }) => ({ request, answer: withoutLaterChanges(answer) })),
+    )
     const isEqual = differences.length === 0
     totals.cases++
     if (isEqual) totals.equal++
     else if (differences.every(({ isWording }) => isWording)) totals.wording++
     if (isEqual && ours.some(({ answer }) => hasNoEffectWarning(answer))) totals.noEffect++
+    if (isEqual && firstDifferences(theirs, ours).length > 0) totals.later++
     const isExpected = isEqual === (one.known === undefined)
     if (!isExpected) failed.push(one.title)
     if (isEqual && !isExpected) show(`${name}: ${one.title}: is equal, but listed as known`, [])
@@ -100,5 +105,6 @@ void t.test('Keelson answers as kube-apiserver does', { timeout: TIMEOUT_MS }, a
   }
   t.comment(`${totals.equal} of ${totals.cases} equal`)
   t.comment(`${totals.wording} of the others differ only in the wording of a message`)
+  t.comment(`${totals.later} of the equal ones differ by a change that later-release.ts sets aside`)
   t.comment(`${totals.noEffect} of the equal ones also get Keelson's "no effect yet" warning`)
 })

@@ -24,10 +24,13 @@ export function classNameOf({ metadata, spec }: Stored): string | undefined {
 }
 
 /** The newest of the classes that are marked as the default. */
-export function defaultClassName(classes: readonly StorageClass[]): string | undefined {
+export function defaultClassName(
+  classes: readonly Pick<StorageClass, 'metadata'>[],
+  marks: readonly string[] = DEFAULT_MARKS,
+): string | undefined {
   const [newest] = classes
     .map(({ metadata }) => metadata)
-    .filter(({ annotations }) => DEFAULT_MARKS.some((mark) => annotations?.[mark] === 'true'))
+    .filter(({ annotations }) => marks.some((mark) => annotations?.[mark] === 'true'))
     .sort(
       (a, b) =>
         compareText(b.creationTimestamp, a.creationTimestamp) || compareText(a.name, b.name),

@@ -4,6 +4,7 @@ import {
   certificateSubjectRestriction,
 } from './certificates.ts'
 import { claimResize } from './claim-resize.ts'
+import { defaultIngressClass } from './default-ingress-class.ts'
 import { defaultStorageClass } from './default-storage-class.ts'
 import { defaultTolerationSeconds } from './default-toleration-seconds.ts'
 import { definitionLifecycle } from './definition-lifecycle.ts'
@@ -42,6 +43,7 @@ export const ADMISSION_PLUGINS: readonly AdmissionPlugin[] = [
   certificateApproval,
   certificateSigning,
   certificateSubjectRestriction,
+  defaultIngressClass,
   mutatingWebhooks,
   validatingPolicies,
   validatingWebhooks,

@@ -1,8 +1,9 @@
 import type { JsonObject } from '../../../proto/index.ts'
+import { canonicalObject } from '../../api/canonical.ts'
 import { metadataOf } from '../../api/metadata.ts'
 import { invalidValue } from '../validation/problem.ts'
 import { withFamilies } from '../registry/service-families.ts'
-import { isHealthChecked, takesNodePorts } from '../registry/service-values.ts'
+import { continuedService, isHealthChecked, takesNodePorts } from '../registry/service-values.ts'
 import type { Allocator } from './allocator.ts'
 import { ApiError, invalid } from '../api-error.ts'
 import { addressText, parseAddress, parseNetwork, type Family } from '../../api/addresses.ts'
@@ -25,12 +26,13 @@ export class ServiceAllocator implements Allocator {
     this.#context = context
   }
 
-  plan(service: JsonObject, live: JsonObject | undefined): JsonObject {
+  plan(given: JsonObject, live: JsonObject | undefined): JsonObject {
+    const service = continuedService(given, live)
     const before = live === undefined ? undefined : partOf(live, 'spec')
     const families = this.#context.ranges.networks.map(({ family }) => family)
     const { spec, problems } = withFamilies(partOf(service, 'spec'), before, families)
     if (problems.length > 0) throw invalid(this.#kind, nameIn(service), problems)
-    return { ...service, spec }
+    return canonicalObject(this.#kind.schema(), { ...service, spec }, { known: given })
   }
 
   async allocate(

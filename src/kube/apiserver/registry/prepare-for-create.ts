@@ -6,7 +6,7 @@ import { withOwnSelector } from './new-job.ts'
 import { withMirroredSources } from './claim-sources.ts'
 import { newPod } from './new-pod.ts'
 import { withoutEmptyRules } from './prepare-for-update.ts'
-import { withAddressList } from './service-values.ts'
+import { withCarried } from './autoscaler-annotations.ts'
 
 /** Sets the server-owned fields of a new object, by `apiVersion/Kind`. */
 export const onCreate: Readonly<Record<string, (draft: JsonObject, user: User) => JsonObject>> = {
@@ -17,6 +17,7 @@ export const onCreate: Readonly<Record<string, (draft: JsonObject, user: User) =
   },
   'apiextensions.k8s.io/v1/CustomResourceDefinition': established,
   'apiregistration.k8s.io/v1/APIService': available,
+  'autoscaling/v1/HorizontalPodAutoscaler': (scaler) => withCarried('status', scaler, {}),
   'batch/v1/Job': withOwnSelector,
   'certificates.k8s.io/v1/CertificateSigningRequest': withRequestor,
   'networking.k8s.io/v1/ServiceCIDR': readyNetwork,
@@ -28,7 +29,6 @@ export const onCreate: Readonly<Record<string, (draft: JsonObject, user: User) =
   },
   'v1/PersistentVolumeClaim': withMirroredSources,
   'v1/Pod': newPod,
-  'v1/Service': (service) => ({ ...service, spec: withAddressList(partOf(service, 'spec')) }),
 }
 
 /** Approvers rely on the requestor's identity, so the server sets it. */

@@ -2,8 +2,8 @@ import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { isObject, objectsOf, partOf, textIn, textOf, textsOf, withFields } from '../../api/json.ts'
 import { metadataOf, nameOf, withMetadata } from '../../api/metadata.ts'
 import { withLastSources } from './claim-sources.ts'
-import { withAllocatedValues } from './service-values.ts'
 import { newTemplateGeneration, nextTemplateGeneration } from './template-generation.ts'
+import { withCarried } from './autoscaler-annotations.ts'
 
 /** Sets the derived fields of an object. */
 type Complete = (object: JsonObject) => JsonObject
@@ -16,6 +16,7 @@ const NAMESPACE_LABEL = 'kubernetes.io/metadata.name'
 /** Carries over the fields that an update omits or may not change, by `apiVersion/Kind`. */
 export const onUpdate: Readonly<Record<string, Continue>> = {
   'apps/v1/DaemonSet': nextTemplateGeneration,
+  'autoscaling/v1/HorizontalPodAutoscaler': (next, live) => withCarried('status', next, live),
   'certificates.k8s.io/v1/CertificateSigningRequest': withLastSpec,
   'rbac.authorization.k8s.io/v1/ClusterRole': withoutEmptyRules,
   'rbac.authorization.k8s.io/v1/Role': withoutEmptyRules,
@@ -23,7 +24,6 @@ export const onUpdate: Readonly<Record<string, Continue>> = {
   'v1/Namespace': withLastSpec,
   'v1/PersistentVolumeClaim': withLastSources,
   'v1/Pod': (pod, live) => withKept(pod, live, 'spec', ['serviceAccountName', 'serviceAccount']),
-  'v1/Service': withAllocatedValues,
 }
 
 /** The same for a write to `status`. */
@@ -31,6 +31,7 @@ export const onStatusUpdate: Readonly<Record<string, Continue>> = {
   'apps/v1/DaemonSet': nextTemplateGeneration,
   'apps/v1/Deployment': (next, live) => withMetadata(next, { labels: metadataOf(live)['labels'] }),
   'certificates.k8s.io/v1/CertificateSigningRequest': withLastDecision,
+  'autoscaling/v1/HorizontalPodAutoscaler': (next, live) => withCarried('spec', next, live),
   'v1/Pod': (pod, live) => {
     // A kubelet's stale copy must not undo an adoption or an orphaning.
     const owned = withMetadata(pod, { ownerReferences: metadataOf(live)['ownerReferences'] })
@@ -91,6 +92,12 @@ export function withoutEmptyRules(role: JsonObject): JsonObject {
 export const onWrite: Readonly<Record<string, Complete>> = {
   'apiextensions.k8s.io/v1/CustomResourceDefinition': withStoredVersions,
   'apps/v1/DaemonSet': newTemplateGeneration,
+  'discovery.k8s.io/v1/EndpointSlice': (slice) => {
+    const endpoints = objectsOf(slice['endpoints'])
+    if (!endpoints.some((one) => 'deprecatedTopology' in one)) return slice
+    const kept = endpoints.map((one) => withFields(one, { deprecatedTopology: undefined }))
+    return { ...slice, endpoints: kept }
+  },
   'v1/Namespace': (namespace) => {
     const labels = partOf(metadataOf(namespace), 'labels')
     return withMetadata(namespace, { labels: { ...labels, [NAMESPACE_LABEL]: nameOf(namespace) } })
@@ -114,6 +121,16 @@ export const onWrite: Readonly<Record<string, Complete>> = {
     })
     const data = isObject(secret['data']) ? secret['data'] : {}
     return { ...secret, data: { ...data, ...Object.fromEntries(written) } }
+  },
+  'v1/Service': (service) => {
+    const spec = partOf(service, 'spec')
+    if (spec['sessionAffinity'] === 'ClientIP' || !('sessionAffinityConfig' in spec)) return service
+    return { ...service, spec: withFields(spec, { sessionAffinityConfig: undefined }) }
+  },
+  // An account can refer only to Secrets of its own namespace.
+  'v1/ServiceAccount': (account) => {
+    const secrets = objectsOf(account['secrets']).map(({ name }) => withFields({}, { name }))
+    return secrets.length === 0 ? account : { ...account, secrets }
   },
 }
 

@@ -188,6 +188,10 @@ function raisesGeneration(kind: Kind, live: JsonObject, next: JsonObject): boole
     if (name === 'metadata' || (name === 'status' && !isStatusDesired)) return false
     return live[name] !== next[name]
   })
+  // kube-proxy finds a slice's Service by a label.
+  if (nameOf(kind) === 'discovery.k8s.io/v1/EndpointSlice') {
+    return isChanged || !isSameJson(metadataOf(live)['labels'], metadataOf(next)['labels'])
+  }
   // A Deployment's annotations are copied to its ReplicaSets.
   if (isChanged || nameOf(kind) !== 'apps/v1/Deployment') return isChanged
   return !isSameJson(metadataOf(live)['annotations'], metadataOf(next)['annotations'])

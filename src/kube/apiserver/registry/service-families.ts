@@ -3,7 +3,7 @@ import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { parseAddress, type Family } from '../../api/addresses.ts'
 import { withFields } from '../../api/json.ts'
 import { invalidValue, type Problem } from '../validation/problem.ts'
-import { addressProblems } from '../validation/kinds/services.ts'
+import { addressProblems } from '../validation/kinds/network/service-addresses.ts'
 
 const POLICY = 'spec.ipFamilyPolicy'
 

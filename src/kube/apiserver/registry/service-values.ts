@@ -4,8 +4,20 @@ import { objectsOf, partOf, textIn, textOf, withFields } from '../../api/json.ts
 
 const NODE_PORT_TYPES = new Set(['NodePort', 'LoadBalancer'])
 
+/**
+ * Completes a Service from its stored version, if it has one. This follows admission and the
+ * tracking of fields, so that both see what the client sent.
+ */
+export function continuedService(given: JsonObject, live: JsonObject | undefined): JsonObject {
+  if (given['spec'] === live?.['spec']) return given
+  const service = live === undefined ? given : withAllocatedValues(given, live)
+  const spec = withAddressList(partOf(service, 'spec'))
+  const unused = hasAddress(spec) ? {} : { internalTrafficPolicy: undefined }
+  return { ...service, spec: withFields(spec, unused) }
+}
+
 /** Fills `clusterIPs` from `clusterIP`, the only field that old clients know. */
-export function withAddressList(spec: JsonObject): JsonObject {
+function withAddressList(spec: JsonObject): JsonObject {
   const { clusterIP, clusterIPs = clusterIP } = spec
   return clusterIPs === undefined || clusterIPs !== clusterIP
     ? spec
@@ -16,7 +28,7 @@ export function withAddressList(spec: JsonObject): JsonObject {
  * Prepares a Service update: keeps allocated values that the client omitted, and drops unchanged
  * values that the new type does not use.
  */
-export function withAllocatedValues(service: JsonObject, live: JsonObject): JsonObject {
+function withAllocatedValues(service: JsonObject, live: JsonObject): JsonObject {
   const spec = partOf(service, 'spec')
   const before = partOf(live, 'spec')
   const kept = withoutUseless(withAddresses(withPorts(spec, before), before), before)

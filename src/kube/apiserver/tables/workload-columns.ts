@@ -1,4 +1,5 @@
 import type { JsonObject } from '../../../proto/index.ts'
+import { autoscalerAsV2 } from '../../api/autoscaling/versions.ts'
 import { selectorText } from '../registry/subresources.ts'
 import { isObject, textIn, textOf } from '../../api/json.ts'
 import { age, at, durationText, isTrue, labels, objectsAt, size, someOf, text } from './cells.ts'
@@ -134,7 +135,7 @@ export const workloadColumns: Columns = {
       const { kind, name } = (at(object, 'spec.scaleTargetRef') ?? {}) as JsonObject
       return `${textOf(kind)}/${textOf(name)}`
     }),
-    column('Targets', metrics),
+    column('Targets', (object) => metrics(autoscalerAsV2(object))),
     column('MinPods', text('spec.minReplicas', '<unset>')),
     column('MaxPods', (object) => Number(at(object, 'spec.maxReplicas') ?? 0)),
     column('Replicas', (object) => Number(at(object, 'status.currentReplicas') ?? 0)),

@@ -1,5 +1,5 @@
 import { textOf } from '../../api/json.ts'
-import { addressProblem, endpointAddress, networkProblem } from './kinds/addresses.ts'
+import { addressProblem, networkProblem } from './kinds/addresses.ts'
 import { labelKeyProblem, labelProblem, labelValueProblem, subdomainProblem } from './names.ts'
 import { flowControlFieldRules } from './kinds/policy/flow-control.ts'
 import { scheduleProblem } from './cron-schedule.ts'
@@ -38,16 +38,6 @@ const fileMode: ValueRule = (value) =>
     : 'must be a number between 0 and 0777 (octal), both inclusive'
 const aboveZero: ValueRule = (value) =>
   Number(value) > 0 ? undefined : 'must be greater than zero'
-
-/** A range check with the autoscaler's own error texts. */
-const seconds =
-  (least: 0 | 1, most: number): ValueRule =>
-  (value) =>
-    Number(value) < least
-      ? `must be greater than ${least === 1 ? '' : 'or equal to '}zero`
-      : Number(value) > most
-        ? `must be less than or equal to ${most}`
-        : undefined
 
 /** The rule for a field's value, or for each of its items, by `package.Type.field`. */
 export const fieldRules: Readonly<Record<string, ValueRule>> = {
@@ -115,7 +105,6 @@ export const fieldRules: Readonly<Record<string, ValueRule>> = {
   'core.PodAffinityTerm.namespaces': text(labelProblem),
   'core.PodReadinessGate.conditionType': text(labelKeyProblem),
   'core.PodSchedulingGate.name': text(labelKeyProblem),
-  'core.Taint.key': text(labelKeyProblem),
   'core.Toleration.key': text(labelKeyProblem),
   'core.NodeSelectorRequirement.key': text(labelKeyProblem),
   'core.NodeSelectorRequirement.operator': oneOf([...OPERATORS, 'Gt', 'Lt'], NO_OPERATOR),
@@ -123,17 +112,16 @@ export const fieldRules: Readonly<Record<string, ValueRule>> = {
   'core.TopologySpreadConstraint.maxSkew': aboveZero,
   'core.WeightedPodAffinityTerm.weight': weight,
   'core.PreferredSchedulingTerm.weight': weight,
-  'core.EndpointAddress.ip': endpointAddress,
+  'core.EndpointAddress.hostname': text(labelProblem),
+  'core.EndpointAddress.nodeName': text(subdomainProblem),
   'core.EndpointPort.name': text(labelProblem),
   'core.EndpointPort.port': portNumber,
   'core.EndpointPort.appProtocol': text(labelKeyProblem),
   'core.ReplicationControllerSpec.replicas': count,
   'core.ReplicationControllerSpec.minReadySeconds': count,
-  'core.ServiceSpec.externalIPs': endpointAddress,
   'core.ServicePort.name': text(labelProblem),
   'core.ServicePort.port': portNumber,
   'core.ServicePort.targetPort': portOrName,
-  'core.ServicePort.nodePort': portNumber,
   'core.ServicePort.appProtocol': text(labelKeyProblem),
   'core.ResourceQuotaSpec.hard': nonNegativeQuantity,
   'meta.LabelSelectorRequirement.key': text(labelKeyProblem),
@@ -177,15 +165,8 @@ export const fieldRules: Readonly<Record<string, ValueRule>> = {
   'batch.CronJobSpec.startingDeadlineSeconds': count,
   'batch.CronJobSpec.successfulJobsHistoryLimit': count,
   'batch.CronJobSpec.failedJobsHistoryLimit': count,
-  'autoscaling.HorizontalPodAutoscalerSpec.minReplicas': atLeast(1),
-  'autoscaling.HorizontalPodAutoscalerSpec.maxReplicas': atLeast(1),
-  'autoscaling.HPAScalingPolicy.periodSeconds': seconds(1, 1800),
-  'autoscaling.HPAScalingPolicy.value': aboveZero,
-  'autoscaling.HPAScalingRules.stabilizationWindowSeconds': seconds(0, 3600),
-  'autoscaling.HPAScalingRules.tolerance': nonNegativeQuantity,
   'autoscaling.ScaleSpec.replicas': count,
-  'networking.IngressClassSpec.controller': text(domainPathProblem),
-  'networking.IngressSpec.ingressClassName': text(subdomainProblem),
+  'networking.IngressTLS.secretName': text(subdomainProblem),
   'networking.IngressServiceBackend.name': text(labelProblem),
   'networking.ServiceBackendPort.number': portNumber,
   'networking.ServiceBackendPort.name': text(portNameProblem),
@@ -230,7 +211,6 @@ export const alsoRequired: Readonly<Record<string, string>> = {
   'batch.SuccessPolicy.rules':
     'at least one rules must be specified when the successPolicy is specified',
   'core.NodeSelector.nodeSelectorTerms': 'must have at least one node selector term',
-  'autoscaling.HorizontalPodAutoscalerSpec.maxReplicas': 'must be set and greater than 0',
   'meta.OwnerReference.apiVersion': 'must not be empty',
   'meta.OwnerReference.kind': 'must not be empty',
   'meta.OwnerReference.name': 'must not be empty',
@@ -279,7 +259,7 @@ export const checkedWhenEmpty: ReadonlySet<string> = new Set([
   'node.RuntimeClass.handler',
 ])
 
-/** Fields that a type rule checks, because Kubernetes reports them at another path. */
+/** Fields that a type rule checks, because Kubernetes reports them at another path or otherwise. */
 export const checkedByParent: ReadonlySet<string> = new Set([
   'apps.DaemonSetUpdateStrategy.type',
   'apps.DeploymentStrategy.type',
@@ -295,4 +275,11 @@ export const checkedByParent: ReadonlySet<string> = new Set([
   'core.ResourceQuotaSpec.scopes',
   'core.ScopeSelector.matchExpressions',
   'storage.StorageClass.reclaimPolicy',
+  'autoscaling.HorizontalPodAutoscaler.spec',
+  'core.EndpointAddress.ip',
+  'core.NodeSpec.taints',
+  'discovery.Endpoint.addresses',
+  'events.Event.eventTime',
+  'events.EventSeries.count',
+  'events.EventSeries.lastObservedTime',
 ])

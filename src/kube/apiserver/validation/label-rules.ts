@@ -13,10 +13,15 @@ import {
 /** The total size of an object's annotation keys and values. */
 const ANNOTATION_BYTES_MAX = 256 << 10
 
+/** Validates a name with the syntax of a label key. */
+export function qualifiedNameProblems(field: string, name: string): readonly Problem[] {
+  return labelKeyProblems(name).map((why) => invalidValue(field, name, why))
+}
+
 /** Validates label keys and values. */
 export function labelProblems(field: string, labels: JsonValue | undefined): readonly Problem[] {
   return Object.entries(isObject(labels) ? labels : {}).flatMap(([key, value]) => [
-    ...labelKeyProblems(key).map((why) => invalidValue(field, key, why)),
+    ...qualifiedNameProblems(field, key),
     ...labelValueProblems(textOf(value)).map((why) => invalidValue(field, value, why)),
   ])
 }

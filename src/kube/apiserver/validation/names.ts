@@ -34,6 +34,7 @@ const FREE = new Set([
   'ClusterTrustBundle',
   'IPAddress',
   'APIService',
+  'PodDisruptionBudget',
 ])
 
 /** Kinds whose name must be a DNS label, because it becomes part of host names. */

@@ -1,13 +1,15 @@
-import { isIP } from 'node:net'
 import type { JsonObject } from '../../../proto/index.ts'
 import { isSameJson, objectsOf, partOf, textIn } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
-import { addressProblem, familyProblems } from './kinds/addresses.ts'
+import { familyProblems } from './kinds/addresses.ts'
+import { conditionProblems } from './conditions.ts'
+import { nodeStatusProblems } from './kinds/core/nodes.ts'
+import { balancerStatusProblems, serviceStatusProblems } from './kinds/network/load-balancers.ts'
 import { csrStatusProblems } from './kinds/certificates.ts'
 import { claimStatusProblems } from './kinds/storage/claims.ts'
 import { metadataOf } from '../../api/metadata.ts'
 import { labelKeyProblem, subdomainProblem } from './names.ts'
-import { forbidden, invalidIf, invalidValue, type Problem } from './problem.ts'
+import { invalidIf, invalidValue, type Problem } from './problem.ts'
 import { nonNegativeQuantity, atLeast, text } from './value-rules.ts'
 import { jobStatusProblems } from './kinds/workloads/job-status.ts'
 
@@ -16,12 +18,12 @@ type StatusRule = (status: JsonObject, before: JsonObject, whole: JsonObject) =>
 /** By `group/Kind`. Enums and required fields are not checked in a status, as in Kubernetes. */
 const RULES: Readonly<Record<string, readonly StatusRule[]>> = {
   '/Namespace': [phaseProblems],
-  '/Node': [quantities('capacity', 'allocatable')],
+  '/Node': [nodeStatusProblems],
   '/PersistentVolumeClaim': [claimStatusProblems],
   '/Pod': [podProblems],
   '/ReplicationController': [counts(), replicas('fullyLabeled')],
   '/ResourceQuota': [quantities('hard', 'used')],
-  '/Service': [serviceProblems, balancerProblems],
+  '/Service': [serviceStatusProblems],
   'apps/DaemonSet': [counts(), collisionProblems],
   'apps/Deployment': [counts(), replicas('updated'), collisionProblems],
   'apps/ReplicaSet': [counts(), replicas('fullyLabeled')],
@@ -29,8 +31,8 @@ const RULES: Readonly<Record<string, readonly StatusRule[]>> = {
   'autoscaling/HorizontalPodAutoscaler': [counts(/Replicas$/)],
   'batch/Job': [counts(), jobStatusProblems],
   'certificates.k8s.io/CertificateSigningRequest': [csrStatusProblems],
-  'networking.k8s.io/Ingress': [balancerProblems],
-  'policy/PodDisruptionBudget': [counts(/(Allowed|Healthy|Pods)$/)],
+  'networking.k8s.io/Ingress': [balancerStatusProblems],
+  'policy/PodDisruptionBudget': [counts(/(Allowed|Healthy|Pods)$/), conditionProblems],
 }
 
 /** Validates a status, unless the write leaves it unchanged. */
@@ -117,24 +119,4 @@ function podProblems(status: JsonObject, before: JsonObject): readonly Problem[]
       return familyProblems(addresses, 'IP', `status.${list}`)
     }),
   ]
-}
-
-function serviceProblems(status: JsonObject, _: JsonObject, whole: JsonObject): readonly Problem[] {
-  if (partOf(whole, 'spec')['type'] === 'LoadBalancer' || ingressOf(status).length === 0) return []
-  const why = "may only be used when `spec.type` is 'LoadBalancer'"
-  return [forbidden('status.loadBalancer.ingress', why)]
-}
-
-function balancerProblems(status: JsonObject): readonly Problem[] {
-  const hostProblem = text((name) => {
-    return isIP(name) === 0 ? subdomainProblem(name) : 'must be a DNS name, not an IP address'
-  })
-  return ingressOf(status).flatMap(({ ip = '', hostname = '' }, at) => [
-    ...invalidIf(`status.loadBalancer.ingress[${at}].ip`, ip, text(addressProblem)(ip)),
-    ...invalidIf(`status.loadBalancer.ingress[${at}].hostname`, hostname, hostProblem(hostname)),
-  ])
-}
-
-function ingressOf(status: JsonObject): readonly JsonObject[] {
-  return objectsOf(partOf(status, 'loadBalancer')['ingress'])
 }

@@ -6,18 +6,15 @@ import { apiServiceRules } from './kinds/api-services.ts'
 import { certificateRules } from './kinds/certificates.ts'
 import { containerRules } from './kinds/pods/containers.ts'
 import { downwardApiRules } from './kinds/pods/downward-api.ts'
-import { eventRules } from './kinds/events.ts'
 import { jobRules } from './kinds/workloads/jobs.ts'
 import { labelRules } from './label-rules.ts'
-import { networkingRules } from './kinds/networking.ts'
-import { nodeRules } from './kinds/nodes.ts'
 import { placementRules } from './kinds/pods/placement.ts'
 import { securityRules } from './kinds/pods/security.ts'
 import { podVolumeRules } from './kinds/pods/volumes.ts'
 import { podRules } from './kinds/pods/pod-spec.ts'
+import { coreRules } from './kinds/core/rules.ts'
+import { networkRules } from './kinds/network/rules.ts'
 import type { TypeRule } from './problem.ts'
-import { autoscalingRules } from './kinds/autoscaling.ts'
-import { volumeRules } from './kinds/volumes.ts'
 import { webhookRules } from './kinds/webhooks.ts'
 import { workloadRules } from './kinds/workloads/workloads.ts'
 
@@ -29,18 +26,15 @@ export const typeRules: Readonly<Record<string, TypeRule>> = {
   ...apiServiceRules,
   ...certificateRules,
   ...containerRules,
+  ...coreRules,
+  ...networkRules,
   ...downwardApiRules,
-  ...eventRules,
   ...jobRules,
   ...labelRules,
-  ...networkingRules,
-  ...nodeRules,
   ...placementRules,
   ...podRules,
   ...podVolumeRules,
   ...securityRules,
-  ...autoscalingRules,
-  ...volumeRules,
   ...webhookRules,
   ...workloadRules,
   'apiextensions.CustomResourceDefinition': definitionProblems,

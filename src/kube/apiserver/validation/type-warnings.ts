@@ -3,6 +3,8 @@ import { entryOf, isObject, objectsOf, partOf, textIn, textOf } from '../../api/
 import { storageWarnings } from './kinds/storage/warnings.ts'
 import { NANO, nanoOf } from '../../api/quantity.ts'
 import { oldAnnotationWarnings } from './pod-warnings.ts'
+import { coreWarnings } from './kinds/core/warnings.ts'
+import { networkWarnings } from './kinds/network/warnings.ts'
 
 /** Returns warnings about valid but probably unintended values in an object at the path `at`. */
 type WarningRule = (object: JsonObject, at: string) => readonly string[]
@@ -148,36 +150,10 @@ function selectorWarnings(object: JsonObject, at: string): readonly string[] {
   return [`${at}.labelSelector: a null labelSelector results in matching no pod`]
 }
 
-function serviceWarnings(spec: JsonObject): readonly string[] {
-  const { type, clusterIP, sessionAffinity = 'None' } = spec
-  const isHeadless = type === 'ClusterIP' && clusterIP === 'None'
-  const hasExternal = Array.isArray(spec['externalIPs']) && spec['externalIPs'].length > 0
-  const isElsewhere = type === 'ExternalName'
-  const found: readonly (readonly [isSo: boolean, what: string])[] = [
-    [
-      isHeadless && textIn(spec, 'loadBalancerIP') !== '',
-      'spec.loadBalancerIP is ignored for headless services',
-    ],
-    [isHeadless && hasExternal, 'spec.externalIPs is ignored for headless services'],
-    [
-      isHeadless && sessionAffinity !== 'None',
-      'spec.SessionAffinity is ignored for headless services',
-    ],
-    [
-      hasExternal && !isHeadless && !isElsewhere,
-      'spec.externalIPs is deprecated and may no longer be implemented in some clusters',
-    ],
-    [isElsewhere && hasExternal, 'spec.externalIPs is ignored when spec.type is "ExternalName"'],
-    [
-      !isElsewhere && textIn(spec, 'externalName') !== '',
-      'spec.externalName is ignored when spec.type is not "ExternalName"',
-    ],
-  ]
-  return found.flatMap(([isSo, what]) => (isSo ? [what] : []))
-}
-
 /** By `package.Type`. */
 export const typeWarnings: Readonly<Record<string, WarningRule>> = {
+  ...coreWarnings,
+  ...networkWarnings,
   'apps.StatefulSetSpec': historyWarnings,
   'core.Container': containerWarnings,
   'core.EphemeralContainer': containerWarnings,
@@ -187,7 +163,6 @@ export const typeWarnings: Readonly<Record<string, WarningRule>> = {
   'core.PodAffinityTerm': selectorWarnings,
   'core.PodSpec': podWarnings,
   'core.ResourceRequirements': quantityWarnings,
-  'core.ServiceSpec': serviceWarnings,
   'core.TopologySpreadConstraint': (one, at) => [
     ...oldLabelWarnings(one, 'topologyKey', at),
     ...selectorWarnings(one, at),

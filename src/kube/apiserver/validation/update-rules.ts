@@ -2,12 +2,14 @@ import { isDeepStrictEqual } from 'node:util'
 import type { JsonObject } from '../../../proto/index.ts'
 import { valueAt } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
-import { nodeUpdateProblems } from './kinds/nodes.ts'
 import { ephemeralUpdateProblems, resizeProblems } from './kinds/pods/subresources.ts'
 import { podUpdateProblems } from './kinds/pods/updates.ts'
+import { eventUpdateProblems } from './kinds/core/events.ts'
+import { namespaceUpdateProblems } from './kinds/core/namespaces.ts'
+import { nodeUpdateProblems } from './kinds/core/nodes.ts'
 import { forbidden, invalidValue, type Problem } from './problem.ts'
-import { serviceUpdateProblems } from './kinds/services.ts'
 import { claimUpdateProblems, volumeUpdateProblems } from './kinds/storage/updates.ts'
+import { serviceUpdateProblems } from './kinds/network/service-updates.ts'
 import { jobUpdateProblems } from './kinds/workloads/job-updates.ts'
 
 /** Validates an update of one kind. */
@@ -61,12 +63,14 @@ const IMMUTABLE: Readonly<Record<string, readonly string[]>> = {
 const RULES: Readonly<Record<string, UpdateRule>> = {
   '/ConfigMap': immutableDataProblems,
   '/Secret': immutableDataProblems,
+  '/Namespace': namespaceUpdateProblems,
   '/Node': nodeUpdateProblems,
   '/PersistentVolume': volumeUpdateProblems,
   '/PersistentVolumeClaim': claimUpdateProblems,
   '/Pod': podUpdateProblems,
   '/Service': serviceUpdateProblems,
   'batch/Job': jobUpdateProblems,
+  'events.k8s.io/Event': eventUpdateProblems,
   'scheduling.k8s.io/PriorityClass': (object, live) =>
     object['value'] === live['value']
       ? []

@@ -2,6 +2,7 @@ import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { objectsOf, textIn } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { typeSchema } from '../../api/types.ts'
+import { createProblems } from './create-rules.ts'
 import { updateProblems } from './update-rules.ts'
 import { annotationProblems, labelProblems } from './label-rules.ts'
 import { finalizersOf, metadataOf } from '../../api/metadata.ts'
@@ -31,7 +32,8 @@ export function validate(
   const inMetadata = metadataProblems(kind, object, live)
   const inFields = isSpecValid ? [] : typeProblems(type, object, '', live)
   const inStatus = statusProblems(kind, object, live)
-  if (live === undefined) return [...inMetadata, ...inFields, ...inStatus]
+  if (live === undefined)
+    return [...inMetadata, ...inFields, ...inStatus, ...createProblems(kind, object)]
   const inChange = isSpecValid ? [] : updateProblems(kind, object, live, subresource)
   // The stored object may lack a default that the new version has got.
   const defaulted = (): JsonObject => canonicalObject(type, withDefaults(type, live))

@@ -6,6 +6,8 @@ import { typeWarnings } from './type-warnings.ts'
 import { metadataOf, nameOf } from '../../api/metadata.ts'
 import { labelProblem } from './names.ts'
 import { rulesOf, valuesOf } from './type-problems.ts'
+import { newCoreWarnings } from './kinds/core/warnings.ts'
+import { newNetworkWarnings } from './kinds/network/warnings.ts'
 import { noEffectWarnings } from './no-effect-warnings.ts'
 
 /** Deprecated kinds, by `apiVersion Kind`. */
@@ -25,6 +27,12 @@ export function kindWarnings({ apiVersion, kind, deprecation }: Kind): readonly 
 /** Kinds whose name becomes a prefix of pod names. */
 const PARENTS = new Set(['CronJob', 'Deployment', 'Job', 'ReplicaSet', 'ReplicationController'])
 
+/** The warnings that only a create gets, by `group/Kind`. */
+const ON_CREATE: Readonly<Record<string, (object: JsonObject) => readonly string[]>> = {
+  ...newCoreWarnings,
+  ...newNetworkWarnings,
+}
+
 /** The warnings for a write. `before` is the replaced version, or undefined for a create. */
 export function warningsOf(
   kind: Kind,
@@ -33,7 +41,10 @@ export function warningsOf(
 ): readonly string[] {
   const fieldWarnings = (): readonly string[] => nestedWarnings(kind.schema(), object)
   const noEffect = noEffectWarnings(kind, object, before)
-  if (before === undefined) return [...nameWarnings(kind, object), ...fieldWarnings(), ...noEffect]
+  if (before === undefined) {
+    const own = ON_CREATE[`${kind.group}/${kind.kind}`]?.(object) ?? []
+    return [...nameWarnings(kind, object), ...own, ...fieldWarnings(), ...noEffect]
+  }
   // Updates warn only if the generation changes, and not for pods, which controllers write often.
   const { generation } = metadataOf(object)
   const isAsked = generation === undefined || generation !== metadataOf(before)['generation']

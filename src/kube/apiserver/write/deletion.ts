@@ -82,7 +82,7 @@ export function markDeleted(
   const marked = withMetadata(live, {
     generation: isFirst && Number(generation ?? 0) > 0 ? Number(generation) + 1 : generation,
     deletionTimestamp: timeText(Math.min(start + grace * 1000, TIME_MAX)),
-    deletionGracePeriodSeconds: grace,
+    deletionGracePeriodSeconds: isNamespace(live) ? undefined : grace,
     finalizers: finalizers.length === 0 ? undefined : finalizers,
   })
   if (!isNamespace(live)) return marked
@@ -96,6 +96,8 @@ function finalizersFor(
   asked: Propagation | undefined,
 ): readonly string[] {
   const own = finalizersOf(live)
+  // The garbage collector ignores events, and would never remove its finalizer from one.
+  if (kind.kind === 'Event' && !('definition' in kind)) return own
   const policies: readonly string[] = Object.values(WAITS_FOR)
   const isStated = own.some((one) => policies.includes(one))
   const isMarked = metadataOf(live)['deletionTimestamp'] !== undefined

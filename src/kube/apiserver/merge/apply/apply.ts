@@ -9,7 +9,7 @@ import { fieldsLastApplied } from './last-applied.ts'
 import { managersToJson, ownable, readManagers, statedManagers, type Manager } from './managers.ts'
 import { mergeValues, removeFields } from './merge-values.ts'
 import { rootTopology } from './topology.ts'
-import { isObject, isSameJson, partOf } from '../../../api/json.ts'
+import { isObject, isSameJson, partOf, withFields } from '../../../api/json.ts'
 
 /** The field manager of a write. */
 export interface FieldManager {
@@ -117,8 +117,8 @@ function knownManagers(
 ): readonly Manager[] {
   const managers = readManagers(live)
   if (managers.length > 0) return managers
-  // Fields that even an empty object has get no owner.
-  const nothing = canonicalObject(type, {})
+  // Fields that even an empty object has get no owner, nor does the status.
+  const nothing = withFields(canonicalObject(type, {}), { status: live['status'] })
   const fields = ownable(compareValues(rootTopology(type), nothing, withoutManagers(live)).written)
   return [{ ...writer, name: BEFORE, subresource: '', operation: 'Update', fields }]
 }

@@ -8,6 +8,8 @@ const DIRECTIVE = '$patch'
 const RETAIN = '$retainKeys'
 const ORDER = '$setElementOrder/'
 const REMOVED = '$deleteFromPrimitiveList/'
+/** Its selector is the one object in the API that a patch replaces whole. */
+const BUDGET_SPEC = 'policy.v1.PodDisruptionBudgetSpec'
 
 /**
  * Applies a strategic merge patch: a merge patch that uses the type to merge list items by key.
@@ -29,6 +31,7 @@ export function strategicMerge(
     if (name.startsWith('$')) continue
     const field = type?.byName.get(name)
     if (value === null) delete merged[name]
+    else if (name === 'selector' && type?.name === BUDGET_SPEC) merged[name] = plain(value)
     else merged[name] = mergeField(field, merged[name], value, patch)
   }
   for (const name of Object.keys(patch)) {

@@ -1,7 +1,12 @@
-import { BlockList, isIP } from 'node:net'
-import { parseNetwork } from '../../../api/addresses.ts'
+import { BlockList } from 'node:net'
+import {
+  addressText,
+  boundsOf,
+  isMapped,
+  parseAddress,
+  parseNetwork,
+} from '../../../api/addresses.ts'
 import { invalidIf, invalidValue, type Problem } from '../problem.ts'
-import { text } from '../value-rules.ts'
 
 type Range = readonly [network: string, prefix: number, type: 'ipv4' | 'ipv6']
 
@@ -47,20 +52,38 @@ const LISTS = RANGES.map(([why, ranges]) => {
  * Validates an endpoint's IP. Without this, a user who can write endpoints could make the API
  * server connect to its own loopback or link-local services.
  */
-export const endpointAddress = text((address) => {
-  const type = isIP(address) === 6 ? 'ipv6' : 'ipv4'
-  if (isIP(address) === 0) return 'must be a valid IP address'
-  return LISTS.find(({ list }) => list.check(address, type))?.why
-})
+export function endpointAddress(text: string): string | undefined {
+  const address = parseAddress(withoutLeadingZeros(text))
+  if (address === undefined) return 'must be a valid IP address'
+  const type = address.family === 'IPv6' ? 'ipv6' : 'ipv4'
+  const why = LISTS.find(({ list }) => list.check(addressText(address), type))?.why
+  return address.value === 0n ? `may not be unspecified (${text})` : why
+}
 
-export function addressProblem(address: string): string | undefined {
-  if (isIP(address) !== 0) return undefined
+/** Validates an IP address. Forms that programs read in different ways are refused. */
+export function addressProblem(text: string): string | undefined {
+  const address = parseAddress(text)
+  if (address !== undefined) {
+    return isMapped(address) ? 'must not be an IPv4-mapped IPv6 address' : undefined
+  }
+  if (parseAddress(withoutLeadingZeros(text)) !== undefined) return 'must not have leading 0s'
   return 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)'
 }
 
-export function networkProblem(network: string): string | undefined {
-  if (parseNetwork(network) !== undefined) return undefined
-  return 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)'
+/** Validates a CIDR, which must name the first address of its network. */
+export function networkProblem(text: string): string | undefined {
+  const network = parseNetwork(text)
+  if (network !== undefined) {
+    const isFirst = boundsOf(network)[0] === network.address.value
+    return isFirst ? undefined : 'must not have bits set beyond the prefix length'
+  }
+  return parseNetwork(withoutLeadingZeros(text)) === undefined
+    ? 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)'
+    : 'must not have leading 0s in IP or prefix length'
+}
+
+function withoutLeadingZeros(text: string): string {
+  return text.replace(/(?<=^|[./])0+(?=\d)/g, '')
 }
 
 /** Validates a list of IPs or CIDRs that may have at most one entry per IP family. */

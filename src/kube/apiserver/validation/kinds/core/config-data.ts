@@ -1,8 +1,8 @@
-import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
-import { entryOf, isObject, partOf, textIn, textOf } from '../../../api/json.ts'
-import { metadataOf } from '../../../api/metadata.ts'
-import { invalidValue, required, tooLong, type Problem, type TypeRule } from '../problem.ts'
-import { dataKeyProblem } from '../value-rules.ts'
+import type { JsonObject, JsonValue } from '../../../../../proto/index.ts'
+import { entryOf, isObject, partOf, textIn, textOf } from '../../../../api/json.ts'
+import { annotationsIn } from '../../../../api/metadata.ts'
+import { invalidValue, required, tooLong, type Problem, type TypeRule } from '../../problem.ts'
+import { dataKeyProblem } from '../../value-rules.ts'
 
 /** The data limit of a ConfigMap or Secret, a little below the store's request limit. */
 const DATA_BYTES_MAX = 1 << 20
@@ -23,9 +23,8 @@ function dataProblems(object: JsonObject, encoded: 'data' | 'binaryData'): reado
   let size = 0
   for (const field of ['data', 'binaryData']) {
     for (const [key, value] of Object.entries(partOf(object, field))) {
-      const other = field === 'data' ? 'binaryData' : 'data'
-      const isTwice = partOf(object, other)[key] !== undefined
-      const why = isTwice ? `duplicate of key present in ${other}` : dataKeyProblem(key)
+      const isTwice = field === 'data' && Object.hasOwn(partOf(object, 'binaryData'), key)
+      const why = isTwice ? 'duplicate of key present in binaryData' : dataKeyProblem(key)
       if (why !== undefined) found.push(invalidValue(`${field}[${key}]`, key, why))
       size += Buffer.byteLength(textOf(value), field === encoded ? 'base64' : 'utf8')
     }
@@ -37,11 +36,13 @@ function secretProblems(secret: JsonObject): readonly Problem[] {
   const { type } = secret
   const data = partOf(secret, 'data')
   const keys = typeof type === 'string' ? (entryOf(SECRET_KEYS, type) ?? []) : []
-  const missing = keys.filter((key) => data[key] === undefined).map((key) => `data[${key}]`)
+  const isUnset = (key: string): boolean =>
+    !(key in data) || (key === 'ssh-privatekey' && data[key] === '')
+  const missing = keys.filter(isUnset).map((key) => `data[${key}]`)
   if (type === 'kubernetes.io/basic-auth' && !('username' in data) && !('password' in data)) {
     missing.push('data[username]', 'data[password]')
   }
-  const annotations = partOf(metadataOf(secret), 'annotations')
+  const annotations = annotationsIn(secret)
   if (type === 'kubernetes.io/service-account-token' && textIn(annotations, ACCOUNT) === '') {
     missing.push(`metadata.annotations[${ACCOUNT}]`)
   }
@@ -67,7 +68,8 @@ function isJson(base64: string): boolean {
   }
 }
 
-export const volumeRules: Readonly<Record<string, TypeRule>> = {
+/** By `package.Type`. */
+export const configDataRules: Readonly<Record<string, TypeRule>> = {
   'core.ConfigMap': (map) => dataProblems(map, 'binaryData'),
   'core.Secret': secretProblems,
 }

@@ -1,0 +1,150 @@
+import type { JsonObject, JsonValue } from '../../../../../proto/index.ts'
+import { entryOf, isObject, partOf, textIn, textOf, valueAt } from '../../../../api/json.ts'
+import { nanoOf } from '../../../../api/quantity.ts'
+import { labelProblem, pathSegmentProblem } from '../../names.ts'
+import {
+  forbidden,
+  invalidIf,
+  invalidValue,
+  required,
+  unsupported,
+  type Problem,
+  type TypeRule,
+} from '../../problem.ts'
+
+const TARGET_TYPES = ['Utilization', 'Value', 'AverageValue']
+
+/** The rule for each source of a metric, by the metric type that selects it. */
+const SOURCES: Readonly<Record<string, readonly [field: string, rule: TypeRule]>> = {
+  ContainerResource: ['containerResource', containerProblems],
+  External: ['external', externalProblems],
+  Object: ['object', objectProblems],
+  Pods: ['pods', podsProblems],
+  Resource: ['resource', resourceProblems],
+}
+
+/** Validates a metric, which must have the one source that its type names. */
+export function metricProblems(metric: JsonObject, at: string): readonly Problem[] {
+  const type = textIn(metric, 'type')
+  const [wanted] = entryOf(SOURCES, type) ?? []
+  const given = Object.values(SOURCES).filter(([field]) => isObject(metric[field]))
+  const found: Problem[] = []
+  if (type === '') found.push(required(`${at}.type`, 'must specify a metric source type'))
+  if (wanted === undefined) found.push(unsupported(`${at}.type`, type, Object.keys(SOURCES)))
+  else if (!isObject(metric[wanted])) {
+    found.push(required(`${at}.${wanted}`, 'must populate information for the given metric source'))
+  }
+  for (const [field, rule] of given) {
+    const source = partOf(metric, field)
+    const place = `${at}.${field}`
+    if (given.length > 1 && field !== wanted) {
+      found.push(forbidden(place, 'must populate the given metric source only'))
+    } else {
+      found.push(
+        ...rule(source, place),
+        ...targetProblems(partOf(source, 'target'), `${place}.target`),
+      )
+    }
+  }
+  return found
+}
+
+/** Validates a reference to a scaled or described object, but for the group of its apiVersion. */
+export function referenceProblems(reference: JsonObject, at: string): readonly Problem[] {
+  const version = textIn(reference, 'apiVersion')
+  const why =
+    version.split('/').length > 2 ? `unexpected GroupVersion string: ${version}` : undefined
+  return [
+    ...segmentProblems(reference['kind'], `${at}.kind`),
+    ...segmentProblems(reference['name'], `${at}.name`),
+    ...invalidIf(`${at}.apiVersion`, version, why),
+  ]
+}
+
+function segmentProblems(
+  value: JsonValue | undefined,
+  at: string,
+  ifEmpty = '',
+): readonly Problem[] {
+  const text = textOf(value)
+  return text === '' ? [required(at, ifEmpty)] : invalidIf(at, text, pathSegmentProblem(text))
+}
+
+function targetProblems(target: JsonObject, at: string): readonly Problem[] {
+  const type = textIn(target, 'type')
+  const { averageUtilization: percent } = target
+  const unknown = 'must be either Utilization, Value, or AverageValue'
+  return [
+    ...(type === '' ? [required(`${at}.type`, 'must specify a metric target type')] : []),
+    ...(TARGET_TYPES.includes(type) ? [] : [invalidValue(`${at}.type`, type, unknown)]),
+    ...['value', 'averageValue']
+      .filter((field) => field in target && nanoOf(target[field] ?? null) <= 0n)
+      .map((field) => invalidValue(`${at}.${field}`, target[field], 'must be positive')),
+    ...(Number(percent ?? 1) > 0
+      ? []
+      : [invalidValue(`${at}.averageUtilization`, percent, 'must be greater than 0')]),
+  ]
+}
+
+function countAmounts(source: JsonObject, ...fields: readonly string[]): number {
+  return fields.filter((field) => field in partOf(source, 'target')).length
+}
+
+function resourceProblems(source: JsonObject, at: string): readonly Problem[] {
+  const amounts = countAmounts(source, 'averageUtilization', 'averageValue')
+  const none = 'must set either a target raw value or a target utilization'
+  const both = 'may not set both a target raw value and a target utilization'
+  return [
+    ...(textIn(source, 'name') === ''
+      ? [required(`${at}.name`, 'must specify a resource name')]
+      : []),
+    ...(amounts === 0 ? [required(`${at}.target.averageUtilization`, none)] : []),
+    ...(amounts === 2 ? [forbidden(`${at}.target.averageValue`, both)] : []),
+  ]
+}
+
+function containerProblems(source: JsonObject, at: string): readonly Problem[] {
+  const name = textIn(source, 'container')
+  const own =
+    name === ''
+      ? [required(`${at}.container`, 'must specify a container')]
+      : invalidIf(`${at}.container`, name, labelProblem(name))
+  return [...resourceProblems(source, at), ...own]
+}
+
+/** What the sources of custom metrics share: a name, and a target with one of these amounts. */
+function customProblems(
+  source: JsonObject,
+  at: string,
+  amounts: number,
+  ifNone: string,
+): readonly Problem[] {
+  const name = valueAt(source, 'metric.name')
+  return [
+    ...segmentProblems(name, `${at}.metric.name`, 'must specify a metric name'),
+    ...(amounts === 0 ? [required(`${at}.target.averageValue`, ifNone)] : []),
+  ]
+}
+
+function podsProblems(source: JsonObject, at: string): readonly Problem[] {
+  const amounts = countAmounts(source, 'averageValue')
+  return customProblems(source, at, amounts, 'must specify a positive target averageValue')
+}
+
+function objectProblems(source: JsonObject, at: string): readonly Problem[] {
+  const amounts = countAmounts(source, 'value', 'averageValue')
+  return [
+    ...referenceProblems(partOf(source, 'describedObject'), `${at}.describedObject`),
+    ...customProblems(source, at, amounts, 'must set either a target value or averageValue'),
+  ]
+}
+
+function externalProblems(source: JsonObject, at: string): readonly Problem[] {
+  const amounts = countAmounts(source, 'value', 'averageValue')
+  const none = 'must set either a target value for metric or a per-pod target'
+  const both = 'may not set both a target value for metric and a per-pod target'
+  return [
+    ...customProblems(source, at, amounts, none),
+    ...(amounts === 2 ? [forbidden(`${at}.target.value`, both)] : []),
+  ]
+}

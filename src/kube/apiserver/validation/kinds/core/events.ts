@@ -1,0 +1,82 @@
+import { asCoreEvent } from '../../../../api/convert.ts'
+import type { JsonObject } from '../../../../../proto/index.ts'
+import { isSameJson, textIn, textOf, valueAt } from '../../../../api/json.ts'
+import { metadataOf } from '../../../../api/metadata.ts'
+import { invalidValue, required, type Problem, type TypeRule } from '../../problem.ts'
+import { qualifiedNameProblems } from '../../label-rules.ts'
+
+const TEXT_BYTES_MAX = { reportingInstance: 128, action: 128, reason: 128, message: 1024 }
+const NODE_NAMESPACES = new Set(['default', 'kube-system'])
+const OLD_FIELDS = ['firstTimestamp', 'lastTimestamp', 'count', 'source']
+const IMMUTABLE = [
+  ...OLD_FIELDS,
+  'involvedObject',
+  'reason',
+  'message',
+  'type',
+  'eventTime',
+  'action',
+  'related',
+  'reportingComponent',
+  'reportingInstance',
+]
+
+/** The rules of both groups. Errors name the fields of the core group, but for the reporter. */
+function eventProblems(event: JsonObject, reporterField: string): readonly Problem[] {
+  const about = textOf(valueAt(event, 'involvedObject.namespace'))
+  const own = textIn(metadataOf(event), 'namespace')
+  const misplaced = [
+    invalidValue('involvedObject.namespace', about, 'does not match event.namespace'),
+  ]
+  // An old-style event must be in the namespace of its object.
+  if (textIn(event, 'eventTime') === '') return (about || 'default') === own ? [] : misplaced
+  const reporter = textIn(event, 'reportingComponent')
+  return [
+    ...(about !== '' || NODE_NAMESPACES.has(own) ? [] : misplaced),
+    ...(reporter === '' ? [required(reporterField)] : []),
+    ...qualifiedNameProblems(reporterField, reporter),
+    ...Object.entries(TEXT_BYTES_MAX).flatMap(([field, bytesMax]) => {
+      const bytes = Buffer.byteLength(textIn(event, field))
+      if (bytes === 0 && field !== 'message') return [required(field)]
+      const why = `can have at most ${bytesMax} characters`
+      return bytes > bytesMax ? [invalidValue(field, '', why)] : []
+    }),
+  ]
+}
+
+function seriesProblems({ count, lastObservedTime }: JsonObject): readonly Problem[] {
+  return [
+    ...(Number(count) >= 2 ? [] : [invalidValue('series.count', '', 'should be at least 2')]),
+    ...(textOf(lastObservedTime) === '' ? [required('series.lastObservedTime')] : []),
+  ]
+}
+
+/** Validates a create in `events.k8s.io`, which is stricter than the core group. */
+export function newEventProblems(given: JsonObject): readonly Problem[] {
+  const event = asCoreEvent(given)
+  const type = textIn(event, 'type')
+  const isTyped = type === 'Normal' || type === 'Warning'
+  const isSet = (field: string): boolean => !isSameJson(event[field] ?? {}, {})
+  return [
+    ...(textIn(event, 'eventTime') === '' ? [required('eventTime')] : []),
+    ...(isTyped ? [] : [invalidValue('type', '', `has invalid value: ${type}`)]),
+    ...OLD_FIELDS.filter(isSet).map((field) => invalidValue(field, '', 'needs to be unset')),
+  ]
+}
+
+/** An update in `events.k8s.io` may change only the metadata and the series. */
+export function eventUpdateProblems(given: JsonObject, live: JsonObject): readonly Problem[] {
+  const event = asCoreEvent(given)
+  const before = asCoreEvent(live)
+  return IMMUTABLE.filter((field) => !isSameJson(event[field], before[field])).map((field) => {
+    const place = field === 'reportingComponent' ? 'reportingController' : field
+    return invalidValue(place, event[field] ?? '', 'field is immutable')
+  })
+}
+
+/** By `package.Type`. */
+export const eventRules: Readonly<Record<string, TypeRule>> = {
+  'core.Event': (event) => eventProblems(event, 'reportingComponent'),
+  'events.Event': (event) => eventProblems(asCoreEvent(event), 'reportingController'),
+  'events.EventSeries': seriesProblems,
+}

@@ -1,0 +1,31 @@
+import type { JsonObject } from '../../../../../proto/index.ts'
+import { contentFinalizersOf } from '../../../../api/metadata.ts'
+import { invalidValue, type Problem } from '../../problem.ts'
+import { qualifiedNameProblems } from '../../label-rules.ts'
+
+const STANDARD_FINALIZERS = new Set(['foregroundDeletion', 'kubernetes', 'orphan'])
+
+/** Validates a finalizer of a built-in kind: a standard name, or one with a domain. */
+function finalizerProblems(name: string, at: string): readonly Problem[] {
+  const isKnown = name.includes('/') || STANDARD_FINALIZERS.has(name)
+  const why = 'name is neither a standard finalizer name nor is it fully qualified'
+  return [...qualifiedNameProblems(at, name), ...(isKnown ? [] : [invalidValue(at, name, why)])]
+}
+
+/** Validates `spec.finalizers` of a new Namespace. */
+export function newNamespaceProblems(namespace: JsonObject): readonly Problem[] {
+  return contentFinalizersOf(namespace).flatMap((name) =>
+    finalizerProblems(name, 'spec.finalizers'),
+  )
+}
+
+/** Validates the finalizers that a write to `finalize` adds. */
+export function namespaceUpdateProblems(
+  namespace: JsonObject,
+  live: JsonObject,
+): readonly Problem[] {
+  const before = contentFinalizersOf(live)
+  return contentFinalizersOf(namespace).flatMap((name, index) =>
+    before.includes(name) ? [] : finalizerProblems(name, `spec.finalizers[${index}]`),
+  )
+}

@@ -1,0 +1,62 @@
+import type { JsonObject } from '../../../../../proto/index.ts'
+import { isObject, textOf, textsOf } from '../../../../api/json.ts'
+import { boundsOf, parseNetwork, type Network } from '../../../../api/addresses.ts'
+import {
+  forbidden,
+  invalidIf,
+  invalidValue,
+  required,
+  type Problem,
+  type TypeRule,
+} from '../../problem.ts'
+import { networkProblem } from '../addresses.ts'
+
+function policyTypeProblems({ policyTypes }: JsonObject, at: string): readonly Problem[] {
+  const types = textsOf(policyTypes)
+  const why = 'may not specify more than two policyTypes'
+  return types.length > 2 ? [invalidValue(`${at}.policyTypes`, types, why)] : []
+}
+
+function peerProblems(peer: JsonObject, at: string): readonly Problem[] {
+  const given = Object.values(peer).filter(isObject).length
+  if (given === 0) return [required(at, 'must specify a peer')]
+  const isMixed = given > 1 && isObject(peer['ipBlock'])
+  return isMixed ? [forbidden(at, 'may not specify both ipBlock and another peer')] : []
+}
+
+function rangeProblems({ port, endPort }: JsonObject, at: string): readonly Problem[] {
+  if (endPort === undefined) return []
+  if (typeof port !== 'number') {
+    const state = port === undefined ? 'not specified' : 'non-numeric'
+    return [invalidValue(at, endPort, `may not be specified when \`port\` is ${state}`)]
+  }
+  // Kubernetes shows the start of the range here.
+  const why = 'must be greater than or equal to `port`'
+  return Number(endPort) < port ? [invalidValue(at, port, why)] : []
+}
+
+function blockProblems({ cidr, except }: JsonObject, at: string): readonly Problem[] {
+  const whole = parseNetwork(textOf(cidr))
+  if (whole === undefined) return []
+  return textsOf(except).flatMap((text, index) => {
+    const part = parseNetwork(text)
+    const isInside = part !== undefined && isPartOf(part, whole)
+    const why = networkProblem(text) ?? (isInside ? undefined : 'must be a strict subset of `cidr`')
+    return invalidIf(`${at}.except[${index}]`, text, why)
+  })
+}
+
+function isPartOf(part: Network, whole: Network): boolean {
+  const [first, last] = boundsOf(part)
+  const [low, high] = boundsOf(whole)
+  const isWithin = part.address.family === whole.address.family && first >= low && last <= high
+  return isWithin && part.length > whole.length
+}
+
+/** By `package.Type`. */
+export const networkPolicyRules: Readonly<Record<string, TypeRule>> = {
+  'networking.IPBlock': blockProblems,
+  'networking.NetworkPolicyPeer': peerProblems,
+  'networking.NetworkPolicyPort': (port, at) => rangeProblems(port, `${at}.endPort`),
+  'networking.NetworkPolicySpec': policyTypeProblems,
+}
