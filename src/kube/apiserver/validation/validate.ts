@@ -4,6 +4,7 @@ import type { Kind } from '../../api/kinds.ts'
 import { typeSchema } from '../../api/types.ts'
 import { createProblems } from './create-rules.ts'
 import { updateProblems } from './update-rules.ts'
+import { withoutKeptFaults } from './kept-faults.ts'
 import { annotationProblems, labelProblems } from './label-rules.ts'
 import { finalizersOf, metadataOf } from '../../api/metadata.ts'
 import { labelKeyProblem, nameProblem } from './names.ts'
@@ -36,24 +37,19 @@ export function validate(
     return [...inMetadata, ...inFields, ...inStatus, ...createProblems(kind, object)]
   const inChange = isSpecValid ? [] : updateProblems(kind, object, live, subresource)
   // The stored object may lack a default that the new version has got.
-  const defaulted = (): JsonObject => canonicalObject(type, withDefaults(type, live))
+  const isValid = inFields.length === 0 && inChange.length === 0
+  const stored = isValid ? live : canonicalObject(type, withDefaults(type, live))
   return [
     ...inMetadata,
-    ...unlessAmong(inFields, () => typeProblems(type, defaulted())),
-    ...unlessAmong(inStatus, () => statusProblems(kind, live)),
-    ...(inChange.length === 0 ? [] : updateProblems(kind, object, defaulted(), subresource)),
+    ...(inFields.length === 0
+      ? []
+      : withoutKeptFaults(inFields, object, stored, typeProblems(type, stored))),
+    ...(inStatus.length === 0
+      ? []
+      : withoutKeptFaults(inStatus, object, live, statusProblems(kind, live))),
+    ...(inChange.length === 0 ? [] : updateProblems(kind, object, stored, subresource)),
     ...lateFinalizerProblems(object, live),
   ]
-}
-
-function unlessAmong(
-  problems: readonly Problem[],
-  findOld: () => readonly Problem[],
-): readonly Problem[] {
-  if (problems.length === 0) return problems
-  const textOf = ({ field, message }: Problem): string => `${field}: ${message}`
-  const old = new Set(findOld().map(textOf))
-  return problems.filter((problem) => !old.has(textOf(problem)))
 }
 
 /** No finalizer may be added once deletion has begun. */

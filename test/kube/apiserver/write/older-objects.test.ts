@@ -3,6 +3,7 @@ import { builtInKinds } from '../../../../src/kube/api/kinds.ts'
 import { definitionChangeProblems } from '../../../../src/kube/apiserver/crd/definition-changes.ts'
 import { withLastSources } from '../../../../src/kube/apiserver/registry/claim-sources.ts'
 import { validate } from '../../../../src/kube/apiserver/validation/validate.ts'
+import type { JsonObject } from '../../../../src/proto/index.ts'
 import { edited } from '../../differential/steps.ts'
 
 void t.test(
@@ -38,3 +39,39 @@ void t.test(
     t.strictSame(definitionChangeProblems(next, live), [])
   },
 )
+
+function faultsOf(name: string, next: JsonObject, live: JsonObject, subresource = ''): string[] {
+  const kind = builtInKinds().find((one) => one.kind === name)
+  if (kind === undefined) throw new Error('the kind is not served')
+  return validate(kind, next, live, subresource).map(({ field, message }) => `${field}: ${message}`)
+}
+
+void t.test('an invalid value may stay, but not give way to another invalid one', async (t) => {
+  const service = (balancerClass: string, port: number): JsonObject => {
+    const ports = [{ port, targetPort: 80, protocol: 'TCP' }]
+    const spec = {
+      type: 'ClusterIP',
+      sessionAffinity: 'None',
+      loadBalancerClass: balancerClass,
+      ports,
+    }
+    return { metadata: { name: 'a' }, spec }
+  }
+  const live = service('example.com/a', 80)
+  const inClass = (next: JsonObject): string[] =>
+    faultsOf('Service', next, live).filter((one) => one.includes('Class: Forbidden'))
+  t.strictSame(inClass(service('example.com/a', 81)), [])
+  t.match(inClass(service('example.com/b', 80)), [/may only be used when/])
+})
+
+void t.test('a signing request cannot become both approved and denied', async (t) => {
+  const request = (...types: string[]): JsonObject => {
+    const conditions = types.map((type) => ({ type, status: 'True' }))
+    return { metadata: { name: 'a' }, status: { conditions } }
+  }
+  for (const live of [request(), request('Approved'), request('Denied'), request('Failed')]) {
+    const next = request('Approved', 'Denied', 'Failed')
+    const faults = faultsOf('CertificateSigningRequest', next, live, 'approval')
+    t.match(faults.join(), /mutually exclusive/)
+  }
+})
