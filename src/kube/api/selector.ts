@@ -48,6 +48,10 @@ function readOperator(
     const operator = set[1] === 'in' ? 'in' : 'notIn'
     return { requirement: { operator, values }, length: set[0].length }
   }
+  if (/^(in|notin)\s*\([^)]*$/.test(rest)) {
+    const problem = "unable to parse requirement: found '', expected: ',' or ')'"
+    throw new SelectorError('malformed', problem)
+  }
   const one = VALUE.exec(rest)
   if (one !== null) {
     const operator = OPERATORS[one[1] ?? ''] ?? 'in'

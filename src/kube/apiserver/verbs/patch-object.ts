@@ -19,12 +19,17 @@ const TYPES: Readonly<Record<string, PatchType | 'apply'>> = {
   'application/apply-patch+yaml': 'apply',
 }
 
+/** What kube-apiserver says of every JSON patch that does not apply. */
+const REJECTED = 'the server rejected our request due to an error in our request'
+
 /** The patch type of a Content-Type header. Throws `ApiError` if it is unsupported. */
 export function readPatchType(kind: Kind, header: string | undefined): PatchType | 'apply' {
   const type = entryOf(TYPES, header?.split(';', 1)[0]?.trim() ?? '')
   // A CRD cannot declare patch merge keys.
   const refused = 'definition' in kind ? 'strategic' : undefined
   if (type !== undefined && type !== refused) return type
+  if (refused === undefined)
+    throw new ApiError('UnsupportedMediaType', '415: Unsupported Media Type')
   const known = Object.keys(TYPES)
     .filter((name) => TYPES[name] !== refused)
     .join(', ')
@@ -39,7 +44,7 @@ export function readPatch(
   body: Buffer,
 ): (live: JsonObject) => JsonObject {
   const patch = parse(body)
-  if (type === 'json') return (live) => patched(() => applyJsonPatch(live, patch))
+  if (type === 'json') return (live) => patched(() => applyJsonPatch(live, patch), REJECTED)
   if (!isObject(patch)) throw new ApiError('BadRequest', 'the patch must be a JSON object')
   if (type === 'merge') return (live) => mergePatch(live, patch) as JsonObject
   return (live) => patched(() => strategicMerge(kind.schema(), live, patch))
@@ -59,11 +64,12 @@ const REASONS = {
   tooLarge: 'RequestEntityTooLarge',
 } as const
 
-function patched(patch: () => JsonObject): JsonObject {
+function patched(patch: () => JsonObject, unfitMessage?: string): JsonObject {
   try {
     return patch()
   } catch (error) {
     if (!(error instanceof PatchError)) throw error
-    throw new ApiError(REASONS[error.code], error.message)
+    const message = error.code === 'unfit' ? unfitMessage : undefined
+    throw new ApiError(REASONS[error.code], message ?? error.message)
   }
 }

@@ -116,10 +116,6 @@ export const suite: Suite = {
     'delete of an empty collection': removeAll(),
   },
   known: {
-    [OWN_WORDING]: [
-      'selector with an open set',
-      'selector with a colon',
-      'selector with an invalid value',
-    ],
+    [OWN_WORDING]: ['selector with a colon', 'selector with an invalid value'],
   },
 }

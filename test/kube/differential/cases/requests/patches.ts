@@ -1,6 +1,6 @@
 import { each, request, type Edits, type Suite } from '../../steps.ts'
 import { configMap, deployment } from './objects.ts'
-import { NOT_A_SERVER_ERROR, OWN_WORDING } from './reasons.ts'
+import { NOT_A_SERVER_ERROR } from './reasons.ts'
 
 const { path, merge, strategic, jsonPatch } = deployment
 const POD = 'spec.template.spec'
@@ -88,14 +88,5 @@ export const suite: Suite = {
   },
   known: {
     [NOT_A_SERVER_ERROR]: ['strategic: item without its key', 'strategic: unknown directive'],
-    [OWN_WORDING]: ['plain JSON'],
-    "Keelson's message says why the patch does not apply, and kube-apiserver's does not.": [
-      'JSON: replace below an unset field',
-      'JSON: append to an unset list',
-      'JSON: insert past the end',
-      'JSON: remove of an unset field',
-      'JSON: test that fails',
-      'JSON: unknown operation',
-    ],
   },
 }
