@@ -7,6 +7,7 @@ import type { Decision } from '../authz/action.ts'
 import type { ApiRequest, ApiResponse, BodySink } from '../http/message.ts'
 import type { RequestInfo } from '../http/request-info.ts'
 import { whenSent } from '../http/respond.ts'
+import { CONNECTS } from '../http/route.ts'
 import type { RequestNotes } from '../request-notes.ts'
 import { BodyCopy, withoutManagedFields } from './bodies.ts'
 import { objectRef, responseStatus, sourceIps } from './event.ts'
@@ -43,7 +44,8 @@ export class AuditTrail {
 
   constructor(log: AuditLog, audited: Audited, world: { clock: Clock; random: Random }) {
     const { request, info } = audited
-    const hasObject = info.target !== undefined && !info.isLong
+    // Not `isLong`: a client could then hide its object by sending an `Upgrade` header.
+    const hasObject = info.target !== undefined && !CONNECTS.has(info.target.subresource)
     this.request = hasObject ? { ...request, body: this.#sent.reading(request.body) } : request
     this.#log = log
     this.#audited = audited
