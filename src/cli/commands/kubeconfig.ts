@@ -1,9 +1,12 @@
-import { readFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Command, InvalidArgumentError } from 'commander'
 import { directory, httpsUrl } from '../flags/read-argument.ts'
+import { MEMBER_FILES } from '../join/flags.ts'
 import { checkKeysDir } from './object-kubeconfig.ts'
 
+const UP_FILES = { kubeconfig: 'kubeconfig', keys: 'object-keys' }
 const DAYS_MAX = 3650
 /** X.509's limit of a common name and of an organization. */
 const NAME = /^\P{Cc}{1,64}$/u
@@ -29,8 +32,8 @@ export function kubeconfigCommand(): Command {
       (group, earlier: readonly string[] | undefined) => [...(earlier ?? []), name(group)],
     )
     .option('--days <count>', 'how long it is valid; it cannot be revoked', days, 365)
-    .option('--file <path>', 'write it to this file instead of standard output')
-    .option('--data-dir <dir>', 'directory of a cluster of keelson up', directory, 'data')
+    .option('--file <path>', 'write it to this new file instead of standard output')
+    .option('--data-dir <dir>', 'directory of a cluster of keelson up or init', directory, 'data')
     .option('--object-keys-dir <dir>', "directory of another cluster's CA", directory)
     .option('--server <url>', 'URL under which the user reaches the API server', httpsUrl)
     .action(write)
@@ -51,8 +54,10 @@ async function write(flags: KubeconfigFlags): Promise<void> {
   if (objectKeysDir !== undefined && flags.server === undefined) {
     throw new InvalidArgumentError('--object-keys-dir needs --server')
   }
-  const server = flags.server ?? (await serverOfUp(dataDir))
-  const keysDir = objectKeysDir ?? join(dataDir, 'object-keys')
+  const layout = existsSync(join(dataDir, MEMBER_FILES.kubeconfig)) ? MEMBER_FILES : UP_FILES
+  const server = flags.server ?? (await serverIn(dataDir, layout.kubeconfig))
+  const keysDir = objectKeysDir ?? join(dataDir, layout.keys)
+  if (file !== undefined && existsSync(file)) throw new Error(`${file} exists; remove it first`)
   checkKeysDir(keysDir, server)
   const { kubeconfigText } = await import('../../kube/control-plane/kubeconfig-text.ts')
   const text = await kubeconfigText(keysDir, server, { name: user, groups, days: flags.days })
@@ -60,15 +65,14 @@ async function write(flags: KubeconfigFlags): Promise<void> {
     console.error('warning: system:masters may do everything, and no binding can take that away')
   }
   if (file === undefined) return void process.stdout.write(text)
-  const { replaceFile } = await import('../../member/real-world/index.ts')
-  await replaceFile(file, Buffer.from(text))
+  await writeFile(file, text, { flag: 'wx', mode: 0o600 })
   console.error(`wrote ${file}; give the user rights with kubectl create rolebinding`)
 }
 
-async function serverOfUp(dataDir: string): Promise<string> {
-  const text = await readFile(join(dataDir, 'kubeconfig'), 'utf8').catch(() => '')
+async function serverIn(dataDir: string, kubeconfig: string): Promise<string> {
+  const text = await readFile(join(dataDir, kubeconfig), 'utf8').catch(() => '')
   const [, server] = /server: (https:\S+)/.exec(text) ?? []
   if (server !== undefined) return server
   const advice = 'pass --data-dir, or --object-keys-dir and --server'
-  throw new Error(`${dataDir} holds no Kubernetes cluster of keelson up; ${advice}`)
+  throw new Error(`${dataDir} holds no Kubernetes cluster of keelson up or init; ${advice}`)
 }

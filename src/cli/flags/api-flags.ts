@@ -36,6 +36,14 @@ export type ApiFlag = keyof typeof API_FLAGS
 /** The API flags whose values are not the default, as text. */
 export type ApiFlagTexts = Readonly<Partial<Record<ApiFlag, string>>>
 
+/** The flags whose value is a path. */
+export const API_FILE_FLAGS: readonly ApiFlag[] = [
+  'audit-log-path',
+  'audit-policy-file',
+  'encryption-provider-config',
+  'oidc-ca-file',
+]
+
 const NAMES = Object.keys(API_FLAGS) as readonly ApiFlag[]
 
 /** Collects the flags that differ from their defaults. */
@@ -51,13 +59,14 @@ export function apiFlagTexts(valueOf: (name: ApiFlag) => FlagValue | undefined):
 export function withApiFlags(command: Command, ...except: readonly ApiFlag[]): Command {
   for (const name of NAMES.filter((one) => !except.includes(one))) {
     const [kind, fallback, , note] = API_FLAGS[name]
-    const value = { bool: '[bool]', count: '<n>', list: '<list>', text: '<text>' }[kind]
+    const text = API_FILE_FLAGS.includes(name) ? '<file>' : '<text>'
+    const value = { bool: '[bool]', count: '<n>', list: '<list>', text }[kind]
     const help = ['', 'false'].includes(fallback) ? note : `${note} (default: ${fallback})`
     const option = new Option(`--${name} ${value}`, help).helpGroup('Audit, encryption and OIDC:')
     command.addOption(
-      option.argParser((text, earlier: FlagValue | undefined) => {
+      option.argParser((given, earlier: FlagValue | undefined) => {
         // kube-apiserver's list flags may be repeated.
-        const all = Array.isArray(earlier) ? `${earlier.join()},${text}` : text
+        const all = Array.isArray(earlier) ? `${earlier.join()},${given}` : given
         return parseFlagValue(name, kind, all)
       }),
     )

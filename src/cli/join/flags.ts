@@ -28,3 +28,6 @@ export interface Machine {
   readonly ip: string
   readonly flags: AgentFlags
 }
+
+/** Where a member's data directory has the administrator's kubeconfig and the API's keys. */
+export const MEMBER_FILES = { kubeconfig: 'admin.kubeconfig', keys: 'keys' } as const

@@ -54,7 +54,7 @@ export async function runNodeChild(): Promise<number> {
   process.once('disconnect', () => process.exit())
   const ordered = once(process, 'message')
   // A message that arrives before there is a listener would be lost.
-  process.send('ready')
+  process.send('ready', undefined, undefined, (error) => error && process.exit(1))
   const [order] = (await ordered) as [NodeOrder]
   await runJoinedNode(order).catch((error: unknown) => {
     console.error(`keelson: ${errorText(error)}`)

@@ -1,10 +1,13 @@
-import { X509Certificate } from 'node:crypto'
+import { createHash, X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
+import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { errorText } from '../../base/index.ts'
 import type { KeyPair } from '../../kube/apiserver/pki/authority.ts'
-import { ifExists } from '../../kube/host/files.ts'
+import { hasCode, ifExists } from '../../kube/host/files.ts'
 import { replaceFile } from '../../member/real-world/index.ts'
+import { MEMBER_FILES } from './flags.ts'
 
 /** The names in a machine's data directory. A `.pem` file holds a certificate and its key. */
 export const FILES = {
@@ -12,11 +15,10 @@ export const FILES = {
   client: 'node-client.pem',
   serving: 'node-serving.pem',
   member: 'member.json',
-  keys: 'keys',
   storeKeys: 'keys/store',
   storeCertificate: 'store.pem',
   store: 'store',
-  kubeconfig: 'admin.kubeconfig',
+  ...MEMBER_FILES,
 } as const
 
 /** What a machine that is a member needs to start it again. */
@@ -29,6 +31,19 @@ export interface MemberRecord {
   readonly peers: readonly { readonly name: string; readonly ip: string }[]
   /** Whether it still has to be promoted. */
   readonly isLearner: boolean
+}
+
+/**
+ * Rejects if another process runs the machine of this directory. The lock is a socket without a
+ * file, so the kernel releases it when this process ends.
+ */
+export async function lockMachine(dir: string): Promise<void> {
+  const address = `\0keelson-${createHash('sha256').update(dir).digest('hex')}`
+  const lock = createServer((socket) => socket.destroy()).unref()
+  await once(lock.listen(address), 'listening').catch((cause: unknown) => {
+    if (!hasCode(cause, 'EADDRINUSE')) throw cause
+    throw new Error(`keelson init or join already runs in ${dir}; stop it first`)
+  })
 }
 
 /** Undefined if the machine is no member. */

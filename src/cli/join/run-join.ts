@@ -19,7 +19,14 @@ import type { Invitation } from './enrol.ts'
 import type { JoinFlags, Machine, MachineFlags } from './flags.ts'
 import { runJoinedNode } from './joined-node.ts'
 import { unpackBundle } from './key-bundle.ts'
-import { FILES, readCa, readMemberRecord, readPair, type MemberRecord } from './machine-dir.ts'
+import {
+  FILES,
+  lockMachine,
+  readCa,
+  readMemberRecord,
+  readPair,
+  type MemberRecord,
+} from './machine-dir.ts'
 import { mergeServerFlags } from './member-flags.ts'
 import { expiryOf } from './renewal.ts'
 
@@ -63,6 +70,7 @@ export async function runJoin(url: string, given: JoinFlags): Promise<void> {
       return joinAsMember(machine, invitation, { ...flags, certificateKey, isEnrolled })
     }
     await (await import('./enrol.ts')).enrol(machine, invitation)
+    console.error(`this machine has joined as the node ${machine.name}`)
   }
   return runJoinedNode({ machine, url })
 }
@@ -106,6 +114,7 @@ async function openMachine(
   const flags = checkedFlags(given)
   assertRoot()
   const dir = resolve(flags.dataDir)
+  await lockMachine(dir)
   const record = await readMemberRecord(dir)
   const known = record?.name ?? (await certifiedName(dir))
   const name = checkedName(flags.name ?? known ?? defaultName())

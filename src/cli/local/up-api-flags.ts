@@ -1,12 +1,11 @@
+import { writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { SILENT_LOG } from '../../base/index.ts'
-import type { ApiFlag, ApiFlagTexts } from '../flags/api-flags.ts'
+import { errorText, SILENT_LOG } from '../../base/index.ts'
+import { textOrEmpty } from '../../kube/host/files.ts'
+import { makeFolder } from '../../member/real-world/index.ts'
+import { API_FILE_FLAGS, type ApiFlag, type ApiFlagTexts } from '../flags/api-flags.ts'
 
-const FILES: readonly ApiFlag[] = [
-  'audit-policy-file',
-  'encryption-provider-config',
-  'oidc-ca-file',
-]
+const ENCRYPTION = 'encryption-provider-config'
 
 /**
  * The API flags of each of a local cluster's members, which write audit logs of their own in `dir`.
@@ -17,13 +16,27 @@ export async function apiFlagsOfMembers(
   dir: string,
   count: number,
 ): Promise<readonly (readonly string[])[]> {
-  if (Object.keys(given).length === 0) return []
-  const { loadApiSecurity } = await import('../control-plane/api-security.ts')
-  return Array.from({ length: count }, (_, at) => {
-    const texts = { ...given }
-    for (const name of FILES) if (texts[name] !== undefined) texts[name] = resolve(texts[name])
-    if ('audit-policy-file' in given) texts['audit-log-path'] = join(dir, 'audit', `m${at + 1}.log`)
-    loadApiSecurity(texts, SILENT_LOG)
-    return Object.entries(texts).map(([name, text]) => `--${name}=${text}`)
+  // A run without the keys could read no encrypted object, and would store new ones in plain text.
+  const memo = join(dir, ENCRYPTION)
+  const remembered = ENCRYPTION in given ? '' : textOrEmpty(memo).trim()
+  const shared: Partial<Record<ApiFlag, string>> = { ...given }
+  if (remembered !== '') shared[ENCRYPTION] = remembered
+  if (Object.keys(shared).length === 0) return []
+  for (const name of API_FILE_FLAGS) shared[name] &&= resolve(shared[name])
+  const members = Array.from({ length: count }, (_, at): ApiFlagTexts => {
+    const log = join(dir, 'audit', `m${at + 1}.log`)
+    return 'audit-policy-file' in given ? { ...shared, 'audit-log-path': log } : shared
   })
+  const { loadApiSecurity } = await import('../control-plane/api-security.ts')
+  try {
+    for (const texts of members) loadApiSecurity(texts, SILENT_LOG)
+  } catch (cause) {
+    if (remembered === '' || !errorText(cause).includes(remembered)) throw cause
+    throw new Error(`${errorText(cause)}; ${memo} names it from an earlier run`, { cause })
+  }
+  if (ENCRYPTION in given) {
+    await makeFolder(dir)
+    await writeFile(memo, `${shared[ENCRYPTION]}\n`)
+  }
+  return members.map((texts) => Object.entries(texts).map(([name, text]) => `--${name}=${text}`))
 }

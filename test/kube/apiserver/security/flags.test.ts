@@ -1,10 +1,11 @@
 import { execFileSync } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { SILENT_LOG } from '../../../../src/base/index.ts'
 import { loadApiSecurity } from '../../../../src/cli/control-plane/api-security.ts'
+import { apiFlagsOfMembers } from '../../../../src/cli/local/up-api-flags.ts'
 import { OidcTokens } from '../../../../src/kube/apiserver/authn/oidc.ts'
 import { findProgram } from '../../../../src/kube/host/programs.ts'
 import { realClock } from '../../../../src/member/index.ts'
@@ -67,6 +68,20 @@ void t.test('an OIDC name has its issuer as prefix, and the issuer must be trust
   t.equal(await read({}), undefined)
 })
 
+void t.test(
+  'keelson up remembers its encryption, and does not start without the file',
+  async (t) => {
+    const dir = temporaryDir(t)
+    const file = yamlFile(dir, encryptionConfig({ secrets: [provider('aesgcm', 'one')] }))
+    const flags = [[`--encryption-provider-config=${file}`]]
+    t.same(await apiFlagsOfMembers({}, dir, 1), [])
+    t.same(await apiFlagsOfMembers({ 'encryption-provider-config': file }, dir, 1), flags)
+    t.same(await apiFlagsOfMembers({}, dir, 1), flags)
+    rmSync(file)
+    await t.rejects(apiFlagsOfMembers({}, dir, 1), /ENOENT.*names it from an earlier run/)
+  },
+)
+
 const skip = findProgram('kubectl') === undefined && 'NOT TRIED: no kubectl; run .ci/tools'
 
 void t.test('a colleague works in an audited, encrypted local cluster', { skip }, async (t) => {
@@ -83,6 +98,7 @@ void t.test('a colleague works in an audited, encrypted local cluster', { skip }
   const file = join(dir, 'ann')
   const made = ['kubeconfig', data, '--user=ann', '--group=dev', '--days=2', `--file=${file}`]
   t.has(await startKeelson(t, made).exited, { code: 0 })
+  t.has(await startKeelson(t, made).exited, { code: 1 }, 'it overwrites no file')
   t.equal(statSync(file).mode & 0o777, 0o600)
   const [, pem = ''] = /client-certificate-data: (\S+)/.exec(readFileSync(file, 'utf8')) ?? []
   const validMs = Date.parse(new X509Certificate(Buffer.from(pem, 'base64')).validTo) - Date.now()
