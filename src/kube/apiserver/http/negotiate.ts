@@ -54,7 +54,11 @@ export function readAccept(header: string | undefined): Form {
     return { encoding, as: form, version }
   }
   const known = Object.values(MEDIA_TYPES).join(', ')
-  const message = `only the following media types are accepted: ${known}`
+  // kube-apiserver's router refuses unknown media types, and its handlers refuse unknown forms.
+  const isTypeKnown = choices.some(({ type }) => entryOf(ENCODINGS, type) !== undefined)
+  const message = isTypeKnown
+    ? `only the following media types are accepted: ${known}`
+    : `406: Not Acceptable\n\nAvailable representations: ${known}`
   throw new ApiError('NotAcceptable', message)
 }
 

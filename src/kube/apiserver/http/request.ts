@@ -12,6 +12,7 @@ import {
 import { selectableField, unselectableText } from '../storage/selectable-fields.ts'
 import type { Selection } from '../storage/selection.ts'
 import { ApiError } from '../api-error.ts'
+import { selectorFault } from '../validation/selector-faults.ts'
 import type { Deadline } from '../flow/deadline.ts'
 import type { RequestNotes } from '../request-notes.ts'
 import type { ApiRequest } from './message.ts'
@@ -69,7 +70,8 @@ export function selectionOf({ home, kind, target, query }: Call): Selection {
     return { prefix: isOne ? place + name : place, labels, fields: [named, ...fields] }
   } catch (error) {
     if (!(error instanceof SelectorError)) throw error
-    throw new ApiError('BadRequest', error.message)
+    const inLabels = selectorFault(query.get('labelSelector') ?? '')
+    throw new ApiError('BadRequest', inLabels ?? error.message)
   }
 }
 

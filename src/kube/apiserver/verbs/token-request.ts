@@ -3,10 +3,12 @@ import { isObject, partOf, textIn, textsOf } from '../../api/json.ts'
 import { groupVersion } from '../../api/kinds.ts'
 import { metadataOf, nameOf, uidOf, withMetadata } from '../../api/metadata.ts'
 import { newUid } from '../../api/objects/generate-name.ts'
+import { typeSchema } from '../../api/types.ts'
 import { ApiError, invalid, notFound } from '../api-error.ts'
 import { boundReference, staleUid } from '../authn/bound-reference.ts'
 import { ISSUER, type Bindings } from '../authn/token-claims.ts'
 import { timeIn, type ApiContext } from '../context.ts'
+import { recordUpdate } from '../merge/apply/apply.ts'
 import { invalidValue, type Problem } from '../validation/problem.ts'
 import { admitAction } from '../write/admit.ts'
 import type { WriteTarget } from '../write/target.ts'
@@ -50,11 +52,17 @@ export async function requestToken(
     bindings.pod && seconds === AUTOMATIC_SECONDS && audiences.every((one) => one === ISSUER)
   const life = isExtended ? { seconds: EXTENDED_SECONDS, warnAfterSeconds: seconds } : { seconds }
   const grant = { namespace, account: { name, uid }, id: newUid(context.random), audiences }
-  return {
+  const granted = {
     kind: 'TokenRequest',
     apiVersion: 'authentication.k8s.io/v1',
     metadata: { name, namespace, uid, creationTimestamp: timeIn(context, 0) },
     spec: { ...spec, audiences, expirationSeconds: seconds },
+  }
+  const writer = { ...target.writer, apiVersion: granted.apiVersion }
+  // An unset `boundObjectRef` is null, and has no owner.
+  const unowned = { spec: { boundObjectRef: null } }
+  return {
+    ...recordUpdate(typeSchema('authentication.v1.TokenRequest'), unowned, granted, writer),
     status: {
       token: context.tokens.issue({ ...grant, ...bindings, ...life }),
       expirationTimestamp: timeIn(context, seconds),

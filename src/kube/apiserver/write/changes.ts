@@ -113,7 +113,7 @@ export function application(
  * Enforces the `resourceVersion` and `uid` preconditions. A new object has no version to compare.
  */
 export function checkIdentity(
-  { kind, name }: WriteTarget,
+  { kind, name, path }: WriteTarget,
   live: JsonObject,
   given: JsonObject,
 ): void {
@@ -124,7 +124,8 @@ export function checkIdentity(
   const uid = uidOf(given)
   if (uid === '' || uid === uidOf(live)) return
   const why = `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${uidOf(live)}`
-  throw conflict(kind, name, why)
+  const where = `StorageError: invalid object, Code: 4, Key: /registry/${path}, ResourceVersion: 0`
+  throw conflict(kind, name, `${where}, AdditionalErrorMsg: ${why}`)
 }
 
 /** Only a delete may mark an object for deletion. */

@@ -37,7 +37,4 @@ export const suite: Suite = {
       },
     }),
   },
-  known: {
-    'A TokenRequest is answered without managedFields.': ['gets a token', 'gets a token for a day'],
-  },
 }

@@ -1,6 +1,5 @@
 import { each, request, withHeaders, type Suite } from '../../steps.ts'
 import { configMap, deployment } from './objects.ts'
-import { OWN_WORDING } from './reasons.ts'
 
 const { base, collection, path, create, get, list, table } = configMap
 const post = (body: string, type = 'application/json', query = '') =>
@@ -79,7 +78,6 @@ export const suite: Suite = {
     }),
   },
   known: {
-    [OWN_WORDING]: ['answer in HTML'],
     'Keelson answers every unknown path with a Status, kube-apiserver these with plain text.': [
       'path of an unknown group',
       'path of a removed version',

@@ -1,6 +1,6 @@
 import { below, each, request, type Edits, type Suite } from '../../steps.ts'
 import { configMap } from './objects.ts'
-import { NOT_A_SERVER_ERROR, OWN_WORDING } from './reasons.ts'
+import { NOT_A_SERVER_ERROR } from './reasons.ts'
 
 const { base, create, update, replace, merge, remove, get } = configMap
 const OWNER = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'a', uid: '1' }
@@ -79,7 +79,6 @@ export const suite: Suite = {
   },
   known: {
     [NOT_A_SERVER_ERROR]: ['a resourceVersion', 'update with a version that is no number'],
-    [OWN_WORDING]: ['update of the uid'],
     'Kubernetes 1.37 reports these as required, with the index of the reference.': [
       'owner without a uid',
       'owner without a version',

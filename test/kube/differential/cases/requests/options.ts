@@ -1,6 +1,5 @@
 import { each, SETTLE, type Suite } from '../../steps.ts'
 import { configMap, deployment } from './objects.ts'
-import { OWN_WORDING } from './reasons.ts'
 
 const { create, update, merge, get, list, table, remove, removeAll } = configMap
 const THREE = [
@@ -114,8 +113,5 @@ export const suite: Suite = {
     'delete of a selection': [...THREE, removeAll('?labelSelector=tier'), list()],
     'delete of a collection in a dry run': [...THREE, removeAll('?dryRun=All'), list()],
     'delete of an empty collection': removeAll(),
-  },
-  known: {
-    [OWN_WORDING]: ['selector with a colon', 'selector with an invalid value'],
   },
 }
