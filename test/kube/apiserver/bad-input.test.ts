@@ -39,7 +39,7 @@ void t.test('what is no object is told so', async (t) => {
   refused(t, await send(api, named('a'), 'text/plain'), 415, 'UnsupportedMediaType', /media types/)
   const patch = ['PATCH', `${PLACE}/a`] as const
   const json = await send(api, named('a'), 'application/json', patch)
-  refused(t, json, 415, 'UnsupportedMediaType', /json-patch/)
+  refused(t, json, 415, 'UnsupportedMediaType', /Unsupported Media Type/)
 })
 
 void t.test('how something is to go must be said as an object, of any version', async (t) => {

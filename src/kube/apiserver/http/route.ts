@@ -43,7 +43,9 @@ export function routeOf(call: Call): Route['run'] {
   const served = asked === '' ? kind : kind.subresources.find(({ name }) => name === asked)
   if (served === undefined) throw pathNotFound()
   const found = findRoute(call)
-  if (found === undefined || !served.verbs.includes(found.verb)) throw notAllowed()
+  if (found === undefined || !served.verbs.includes(found.verb)) {
+    throw target.rest === '' ? notAllowed() : pathNotFound()
+  }
   checkWriteOptions(call, found.verb)
   return found.run
 }
