@@ -122,10 +122,12 @@ class Subject {
     return `${this.place}/${this.name}`
   }
 
-  make(): Promise<Reply> {
+  async make(): Promise<Reply> {
     const { kind, schema } = this.kind
     const object = { ...leastObject(schema()), ...MORE[kind], metadata: { name: this.name } }
-    return this.#api.call('POST', this.place, object)
+    const made = await this.#api.call('POST', this.place, object)
+    // The server writes the conditions of these in a second step, which the answer does not show.
+    return /^(CustomResourceDefinition|FlowSchema)$/.test(kind) ? this.read() : made
   }
 
   read(): Promise<Reply> {

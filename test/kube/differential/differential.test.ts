@@ -3,12 +3,16 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { SILENT_LOG } from '../../../src/base/index.ts'
+import { CustomResourceDefinition } from '../../../src/kube/api/generated/apiextensions.ts'
+import { isDeleting } from '../../../src/kube/api/objects/resource.ts'
 import { inMemoryTransport } from '../../../src/kube/apiserver/index.ts'
 import { KubeClient } from '../../../src/kube/client/kube-client.ts'
 import { bootstrapCluster } from '../../../src/kube/controllers/apiserver/bootstrap.ts'
+import { crdFinalizer } from '../../../src/kube/controllers/apiserver/crd-finalizer.ts'
 import { realClock, realRandom } from '../../../src/member/index.ts'
 import type { JsonObject, JsonValue } from '../../../src/proto/index.ts'
 import { startUnloaded } from '../apiserver/api-rig.ts'
+import { eventually, runEach, worldOf } from '../client/world-rig.ts'
 import { ADMIN, Caller } from './caller.ts'
 import { compareAnswers, hasNoEffectWarning, type Difference } from './compare.ts'
 import { Deltas } from './deltas.ts'
@@ -38,7 +42,15 @@ async function startKeelson(t: Test): Promise<Server> {
     { serviceAddress: '10.0.0.1', networks: ['10.0.0.0/24'], address: undefined, port: 6443 },
   )
   const transport = inMemoryTransport(caller.server, ADMIN)
-  return { caller: new Caller(transport), settle: () => wait(SETTLE_MS) }
+  // kube-apiserver runs this controller itself.
+  runEach(worldOf(t, caller.client('crd-finalizer')), crdFinalizer)
+  const settle = async (): Promise<void> => {
+    await wait(SETTLE_MS)
+    await eventually('deleted CRDs are gone', async () => {
+      return !(await client.list(CustomResourceDefinition)).items.some(isDeleting)
+    })
+  }
+  return { caller: new Caller(transport), settle }
 }
 
 /** The differences of the first answer that has any, since later ones mostly repeat them. */

@@ -26,6 +26,24 @@ export function approvalProblems(
   return [invalidValue(field, annotationOf(definition), why)]
 }
 
+/** The condition that reports the approval of a CRD in a protected group. */
+export function approvalCondition(definition: JsonObject): JsonObject | undefined {
+  if (!PROTECTED.test(textIn(partOf(definition, 'spec'), 'group'))) return undefined
+  const type = 'KubernetesAPIApprovalPolicyConformant'
+  const text = annotationOf(definition)
+  const refusal = (reason: string, message: string): JsonObject => {
+    return { type, status: 'False', reason, message }
+  }
+  const [problem] = approvalProblems(definition, undefined)
+  if (problem !== undefined) {
+    return refusal(text === '' ? 'MissingAnnotation' : 'InvalidAnnotation', problem.message)
+  }
+  if (text.startsWith('unapproved')) {
+    return refusal('UnapprovedAnnotation', `not approved: ${JSON.stringify(text)}`)
+  }
+  return { type, status: 'True', reason: 'ApprovedAnnotation', message: `approved in ${text}` }
+}
+
 function annotationOf(definition: JsonObject): string {
   return textIn(partOf(metadataOf(definition), 'annotations'), ANNOTATION)
 }

@@ -6,6 +6,7 @@ import type { TypeSchema } from '../../api/schema.ts'
 import { metadataOf, nameOf } from '../../api/metadata.ts'
 import { hasDefaults, withDefaults } from '../../api/defaults.ts'
 import type { Kind, Subresource } from '../../api/kinds.ts'
+import { isServedDefinition } from './definition-status.ts'
 import { structuralType } from './structural-schema.ts'
 import { isObject, objectsOf, partOf, textIn, textsOf } from '../../api/json.ts'
 
@@ -14,6 +15,7 @@ const OF_OBJECT = ['get', 'patch', 'update']
 
 /** The kinds that a CustomResourceDefinition adds: one per served version, by version priority. */
 export function customKinds(definition: JsonObject): readonly CustomKind[] {
+  if (!isServedDefinition(definition)) return []
   const kinds = allVersions(definition)
   const types = new Map(kinds.map(({ apiVersion, schema }) => [apiVersion, schema()]))
   // Only a change of the definition can leave stored objects with unknown fields.

@@ -1,7 +1,7 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import type { User } from '../authn/user.ts'
 import { isObject, partOf, withFields } from '../../api/json.ts'
-import { contentFinalizersOf, finalizersOf, metadataOf, withMetadata } from '../../api/metadata.ts'
+import { contentFinalizersOf, metadataOf } from '../../api/metadata.ts'
 import { withOwnSelector } from './new-job.ts'
 import { withMirroredSources } from './claim-sources.ts'
 import { newPod } from './new-pod.ts'
@@ -15,7 +15,6 @@ export const onCreate: Readonly<Record<string, (draft: JsonObject, user: User) =
     const finalizers = [...new Set([...contentFinalizersOf(namespace), 'kubernetes'])]
     return { ...namespace, spec: { finalizers }, status: { phase: 'Active' } }
   },
-  'apiextensions.k8s.io/v1/CustomResourceDefinition': established,
   'apiregistration.k8s.io/v1/APIService': available,
   'autoscaling/v1/HorizontalPodAutoscaler': (scaler) => withCarried('status', scaler, {}),
   'batch/v1/Job': withOwnSelector,
@@ -43,24 +42,6 @@ function readyNetwork(network: JsonObject): JsonObject {
   const ready = { type: 'Ready', status: 'True', reason: '', lastTransitionTime }
   const message = 'Kubernetes Service CIDR is ready'
   return { ...network, status: { conditions: [{ ...ready, message }] } }
-}
-
-/** A CRD is established at once, so clients that wait for the condition continue immediately. */
-function established(definition: JsonObject): JsonObject {
-  const spec = isObject(definition['spec']) ? definition['spec'] : {}
-  const time = metadataOf(definition)['creationTimestamp'] ?? null
-  const condition = (type: string, reason: string, message: string): JsonObject => {
-    return { type, status: 'True', lastTransitionTime: time, reason, message }
-  }
-  const conditions = [
-    condition('NamesAccepted', 'NoConflicts', 'no conflicts found'),
-    condition('Established', 'InitialNamesAccepted', 'the initial names have been accepted'),
-  ]
-  const status = { conditions, acceptedNames: spec['names'] ?? null, storedVersions: [] }
-  // Its custom resources are deleted before the CRD is.
-  const cleanup = 'customresourcecleanup.apiextensions.k8s.io'
-  const finalizers = [...new Set([...finalizersOf(definition), cleanup])]
-  return { ...withMetadata(definition, { finalizers }), status }
 }
 
 /** A local APIService is always available; a controller probes the remote ones. */

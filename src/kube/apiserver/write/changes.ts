@@ -58,7 +58,10 @@ export function modification(target: WriteTarget, edit: (live: JsonObject) => Js
       checkIdentity(target, live, given)
       checkDeletionMark(target, live, given)
       const prepared = prepareForUpdate(kind, live, given, subresource)
-      return recordUpdate(kind.schema(), live, prepared, writer)
+      // The server adds to a CRD's `status.storedVersions`, which the writer does not come to own.
+      const isDefinition = kind.group === 'apiextensions.k8s.io' && subresource === ''
+      const before = isDefinition ? withFields(live, { status: prepared['status'] }) : live
+      return recordUpdate(kind.schema(), before, prepared, writer)
     },
   }
 }

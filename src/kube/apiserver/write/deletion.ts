@@ -13,6 +13,7 @@ import { isObject, partOf, textIn, textOf } from '../../api/json.ts'
 import { timeText } from '../../api/times.ts'
 import { typeSchema } from '../../api/types.ts'
 import { conflict, notFound } from '../api-error.ts'
+import { terminating } from '../crd/definition-status.ts'
 import type { Change, WriteTarget } from './target.ts'
 
 /** What becomes of the dependents of a deleted object. */
@@ -70,6 +71,10 @@ export function markDeleted(
   const { deletionTimestamp, deletionGracePeriodSeconds, generation } = metadataOf(live)
   const isFirst = deletionTimestamp === undefined
   const finalizers = finalizersFor(kind, live, propagation)
+  if (isFirst && kind.group === 'apiextensions.k8s.io') {
+    const marked = terminating(withMetadata(live, { finalizers }), writer.time)
+    return canonicalObject(kind.schema(), marked, { known: live })
+  }
   const earlier = isFirst ? 0 : Number(deletionGracePeriodSeconds ?? 0)
   // A later delete can only shorten the grace period, which still counts from the first one.
   const grace = isFirst

@@ -7,6 +7,7 @@ import { alreadyExists, ApiError, conflict, OUTDATED } from '../api-error.ts'
 import type { StoredObject } from '../storage/stored-object.ts'
 import { admitDeletion, admitVersion } from './admit.ts'
 import { commit, type Committed } from './commit.ts'
+import { FOLLOW_UPS } from './follow-ups.ts'
 import type { Change, WriteContext, WriteTarget, Written } from './target.ts'
 
 /** The attempts on a contended object, which add up to about Kubernetes' one-minute timeout. */
@@ -20,7 +21,21 @@ const PAUSE_MS_MAX = 2000
  * validated and admitted, and a compare-and-swap stores it. After a conflict all of that runs again
  * on the newer version. Rejects with `ApiError`.
  */
-export async function write(
+export function write(
+  context: WriteContext,
+  target: WriteTarget,
+  change: Change,
+): Promise<Written> {
+  const writing = writeObject(context, target, change)
+  const followUp = FOLLOW_UPS.get(target.kind.group)
+  if (followUp === undefined || target.isDryRun) return writing
+  return writing.then(async (written) => {
+    await followUp({ ...context, ...context.main }, target, writeObject)
+    return written
+  })
+}
+
+async function writeObject(
   context: WriteContext,
   target: WriteTarget,
   change: Change,

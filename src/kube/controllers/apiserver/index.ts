@@ -1,6 +1,7 @@
 /** What upstream runs inside kube-apiserver. These run whatever `--controllers` chooses. */
 import type { Controller } from '../../client/runner/controller.ts'
 import { authenticationTrust, type Authorities } from './authentication-trust.ts'
+import { crdEstablishing } from './crd-establishing.ts'
 import { crdFinalizer } from './crd-finalizer.ts'
 import { kubernetesEndpoints } from './kubernetes-endpoints.ts'
 
@@ -8,5 +9,5 @@ export type { Authorities }
 
 /** The controllers of this folder. `authorities` are published to extension API servers. */
 export function apiServerControllers(authorities: Authorities): readonly Controller[] {
-  return [authenticationTrust(authorities), crdFinalizer, kubernetesEndpoints]
+  return [authenticationTrust(authorities), crdEstablishing, crdFinalizer, kubernetesEndpoints]
 }

@@ -106,7 +106,9 @@ async function withShops(t: Test): Promise<ApiCaller> {
   const api = await startApi(t)
   const made = await api.call('POST', DEFINITIONS, definition())
   t.match(made, { spec: { names: { singular: 'shop', listKind: 'ShopList' } } })
-  t.match(made, { status: { storedVersions: ['v1'], conditions: [{}, { type: 'Established' }] } })
+  t.match(await api.call('GET', `${DEFINITIONS}/shops.example.com`), {
+    status: { storedVersions: ['v1'], conditions: [{}, { type: 'Established', status: 'True' }] },
+  })
   return api
 }
 

@@ -123,12 +123,10 @@ export const suite: Suite = {
     ],
   },
   known: {
-    'Keelson establishes a definition in the write that creates it, and adds its finalizer then.': [
+    'The table of definitions has the columns of Kubernetes 1.37, which 1.34 lacks.': [
       'is created twice',
-      'is created in a dry run',
       'is applied, again, and with a change',
       'is listed',
-      'is deleted',
       'is created',
       'is cluster-scoped',
       'has short names and categories',

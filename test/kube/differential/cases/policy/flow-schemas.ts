@@ -33,24 +33,4 @@ const cases = {
 export const suite: Suite = {
   // kube-apiserver writes the condition Dangling soon after each write.
   cases: withEachStep(cases, (step) => (step.method === 'GET' ? [step] : [step, SETTLE])),
-  known: {
-    'Keelson does not act on FlowSchemas, and so does not write the condition Dangling.': [
-      'is created',
-      'is created twice',
-      'gets a generated name',
-      'has a name with dots',
-      'has a name of 64 characters',
-      'is updated',
-      'is updated without a change',
-      'is replaced by its manifest',
-      'is labelled',
-      'is annotated',
-      'is applied, again, and with a change',
-      'is listed',
-      'is deleted in the foreground',
-      'is deleted with its collection',
-      'distinguishes users',
-      'reports a condition',
-    ],
-  },
 }

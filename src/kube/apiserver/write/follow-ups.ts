@@ -1,0 +1,124 @@
+/**
+ * The statuses that kube-apiserver's own controllers write soon after a change. Here the request
+ * that made the change writes them before it is answered, so they need no running controller.
+ */
+import type { JsonObject } from '../../../proto/index.ts'
+import { isSameJson, objectsOf, partOf, textIn } from '../../api/json.ts'
+import { metadataOf } from '../../api/metadata.ts'
+import { timeText } from '../../api/times.ts'
+import { ApiError } from '../api-error.ts'
+import { definitionStatus } from '../crd/definition-status.ts'
+import { DEFINITIONS } from '../kind-table.ts'
+import { resourcePath } from '../storage/registry-path.ts'
+import type { StoredObject } from '../storage/stored-object.ts'
+import { adjustment, application } from './changes.ts'
+import { serverTarget } from './server-target.ts'
+import type { Change, WriteContext, WriteTarget, Written } from './target.ts'
+
+type Write = (context: WriteContext, target: WriteTarget, change: Change) => Promise<Written>
+type FollowUp = (context: WriteContext, target: WriteTarget, write: Write) => Promise<void>
+
+/** What follows a write, by API group. */
+export const FOLLOW_UPS: ReadonlyMap<string, FollowUp> = new Map([
+  ['apiextensions.k8s.io', establishDefinitions],
+  ['flowcontrol.apiserver.k8s.io', markDanglingSchemas],
+])
+
+/** The names and status of a CRD without its schemas, which are slow to parse. */
+const outlines = new WeakMap<StoredObject, JsonObject>()
+
+function outlineOf(stored: StoredObject): JsonObject {
+  const known = outlines.get(stored)
+  if (known !== undefined) return known
+  const whole = stored.read()
+  const spec = partOf(whole, 'spec')
+  const outline = { ...whole, spec: { group: textIn(spec, 'group'), names: partOf(spec, 'names') } }
+  outlines.set(stored, outline)
+  return outline
+}
+
+/**
+ * Covers the whole group, since a change may free a name that another CRD waits for. The oldest
+ * write goes first, so that concurrent requests agree on who gets a name.
+ */
+async function establishDefinitions(
+  context: WriteContext,
+  { name }: WriteTarget,
+  write: Write,
+): Promise<void> {
+  const groupOf = (text: string): string => text.slice(text.indexOf('.'))
+  const group = (await latestBelow(context, DEFINITIONS))
+    .filter(({ path }) => groupOf(path.slice(DEFINITIONS.length)) === groupOf(name))
+    .toSorted((a, b) => a.revision - b.revision)
+  const namesOf = (one: JsonObject): JsonObject => partOf(partOf(one, 'status'), 'acceptedNames')
+  const accepted = group.map((stored) => namesOf(outlineOf(stored)))
+  for (const [at, stored] of group.entries()) {
+    const outline = outlineOf(stored)
+    if ('deletionTimestamp' in metadataOf(outline)) continue
+    const target = statusTarget(context, stored.path, outline, 'kube-apiserver')
+    const statusOf = (definition: JsonObject): JsonObject =>
+      definitionStatus(definition, accepted.toSpliced(at, 1), target.writer.time)
+    if (isSameJson(statusOf(outline), outline['status'])) continue
+    const change = adjustment(target, (live) => ({ ...live, status: statusOf(live) }))
+    const written = await write(context, target, change).catch(skipRefused)
+    if (written !== undefined) accepted[at] = namesOf(written.object)
+  }
+  // Discovery reads the cache.
+  await context.registry.latest()
+}
+
+/** The condition `Dangling` of a FlowSchema says whether its priority level is missing. */
+async function markDanglingSchemas(
+  context: WriteContext,
+  { kind }: WriteTarget,
+  write: Write,
+): Promise<void> {
+  const homeOf = (plural: string): string => resourcePath('', { ...kind, plural }, true)
+  for (const stored of await latestBelow(context, homeOf('flowschemas'))) {
+    const schema = stored.read()
+    const level = textIn(partOf(partOf(schema, 'spec'), 'priorityLevelConfiguration'), 'name')
+    const exists = context.registry.index.get(homeOf('prioritylevelconfigurations') + level)
+    const wanted = danglingCondition(level, exists !== undefined)
+    const conditions = objectsOf(partOf(schema, 'status')['conditions'])
+    if (conditions.some((one) => isSameJson({ ...one, ...wanted }, one))) continue
+    const manager = 'api-priority-and-fairness-config-consumer-v1'
+    const target = statusTarget(context, stored.path, schema, manager)
+    const lastTransitionTime = timeText(context.clock.wallTime())
+    const status = { conditions: [{ ...wanted, lastTransitionTime }] }
+    const config = { apiVersion: target.kind.apiVersion, kind: target.kind.kind, status }
+    const change = application(target, config, true, context.random)
+    await write(context, target, change).catch(skipRefused)
+  }
+}
+
+function danglingCondition(level: string, exists: boolean): JsonObject {
+  const subject = `This FlowSchema references the PriorityLevelConfiguration object named "${level}"`
+  return {
+    type: 'Dangling',
+    status: exists ? 'False' : 'True',
+    reason: exists ? 'Found' : 'NotFound',
+    message: `${subject} ${exists ? 'and it exists' : 'but there is no such object'}`,
+  }
+}
+
+async function latestBelow({ registry }: WriteContext, prefix: string): Promise<StoredObject[]> {
+  await registry.latest()
+  const found: StoredObject[] = []
+  registry.index.visit({ prefix }, ({ stored }) => found.push(stored) > 0)
+  return found
+}
+
+function statusTarget(
+  { clock }: WriteContext,
+  path: string,
+  object: JsonObject,
+  manager: string,
+): WriteTarget {
+  const target = serverTarget(path, object, 'status', clock, false)
+  return { ...target, writer: { ...target.writer, name: manager } }
+}
+
+/** An object that was deleted meanwhile must not fail the request, whose own write is stored. */
+function skipRefused(error: unknown): undefined {
+  if (!(error instanceof ApiError)) throw error
+}
