@@ -5,12 +5,13 @@ import { MalformedObjectError } from '../../api/errors.ts'
 import { parseJson } from '../../api/nesting.ts'
 import { decodeObject, openEnvelope } from '../../api/protobuf/protobuf.ts'
 import type { TypeSchema } from '../../api/schema.ts'
-import { ApiError, untypedConfig } from '../api-error.ts'
+import { ApiError, invalid, untypedConfig } from '../api-error.ts'
 import type { Encoding } from '../http/negotiate.ts'
 import { parseJsonStrictly, parseYaml, parseYamlStrictly } from '../http/parse-body.ts'
 import { isObject, textOf } from '../../api/json.ts'
 import { groupVersion } from '../../api/kinds.ts'
-import { metadataOf, withMetadata } from '../../api/metadata.ts'
+import { metadataOf, nameOf, withMetadata } from '../../api/metadata.ts'
+import { invalidValue } from '../validation/problem.ts'
 
 /** How unknown and duplicate fields are handled. */
 export type FieldValidation = 'Ignore' | 'Warn' | 'Strict'
@@ -22,6 +23,8 @@ export interface Expected {
   readonly schema: TypeSchema
   /** Accepts any `apiVersion`, for types that every group serves. */
   readonly anyVersion?: boolean
+  /** Another `kind` in a custom resource is an invalid field, not an unreadable body. */
+  readonly isCustom?: boolean
 }
 
 /** A decoded request body and its warnings. */
@@ -133,7 +136,11 @@ function checkKind(value: JsonObject, expected: Expected): void {
     throw new ApiError('BadRequest', `the API version in the data (${textOf(apiVersion)}) ${why}`)
   }
   if (kind === expected.kind) return
-  const { version } = groupVersion(expected.apiVersion)
+  const { group, version } = groupVersion(expected.apiVersion)
+  if (expected.isCustom === true) {
+    const problem = invalidValue('kind', kind, `must be ${expected.kind}`)
+    throw invalid({ group, kind: textOf(kind) }, nameOf(value), [problem])
+  }
   const message = `${textOf(kind)} in version "${version}" cannot be handled as a ${expected.kind}`
   throw new ApiError('BadRequest', message)
 }

@@ -15,7 +15,8 @@ const REPEATED_OWNERS =
 export async function requestObject(call: Call): Promise<{ readonly object: JsonObject }> {
   const body = await call.body()
   const encoding = readContentType(call.request.headers['content-type'])
-  const read = readObject(body, encoding, expected(call), validationOf(call))
+  const isCustom = 'definition' in call.kind && call.target.subresource !== 'scale'
+  const read = readObject(body, encoding, { ...expected(call), isCustom }, validationOf(call))
   return { object: noted(call, read) }
 }
 

@@ -125,9 +125,8 @@ export const suite: Suite = {
     'is discovered': request('GET', '/apis/shop.example.com/v1'),
   },
   known: {
-    'Keelson refuses an object of the wrong shape or kind while it reads it: 400 for 422.': [
+    'Keelson refuses an object of the wrong shape while it reads it: 400 for 422.': [
       'has a string for a list',
-      'has another kind',
     ],
     [NOT_A_SERVER_ERROR]: ['is applied with an unknown field'],
     [OWN_WORDING]: ['reports an invalid status'],
