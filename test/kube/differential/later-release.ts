@@ -15,7 +15,9 @@ export function withoutLaterChanges(answer: JsonObject): JsonObject {
   if (body['kind'] === 'HorizontalPodAutoscalerList') {
     return { ...answer, body: { ...body, items: objectsOf(body['items']).map(withoutGeneration) } }
   }
-  return body['kind'] === 'Table' ? { ...answer, body: withoutSecretsColumn(body) } : answer
+  return body['kind'] === 'Table'
+    ? { ...answer, body: withoutDefinitionColumns(withoutSecretsColumn(body)) }
+    : answer
 }
 
 /** Autoscalers have a generation since 1.37. */
@@ -32,4 +34,15 @@ function withoutSecretsColumn(table: JsonObject): JsonObject {
     return withFields(row, { cells: (row['cells'] as readonly JsonValue[]).toSpliced(at, 1) })
   })
   return withFields(table, { columnDefinitions: columns.toSpliced(at, 1), rows })
+}
+
+/** The table of CustomResourceDefinitions had only the name and the time of creation. */
+function withoutDefinitionColumns(table: JsonObject): JsonObject {
+  const columns = textsOf(table['columnDefinitions'])
+  if (!columns.includes('Established,boolean,,1')) return table
+  const isOld = (_: unknown, at: number): boolean => /^(Name|Created At),/.test(columns[at] ?? '')
+  const rows = objectsOf(table['rows']).map((row) => {
+    return withFields(row, { cells: (row['cells'] as readonly JsonValue[]).filter(isOld) })
+  })
+  return withFields(table, { columnDefinitions: columns.filter(isOld), rows })
 }
