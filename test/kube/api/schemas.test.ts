@@ -142,7 +142,7 @@ void t.test(
     t.match(await define(api, { type: 'int' }), { message: /type: Unsupported value: "int"/ })
     t.match(await define(api, { ...text, $ref: 'a' }), { message: /\$ref is not supported/ })
     t.match(await define(api, { ...list(text), uniqueItems: true }), { message: /quadratic/ })
-    t.match(await define(api, text, 'v2'), { message: /"v1": must appear in spec.versions/ })
+    t.match(await define(api, text, 'v2'), { message: /"v1": missing from spec.versions/ })
   },
 )
 
