@@ -9,7 +9,7 @@ import type { Authorization } from './escalation.ts'
 import { nodeOf } from './node/node-user.ts'
 import { heldRules, notFoundText } from './rbac.ts'
 
-/** Who asks for a review, and where. */
+/** The user that asks for a review, and the namespace of its request. */
 export interface Reviewer extends Authorization {
   readonly user: User
   /** The namespace in the URL. */

@@ -80,7 +80,6 @@ export async function review(context: ApiContext, call: Call): Promise<Outcome> 
   const object = await admitDynamically(context, writeTarget(context, call), 'CREATE', posted)
   const requester = { ...context, user: call.user, namespace: call.target.namespace }
   const answer = await reviews[call.kind.kind]?.(object, requester)
-  if (answer === undefined)
-    throw new ApiError('MethodNotAllowed', 'this kind of review is not implemented yet')
+  if (answer === undefined) throw new ApiError('MethodNotAllowed', `${call.kind.kind} is no review`)
   return withoutWarnings(objectResponse(context, call, answer, true))
 }

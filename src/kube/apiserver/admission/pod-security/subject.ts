@@ -27,7 +27,7 @@ export type Check = (subject: Subject) => Violation | undefined
 /** The settings that a pod and a container both have. */
 export type SharedContext = Pick<SecurityContext, keyof PodSecurityContext & keyof SecurityContext>
 
-/** Who has made a forbidden setting, such as `pod` or `containers "a", "b"`, and the values. */
+/** The places of a forbidden setting, such as `pod` or `containers "a", "b"`, and its values. */
 export interface Offence {
   readonly setters: readonly string[]
   /** Sorted, and each once. */
