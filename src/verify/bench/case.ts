@@ -22,11 +22,26 @@ export interface BenchTimes {
 /** Measures a subject once. Throws {@link SkippedError} if the case does not apply. */
 export type Measure = (subject: Subject, times: BenchTimes) => Promise<Figures>
 
-/** One benchmark case. */
-export interface Case {
-  readonly name: string
+/** The cluster that a case needs. Cases that need the same share one. */
+export interface Setup {
   readonly members: number
   readonly keys: number
+  /** Whether clients and peers use mutual TLS. */
+  readonly hasTls?: boolean
+  /** Replaces the usual start, which fills and warms the cluster with Keelson's own client. */
+  readonly start?: StartCluster
+}
+
+/** Starts a cluster that is ready to be measured. May throw {@link SkippedError}. */
+export type StartCluster = (
+  contender: Contender,
+  setup: Setup,
+  times: BenchTimes,
+) => Promise<RunningCluster>
+
+/** One benchmark case. */
+export interface Case extends Setup {
+  readonly name: string
   /** Whether `--quick` includes it. */
   readonly quick: boolean
   /** Overrides the number of rounds, except in a single-round run. */

@@ -1,5 +1,6 @@
 import type { Case } from './case.ts'
 import { failoverGap } from './failover-gap.ts'
+import { GO_CASES } from './go/cases.ts'
 import { growth } from './growth.ts'
 import { h2load } from './load/h2load.ts'
 import { latencyAtLoad, OFFERED_SHARE } from './latency-at-load.ts'
@@ -34,6 +35,7 @@ export const CASES: readonly Case[] = [
   line({ members: 3, keys: KEYS, quick: true, rounds: 7 }, 'kill -9 of the leader', failoverGap(), {
     gap: ratio(1, 0.6),
   }),
+  ...GO_CASES,
   ...manyKeys(),
   ...mostKeys(),
 ]

@@ -1,23 +1,16 @@
-import { setTimeout as wait } from 'node:timers/promises'
 import { errorText } from '../../base/index.ts'
 import {
   SkippedError,
   title,
   type BenchTimes,
   type Case,
+  type Setup,
   type Subject,
   type Titled,
 } from './case.ts'
 import type { Contender } from './contender.ts'
 import { middle, type Figures } from './figures.ts'
-import { startFilled } from './filled-cluster.ts'
-import { generateAt } from './load/load-figures.ts'
-
-/** A pause after filling, for the servers' background writes to finish. */
-const SETTLE_MS = 2000
-
-/** A fresh server's warm-up, as a multiple of a case's warm-up. */
-const STAGE_WARMTH = 4
+import { startWarm } from './filled-cluster.ts'
 
 /** A case's results, in contender order. Undefined for a contender that was not measured. */
 export interface Comparison {
@@ -38,7 +31,7 @@ export interface BenchResult {
 export type Progress = (text: string) => void
 
 /**
- * Runs all cases. Cases with the same member and key counts share one cluster per contender. The
+ * Runs all cases. Cases with the same setup share one cluster per contender. The
  * clusters are measured alternately, so that noise on the machine affects all alike. The last
  * contender is the reference.
  */
@@ -77,31 +70,20 @@ class Bench {
     this.#cases = cases
   }
 
-  async runStage(stage: Stage): Promise<void> {
-    const { cases, keys, members } = stage
+  async runStage({ setup, cases }: Stage): Promise<void> {
+    const { keys, members, start = startWarm } = setup
     const subjects: Subject[] = []
     try {
       for (const contender of this.#contenders) {
-        this.#progress(`starting ${contender.name}: ${members} member(s), ${keys} keys`)
-        const cluster = await startFilled(contender, members, keys)
-        subjects.push({ contender, cluster, keys })
+        this.#progress(`starting and warming ${contender.name}: ${members} member(s), ${keys} keys`)
+        subjects.push({ contender, cluster: await start(contender, setup, this.#times), keys })
       }
-      if (keys > 0) for (const subject of subjects) await this.#warm(subject)
-      await wait(SETTLE_MS)
       for (const on of cases) await this.#runCase(on, subjects)
     } catch (error) {
-      this.result.failed.push(`${members} member(s) with ${keys} keys: ${errorText(error)}`)
+      for (const on of cases) this.#note(title(on), error)
     } finally {
       for (const { cluster } of subjects) await cluster.stop()
     }
-  }
-
-  /** Warms a server up, because a fresh one is not representative. */
-  async #warm(subject: Subject): Promise<void> {
-    this.#progress(`warming ${subject.contender.name}`)
-    const { warmMs } = this.#times
-    const times = { warmMs: 0, measureMs: warmMs * STAGE_WARMTH }
-    await generateAt('80 % get, 20 % put', { inFlight: 100 }, subject, times)
   }
 
   async #runCase(on: Case, subjects: readonly Subject[]): Promise<void> {
@@ -132,27 +114,29 @@ class Bench {
     try {
       return await run()
     } catch (error) {
-      const notes = error instanceof SkippedError ? this.result.skipped : this.result.failed
-      notes.push(`${place}: ${errorText(error)}`)
+      this.#note(place, error)
       return undefined
     }
+  }
+
+  #note(place: string, error: unknown): void {
+    const notes = error instanceof SkippedError ? this.result.skipped : this.result.failed
+    notes.push(`${place}: ${errorText(error)}`)
   }
 }
 
 interface Stage {
-  readonly members: number
-  readonly keys: number
-  readonly cases: readonly Case[]
+  readonly setup: Setup
+  readonly cases: Case[]
 }
 
 function stages(cases: readonly Case[]): readonly Stage[] {
-  const found = new Map<string, { members: number; keys: number; cases: Case[] }>()
+  const parts = ['members', 'keys', 'hasTls', 'start'] as const
+  const found: Stage[] = []
   for (const on of cases) {
-    const { keys, members } = on
-    const name = `${members}/${keys}`
-    const stage = found.get(name)
-    if (stage === undefined) found.set(name, { members, keys, cases: [on] })
+    const stage = found.find(({ setup }) => parts.every((part) => setup[part] === on[part]))
+    if (stage === undefined) found.push({ setup: on, cases: [on] })
     else stage.cases.push(on)
   }
-  return [...found.values()]
+  return found
 }

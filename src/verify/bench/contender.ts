@@ -9,6 +9,8 @@ export interface Contender {
   readonly version: string
   /** The program and its first arguments. URL and data directory flags are appended. */
   readonly command: readonly [program: string, ...args: string[]]
+  /** Whether it is stopped gracefully instead of killed, so that it can write a profile. */
+  readonly isProfiled?: boolean
 }
 
 const MAIN = fileURLToPath(new URL('../../cli/main.js', import.meta.url))
@@ -18,6 +20,12 @@ const PACKAGE = new URL('../../../../package.json', import.meta.url)
 export function keelson(...flags: readonly string[]): Contender {
   const { version } = JSON.parse(readFileSync(PACKAGE, 'utf8')) as { version: string }
   return { name: 'keelson', version, command: keelsonCommand('server', ...flags) }
+}
+
+/** The same Keelson, run by a Node with these flags. */
+export function withNodeFlags(contender: Contender, flags: readonly string[]): Contender {
+  const [node, ...args] = contender.command
+  return { ...contender, command: [node, ...flags, ...args], isProfiled: flags.length > 0 }
 }
 
 /** A command line of `keelson` from this checkout. */

@@ -2,6 +2,7 @@
  * Benchmarks Keelson and etcd on this machine under the same load: `npm run bench`.
  *
  * `cases.ts` lists the cases with their targets ("marks"), and `load/` holds the load generators.
+ * `go/` holds the cases of etcd's own `benchmark` tool.
  * `cluster/` starts control planes of Keelson's and Kubernetes' parts, and compares them.
  * `pods/` does the same with real nodes.
  *

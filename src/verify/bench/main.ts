@@ -1,7 +1,6 @@
 #!/usr/bin/env node
 import { closeSync, existsSync, openSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { Command, InvalidArgumentError, Option } from 'commander'
 import { exitOnSignals } from '../../member/supervisor/index.ts'
 import { title, type BenchTimes } from './case.ts'
 import { CASES } from './cases.ts'
@@ -11,66 +10,22 @@ import { upstreamVersion } from './cluster/commands.ts'
 import { compareClusters } from './cluster/compare.ts'
 import { CONTROL_PLANE } from './cluster/control-plane.ts'
 import { compare, type BenchResult } from './compare.ts'
-import { etcd, keelson, type Contender } from './contender.ts'
+import { etcd, keelson, withNodeFlags, type Contender } from './contender.ts'
+import { EXIT_USAGE, parseFlags } from './flags.ts'
 import { judge } from './judge.ts'
 import { PODS } from './pods/cases.ts'
 import { resultJson, showClusterResult, showResult } from './report.ts'
 import { isInMemory } from './usage.ts'
 
-interface Flags {
-  readonly quick?: true
-  readonly cluster?: true
-  readonly pods?: true
-  readonly authorization?: true
-  readonly only?: RegExp
-  readonly peerBin?: string
-  readonly json?: string
-  readonly chart?: string
-}
-
 const CLEAR_LINE = '\r\u001b[K'
 
 const EXIT_FAILED = 1
-const EXIT_USAGE = 2
 
 const QUICK: BenchTimes = { rounds: 1, warmMs: 700, measureMs: 1200 }
 const WHOLE: BenchTimes = { rounds: 3, warmMs: 3000, measureMs: 4000 }
 
-const flags: Flags = new Command('bench')
-  .description('Benchmarks Keelson, and etcd if available, under the same load on this machine.')
-  .option('--quick', 'run one short round of the main cases, in under two minutes')
-  .option(
-    '--only <pattern>',
-    'run only the cases whose title matches this regular expression',
-    pattern,
-  )
-  .addOption(
-    new Option(
-      '--cluster',
-      'benchmark the control plane instead, beside the Kubernetes on PATH',
-    ).conflicts(['only', 'chart']),
-  )
-  .addOption(
-    new Option(
-      '--pods',
-      'benchmark real pods instead, beside the Kubernetes on PATH; needs root',
-    ).conflicts(['only', 'chart', 'cluster']),
-  )
-  .addOption(
-    new Option('--authorization', 'measure what RBAC adds to the CPU of a get instead').conflicts([
-      'only',
-      'chart',
-      'cluster',
-      'pods',
-      'peerBin',
-    ]),
-  )
-  .option('--peer-bin <path>', 'the etcd to compare with (default: the one on PATH, if any)')
-  .option('--json <file>', 'also write all results to this file')
-  .option('--chart <file.svg>', 'draw a chart of the results relative to etcd')
-  .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_USAGE))
-  .parse()
-  .opts()
+const flags = parseFlags()
+const times = chooseTimes()
 
 await main()
 
@@ -89,6 +44,13 @@ async function main(): Promise<void> {
   return flags.cluster === true || flags.pods === true ? benchCluster(other) : benchStore(other)
 }
 
+function chooseTimes(): BenchTimes {
+  const usual = flags.quick === true ? QUICK : WHOLE
+  const measureMs = flags.seconds === undefined ? usual.measureMs : flags.seconds * 1000
+  const warmMs = (usual.warmMs * measureMs) / usual.measureMs
+  return { rounds: flags.rounds ?? usual.rounds, warmMs, measureMs }
+}
+
 async function benchCluster(store: Contender | undefined): Promise<void> {
   const version = store && upstreamVersion()
   const contenders = [keelson()]
@@ -102,7 +64,7 @@ async function benchCluster(store: Contender | undefined): Promise<void> {
     })
   }
   const begin = performance.now()
-  const { rounds } = flags.quick === true ? QUICK : WHOLE
+  const { rounds } = times
   const peer = version === undefined ? undefined : store
   const bench = flags.pods === true ? PODS : CONTROL_PLANE
   const result = await compareClusters(bench, peer, rounds, (text) => progress(text, begin))
@@ -111,7 +73,6 @@ async function benchCluster(store: Contender | undefined): Promise<void> {
 
 async function benchAuthorization(): Promise<void> {
   const begin = performance.now()
-  const times = flags.quick === true ? QUICK : WHOLE
   const costs = await measureAuthorization(times, (text) => progress(text, begin))
   if (process.stderr.isTTY) process.stderr.write(CLEAR_LINE)
   process.stdout.write(`${showAuthorization(costs)}\n`)
@@ -128,19 +89,33 @@ async function benchStore(other: Contender | undefined): Promise<void> {
       `--quick leaves out ${count}: start-up, stores of 100,000 keys or more, and cases without a target`,
     )
   }
-  if (other === undefined) {
-    const none = 'no etcd on PATH, and no --peer-bin'
-    if (flags.chart !== undefined) return refuse(`${none}: --chart has nothing to compare with`)
-    say(`${none}: measuring Keelson alone`)
-  }
-  const contenders = [keelson(), ...(other === undefined ? [] : [other])]
+  const contenders = chooseSides(other, 'no etcd on PATH, and no --peer-bin')
+  if (contenders === undefined) return
   const begin = performance.now()
-  const times = flags.quick === true ? QUICK : WHOLE
   const result = await compare(contenders, chosen, times, (text) => progress(text, begin))
   finish(contenders, result, showResult(contenders, result))
   if (flags.chart !== undefined) {
     writeFileSync(flags.chart, chart(contenders, judge(contenders, result.comparisons)))
   }
+}
+
+/** The sides to measure. Refuses the flags, and returns undefined, if they need a missing side. */
+function chooseSides(
+  peer: Contender | undefined,
+  whyNoPeer: string,
+): readonly Contender[] | undefined {
+  const ours = flags.side === 'peer' ? undefined : withNodeFlags(keelson(), flags.nodeFlags ?? [])
+  const sides = [ours, flags.side === 'keelson' ? undefined : peer].filter(
+    (side) => side !== undefined,
+  )
+  const isMissed = peer === undefined && flags.side !== 'keelson'
+  const why = isMissed ? whyNoPeer : `--side ${flags.side}`
+  if (sides.length === 0) return void refuse(`${why}: --side peer has nothing to measure`)
+  if (sides.length === 1 && flags.chart !== undefined) {
+    return void refuse(`${why}: --chart has nothing to compare with`)
+  }
+  if (isMissed) say(`${why}: measuring Keelson alone`)
+  return sides
 }
 
 function finish(contenders: readonly Contender[], result: BenchResult, shown: string): void {
@@ -181,13 +156,5 @@ function isWritable(path: string): boolean {
     return true
   } catch {
     return false
-  }
-}
-
-function pattern(text: string): RegExp {
-  try {
-    return new RegExp(text, 'i')
-  } catch {
-    throw new InvalidArgumentError('expected a regular expression')
   }
 }

@@ -4,12 +4,14 @@ import { title } from './case.ts'
 import type { BenchResult, Comparison } from './compare.ts'
 import type { Contender } from './contender.ts'
 import { METRICS, type Figures, type MetricName } from './figures.ts'
+import { CLIENTS_PER_CONNECTION } from './go/tool.ts'
 import { judge, type Judged } from './judge.ts'
 import { KEYS } from './load/loads.ts'
 
 const LOAD_COLUMNS = ['rate', 'cpu', 'p50', 'p99', 'p999', 'rss', 'written', 'ownCpu'] as const
 /** Metrics shown in the second table even without a target. */
 const OTHERS: readonly MetricName[] = ['disk', 'serving', 'gap', 'stall', 'sync', 'growth']
+const GO_METHOD = `"Go" is etcd's benchmark tool over all endpoints, with a connection per ${CLIENTS_PER_CONNECTION} clients.`
 
 /** Formats the result as two tables: the loads, then targets and other metrics. */
 export function showResult(contenders: readonly Contender[], result: BenchResult): string {
@@ -19,6 +21,7 @@ export function showResult(contenders: readonly Contender[], result: BenchResult
   return [
     heading(contenders),
     `${KEYS.toLocaleString('en')} keys unless a case says otherwise. Values are the median of all rounds.`,
+    ...(comparisons.some(({ on }) => on.name.startsWith('Go ')) ? [GO_METHOD] : []),
     ...tableOfLoads(contenders, comparisons),
     ...tableOfMarks(contenders, shown),
     ...skipped.map((text) => `skipped: ${text}`),

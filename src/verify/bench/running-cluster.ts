@@ -6,8 +6,8 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { method, type StatusResponse } from '../../proto/index.ts'
 import type { Channel } from '../../rpc/index.ts'
 import { freePorts } from '../../member/supervisor/index.ts'
-import { connect } from './connect.ts'
 import type { Contender } from './contender.ts'
+import { clientTls, tlsFlags, writeTlsFiles, type TlsFiles } from './mutual-tls.ts'
 import { ServerProcess } from './server-process.ts'
 
 const SERVE_MS = 180_000
@@ -20,13 +20,23 @@ const status = method('etcdserverpb.Maintenance', 'Status')
 /** A temporary local cluster of one contender. */
 export class RunningCluster {
   readonly members: readonly ServerProcess[]
+  /** Present if clients and peers use mutual TLS. */
+  readonly tls: TlsFiles | undefined
   readonly #dir: string
+  readonly #stopSignal: 'SIGTERM' | 'SIGKILL'
   readonly #onExit = (): void => {
     for (const member of this.members) member.killNow()
     rmSync(this.#dir, { recursive: true, force: true })
   }
 
-  private constructor(dir: string, members: readonly ServerProcess[]) {
+  private constructor(
+    dir: string,
+    members: readonly ServerProcess[],
+    tls: TlsFiles | undefined,
+    isProfiled: boolean,
+  ) {
+    this.tls = tls
+    this.#stopSignal = isProfiled ? 'SIGTERM' : 'SIGKILL'
     this.#dir = dir
     this.members = members
     // Servers and their data must not outlive this process, however it exits.
@@ -34,12 +44,17 @@ export class RunningCluster {
   }
 
   /** Starts a fresh cluster and waits until every member serves. */
-  static async start({ command, name }: Contender, members: number): Promise<RunningCluster> {
+  static async start(
+    { command, name, isProfiled = false }: Contender,
+    members: number,
+    hasTls: boolean = false,
+  ): Promise<RunningCluster> {
     const dir = await mkdtemp(join(tmpdir(), `keelson-bench-${name}-`))
-    const cluster = new RunningCluster(dir, await placeMembers(dir, command, members))
+    const tls = hasTls ? await writeTlsFiles(dir) : undefined
+    const placed = await placeMembers(dir, command, members, tls)
+    const cluster = new RunningCluster(dir, placed, tls, isProfiled)
     try {
-      for (const member of cluster.members) member.launch()
-      for (const member of cluster.members) await untilServes(member)
+      await cluster.#launch()
     } catch (error) {
       await cluster.stop()
       throw error
@@ -69,11 +84,23 @@ export class RunningCluster {
     throw new Error('the members do not agree on a leader')
   }
 
-  /** Kills the members and deletes their data. */
-  async stop(): Promise<void> {
+  /** Replaces the members by new processes without data, and waits until they serve. */
+  async renew(): Promise<void> {
     await Promise.all(this.members.map((member) => member.end('SIGKILL')))
+    for (const dir of this.dataDirs) await rm(dir, { recursive: true })
+    await this.#launch()
+  }
+
+  /** Ends the members and deletes their data. */
+  async stop(): Promise<void> {
+    await Promise.all(this.members.map((member) => member.end(this.#stopSignal)))
     process.off('exit', this.#onExit)
     await rm(this.#dir, { recursive: true, force: true })
+  }
+
+  async #launch(): Promise<void> {
+    for (const member of this.members) member.launch()
+    for (const member of this.members) await untilServes(member)
   }
 }
 
@@ -98,10 +125,10 @@ function statusOf(member: ServerProcess): Promise<StatusResponse | undefined> {
  * reconnect backoff.
  */
 async function asked<T>(
-  { endpoint }: ServerProcess,
+  member: ServerProcess,
   ask: (channel: Channel) => Promise<T>,
 ): Promise<T | undefined> {
-  const channel = connect(endpoint)
+  const channel = member.connect()
   try {
     return await ask(channel)
   } catch {
@@ -115,12 +142,15 @@ async function placeMembers(
   dir: string,
   command: readonly string[],
   members: number,
+  files: TlsFiles | undefined,
 ): Promise<readonly ServerProcess[]> {
+  const scheme = files === undefined ? 'http' : 'https'
+  const tls = files && clientTls(files)
   const ports = await freePorts(2 * members)
   const places = Array.from({ length: members }, (_, at) => ({
     name: `m${at + 1}`,
-    client: `http://127.0.0.1:${ports[2 * at]}`,
-    peer: `http://127.0.0.1:${ports[2 * at + 1]}`,
+    client: `${scheme}://127.0.0.1:${ports[2 * at]}`,
+    peer: `${scheme}://127.0.0.1:${ports[2 * at + 1]}`,
   }))
   const cluster = places.map(({ name, peer }) => `${name}=${peer}`).join()
   return places.map(({ name, client, peer }) => {
@@ -133,8 +163,9 @@ async function placeMembers(
       `--advertise-client-urls=${client}`,
       `--listen-peer-urls=${peer}`,
       `--initial-advertise-peer-urls=${peer}`,
+      ...(files === undefined ? [] : tlsFlags(files)),
     ]
     const logFile = join(dir, `${name}.log`)
-    return new ServerProcess([...command, ...flags], { endpoint: client, dataDir, logFile })
+    return new ServerProcess([...command, ...flags], { endpoint: client, dataDir, logFile, tls })
   })
 }

@@ -1,9 +1,20 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync } from 'node:fs'
+import type { Channel, ClientTls } from '../../rpc/index.ts'
+import { connect } from './connect.ts'
 
 /** The time allowed after SIGTERM. A server may need a while to flush a large state. */
 const STOP_MS = 60_000
+
+/** Where a server listens and writes. */
+interface ServerPlace {
+  readonly endpoint: string
+  readonly dataDir: string
+  readonly logFile: string
+  /** What a client needs if the endpoint has TLS. */
+  readonly tls?: ClientTls | undefined
+}
 
 /** The process of one measured member. */
 export class ServerProcess {
@@ -12,16 +23,15 @@ export class ServerProcess {
   readonly dataDir: string
   readonly #command: readonly string[]
   readonly #logFile: string
+  readonly #tls: ClientTls | undefined
   #child: ChildProcess | undefined
 
-  constructor(
-    command: readonly string[],
-    place: { readonly endpoint: string; readonly dataDir: string; readonly logFile: string },
-  ) {
+  constructor(command: readonly string[], place: ServerPlace) {
     this.endpoint = place.endpoint
     this.dataDir = place.dataDir
     this.#command = command
     this.#logFile = place.logFile
+    this.#tls = place.tls
   }
 
   get running(): boolean {
@@ -33,6 +43,11 @@ export class ServerProcess {
     const pid = this.#child?.pid
     if (pid === undefined) throw new Error(`${this.#command[0]} has ended: ${this.lastLogLine()}`)
     return pid
+  }
+
+  /** Opens a connection to its client URL. */
+  connect(): Channel {
+    return connect(this.endpoint, this.#tls)
   }
 
   /** Starts the process unless it is running. Does not wait for it to serve. */

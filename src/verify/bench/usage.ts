@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync, statfsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as wait } from 'node:timers/promises'
 
 /** The unit of CPU time in /proc. */
 const TICK_MS = 10
@@ -7,10 +8,26 @@ const BLOCK_BYTES = 512
 const MEGABYTE = 1024 * 1024
 /** The file system type of tmpfs in statfs(2). */
 const TMPFS = 0x01021994
+/** Servers are quiet when they use less than this share of a core for `QUIET_MS`. */
+const QUIET_SHARE = 0.15
+const QUIET_MS = 200
+const QUIET_TRIES = 100
 
 /** CPU time that these processes have spent so far, in milliseconds (from Linux' /proc). */
 export function cpuMs(pids: readonly number[]): number {
-  return pids.reduce((sum, pid) => sum + ticks(pid, 11) + ticks(pid, 12), 0) * TICK_MS
+  // Both sources undercount: ticks are rounded down, and threads that have ended are not listed.
+  const ofProcess = (pid: number): number =>
+    Math.max((ticks(pid, 11) + ticks(pid, 12)) * TICK_MS, threadsMs(pid))
+  return pids.reduce((sum, pid) => sum + ofProcess(pid), 0)
+}
+
+/** Waits until these processes have finished their background work, for at most 20 seconds. */
+export async function untilQuiet(pids: readonly number[]): Promise<void> {
+  for (let tries = 0; tries < QUIET_TRIES; tries++) {
+    const before = cpuMs(pids)
+    await wait(QUIET_MS)
+    if (cpuMs(pids) - before < QUIET_SHARE * QUIET_MS) return
+  }
 }
 
 /** These processes and all that they have started. */
@@ -83,6 +100,19 @@ export function diskMb(dirs: readonly string[]): number {
 /** Whether a directory is on tmpfs, where a sync costs nothing. */
 export function isInMemory(dir: string): boolean {
   return existsSync(dir) && statfsSync(dir).type === TMPFS
+}
+
+/** The CPU time of a process's living threads, which the scheduler counts in nanoseconds. */
+function threadsMs(pid: number): number {
+  let sum = 0
+  for (const thread of readdirSync(`/proc/${pid}/task`)) {
+    try {
+      sum += Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'))
+    } catch {
+      // The thread has ended meanwhile, or the kernel keeps no such statistics.
+    }
+  }
+  return sum / 1e6
 }
 
 /** A field of /proc/PID/stat, counted from the one after the command's name. */

@@ -1,0 +1,79 @@
+import { Command, InvalidArgumentError, Option } from 'commander'
+
+/** The exit status for flags that make no sense. */
+export const EXIT_USAGE = 2
+
+/** The flags that a benchmark which runs only as a whole does not take. */
+const WHOLE_ONLY = ['only', 'side', 'nodeFlags', 'chart']
+
+/** The flags of `npm run bench`. */
+export interface Flags {
+  readonly quick?: true
+  readonly cluster?: true
+  readonly pods?: true
+  readonly authorization?: true
+  readonly only?: RegExp
+  readonly rounds?: number
+  readonly seconds?: number
+  readonly side?: 'keelson' | 'peer'
+  readonly nodeFlags?: readonly string[]
+  readonly peerBin?: string
+  readonly json?: string
+  readonly chart?: string
+}
+
+/** Parses the command line, or exits. */
+export function parseFlags(): Flags {
+  return new Command('bench')
+    .description('Benchmarks Keelson, and etcd if available, under the same load on this machine.')
+    .option('--quick', 'run one short round of the main cases, in under two minutes')
+    .option(
+      '--only <pattern>',
+      "run only the cases whose title matches; ^go selects those of etcd's benchmark tool",
+      pattern,
+    )
+    .option('--rounds <count>', 'measure each case this often (default: 3)', count)
+    .option('--seconds <count>', 'size a measurement for about this long (default: 4)', count)
+    .addOption(new Option('--side <side>', 'measure one side alone').choices(['keelson', 'peer']))
+    .option(
+      '--node-flags <flags>',
+      "run Keelson's servers with these flags of Node, such as '--cpu-prof --cpu-prof-dir=prof'",
+      (text) => text.split(' ').filter(Boolean),
+    )
+    .addOption(
+      new Option(
+        '--cluster',
+        'benchmark the control plane instead, beside the Kubernetes on PATH',
+      ).conflicts(WHOLE_ONLY),
+    )
+    .addOption(
+      new Option(
+        '--pods',
+        'benchmark real pods instead, beside the Kubernetes on PATH; needs root',
+      ).conflicts([...WHOLE_ONLY, 'cluster']),
+    )
+    .addOption(
+      new Option('--authorization', 'measure what RBAC adds to the CPU of a get instead').conflicts(
+        [...WHOLE_ONLY, 'cluster', 'pods', 'peerBin'],
+      ),
+    )
+    .option('--peer-bin <path>', 'the etcd to compare with (default: the one on PATH, if any)')
+    .option('--json <file>', 'also write all results to this file')
+    .option('--chart <file.svg>', 'draw a chart of the results relative to the peer')
+    .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_USAGE))
+    .parse()
+    .opts()
+}
+
+function pattern(text: string): RegExp {
+  try {
+    return new RegExp(text, 'i')
+  } catch {
+    throw new InvalidArgumentError('expected a regular expression')
+  }
+}
+
+function count(text: string): number {
+  if (!/^[1-9]\d*$/.test(text)) throw new InvalidArgumentError('expected a positive whole number')
+  return Number(text)
+}
