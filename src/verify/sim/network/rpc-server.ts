@@ -56,13 +56,14 @@ export function rpcHandler(services: ServiceTable, host: ServerHost): PeerHandle
           streams.set(id, openStream(services, methodAt(path), { peer, metadata }))
           return new Uint8Array(0)
         }
+        // As in gRPC, writing to an ended stream is no error: the client reads its status.
         case STREAM_CALLS.send: {
           const { id, rest } = unpackOpening(body)
-          streamAt(streams, id).requests.push(rest)
+          streams.get(id)?.requests.push(rest)
           return new Uint8Array(0)
         }
         case STREAM_CALLS.end: {
-          streamAt(streams, unpackOpening(body).id).requests.end()
+          streams.get(unpackOpening(body).id)?.requests.end()
           return new Uint8Array(0)
         }
         case STREAM_CALLS.next: {
@@ -187,7 +188,8 @@ async function nextReplies(
   id: string,
   signal: AbortSignal,
 ): Promise<Uint8Array> {
-  const stream = streamAt(streams, id)
+  const stream = streams.get(id)
+  if (stream === undefined) throw new RpcError('Unavailable', 'the stream is gone')
   const gone = (): void => leave(streams, id)
   signal.addEventListener('abort', gone, { once: true })
   const { items, ended } = await stream.replies.take()
@@ -204,12 +206,6 @@ async function nextReplies(
 function leave(streams: Map<string, ServedStream>, id: string): void {
   streams.get(id)?.abort.abort(new RpcError('Canceled', 'the caller went away'))
   streams.delete(id)
-}
-
-function streamAt(streams: ReadonlyMap<string, ServedStream>, id: string): ServedStream {
-  const stream = streams.get(id)
-  if (stream === undefined) throw new RpcError('Unavailable', 'the stream is gone')
-  return stream
 }
 
 function methodAt(path: string): Method {
