@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { fileURLToPath, pathToFileURL } from 'node:url'
+import type * as V8 from 'node:v8'
 import { Script } from 'node:vm'
 import type * as Program from './run.ts'
 
@@ -18,6 +19,7 @@ const folder = `${dist}bundle/`
 export function loadBundle(): typeof Program | undefined {
   if (!isBundled()) return undefined
   const outside = createRequire(folder)
+  forgetHeapFlag(outside)
   const loaded = new Map<string, object>()
   const require = (id: string): unknown => {
     if (!id.startsWith('./')) return outside(id)
@@ -31,6 +33,13 @@ export function loadBundle(): typeof Program | undefined {
     return exports
   }
   return require(`./${readFileSync(`${folder}entry`, 'utf8')}`) as typeof Program
+}
+
+/** V8 rejects code caches while a flag is set. The heap has its size by now, and keeps it. */
+function forgetHeapFlag(outside: (id: string) => unknown): void {
+  if (!process.execArgv.some((flag) => flag.startsWith('--max-old-space-size='))) return
+  const { setFlagsFromString } = outside('node:v8') as typeof V8
+  setFlagsFromString('--max-old-space-size=0')
 }
 
 function loadFile(filename: string): Load {

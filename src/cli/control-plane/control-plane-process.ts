@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { deferred, errorText, type Log } from '../../base/index.ts'
 import { WAITING_CONNECTIONS_MAX } from '../../kube/control-plane/listener.ts'
 import { realClock } from '../../member/real-world/index.ts'
+import { heapFlags, memoryLimitBytes } from './heap-limit.ts'
 import { CONTROL_PLANE_COMMAND, STORE_FD, type Order, type Report, type Setup } from './messages.ts'
 
 const MAIN = fileURLToPath(new URL('../main.js', import.meta.url))
@@ -33,7 +34,8 @@ export class ControlPlaneProcess {
   #stderr = ''
 
   constructor({ setup, serveStore, log }: ProcessOptions) {
-    const child = spawn(process.execPath, [MAIN, CONTROL_PLANE_COMMAND], {
+    const heap = heapFlags(memoryLimitBytes(), process.env['NODE_OPTIONS'])
+    const child = spawn(process.execPath, [...heap, MAIN, CONTROL_PLANE_COMMAND], {
       stdio: ['ignore', 'ignore', 'pipe', 'pipe', 'ipc'],
       // glibc gives each of V8's helper threads an arena, and keeps what the thread has freed.
       env: { MALLOC_ARENA_MAX: '1', ...process.env },

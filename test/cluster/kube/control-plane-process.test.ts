@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { connect } from '../../../src/client/index.ts'
 import { SILENT_LOG } from '../../../src/base/index.ts'
+import { heapFlags, memoryLimitBytes } from '../../../src/cli/control-plane/heap-limit.ts'
 import { maintainAdminKubeconfig } from '../../../src/kube/control-plane/admin-kubeconfig.ts'
 import { realClock } from '../../../src/member/real-world/index.ts'
 import { freePort, freePorts } from '../../../src/member/supervisor/index.ts'
@@ -72,6 +73,15 @@ void t.test('puts complete and the term stays during a large request', async (t)
   await until('the answer', () => store.put('other', '').then(() => isAnswered), 120_000)
   t.match(await applied, { kind: 'ConfigMap' })
   t.equal(await term(), before)
+})
+
+void t.test('the heap may take half of the memory, unless NODE_OPTIONS sizes it', async (t) => {
+  t.strictSame(heapFlags(32 * 2 ** 30, '--no-warnings'), ['--max-old-space-size=16384'])
+  t.strictSame(heapFlags(32 * 2 ** 30, '--max_old_space_size=900'), [])
+  const { api, log } = await startMember(t)
+  await api.call('GET', MAPS)
+  const half = Math.floor(memoryLimitBytes() / 2 ** 21)
+  t.match(runningCommandOf(controlPlanePid(log())), ` --max-old-space-size=${half} `)
 })
 
 void t.test('a killed control plane comes back, and ends with a killed member', async (t) => {

@@ -1,0 +1,20 @@
+import { totalmem } from 'node:os'
+
+const MIB = 1024 * 1024
+/** The rest is for the member, and for the cached objects' texts, which lie outside the heap. */
+const HEAP_SHARE = 1 / 2
+
+/** The memory that this process and its children may use: the container's, or the machine's. */
+export function memoryLimitBytes(): number {
+  // Without a limit, Node reports 0, undefined or 2^64, depending on its version.
+  return Math.min(process.constrainedMemory() || Infinity, totalmem())
+}
+
+/**
+ * Node's flags that size the control plane's heap. V8's own limit stops at 4 GB however large the
+ * container is. A size in `NODE_OPTIONS` is the operator's choice, and stays.
+ */
+export function heapFlags(limitBytes: number, nodeOptions = ''): readonly string[] {
+  if (/--max[-_](old[-_]space|heap)[-_]size/.test(nodeOptions)) return []
+  return [`--max-old-space-size=${Math.floor((limitBytes * HEAP_SHARE) / MIB)}`]
+}
