@@ -54,10 +54,11 @@ function program(): Command {
     at: 1,
     of: 1,
   })
-  const long = 'longest put during defragment, snapshot save and restore'
-  add(measure, 'large', long, ['megabytes', 2200], (flags) =>
+  const long = 'a large store: start, memory, and the longest put during long tasks'
+  add(measure, 'large', long, ['megabytes', 8000], (flags) =>
     measureLargeStore({ ...flags, works: flags.work, report: (line) => console.error(line) }),
   )
+    .option('--value-bytes <n>', 'size of a value', wholeNumber, 8192)
     .option('--members <n>', 'number of members', wholeNumber, 1)
     .option('--data-dir <dir>', 'keep the cluster here, and reuse it in the next run')
     .addOption(
