@@ -27,7 +27,7 @@ const PARTS = [
     'workload scenarios on Kubernetes and its parts',
     'test/run.mjs workloads/all-upstream workloads/upstream',
   ],
-  ['pod scenarios on Kubernetes itself', 'test/run.mjs pods/all-upstream'],
+  ['pod scenarios on Kubernetes and its API', 'test/run.mjs pods/all-upstream pods/upstream-api'],
   ['recorded answers of kube-apiserver', 'test/record.mjs --check'],
   ['leftovers of 200 pods', 'test/run.mjs pods/leftovers'],
   ['an operator and an extension server as pods', 'test/run.mjs pods/operator pods/extension'],

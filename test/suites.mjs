@@ -57,6 +57,7 @@ export const NIGHTLY = [
   'cluster/pods/extension-server',
   'cluster/pods/leftovers',
   'cluster/pods/operator',
+  'cluster/pods/upstream-api',
   'scenarios/planted',
   'verify/bench/compare',
 ]
