@@ -8,6 +8,8 @@ import { heapFlags, memoryLimitBytes } from './heap-limit.ts'
 import { CONTROL_PLANE_COMMAND, STORE_FD, type Order, type Report, type Setup } from './messages.ts'
 
 const MAIN = fileURLToPath(new URL('../main.js', import.meta.url))
+/** A member that runs under one of Node's profilers has its control plane profiled too. */
+const PROFILING_FLAGS = process.execArgv.filter((flag) => /^--((cpu|heap)-prof|perf-)/.test(flag))
 /** The time to release the Leases at a stop, after which the process is killed. */
 const STOP_GRACE_MS = 3000
 /** How much of the end of stderr is kept. V8's report of a full heap takes a few kilobytes. */
@@ -35,7 +37,8 @@ export class ControlPlaneProcess {
 
   constructor({ setup, serveStore, log }: ProcessOptions) {
     const heap = heapFlags(memoryLimitBytes(), process.env['NODE_OPTIONS'])
-    const child = spawn(process.execPath, [...heap, MAIN, CONTROL_PLANE_COMMAND], {
+    const args = [...heap, ...PROFILING_FLAGS, MAIN, CONTROL_PLANE_COMMAND]
+    const child = spawn(process.execPath, args, {
       stdio: ['ignore', 'ignore', 'pipe', 'pipe', 'ipc'],
       // glibc gives each of V8's helper threads an arena, and keeps what the thread has freed.
       env: { MALLOC_ARENA_MAX: '1', ...process.env },

@@ -7,19 +7,21 @@ const LABEL_WIDTH = 470
 const PLOT_WIDTH = 420
 const VALUE_WIDTH = 70
 const WIDTH = LABEL_WIDTH + PLOT_WIDTH + VALUE_WIDTH
-const HEAD_HEIGHT = 62
+const HEAD_HEIGHT = 48
+const SECTION_HEAD_HEIGHT = 28
 const ROW_HEIGHT = 22
 const BAR_HEIGHT = 12
-const FOOT_HEIGHT = 24
+const SECTION_GAP = 14
 
 /** The chart paints its own background, so that it is readable on any page. */
 const STYLE = `
   .page { fill: #ffffff }
   text { font: 12px system-ui, sans-serif; fill: #24292f }
   .title { font-weight: 600; font-size: 14px }
+  .heading { font-weight: 600 }
   .faint { fill: #6e7781 }
   .grid { stroke: #8c959f; stroke-opacity: .35 }
-  .one { stroke: #8c959f }
+  .one { stroke: #24292f; stroke-width: 1.5 }
   .better { fill: #2da44e }
   .worse { fill: #d4742c }
   .must { stroke: #24292f; stroke-width: 2.5 }
@@ -28,75 +30,98 @@ const STYLE = `
     .page { fill: #0d1117 }
     text { fill: #e6edf3 }
     .faint { fill: #9198a1 }
-    .must, .aim { stroke: #e6edf3 }
+    .one, .must, .aim { stroke: #e6edf3 }
   }`
 
-/** One bar: the factor by which Keelson is better, and the factors of its targets. */
+/** The results of one run, as `--json` writes them. */
+export interface Charted {
+  readonly servers: readonly Pick<Contender, 'name' | 'version'>[]
+  readonly judged: readonly Judged[]
+}
+
+/** One bar: Keelson's cost as a multiple of the peer's, and the targets for that. */
 interface Bar {
   readonly label: string
-  readonly times: number
+  readonly cost: number
   readonly must: number | undefined
   readonly aim: number | undefined
 }
 
+/** Maps a ratio to its place on the logarithmic axis. */
+type Scale = (cost: number) => number
+
 /**
- * Draws an SVG bar chart of the metrics that have a target, and of the CPU cost of the other loads.
- * The scale is logarithmic, and a bar to the right of 1 always means that Keelson is better.
+ * Draws an SVG bar chart of the metrics that have a target, and of the CPU cost of the other loads,
+ * with a section for each run. A bar to the left of 1 always means that Keelson is better.
  */
-export function chart(contenders: readonly Contender[], judged: readonly Judged[]): string {
-  const marked = new Set(judged.flatMap((each) => (each.mark === undefined ? [] : each.case)))
-  const bars = judged
-    .filter((each) => each.mark !== undefined || (each.metric === 'cpu' && !marked.has(each.case)))
-    .flatMap(bar)
-  const marks = bars.flatMap(({ aim, must, times }) => [times, aim ?? 1, must ?? 1])
-  const low = Math.floor(Math.log2(Math.min(0.5, ...marks)))
-  const high = Math.ceil(Math.log2(Math.max(2, ...marks)))
-  const x = (times: number): number =>
-    LABEL_WIDTH + (PLOT_WIDTH * (Math.log2(times) - low)) / (high - low)
-  const height = HEAD_HEIGHT + bars.length * ROW_HEIGHT + FOOT_HEIGHT
-  const [ours, theirs] = contenders.map(({ name, version }) => `${name} ${version}`)
+export function chart(runs: readonly Charted[]): string {
+  const sections = runs.map(({ servers, judged }) => ({
+    heading: servers.map(({ name, version }) => `${name} ${version}`).join(' beside '),
+    bars: barsOf(judged),
+  }))
+  const costs = sections.flatMap(({ bars }) =>
+    bars.flatMap(({ aim, cost, must }) => [cost, aim ?? 1, must ?? 1]),
+  )
+  const low = Math.floor(Math.log2(Math.min(0.5, ...costs)))
+  const high = Math.ceil(Math.log2(Math.max(2, ...costs)))
+  const x: Scale = (cost) => LABEL_WIDTH + (PLOT_WIDTH * (Math.log2(cost) - low)) / (high - low)
+  const drawn: string[] = []
+  let height = HEAD_HEIGHT
+  for (const { heading, bars } of sections) {
+    const top = height + SECTION_HEAD_HEIGHT
+    const bottom = top + bars.length * ROW_HEIGHT
+    drawn.push(
+      text(12, top - 8, heading, 'heading'),
+      ...powers(low, high).flatMap((cost) => gridLine(x(cost), cost, top, bottom)),
+      ...bars.flatMap((one, at) => drawBar(one, top + at * ROW_HEIGHT, x)),
+    )
+    height = bottom + SECTION_GAP
+  }
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${height}" viewBox="0 0 ${WIDTH} ${height}">`,
     `<style>${STYLE}\n</style>`,
     `<rect class="page" width="${WIDTH}" height="${height}" rx="8"/>`,
-    text(12, 22, `${ours} against ${theirs ?? 'nothing'}: how many times better`, 'title'),
-    text(12, 40, 'log scale; solid tick: must, dashed tick: aim', 'faint'),
-    ...powers(low, high).flatMap((times) => gridLine(x(times), times, height)),
-    ...bars.flatMap((one, at) => drawBar(one, HEAD_HEIGHT + at * ROW_HEIGHT, x)),
+    text(12, 22, "Keelson's cost divided by the peer's: less is better", 'title'),
+    text(12, 40, 'Log scale. Orange: Keelson loses. Solid tick: must. Dashed tick: aim.', 'faint'),
+    ...drawn,
     '</svg>\n',
   ].join('\n')
 }
 
-function bar({ case: name, mark, metric, ours, ratio, theirs }: Judged): readonly Bar[] {
-  if (ratio === undefined || ours === undefined || theirs === undefined) return []
-  const better = (part: number): number => (METRICS[metric].moreIsBetter ? part : 1 / part)
+function barsOf(judged: readonly Judged[]): readonly Bar[] {
+  const marked = new Set(judged.flatMap((each) => (each.mark === undefined ? [] : each.case)))
+  return judged
+    .filter((each) => each.mark !== undefined || (each.metric === 'cpu' && !marked.has(each.case)))
+    .flatMap(bar)
+}
+
+function bar({ case: name, mark, metric, ratio, theirs }: Judged): readonly Bar[] {
+  if (ratio === undefined || theirs === undefined || !(ratio > 0 && ratio < Infinity)) return []
+  const { moreIsBetter, title } = METRICS[metric]
+  const asCost = (part: number): number => (moreIsBetter ? 1 / part : part)
   const tick = (value: number | undefined): number | undefined =>
-    value === undefined ? undefined : better(mark?.on === 'figure' ? value / theirs : value)
-  const label = `${name}: ${METRICS[metric].title}`
-  return [{ label, times: better(ratio), must: tick(mark?.must), aim: tick(mark?.aim) }]
+    value === undefined ? undefined : asCost(mark?.on === 'figure' ? value / theirs : value)
+  const label = `${name}: ${title}${moreIsBetter ? ', inverted' : ''}`
+  return [{ label, cost: asCost(ratio), must: tick(mark?.must), aim: tick(mark?.aim) }]
 }
 
 function powers(low: number, high: number): readonly number[] {
   return Array.from({ length: high - low + 1 }, (_, at) => 2 ** (low + at))
 }
 
-function gridLine(x: number, times: number, height: number): readonly string[] {
-  const name = times < 1 ? `1/${1 / times}` : String(times)
+function gridLine(x: number, cost: number, top: number, bottom: number): readonly string[] {
+  const name = cost < 1 ? `1/${1 / cost}` : String(cost)
   return [
-    line(x, HEAD_HEIGHT - 4, height - FOOT_HEIGHT, times === 1 ? 'one' : 'grid'),
-    text(x, HEAD_HEIGHT - 8, name, 'faint', 'middle'),
+    line(x, top - 4, bottom, cost === 1 ? 'one' : 'grid'),
+    text(x, top - 8, name, cost === 1 ? 'heading' : 'faint', 'middle'),
   ]
 }
 
-function drawBar(
-  { aim, label, must, times }: Bar,
-  top: number,
-  x: (times: number) => number,
-): readonly string[] {
-  const from = Math.min(x(1), x(times))
-  const to = Math.max(x(1), x(times))
+function drawBar({ aim, cost, label, must }: Bar, top: number, x: Scale): readonly string[] {
+  const from = Math.min(x(1), x(cost))
+  const to = Math.max(x(1), x(cost))
   const y = top + (ROW_HEIGHT - BAR_HEIGHT) / 2
-  const kind = times < 1 ? 'worse' : 'better'
+  const kind = cost > 1 ? 'worse' : 'better'
   const rect = { class: kind, x: from, y, width: to - from, height: BAR_HEIGHT }
   const tick = (at: number | undefined, name: string): readonly string[] =>
     at === undefined ? [] : [line(x(at), y - 3, y + BAR_HEIGHT + 3, name)]
@@ -106,7 +131,7 @@ function drawBar(
     element('rect', rect),
     ...tick(must, 'must'),
     ...tick(aim, 'aim'),
-    text(LABEL_WIDTH + PLOT_WIDTH + 10, baseline, `${times.toPrecision(times < 10 ? 2 : 3)}×`),
+    text(LABEL_WIDTH + PLOT_WIDTH + 10, baseline, cost.toPrecision(cost < 10 ? 2 : 3)),
   ]
 }
 

@@ -22,6 +22,11 @@ export function keelson(...flags: readonly string[]): Contender {
   return { name: 'keelson', version, command: keelsonCommand('server', ...flags) }
 }
 
+/** The same server with more flags. */
+export function withFlags(contender: Contender, flags: readonly string[]): Contender {
+  return { ...contender, command: [...contender.command, ...flags] }
+}
+
 /** The same Keelson, run by a Node with these flags. */
 export function withNodeFlags(contender: Contender, flags: readonly string[]): Contender {
   const [node, ...args] = contender.command

@@ -4,11 +4,12 @@ import { Command, InvalidArgumentError, Option } from 'commander'
 export const EXIT_USAGE = 2
 
 /** The flags that a benchmark which runs only as a whole does not take. */
-const WHOLE_ONLY = ['only', 'side', 'nodeFlags', 'chart']
+const WHOLE_ONLY = ['only', 'side', 'nodeFlags', 'chart', 'api', 'draw']
 
 /** The flags of `npm run bench`. */
 export interface Flags {
   readonly quick?: true
+  readonly api?: true
   readonly cluster?: true
   readonly pods?: true
   readonly authorization?: true
@@ -20,6 +21,7 @@ export interface Flags {
   readonly peerBin?: string
   readonly json?: string
   readonly chart?: string
+  readonly draw?: readonly string[]
 }
 
 /** Parses the command line, or exits. */
@@ -39,6 +41,10 @@ export function parseFlags(): Flags {
       '--node-flags <flags>',
       "run Keelson's servers with these flags of Node, such as '--cpu-prof --cpu-prof-dir=prof'",
       (text) => text.split(' ').filter(Boolean),
+    )
+    .option(
+      '--api',
+      'benchmark requests to the Kubernetes API instead, beside the Kubernetes on PATH',
     )
     .addOption(
       new Option(
@@ -60,6 +66,7 @@ export function parseFlags(): Flags {
     .option('--peer-bin <path>', 'the etcd to compare with (default: the one on PATH, if any)')
     .option('--json <file>', 'also write all results to this file')
     .option('--chart <file.svg>', 'draw a chart of the results relative to the peer')
+    .option('--draw <files...>', 'measure nothing, and draw --chart from these files of --json')
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_USAGE))
     .parse()
     .opts()

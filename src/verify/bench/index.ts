@@ -4,6 +4,7 @@
  * `cases.ts` lists the cases with their targets ("marks"), and `load/` holds the load generators.
  * `go/` holds the cases of etcd's own `benchmark` tool.
  * `cluster/` starts control planes of Keelson's and Kubernetes' parts, and compares them.
+ * `api/` compares the cost of their requests.
  * `pods/` does the same with real nodes.
  *
  * Servers are real processes with synced disks and production defaults, started with the same

@@ -1,10 +1,13 @@
 #!/usr/bin/env node
-import { closeSync, existsSync, openSync, rmSync, writeFileSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
+import { errorText } from '../../base/index.ts'
 import { exitOnSignals } from '../../member/supervisor/index.ts'
-import { title, type BenchTimes } from './case.ts'
+import { API_CASES } from './api/cases.ts'
+import { API_METHOD, compareApis } from './api/compare.ts'
+import { title, type BenchTimes, type Titled } from './case.ts'
 import { CASES } from './cases.ts'
-import { chart } from './chart.ts'
+import { chart, type Charted } from './chart.ts'
 import { measureAuthorization, showAuthorization } from './cluster/authorization.ts'
 import { upstreamVersion } from './cluster/commands.ts'
 import { compareClusters } from './cluster/compare.ts'
@@ -20,6 +23,7 @@ import { isInMemory } from './usage.ts'
 const CLEAR_LINE = '\r\u001b[K'
 
 const EXIT_FAILED = 1
+const NO_KUBERNETES = 'etcd or a server of Kubernetes is not on PATH'
 
 const QUICK: BenchTimes = { rounds: 1, warmMs: 700, measureMs: 1200 }
 const WHOLE: BenchTimes = { rounds: 3, warmMs: 3000, measureMs: 4000 }
@@ -39,7 +43,9 @@ async function main(): Promise<void> {
   }
   const file = [flags.json, flags.chart].find((path) => path !== undefined && !isWritable(path))
   if (file !== undefined) return refuse(`${file} cannot be written`)
+  if (flags.draw !== undefined) return draw(flags.draw)
   exitOnSignals()
+  if (flags.api === true) return benchApi(other)
   if (flags.authorization === true) return benchAuthorization()
   return flags.cluster === true || flags.pods === true ? benchCluster(other) : benchStore(other)
 }
@@ -52,23 +58,31 @@ function chooseTimes(): BenchTimes {
 }
 
 async function benchCluster(store: Contender | undefined): Promise<void> {
-  const version = store && upstreamVersion()
-  const contenders = [keelson()]
-  if (store === undefined || version === undefined) {
-    say('etcd or a server of Kubernetes is not on PATH: measuring Keelson alone')
-  } else {
-    contenders.push({
-      ...store,
-      name: 'kubernetes',
-      version: `${version} on etcd ${store.version}`,
-    })
-  }
+  const kubernetes = kubernetesOn(store)
+  const contenders = chooseSides(kubernetes, NO_KUBERNETES) ?? []
   const begin = performance.now()
   const { rounds } = times
-  const peer = version === undefined ? undefined : store
+  const peer = kubernetes && store
   const bench = flags.pods === true ? PODS : CONTROL_PLANE
   const result = await compareClusters(bench, peer, rounds, (text) => progress(text, begin))
   finish(contenders, result, showClusterResult(contenders, result, bench.method))
+}
+
+async function benchApi(store: Contender | undefined): Promise<void> {
+  const cases = API_CASES.filter(isChosen)
+  if (cases.length === 0) return refuse(titles(API_CASES))
+  const sides = chooseSides(kubernetesOn(store), NO_KUBERNETES)
+  if (sides === undefined) return
+  const begin = performance.now()
+  const result = await compareApis(sides, cases, times.rounds, (text) => progress(text, begin))
+  finish(sides, result, showClusterResult(sides, result, API_METHOD))
+}
+
+/** The Kubernetes on PATH, with the command of its store. */
+function kubernetesOn(store: Contender | undefined): Contender | undefined {
+  const version = store && upstreamVersion()
+  if (store === undefined || version === undefined) return undefined
+  return { ...store, name: 'kubernetes', version: `${version} on etcd ${store.version}` }
 }
 
 async function benchAuthorization(): Promise<void> {
@@ -80,9 +94,9 @@ async function benchAuthorization(): Promise<void> {
 }
 
 async function benchStore(other: Contender | undefined): Promise<void> {
-  const cases = CASES.filter((one) => flags.only?.test(title(one)) ?? true)
+  const cases = CASES.filter(isChosen)
   const chosen = flags.quick === true ? cases.filter(({ quick }) => quick) : cases
-  if (chosen.length === 0) return refuse(titles())
+  if (chosen.length === 0) return refuse(titles(CASES))
   if (chosen.length < cases.length) {
     const count = `${cases.length - chosen.length} of ${cases.length} cases`
     say(
@@ -94,9 +108,20 @@ async function benchStore(other: Contender | undefined): Promise<void> {
   const begin = performance.now()
   const result = await compare(contenders, chosen, times, (text) => progress(text, begin))
   finish(contenders, result, showResult(contenders, result))
-  if (flags.chart !== undefined) {
-    writeFileSync(flags.chart, chart(contenders, judge(contenders, result.comparisons)))
+}
+
+function draw(files: readonly string[]): void {
+  if (flags.chart === undefined) return refuse('--draw needs --chart')
+  try {
+    const runs = files.map((file) => JSON.parse(readFileSync(file, 'utf8')) as Charted)
+    writeFileSync(flags.chart, chart(runs))
+  } catch (error) {
+    refuse(`--draw needs files that --json wrote: ${errorText(error)}`)
   }
+}
+
+function isChosen(one: Titled): boolean {
+  return flags.only?.test(title(one)) ?? true
 }
 
 /** The sides to measure. Refuses the flags, and returns undefined, if they need a missing side. */
@@ -122,6 +147,10 @@ function finish(contenders: readonly Contender[], result: BenchResult, shown: st
   if (process.stderr.isTTY) process.stderr.write(CLEAR_LINE)
   process.stdout.write(`${shown}\n`)
   if (flags.json !== undefined) writeFileSync(flags.json, resultJson(contenders, result))
+  if (flags.chart !== undefined) {
+    const judged = judge(contenders, result.comparisons)
+    writeFileSync(flags.chart, chart([{ servers: contenders, judged }]))
+  }
   if (result.failed.length > 0) process.exitCode = EXIT_FAILED
 }
 
@@ -142,9 +171,9 @@ function refuse(why: string): void {
   process.exitCode = EXIT_USAGE
 }
 
-function titles(): string {
+function titles(cases: readonly Titled[]): string {
   const head = `no case matches ${flags.only?.source ?? 'these flags'}; the cases are:`
-  return [head, ...CASES.map((one) => `  ${title(one)}`)].join('\n')
+  return [head, ...cases.map((one) => `  ${title(one)}`)].join('\n')
 }
 
 /** Checks an output path before the long run, without leaving a new file behind. */

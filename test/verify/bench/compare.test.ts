@@ -63,7 +63,7 @@ t.test('servers are measured in turn, judged by marks, and shown', async (t) => 
   for (const text of ['swap, 1 member, 1,000 keys', 'reference', 'missed']) t.match(table, text)
   const json = JSON.parse(resultJson(contenders, result)) as { cases: unknown[] }
   t.equal(json.cases.length, result.comparisons.length)
-  const svg = chart(contenders, judged)
+  const svg = chart([{ servers: contenders, judged }])
   t.match(svg, /^<svg [\s\S]*<\/svg>\n$/)
   t.notMatch(svg, 'NaN')
   t.equal(

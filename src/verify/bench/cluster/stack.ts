@@ -10,7 +10,7 @@ import { maintainAdminKubeconfig } from '../../../kube/control-plane/admin-kubec
 import { kubeconfigText } from '../../../kube/control-plane/kubeconfig-text.ts'
 import { realClock } from '../../../member/index.ts'
 import { freePorts } from '../../../member/supervisor/index.ts'
-import { keelson, keelsonCommand, type Contender } from '../contender.ts'
+import { keelson, keelsonCommand, withFlags, type Contender } from '../contender.ts'
 import { RunningCluster } from '../running-cluster.ts'
 import { ServerProcess } from '../server-process.ts'
 import { withDescendants } from '../usage.ts'
@@ -24,6 +24,8 @@ const POLL_MS = 50
 export interface Parts {
   /** With a store: kube-apiserver over it. Without: Keelson's API in a member. */
   readonly upstreamApiOn?: Contender | undefined
+  /** The Keelson to run; by default that of this checkout as it is. */
+  readonly keelson?: Contender
   /** The controller manager and the scheduler. */
   readonly controllers: 'keelson' | 'upstream' | 'none'
   /** More flags for kube-apiserver. */
@@ -107,7 +109,10 @@ export class Stack {
       flags.push(`--object-egress-socket=${lan.egressSocket}`)
     }
     if (controllers !== 'keelson') flags.push('--controllers=', '--scheduler=false')
-    this.#store = await RunningCluster.start(upstreamApiOn ?? keelson(...flags), 1)
+    this.#store = await RunningCluster.start(
+      upstreamApiOn ?? withFlags(parts.keelson ?? keelson(), flags),
+      1,
+    )
     if (upstreamApiOn !== undefined) {
       const command = await apiServerCommand(this.place, this.storeUrl)
       this.#launch([...command, ...apiServerFlags])
