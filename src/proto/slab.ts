@@ -11,7 +11,9 @@ let used = 0
 
 /** Allocates an array whose contents are unspecified. The caller must overwrite all of it. */
 export function allocate(length: number): Uint8Array {
-  if (length <= onHeapMax || length > sharedMax) return new Uint8Array(length)
+  if (length <= onHeapMax) return new Uint8Array(length)
+  // Unlike the constructor, this does not fill the memory with zeros first.
+  if (length > sharedMax) return new Uint8Array(Buffer.allocUnsafeSlow(length).buffer, 0, length)
   if (used + length > slab.length) {
     slab = new Uint8Array(slabBytes)
     used = 0
@@ -25,7 +27,7 @@ export function allocate(length: number): Uint8Array {
 /** A copy of `[start, end)`; `source` must be a plain Uint8Array, whose `slice` copies. */
 export function copyOf(source: Uint8Array, start: number, end: number): Uint8Array {
   const length = end - start
-  if (length <= onHeapMax || length > sharedMax) return source.slice(start, end)
+  if (length <= onHeapMax) return source.slice(start, end)
   const copy = allocate(length)
   copy.set(source.subarray(start, end))
   return copy

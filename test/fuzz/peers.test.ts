@@ -11,11 +11,11 @@ import { unpackRecords } from '../../src/member/loop/snapshot-chunks.ts'
 import { realClock } from '../../src/member/real-world/index.ts'
 import { createRaft, LostLogError, type Raft, type Ready } from '../../src/raft/core/index.ts'
 import { createPeerTransport, type PeerHandlers } from '../../src/raft/transport/index.ts'
-import { encodeEnvelope, packMessages } from '../../src/raft/transport/peer-envelope.ts'
+import { encodeEnvelope } from '../../src/raft/transport/peer-envelope.ts'
 import { encodeMessage } from '../../src/raft/transport/raft-wire.ts'
 import { encodeSnapshot } from '../../src/raft/transport/snapshot-stream.ts'
 import { MemoryLog } from '../raft/core/memory-log.ts'
-import { MessageMaker } from '../raft/transport/random-message.ts'
+import { MessageMaker, packMessages } from '../raft/transport/random-message.ts'
 import { fuzz, inputsAt, mutated, pick, random } from './fuzzing.ts'
 
 // What comes in at a member's address for peers: frames, calls and states, from members and from

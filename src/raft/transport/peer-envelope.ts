@@ -1,4 +1,5 @@
-import { concatBytes } from '../../base/index.ts'
+import { assert, concatBytes } from '../../base/index.ts'
+import { allocate, codec, type Message as WireMessage } from '../../proto/index.ts'
 import type { MemberId } from '../core/index.ts'
 import { TransportError } from './errors.ts'
 
@@ -13,58 +14,76 @@ const version = 1
 const headerBytes = 25
 const lengthBytes = 4
 
+const wire = codec('raftpb.Message')
+
+// One view for all headers: making one costs more than copying the bytes.
+const head = new Uint8Array(headerBytes)
+const headView = new DataView(head.buffer)
+
 /** `header`, then the parts as they are. Version (1 byte), cluster, from, to (8 bytes each). */
 export function encodeEnvelope(header: PeerHeader, parts: readonly Uint8Array[]): Uint8Array {
-  const head = new Uint8Array(headerBytes)
-  const view = new DataView(head.buffer)
-  view.setUint8(0, version)
-  view.setBigUint64(1, header.cluster)
-  view.setBigUint64(9, header.from)
-  view.setBigUint64(17, header.to)
-  return concatBytes([head, ...parts])
+  return concatBytes([encodeHeader(header), ...parts])
 }
 
-/** The inverse; the payload shares memory with `bytes`. Throws TransportError `malformed`. */
+/** The result is valid until the next call. */
+function encodeHeader({ cluster, from, to }: PeerHeader): Uint8Array {
+  headView.setUint8(0, version)
+  headView.setBigUint64(1, cluster)
+  headView.setBigUint64(9, from)
+  headView.setBigUint64(17, to)
+  return head
+}
+
+/**
+ * An envelope of messages, each with its length (4 bytes) before it. They are encoded in place, so
+ * the entries are copied once. `bytes` is the sum of their sizes.
+ */
+export function encodeFrame(
+  header: PeerHeader,
+  messages: readonly WireMessage[],
+  bytes: number,
+): Uint8Array {
+  const frame = allocate(headerBytes + messages.length * lengthBytes + bytes)
+  frame.set(encodeHeader(header))
+  let at = headerBytes
+  for (const message of messages) {
+    const end = wire.encodeInto(message, frame, at + lengthBytes)
+    const length = end - at - lengthBytes
+    for (let shift = 24; shift >= 0; shift -= 8) frame[at++] = length >>> shift
+    at = end
+  }
+  assert(at === frame.length, 'a frame is as long as its messages')
+  return frame
+}
+
+/** The payload shares memory with `bytes`. Throws TransportError `malformed`. */
 export function decodeEnvelope(bytes: Uint8Array): {
   readonly header: PeerHeader
   readonly payload: Uint8Array
 } {
-  const view = viewOf(bytes)
-  if (bytes.length < headerBytes || view.getUint8(0) !== version) {
+  if (bytes.length < headerBytes || bytes[0] !== version) {
     throw new TransportError('malformed', 'a peer sent data without a valid envelope')
   }
+  for (let at = 0; at < headerBytes; at++) head[at] = bytes[at] ?? 0
   const header = {
-    cluster: view.getBigUint64(1),
-    from: view.getBigUint64(9),
-    to: view.getBigUint64(17),
+    cluster: headView.getBigUint64(1),
+    from: headView.getBigUint64(9),
+    to: headView.getBigUint64(17),
   }
   return { header, payload: bytes.subarray(headerBytes) }
 }
 
-/** Parts for {@link encodeEnvelope}: each message with its length before it. */
-export function packMessages(messages: readonly Uint8Array[]): readonly Uint8Array[] {
-  return messages.flatMap((message) => {
-    const length = new Uint8Array(lengthBytes)
-    viewOf(length).setUint32(0, message.length)
-    return [length, message]
-  })
-}
-
-/** The inverse, on a payload; shares its memory. Throws TransportError `malformed`. */
+/** Splits a frame's payload into views of its messages. Throws TransportError `malformed`. */
 export function unpackMessages(payload: Uint8Array): readonly Uint8Array[] {
-  const view = viewOf(payload)
   const messages: Uint8Array[] = []
   let at = 0
   while (at < payload.length) {
     const begin = at + lengthBytes
-    const end = begin > payload.length ? Infinity : begin + view.getUint32(at)
-    if (end > payload.length) throw new TransportError('malformed', 'a frame is cut short')
-    messages.push(payload.subarray(begin, end))
-    at = end
+    let length = 0
+    while (at < begin) length = length * 256 + (payload[at++] ?? 0)
+    at += length
+    if (at > payload.length) throw new TransportError('malformed', 'a frame is cut short')
+    messages.push(payload.subarray(begin, at))
   }
   return messages
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

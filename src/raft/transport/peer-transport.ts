@@ -5,7 +5,7 @@ import {
   type PeerHandler,
   type PostFrame,
 } from '../../base/index.ts'
-import { DecodeError } from '../../proto/index.ts'
+import { codec, DecodeError, type Message as WireMessage } from '../../proto/index.ts'
 import type { MemberId, Message } from '../core/index.ts'
 import { joinMethod } from './ask-cluster.ts'
 import { TransportError } from './errors.ts'
@@ -20,11 +20,11 @@ import { farewellMethod, Peer, probeMethod } from './peer.ts'
 import {
   decodeEnvelope,
   encodeEnvelope,
-  packMessages,
+  encodeFrame,
   unpackMessages,
   type PeerHeader,
 } from './peer-envelope.ts'
-import { decodeMessage, encodeMessage, SharedEntries } from './raft-wire.ts'
+import { decodeMessage, encodeMessage, toWire } from './raft-wire.ts'
 import { decodeSnapshot, encodeSnapshot } from './snapshot-stream.ts'
 import type {
   PeerAddress,
@@ -35,6 +35,7 @@ import type {
   SnapshotMessage,
 } from './types.ts'
 
+const wire = codec('raftpb.Message')
 const snapshotMethod = 'transport/snapshot'
 
 /** Creates a member's transport. It is idle until `serve` and `setPeers` are called. */
@@ -192,25 +193,26 @@ class MemberTransport implements PeerTransport, PeerHandler {
   ): { readonly header: PeerHeader; readonly payload: Uint8Array } {
     const opened = decodeEnvelope(bytes)
     const { cluster, from, to } = opened.header
-    const sender = from.toString(16)
     if (cluster !== this.#options.clusterId) {
-      const theirs = cluster.toString(16)
-      const ours = this.#options.clusterId.toString(16)
+      const theirs = hex(cluster)
+      const ours = hex(this.#options.clusterId)
       throw new TransportError(
         'clusterMismatch',
-        `member ${sender} belongs to cluster ${theirs}, this member to ${ours}: ` +
+        `member ${hex(from)} belongs to cluster ${theirs}, this member to ${ours}: ` +
           'one of them runs on the data directory of another cluster',
       )
     }
     if (this.#options.handlers.isRemoved(from)) {
-      throw new TransportError('removedMember', `member ${sender} was removed from the cluster`)
+      throw new TransportError('removedMember', `member ${hex(from)} was removed from the cluster`)
     }
     if (!this.#options.handlers.hears(from)) {
-      throw new TransportError('stranger', `${sender} is not a known member of the cluster`)
+      throw new TransportError('stranger', `${hex(from)} is not a known member of the cluster`)
     }
     if (to !== this.#options.self) {
-      const wanted = to.toString(16)
-      throw new TransportError('wrongMember', `member ${sender} looks for member ${wanted} here`)
+      throw new TransportError(
+        'wrongMember',
+        `member ${hex(from)} looks for member ${hex(to)} here`,
+      )
     }
     this.#peers.get(from)?.noteActivity(bytes.length, answer)
     return opened
@@ -274,39 +276,30 @@ class MemberTransport implements PeerTransport, PeerHandler {
   }
 
   #onRefused(by: MemberId, code: string): void {
-    this.#log.warn('a peer refuses this member', { peer: by.toString(16), why: code })
+    this.#log.warn('a peer refuses this member', { peer: hex(by), why: code })
     if (code === 'removedMember') this.#options.handlers.onRemoved(by)
   }
 
   #flush(): void {
     const outbox = this.#outbox
     this.#outbox = new Map()
-    const shared = new SharedEntries()
-    for (const [to, messages] of outbox) this.#post(to, messages, shared)
+    for (const [to, messages] of outbox) this.#post(to, messages)
   }
 
-  #post(to: MemberId, messages: readonly Message[], shared: SharedEntries): void {
-    let frame: Uint8Array[] = []
+  /** Posts the messages in as few frames as `frameBytesMax` allows. */
+  #post(to: MemberId, messages: readonly Message[]): void {
+    const frame: WireMessage[] = []
     let bytes = 0
-    let first = 0
-    for (const [at, message] of messages.entries()) {
-      const encoded = encodeMessage(message, shared)
-      if (frame.length > 0 && bytes + encoded.length > frameBytesMax) {
-        this.#postFrame(to, frame, messages.slice(first, at))
-        frame = []
-        bytes = 0
-        first = at
-      }
-      frame.push(encoded)
-      bytes += encoded.length
+    for (const message of messages) {
+      const fields = toWire(message)
+      const size = wire.size(fields)
+      if (frame.length > 0 && bytes + size > frameBytesMax) break
+      frame.push(fields)
+      bytes += size
     }
-    this.#postFrame(to, frame, messages.slice(first))
-  }
-
-  #postFrame(to: MemberId, frame: readonly Uint8Array[], messages: readonly Message[]): void {
-    const peer = this.#peers.get(to)
-    const sent = peer?.post(encodeEnvelope(this.#header(to), packMessages(frame)))
-    if (sent !== true) this.#options.handlers.onUndelivered(messages)
+    const sent = this.#peers.get(to)?.post(encodeFrame(this.#header(to), frame, bytes))
+    if (sent !== true) this.#options.handlers.onUndelivered(messages.slice(0, frame.length))
+    if (frame.length < messages.length) this.#post(to, messages.slice(frame.length))
   }
 
   #header(to: MemberId): PeerHeader {
@@ -316,6 +309,10 @@ class MemberTransport implements PeerTransport, PeerHandler {
   #peer(id: MemberId): Peer {
     const peer = this.#peers.get(id)
     if (peer !== undefined) return peer
-    throw new NetworkError('unreachable', `member ${id.toString(16)} is not a peer of this one`)
+    throw new NetworkError('unreachable', `member ${hex(id)} is not a peer of this one`)
   }
+}
+
+function hex(id: bigint): string {
+  return id.toString(16)
 }

@@ -1,8 +1,9 @@
-import { concatBytes, EMPTY_BYTES, equalBytes, never } from '../../base/index.ts'
+import { EMPTY_BYTES, equalBytes, never } from '../../base/index.ts'
 import {
   codec,
   EntryType,
   MessageType,
+  zeros,
   type Entry as WireEntry,
   type Init,
   type Message as WireMessage,
@@ -13,86 +14,100 @@ import { TransportError } from './errors.ts'
 
 const wire = codec('raftpb.Message')
 
+type Fields = { -readonly [Name in keyof WireMessage]: WireMessage[Name] }
+
+const wireTypes: Readonly<Record<Message['type'], number>> = {
+  preVote: MessageType.MsgPreVote,
+  vote: MessageType.MsgVote,
+  preVoteReply: MessageType.MsgPreVoteResp,
+  voteReply: MessageType.MsgVoteResp,
+  append: MessageType.MsgApp,
+  appendReply: MessageType.MsgAppResp,
+  heartbeat: MessageType.MsgHeartbeat,
+  heartbeatReply: MessageType.MsgHeartbeatResp,
+  snapshot: MessageType.MsgSnap,
+  timeoutNow: MessageType.MsgTimeoutNow,
+  transferLeader: MessageType.MsgTransferLeader,
+  propose: MessageType.MsgProp,
+  readIndex: MessageType.MsgReadIndex,
+  readIndexReply: MessageType.MsgReadIndexResp,
+}
+
 /** The context that etcd gives a vote request during a leadership transfer. */
 const transferContext = new TextEncoder().encode('CampaignTransfer')
 const unsureContext = new TextEncoder().encode('Unsure')
 
 /**
- * Encodes a raft message as raftpb.Message, using the fields as etcd does. Additions:
+ * Converts a raft message to raftpb.Message, using the fields as etcd does. Additions:
  * - A heartbeat's round, a read's id and a transfer's target are 8 big-endian bytes in `context`.
  * - Votes and their replies carry the commit index in `commit` and its term in `rejectHint`.
  * - An append that needs no reply sets `reject`.
  * - An unsure vote is a rejection with a `context`, so that an older version does not count it.
  */
-export function encodeMessage(message: Message, shared = new SharedEntries()): Uint8Array {
-  const { from, to, term } = message
-  const head = wire.encode({ from, to, term, ...encodeHead(message) })
-  if (message.type !== 'append') return head
-  const entries = shared.encode(message.entries)
-  return concatBytes([head, entries, wire.encode({ commit: message.commit })])
+export function toWire(message: Message): WireMessage {
+  // Every message has the same shape, which keeps the encoder monomorphic.
+  const fields: Fields = zeros['raftpb.Message']()
+  fields.type = wireTypes[message.type]
+  fields.from = message.from
+  fields.to = message.to
+  fields.term = message.term
+  fill(fields, message)
+  return fields
 }
 
-/**
- * Encodes entries as a field of raftpb.Message once for all followers that get the same ones. Use
- * an instance for one batch of messages only: it never evicts.
- */
-export class SharedEntries {
-  readonly #runs = new Map<Entry, { readonly last: Entry; readonly bytes: Uint8Array }>()
-
-  encode(entries: readonly Entry[]): Uint8Array {
-    const first = entries[0]
-    const last = entries.at(-1)
-    if (first === undefined || last === undefined) return EMPTY_BYTES
-    // A log has no gaps, so runs with the same first and last entry are equal.
-    const known = this.#runs.get(first)
-    if (known?.last === last) return known.bytes
-    const bytes = wire.encode({ entries: entries.map(encodeEntry) })
-    this.#runs.set(first, { last, bytes })
-    return bytes
-  }
+/** Encodes one message outside a frame. */
+export function encodeMessage(message: Message): Uint8Array {
+  return wire.encode(toWire(message))
 }
 
-/** All fields of a message, except an append's entries and commit index. */
-function encodeHead(message: Message): Init<WireMessage> {
+function fill(fields: Fields, message: Message): void {
   switch (message.type) {
     case 'preVote':
-      return { type: MessageType.MsgPreVote, ...encodeVote(message) }
     case 'vote':
-      return { type: MessageType.MsgVote, ...encodeVote(message) }
+      return void Object.assign(fields, encodeVote(message))
     case 'preVoteReply':
-      return { type: MessageType.MsgPreVoteResp, ...encodeVoteReply(message) }
     case 'voteReply':
-      return { type: MessageType.MsgVoteResp, ...encodeVoteReply(message) }
-    case 'append': {
-      const { prevTerm: logTerm, prevIndex: index, quiet: reject } = message
-      return { type: MessageType.MsgApp, logTerm, index, reject }
-    }
-    case 'appendReply': {
-      const { index, reject, hintIndex: rejectHint, hintTerm: logTerm } = message
-      return { type: MessageType.MsgAppResp, index, reject, rejectHint, logTerm }
-    }
-    case 'heartbeat': {
-      const { commit, round } = message
-      return { type: MessageType.MsgHeartbeat, commit, context: encode64(BigInt(round)) }
-    }
+      return void Object.assign(fields, encodeVoteReply(message))
+    case 'append':
+      fields.logTerm = message.prevTerm
+      fields.index = message.prevIndex
+      fields.entries = message.entries.map(encodeEntry)
+      fields.commit = message.commit
+      fields.reject = message.quiet
+      return
+    case 'appendReply':
+      fields.index = message.index
+      fields.reject = message.reject
+      fields.rejectHint = message.hintIndex
+      fields.logTerm = message.hintTerm
+      return
+    case 'heartbeat':
+      fields.commit = message.commit
+      fields.context = encode64(BigInt(message.round))
+      return
     case 'heartbeatReply':
-      return { type: MessageType.MsgHeartbeatResp, context: encode64(BigInt(message.round)) }
+      fields.context = encode64(BigInt(message.round))
+      return
     case 'snapshot': {
       const { index, term, conf: confState } = message.snapshot
-      return { type: MessageType.MsgSnap, snapshot: { metadata: { index, term, confState } } }
+      fields.snapshot = { data: EMPTY_BYTES, metadata: { index, term, confState } }
+      return
     }
     case 'timeoutNow':
-      return { type: MessageType.MsgTimeoutNow }
+      return
     case 'transferLeader':
-      return { type: MessageType.MsgTransferLeader, context: encode64(message.transferee) }
+      fields.context = encode64(message.transferee)
+      return
     case 'propose':
-      return { type: MessageType.MsgProp, entries: message.entries.map(encodeProposal) }
+      fields.entries = message.entries.map(encodeProposal)
+      return
     case 'readIndex':
-      return { type: MessageType.MsgReadIndex, context: encode64(BigInt(message.readId)) }
-    case 'readIndexReply': {
-      const { index, readId } = message
-      return { type: MessageType.MsgReadIndexResp, index, context: encode64(BigInt(readId)) }
-    }
+      fields.context = encode64(BigInt(message.readId))
+      return
+    case 'readIndexReply':
+      fields.index = message.index
+      fields.context = encode64(BigInt(message.readId))
+      return
     default:
       return never(message)
   }
@@ -106,41 +121,39 @@ export function decodeMessage(bytes: Uint8Array): Message {
   const found = wire.decodeShared(bytes)
   const { from, to } = found
   if (from === 0n || to === 0n) throw malformed('a message without a sender or recipient')
-  const envelope = { from, to, term: position(found.term) }
+  const term = position(found.term)
   switch (found.type) {
     case MessageType.MsgPreVote:
-      return { type: 'preVote', ...envelope, ...decodeVote(found) }
+      return { type: 'preVote', from, to, term, ...decodeVote(found) }
     case MessageType.MsgVote:
-      return { type: 'vote', ...envelope, ...decodeVote(found) }
+      return { type: 'vote', from, to, term, ...decodeVote(found) }
     case MessageType.MsgPreVoteResp:
-      return { type: 'preVoteReply', ...envelope, ...decodeVoteReply(found) }
+      return { type: 'preVoteReply', from, to, term, ...decodeVoteReply(found) }
     case MessageType.MsgVoteResp:
-      return { type: 'voteReply', ...envelope, ...decodeVoteReply(found) }
+      return { type: 'voteReply', from, to, term, ...decodeVoteReply(found) }
     case MessageType.MsgApp:
-      return { type: 'append', ...envelope, ...decodeAppend(found) }
+      return decodeAppend(found)
     case MessageType.MsgAppResp:
-      return { type: 'appendReply', ...envelope, ...decodeAppendReply(found) }
+      return decodeAppendReply(found)
     case MessageType.MsgHeartbeat: {
       const commit = position(found.commit)
-      const round = contextPosition(found)
-      return { type: 'heartbeat', ...envelope, commit, round }
+      return { type: 'heartbeat', from, to, term, commit, round: contextPosition(found) }
     }
     case MessageType.MsgHeartbeatResp:
-      return { type: 'heartbeatReply', ...envelope, round: contextPosition(found) }
+      return { type: 'heartbeatReply', from, to, term, round: contextPosition(found) }
     case MessageType.MsgSnap:
-      return { type: 'snapshot', ...envelope, snapshot: decodeSnapshot(found) }
+      return { type: 'snapshot', from, to, term, snapshot: decodeSnapshot(found) }
     case MessageType.MsgTimeoutNow:
-      return { type: 'timeoutNow', ...envelope }
+      return { type: 'timeoutNow', from, to, term }
     case MessageType.MsgTransferLeader:
-      return { type: 'transferLeader', ...envelope, transferee: decode64(found.context) }
+      return { type: 'transferLeader', from, to, term, transferee: decode64(found.context) }
     case MessageType.MsgProp:
-      return { type: 'propose', ...envelope, entries: found.entries.map(decodeProposal) }
+      return { type: 'propose', from, to, term, entries: found.entries.map(decodeProposal) }
     case MessageType.MsgReadIndex:
-      return { type: 'readIndex', ...envelope, readId: contextPosition(found) }
+      return { type: 'readIndex', from, to, term, readId: contextPosition(found) }
     case MessageType.MsgReadIndexResp: {
       const index = position(found.index)
-      const readId = contextPosition(found)
-      return { type: 'readIndexReply', ...envelope, index, readId }
+      return { type: 'readIndexReply', from, to, term, index, readId: contextPosition(found) }
     }
     default:
       throw malformed(`a message of a kind that members do not send: ${found.type}`)
@@ -185,18 +198,21 @@ function decodeKnown({ commit, rejectHint }: WireMessage): Known {
   return { commit: position(commit), commitTerm: position(rejectHint) }
 }
 
-function decodeAppend({ index, logTerm, commit, entries, reject: quiet }: WireMessage) {
-  const prevIndex = position(index)
-  const decoded = entries.map((entry, at) => decodeEntry(entry, prevIndex + 1 + at))
-  const prevTerm = position(logTerm)
-  const committed = position(commit)
-  return { prevIndex, prevTerm, commit: committed, entries: decoded, quiet }
+function decodeAppend(found: WireMessage): Message {
+  const { from, to, term, reject: quiet } = found
+  const prevIndex = position(found.index)
+  const prevTerm = position(found.logTerm)
+  const commit = position(found.commit)
+  const entries = found.entries.map((entry, at) => decodeEntry(entry, prevIndex + 1 + at))
+  return { type: 'append', from, to, term, prevIndex, prevTerm, entries, commit, quiet }
 }
 
-function decodeAppendReply({ index, reject, rejectHint, logTerm }: WireMessage) {
-  const hintIndex = position(rejectHint)
-  const hintTerm = position(logTerm)
-  return { index: position(index), reject, hintIndex, hintTerm }
+function decodeAppendReply(found: WireMessage): Message {
+  const { from, to, term, reject } = found
+  const index = position(found.index)
+  const hintIndex = position(found.rejectHint)
+  const hintTerm = position(found.logTerm)
+  return { type: 'appendReply', from, to, term, index, reject, hintIndex, hintTerm }
 }
 
 function decodeSnapshot({ snapshot }: WireMessage) {
@@ -260,15 +276,19 @@ function contextPosition({ context }: WireMessage): number {
   return position(Number(decode64(context)))
 }
 
+// A view of a new small array would move that array off the JavaScript heap.
+const contextBytes = new Uint8Array(8)
+const contextView = new DataView(contextBytes.buffer)
+
 function encode64(value: bigint): Uint8Array {
-  const bytes = new Uint8Array(8)
-  new DataView(bytes.buffer).setBigUint64(0, value)
-  return bytes
+  contextView.setBigUint64(0, value)
+  return contextBytes.slice()
 }
 
 function decode64(bytes: Uint8Array): bigint {
   if (bytes.length !== 8) throw malformed('a context that is not 8 bytes')
-  return new DataView(bytes.buffer, bytes.byteOffset).getBigUint64(0)
+  contextBytes.set(bytes)
+  return contextView.getBigUint64(0)
 }
 
 function malformed(what: string): TransportError {

@@ -120,3 +120,12 @@ export class MessageMaker {
     return from[this.#random.below(from.length)] as T
   }
 }
+
+/** Parts for `encodeEnvelope`: any bytes, each with its length before it, as in a frame. */
+export function packMessages(messages: readonly Uint8Array[]): readonly Uint8Array[] {
+  return messages.flatMap((message) => {
+    const length = Buffer.alloc(4)
+    length.writeUInt32BE(message.length)
+    return [length, message]
+  })
+}

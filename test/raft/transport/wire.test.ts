@@ -7,22 +7,17 @@ import {
   type Init,
   type Message as Wire,
 } from '../../../src/proto/index.ts'
-import type { Entry, Message } from '../../../src/raft/core/index.ts'
 import { decodeConfChange, encodeConfChange } from '../../../src/raft/log/index.ts'
 import { TransportError } from '../../../src/raft/transport/index.ts'
 import {
   decodeEnvelope,
   encodeEnvelope,
-  packMessages,
+  encodeFrame,
   unpackMessages,
 } from '../../../src/raft/transport/peer-envelope.ts'
-import {
-  decodeMessage,
-  encodeMessage,
-  SharedEntries,
-} from '../../../src/raft/transport/raft-wire.ts'
+import { decodeMessage, encodeMessage, toWire } from '../../../src/raft/transport/raft-wire.ts'
 import { decodeSnapshot, encodeSnapshot } from '../../../src/raft/transport/snapshot-stream.ts'
-import { MessageMaker } from './random-message.ts'
+import { MessageMaker, packMessages } from './random-message.ts'
 
 const seed = Date.now() % 1_000_000
 t.comment(`seed ${seed}`)
@@ -70,21 +65,14 @@ void t.test('an append is what etcd would send', (t) => {
   t.end()
 })
 
-void t.test('entries for several followers are encoded once, and never mixed up', (t) => {
-  const makeEntry = (_: unknown, at: number): Entry => {
-    return { type: 'normal', index: at + 1, term: 1, data: randomBytes(20) }
-  }
-  const entries = Array.from({ length: 9 }, makeEntry)
-  const shared = new SharedEntries()
-  for (let round = 0; round < 300; round++) {
-    const from = random.below(9)
-    const to = from + random.below(10 - from)
-    const due = entries.slice(from, to)
-    const place = { prevIndex: from, prevTerm: 1, quiet: false }
-    const head = { from: 2n, to: BigInt(round + 3), term: 4, ...place }
-    const message: Message = { type: 'append', ...head, commit: round, entries: due }
-    t.strictSame(decodeMessage(encodeMessage(message, shared)), message)
-    t.equal(shared.encode(entries.slice(from, to)), shared.encode(due), 'the same bytes')
+void t.test('a frame is an envelope of its messages, each after its length', (t) => {
+  for (let round = 0; round < 100; round++) {
+    const header = { cluster: id(), from: id(), to: id() }
+    const messages = Array.from({ length: random.below(5) }, () => maker.message())
+    const encoded = messages.map(encodeMessage)
+    const bytes = encoded.reduce((sum, { length }) => sum + length, 0)
+    const expected = encodeEnvelope(header, packMessages(encoded))
+    t.equal(Buffer.compare(encodeFrame(header, messages.map(toWire), bytes), expected), 0)
   }
   t.end()
 })
