@@ -33,8 +33,10 @@ export interface Codec<T> {
    *
    * Throws only `DecodeError`, also for more than `partsMax` messages, nested ones included: each
    * needs only two bytes of input but half a microsecond to decode.
+   *
+   * `shares` allows views of `bytes` in the result, as in {@link SharingCodec.decodeShared}.
    */
-  decode(bytes: Uint8Array, start?: number, end?: number, partsMax?: number): T
+  decode(bytes: Uint8Array, start?: number, end?: number, partsMax?: number, shares?: boolean): T
 }
 
 /** A codec that can also decode without copying, for buffers that the caller owns. */
@@ -104,8 +106,8 @@ function build<N extends MessageName>(name: N): SharingCodec<MessageTypes[N]> {
       writer.close(end)
       return end
     },
-    decode: (bytes, start = 0, end = bytes.length, partsMax) =>
-      decode(bytes, start, end, false, partsMax),
+    decode: (bytes, start = 0, end = bytes.length, partsMax, shares = false) =>
+      decode(bytes, start, end, shares, partsMax),
     decodeShared: (bytes) => decode(bytes, 0, bytes.length, true),
   }
 }

@@ -5,8 +5,8 @@ import { requestPartsMax } from './limits.ts'
 import { RpcError } from './status.ts'
 
 /**
- * Decodes a request that lies in `[start, end)`; `unary` picks between grpc-go's two texts. Throws
- * RpcError `Internal`.
+ * Decodes a request that lies in `[start, end)`; `unary` picks between grpc-go's two texts. With
+ * `shares`, the request holds views of `bytes`. Throws RpcError `Internal`.
  */
 export function decodeRequest<T>(
   codec: Codec<T>,
@@ -14,9 +14,10 @@ export function decodeRequest<T>(
   bytes: Uint8Array,
   start = 0,
   end: number = bytes.length,
+  shares = false,
 ): T {
   try {
-    return codec.decode(bytes, start, end, requestPartsMax)
+    return codec.decode(bytes, start, end, requestPartsMax, shares)
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error
     const text = unary

@@ -84,7 +84,7 @@ export class Connection<S extends Stream> {
     this.writer.window(0, connectionWindowBytes - WINDOW_DEFAULT)
   }
 
-  /** Processes bytes from the socket. */
+  /** Processes bytes from the socket, and keeps no reference to them. */
   read(chunk: Buffer): void {
     if (this.#closed) return
     this.#events.onAlive()
@@ -189,7 +189,7 @@ export class Connection<S extends Stream> {
       case FrameType.pushPromise:
         throw new ConnectionError('protocolError', 'unexpected PUSH_PROMISE')
       case FrameType.ping:
-        return this.#onPing(flags, bytes, start, end)
+        return this.#onPing(flags, bytes, start)
       case FrameType.goaway:
         return this.#onGoaway(bytes, start, end)
       case FrameType.windowUpdate:
@@ -318,14 +318,14 @@ export class Connection<S extends Stream> {
     this.#events.onSettings()
   }
 
-  #onPing(flags: number, bytes: Buffer, start: number, end: number): void {
+  #onPing(flags: number, bytes: Buffer, start: number): void {
     const acknowledged = (flags & Flag.ack) !== 0
     this.#events.onPing(acknowledged)
     if (this.#closed) return
     // Pings during calls are not limited here: clients use them to estimate bandwidth.
     if (acknowledged || this.streams.size === 0) this.#countIdle()
     if (acknowledged) return
-    this.writer.pingAck(bytes, start, end)
+    this.writer.pingAck(bytes, start)
   }
 
   #onGoaway(bytes: Buffer, start: number, end: number): void {

@@ -6,8 +6,9 @@ import type { ReceiveBudget } from './receive-budget.ts'
 import { MESSAGE_HEAD_BYTES } from './send-flow.ts'
 import type { KeptMessage, MessagePart } from './stream.ts'
 
-/** The initial buffer for a message that spans frames. It doubles as data arrives. */
+/** The buffer for a message that spans frames has this size, or a multiple of what has arrived. */
 const BODY_BYTES_FIRST = 64 * 1024
+const BODY_GROWTH = 8
 const EMPTY = Buffer.alloc(0)
 
 /** The reader's view of one stream. */
@@ -26,8 +27,8 @@ export interface MessageSource {
 
 /** Receives the messages. */
 export interface MessageTaker<Source> {
-  /** A complete message at `[start, end)`, valid only during the call. */
-  onMessage(source: Source, bytes: Uint8Array, start: number, end: number): void
+  /** A complete message at `[start, end)`. It is valid only during the call, unless `isOwn`. */
+  onMessage(source: Source, bytes: Uint8Array, start: number, end: number, isOwn: boolean): void
   /** A buffered message was evicted because the server holds too many bytes. */
   onLetGo(source: Source): void
 }
@@ -68,7 +69,7 @@ export class MessageReader<Source extends MessageSource> {
         if (length <= end - from) {
           const flag = bytes[at] ?? 0
           at = from + length
-          this.#give(source, flag, bytes, from, at)
+          this.#give(source, flag, bytes, from, at, false)
           continue
         }
       }
@@ -122,13 +123,13 @@ export class MessageReader<Source extends MessageSource> {
     at += count
     if (part.bodyLength < part.length) return at
     this.drop(source)
-    this.#give(source, part.head[0] ?? 0, part.body, 0, part.length)
+    this.#give(source, part.head[0] ?? 0, part.body, 0, part.length, true)
     return at
   }
 
   #reserve(part: MessagePart, bytes: number): void {
     if (bytes <= part.body.length) return
-    const room = Math.max(bytes, BODY_BYTES_FIRST, part.body.length * 2)
+    const room = Math.max(bytes * BODY_GROWTH, BODY_BYTES_FIRST)
     const body = Buffer.allocUnsafe(Math.min(room, part.length))
     const held = part.body.length
     this.#budget.take(body.length - held)
@@ -149,10 +150,17 @@ export class MessageReader<Source extends MessageSource> {
     return length
   }
 
-  #give(source: Source, flag: number, bytes: Buffer, start: number, end: number): void {
-    if (flag === 0) return this.#taker.onMessage(source, bytes, start, end)
+  #give(
+    source: Source,
+    flag: number,
+    bytes: Buffer,
+    start: number,
+    end: number,
+    isOwn: boolean,
+  ): void {
+    if (flag === 0) return this.#taker.onMessage(source, bytes, start, end, isOwn)
     const plain = this.#inflate(source.encoding, bytes.subarray(start, end))
-    this.#taker.onMessage(source, plain, 0, plain.length)
+    this.#taker.onMessage(source, plain, 0, plain.length, false)
   }
 
   #inflate(encoding = 'identity', body: Uint8Array): Uint8Array {

@@ -9,6 +9,8 @@ const LOT_BYTES = 64 * 1024
 /** Consumes the input of one source. */
 export interface TurnReader<Chunk> {
   read(chunk: Chunk): void
+  /** Copies a chunk that has to wait, if the source reuses its memory. */
+  keep?(chunk: Chunk): Chunk
   /** Pauses the source, if possible, until `resume`. */
   pause(): void
   resume(): void
@@ -38,7 +40,7 @@ export class ReadTurns<Chunk> {
       if (this.#bytes > LOT_BYTES) this.#begin(TURN_MS_MIN)
     } else if (this.#waiting.length > 0 || performance.now() >= this.#end) {
       reader.pause()
-      return this.#waiting.push({ reader, chunk })
+      return this.#waiting.push({ reader, chunk: reader.keep?.(chunk) ?? chunk })
     }
     reader.read(chunk)
   }

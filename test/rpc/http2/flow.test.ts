@@ -44,6 +44,29 @@ async function start(engine: RpcEngine = http2Engine, options: ServerOptions = l
   return { seen, server, url }
 }
 
+void t.test(
+  'pings in quick succession are all acknowledged, with a reply or without',
+  async (t) => {
+    const { url } = await start()
+    const peer = await RawPeer.connect(url)
+    const numbered = (count: number): Buffer => frame(6, 0, 0, Buffer.alloc(8, count))
+    const acks = () => peer.frames.filter(({ type }) => type === 6).map(({ payload }) => payload[7])
+    const sends = [
+      numbered(1),
+      Buffer.concat([numbered(2), wholeCall(1, 'KV/Range', range('k'))]),
+      numbered(3),
+    ]
+    for (const [at, sent] of sends.entries()) {
+      peer.send(sent)
+      t.ok(await until(() => acks().length === at + 1))
+    }
+    peer.send(Buffer.concat([numbered(4), numbered(5)]))
+    await until(() => acks().length === 5)
+    t.strictSame(acks(), [1, 2, 3, 4, 5])
+    peer.socket.destroy()
+  },
+)
+
 void t.test('a reply leaves as the windows of its stream and connection open', async (t) => {
   const { url } = await start()
   const peer = await RawPeer.connect(url, settings([4, 10]))

@@ -65,6 +65,27 @@ void t.test('frames are the same however the bytes are cut', (t) => {
   t.end()
 })
 
+void t.test('a DATA frame that spans reads is passed on in pieces, and ends once', (t) => {
+  const body = randomBytes(60)
+  const wrong = [...cuts(Buffer.concat([frame(0, 1, 5, body), frame(6, 0, 0, randomBytes(8))]))]
+    .map((pieces) => {
+      const got: Frame[] = []
+      const reader = new FrameReader((type, flags, id, bytes, start, end) => {
+        got.push({ type, flags, id, payload: Buffer.from(bytes.subarray(start, end)) })
+      })
+      for (const piece of pieces) if (piece.length > 0) reader.read(piece)
+      return got
+    })
+    .filter((got) => {
+      const data = got.slice(0, -1)
+      const heads = data.map(({ type, flags, id }) => `${type}/${flags}/${id} `).join('')
+      const isWhole = Buffer.concat(data.map(({ payload }) => payload)).equals(body)
+      return !isWhole || !/^(0\/0\/5 )*0\/1\/5 $/.test(heads) || got.at(-1)?.type !== 6
+    })
+  t.strictSame(wrong, [])
+  t.end()
+})
+
 function readAll(pieces: readonly Buffer[], encoding?: string, bytesMax = 100_000) {
   const budget = new ReceiveBudget(1_000_000)
   const got: string[] = []

@@ -19,6 +19,7 @@ import type { HeaderBlock } from '../frames/header-block.ts'
 import { createField, FieldKind, fieldSize, isMetadata, type Field } from '../hpack/field.ts'
 import { Keepalive } from './keepalive.ts'
 import { MessageReader, type MessageTaker } from '../message-reader.ts'
+import { readInPlace } from '../read-in-place.ts'
 import { ReceiveBudget } from '../receive-budget.ts'
 
 const post = createField(':method', 'POST')
@@ -86,7 +87,7 @@ export class ClientConnection
     })
     socket.on('error', (error) => this.#connection.close(connectText(error)))
     this.#connection = new Connection(socket, false, this.#held, this)
-    socket.on('data', (chunk) => this.#connection.read(chunk))
+    readInPlace(socket, (chunk) => this.#connection.read(chunk))
     const { keepaliveIntervalMs, keepaliveTimeoutMs } = options
     this.#keepalive = new Keepalive(keepaliveIntervalMs, keepaliveTimeoutMs, {
       wanted: () => this.#connection.streams.size > 0,

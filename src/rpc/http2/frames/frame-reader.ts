@@ -1,5 +1,5 @@
 import { ConnectionError } from '../errors.ts'
-import { FRAME_BYTES_MAX, FRAME_HEAD_BYTES } from './frames.ts'
+import { Flag, FRAME_BYTES_MAX, FRAME_HEAD_BYTES, FrameType } from './frames.ts'
 
 /** Receives one frame. The payload at `[start, end)` is valid only during the call. */
 export type OnFrame = (
@@ -11,12 +11,19 @@ export type OnFrame = (
   end: number,
 ) => void
 
-/** Splits socket reads into frames in place. Only a frame that spans reads is copied. */
+/**
+ * Splits socket reads into frames in place. A DATA frame that spans reads, as nearly every full one
+ * does over TLS, is passed on as several shorter frames. Only other frames that do so are copied.
+ */
 export class FrameReader {
   readonly #onFrame: OnFrame
   /** The incomplete frame from the last read, in a buffer large enough for all of it. */
   #part: Buffer | undefined
   #partLength = 0
+  /** The DATA frame that is passed on in pieces: the bytes still to come, its flags and stream. */
+  #dataLeft = 0
+  #dataFlags = 0
+  #dataId = 0
 
   constructor(onFrame: OnFrame) {
     this.#onFrame = onFrame
@@ -24,19 +31,33 @@ export class FrameReader {
 
   /** Whether a frame has begun and not ended. */
   get partial(): boolean {
-    return this.#part !== undefined
+    return this.#part !== undefined || this.#dataLeft > 0
   }
 
   /** Processes one read. Throws ConnectionError `frameSizeError` for an oversized frame. */
   read(chunk: Buffer): void {
-    let at = this.#completePart(chunk)
+    let at = this.#dataLeft > 0 ? this.#passData(chunk, 0) : this.#completePart(chunk)
     while (chunk.length - at >= FRAME_HEAD_BYTES) {
       const end = at + FRAME_HEAD_BYTES + lengthAt(chunk, at)
       if (end > chunk.length) break
       this.#frame(chunk, at, end)
       at = end
     }
-    if (at < chunk.length) this.#keep(chunk, at)
+    if (at === chunk.length) return
+    if (!beginsData(chunk, at)) return this.#keep(chunk, at)
+    this.#dataLeft = lengthAt(chunk, at)
+    this.#dataFlags = byteAt(chunk, at + 4)
+    this.#dataId = idAt(chunk, at)
+    this.#passData(chunk, at + FRAME_HEAD_BYTES)
+  }
+
+  /** Passes on the next piece of the DATA frame and returns the offset of the rest of `chunk`. */
+  #passData(chunk: Buffer, start: number): number {
+    const end = Math.min(start + this.#dataLeft, chunk.length)
+    this.#dataLeft -= end - start
+    const flags = this.#dataLeft === 0 ? this.#dataFlags : 0
+    this.#onFrame(FrameType.data, flags, this.#dataId, chunk, start, end)
+    return end
   }
 
   /** Completes the pending frame and returns the offset of the rest of `chunk`. */
@@ -73,16 +94,25 @@ export class FrameReader {
   }
 
   #frame(bytes: Buffer, at: number, end: number): void {
-    const id =
-      (((byteAt(bytes, at + 5) & 0x7f) << 24) |
-        (byteAt(bytes, at + 6) << 16) |
-        (byteAt(bytes, at + 7) << 8) |
-        byteAt(bytes, at + 8)) >>>
-      0
     const type = byteAt(bytes, at + 3)
     const flags = byteAt(bytes, at + 4)
-    this.#onFrame(type, flags, id, bytes, at + FRAME_HEAD_BYTES, end)
+    this.#onFrame(type, flags, idAt(bytes, at), bytes, at + FRAME_HEAD_BYTES, end)
   }
+}
+
+/** Whether a DATA frame without padding begins at `at`, and some of its payload is there. */
+function beginsData(bytes: Buffer, at: number): boolean {
+  if (bytes.length - at <= FRAME_HEAD_BYTES) return false
+  return bytes[at + 3] === FrameType.data && (byteAt(bytes, at + 4) & Flag.padded) === 0
+}
+
+function idAt(bytes: Buffer, at: number): number {
+  return (
+    ((byteAt(bytes, at + 5) & 0x7f) << 24) |
+    (byteAt(bytes, at + 6) << 16) |
+    (byteAt(bytes, at + 7) << 8) |
+    byteAt(bytes, at + 8)
+  )
 }
 
 function lengthAt(bytes: Buffer, at: number): number {

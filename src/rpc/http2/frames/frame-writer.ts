@@ -6,6 +6,7 @@ import type { Holding } from '../../held-bytes.ts'
 import { HpackEncoder } from '../hpack/encoder.ts'
 import type { Field } from '../hpack/field.ts'
 import { OutBuffer } from './out-buffer.ts'
+import { PingAcks } from './ping-acks.ts'
 
 /** DATA frames are held back while this many bytes wait for the socket. */
 const DATA_BYTES_HIGH = 512 * 1024
@@ -30,6 +31,7 @@ export type SettingValue = readonly [id: number, value: number]
 export class FrameWriter {
   readonly encoder: HpackEncoder = new HpackEncoder()
   readonly out: OutBuffer = new OutBuffer()
+  readonly #acks = new PingAcks(this.out, () => this.touch())
   readonly #socket: Socket
   /** With an empty queue, OpenSSL copies a write at once but reports its completion later. */
   readonly #copies: boolean
@@ -84,10 +86,9 @@ export class FrameWriter {
     this.touch()
   }
 
-  pingAck(bytes: Buffer, start: number, end: number): void {
-    this.out.frameHead(8, FrameType.ping, Flag.ack, 0)
-    this.out.bytes(bytes, start, end)
-    this.touch()
+  /** Acknowledges the ping whose payload is at `start`. */
+  pingAck(bytes: Buffer, start: number): void {
+    this.#acks.pinged(bytes, start)
   }
 
   goaway(lastId: number, code: number, text: string): void {
@@ -167,6 +168,7 @@ export class FrameWriter {
     this.#flushing = false
     const socket = this.#socket
     if (socket.destroyed) return
+    this.#acks.write()
     this.out.drain((bytes, free) => {
       if (bytes.length >= LONG_BYTES) return void socket.write(bytes, free)
       const copied = this.#copies && socket.writableLength === 0

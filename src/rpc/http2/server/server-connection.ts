@@ -20,6 +20,7 @@ import { Keepalive } from '../client/keepalive.ts'
 import { MessageQueue } from '../message-queue.ts'
 import { MessageReader, type MessageTaker } from '../message-reader.ts'
 import { PingPolicy } from '../../ping-policy.ts'
+import { readInPlace } from '../read-in-place.ts'
 import { MESSAGE_COST_BYTES, ReceiveBudget } from '../receive-budget.ts'
 import { answerPlainly } from './plain-exchange.ts'
 import { requestHead } from './request-head.ts'
@@ -69,7 +70,7 @@ export class ServerConnection
     this.#reader = new MessageReader(options.receiveBytesMax, this.#received, share.held, this)
     this.#heads = new HeadBudget(share.heads)
     const input = new ServerInput(this.#connection)
-    socket.on('data', (chunk) => share.reads.read(input, chunk, chunk.length))
+    readInPlace(socket, (chunk) => share.reads.read(input, chunk, chunk.length))
     this.#connection.sendSettings(streamsAllowed(options.concurrentStreamsMax))
     this.#pings = new PingPolicy(options.keepaliveMinTimeMs)
     this.#keepalive = new Keepalive(options.keepaliveIntervalMs, options.keepaliveTimeoutMs, {
@@ -219,12 +220,12 @@ export class ServerConnection
     }
   }
 
-  onMessage(call: ServerCall, bytes: Uint8Array, start: number, end: number): void {
+  onMessage(call: ServerCall, bytes: Uint8Array, start: number, end: number, isOwn: boolean): void {
     const { route } = call
     if (call.ended || route.type === 'refused') return
     const { request: codec } = route.method
     if (route.type === 'bidi') {
-      const request = decodeRequest(codec, false, bytes, start, end)
+      const request = decodeRequest(codec, false, bytes, start, end, isOwn)
       const cost = end - start + MESSAGE_COST_BYTES
       this.#received.take(cost)
       call.requests?.push(request, cost)
@@ -237,7 +238,7 @@ export class ServerConnection
       // A unary call waits for END_STREAM, which nearly always comes with the message. Answering
       // earlier would require resetting the stream.
       if (isUnary && !call.remoteEnded) return this.#reader.keep(call, bytes, start, end)
-      const request = decodeRequest(codec, isUnary, bytes, start, end)
+      const request = decodeRequest(codec, isUnary, bytes, start, end, isOwn)
       if (isUnary) call.request = request
       else this.#run(call, () => route.handler(request, call, call))
     }

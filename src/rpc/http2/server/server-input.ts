@@ -27,6 +27,10 @@ export class ServerInput implements TurnReader<Buffer> {
     if (rest.length > 0) this.#connection.read(rest)
   }
 
+  keep(chunk: Buffer): Buffer {
+    return Buffer.from(chunk)
+  }
+
   pause(): void {
     this.#connection.socket.pause()
   }
