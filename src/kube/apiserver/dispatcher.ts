@@ -35,7 +35,7 @@ export interface AcceptedRequest {
 /** Passes each request to what serves its path: a verb, discovery, or an extension API server. */
 export class Dispatcher {
   readonly #context: ApiContext
-  readonly #elsewhere: ReadonlyMap<string, ObjectStorage>
+  readonly #elsewhere: ReadonlyMap<string, ApiContext>
   readonly #kinds: KindTable
   readonly #self: SelfDescription
   readonly #conversions: Conversions
@@ -45,7 +45,7 @@ export class Dispatcher {
   /** `elsewhere` holds the resources with a store of their own, by storage path. */
   constructor(context: ApiContext, elsewhere: ReadonlyMap<string, ObjectStorage>) {
     this.#context = context
-    this.#elsewhere = elsewhere
+    this.#elsewhere = new Map([...elsewhere].map(([home, one]) => [home, { ...context, ...one }]))
     this.#kinds = context.kinds
     this.#others = new ForeignServers(context)
     this.#self = new SelfDescription(this.#kinds, this.#others, context)
@@ -56,10 +56,10 @@ export class Dispatcher {
   async dispatch(accepted: AcceptedRequest): Promise<ApiResponse> {
     const { request, info, user, deadline } = accepted
     const { url, target } = info
-    await loaded(this.#context.registry)
+    if (this.#context.registry.revision === 0) await loaded(this.#context.registry)
     const other = this.#others.versionAt(url.pathname)
     if (other !== undefined) return this.#others.forward(other, request, { url, user, deadline })
-    if (target !== undefined) return this.#serveResource(accepted, target)
+    if (target !== undefined) return await this.#serveResource(accepted, target)
     const self = await this.#self.answer(url.pathname, request)
     if (self === undefined) throw pathNotFound()
     return respond(request, deadline, self)
@@ -73,9 +73,9 @@ export class Dispatcher {
     const isConnect = CONNECTS.has(target.subresource)
     // What a client accepts from a pod or a log need not be a format of objects.
     const form = formOf(isConnect ? undefined : request.headers['accept'], info)
-    const storage = this.#elsewhere.get(home) ?? this.#context
-    if (storage !== this.#context) await loaded(storage.registry)
-    const place = { ...this.#context, ...storage, store: storeUntil(deadline, home, storage.store) }
+    const own = this.#elsewhere.get(home) ?? this.#context
+    if (own.registry.revision === 0) await loaded(own.registry)
+    const place = { ...own, store: storeUntil(deadline, home, own.store) }
     const body = (): Promise<Buffer> => this.#bodies.read(request.body, deadline)
     const { query } = info
     const asked = {
@@ -95,7 +95,7 @@ export class Dispatcher {
     if (info.isWatch) return serveWatch(context, call)
     if (isConnect) {
       checkConnect(call)
-      return serveConnect(context, call, info.url)
+      return serveConnect(context, call, new URL(request.url, 'http://here'))
     }
     const { answer, warnings } = await routeOf(call)(context, call)
     for (const warning of warnings) notes.warn(warning)

@@ -16,7 +16,7 @@ export class RequestNotes {
   }
 
   get warnings(): readonly string[] {
-    return [...(this.#warnings ?? [])]
+    return this.#warnings === undefined ? [] : [...this.#warnings]
   }
 
   get annotations(): Readonly<Record<string, string>> {

@@ -1,10 +1,11 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { durationText } from '../../../src/kube/apiserver/tables/cells.ts'
+import { durationText, type Cell } from '../../../src/kube/apiserver/tables/cells.ts'
 import { columnsOf } from '../../../src/kube/apiserver/tables/kind-columns.ts'
+import { textOf } from '../../../src/kube/api/json.ts'
 import { summarizePod } from '../../../src/kube/apiserver/tables/pod-cells.ts'
 import { builtInKinds } from '../../../src/kube/api/kinds.ts'
-import type { JsonObject } from '../../../src/proto/index.ts'
+import type { JsonObject, JsonValue } from '../../../src/proto/index.ts'
 
 const NOW = Date.parse('2026-01-01T01:00:00Z')
 /** What Kubernetes 1.37 answers: `group/Kind: column, column type, column +` for `-o wide`. */
@@ -29,7 +30,7 @@ t.test('every cell of an object that says nothing can be shown', (t) => {
   for (const kind of builtInKinds()) {
     const empty: JsonObject = { metadata: { name: 'x' } }
     for (const { name, cell } of columnsOf(kind)) {
-      const value = cell(empty, NOW)
+      const value = atNow(cell(empty))
       const isPlain = value === null || ['string', 'number', 'boolean'].includes(typeof value)
       t.ok(isPlain, `${kind.kind} ${name}: ${String(value)}`)
     }
@@ -37,13 +38,17 @@ t.test('every cell of an object that says nothing can be shown', (t) => {
   t.end()
 })
 
+function atNow(value: ReturnType<Cell>): JsonValue {
+  return typeof value === 'function' ? value(NOW) : value
+}
+
 function pod(status: JsonObject, more: JsonObject = {}): JsonObject {
   return { metadata: {}, spec: { containers: [{ name: 'a' }, { name: 'b' }] }, status, ...more }
 }
 
 function look(...args: Parameters<typeof pod>): string {
-  const { ready, status, restarts } = summarizePod(pod(...args), NOW)
-  return `${ready} ${status} ${restarts}`
+  const { ready, status, restarts } = summarizePod(pod(...args))
+  return `${ready} ${status} ${textOf(atNow(restarts))}`
 }
 
 t.test('a pod is what its containers are', (t) => {

@@ -1,4 +1,6 @@
 const SMALLEST = 4096
+/** A loop copies up to this many bytes faster than a call into the engine. */
+const SHORT = 64
 
 /**
  * Writes protobuf back to front. A nested message is complete before its length prefix is written,
@@ -15,11 +17,21 @@ export class BackWriter {
 
   /** Returns a copy of the output, and resets the writer. */
   take(): Uint8Array {
-    const written = Uint8Array.prototype.slice.call(this.#bytes, this.#at)
+    const written = this.since(0)
+    this.clear()
+    return written
+  }
+
+  /** A copy of the output since `size` was `from`. */
+  since(from: number): Uint8Array {
+    return new Uint8Array(this.#bytes.subarray(this.#at, this.#bytes.length - from))
+  }
+
+  /** Discards the output. */
+  clear(): void {
     // Do not retain a large buffer for the small objects that follow.
     if (this.#bytes.length > 1 << 20) this.#bytes = Buffer.allocUnsafeSlow(SMALLEST)
     this.#at = this.#bytes.length
-    return written
   }
 
   /** Writes a tag, `number << 3 | type`. Call it after writing the field's value. */
@@ -33,6 +45,12 @@ export class BackWriter {
   }
 
   varint(value: number): void {
+    if (value < 0 || value > 0x7f) return this.#wideVarint(value)
+    const at = this.#reserve(1)
+    this.#bytes[at] = value
+  }
+
+  #wideVarint(value: number): void {
     if (value < 0 || value > 0x7fff_ffff) return this.#longVarint(BigInt(value))
     let size = 1
     for (let rest = value >>> 7; rest > 0; rest >>>= 7) size++
@@ -60,9 +78,21 @@ export class BackWriter {
 
   /** Writes length-prefixed bytes. */
   bytes(value: Uint8Array): void {
-    const at = this.#reserve(value.length)
-    this.#bytes.set(value, at)
-    this.varint(value.length)
+    this.range(value, 0, value.length)
+  }
+
+  /** Writes the bytes at `[start, end)` with their length. */
+  range(source: Uint8Array, start: number, end: number): void {
+    this.raw(source, start, end)
+    this.varint(end - start)
+  }
+
+  /** Writes the bytes at `[start, end)` as they are. */
+  raw(source: Uint8Array, start: number, end: number): void {
+    let to = this.#reserve(end - start)
+    const bytes = this.#bytes
+    if (end - start > SHORT) bytes.set(source.subarray(start, end), to)
+    else for (let at = start; at < end; at++) bytes[to++] = source[at] ?? 0
   }
 
   #longVarint(value: bigint): void {

@@ -1,77 +1,63 @@
 import { errorText, varintBytes, writeVarint } from '../../../base/index.ts'
 import { WireReader, type JsonObject, type JsonValue } from '../../../proto/index.ts'
-import { BackWriter } from './back-writer.ts'
 import { MalformedObjectError } from '../errors.ts'
 import type { TypeSchema } from '../schema.ts'
 import type { Draft as DraftObject } from './wire-forms.ts'
 import { readFields } from './wire-readers.ts'
-import { writeFields } from './wire-writers.ts'
+import { transcode } from './transcoder.ts'
 
 /** The prefix of every object in Kubernetes' protobuf encoding. */
 const MAGIC = Buffer.from('k8s\0')
+const LENGTH_ROOM = new Uint8Array(4)
+/** Go writes the envelope's content encoding and content type even though they are empty. */
+const ENVELOPE_END = Uint8Array.of(0x1a, 0, 0x22, 0)
 
 const reader = new WireReader()
-const writer = new BackWriter()
 
 /**
  * Encodes a canonical object as Kubernetes protobuf: magic bytes, then an envelope with its kind.
  */
 export function encodeObject(type: TypeSchema, object: JsonObject): Uint8Array {
-  // Go writes the content type and content encoding even though they are empty.
-  for (const tag of [0x22, 0x1a]) {
-    writer.text('')
-    writer.tag(tag)
-  }
-  let from = writer.size
-  writeFields(type, writer, object)
-  writer.length(from)
-  writer.tag(0x12)
-  from = writer.size
-  writer.text(textOf(object['kind']))
-  writer.tag(0x12)
-  writer.text(textOf(object['apiVersion']))
-  writer.tag(0x0a)
-  writer.length(from)
-  writer.tag(0x0a)
-  const body = writer.take()
-  return Buffer.concat([MAGIC, body])
+  const message = transcode(type, Buffer.from(JSON.stringify(object)))
+  return Buffer.concat(inEnvelope(textOf(object['apiVersion']), textOf(object['kind']), [message]))
 }
 
-/** Encodes a length-prefixed watch event. `object` is the output of `encodeObject`. */
-export function encodeWatchEvent(type: string, object: Uint8Array): Uint8Array {
-  const from = writer.size
-  writer.bytes(object)
-  writer.tag(0x0a)
-  writer.length(from)
-  writer.tag(0x12)
-  writer.text(type)
-  writer.tag(0x0a)
-  const event = writer.take()
-  const length = Buffer.alloc(4)
-  length.writeUInt32BE(event.length)
-  return Buffer.concat([length, event])
+/** The pieces of an encoded object, from the pieces of its message. */
+export function inEnvelope(
+  apiVersion: string,
+  kind: string,
+  message: readonly Uint8Array[],
+): readonly Uint8Array[] {
+  const type = Buffer.concat([...textField(0x0a, apiVersion), ...textField(0x12, kind)])
+  const head = [MAGIC, headOf(0x0a, type.length), type, headOf(0x12, sizeOf(message))]
+  return [...head, ...message, ENVELOPE_END]
 }
 
-/**
- * Yields an encoded list. `empty` (the list without items) and `items` come from `encodeObject`.
- */
-export function* encodeList(
-  empty: Uint8Array,
-  items: readonly Uint8Array[],
-): Generator<Uint8Array, void, void> {
+/** Encodes a length-prefixed watch event, from the pieces of an encoded object. */
+export function encodeWatchEvent(type: string, object: readonly Uint8Array[]): Uint8Array {
+  const size = sizeOf(object)
+  const raw = headOf(0x0a, size)
+  const head = [...textField(0x0a, type), headOf(0x12, raw.length + size), raw]
+  const event = Buffer.concat([LENGTH_ROOM, ...head, ...object])
+  event.writeUInt32BE(event.length - LENGTH_ROOM.length)
+  return event
+}
+
+/** The pieces of an encoded list. `empty` is the list without items, from `encodeObject`. */
+export function encodeList(empty: Uint8Array, items: readonly Uint8Array[]): readonly Uint8Array[] {
   const { apiVersion, kind, raw } = openEnvelope(empty)
-  const bodies = items.map((item) => openEnvelope(item).raw)
-  const heads = bodies.map(({ length }) => headOf(0x12, length))
-  const size = [raw, ...bodies, ...heads].reduce((sum, { length }) => sum + length, 0)
-  writer.text(kind)
-  writer.tag(0x12)
-  writer.text(apiVersion)
-  writer.tag(0x0a)
-  const type = writer.take()
-  yield Buffer.concat([MAGIC, headOf(0x0a, type.length), type, headOf(0x12, size), raw])
-  for (const [at, body] of bodies.entries()) yield Buffer.concat([heads[at] ?? body, body])
-  // The empty content encoding and content type.
-  yield Uint8Array.of(0x1a, 0, 0x22, 0)
+  const message = [raw]
+  for (const item of items) message.push(headOf(0x12, item.length), item)
+  return inEnvelope(apiVersion, kind, message)
+}
+
+function textField(tag: number, text: string): readonly Uint8Array[] {
+  const bytes = Buffer.from(text)
+  return [headOf(tag, bytes.length), bytes]
+}
+
+function sizeOf(pieces: readonly Uint8Array[]): number {
+  return pieces.reduce((sum, { length }) => sum + length, 0)
 }
 
 /** The tag and length prefix of a field. */

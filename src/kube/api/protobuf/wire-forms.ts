@@ -36,19 +36,23 @@ const text: WireForm = {
   read: (reader) => reader.text(),
 }
 
+/** Writes a `Time` or `MicroTime`. */
+export function writeInstant(writer: BackWriter, seconds: number, nanos: number): void {
+  const from = writer.size
+  writer.varint(nanos)
+  writer.tag(0x10)
+  writer.varint(seconds)
+  writer.tag(0x08)
+  writer.length(from)
+}
+
 function moment(digits: 0 | 6): WireForm {
   return {
     wire: 2,
     write: (writer, value) => {
-      const from = writer.size
       const at = typeof value === 'string' ? parseTime(value) : undefined
-      if (at !== undefined) {
-        writer.varint(digits === 0 ? 0 : at.nanos)
-        writer.tag(0x10)
-        writer.varint(at.seconds)
-        writer.tag(0x08)
-      }
-      writer.length(from)
+      if (at === undefined) writer.varint(0)
+      else writeInstant(writer, at.seconds, digits === 0 ? 0 : at.nanos)
     },
     read: (reader) => {
       let seconds: number | undefined

@@ -8,7 +8,7 @@ import { openRequest, type Backend, type Endpoint } from '../connect/dialer.ts'
 import { passedThrough, relay } from '../connect/relay.ts'
 import { Deadline } from '../flow/deadline.ts'
 import { BodyReader } from '../http/body-reader.ts'
-import type { ApiRequest, ApiResponse } from '../http/message.ts'
+import type { ApiRequest, ApiResponse, RequestUrl } from '../http/message.ts'
 import type { ApiContext } from '../context.ts'
 import { parseJson } from '../../api/nesting.ts'
 import { ForeignVersions, type ForeignVersion } from './api-services.ts'
@@ -24,7 +24,7 @@ const OURSELVES: User = { name: 'system:kube-aggregator', groups: [MASTERS] }
 
 /** The request as it was authorized. A backend might parse the raw URL differently. */
 interface Forwarded {
-  readonly url: URL
+  readonly url: RequestUrl
   readonly user: User
   readonly deadline: Deadline
 }

@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '../../../base/index.ts'
 import { ApiError } from '../api-error.ts'
+import type { GoneSignal } from '../http/message.ts'
 
 /**
  * The lifetime of one request. It ends when the timeout passes, when the client goes, or when the
@@ -14,11 +15,11 @@ export class Deadline {
   readonly #endsAt: number
   readonly #listeners = new Set<() => void>()
   readonly #timer: Timer | undefined
-  readonly #signal: AbortSignal | undefined
+  readonly #signal: GoneSignal | undefined
   #isEnded = false
   #isExceeded = false
 
-  constructor(clock: Clock, timeoutMs: number | undefined, signal?: AbortSignal) {
+  constructor(clock: Clock, timeoutMs: number | undefined, signal?: GoneSignal) {
     this.timeoutMs = timeoutMs
     this.#clock = clock
     this.#endsAt = timeoutMs === undefined ? Infinity : clock.now() + timeoutMs
@@ -73,10 +74,17 @@ export class Deadline {
   race<T>(work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const giveUp = (): void => reject(timedOut())
-      const forget = (): boolean => this.#listeners.delete(giveUp)
       this.onEnd(giveUp)
-      work.then(forget, forget)
-      work.then(resolve, reject)
+      work.then(
+        (value) => {
+          this.#listeners.delete(giveUp)
+          resolve(value)
+        },
+        (error: unknown) => {
+          this.#listeners.delete(giveUp)
+          reject(error as Error)
+        },
+      )
     })
   }
 

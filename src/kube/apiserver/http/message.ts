@@ -19,6 +19,16 @@ export type RequestHeaders = Readonly<Record<string, string | undefined>>
 /** A whole body, or its chunks as they arrive. */
 export type RequestBody = Uint8Array | AsyncIterable<Uint8Array>
 
+/** What a request needs of an `AbortSignal`. */
+export interface GoneSignal {
+  readonly aborted: boolean
+  addEventListener(type: 'abort', listener: () => void): void
+  removeEventListener(type: 'abort', listener: () => void): void
+}
+
+/** The normalized path and query of a request. */
+export type RequestUrl = Pick<URL, 'pathname' | 'search'>
+
 /** A request to the API server, from any transport. */
 export interface ApiRequest {
   readonly method: string
@@ -30,7 +40,7 @@ export interface ApiRequest {
   readonly body: RequestBody
   readonly peer: Peer
   /** Aborts when the client has gone. */
-  readonly signal: AbortSignal
+  readonly signal: GoneSignal
 }
 
 /** Where a transport takes a streamed body. */

@@ -36,9 +36,23 @@ const AS: Readonly<Record<string, Form['as']>> = {
   PartialObjectMetadataList: 'metadata',
 }
 
+/** Clients repeat a few headers, and parsing one costs a twentieth of a get. */
+const knownAccepts = new Map<string, Form>()
+const KNOWN_MAX = 64
+const KNOWN_LENGTH_MAX = 1024
+
 /** The most preferred supported form in an `Accept` header. Throws `ApiError`. */
-export function readAccept(header: string | undefined): Form {
-  const choices = (header ?? '*/*').split(',').map(readParameters)
+export function readAccept(header = '*/*'): Form {
+  const known = knownAccepts.get(header)
+  if (known !== undefined) return known
+  const form = parseAccept(header)
+  if (knownAccepts.size === KNOWN_MAX) knownAccepts.clear()
+  if (header.length <= KNOWN_LENGTH_MAX) knownAccepts.set(header, form)
+  return form
+}
+
+function parseAccept(header: string): Form {
+  const choices = header.split(',').map(readParameters)
   const weight = ({ parameters }: (typeof choices)[number]): number =>
     Number(parameters.get('q') ?? 1)
   for (const { type, parameters: asked } of choices.toSorted((a, b) => weight(b) - weight(a))) {

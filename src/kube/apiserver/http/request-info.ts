@@ -1,13 +1,13 @@
 import { ApiError } from '../api-error.ts'
 import { actionOf, type Action } from '../authz/action.ts'
-import type { ApiRequest } from './message.ts'
+import type { ApiRequest, RequestUrl } from './message.ts'
 import { bindingOf, readTarget, type Target } from './request-path.ts'
 import { queryOf } from './request.ts'
 import { CONNECTS } from './route.ts'
 
 /** What the method and the URL of a request ask for. */
 export interface RequestInfo {
-  readonly url: URL
+  readonly url: RequestUrl
   readonly query: URLSearchParams
   /** Undefined if the path names no resource. */
   readonly target: Target | undefined
@@ -39,7 +39,12 @@ export function readRequestInfo({ method, url: text, headers }: ApiRequest): Req
   }
 }
 
-function parseUrl(text: string): URL {
+/** A URL with nothing to normalize: no dot segment, no empty one, and nothing to escape. */
+const PLAIN_URL = /^((?:\/[\w-][\w.:-]*)+)(\?[\w=&%.,+-]+)?$/
+
+function parseUrl(text: string): RequestUrl {
+  const plain = PLAIN_URL.exec(text)
+  if (plain !== null) return { pathname: plain[1] ?? '', search: plain[2] ?? '' }
   try {
     return new URL(text, 'http://here')
   } catch {

@@ -19,23 +19,30 @@ export interface Target {
  * Throws `ApiError`.
  */
 export function readTarget(path: string): Target | undefined {
-  const steps = path.split('/').slice(1).map(decoded)
-  const isCore = steps[0] === 'api'
-  if (!isCore && steps[0] !== 'apis') return undefined
-  const apiVersion = steps.slice(1, isCore ? 2 : 3).join('/')
-  const inside = steps.slice(isCore ? 2 : 3)
-  const isWatched = inside[0] === 'watch'
-  if (isWatched) inside.shift()
+  const isEscaped = path.includes('%')
+  const steps = isEscaped ? path.split('/').map(decoded) : path.split('/')
+  const isCore = steps[1] === 'api'
+  if (!isCore && steps[1] !== 'apis') return undefined
+  const isWatched = steps[isCore ? 3 : 4] === 'watch'
+  const inside = steps.slice((isCore ? 3 : 4) + Number(isWatched))
   if (inside.every((step) => step === '')) return undefined
   const isScoped =
     inside[0] === 'namespaces' && inside.length > 2 && !OF_NAMESPACE.has(inside[2] ?? '')
-  const [plural = '', name = '', subresource = '', ...rest] = isScoped ? inside.slice(2) : inside
-  const namespace = isScoped ? (inside[1] ?? '') : ''
+  const at = isScoped ? 2 : 0
+  const rest = inside.slice(at + 3)
   // `/api/apps/v1%2Fdeployments` would be authorized in the core group, and served from `apps`.
-  if (steps.slice(0, steps.length - rest.length).some((step) => step.includes('/'))) {
+  if (isEscaped && steps.slice(0, steps.length - rest.length).some((step) => step.includes('/'))) {
     throw pathNotFound()
   }
-  return { apiVersion, plural, namespace, name, subresource, rest: rest.join('/'), isWatched }
+  return {
+    apiVersion: isCore ? (steps[2] ?? '') : `${steps[2]}/${steps[3]}`,
+    plural: inside[at] ?? '',
+    namespace: isScoped ? (inside[1] ?? '') : '',
+    name: inside[at + 1] ?? '',
+    subresource: inside[at + 2] ?? '',
+    rest: rest.length === 0 ? '' : rest.join('/'),
+    isWatched,
+  }
 }
 
 /** Maps a POST to the legacy resource `bindings` to the subresource `pods/binding`. */

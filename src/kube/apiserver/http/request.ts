@@ -15,7 +15,7 @@ import { ApiError } from '../api-error.ts'
 import { selectorFault } from '../validation/selector-faults.ts'
 import type { Deadline } from '../flow/deadline.ts'
 import type { RequestNotes } from '../request-notes.ts'
-import type { ApiRequest } from './message.ts'
+import type { ApiRequest, RequestUrl } from './message.ts'
 import type { Form } from './negotiate.ts'
 import type { FieldValidation } from '../verbs/read-object.ts'
 import type { Target } from './request-path.ts'
@@ -109,8 +109,9 @@ export function isDryRun({ query }: Call): boolean {
 const SWITCHES = ['allowWatchBookmarks', 'force', 'orphanDependents', 'sendInitialEvents', 'watch']
 
 /** The query, with boolean parameters normalized. The Python client sends `True`. */
-export function queryOf({ search }: URL): URLSearchParams {
+export function queryOf({ search }: RequestUrl): URLSearchParams {
   const query = new URLSearchParams(search)
+  if (search === '') return query
   for (const name of SWITCHES) {
     if (query.has(name)) query.set(name, String(switchIn(query, name)))
   }

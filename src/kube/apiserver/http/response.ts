@@ -3,6 +3,7 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { canonicalObject } from '../../api/canonical.ts'
 import { kindSchema } from '../../api/kind-schema.ts'
 import { encodeObject } from '../../api/protobuf/protobuf.ts'
+import type { TypeSchema } from '../../api/schema.ts'
 import { ApiError } from '../api-error.ts'
 import type { Shown } from '../tables/columns.ts'
 import { MEDIA_TYPES, type Form } from './negotiate.ts'
@@ -60,9 +61,13 @@ export function encoded(object: JsonObject, { encoding, isPretty }: Form): Uint8
     return Buffer.from(stringify(object, { aliasDuplicateObjects: false, compat: 'yaml-1.1' }))
   if (encoding === 'json') return Buffer.from(JSON.stringify(object, null, isPretty ? 2 : 0))
   const { apiVersion, kind } = object
-  const type = kindSchema(textOf(apiVersion), textOf(kind))
-  if (type === undefined) {
-    throw new ApiError('NotAcceptable', `${textOf(kind)} cannot be encoded as protobuf`)
-  }
+  const type = protobufType(textOf(apiVersion), textOf(kind))
   return encodeObject(type, canonicalObject(type, object))
+}
+
+/** The protobuf type of a kind. Throws `ApiError` if it has none, like any custom resource. */
+export function protobufType(apiVersion: string, kind: string): TypeSchema {
+  const type = kindSchema(apiVersion, kind)
+  if (type !== undefined) return type
+  throw new ApiError('NotAcceptable', `${kind} cannot be encoded as protobuf`)
 }

@@ -1,6 +1,7 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { partOf } from '../../api/json.ts'
 import { checkJsonNesting } from '../../api/nesting.ts'
+import { closingAt } from '../../api/protobuf/json-tokens.ts'
 
 const METADATA = Buffer.from('"metadata":{')
 
@@ -14,6 +15,7 @@ export class StoredObject {
   readonly revision: number
   /** The bare memory: keeping a `Buffer` would add about 100 bytes per object. */
   readonly #memory: ArrayBufferLike
+  #metadataEnd = 0
 
   constructor(path: string, revision: number, text: Buffer) {
     this.path = path
@@ -24,6 +26,26 @@ export class StoredObject {
   /** A new view of the same memory on each call. Callers must not modify it. */
   get text(): Buffer {
     return Buffer.from(this.#memory)
+  }
+
+  /** The position of the bracket that closes `metadata` in the text. */
+  get metadataEnd(): number {
+    if (this.#metadataEnd === 0) {
+      const { text } = this
+      this.#metadataEnd = closingAt(text, text.indexOf(METADATA) + METADATA.length)
+    }
+    return this.#metadataEnd
+  }
+
+  /** A view of a part of the text. */
+  part(start: number, end: number = this.#memory.byteLength): Uint8Array {
+    return new Uint8Array(this.#memory, start, end - start)
+  }
+
+  startsWith(head: Uint8Array): boolean {
+    const text = this.part(0)
+    for (let at = 0; at < head.length; at++) if (text[at] !== head[at]) return false
+    return true
   }
 
   /** Parses the object on each call, and adds its `resourceVersion`. */

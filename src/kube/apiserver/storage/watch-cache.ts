@@ -42,6 +42,8 @@ export class WatchCache extends ObjectCache {
   readonly #turns: Turns
   readonly #closing = new AbortController()
   #undecryptable = new Undecryptable()
+  /** The paths whose last value could not be read. The index may hold an earlier one. */
+  readonly #unreadable = new Set<string>()
   /** When the current time slice ends. */
   #turnEnd = 0
   #watch: Watch | undefined
@@ -73,7 +75,21 @@ export class WatchCache extends ObjectCache {
   }
 
   /** Resolves with the store's revision, once the cache has every write made before the call. */
-  latest(): Promise<number> {
+  async latest(): Promise<number> {
+    const revision = await this.#storeRevision()
+    await this.reached(revision)
+    return revision
+  }
+
+  /**
+   * Whether the cache has every write to `path` made before the call. It does not wait for a cache
+   * that lags, because reading the object from the store is faster.
+   */
+  async hasLatest(path: string): Promise<boolean> {
+    return (await this.#storeRevision()) <= this.revision && !this.#unreadable.has(path)
+  }
+
+  #storeRevision(): Promise<number> {
     // A request in flight may predate this call, so callers share the next one.
     this.#nextRound ??= this.#round.then(() => {
       const round = this.#askStore()
@@ -94,7 +110,6 @@ export class WatchCache extends ObjectCache {
       this.restart(this.index, 0)
       this.#watch?.close()
     }
-    await this.reached(revision)
     return revision
   }
 
@@ -209,9 +224,11 @@ export class WatchCache extends ObjectCache {
    */
   #read(path: string, kv: KeyValue): Indexed | DecryptionError | undefined {
     if (path === MARK) return undefined
+    if (this.#unreadable.size > 0) this.#unreadable.delete(path)
     try {
       return indexedObject(path, kv, this.#options.encryption)
     } catch (error) {
+      this.#unreadable.add(path)
       if (error instanceof DecryptionError) {
         this.#options.log.error('lists of a resource fail', { error: error.message })
         return error

@@ -1,15 +1,25 @@
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { isObject, objectsOf, textOf } from '../../api/json.ts'
 
+/** A cell's text that depends on the time. It keeps no object alive, so it can be cached. */
+export type Timed = (now: number) => string
+
 /** Computes a column's value for an object. */
-export type Cell = (object: JsonObject, now: number) => JsonValue
+export type Cell = (object: JsonObject) => JsonValue | Timed
 
 const NONE = '<none>'
 
-/** The age of a timestamp: `5d`, `3h2m`, `47s`. */
-export function ageOf(time: JsonValue | undefined, now: number): string {
+/** The age of a timestamp between two texts: `5d`, `3h2m`, `47s`. */
+export function ageOf(time: JsonValue | undefined, before = '', after = ''): string | Timed {
   const since = typeof time === 'string' ? Date.parse(time) : Number.NaN
-  return Number.isNaN(since) ? '<unknown>' : durationText(now - since)
+  if (Number.isNaN(since)) return `${before}<unknown>${after}`
+  return (now) => before + durationText(now - since) + after
+}
+
+/** How far a time is from now: `in 5m`, `3h ago`. */
+export function distanceOf(time: string): Timed {
+  const end = Date.parse(time)
+  return (now) => (end > now ? `in ${durationText(end - now)}` : `${durationText(now - end)} ago`)
 }
 
 /** Formats a duration as kubectl does. */
@@ -29,10 +39,15 @@ export function durationText(milliseconds: number): string {
   return years < 8 && days % 365 !== 0 ? `${years}y${days % 365}d` : `${years}y`
 }
 
+/** The steps of the paths that columns name, which are all constants. */
+const knownSteps = new Map<string, readonly string[]>()
+
 /** The value at a dotted path. */
 export function at(object: JsonObject, path: string): JsonValue | undefined {
+  let steps = knownSteps.get(path)
+  if (steps === undefined) knownSteps.set(path, (steps = path.split('.')))
   let value: JsonValue | undefined = object
-  for (const step of path.split('.')) value = isObject(value) ? value[step] : undefined
+  for (const step of steps) value = isObject(value) ? value[step] : undefined
   return value
 }
 
@@ -57,7 +72,7 @@ export function flag(path: string, none = false): Cell {
 }
 
 export function age(path: string, none = '<unknown>'): Cell {
-  return (object, now) => (textOf(at(object, path)) === '' ? none : ageOf(at(object, path), now))
+  return (object) => (textOf(at(object, path)) === '' ? none : ageOf(at(object, path)))
 }
 
 /** A cell with the total number of items or keys at the paths. */

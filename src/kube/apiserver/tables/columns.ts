@@ -49,10 +49,10 @@ export function customColumns({ columns }: CustomKind): readonly Column[] {
       name: textOf(one['name'] ?? ''),
       type,
       priority: Number(one['priority'] ?? 0),
-      cell: (object, now) => {
+      cell: (object) => {
         const [value] = valuesAt(object, path)
         if (value === undefined) return null
-        return type === 'date' ? ageOf(value, now) : isObject(value) ? JSON.stringify(value) : value
+        return type === 'date' ? ageOf(value) : isObject(value) ? JSON.stringify(value) : value
       },
     }
   })

@@ -34,7 +34,7 @@ function externalIp(service: JsonObject): string {
   const ips = listAt(service, 'spec.externalIPs').map(textOf)
   switch (at(service, 'spec.type')) {
     case 'ExternalName':
-      return text('spec.externalName')(service, 0) as string
+      return textOf(at(service, 'spec.externalName'))
     case 'LoadBalancer':
       return [...ingressOf(service), ...ips].join() || '<pending>'
     default:
@@ -93,7 +93,7 @@ function accessModes(path: string): (object: JsonObject) => string {
 
 /** A cell that is empty until the claim names its volume. */
 function withVolume(cell: Cell): Cell {
-  return (claim, now) => (at(claim, 'spec.volumeName') === undefined ? '' : cell(claim, now))
+  return (claim) => (at(claim, 'spec.volumeName') === undefined ? '' : cell(claim))
 }
 
 function volumePhase(object: JsonObject): string {
@@ -192,9 +192,9 @@ export const coreColumns: Columns = {
   ],
   '/Pod': [
     NAME,
-    column('Ready', (pod, now) => summarizePod(pod, now).ready),
-    column('Status', (pod, now) => summarizePod(pod, now).status),
-    column('Restarts', (pod, now) => summarizePod(pod, now).restarts),
+    column('Ready', (pod) => summarizePod(pod).ready),
+    column('Status', (pod) => summarizePod(pod).status),
+    column('Restarts', (pod) => summarizePod(pod).restarts),
     AGE,
     column('IP', (pod) => textOf(objectsAt(pod, 'status.podIPs')[0]?.['ip']) || NONE, 1),
     column('Node', text('spec.nodeName', NONE), 1),

@@ -1,6 +1,6 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { textIn, textOf } from '../../api/json.ts'
-import { ageOf, at, text } from './cells.ts'
+import { ageOf, at, text, type Cell } from './cells.ts'
 import { column, named, type Column, type Columns } from './columns.ts'
 
 /** The names of core Event fields in `events.k8s.io`. */
@@ -24,8 +24,8 @@ function plain(event: JsonObject): JsonObject {
 }
 
 /** Adapts a cell written for core Events to both groups. */
-function cell(show: (event: JsonObject, now: number) => string | number): Column['cell'] {
-  return (event, now) => show(plain(event), now)
+function cell(show: Cell): Cell {
+  return (event) => show(plain(event))
 }
 
 function firstSeen(event: JsonObject): ReturnType<typeof at> {
@@ -51,7 +51,7 @@ function sourceOf(event: JsonObject): string {
 const EVENT: readonly Column[] = [
   column(
     'Last Seen',
-    cell((event, now) => ageOf(lastSeen(event), now)),
+    cell((event) => ageOf(lastSeen(event))),
   ),
   column('Type', text('type')),
   column('Reason', text('reason')),
@@ -68,7 +68,7 @@ const EVENT: readonly Column[] = [
   ),
   column(
     'First Seen',
-    cell((event, now) => ageOf(firstSeen(event), now)),
+    cell((event) => ageOf(firstSeen(event))),
     1,
   ),
   column(

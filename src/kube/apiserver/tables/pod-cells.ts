@@ -1,12 +1,12 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { isObject, textOf } from '../../api/json.ts'
-import { ageOf, at, isTrue, listAt, objectsAt } from './cells.ts'
+import { ageOf, at, isTrue, listAt, objectsAt, type Timed } from './cells.ts'
 
 /** The STATUS, READY and RESTARTS cells of a pod. */
 export interface PodSummary {
   readonly status: string
   readonly ready: string
-  readonly restarts: string
+  readonly restarts: string | Timed
 }
 
 /** Sums over containers. */
@@ -18,7 +18,7 @@ interface Counted {
 }
 
 /** Summarizes a pod's container statuses, in start order. */
-export function summarizePod(pod: JsonObject, now: number): PodSummary {
+export function summarizePod(pod: JsonObject): PodSummary {
   const inits = objectsAt(pod, 'spec.initContainers')
   const sidecarNames = new Set(inits.filter(isSidecar).map(({ name }) => name))
   const first: Counted = { restarts: 0, lastEnd: '', ready: 0 }
@@ -40,11 +40,12 @@ export function summarizePod(pod: JsonObject, now: number): PodSummary {
   counted.ready = sidecars.ready
   const status = isInitializing ? (waiting ?? '') : mainReason(pod, counted, waiting)
   const total = listAt(pod, 'spec.containers').length + sidecarNames.size
-  const since = counted.lastEnd === '' ? '' : ` (${ageOf(counted.lastEnd, now)} ago)`
+  const { restarts, lastEnd } = counted
+  const isTimed = restarts !== 0 && lastEnd !== ''
   return {
     status: endReason(pod) ?? status,
     ready: `${counted.ready}/${total}`,
-    restarts: `${counted.restarts}${counted.restarts === 0 ? '' : since}`,
+    restarts: isTimed ? ageOf(lastEnd, `${restarts} (`, ' ago)') : String(restarts),
   }
 }
 

@@ -4,7 +4,8 @@ import {
   age,
   ageOf,
   at,
-  durationText,
+  distanceOf,
+  type Timed,
   flag,
   isTrue,
   labels,
@@ -96,21 +97,19 @@ function activeResponder(eviction: JsonObject): string {
   return `${name} (${begun.length}/${all.length})`
 }
 
-function responderStatus(eviction: JsonObject, now: number): string {
+function responderStatus(eviction: JsonObject): string | Timed {
   const { state, own } = responder(eviction)
   const [word, time] =
     state === 'Active' ? ['Started', own['startTime']] : [state, own['completionTime']]
   const isTimed = (state === 'Active' || state === 'Completed') && textOf(time) !== ''
-  return isTimed ? `${word} (${ageOf(time, now)} ago)` : state || '<unset>'
+  return isTimed ? ageOf(time, `${word} (`, ' ago)') : state || '<unset>'
 }
 
-function expectedFinish(eviction: JsonObject, now: number): string {
+function expectedFinish(eviction: JsonObject): string | Timed {
   const { state, own } = responder(eviction)
   const time = textOf(own['expectedCompletionTime'])
   if (state !== 'Active') return state === '' ? '<unknown>' : '-'
-  if (time === '') return '<unknown>'
-  const left = Date.parse(time) - now
-  return left > 0 ? `in ${durationText(left)}` : `${durationText(-left)} ago`
+  return time === '' ? '<unknown>' : distanceOf(time)
 }
 
 function requesters(eviction: JsonObject): string {
@@ -139,10 +138,10 @@ function poolStatus(request: JsonObject): string {
   return isPart ? `${status} (${shown}/${textOf(all)} pools)` : status
 }
 
-function completed(request: JsonObject, now: number): string {
+function completed(request: JsonObject): string | Timed {
   if (!isTrue(request, 'Complete')) return '<none>'
   const found = objectsAt(request, 'status.conditions').find(({ type }) => type === 'Complete')
-  return ageOf(found?.['lastTransitionTime'], now)
+  return ageOf(found?.['lastTransitionTime'])
 }
 
 /** The columns of device, scheduling, eviction and migration kinds. */
@@ -165,9 +164,9 @@ export const resourceColumns: Columns = {
     AGE,
     column(
       'Responder Heartbeat',
-      (one, now) => {
+      (one) => {
         const time = responder(one).own['heartbeatTime']
-        return time === undefined ? '<unset>' : `${ageOf(time, now)} ago`
+        return time === undefined ? '<unset>' : ageOf(time, '', ' ago')
       },
       1,
     ),

@@ -28,11 +28,19 @@ export function tableOf(
         }))
       : null,
     rows: objects.map((object) => ({
-      cells: columns.map(({ cell }) => cell(object, now)),
-      ...(kind.kind === 'Pod' && kind.group === '' ? podRowConditions(object) : {}),
+      cells: columns.map(({ cell }) => {
+        const value = cell(object)
+        return typeof value === 'function' ? value(now) : value
+      }),
+      ...rowConditions(kind, object),
       object: included(object, version, includes),
     })),
   }
+}
+
+/** The field `conditions` of a row, if it has one. */
+export function rowConditions({ group, kind }: Shown, object: JsonObject): JsonObject {
+  return kind === 'Pod' && group === '' ? podRowConditions(object) : {}
 }
 
 /** An object as `PartialObjectMetadata`. */

@@ -1,8 +1,20 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { autoscalerAsV2 } from '../../api/autoscaling/versions.ts'
 import { selectorText } from '../registry/subresources.ts'
-import { isObject, textIn, textOf } from '../../api/json.ts'
-import { age, at, durationText, isTrue, labels, objectsAt, size, someOf, text } from './cells.ts'
+import { isObject, partOf, textIn, textOf } from '../../api/json.ts'
+import {
+  age,
+  at,
+  ageOf,
+  durationText,
+  type Timed,
+  isTrue,
+  labels,
+  objectsAt,
+  size,
+  someOf,
+  text,
+} from './cells.ts'
 import { AGE, column, NAME, integerColumn, type Columns } from './columns.ts'
 import { containers } from './core-columns.ts'
 
@@ -42,11 +54,11 @@ function completions(job: JsonObject): string {
   return parallel > 1 ? `${done}/1 of ${parallel}` : `${done}/1`
 }
 
-function jobDuration(job: JsonObject, now: number): string {
+function jobDuration(job: JsonObject): string | Timed {
   const started = textOf(at(job, 'status.startTime'))
   if (started === '') return ''
   const ended = textOf(at(job, 'status.completionTime'))
-  return durationText((ended === '' ? now : Date.parse(ended)) - Date.parse(started))
+  return ended === '' ? ageOf(started) : durationText(Date.parse(ended) - Date.parse(started))
 }
 
 function suspended(job: JsonObject): string {
@@ -60,9 +72,9 @@ function metrics(scaler: JsonObject): string {
   const shown = objectsAt(scaler, 'spec.metrics').map((metric, index) => {
     const type = textIn(metric, 'type')
     const part = type.charAt(0).toLowerCase() + type.slice(1)
-    const target = at(metric, `${part}.target`)
+    const target = partOf(metric, part)['target']
     if (!isObject(target)) return '<unknown type>'
-    const now = at(current[index] ?? {}, `${part}.current`)
+    const now = partOf(current[index] ?? {}, part)['current']
     return metricText(part, metric, target, isObject(now) ? now : {})
   })
   return someOf(shown, 2, '<none>', ', ')
@@ -73,7 +85,7 @@ function metricText(part: string, metric: JsonObject, target: JsonObject, now: J
   const known = (name: string): string => textOf(now[name]) || '<unknown>'
   const average = textOf(target['averageValue'])
   if (isOfPods) {
-    const what = textOf(at(metric, `${part}.name`))
+    const what = textOf(partOf(metric, part)['name'])
     if (average !== '') return `${what}: ${known('averageValue')}/${average}`
     const percent = (value: string): string => (/^\d/.test(value) ? `${value}%` : value)
     const wanted = textOf(target['averageUtilization']) || '<auto>'

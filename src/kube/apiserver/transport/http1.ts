@@ -14,6 +14,7 @@ import type {
   RequestHeaders,
   StreamBody,
 } from '../http/message.ts'
+import { ClientGone } from './client-gone.ts'
 import { bodyOf, sendStream, sendWhole } from './send.ts'
 
 const LINE_END = Buffer.from('\r\n')
@@ -26,10 +27,10 @@ export async function serveHttp1(
   outgoing: ServerResponse,
 ): Promise<void> {
   const { method = 'GET', url = '/', socket, rawHeaders } = incoming
-  const gone = new AbortController()
-  const leave = (): void => gone.abort()
+  const gone = new ClientGone()
+  const leave = gone.abort
   // On the socket, because a pipelined response is not told of the close before its turn.
-  socket.setMaxListeners(0).once('close', leave)
+  socket.setMaxListeners(0).on('close', leave)
   const headers = incoming.headers as RequestHeaders
   const request = {
     method,
@@ -38,7 +39,7 @@ export async function serveHttp1(
     rawHeaders,
     body: bodyOf(incoming),
     peer,
-    signal: gone.signal,
+    signal: gone,
   }
   try {
     const response = await api.handle(request)
@@ -47,7 +48,7 @@ export async function serveHttp1(
     await send(request, response, outgoing, socket)
     incoming.resume()
   } catch (error) {
-    const isUnexpected = !gone.signal.aborted
+    const isUnexpected = !gone.aborted
     leave()
     outgoing.destroy()
     if (isUnexpected) throw error

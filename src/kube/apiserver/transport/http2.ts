@@ -7,6 +7,7 @@ import {
 } from 'node:http2'
 import type { Socket } from 'node:net'
 import type { Peer, RequestHandler, RequestHeaders } from '../http/message.ts'
+import { ClientGone } from './client-gone.ts'
 import { peerOf } from './peer.ts'
 import { bodyOf, sendStream, sendWhole, type StartResponse } from './send.ts'
 
@@ -80,11 +81,10 @@ async function serveStream(
   received: IncomingHttpHeaders,
   rawHeaders: readonly string[] | undefined,
 ): Promise<void> {
-  const gone = new AbortController()
-  const leave = (): void => gone.abort()
+  const signal = new ClientGone()
+  const leave = signal.abort
   stream.on('aborted', leave).on('close', leave)
   const { ':method': method = 'GET', ':path': url = '/' } = received
-  const { signal } = gone
   const request = {
     method,
     url,

@@ -1,22 +1,26 @@
 import type { JsonObject } from '../../../proto/index.ts'
-import { metadataOf } from '../../api/metadata.ts'
 import { convertObject } from '../../api/convert.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { encodeList } from '../../api/protobuf/protobuf.ts'
-import type { StoredObject } from '../storage/stored-object.ts'
-import { encoded, formed, type Answer } from '../http/response.ts'
-import { lacksDefaults } from './lacks-defaults.ts'
-import type { Listed } from './list-objects.ts'
 import { MEDIA_TYPES, type Form } from '../http/negotiate.ts'
+import { encoded, formed, type Answer } from '../http/response.ts'
+import type { StoredObject } from '../storage/stored-object.ts'
 import { tableOf } from '../tables/table.ts'
+import { protobufMessage } from './forms/encode-stored.ts'
+import { itemJson, metadataJson, type Pieces } from './forms/json-forms.ts'
+import { rowWriter } from './forms/table-rows.ts'
+import type { Listed } from './list-objects.ts'
 
 /** The size of each write to the client. */
 const BLOCK_BYTES = 64 << 10
 /** Lists of up to this many objects are buffered, so that their length is known in advance. */
 const SHORT = 100
+/** The time slice is checked after each block, and after this many small objects. */
+const OBJECTS_PER_CHECK = 32
 const COMMA = Buffer.from(',')
-const METADATA = Buffer.from('"metadata"')
-const OPEN = Buffer.from('{')
+
+type Blocks = AsyncGenerator<Uint8Array, void, void>
+type WriteItem = (stored: StoredObject) => Pieces
 
 /** Yields to the event loop when the current time slice is used up. */
 export type Turn = () => Promise<void>
@@ -39,24 +43,18 @@ export async function listResponse(
     ...(remaining === undefined ? {} : { remainingItemCount: remaining }),
   }
   const head = headOf(kind, form, metadata)
-  const read = (stored: StoredObject): JsonObject => {
-    return formed(kind, convertObject(stored.read(), kind), form, now, false)
-  }
   const type = MEDIA_TYPES[form.encoding]
   if (form.encoding === 'yaml') {
-    const list = { ...head, items: objects.map(read) }
-    return { status: 200, type, pieces: [encoded(list, form)] }
+    const items = objects.map((one) =>
+      formed(kind, convertObject(one.read(), kind), form, now, false),
+    )
+    return { status: 200, type, pieces: [encoded({ ...head, items }, form)] }
   }
   const rest =
     form.encoding === 'protobuf'
-      ? protobufList(
-          encoded({ ...head, items: [] }, form),
-          objects,
-          (one) => encoded(read(one), form),
-          turn,
-        )
-      : jsonList(head, form, objects, itemWriter(kind, form, read), turn)
-  if (objects.length > SHORT) return { status: 200, type, pieces: [], rest: inBlocks(rest) }
+      ? protobufList(kind, head, form, objects, turn)
+      : jsonList(head, form, objects, itemWriter(kind, form, now), turn)
+  if (objects.length > SHORT) return { status: 200, type, pieces: [], rest }
   const pieces: Uint8Array[] = []
   for await (const piece of rest) pieces.push(piece)
   return { status: 200, type, pieces }
@@ -77,32 +75,10 @@ function headOf(kind: Kind, form: Form, metadata: JsonObject): JsonObject {
   return table
 }
 
-type WriteItem = (stored: StoredObject) => readonly Uint8Array[]
-
-/** Items omit `kind` and `apiVersion`, except in lists of custom resources. */
-function itemWriter(
-  kind: Kind,
-  { as }: Form,
-  read: (stored: StoredObject) => JsonObject,
-): WriteItem {
-  const text = (object: unknown): readonly Uint8Array[] => [Buffer.from(JSON.stringify(object))]
-  if (as === 'metadata') return (stored) => text(read(stored))
-  if (as === 'table') {
-    return (stored) => text((read(stored)['rows'] as readonly JsonObject[])[0])
-  }
-  const ours = Buffer.from(`{"kind":"${kind.kind}","apiVersion":"${kind.apiVersion}",`)
-  const isWhole = 'definition' in kind
-  return (stored) => {
-    // Fast path: an object stored in the requested version is sent without parsing.
-    if (ours.equals(stored.text.subarray(0, ours.length)) && !lacksDefaults(kind, stored)) {
-      if (isWhole) return stored.pieces()
-      const [start, version, rest] = stored.pieces()
-      return [OPEN, start.subarray(start.indexOf(METADATA)), version, rest]
-    }
-    if (isWhole) return text(read(stored))
-    const { kind: _, apiVersion: __, ...object } = read(stored)
-    return text({ metadata: metadataOf(object), ...object })
-  }
+function itemWriter(kind: Kind, form: Form, now: number): WriteItem {
+  if (form.as === 'table') return rowWriter(kind, form, now)
+  if (form.as === 'metadata') return (stored) => metadataJson(kind, stored, form.version)
+  return (stored) => itemJson(kind, stored)
 }
 
 async function* jsonList(
@@ -111,52 +87,80 @@ async function* jsonList(
   objects: readonly StoredObject[],
   write: WriteItem,
   turn: Turn,
-): AsyncGenerator<Uint8Array, void, void> {
-  const text = JSON.stringify(
-    { ...head, [as === 'table' ? 'rows' : 'items']: [] },
-    null,
-    isPretty ? 2 : 0,
-  )
-  yield Buffer.from(text.slice(0, text.lastIndexOf(']')))
-  for (const [at, stored] of objects.entries()) {
-    await turn()
-    if (at > 0) yield COMMA
-    yield* isPretty ? [indented(write(stored))] : write(stored)
+): Blocks {
+  const empty = { ...head, [as === 'table' ? 'rows' : 'items']: [] }
+  const text = JSON.stringify(empty, null, isPretty ? 2 : 0)
+  const block = new Block()
+  block.add(Buffer.from(text.slice(0, text.lastIndexOf(']'))))
+  const addItems = (from: number): number => {
+    let at = from
+    for (const stored of objects.slice(from, from + OBJECTS_PER_CHECK)) {
+      if (at++ > 0) block.add(COMMA)
+      for (const piece of isPretty ? [indented(write(stored))] : write(stored)) block.add(piece)
+      if (block.isFull) break
+    }
+    return at
   }
-  yield Buffer.from(isPretty ? '\n  ]\n}' : ']}')
+  for (let at = 0; at < objects.length;) {
+    await turn()
+    at = addItems(at)
+    if (block.isFull) yield block.take()
+  }
+  block.add(Buffer.from(isPretty ? '\n  ]\n}' : ']}'))
+  yield block.take()
 }
 
-function indented(item: readonly Uint8Array[]): Uint8Array {
+function indented(item: Pieces): Uint8Array {
   const text = JSON.stringify(JSON.parse(Buffer.concat(item).toString()), null, 2)
   return Buffer.from(`\n${text}`.replaceAll('\n', '\n    '))
 }
 
 /** Protobuf prefixes the total length, so all items are encoded before the first is sent. */
 async function* protobufList(
-  empty: Uint8Array,
+  kind: Kind,
+  head: JsonObject,
+  form: Form,
   objects: readonly StoredObject[],
-  write: (stored: StoredObject) => Uint8Array,
   turn: Turn,
-): AsyncGenerator<Uint8Array, void, void> {
+): Blocks {
+  const empty = encoded({ ...head, items: [] }, form)
   const items: Uint8Array[] = []
-  for (const stored of objects) {
+  while (items.length < objects.length) {
     await turn()
-    items.push(write(stored))
+    let size = 0
+    for (const stored of objects.slice(items.length, items.length + OBJECTS_PER_CHECK)) {
+      const item = protobufMessage(kind, stored, form)
+      items.push(item)
+      size += item.length
+      if (size >= BLOCK_BYTES) break
+    }
   }
-  yield* encodeList(empty, items)
+  const block = new Block()
+  for (const piece of encodeList(empty, items)) {
+    if (block.isFull) yield block.take()
+    block.add(piece)
+  }
+  yield block.take()
 }
 
-async function* inBlocks(
-  pieces: AsyncIterable<Uint8Array>,
-): AsyncGenerator<Uint8Array, void, void> {
-  let block: Uint8Array[] = []
-  let size = 0
-  for await (const piece of pieces) {
-    block.push(piece)
-    size += piece.length
-    if (size < BLOCK_BYTES) continue
-    yield Buffer.concat(block, size)
-    ;[block, size] = [[], 0]
+/** Collects pieces for one write. */
+class Block {
+  #pieces: Uint8Array[] = []
+  #size = 0
+
+  get isFull(): boolean {
+    return this.#size >= BLOCK_BYTES
   }
-  yield Buffer.concat(block, size)
+
+  add(piece: Uint8Array): void {
+    this.#pieces.push(piece)
+    this.#size += piece.length
+  }
+
+  take(): Uint8Array {
+    const bytes = Buffer.concat(this.#pieces, this.#size)
+    this.#pieces = []
+    this.#size = 0
+    return bytes
+  }
 }

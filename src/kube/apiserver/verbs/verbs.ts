@@ -2,25 +2,14 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { metadataOf, nameOf, withMetadata } from '../../api/metadata.ts'
 import { viewOf } from '../registry/subresources.ts'
 import { warningsOf } from '../validation/warnings.ts'
-import { convertObject } from '../../api/convert.ts'
 import { textIn } from '../../api/json.ts'
 import { precisionWarnings } from '../../api/rounded-numbers.ts'
-import { checkListOptions } from '../http/options.ts'
 import { MEDIA_TYPES } from '../http/negotiate.ts'
-import { ApiError, notFound } from '../api-error.ts'
-import { isDryRun, limitIn, pathOf, selectionOf, type Call } from '../http/request.ts'
+import { ApiError } from '../api-error.ts'
+import { isDryRun, pathOf, type Call } from '../http/request.ts'
 import { checkName, requestObject, inNamespace } from './request-object.ts'
 import { generatedName } from '../../api/objects/generate-name.ts'
-import { listResponse } from './list-response.ts'
-import { readVersion, waitFor } from './list-objects.ts'
-import {
-  withoutWarnings,
-  listConverted,
-  writeTarget,
-  objectResponse,
-  type Outcome,
-  type ApiContext,
-} from '../context.ts'
+import { writeTarget, objectResponse, type Outcome, type ApiContext } from '../context.ts'
 import { adjustment, creation } from '../write/changes.ts'
 import { replacement } from '../write/replacement.ts'
 import type { Written } from '../write/target.ts'
@@ -28,35 +17,6 @@ import { write } from '../write/write.ts'
 
 /** How many generated names a create tries before it reports that the name is taken. */
 const NAMES_MAX = 8
-
-/** The `get` verb. */
-export async function get(context: ApiContext, call: Call): Promise<Outcome> {
-  const { kind, target, query } = call
-  const version = query.get('resourceVersion') ?? ''
-  const path = pathOf(call)
-  if (version !== '') await waitFor(context.registry, readVersion(version))
-  const isAtHand = version === '0' && context.convert === undefined
-  const known = isAtHand ? context.registry.index.get(path)?.stored : undefined
-  const stored = known ?? (await context.store.read(path))
-  if (stored === undefined) throw notFound(kind, target.name)
-  return withoutWarnings(objectResponse(context, call, convertObject(stored.read(), kind), false))
-}
-
-/** The `list` verb. */
-export async function list(context: ApiContext, call: Call): Promise<Outcome> {
-  const { kind, query, form } = call
-  checkListOptions(query, false)
-  const listed = await listConverted(context, kind, {
-    selection: selectionOf(call),
-    limit: limitIn(query, 'limit'),
-    continued: query.get('continue') ?? '',
-    resourceVersion: query.get('resourceVersion') ?? '',
-    match: query.get('resourceVersionMatch') ?? '',
-  })
-  return withoutWarnings(
-    await listResponse(kind, listed, form, context.clock.wallTime(), () => context.registry.turn()),
-  )
-}
 
 /** The `create` verb, with support for `generateName`. */
 export async function create(context: ApiContext, call: Call): Promise<Outcome> {

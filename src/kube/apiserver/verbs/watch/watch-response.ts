@@ -8,6 +8,8 @@ import type { BodySink } from '../../http/message.ts'
 import type { Call } from '../../http/request.ts'
 import { MEDIA_TYPES, type Form } from '../../http/negotiate.ts'
 import type { StoredObject } from '../../storage/stored-object.ts'
+import { encodeStored } from '../forms/encode-stored.ts'
+import { isServedAsStored, type Pieces } from '../forms/json-forms.ts'
 import type { WatchEvent } from './watch-feed.ts'
 import type { WatchSink } from './watch-objects.ts'
 
@@ -64,19 +66,21 @@ function eventChunk(
   const known = shared?.get(name)
   if (known !== undefined) return known
   const { type, stored } = event
+  const pieces = unparsed(kind, stored, form)
   const read = (): JsonObject => convertObject(stored.read(), kind)
-  const bytes = isStoredAs(stored, kind, form)
-    ? jsonLine(type, stored.pieces())
-    : frame(type, formed(kind, read(), form, clock.wallTime(), isFirst), form)
+  const bytes =
+    pieces === undefined
+      ? frame(type, formed(kind, read(), form, clock.wallTime(), isFirst), form)
+      : framePieces(type, pieces, form)
   shared?.set(name, bytes)
   return bytes
 }
 
-/** Whether the stored JSON can be sent without parsing it. */
-function isStoredAs(stored: StoredObject, kind: Kind, { encoding, as }: Form): boolean {
-  if (encoding !== 'json' || as !== 'object' || kind.filled !== undefined) return false
-  const start = `{"kind":"${kind.kind}","apiVersion":"${kind.apiVersion}",`
-  return stored.text.toString('latin1', 0, start.length) === start
+/** The encoded object, if its form can be made from the stored text. */
+function unparsed(kind: Kind, stored: StoredObject, form: Form): Pieces | undefined {
+  const isJson = form.encoding === 'json' && form.as === 'object'
+  const isAsStored = isJson && kind.filled === undefined && isServedAsStored(kind, stored)
+  return isAsStored ? stored.pieces() : encodeStored(kind, stored, form)
 }
 
 function bookmark(
@@ -90,10 +94,12 @@ function bookmark(
 
 /** Frames an event as a line of JSON, or a length-prefixed protobuf message. */
 export function frame(type: string, object: JsonObject, form: Form): Uint8Array {
-  if (form.encoding === 'protobuf') return encodeWatchEvent(type, encoded(object, form))
-  return jsonLine(type, [Buffer.from(JSON.stringify(object))])
+  const bytes =
+    form.encoding === 'protobuf' ? encoded(object, form) : Buffer.from(JSON.stringify(object))
+  return framePieces(type, [bytes], form)
 }
 
-function jsonLine(type: string, object: readonly Uint8Array[]): Uint8Array {
+function framePieces(type: string, object: Pieces, { encoding }: Form): Uint8Array {
+  if (encoding === 'protobuf') return encodeWatchEvent(type, object)
   return Buffer.concat([Buffer.from(`{"type":"${type}","object":`), ...object, LINE_END])
 }

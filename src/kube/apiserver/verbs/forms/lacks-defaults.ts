@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { Kind } from '../../api/kinds.ts'
-import type { StoredObject } from '../storage/stored-object.ts'
+import type { Kind } from '../../../api/kinds.ts'
+import type { StoredObject } from '../../storage/stored-object.ts'
 
 /** Objects known to have all defaults. A changed CRD yields new kinds, which resets this. */
 const complete = new WeakMap<Kind, WeakSet<StoredObject>>()

@@ -1,0 +1,61 @@
+import { convertObject } from '../../../api/convert.ts'
+import type { Kind } from '../../../api/kinds.ts'
+import type { Form } from '../../http/negotiate.ts'
+import type { StoredObject } from '../../storage/stored-object.ts'
+import type { Timed } from '../../tables/cells.ts'
+import type { Column } from '../../tables/columns.ts'
+import { columnsOf } from '../../tables/kind-columns.ts'
+import { rowConditions } from '../../tables/table.ts'
+import { FormCache } from './form-cache.ts'
+import { metadataJson, objectJson, type Pieces } from './json-forms.ts'
+
+/** A row's JSON up to its `object`: fixed text, and the cells that change with the time. */
+type Template = readonly (string | Timed)[]
+
+/** About the memory of a function with its captured values. */
+const TIMED_BYTES = 160
+const NULL = Buffer.from('null')
+const END = Buffer.from('}')
+
+const templates = new FormCache<Template>(24 << 20)
+
+/** Returns a function that encodes an object as a row of a Table at the time `now`. */
+export function rowWriter(
+  kind: Kind,
+  { includes, version }: Form,
+  now: number,
+): (stored: StoredObject) => Pieces {
+  const columns = columnsOf(kind)
+  const included = (stored: StoredObject): Pieces => {
+    if (includes === 'None') return [NULL]
+    return includes === 'Object' ? objectJson(kind, stored) : metadataJson(kind, stored, version)
+  }
+  return (stored) => {
+    let text = ''
+    for (const part of templates.get(kind, stored) ?? newTemplate(kind, columns, stored)) {
+      text += typeof part === 'string' ? part : JSON.stringify(part(now))
+    }
+    return [Buffer.from(text), ...included(stored), END]
+  }
+}
+
+function newTemplate(kind: Kind, columns: readonly Column[], stored: StoredObject): Template {
+  const object = convertObject(stored.read(), kind)
+  const template: (string | Timed)[] = []
+  let fixed = ['{"cells":[']
+  for (const [at, { cell }] of columns.entries()) {
+    if (at > 0) fixed.push(',')
+    const value = cell(object)
+    if (typeof value !== 'function') fixed.push(JSON.stringify(value))
+    else {
+      template.push(fixed.join(''), value)
+      fixed = []
+    }
+  }
+  const { conditions } = rowConditions(kind, object)
+  fixed.push(conditions === undefined ? ']' : `],"conditions":${JSON.stringify(conditions)}`)
+  template.push([...fixed, ',"object":'].join(''))
+  let bytes = 0
+  for (const part of template) bytes += typeof part === 'string' ? part.length : TIMED_BYTES
+  return templates.keep(kind, stored, template, bytes)
+}

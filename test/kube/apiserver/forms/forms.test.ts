@@ -1,0 +1,109 @@
+import t from 'tap'
+import { connect } from '../../../../src/client/index.ts'
+import { canonicalObject } from '../../../../src/kube/api/canonical.ts'
+import { builtInKinds, type Kind } from '../../../../src/kube/api/kinds.ts'
+import { decodeObject } from '../../../../src/kube/api/protobuf/protobuf.ts'
+import { transcode } from '../../../../src/kube/api/protobuf/transcoder.ts'
+import type { Form } from '../../../../src/kube/apiserver/http/negotiate.ts'
+import { encoded, formed } from '../../../../src/kube/apiserver/http/response.ts'
+import { StoredObject, textToStore } from '../../../../src/kube/apiserver/storage/stored-object.ts'
+import { encodeStored } from '../../../../src/kube/apiserver/verbs/forms/encode-stored.ts'
+import { FormCache } from '../../../../src/kube/apiserver/verbs/forms/form-cache.ts'
+import { rowWriter } from '../../../../src/kube/apiserver/verbs/forms/table-rows.ts'
+import type { JsonObject } from '../../../../src/proto/index.ts'
+import { fullObject } from '../../api/sample-object.ts'
+import { startUnloaded } from '../api-rig.ts'
+
+t.setTimeout(120_000)
+
+const NOW = Date.parse('2026-01-02T03:05:00Z')
+const MAPS = '/api/v1/namespaces/default/configmaps'
+const FORMS = (['json', 'protobuf'] as const).flatMap((encoding): Form[] => [
+  { encoding, as: 'object', version: '' },
+  { encoding, as: 'metadata', version: 'v1' },
+])
+
+function kindNamed(name: string): Kind {
+  return builtInKinds().find(({ kind }) => kind === name) as Kind
+}
+
+function storedOf({ kind, apiVersion, schema }: Kind, fields: JsonObject): StoredObject {
+  const object = canonicalObject(schema(), { ...fields, kind, apiVersion })
+  return new StoredObject('any/x', 12, textToStore(object))
+}
+
+function joined(pieces: readonly Uint8Array[] = []): string {
+  return Buffer.concat(pieces).toString('latin1')
+}
+
+t.test('the forms made from a stored text are those of the parsed object', (t) => {
+  for (const kind of builtInKinds()) {
+    const stored = storedOf(kind, fullObject(kind.schema()))
+    const differing = FORMS.filter((form) => {
+      const parsed = encoded(formed(kind, stored.read(), form, NOW, true), form)
+      return joined(encodeStored(kind, stored, form)) !== joined([parsed])
+    })
+    t.same(differing, [], kind.kind)
+  }
+  t.end()
+})
+
+t.test('a cached row of a Table shows the ages at the time of each request', (t) => {
+  const kind = kindNamed('Pod')
+  const stored = storedOf(kind, fullObject(kind.schema()))
+  for (const [at, includes] of (['Metadata', 'Object', 'None'] as const).entries()) {
+    const form: Form = { encoding: 'json', as: 'table', version: 'v1', includes }
+    const now = NOW + at * 1000
+    const row = joined(rowWriter(kind, form, now)(stored))
+    t.equal(`[${row}]`, JSON.stringify(formed(kind, stored.read(), form, now, false)['rows']))
+    t.match(row, `"${55 + at}s"`)
+  }
+  t.end()
+})
+
+t.test('protobuf sorts the keys of a map, and keeps escapes and brackets in strings', (t) => {
+  const type = kindNamed('ConfigMap').schema()
+  const data = { 9: 'nine', 10: 'ten', a: '}]"\\', 'a!': 'é\n', é: '', '😀': '{[' }
+  const metadata = { name: '"}', creationTimestamp: '0099-01-02T03:04:05Z', generation: -3 }
+  const raw = transcode(type, Buffer.from(JSON.stringify({ data, other: [{}], metadata }, null, 1)))
+  t.match(decodeObject(type, { apiVersion: 'v1', kind: 'ConfigMap', raw }), { data, metadata })
+  t.match(joined([raw]), /ten.*nine/s)
+  for (const text of ['{"data":[]}', '{"data":{"a":1}}', '{"metadata":{"finalizers":"a"}}']) {
+    t.throws(() => transcode(type, Buffer.from(text)), /a value is no/)
+  }
+  t.end()
+})
+
+t.test('a cache of forms drops its entries at its limit', (t) => {
+  const kind = kindNamed('ConfigMap')
+  const cache = new FormCache<string>(10_000)
+  const all = Array.from({ length: 3 }, () => storedOf(kind, {}))
+  for (const [at, stored] of all.entries()) cache.keep(kind, stored, `form ${at}`, 4000)
+  t.same(
+    all.map((stored) => cache.get(kind, stored)),
+    [undefined, undefined, 'form 2'],
+  )
+  t.end()
+})
+
+void t.test('a get never returns an older version than the store has', async (t) => {
+  let ranges = 0
+  const onAnswer = async (path: string): Promise<void> => void (ranges += +path.endsWith('/Range'))
+  const { caller, load, freeze, openStore } = await startUnloaded(t, { onAnswer })
+  await load()
+  await caller.call('POST', '/api/v1/namespaces', { metadata: { name: 'default' } })
+  for (const name of ['a', 'b', 'c']) await caller.call('POST', MAPS, { metadata: { name } })
+  const store = connect({ endpoints: ['127.0.0.1:1'], openChannel: () => openStore(true) })
+  t.teardown(() => store.close())
+  await store.put('/registry/configmaps/default/b', 'no object')
+  await caller.call('GET', MAPS)
+  t.match(await caller.call('GET', `${MAPS}/b`), { code: 500 })
+  const before = ranges
+  t.match(await caller.call('GET', `${MAPS}/a`), { metadata: { name: 'a' } })
+  t.equal(ranges - before, 1, 'a current cache needs only the revision')
+  freeze()
+  await caller.call('PUT', `${MAPS}/a`, { metadata: { name: 'a' }, data: { k: 'new' } })
+  await caller.call('DELETE', `${MAPS}/c`)
+  t.match(await caller.call('GET', `${MAPS}/a`), { data: { k: 'new' } })
+  t.match(await caller.call('GET', `${MAPS}/c`), { code: 404 })
+})
