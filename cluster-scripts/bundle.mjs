@@ -71,10 +71,26 @@ async function bundle() {
   return output
 }
 
+const GETTER =
+  /^Object\.defineProperty\(exports, ("[\w$]+"), \{\s+enumerable: true,\s+get: function\(\) \{\s+return ([\w$]+);\s+\}\s+\}\);$/gm
+const CONSTANT =
+  /^(?:const|(?:async )?function\*?) ([\w$]+)|^var ([\w$]+) = (?:class\b|.*__exportAll\()/gm
+
+/**
+ * Exports constants as plain properties. With rolldown's getters, V8 keeps `exports` as a hash
+ * table, so every call into another chunk costs a lookup and a second call, and is never inlined.
+ */
+function withPlainExports(code) {
+  const constants = new Set([...code.matchAll(CONSTANT)].map(([, one, other]) => one ?? other))
+  return code.replace(GETTER, (getter, name, local) => {
+    return constants.has(local) ? `exports.${JSON.parse(name)} = ${local};` : getter
+  })
+}
+
 /** Writes one chunk and its code cache. */
 async function write({ fileName, code }) {
   const filename = folder + fileName
-  const text = `(function (exports, require, placeOf) {${code}\n})`
+  const text = `(function (exports, require, placeOf) {${withPlainExports(code)}\n})`
   await writeWhole(codeCacheOf(filename), new Script(text, { filename }).createCachedData())
   await writeWhole(filename, text)
 }
