@@ -13,6 +13,9 @@ export interface Flags {
   readonly cluster?: true
   readonly pods?: true
   readonly authorization?: true
+  readonly scale?: true
+  readonly scaleNodes: number
+  readonly scalePods: number
   readonly only?: RegExp
   readonly rounds?: number
   readonly seconds?: number
@@ -63,6 +66,20 @@ export function parseFlags(): Flags {
         [...WHOLE_ONLY, 'cluster', 'pods', 'peerBin'],
       ),
     )
+    .addOption(
+      new Option('--scale', 'measure a large cluster of simulated nodes instead').conflicts([
+        ...WHOLE_ONLY,
+        'quick',
+        'rounds',
+        'seconds',
+        'cluster',
+        'pods',
+        'authorization',
+        'peerBin',
+      ]),
+    )
+    .option('--scale-nodes <count>', 'the nodes of --scale', count, 1000)
+    .option('--scale-pods <count>', 'the pods of --scale', count, 30_000)
     .option('--peer-bin <path>', 'the etcd to compare with (default: the one on PATH, if any)')
     .option('--json <file>', 'also write all results to this file')
     .option('--chart <file.svg>', 'draw a chart of the results relative to the peer')

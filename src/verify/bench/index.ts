@@ -5,7 +5,7 @@
  * `go/` holds the cases of etcd's own `benchmark` tool.
  * `cluster/` starts control planes of Keelson's and Kubernetes' parts, and compares them.
  * `api/` compares the cost of their requests.
- * `pods/` does the same with real nodes.
+ * `pods/` does the same with real nodes. `scale/` measures a large cluster of simulated nodes.
  *
  * Servers are real processes with synced disks and production defaults, started with the same
  * flags. They are measured alternately, so that ratios hold even on a noisy machine. The

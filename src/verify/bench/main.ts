@@ -18,6 +18,8 @@ import { EXIT_USAGE, parseFlags } from './flags.ts'
 import { judge } from './judge.ts'
 import { PODS } from './pods/cases.ts'
 import { resultJson, showClusterResult, showResult } from './report.ts'
+import { measureScale, sizeProblem } from './scale/measure.ts'
+import { scaleReport, showScale } from './scale/report.ts'
 import { isInMemory } from './usage.ts'
 
 const CLEAR_LINE = '\r\u001b[K'
@@ -46,6 +48,7 @@ async function main(): Promise<void> {
   if (flags.draw !== undefined) return draw(flags.draw)
   exitOnSignals()
   if (flags.api === true) return benchApi(other)
+  if (flags.scale === true) return benchScale()
   if (flags.authorization === true) return benchAuthorization()
   return flags.cluster === true || flags.pods === true ? benchCluster(other) : benchStore(other)
 }
@@ -91,6 +94,18 @@ async function benchAuthorization(): Promise<void> {
   if (process.stderr.isTTY) process.stderr.write(CLEAR_LINE)
   process.stdout.write(`${showAuthorization(costs)}\n`)
   if (flags.json !== undefined) writeFileSync(flags.json, `${JSON.stringify(costs)}\n`)
+}
+
+async function benchScale(): Promise<void> {
+  const size = { nodes: flags.scaleNodes, pods: flags.scalePods }
+  const problem = sizeProblem(size)
+  if (problem !== undefined) return refuse(problem)
+  const begin = performance.now()
+  const report = scaleReport(await measureScale(size, (text) => progress(text, begin)))
+  if (process.stderr.isTTY) process.stderr.write(CLEAR_LINE)
+  process.stdout.write(`${showScale(report)}\n`)
+  if (flags.json !== undefined) writeFileSync(flags.json, `${JSON.stringify(report)}\n`)
+  if (report.marks.some(({ isMet }) => !isMet)) process.exitCode = EXIT_FAILED
 }
 
 async function benchStore(other: Contender | undefined): Promise<void> {

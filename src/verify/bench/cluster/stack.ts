@@ -28,7 +28,7 @@ export interface Parts {
   readonly keelson?: Contender
   /** The controller manager and the scheduler. */
   readonly controllers: 'keelson' | 'upstream' | 'none'
-  /** More flags for kube-apiserver. */
+  /** More flags for the API server. */
   readonly apiServerFlags?: readonly string[]
   readonly lan?: Place['lan']
   /** Runs once the API serves, while the controllers start. */
@@ -110,7 +110,7 @@ export class Stack {
     }
     if (controllers !== 'keelson') flags.push('--controllers=', '--scheduler=false')
     this.#store = await RunningCluster.start(
-      upstreamApiOn ?? withFlags(parts.keelson ?? keelson(), flags),
+      upstreamApiOn ?? withFlags(parts.keelson ?? keelson(), [...flags, ...apiServerFlags]),
       1,
     )
     if (upstreamApiOn !== undefined) {
