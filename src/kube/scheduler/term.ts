@@ -106,7 +106,7 @@ export class Term {
     return {
       info: cluster.describe(pod),
       nodes: cluster.nodes(),
-      nominatedTo: (nodeName) => cluster.nominatedTo(nodeName),
+      cluster,
       expectedNode,
       reservations: this.#volumes.reservations,
       view: this.#view,

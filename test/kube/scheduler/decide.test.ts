@@ -19,7 +19,7 @@ function decisionOn(objects: readonly KubeObject[], incoming: Pod, seed = 1) {
   const attempt = {
     info: cluster.describe(incoming),
     nodes: cluster.nodes(),
-    nominatedTo: (name: string) => cluster.nominatedTo(name),
+    cluster,
     expectedNode: incoming.status.nominatedNodeName,
     reservations: new Map(),
     view,

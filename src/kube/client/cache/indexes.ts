@@ -1,12 +1,32 @@
-import { Pod } from '../../api/generated/core.ts'
+import { Pod, Service } from '../../api/generated/core.ts'
 import { controllerOf } from '../../api/objects/owners.ts'
 import type { KubeObject, Resource } from '../../api/objects/resource.ts'
+import { hasLabels, type Labels } from '../../api/objects/selectors.ts'
 import type { Index } from './cache.ts'
+import type { View } from './view.ts'
 
 /** Pods by `spec.nodeName`. Unscheduled pods have the empty term. */
 export const PODS_BY_NODE: Index<Pod> = {
   resource: Pod,
   termsOf: ({ spec }) => [spec.nodeName ?? ''],
+}
+
+/** One label of the selector is enough to find a Service from any pod that it selects. */
+const SERVICES_BY_LABEL: Index<Service> = {
+  resource: Service,
+  termsOf: ({ metadata, spec }) => labelTerms(metadata.namespace, spec.selector).slice(0, 1),
+}
+
+/** The Services that have a selector which matches a pod. */
+export function servicesSelecting({ metadata }: Pod, view: View): readonly Service[] {
+  return labelTerms(metadata.namespace, metadata.labels)
+    .flatMap((term) => view.find(SERVICES_BY_LABEL, term))
+    .filter(({ spec }) => hasLabels(metadata.labels, spec.selector))
+}
+
+/** One term for each of these labels in a namespace. */
+export function labelTerms(namespace: string, labels: Labels = {}): readonly string[] {
+  return Object.entries(labels).map(([key, value]) => `${namespace}/${key}=${value}`)
 }
 
 /** Objects by {@link controllerTerm}. */

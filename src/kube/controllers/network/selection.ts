@@ -1,20 +1,15 @@
-import { Pod, Service } from '../../api/generated/core.ts'
+import { Pod, type Service } from '../../api/generated/core.ts'
 import { isReady, isTerminal } from '../../api/objects/pods.ts'
 import { isDeleting, keyOf } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
-import { hasLabels, hasSameLabels, type Labels } from '../../api/objects/selectors.ts'
+import { hasLabels, hasSameLabels } from '../../api/objects/selectors.ts'
 import type { Index } from '../../client/cache/cache.ts'
+import { labelTerms, servicesSelecting } from '../../client/cache/indexes.ts'
 import type { View } from '../../client/cache/view.ts'
 
 const PODS_BY_LABEL: Index<Pod> = {
   resource: Pod,
   termsOf: ({ metadata }) => labelTerms(metadata.namespace, metadata.labels),
-}
-
-/** One label of the selector is enough to find a Service from any pod that it selects. */
-const SERVICES_BY_LABEL: Index<Service> = {
-  resource: Service,
-  termsOf: (service) => selectorTerms(service).slice(0, 1),
 }
 
 /** Whether the Service's endpoints are derived from pods. */
@@ -34,9 +29,8 @@ export function servicesOfPod(now: Pod | undefined, before: Pod | undefined, vie
   const [a, b] = versions
   if (a !== undefined && b !== undefined && isSameBackend(a, b)) return []
   return versions.flatMap((pod) =>
-    PODS_BY_LABEL.termsOf(pod)
-      .flatMap((term) => view.find(SERVICES_BY_LABEL, term))
-      .filter((service) => selects(service, pod))
+    servicesSelecting(pod, view)
+      .filter(selectsPods)
       .map(({ metadata }) => keyOf(metadata)),
   )
 }
@@ -63,8 +57,4 @@ function isSameBackend(a: Pod, b: Pod): boolean {
 
 function selectorTerms({ metadata, spec }: Service): readonly string[] {
   return spec.type === 'ExternalName' ? [] : labelTerms(metadata.namespace, spec.selector)
-}
-
-function labelTerms(namespace: string, labels: Labels = {}): readonly string[] {
-  return Object.entries(labels).map(([key, value]) => `${namespace}/${key}=${value}`)
 }

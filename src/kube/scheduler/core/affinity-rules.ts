@@ -11,12 +11,12 @@ const IS_AVOIDED = crowded("node(s) didn't satisfy existing pods anti-affinity r
 const REQUIRED_WEIGHT = 1
 
 /** For each required affinity term, the node's domain has a pod that matches all of them. */
-export const affinityFilter: FilterRule = ({ info: { pod }, nodes, view }) => {
+export const affinityFilter: FilterRule = ({ info: { pod }, cluster, view }) => {
   const terms = requiredTerms(pod.spec.affinity?.podAffinity)
   if (terms.length === 0) return undefined
   const query = queryOf(terms, pod, view)
   const counts = terms.map(({ topologyKey }) => {
-    return new DomainCounts(nodes, topologyKey, (node) => node.count(query))
+    return new DomainCounts(cluster.nodesWith(query), topologyKey, (node) => node.count(query))
   })
   const matchesItself = query.matches(pod)
   return (node) => {
@@ -29,25 +29,27 @@ export const affinityFilter: FilterRule = ({ info: { pod }, nodes, view }) => {
 }
 
 /** The node's domains have no pod that the new pod's required anti-affinity means. */
-export const antiAffinityFilter: FilterRule = ({ info: { pod }, nodes, view }) => {
+export const antiAffinityFilter: FilterRule = ({ info: { pod }, cluster, view }) => {
   const counts = requiredTerms(pod.spec.affinity?.podAntiAffinity).map((term) => {
     const query = queryOf([term], pod, view)
-    return new DomainCounts(nodes, term.topologyKey, (node) => node.count(query))
+    return new DomainCounts(cluster.nodesWith(query), term.topologyKey, (node) => node.count(query))
   })
   if (counts.length === 0) return undefined
   return (node) => (counts.some((one) => one.around(node)) ? AVOIDS : undefined)
 }
 
 /** The node's domains have no pod whose required anti-affinity means the new pod. */
-export const existingAntiAffinityFilter: FilterRule = ({ info, nodes, nominatedTo, view }) => {
+export const existingAntiAffinityFilter: FilterRule = ({ info, cluster, view }) => {
   const avoidedKeys = ({ pod }: PodInfo): readonly string[] =>
     requiredTerms(pod.spec.affinity?.podAntiAffinity)
       .filter((term) => termMatches(term, pod, info.pod, view))
       .map(({ topologyKey }) => topologyKey)
+  const nodes = cluster.nodesWithTermsAbout(info.pod)
   const keys = new Set<string>()
   for (const { name, podsWithTerms } of nodes) {
     for (const other of podsWithTerms) for (const key of avoidedKeys(other)) keys.add(key)
-    for (const other of nominatedTo(name)) for (const key of avoidedKeys(other)) keys.add(key)
+    for (const other of cluster.nominatedTo(name))
+      for (const key of avoidedKeys(other)) keys.add(key)
   }
   if (keys.size === 0) return undefined
   const counts = [...keys].map((key) => {
@@ -59,7 +61,7 @@ export const existingAntiAffinityFilter: FilterRule = ({ info, nodes, nominatedT
 }
 
 /** Prefers domains by the pod's preferences for other pods, and by theirs for it. */
-export const affinityScore: ScoreRule = ({ info: { pod }, nodes: all, view }, nodes) => {
+export const affinityScore: ScoreRule = ({ info: { pod }, cluster, view }, nodes) => {
   const points = new Map<string, Map<string | undefined, number>>()
   const add = (node: NodeState, key: string, weight: number): void => {
     const domain = domainOf(node, key)
@@ -69,9 +71,10 @@ export const affinityScore: ScoreRule = ({ info: { pod }, nodes: all, view }, no
   }
   for (const { term, weight } of preferredTerms(pod)) {
     const query = queryOf([term], pod, view)
-    for (const node of all) add(node, term.topologyKey, weight * node.count(query))
+    for (const node of cluster.nodesWith(query))
+      add(node, term.topologyKey, weight * node.count(query))
   }
-  for (const node of all) {
+  for (const node of cluster.nodesWithTermsAbout(pod)) {
     for (const { pod: other } of node.podsWithTerms) {
       const required = requiredTerms(other.spec.affinity?.podAffinity)
       const weighted = required.map((term) => ({ term, weight: REQUIRED_WEIGHT }))

@@ -9,6 +9,7 @@ import { entryOf } from '../../api/json.ts'
 import { selectorMatches } from '../../api/objects/selectors.ts'
 import type { View } from '../../client/cache/view.ts'
 import type { PodQuery } from './node-state.ts'
+import { termTags } from './tags.ts'
 
 /** A term with what it adds to a node's score. Anti-affinity subtracts. */
 export interface WeightedTerm {
@@ -28,6 +29,17 @@ export function preferredTerms({ spec: { affinity } }: Pod): readonly WeightedTe
       return { term: one.podAffinityTerm, weight: sign * one.weight }
     })
   return [...signed(affinity?.podAffinity, 1), ...signed(affinity?.podAntiAffinity, -1)]
+}
+
+/** All terms of a pod's affinity and anti-affinity. */
+export function allTerms(pod: Pod): readonly PodAffinityTerm[] {
+  const { affinity } = pod.spec
+  if (affinity === undefined) return []
+  return [
+    ...requiredTerms(affinity.podAffinity),
+    ...requiredTerms(affinity.podAntiAffinity),
+    ...preferredTerms(pod).map(({ term }) => term),
+  ]
 }
 
 /** The selector, narrowed by the owner's values of `matchLabelKeys` and `mismatchLabelKeys`. */
@@ -73,6 +85,7 @@ export function queryOf(terms: readonly PodAffinityTerm[], owner: Pod, view: Vie
   })
   return {
     key: `affinity ${owner.metadata.namespace} ${JSON.stringify(inputs)}`,
+    tags: terms.flatMap((term) => termTags(term, owner)),
     matches: (pod) => terms.every((term) => termMatches(term, owner, pod, view)),
   }
 }

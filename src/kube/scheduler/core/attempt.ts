@@ -1,4 +1,5 @@
 import type { View } from '../../client/cache/view.ts'
+import type { Cluster } from './cluster.ts'
 import type { NodeState } from './node-state.ts'
 import type { PodInfo } from './pod-info.ts'
 
@@ -6,7 +7,7 @@ import type { PodInfo } from './pod-info.ts'
 export interface Attempt {
   readonly info: PodInfo
   readonly nodes: readonly NodeState[]
-  readonly nominatedTo: (nodeName: string) => readonly PodInfo[]
+  readonly cluster: Pick<Cluster, 'nominatedTo' | 'nodesWith' | 'nodesWithTermsAbout'>
   /** The node on which room was made for the pod. It is tried first. */
   readonly expectedNode: string | undefined
   /** The uid of the claim for which a volume was chosen, while the cache does not show that yet. */

@@ -1,36 +1,8 @@
 import type { Node, Pod } from '../../api/generated/core.ts'
-import { allocatableOf } from '../../api/objects/requests.ts'
-import { NodeState } from './node-state.ts'
+import { Assignments } from './assignments.ts'
+import { NodeState, type PodQuery } from './node-state.ts'
 import { describePod, type PodInfo } from './pod-info.ts'
-
-/** Pods by the node that each is assigned to. */
-class Assignments {
-  readonly #nodeNames = new Map<string, string>()
-  readonly #pods = new Map<string, Map<string, PodInfo>>()
-
-  nodeOf(uid: string): string | undefined {
-    return this.#nodeNames.get(uid)
-  }
-
-  on(nodeName: string): readonly PodInfo[] {
-    const pods = this.#pods.get(nodeName)
-    return pods === undefined ? [] : [...pods.values()]
-  }
-
-  add(info: PodInfo, nodeName: string): void {
-    this.#nodeNames.set(info.uid, nodeName)
-    this.#pods.set(nodeName, (this.#pods.get(nodeName) ?? new Map()).set(info.uid, info))
-  }
-
-  delete(uid: string): void {
-    const nodeName = this.#nodeNames.get(uid)
-    if (nodeName === undefined) return
-    this.#nodeNames.delete(uid)
-    const pods = this.#pods.get(nodeName)
-    pods?.delete(uid)
-    if (pods?.size === 0) this.#pods.delete(nodeName)
-  }
-}
+import { tagsAbout } from './tags.ts'
 
 /** The scheduler's picture of the nodes and their pods. A pod may be known before its node. */
 export class Cluster {
@@ -38,9 +10,26 @@ export class Cluster {
   readonly #described = new Map<string, PodInfo>()
   readonly #placed = new Assignments()
   readonly #nominated = new Assignments()
+  #list: readonly NodeState[] | undefined
 
   nodes(): readonly NodeState[] {
-    return [...this.#nodes.values()]
+    return (this.#list ??= [...this.#nodes.values()])
+  }
+
+  /** The nodes on which pods of a query may be placed. No other node has any. */
+  nodesWith({ tags }: PodQuery): readonly NodeState[] {
+    const [fewest] = tags.map((tag) => this.#placed.tagged(tag)).sort((a, b) => a.size - b.size)
+    return fewest === undefined ? this.nodes() : this.#named(fewest.keys())
+  }
+
+  /** The nodes whose placed or nominated pods may have an affinity term that means `pod`. */
+  nodesWithTermsAbout(pod: Pod): readonly NodeState[] {
+    const names = new Set<string>()
+    for (const tag of tagsAbout(pod)) {
+      for (const name of this.#placed.tagged(tag).keys()) names.add(name)
+      for (const name of this.#nominated.tagged(tag).keys()) names.add(name)
+    }
+    return this.#named(names)
   }
 
   setNode(node: Node): void {
@@ -48,14 +37,15 @@ export class Cluster {
     const state = this.#nodes.get(name)
     if (state === undefined) {
       this.#nodes.set(name, new NodeState(node, this.#placed.on(name)))
+      this.#list = undefined
     } else {
-      state.node = node
-      state.allocatable = allocatableOf(node)
+      state.setNode(node)
     }
   }
 
   removeNode(name: string): void {
     this.#nodes.delete(name)
+    this.#list = undefined
   }
 
   /** Parses a pod once, and remembers it until {@link Cluster.forget}. */
@@ -105,5 +95,9 @@ export class Cluster {
   forget(uid: string): void {
     this.release(uid)
     this.#described.delete(uid)
+  }
+
+  #named(names: Iterable<string>): readonly NodeState[] {
+    return Array.from(names, (name) => this.#nodes.get(name)).filter((node) => node !== undefined)
   }
 }

@@ -74,7 +74,8 @@ export function decide(attempt: Attempt, random: Random): NodeState | Unschedula
   const start = nodes.length > enough ? random.below(nodes.length) : 0
   const fitting: NodeState[] = []
   const rejections = new Map<NodeState, Rejection>()
-  for (const node of [...nodes.slice(start), ...nodes.slice(0, start)]) {
+  for (let at = 0; at < nodes.length; at++) {
+    const node = nodes[(start + at) % nodes.length] as NodeState
     const rejection = filter(node)
     if (rejection !== undefined) rejections.set(node, rejection)
     else if (fitting.push(node) >= enough) break
@@ -85,7 +86,7 @@ export function decide(attempt: Attempt, random: Random): NodeState | Unschedula
 
 /** All filters as one. A pod must fit both with and without the pods that are nominated. */
 function filterOf(attempt: Attempt): Filter | Rejection {
-  const { info, nominatedTo } = attempt
+  const { info, cluster } = attempt
   const filters: Filter[] = []
   for (const rule of FILTERS) {
     const prepared = rule(attempt)
@@ -102,7 +103,8 @@ function filterOf(attempt: Attempt): Filter | Rejection {
   const goesFirst = ({ uid, priority }: PodInfo): boolean =>
     uid !== info.uid && priority >= info.priority
   return (node) => {
-    const ahead = nominatedTo(node.name).filter(goesFirst)
+    const nominated = cluster.nominatedTo(node.name)
+    const ahead = nominated.length === 0 ? nominated : nominated.filter(goesFirst)
     if (ahead.length === 0) return firstRejection(node)
     return firstRejection(node.trial([...node.pods.values(), ...ahead])) ?? firstRejection(node)
   }

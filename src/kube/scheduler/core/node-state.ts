@@ -5,10 +5,25 @@ import type { PodInfo } from './pod-info.ts'
 /** A set of pods. Two queries with the same key match the same pods. */
 export interface PodQuery {
   readonly key: string
+  /** Tags that all of these pods have. */
+  readonly tags: readonly string[]
   readonly matches: (pod: Pod) => boolean
 }
 
+/** The two resources by which nodes are scored. */
+export interface Compute {
+  readonly cpu: number
+  readonly memory: number
+}
+
+type Sums = Readonly<Record<'used' | 'weight' | 'allocatable', Compute>>
+
 const QUERIES_MAX = 64
+
+/** The CPU and memory among some amounts. */
+export function computeOf(amounts: Amounts): Compute {
+  return { cpu: amounts.get('cpu') ?? 0, memory: amounts.get('memory') ?? 0 }
+}
 
 /** A node and the pods that take room on it, with sums that are kept current. */
 export class NodeState {
@@ -21,7 +36,8 @@ export class NodeState {
   /** The pods that have affinity or anti-affinity to other pods. */
   readonly podsWithTerms: Set<PodInfo> = new Set()
   readonly used: Map<string, number> = new Map()
-  readonly weight: Map<string, number> = new Map()
+  readonly #weight = new Map<string, number>()
+  #compute: Sums | undefined
   readonly #counts = new Map<string, number>()
 
   constructor(node: Node, pods: Iterable<PodInfo>, original?: NodeState) {
@@ -32,21 +48,36 @@ export class NodeState {
     for (const pod of pods) this.add(pod)
   }
 
+  /** The sums for scoring. Many pods score a node between two of its changes. */
+  get compute(): Sums {
+    return (this.#compute ??= {
+      used: computeOf(this.used),
+      weight: computeOf(this.#weight),
+      allocatable: computeOf(this.allocatable),
+    })
+  }
+
+  setNode(node: Node): void {
+    this.node = node
+    this.allocatable = allocatableOf(node)
+    this.#compute = undefined
+  }
+
   add(info: PodInfo): void {
     const { podAffinity, podAntiAffinity } = info.pod.spec.affinity ?? {}
     if (podAffinity !== undefined || podAntiAffinity !== undefined) this.podsWithTerms.add(info)
     this.pods.set(info.uid, info)
     addAmounts(this.used, info.requests)
-    addAmounts(this.weight, info.weight)
-    this.#counts.clear()
+    addAmounts(this.#weight, info.weight)
+    this.#forgetSums()
   }
 
   remove(info: PodInfo): void {
     this.podsWithTerms.delete(info)
     this.pods.delete(info.uid)
     this.#subtract(this.used, info, ({ requests }) => requests)
-    this.#subtract(this.weight, info, ({ weight }) => weight)
-    this.#counts.clear()
+    this.#subtract(this.#weight, info, ({ weight }) => weight)
+    this.#forgetSums()
   }
 
   /** How many of the pods match. Replicas ask the same question, so the answer is kept. */
@@ -63,6 +94,11 @@ export class NodeState {
   /** A copy with other pods, to ask whether a pod would fit then. */
   trial(pods: Iterable<PodInfo>): NodeState {
     return new NodeState(this.node, pods, this.original ?? this)
+  }
+
+  #forgetSums(): void {
+    this.#compute = undefined
+    if (this.#counts.size > 0) this.#counts.clear()
   }
 
   #subtract(sum: Map<string, number>, info: PodInfo, amountsOf: (info: PodInfo) => Amounts): void {

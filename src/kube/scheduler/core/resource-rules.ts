@@ -1,5 +1,6 @@
-import { hostPortsClash, lackingResources, type Amounts } from '../../api/objects/requests.ts'
+import { hostPortsClash, lackingResources } from '../../api/objects/requests.ts'
 import { crowded, type FilterRule, type ScoreRule } from './attempt.ts'
+import { computeOf } from './node-state.ts'
 
 const PORTS_TAKEN = crowded("node(s) didn't have free ports for the requested pod ports", 'room')
 
@@ -31,24 +32,25 @@ export const resourceFilter: FilterRule = ({ info: { requests } }) => {
 
 /** Prefers the nodes with the largest free share of CPU and memory. */
 export const leastAllocatedScore: ScoreRule = ({ info }, nodes) => {
-  return nodes.map(({ weight, allocatable }) => {
-    const cpu = shareOf('cpu', info.weight, weight, allocatable)
-    const memory = shareOf('memory', info.weight, weight, allocatable)
+  const added = computeOf(info.weight)
+  return nodes.map(({ compute: { weight, allocatable } }) => {
+    const cpu = shareOf(added.cpu + weight.cpu, allocatable.cpu)
+    const memory = shareOf(added.memory + weight.memory, allocatable.memory)
     return Math.floor(100 - 50 * (cpu + memory))
   })
 }
 
 /** Prefers the nodes on which equal shares of CPU and memory would be in use. */
-export const balanceScore: ScoreRule = ({ info: { requests } }, nodes) => {
-  if (!requests.get('cpu') && !requests.get('memory')) return undefined
-  return nodes.map(({ used, allocatable }) => {
-    const cpu = shareOf('cpu', requests, used, allocatable)
-    const memory = shareOf('memory', requests, used, allocatable)
+export const balanceScore: ScoreRule = ({ info }, nodes) => {
+  const added = computeOf(info.requests)
+  if (added.cpu === 0 && added.memory === 0) return undefined
+  return nodes.map(({ compute: { used, allocatable } }) => {
+    const cpu = shareOf(added.cpu + used.cpu, allocatable.cpu)
+    const memory = shareOf(added.memory + used.memory, allocatable.memory)
     return Math.floor(100 - 50 * Math.abs(cpu - memory))
   })
 }
 
-function shareOf(name: string, added: Amounts, used: Amounts, allocatable: Amounts): number {
-  const amount = (added.get(name) ?? 0) + (used.get(name) ?? 0)
-  return Math.min(1, amount / Math.max(1, allocatable.get(name) ?? 0))
+function shareOf(amount: number, allocatable: number): number {
+  return Math.min(1, amount / Math.max(1, allocatable))
 }

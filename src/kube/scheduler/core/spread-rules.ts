@@ -1,14 +1,14 @@
 import { ReplicaSet, StatefulSet } from '../../api/generated/apps.ts'
 import {
   ReplicationController,
-  Service,
   type Pod,
   type TopologySpreadConstraint as Constraint,
 } from '../../api/generated/core.ts'
 import type { LabelSelector } from '../../api/generated/meta.ts'
 import { controllerOf } from '../../api/objects/owners.ts'
 import { isDeleting } from '../../api/objects/resource.ts'
-import { fitsNodeAffinity, hasLabels, selectorMatches } from '../../api/objects/selectors.ts'
+import { fitsNodeAffinity, selectorMatches } from '../../api/objects/selectors.ts'
+import { servicesSelecting } from '../../client/cache/indexes.ts'
 import type { View } from '../../client/cache/view.ts'
 import { selectorOf } from './affinity-terms.ts'
 import {
@@ -22,13 +22,15 @@ import {
 import { DomainCounts, domainOf } from './domains.ts'
 import { toleratesNode } from './node-rules.ts'
 import type { NodeState, PodQuery } from './node-state.ts'
+import { selectorTags } from './tags.ts'
 
 const MISMATCH = "node(s) didn't match pod topology spread constraints"
 const SKEWED = crowded(MISMATCH, 'neighbours')
 const UNLABELLED = unsuitable(`${MISMATCH} (missing required label)`)
+const HOSTNAME = 'kubernetes.io/hostname'
 /** How replicas without constraints of their own are spread. */
 const DEFAULTS: readonly Constraint[] = [
-  { topologyKey: 'kubernetes.io/hostname', maxSkew: 3, whenUnsatisfiable: 'ScheduleAnyway' },
+  { topologyKey: HOSTNAME, maxSkew: 3, whenUnsatisfiable: 'ScheduleAnyway' },
   { topologyKey: 'topology.kubernetes.io/zone', maxSkew: 5, whenUnsatisfiable: 'ScheduleAnyway' },
 ]
 
@@ -40,14 +42,19 @@ export const spreadFilter: FilterRule = (attempt) => {
   const nodes = attempt.nodes.filter((node) => hasDomains(node, constraints))
   const filters = constraints.map((constraint): Filter => {
     const { topologyKey, maxSkew, minDomains = 1 } = constraint
-    const counts = countsOf(constraint, pod, nodes)
-    const emptiest = [...counts.byDomain].sort(([, a], [, b]) => a - b).slice(0, 2)
+    const counts = countsOf(constraint, attempt, (node) => hasDomains(node, constraints))
+    const eligible = nodes.filter((node) => isEligible(node, constraint, pod))
+    const domains = new Set(eligible.map((node) => domainOf(node, topologyKey) ?? ''))
+    const emptiest = [...domains]
+      .map((domain) => [domain, counts.byDomain.get(domain) ?? 0] as const)
+      .sort(([, a], [, b]) => a - b)
+      .slice(0, 2)
     const itself = Number(selectorMatches(selectorOf(constraint, pod), pod.metadata.labels))
     return (node) => {
       const count = counts.around(node)
       if (count === undefined) return UNLABELLED
       const [, other = count] = emptiest.find(([one]) => one !== domainOf(node, topologyKey)) ?? []
-      const min = counts.byDomain.size < minDomains ? 0 : Math.min(count, other)
+      const min = domains.size < minDomains ? 0 : Math.min(count, other)
       return count + itself - min > maxSkew ? SKEWED : undefined
     }
   })
@@ -64,9 +71,8 @@ export const spreadScore: ScoreRule = (attempt, nodes) => {
   const isRated = (node: NodeState): boolean => !hasOwn || hasDomains(node, constraints)
   const rated = nodes.filter(isRated)
   const rules = constraints.map((constraint) => {
-    const domains = new Set(rated.map((node) => domainOf(node, constraint.topologyKey)))
-    const counts = countsOf(constraint, pod, attempt.nodes.filter(isRated))
-    return { counts, weight: Math.log(domains.size + 2), slack: constraint.maxSkew - 1 }
+    const weight = Math.log(domainCount(rated, constraint.topologyKey) + 2)
+    return { counts: countsOf(constraint, attempt, isRated), weight, slack: constraint.maxSkew - 1 }
   })
   const costs = nodes.map((node) => {
     if (!isRated(node)) return undefined
@@ -85,6 +91,12 @@ export const spreadScore: ScoreRule = (attempt, nodes) => {
   )
 }
 
+/** As in kube-scheduler, each node counts as a host of its own. */
+function domainCount(nodes: readonly NodeState[], topologyKey: string): number {
+  if (topologyKey === HOSTNAME) return nodes.length
+  return new Set(nodes.map((node) => domainOf(node, topologyKey))).size
+}
+
 function constraintsOf(
   { spec }: Pod,
   when: Constraint['whenUnsatisfiable'],
@@ -96,35 +108,40 @@ function hasDomains(node: NodeState, constraints: readonly Constraint[]): boolea
   return constraints.every(({ topologyKey }) => domainOf(node, topologyKey) !== undefined)
 }
 
-function countsOf(constraint: Constraint, pod: Pod, nodes: readonly NodeState[]): DomainCounts {
-  const { topologyKey, nodeAffinityPolicy, nodeTaintsPolicy } = constraint
-  const included = nodes.filter((state) => {
-    if (nodeTaintsPolicy === 'Honor' && !toleratesNode(pod.spec, state)) return false
-    return nodeAffinityPolicy === 'Ignore' || fitsNodeAffinity(pod.spec, state.node)
-  })
+function isEligible(state: NodeState, constraint: Constraint, { spec }: Pod): boolean {
+  if (constraint.nodeTaintsPolicy === 'Honor' && !toleratesNode(spec, state)) return false
+  return constraint.nodeAffinityPolicy === 'Ignore' || fitsNodeAffinity(spec, state.node)
+}
+
+function countsOf(
+  constraint: Constraint,
+  { info: { pod }, cluster }: Attempt,
+  isCounted: (node: NodeState) => boolean,
+): DomainCounts {
   const { namespace } = pod.metadata
   const given = selectorOf(constraint, pod)
   const selector = selectsByLabel(given) ? given : undefined
   const query: PodQuery = {
     key: `spread ${namespace} ${JSON.stringify(selector)}`,
+    tags: selectorTags(namespace, selector),
     matches: (other) =>
       other.metadata.namespace === namespace &&
       !isDeleting(other) &&
       selectorMatches(selector, other.metadata.labels),
   }
-  return new DomainCounts(included, topologyKey, (node) => node.count(query))
+  const nodes = cluster
+    .nodesWith(query)
+    .filter((node) => isCounted(node) && isEligible(node, constraint, pod))
+  return new DomainCounts(nodes, constraint.topologyKey, (node) => node.count(query))
 }
 
 /** The default constraints are about the pods that share the pod's Services and controller. */
 function defaultConstraints({ info: { pod }, view }: Attempt): readonly Constraint[] {
-  const { namespace, labels } = pod.metadata
   const owner = ownerSelector(pod, view)
   const matchLabels = { ...owner?.matchLabels }
-  for (const { spec } of view.list(Service, namespace)) {
-    if (hasLabels(labels, spec.selector)) Object.assign(matchLabels, spec.selector)
-  }
+  for (const { spec } of servicesSelecting(pod, view)) Object.assign(matchLabels, spec.selector)
   const labelSelector = { ...owner, matchLabels }
-  return selectsByLabel(labelSelector) ? DEFAULTS.map((one) => ({ ...one, labelSelector })) : []
+  return selectsByLabel(labelSelector) ? DEFAULTS.map((one) => ({ labelSelector, ...one })) : []
 }
 
 function ownerSelector(pod: Pod, view: View): LabelSelector | null | undefined {

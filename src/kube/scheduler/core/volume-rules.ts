@@ -59,6 +59,7 @@ function exclusiveUse(
   if (keys.length === 0) return () => false
   const query: PodQuery = {
     key: `claims ${keys.join()}`,
+    tags: [],
     matches: (pod) =>
       claimNamesOf(pod).some((name) => keys.includes(keyOf({ ...pod.metadata, name }))),
   }
