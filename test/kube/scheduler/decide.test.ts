@@ -2,11 +2,12 @@ import t from 'tap'
 import { seededRandom } from '../../../src/base/index.ts'
 import { Node, Pod } from '../../../src/kube/api/generated/core.ts'
 import type { KubeObject } from '../../../src/kube/api/objects/resource.ts'
+import { queryOf } from '../../../src/kube/scheduler/core/affinity-terms.ts'
 import { Cluster } from '../../../src/kube/scheduler/core/cluster.ts'
 import { decide } from '../../../src/kube/scheduler/core/decide.ts'
 import { ago, viewWith } from '../controllers/plan-rig.ts'
 import { CASES } from './cases.ts'
-import { node, pod } from './objects.ts'
+import { HOST, node, pod } from './objects.ts'
 
 function decisionOn(objects: readonly KubeObject[], incoming: Pod, seed = 1) {
   const view = viewWith(objects)
@@ -106,5 +107,42 @@ t.test("a node's sums are exact again after an absurdly large pod has left", (t)
   cluster.place(pod('huge', { cpu: '1E' }), 'n1')
   cluster.forget('huge-uid')
   t.equal(cluster.nodes()[0]?.used.get('cpu'), 1)
+  t.end()
+})
+
+t.test('a search by tags finds the nodes of related pods, and no others', (t) => {
+  const labelSelector = { matchLabels: { app: 'web' } }
+  const avoiding = (term: object) => {
+    const terms = [{ topologyKey: HOST, labelSelector, ...term }]
+    return {
+      affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } },
+    }
+  }
+  const web = pod('web', { labels: { app: 'web' } })
+  const pods = [
+    web,
+    pod('elsewhere', { namespace: 'other', labels: { app: 'web' } }),
+    pod('avoids', avoiding({})),
+    pod('avoids-elsewhere', { namespace: 'other', ...avoiding({}) }),
+    pod('avoids-by-name', { namespace: 'other', ...avoiding({ namespaces: ['default'] }) }),
+    pod('avoids-anywhere', { namespace: 'other', ...avoiding({ namespaceSelector: {} }) }),
+  ]
+  const cluster = new Cluster()
+  for (const one of pods) {
+    cluster.setNode(node(one.metadata.name))
+    cluster.place(one, one.metadata.name)
+  }
+  const query = queryOf([{ topologyKey: HOST, labelSelector }], web, viewWith([]))
+  const found = () =>
+    [cluster.nodesWith(query), cluster.nodesWithTermsAbout(web)].map((nodes) => {
+      return nodes
+        .map(({ name }) => name)
+        .sort()
+        .join(' ')
+    })
+  t.same(found(), ['web', 'avoids avoids-anywhere avoids-by-name'])
+  cluster.place({ ...web, metadata: { ...web.metadata, labels: { app: 'db' } } }, 'web')
+  for (const one of pods.slice(2, 5)) cluster.forget(one.metadata.uid)
+  t.same(found(), ['', 'avoids-anywhere'])
   t.end()
 })
