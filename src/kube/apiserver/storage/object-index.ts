@@ -1,6 +1,7 @@
 import { BTree, createKeyArena } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { objectsOf, partOf, textOf, valueAt } from '../../api/json.ts'
+import { hasLabels } from '../../api/objects/selectors.ts'
 import type { Indexed } from './indexed.ts'
 import { isSelected, type Selection } from './selection.ts'
 import type { Requirement } from '../../api/selector.ts'
@@ -9,28 +10,35 @@ import { END, FIELDS, fieldTerm, fieldTermsOf } from './terms.ts'
 
 const OWNER = '^'
 
+/** Holds the current version, so that an update that keeps the terms changes no tree. */
+interface Slot {
+  current: Indexed
+}
+
 /**
  * All objects ordered by path, with a secondary index on labels and terms. The cost of an indexed
  * list depends on its result, not on the total number of objects.
  */
 export class ObjectIndex {
-  readonly #byPath = new BTree<Indexed>(() => 1, createKeyArena())
-  readonly #byTerm = new BTree<Indexed>(() => 1, createKeyArena())
+  readonly #byPath = new BTree<Slot>(() => 1, createKeyArena())
+  readonly #byTerm = new BTree<Slot>(() => 1, createKeyArena())
 
   get(path: string): Indexed | undefined {
-    return this.#byPath.get(keyOf(path))
+    return this.#byPath.get(keyOf(path))?.current
   }
 
   /** Inserts or replaces an object, and returns the previous version. */
   set(next: Indexed): Indexed | undefined {
     const key = keyOf(next.stored.path)
-    const before = this.#byPath.get(key)
-    if (before === undefined) this.#byPath.insert(key, next)
-    else this.#byPath.replace(key, next)
+    const known = this.#byPath.get(key)
+    const before = known?.current
+    const slot = known ?? { current: next }
+    if (known === undefined) this.#byPath.insert(key, slot)
+    slot.current = next
+    if (before?.terms === next.terms && isSameLabels(before.labels, next.labels)) return before
     const stale = new Set(before && termsOf(before))
     for (const term of termsOf(next)) {
-      if (stale.delete(term)) this.#byTerm.replace(term + END + key, next)
-      else this.#byTerm.insert(term + END + key, next)
+      if (!stale.delete(term)) this.#byTerm.insert(term + END + key, slot)
     }
     for (const term of stale) this.#byTerm.delete(term + END + key)
     return before
@@ -38,7 +46,7 @@ export class ObjectIndex {
 
   delete(path: string): Indexed | undefined {
     const key = keyOf(path)
-    const before = this.#byPath.delete(key)
+    const before = this.#byPath.delete(key)?.current
     if (before === undefined) return undefined
     for (const term of termsOf(before)) this.#byTerm.delete(term + END + key)
     return before
@@ -51,7 +59,7 @@ export class ObjectIndex {
 
   /** Visits the objects below `prefix` in path order, until `visit` returns false. */
   visit({ prefix }: { readonly prefix: string }, visit: (found: Indexed) => boolean): void {
-    this.#byPath.ascend(keyOf(prefix), endOf(prefix), visit)
+    this.#byPath.ascend(keyOf(prefix), endOf(prefix), ({ current }) => visit(current))
   }
 
   /**
@@ -61,9 +69,9 @@ export class ObjectIndex {
   select(selection: Selection, from: string, visit: (found: Indexed) => boolean): number {
     let visited = 0
     const { tree, start } = this.#narrowest(selection)
-    tree.ascend(keyOf(start + from), endOf(start + selection.prefix), (found) => {
+    tree.ascend(keyOf(start + from), endOf(start + selection.prefix), ({ current }) => {
       visited++
-      return !isSelected(selection, found) || visit(found)
+      return !isSelected(selection, current) || visit(current)
     })
     return visited
   }
@@ -97,6 +105,10 @@ function termsOf(found: Indexed): ReadonlySet<string> {
   const all = new Set(fieldTermsOf(found).map(keyOf))
   for (const [key, value] of Object.entries(found.labels)) all.add(keyOf(`${key}=${value}`))
   return all
+}
+
+function isSameLabels(a: Indexed['labels'], b: Indexed['labels']): boolean {
+  return hasLabels(a, b) && hasLabels(b, a)
 }
 
 function labelTerm({ key, operator, values }: Requirement): string | undefined {
