@@ -33,6 +33,7 @@ interface Series {
   readonly about: KubeObject
   readonly firstAt: number
   notice: Notice
+  message: string
   lastAt: number
   count: number
   isStored: boolean
@@ -82,7 +83,8 @@ export class EventRecorder {
     const series = similar.series.get(key) ?? this.#newSeries(about, notice, now)
     similar.series.set(key, series)
     const message = `${isCombined ? '(combined from similar events): ' : ''}${notice.message}`
-    series.notice = { ...notice, message: message.slice(0, MESSAGE_LENGTH_MAX) }
+    series.notice = notice
+    series.message = message.slice(0, MESSAGE_LENGTH_MAX)
     series.lastAt = now
     series.count++
     if (this.#waiting.has(series) || this.#waiting.size >= WAITING_MAX || similar.budget < 1) return
@@ -111,7 +113,8 @@ export class EventRecorder {
     // kubectl lists Events by name, so the name sorts by time. The rest keeps reporters apart.
     const nanos = BigInt(Math.floor(now)) * 1_000_000n + BigInt(this.#world.random.below(1_000_000))
     const name = `${about.metadata.name.slice(0, 200).replace(/[.-]+$/, '')}.${nanos.toString(16)}`
-    return { name, about, notice, firstAt: now, lastAt: now, count: 0, isStored: false }
+    const { message } = notice
+    return { name, about, notice, message, firstAt: now, lastAt: now, count: 0, isStored: false }
   }
 
   #sendWaiting(): void {
@@ -144,16 +147,19 @@ export class EventRecorder {
 
   async #write(series: Series): Promise<void> {
     const { client } = this.#world
-    const { about, notice, count } = series
-    const { type, reason, message, fieldPath } = notice
+    const { about, notice, message, count } = series
+    const { type, reason, fieldPath } = notice
     const { namespace, name, uid, resourceVersion } = about.metadata
     const metadata = { namespace: namespace ?? 'default', name: series.name }
-    const latest = { message, count, lastTimestamp: timeText(series.lastAt) }
-    if (series.isStored) return void (await client.patch(Event, metadata, latest))
+    const lastTimestamp = timeText(series.lastAt)
+    if (series.isStored)
+      return void (await client.patch(Event, metadata, { message, count, lastTimestamp }))
     const { apiVersion, kind } = about
     await client.create(Event, {
       metadata,
-      ...latest,
+      message,
+      count,
+      lastTimestamp,
       involvedObject: { apiVersion, kind, namespace, name, uid, resourceVersion, fieldPath },
       type,
       reason,

@@ -90,7 +90,7 @@ export class KubeClient {
       const path = collectionPath(resource, selection, { limit: `${PAGE_ITEMS}`, continue: next })
       const page = await this.#call<Page>('GET', path)
       // The items of a list do not name their kind.
-      for (const item of page.items ?? []) items.push({ ...item, apiVersion, kind })
+      for (const item of page.items ?? []) items.push(Object.assign(item, { apiVersion, kind }))
       next = page.metadata.continue
       if (!next) return { items, resourceVersion: page.metadata.resourceVersion }
     }
@@ -121,7 +121,7 @@ export class KubeClient {
   ): Promise<Type> {
     const { apiVersion, kind } = resource
     const { metadata } = object as Draft<KubeObject>
-    const path = collectionPath(resource, { namespace: metadata?.namespace })
+    const path = resourcePath(resource, metadata?.namespace)
     return this.#call('POST', path, { apiVersion, kind, ...object })
   }
 
@@ -194,18 +194,22 @@ export function isOutcomeUnknown(error: unknown): boolean {
 
 /** The URL path of a resource's objects, with the selectors and `query` as parameters. */
 export function collectionPath(
-  { apiVersion, plural, isNamespaced }: Resource,
+  resource: Resource,
   { namespace, labelSelector, fieldSelector }: Selection,
   query: Readonly<Record<string, string | undefined>> = {},
 ): string {
-  const scope = isNamespaced && namespace ? `/namespaces/${namespace}` : ''
   const parameters = Object.entries({ ...query, labelSelector, fieldSelector })
     .flatMap(([name, value]) => (value ? [`${name}=${encodeURIComponent(value)}`] : []))
     .join('&')
-  return `${versionPath(apiVersion)}${scope}/${plural}${parameters && `?${parameters}`}`
+  return `${resourcePath(resource, namespace)}${parameters && `?${parameters}`}`
+}
+
+function resourcePath({ apiVersion, plural, isNamespaced }: Resource, namespace = ''): string {
+  const scope = isNamespaced && namespace ? `/namespaces/${namespace}` : ''
+  return `${versionPath(apiVersion)}${scope}/${plural}`
 }
 
 function objectPath(resource: Resource, { namespace, name }: ObjectName, subresource = ''): string {
-  const path = `${collectionPath(resource, { namespace })}/${encodeURIComponent(name)}`
+  const path = `${resourcePath(resource, namespace)}/${encodeURIComponent(name)}`
   return subresource === '' ? path : `${path}/${subresource}`
 }

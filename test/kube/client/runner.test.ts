@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap'
-import { SILENT_LOG, sleep } from '../../../src/base/index.ts'
+import { seededRandom, SILENT_LOG, sleep } from '../../../src/base/index.ts'
 import { ReplicaSet } from '../../../src/kube/api/generated/apps.ts'
 import { ConfigMap, Event, Pod } from '../../../src/kube/api/generated/core.ts'
 import { ApiRefusal } from '../../../src/kube/client/api-client.ts'
@@ -7,6 +7,7 @@ import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
 import { EventRecorder, normal } from '../../../src/kube/client/events.ts'
 import type { Api } from '../../../src/kube/client/kube-client.ts'
 import { defineController } from '../../../src/kube/client/runner/controller.ts'
+import { WorkQueue } from '../../../src/kube/client/runner/work-queue.ts'
 import { create, remove } from '../../../src/kube/client/runner/writes.ts'
 import { claim, podFromTemplate } from '../../../src/kube/controllers/claim.ts'
 import { runControllerManager } from '../../../src/kube/controllers/index.ts'
@@ -179,4 +180,34 @@ void t.test('repeated and similar Events share objects', async (t) => {
     events.find(({ count }) => count === 991),
     { message: '(combined from similar events): pod 999' },
   )
+})
+
+void t.test('a key that rests is not taken again, and holds up no other key', async (t) => {
+  const ending = new AbortController()
+  t.teardown(() => ending.abort())
+  const taken: string[] = []
+  const rests: (() => void)[] = []
+  const after = (_: number, fire: () => void) => {
+    rests.push(fire)
+    return { cancel: () => {} }
+  }
+  const work = async (key: string) => {
+    taken.push(key)
+    return { hasFailed: false, restMs: 100 }
+  }
+  const { signal } = ending
+  const queue = new WorkQueue(work, {
+    clock: { ...realClock, after },
+    random: seededRandom(1),
+    signal,
+  })
+  queue.run(signal)
+  queue.add('a')
+  await eventually('a rests', () => rests.length === 1)
+  for (const key of ['a', 'a', 'b']) queue.add(key)
+  await eventually('b rests', () => rests.length === 2)
+  t.same(taken, ['a', 'b'])
+  for (const end of rests.splice(0)) end()
+  await eventually('a rests again', () => rests.length === 1)
+  t.same(taken, ['a', 'b', 'a'])
 })

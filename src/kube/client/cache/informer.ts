@@ -38,6 +38,7 @@ export class Informer<Type extends KubeObject> {
   readonly #subscribers = new Set<OnChange<Type>>()
   readonly #waiters = new Set<Waiter>()
   #version = ''
+  #revision = 0
   #needsList = true
   #watch: AbortController | undefined
 
@@ -63,12 +64,13 @@ export class Informer<Type extends KubeObject> {
 
   /** Whether the cache shows every write up to this resourceVersion. */
   hasReached(resourceVersion: string): boolean {
-    return Number(this.#version) >= Number(resourceVersion)
+    return this.#revision >= Number(resourceVersion)
   }
 
   /** Resolves when the cache shows a write that got this resourceVersion. */
   reached(resourceVersion: string): Promise<void> {
-    return this.#until(() => this.hasReached(resourceVersion))
+    const wanted = Number(resourceVersion)
+    return this.#until(() => this.#revision >= wanted)
   }
 
   /** Resolves when the cache no longer holds an object that is known to be deleted. */
@@ -166,8 +168,10 @@ export class Informer<Type extends KubeObject> {
 
   /** Drops `managedFields`, which is often the largest part and which no controller reads. */
   #trimmed(object: Type): Type {
-    const { managedFields: _, ...metadata } = object.metadata
-    if (this.#options.metadataOnly !== true) return { ...object, metadata }
+    // The object was parsed for this informer alone, so it needs no copy.
+    const metadata: { managedFields?: unknown } = object.metadata
+    metadata.managedFields = undefined
+    if (this.#options.metadataOnly !== true) return object
     const { apiVersion, kind } = this.#resource
     return { apiVersion, kind, metadata: { ...metadata, annotations: undefined } } as Type
   }
@@ -185,7 +189,8 @@ export class Informer<Type extends KubeObject> {
 
   #advance(version: string): void {
     this.#version = version
-    if (this.#waiters.size > 0) this.#release([...this.#waiters].filter(({ isDue }) => isDue()))
+    this.#revision = Number(version)
+    for (const waiter of this.#waiters) if (waiter.isDue()) this.#release([waiter])
   }
 
   #release(waiters: readonly Waiter[]): void {

@@ -8,8 +8,7 @@ import {
   type ObjectName,
   type Resource,
 } from '../../api/objects/resource.ts'
-import { isSame } from '../../api/objects/same.ts'
-import { selectorMatches } from '../../api/objects/selectors.ts'
+import { hasSameLabels, selectorMatches } from '../../api/objects/selectors.ts'
 import { byController, controllerTerm } from '../cache/indexes.ts'
 import type { KubeWorld } from '../cache/informers.ts'
 import type { View } from '../cache/view.ts'
@@ -115,7 +114,7 @@ export interface ObjectController<
 > extends Settings {
   readonly for: Resource<Type>
   /** Which changes of the object itself wake it; all by default. A deletion always does. */
-  readonly wakesOn?: (now: Type, before: Type | undefined) => boolean
+  readonly wakesOn?: (now: Type, before: Type | undefined, view: View) => boolean
   /** Resources whose objects wake their controlling owner. */
   readonly owns?: readonly Resource[]
   /** The selector by which the object adopts orphans of `owns`, which then wake it too. */
@@ -135,9 +134,9 @@ export function defineController<Type extends KubeObject, Memory = never, Observ
   declared: ObjectController<Type, Memory, Observed>,
 ): Controller {
   const { wakesOn = () => true, owns = [], watches = [], plan, planAbsent } = declared
-  const self = watch(declared.for, (now, before) => {
+  const self = watch(declared.for, (now, before, view) => {
     const object = now ?? before
-    const wakes = object !== undefined && (now === undefined || wakesOn(now, before))
+    const wakes = object !== undefined && (now === undefined || wakesOn(now, before, view))
     return wakes ? [keyOf(object.metadata)] : []
   })
   return {
@@ -149,12 +148,12 @@ export function defineController<Type extends KubeObject, Memory = never, Observ
       const object = context.get(declared.for, at)
       if (object === undefined) return planAbsent?.(at, context) ?? {}
       const term = controllerTerm(at.namespace, object.metadata.uid)
-      const observed = context.observed as Observed
-      return plan(object, {
-        ...context,
-        observed,
-        owned: (owned) => context.find(byController(owned), term),
-      })
+      const owned: ObjectContext['owned'] = (one) => context.find(byController(one), term)
+      // Not a spread: Node 20 creates a hidden class each time a field is added to a copy.
+      return plan(
+        object,
+        Object.assign(context as typeof context & { observed: Observed }, { owned }),
+      )
     },
   }
 }
@@ -177,23 +176,21 @@ function ownerKeys<Type extends KubeObject>({
   for: owners,
   adoptsBy,
 }: Pick<ObjectController<Type, never>, 'for' | 'adoptsBy'>): KeysOf<KubeObject> {
-  return function* (now, before, view) {
+  return (now, before, view) => {
+    const keys: string[] = []
     for (const object of [now, before]) {
       const owner = object && controllerOf(object)
       if (owner?.kind !== owners.kind) continue
       const namespace = owners.isNamespaced ? object?.metadata.namespace : undefined
-      yield keyOf({ namespace, name: owner.name })
+      keys.push(keyOf({ namespace, name: owner.name }))
     }
-    if (adoptsBy === undefined || now === undefined || controllerOf(now) !== undefined) return
+    if (adoptsBy === undefined || now === undefined || controllerOf(now) !== undefined) return keys
     const { namespace, labels } = now.metadata
     const wasOrphan = before !== undefined && controllerOf(before) === undefined
-    if (
-      wasOrphan &&
-      isSame(Object.entries(labels ?? {}), Object.entries(before.metadata.labels ?? {}))
-    )
-      return
+    if (wasOrphan && hasSameLabels(now, before)) return keys
     for (const owner of view.list(owners, namespace)) {
-      if (selectorMatches(adoptsBy(owner), labels)) yield keyOf(owner.metadata)
+      if (selectorMatches(adoptsBy(owner), labels)) keys.push(keyOf(owner.metadata))
     }
+    return keys
   }
 }

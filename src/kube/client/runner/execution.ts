@@ -113,7 +113,10 @@ export class Execution {
   #named(write: ObjectWrite & { readonly verb: 'create' }): ObjectWrite {
     const { metadata = {} } = write.object
     const name = metadata.name ?? generatedName(this.#world.random, metadata.generateName ?? '')
-    return { ...write, object: { ...write.object, metadata: { ...metadata, name } } }
+    return {
+      ...write,
+      object: { ...write.object, metadata: Object.assign({}, metadata, { name }) },
+    }
   }
 
   async #isRequiredGone({ requires }: ObjectWrite): Promise<boolean> {

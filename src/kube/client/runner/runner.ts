@@ -1,4 +1,4 @@
-import { assert, errorText, sleep } from '../../../base/index.ts'
+import { assert, errorText } from '../../../base/index.ts'
 import { splitKey, type KubeObject } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
 import type { KubeWorld } from '../cache/informers.ts'
@@ -82,7 +82,7 @@ export class Runner {
   }
 
   async #reconcile(key: string, leading: AbortSignal): Promise<Turn> {
-    const { clock, signal } = this.#world
+    const { clock } = this.#world
     const { for: resource, minIntervalMs = 0 } = this.#controller
     const startedAt = clock.now()
     const subject = resource && this.#view.get(resource, splitKey(key))
@@ -107,9 +107,8 @@ export class Runner {
     this.#keep(key, { memory: plan.memory, refused, isFailing: problem !== undefined }, problem)
     this.#counts.writes += execution.stored
     await execution.seen()
-    const restMs = startedAt + minIntervalMs - clock.now()
-    if (restMs > 0) await sleep(clock, restMs, signal).catch(() => undefined)
     return {
+      restMs: startedAt + minIntervalMs - clock.now(),
       hasFailed: problem !== undefined || execution.failures.length > 0 || leading.aborted,
       againInMs: Math.max(1, (plan.wakeAt ?? Infinity) - clock.wallTime()),
     }
@@ -120,8 +119,11 @@ export class Runner {
     const startedAt = clock.now()
     const now = clock.wallTime()
     this.#counts.plans++
+    const { get, list, find } = this.#view
     const context = {
-      ...this.#view,
+      get,
+      list,
+      find,
       now,
       memory: state?.memory,
       refused: state?.refused,
@@ -142,8 +144,9 @@ export class Runner {
     await execution.run(writes)
     const resource = this.#controller.for
     if (status === undefined || subject === undefined || resource === undefined) return
-    if (isSame(status, subject.status)) return
-    const changed = { ...execution.latest(subject), status }
+    const latest: typeof subject = execution.latest(subject)
+    if (isSame(status, latest.status)) return
+    const changed = { ...latest, status }
     await execution.run([update(resource, changed, { subresource: 'status' })])
   }
 

@@ -10,6 +10,8 @@ export interface Turn {
   readonly hasFailed: boolean
   /** When to take the key again at the latest, in milliseconds from now. */
   readonly againInMs?: number | undefined
+  /** For how long the key is not taken again. Other keys are handled meanwhile. */
+  readonly restMs?: number | undefined
 }
 
 /** Handles one key, and never rejects. `signal` is the one that was passed to `run`. */
@@ -24,12 +26,14 @@ export class WorkQueue {
   readonly #world: Pick<ClientWorld, 'clock' | 'random'>
   readonly #concurrency: number
   readonly #waiting = new Set<string>()
-  readonly #active = new Set<string>()
+  /** The keys that are being handled or that rest, and whether each was added again since. */
+  readonly #held = new Map<string, boolean>()
   readonly #timers = new Map<string, Timer>()
   readonly #failures = new Map<string, number>()
   /** Work starts only while this is set and not aborted. */
   #running: AbortSignal | undefined
   #isScheduled = false
+  #active = 0
 
   constructor(
     work: Work,
@@ -51,6 +55,7 @@ export class WorkQueue {
   }
 
   add(key: string): void {
+    if (this.#held.has(key)) return void this.#held.set(key, true)
     this.#waiting.add(key)
     this.#schedule()
   }
@@ -69,8 +74,8 @@ export class WorkQueue {
       this.#isScheduled = false
       const signal = this.#running
       for (const key of this.#waiting) {
-        if (signal === undefined || signal.aborted || this.#active.size >= this.#concurrency) return
-        if (!this.#active.has(key)) void this.#take(key, signal)
+        if (signal === undefined || signal.aborted || this.#active >= this.#concurrency) return
+        void this.#take(key, signal)
       }
     })
   }
@@ -78,11 +83,12 @@ export class WorkQueue {
   async #take(key: string, signal: AbortSignal): Promise<void> {
     const { clock, random } = this.#world
     this.#waiting.delete(key)
-    this.#active.add(key)
+    this.#held.set(key, false)
+    this.#active++
     this.#timers.get(key)?.cancel()
     this.#timers.delete(key)
-    const { hasFailed, againInMs = Infinity } = await this.#work(key, signal)
-    this.#active.delete(key)
+    const { hasFailed, againInMs = Infinity, restMs = 0 } = await this.#work(key, signal)
+    this.#active--
     const failures = hasFailed ? (this.#failures.get(key) ?? 0) + 1 : 0
     if (hasFailed) this.#failures.set(key, failures)
     else this.#failures.delete(key)
@@ -92,6 +98,14 @@ export class WorkQueue {
       const timer = clock.after(Math.min(delayMs, TIMER_MS_MAX), () => this.add(key))
       this.#timers.set(key, timer)
     }
+    if (restMs > 0) clock.after(restMs, () => this.#release(key))
+    else this.#release(key)
     this.#schedule()
+  }
+
+  #release(key: string): void {
+    const wasAdded = this.#held.get(key)
+    this.#held.delete(key)
+    if (wasAdded === true) this.add(key)
   }
 }

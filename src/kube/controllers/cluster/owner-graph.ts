@@ -66,7 +66,7 @@ export class OwnerGraph {
     const former = ownersOf(before).filter((owner) => !owners.includes(owner))
     for (const owner of former) this.#disown(owner, uid)
     return [
-      ...(isCandidate(object) ? [uid] : []),
+      ...(isCandidate(object) && !this.#isSettled(object) ? [uid] : []),
       ...(isDeleting(object) ? (this.#owners.get(uid)?.dependents ?? []) : []),
       ...this.#deleting([...owners, ...former]),
     ]
@@ -87,6 +87,12 @@ export class OwnerGraph {
     this.#vertices.delete(uid)
     for (const owner of owners) this.#disown(owner, uid)
     return this.#deleting(owners)
+  }
+
+  /** Neither the object nor an owner is going away. An owner that does will wake the object. */
+  #isSettled(object: KubeObject): boolean {
+    const stays = (one: KubeObject | undefined): boolean => one !== undefined && !isDeleting(one)
+    return stays(object) && ownersOf(object).every((uid) => stays(this.#vertices.get(uid)?.object))
   }
 
   #ownerOf(uid: string): Owner {

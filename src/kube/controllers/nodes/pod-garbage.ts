@@ -30,7 +30,11 @@ interface Quarantine {
 export const podGarbage: Controller = defineController<Pod, Quarantine>({
   name: 'pod-garbage-collector-controller',
   for: Pod,
-  wakesOn: (pod, before) => pod.spec.nodeName !== before?.spec.nodeName || isDeleting(pod),
+  wakesOn: (pod, before, { get }) => {
+    const name = pod.spec.nodeName
+    const isNewOnNode = name !== undefined && name !== before?.spec.nodeName
+    return isDeleting(pod) || (isNewOnNode && get(Node, { name }) === undefined)
+  },
   watches: [
     watch(Pod, (now, before) =>
       now && isTerminal(now) && !(before && isTerminal(before)) ? [SURPLUS] : [],

@@ -20,8 +20,10 @@ interface Countdown {
 export const taintEviction: Controller = defineController<Pod, Countdown>({
   name: 'taint-eviction-controller',
   for: Pod,
-  wakesOn: ({ spec }, before) =>
-    spec.nodeName !== before?.spec.nodeName || !isSame(spec.tolerations, before?.spec.tolerations),
+  wakesOn: ({ spec }, before, { get }) =>
+    noExecuteTaints(get(Node, { name: spec.nodeName ?? '' })).length > 0 &&
+    (spec.nodeName !== before?.spec.nodeName ||
+      !isSame(spec.tolerations, before?.spec.tolerations)),
   watches: [
     watch(Node, (now, before, view) => {
       if (isSame(noExecuteTaints(now), noExecuteTaints(before))) return []

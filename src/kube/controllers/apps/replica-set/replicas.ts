@@ -43,8 +43,12 @@ export function planReplicas(owner: Replicator, context: Context): Plan<never, R
   }
   const creation = createPod(podFromTemplate(template, object))
   const length = Math.min(missing, POD_WRITES_MAX)
+  const writes = [missing < 0 ? deletions() : Array.from({ length }, () => creation)]
+  // The first pods wake a new set at once, so a status that says "none yet" would be outdated.
+  const isNew = object.status.observedGeneration === undefined && claimed.owned.length === 0
+  if (isNew && missing > 0 && context.refused === undefined) return { writes }
   return {
-    writes: [missing < 0 ? deletions() : Array.from({ length }, () => creation)],
+    writes,
     status: {
       replicas: active.length,
       fullyLabeledReplicas: active.filter(isFullyLabeled).length,
