@@ -39,6 +39,8 @@ export class Connection<S extends Stream> {
   readonly unread: Holding
   readonly #events: ConnectionEvents<S>
   readonly #server: boolean
+  /** The receive window that each stream begins with. */
+  readonly #streamWindow: number
   readonly #blocks = new HeaderBlocks()
   readonly #reader: FrameReader
   readonly #idle = idleBuckets()
@@ -47,7 +49,14 @@ export class Connection<S extends Stream> {
   #settled = false
   #closed = false
 
-  constructor(socket: Socket, server: boolean, held: HeldBytes, events: ConnectionEvents<S>) {
+  constructor(
+    socket: Socket,
+    server: boolean,
+    held: HeldBytes,
+    events: ConnectionEvents<S>,
+    streamWindow: number = streamWindowBytes,
+  ) {
+    this.#streamWindow = streamWindow
     this.socket = socket
     this.#server = server
     this.#events = events
@@ -78,7 +87,7 @@ export class Connection<S extends Stream> {
   sendSettings(settings: readonly SettingValue[]): void {
     this.writer.settings([
       ...settings,
-      [Setting.initialWindowSize, streamWindowBytes],
+      [Setting.initialWindowSize, this.#streamWindow],
       [Setting.maxHeaderListSize, HEADER_LIST_BYTES_MAX],
     ])
     this.writer.window(0, connectionWindowBytes - WINDOW_DEFAULT)
@@ -117,7 +126,7 @@ export class Connection<S extends Stream> {
     stream.receiveWindow += count
     // Batched, because each update costs both sides a frame.
     stream.uncredited += count
-    if (stream.uncredited < streamWindowBytes / 4) return
+    if (stream.uncredited < this.#streamWindow / 4) return
     this.writer.window(stream.id, stream.uncredited)
     stream.uncredited = 0
   }

@@ -6,7 +6,7 @@ import { VERIFY_CLIENTS_OPTIONS, verifyClients } from '../../../rpc/index.ts'
 import { deferred, endpointUrl, errorText, type Log } from '../../../base/index.ts'
 import type { RequestHandler } from '../http/message.ts'
 import { serveHttp1 } from './http1.ts'
-import { Http2Connections } from './http2.ts'
+import { http2Server } from './http2.ts'
 import { peerOf } from './peer.ts'
 
 /** Certificates as PEM. */
@@ -56,8 +56,7 @@ export async function serveObjects(
   const onError = (error: unknown): void => {
     log.error('cannot answer a Kubernetes API request', { error: errorText(error) })
   }
-  const http2 = new Http2Connections(api, IDLE_MS, onError)
-  const secure = tls && secureServer(tls, http2)
+  const secure = tls && secureServer(tls, http2Server(api, IDLE_MS, onError))
   const server = secure?.server ?? createServer({ maxHeaderSize: HEADER_BYTES_MAX })
   handleHttp1(server, (request, response) => {
     serveHttp1(api, peerOf(request.socket), request, response).catch(onError)
@@ -75,7 +74,6 @@ export async function serveObjects(
     close: () => {
       const closed = deferred<void>()
       server.close(() => closed.resolve())
-      http2.close()
       server.closeAllConnections()
       for (const socket of sockets) socket.destroy()
       return closed.promise
@@ -86,7 +84,7 @@ export async function serveObjects(
 /** An HTTPS server that passes a connection to `http2` if its client chooses that by ALPN. */
 function secureServer(
   tls: ObjectTls,
-  http2: Http2Connections,
+  http2: (socket: Socket) => void,
 ): Pick<ObjectServer, 'replaceTls'> & { readonly server: Server } {
   const secureOptions = VERIFY_CLIENTS_OPTIONS
   const server = new SecureServer({
@@ -99,7 +97,7 @@ function secureServer(
   })
   const http1 = server.listeners('secureConnection')
   server.removeAllListeners('secureConnection').on('secureConnection', (socket: TLSSocket) => {
-    if (socket.alpnProtocol === 'h2') return http2.accept(socket)
+    if (socket.alpnProtocol === 'h2') return http2(socket)
     for (const listener of http1) listener.call(server, socket)
     // Without a data listener, Node's parser reads TLS sockets directly. It then drops a request
     // whose body arrives while the previous response still counts as unsent.

@@ -15,7 +15,7 @@ import type {
   StreamBody,
 } from '../http/message.ts'
 import { ClientGone } from './client-gone.ts'
-import { bodyOf, sendStream, sendWhole } from './send.ts'
+import { sendStream, sendWhole, sinkOf, type StartResponse } from './send.ts'
 
 const LINE_END = Buffer.from('\r\n')
 
@@ -37,7 +37,8 @@ export async function serveHttp1(
     url,
     headers,
     rawHeaders,
-    body: bodyOf(incoming),
+    // A reader that stops early leaves the connection open.
+    body: { [Symbol.asyncIterator]: () => incoming.iterator({ destroyOnReturn: false }) },
     peer,
     signal: gone,
   }
@@ -66,9 +67,13 @@ function send(
   const { status, headers, body } = response
   if (body.type === 'upgrade') return join(response, socket, body.backend)
   if (body.type === 'takeover') return body.run(socket)
-  const start = (all: OutgoingHttpHeaders): Writable => outgoing.writeHead(status, all)
-  if (body.type === 'whole') return sendWhole(request, headers, body.pieces, start)
-  if (!body.isLive || request.method === 'HEAD') return sendStream(request, headers, body, start)
+  const start: StartResponse = (own) => {
+    return sinkOf(
+      outgoing.writeHead(status, Object.assign({}, own, headers) as OutgoingHttpHeaders),
+    )
+  }
+  if (body.type === 'whole') return sendWhole(request, body.pieces, start)
+  if (!body.isLive || request.method === 'HEAD') return sendStream(request, body, start)
   outgoing.writeHead(status, headers as OutgoingHttpHeaders).flushHeaders()
   return sendLive(body, outgoing)
 }

@@ -1,68 +1,73 @@
-import type { OutgoingHttpHeaders } from 'node:http'
-import type { Readable, Writable } from 'node:stream'
+import type { Writable } from 'node:stream'
+import { finished } from 'node:stream/promises'
 import { promisify } from 'node:util'
 import { createGzip, gzip } from 'node:zlib'
-import type { ApiRequest, BodySink, RequestBody, StreamBody } from '../http/message.ts'
 import type { HeaderMap } from '../../client/transport.ts'
+import type { ApiRequest, BodySink, StreamBody } from '../http/message.ts'
 
 const compress = promisify(gzip)
 /** Below this size, compression takes longer than sending the bytes on a local network. */
 const GZIP_BYTES_MIN = 128 << 10
+const PACKED = { 'content-encoding': 'gzip' }
 
-/** Sends the status and the headers of a response, and returns the stream for its body. */
-export type StartResponse = (headers: OutgoingHttpHeaders) => Writable
+/** Takes the body of a response. It ignores all calls once the client has gone. */
+export interface ResponseSink extends BodySink {
+  end(last?: Uint8Array): void
+}
+
+/** Sends the status and the headers of a response, with those that the transport adds. */
+export type StartResponse = (own: HeaderMap) => ResponseSink
 
 /** Sends a whole body, compressed if it is large. */
 export async function sendWhole(
   request: ApiRequest,
-  headers: HeaderMap,
   pieces: readonly Uint8Array[],
   start: StartResponse,
 ): Promise<void> {
   const plain = (pieces.length === 1 ? pieces[0] : undefined) ?? Buffer.concat(pieces)
   const isPacked = plain.length >= GZIP_BYTES_MIN && acceptsGzip(request)
   const bytes = isPacked ? await compress(plain, { level: 1 }) : plain
-  const all = { 'content-length': bytes.length, ...headers } as OutgoingHttpHeaders
-  if (isPacked) all['content-encoding'] = 'gzip'
-  const out = start(all)
-  if (isOpen(out)) out.end(bytes)
+  const length = { 'content-length': String(bytes.length) }
+  start(isPacked ? { ...length, ...PACKED } : length).end(bytes)
 }
 
 /** Sends a streamed body, compressed if it is not live and the client accepts gzip. */
 export async function sendStream(
   request: ApiRequest,
-  headers: HeaderMap,
   { isLive, run }: StreamBody,
   start: StartResponse,
 ): Promise<void> {
   const isPacked = !isLive && acceptsGzip(request)
-  const all = isPacked ? { ...headers, 'content-encoding': 'gzip' } : headers
-  let out = start(all as OutgoingHttpHeaders)
-  if (isPacked && isOpen(out)) {
-    const packer = createGzip({ level: 1 })
-    packer.pipe(out).once('close', () => packer.destroy())
-    out = packer
-  }
-  await run(sinkOf(out))
-  if (isOpen(out)) out.end()
+  const out = start(isPacked ? PACKED : {})
+  await (isPacked ? sendPacked(request, run, out) : run(out))
+  out.end()
 }
 
-/** A body that is read on demand. A reader that stops early leaves the connection open. */
-export function bodyOf(stream: Readable): RequestBody {
-  return { [Symbol.asyncIterator]: () => stream.iterator({ destroyOnReturn: false }) }
-}
-
-function sinkOf(out: Writable): BodySink {
+/** A Node stream as a sink. */
+export function sinkOf(out: Writable): ResponseSink {
   return {
-    write: (chunk) => void (isOpen(out) && out.write(chunk)),
+    write: (chunk) => void (out.destroyed || out.write(chunk)),
     isFull: () => out.writableNeedDrain,
     onDrain: (listener) => void out.on('drain', listener),
+    end: (last) => void (out.destroyed || out.end(last)),
   }
 }
 
-/** HTTP/2 ends the stream by itself if the response can have no body, as for HEAD or 304. */
-function isOpen(out: Writable): boolean {
-  return !out.destroyed && !out.writableEnded
+async function sendPacked(
+  { signal }: ApiRequest,
+  run: StreamBody['run'],
+  out: BodySink,
+): Promise<void> {
+  const packer = createGzip({ level: 1 })
+  const drop = (): void => void packer.destroy()
+  signal.addEventListener('abort', drop)
+  out.onDrain(() => packer.resume())
+  packer.on('data', (chunk: Buffer) => {
+    out.write(chunk)
+    if (out.isFull()) packer.pause()
+  })
+  const sink = sinkOf(packer)
+  await Promise.all([run(sink).then(() => sink.end()), finished(packer)]).finally(drop)
 }
 
 function acceptsGzip({ headers }: ApiRequest): boolean {

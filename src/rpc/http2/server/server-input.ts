@@ -1,15 +1,15 @@
 import type { TurnReader } from '../../listener/read-turns.ts'
 import type { Connection } from '../connection.ts'
 import { PREFACE } from '../frames/frames.ts'
-import type { ServerCall } from './server-call.ts'
+import type { Stream } from '../stream.ts'
 
 /** One client's input, scheduled by `ReadTurns`. It checks and strips the preface. */
-export class ServerInput implements TurnReader<Buffer> {
-  readonly #connection: Connection<ServerCall>
+export class ServerInput<S extends Stream> implements TurnReader<Buffer> {
+  readonly #connection: Connection<S>
   /** Bytes of the preface that have come. */
   #preface = 0
 
-  constructor(connection: Connection<ServerCall>) {
+  constructor(connection: Connection<S>) {
     this.#connection = connection
   }
 

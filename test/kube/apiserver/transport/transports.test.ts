@@ -6,10 +6,14 @@ import { buffer, text } from 'node:stream/consumers'
 import { connect as connectTls } from 'node:tls'
 import { gunzipSync } from 'node:zlib'
 import t, { type Test } from 'tap'
-import { SILENT_LOG, sleep } from '../../../../src/base/index.ts'
+import { deferred, SILENT_LOG, sleep } from '../../../../src/base/index.ts'
 import { valueAt } from '../../../../src/kube/api/json.ts'
 import { MASTERS } from '../../../../src/kube/apiserver/authn/user.ts'
-import type { RequestHandler, StreamBody } from '../../../../src/kube/apiserver/http/message.ts'
+import type {
+  ApiRequest,
+  RequestHandler,
+  StreamBody,
+} from '../../../../src/kube/apiserver/http/message.ts'
 import { inMemoryTransport, serveObjects } from '../../../../src/kube/apiserver/index.ts'
 import { ObjectAuthority } from '../../../../src/kube/apiserver/pki/authority.ts'
 import type { ApiAccess } from '../../../../src/kube/client/access.ts'
@@ -276,6 +280,26 @@ void t.test('over HTTP/2 a body that does not end gets a 504, and others go on',
   slow.on('error', () => {}).write('{')
   t.match(await once(slow, 'response'), [{ ':status': 504 }])
   t.match(await text(session.request({ ':path': '/version' })), /gitVersion/)
+})
+
+void t.test('over HTTP/2 a body waits for its handler, and a cancelled one fails', async (t) => {
+  const arrived = deferred<ApiRequest>()
+  const handle: RequestHandler['handle'] = (request) => {
+    arrived.resolve(request)
+    return new Promise(() => {})
+  }
+  const { access } = await listen(t, { handle })
+  const session = connectHttp2(access.url, { ca, ...admin }).on('error', () => {})
+  t.teardown(() => session.destroy())
+  const upload = session.request({ ':method': 'POST', ':path': '/' }).on('error', () => {})
+  upload.write(Buffer.alloc(1 << 20))
+  const { body, signal } = await arrived.promise
+  await new Promise((resolve) => session.ping(resolve))
+  t.ok((session.socket.bytesWritten ?? Infinity) < 80 << 10, 'one window of the body was sent')
+  const whole = buffer(body as AsyncIterable<Uint8Array>)
+  upload.destroy(new Error('cancelled'))
+  await t.rejects(whole, /closed/)
+  t.ok(signal.aborted)
 })
 
 void t.test('watches keep up with writers that fill every turn of the event loop', async (t) => {
