@@ -245,6 +245,7 @@ export class RunningMember implements Member {
       applied: () => {
         this.#leases.expiry.applied()
         this.#keeper.applied()
+        this.upkeep.applied()
       },
       ticked: () => {
         this.#keeper.ticked()

@@ -275,10 +275,10 @@ t.test('a lone leader seldom wakes, and sends heartbeats once it has a peer', as
   const rig = new MemberRig(1, { members: 1 })
   const leader = await rig.led()
   const { world } = rig
-  await world.runFor(5000)
+  await world.runFor(20_000)
   const before = world.events
-  await world.runFor(10_000)
-  t.ok(world.events - before < 100, `${world.events - before} events in ten idle seconds`)
+  await world.runFor(60_000)
+  t.ok(world.events - before < 20, `${world.events - before} events in an idle minute`)
 
   const { term } = leader.status().raft
   await rig.grow('m1', 'm2')

@@ -26,6 +26,8 @@ const PLENTY_BYTES = 2 * 1024 * MIB
 export class DiskSpace {
   /** How many bytes must be freed before the disk is no longer low. */
   lacksBytes = 0
+  /** Whether the disk is far from full. */
+  isAmple = true
   readonly #disk: Disk
   readonly #kept = new Set<(typeof PIECES)[number]>()
   #looks = 0
@@ -43,6 +45,7 @@ export class DiskSpace {
     let room = await this.#disk.freeBytes()
     this.#looks += 1
     if (this.#looks >= SETTLED_LOOKS || room < PLENTY_BYTES) room = await this.#keepBack(room)
+    this.isAmple = room >= PLENTY_BYTES
     this.lacksBytes = room < (this.isLow ? BACK_BYTES : LOW_BYTES) ? BACK_BYTES - room : 0
   }
 

@@ -46,7 +46,7 @@ export interface RaftLoopEvents {
   leads(): void
   /** A slice of entries was applied. */
   applied(): void
-  /** Called once per heartbeat interval; on a lone leader, once per election timeout. */
+  /** Called once per heartbeat interval; on a lone leader, an election timeout after a write. */
   ticked(): void
   fatal(error: unknown): void
 }
@@ -66,8 +66,11 @@ export class RaftLoop {
   #lateHeartbeats = 0
   /** When the loop started. */
   #begun = 0
-  /** The next tick of a lone leader, which is far off. */
-  #slowTick: Timer | undefined
+  /** The next tick. A lone leader that has applied nothing since its last tick has none. */
+  #nextTick: Timer | undefined
+  #ticksSlowly = false
+  /** The applied index at the last tick. */
+  #appliedAtTick = -1
   #turnDue = false
   #turning = false
   /** Set when a forwarded proposal came back undelivered. Forwarding resumes on the next tick. */
@@ -232,6 +235,9 @@ export class RaftLoop {
     const { clock } = this.#parts.world
     const { electionMs, heartbeatMs } = this.#parts.options
     const isSlow = this.#mayTickSlowly()
+    this.#ticksSlowly = isSlow
+    this.#nextTick = undefined
+    if (isSlow && this.#status.applied === this.#appliedAtTick) return
     const waitMs = isSlow ? electionMs : heartbeatMs
     const due = clock.now() + waitMs
     const tick = (): void => {
@@ -239,13 +245,13 @@ export class RaftLoop {
       const late = clock.now() - due > heartbeatMs
       if (late && this.#status.role === 'leader') this.#lateHeartbeats += 1
       this.#forwardingPaused = false
+      this.#appliedAtTick = this.#status.applied
       this.#parts.raft.tick()
       this.#events.ticked()
       this.#tick()
       this.schedule()
     }
-    const timer = clock.after(waitMs, () => this.#guard(tick))
-    this.#slowTick = isSlow ? timer : undefined
+    this.#nextTick = clock.after(waitMs, () => this.#guard(tick))
   }
 
   /**
@@ -258,12 +264,14 @@ export class RaftLoop {
     return isAlone && !this.#parts.storage.machine.auth.enabled
   }
 
-  /** Returns to the heartbeat interval as soon as a member is added or auth is enabled. */
+  /** Ticks again after a write, and at the heartbeat interval once that is needed. */
   #resumeTicks(): void {
-    if (this.#slowTick === undefined || this.#mayTickSlowly()) return
-    this.#slowTick.cancel()
-    this.#events.ticked()
-    this.#tick()
+    if (!this.#ticksSlowly) return
+    if (!this.#mayTickSlowly()) {
+      this.#nextTick?.cancel()
+      this.#events.ticked()
+      this.#tick()
+    } else if (this.#nextTick === undefined) this.#tick()
   }
 
   /** An exception from Raft is a broken invariant, so the member must stop. */

@@ -36,6 +36,8 @@ export class LeaseExpiry {
   readonly #host: LeaseExpiryHost
   /** Revocations in flight, each with the controller that withdraws it. */
   readonly #revoking = new Map<bigint, AbortController>()
+  #leading = false
+  /** The next scan. There is none while there are no leases. */
   #timer: Timer | undefined
   /** Aborted when this member loses leadership. */
   #leadership = new AbortController()
@@ -51,7 +53,7 @@ export class LeaseExpiry {
   }
 
   get leading(): boolean {
-    return this.#timer !== undefined
+    return this.#leading
   }
 
   /**
@@ -59,7 +61,8 @@ export class LeaseExpiry {
    * clients could not renew while there was no leader.
    */
   lead(extendMs: number): void {
-    if (this.#timer !== undefined) return
+    if (this.#leading) return
+    this.#leading = true
     this.#host.lessor().promote(this.#clock.now(), extendMs)
     this.#schedule()
   }
@@ -70,8 +73,9 @@ export class LeaseExpiry {
    * #15247), and a checkpoint would make the leader after that one end it.
    */
   follow(): void {
-    if (this.#timer === undefined) return
-    this.#timer.cancel()
+    if (!this.#leading) return
+    this.#leading = false
+    this.#timer?.cancel()
     this.#timer = undefined
     for (const abort of this.#revoking.values()) abort.abort()
     this.#leadership.abort()
@@ -82,16 +86,19 @@ export class LeaseExpiry {
   /** Starts the timers of leases that the applied entries granted or checkpointed. */
   applied(): void {
     this.#host.lessor().arm(this.#clock.now())
+    this.#schedule()
   }
 
   #schedule(): void {
-    const now = this.#clock.now()
     const lessor = this.#host.lessor()
+    if (!this.#leading || this.#timer !== undefined || lessor.size === 0) return
+    const now = this.#clock.now()
     const dueMs = Math.max(lessor.nextExpiryMs(now), this.#refusedUntilMs)
     const isCalm = dueMs - now > CALM_MS && lessor.size <= LIMITS.leaseCheckpointsAScan
     const longestMs = isCalm ? CALM_SCAN_MS : LIMITS.leaseScanMaxMs
     const wait = Math.min(Math.max(dueMs - now, LIMITS.leaseScanMinMs), longestMs)
     this.#timer = this.#clock.after(wait, () => {
+      this.#timer = undefined
       this.#scan()
       this.#checkpoint()
       this.#schedule()

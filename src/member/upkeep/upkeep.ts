@@ -4,8 +4,8 @@ import {
   errorText,
   sleep,
   ThrottledLog,
+  TIMER_MS_MAX,
   type Later,
-  type Timer,
 } from '../../base/index.ts'
 import type { HistoryHash } from '../../state/mvcc/index.ts'
 import { AlarmAction, AlarmType } from '../../proto/index.ts'
@@ -20,6 +20,7 @@ import { LIMITS } from '../limits.ts'
 import type { MemberContext } from '../context.ts'
 import { BACKGROUND_CALLER } from '../loop/root-call.ts'
 import type { MemberOptions, World } from '../options.ts'
+import { PeriodicTask } from './periodic-task.ts'
 import { Quota } from './quota.ts'
 import type { SnapshotTransfer } from '../loop/snapshot-transfer.ts'
 import { DivergenceCheck } from '../repair/divergence-check.ts'
@@ -37,6 +38,10 @@ export interface UpkeepMember {
 
 /** How long a member keeps running after it was marked for a rebuild. */
 const STEP_ASIDE_MS = 100
+
+/** After this many checks without a write, a member without peers checks its disk less often. */
+const QUIET_LOOKS = 20
+const IDLE_LOOK_MS = 10_000
 
 /** LevelDB keeps up to this much in its write-ahead file anyway. */
 const WORTH_FREEING_BYTES = 4 * 1024 * 1024
@@ -56,8 +61,10 @@ export class Upkeep implements MemberMaintenance {
   readonly #check: CorruptionCheck
   readonly #divergence: DivergenceCheck
   readonly #spaces: readonly DiskSpace[]
-  /** The timers of the periodic tasks, by task. */
-  readonly #timers = new Map<() => void, Timer>()
+  readonly #tasks: PeriodicTask[] = []
+  /** Checks of quota and disk since an entry was last applied. */
+  #quietLooks = 0
+  #isIdle = false
   /** The last compaction revision at which all members had the same hash. */
   #checkedRevision = 0
   /** The last compaction revision whose space was returned to a low disk. */
@@ -152,11 +159,19 @@ export class Upkeep implements MemberMaintenance {
     return false
   }
 
+  /** Called after each slice of applied entries. */
+  applied(): void {
+    this.#quietLooks = 0
+    if (!this.#isIdle) return
+    this.#isIdle = false
+    for (const task of this.#tasks) task.hurry()
+  }
+
   /** Starts no further work. */
   stop(): void {
     this.#stopped = true
     this.#compactor?.stop()
-    for (const timer of this.#timers.values()) timer.cancel()
+    for (const task of this.#tasks) task.stop()
   }
 
   /** Runs the initial corruption check, if enabled. Throws `corrupt` if a peer's hash differs. */
@@ -193,29 +208,35 @@ export class Upkeep implements MemberMaintenance {
     const { compactHashCheckMs, corruptCheckMs } = this.#options
     this.quota.start()
     this.#compactor?.start()
-    this.#every(LIMITS.upkeepMs, async () => {
-      if (this.#options.mendsDisk) for (const space of this.#spaces) await space.look()
-      this.quota.look()
-      void this.#attempt(() => this.#freeCompacted())
-      await this.#agreeOnVersion()
-    })
+    this.#every(LIMITS.upkeepMs, () => this.#look(), IDLE_LOOK_MS)
     this.#freedRevision = this.#machine.store.compactRevision
-    this.#every(LIMITS.compareTrailsMs, async () => {
-      if (this.#mayCompare()) await this.#divergence.run()
-    })
+    this.#every(LIMITS.compareTrailsMs, () => this.#compareTrails(), TIMER_MS_MAX)
     this.#every(corruptCheckMs, () => this.#compareNewest())
     this.#every(compactHashCheckMs, () => this.#compareCompacted())
     void this.#attempt(() => this.#defragmentAtStart())
   }
 
-  /** Repeats `work` with this pause between runs; 0 disables it. */
-  #every(milliseconds: number, work: () => Promise<void>): void {
-    if (milliseconds === 0) return
-    const turn = (): void => void this.#attempt(work).finally(schedule)
-    const schedule = (): void => {
-      if (!this.#stopped) this.#timers.set(turn, this.#world.clock.after(milliseconds, turn))
-    }
-    schedule()
+  /** Repeats `work` with this pause between runs, or `idleMs` while idle; 0 disables it. */
+  #every(milliseconds: number, work: () => Promise<void>, idleMs = milliseconds): void {
+    if (milliseconds === 0 || this.#stopped) return
+    const pauseMs = (): number => (this.#isIdle ? idleMs : milliseconds)
+    this.#tasks.push(new PeriodicTask(this.#world.clock, pauseMs, () => this.#attempt(work)))
+  }
+
+  async #look(): Promise<void> {
+    if (this.#options.mendsDisk) for (const space of this.#spaces) await space.look()
+    this.quota.look()
+    void this.#attempt(() => this.#freeCompacted())
+    this.#quietLooks += 1
+    this.#isIdle = this.#quietLooks >= QUIET_LOOKS && this.#hasNothingToWatch()
+    await this.#agreeOnVersion()
+  }
+
+  /** Without peers, alarms or a disk that may soon be full, only a write gives upkeep work. */
+  #hasNothingToWatch(): boolean {
+    const isAlone = this.#context.transport.peers().length === 0
+    const isAmple = this.#spaces.every((space) => space.isAmple)
+    return isAlone && isAmple && this.#machine.alarms.active.length === 0
   }
 
   /** A failed task is logged and does not stop the member. */
@@ -234,6 +255,10 @@ export class Upkeep implements MemberMaintenance {
     if (!this.#member.leading || cluster.version === ver) return
     await this.#member.propose({ clusterVersionSet: { ver } }, BACKGROUND_CALLER)
     this.#world.log.info('updated the cluster version', { 'cluster-version': ver })
+  }
+
+  async #compareTrails(): Promise<void> {
+    if (this.#mayCompare()) await this.#divergence.run()
   }
 
   async #compareNewest(): Promise<void> {
