@@ -86,7 +86,8 @@ class MemberTransport implements PeerTransport, PeerHandler {
 
   send(messages: readonly Message[]): void {
     if (this.#closed) return
-    if (this.#outbox.size === 0) queueMicrotask(() => this.#flush())
+    // Cheaper than `queueMicrotask`, which makes an async resource.
+    if (this.#outbox.size === 0) void Promise.resolve().then(() => this.#flush())
     for (const message of messages) {
       const waiting = this.#outbox.get(message.to)
       if (waiting === undefined) this.#outbox.set(message.to, [message])
