@@ -1,4 +1,5 @@
-import { setFlagsFromString } from 'node:v8'
+import { PerformanceObserver } from 'node:perf_hooks'
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 
 /**
  * Makes full garbage collections rarer. V8 counts buffers, of which a put allocates ten times its
@@ -6,7 +7,7 @@ import { setFlagsFromString } from 'node:v8'
  * cost a sixth of the CPU time of a put on three members.
  */
 const HEAP_GROWTH = [
-  '--heap-growing-percent=300',
+  '--heap-growing-percent=200',
   '--incremental-marking-soft-trigger=80',
   '--incremental-marking-hard-trigger=90',
 ]
@@ -22,6 +23,8 @@ const YOUNG_AT_ONCE = ['--no-parallel-scavenge', '--no-concurrent-array-buffer-s
  * mid-tier compiler fills this gap.
  */
 const COMPILED_SOON = process.versions.node.startsWith('20.') ? ['--interrupt-budget=10000'] : []
+/** The young generation stops growing at 4 MiB, of which V8 reports a little less as usable. */
+const YOUNG_BYTES = 3 * 1024 * 1024
 /** More CPU time than the start of an API server takes. */
 const START_CPU_MS = 1500
 /** A process is under load when it has used this share of a core since the last check. */
@@ -31,6 +34,25 @@ const LOAD_CHECK_MS = 2000
 /** Tunes V8 for a long-running server: earlier optimization and fewer full collections. */
 export function tuneEngine(): void {
   for (const flag of [...HEAP_GROWTH, ...COMPILED_SOON]) setFlagsFromString(flag)
+  keepYoungSmall()
+}
+
+/**
+ * V8 would grow each half of the young generation to 16 MiB or more, and dead buffers stay until
+ * the next scavenge. Its limit is fixed at Node's start, so growth is switched off at the wanted
+ * size, and on again when V8 has shrunk the generation of an idle process.
+ */
+function keepYoungSmall(): void {
+  let mayGrow = true
+  const observer = new PerformanceObserver(() => {
+    const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')
+    if (young === undefined) return
+    const isSmall = young.space_used_size + young.space_available_size < YOUNG_BYTES
+    if (isSmall === mayGrow) return
+    mayGrow = isSmall
+    setFlagsFromString(`--semi-space-growth-factor=${mayGrow ? 2 : 1}`)
+  })
+  observer.observe({ entryTypes: ['gc'] })
 }
 
 /**
@@ -42,7 +64,7 @@ export function collectYoungAtOnce(): void {
 
 /**
  * For a process that is mostly a cache; overrides `HEAP_GROWTH`. Lets the heap grow by 100 %
- * between full collections instead of 300 %. An API write leaves more garbage in the old generation
+ * between full collections instead of 200 %. An API write leaves more garbage in the old generation
  * than its object occupies. With 30 %, V8 was marking for most of a burst of writes.
  */
 function keepOldSmall(): void {
