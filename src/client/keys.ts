@@ -36,7 +36,7 @@ export function prefix(start: Bytes): KeySpan {
   // A prefix of only 0xff bytes has no successor, so its span has no upper bound.
   if (last < 0) return { key: key.length > 0 ? key : ZERO, rangeEnd: ZERO }
   // `slice` would not copy a Buffer, and the next line would change the caller's bytes.
-  const rangeEnd = Uint8Array.from(key.subarray(0, last + 1))
+  const rangeEnd = new Uint8Array(key.subarray(0, last + 1))
   rangeEnd[last] = (rangeEnd[last] ?? 0) + 1
   return { key, rangeEnd }
 }

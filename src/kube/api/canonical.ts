@@ -1,7 +1,8 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { MalformedObjectError } from './errors.ts'
+import { FieldPlan, type FieldStep } from './field-plan.ts'
 import { jsonForms } from './scalars.ts'
-import { isObject } from './json.ts'
+import { entryOf, isObject, setField, sortedKeys } from './json.ts'
 import type { FieldSchema, Scalar, TypeSchema } from './schema.ts'
 import { typeSchema } from './types.ts'
 
@@ -12,13 +13,7 @@ const SCHEMA_OR: ReadonlySet<Scalar> = new Set<Scalar>([
   'schemaOrStringArray',
 ])
 
-/** The fields of a type in order, and their positions by name. */
-interface Layout {
-  readonly fields: readonly FieldSchema[]
-  readonly positions: ReadonlyMap<string, number>
-}
-
-const layouts = new WeakMap<TypeSchema, Layout>()
+const plans = new WeakMap<TypeSchema, FieldPlan<FieldStep>>()
 
 export interface CanonicalOptions {
   /** Called with the path of each unknown field that is dropped. */
@@ -55,8 +50,8 @@ class Reader {
     this.#isPart = isPart
   }
 
-  object(type: TypeSchema, value: JsonValue, canonical?: JsonValue): JsonObject {
-    const given = this.#fields(value, type.name)
+  object(type: TypeSchema, given: JsonValue, canonical?: JsonValue): JsonObject {
+    if (!isObject(given)) throw this.#mismatch(given, type.name)
     if (given === canonical) return given
     const before = isObject(canonical) ? canonical : undefined
     const out: { [name: string]: JsonValue } = {}
@@ -69,24 +64,14 @@ class Reader {
         if (typeof text === 'string' && text !== '') out[name] = text
       }
     }
-    const { fields, positions } = layoutOf(type)
-    // Most fields of a type are absent, and looking up an absent property is slow.
-    const values: (JsonValue | undefined)[] = fields.map(() => undefined)
-    const names = Object.keys(given)
-    for (const name of names) {
-      const position = positions.get(name)
-      if (position !== undefined) values[position] = given[name]
-    }
-    let position = 0
-    for (const field of fields) {
-      const inner = values[position++]
-      if (inner === undefined && !field.isKept) continue
+    for (const { field, isAlways } of planOf(type).stepsFor(given)) {
+      const inner = isAlways ? entryOf(given, field.name) : given[field.name]
       if (inner !== undefined) known++
       const old = before?.[field.name]
       const kept = inner !== undefined && inner === old ? inner : this.#field(field, inner, old)
       if (kept !== undefined) out[field.name] = kept
     }
-    if (names.length === known) return out
+    if (Object.keys(given).length === known) return out
     if (type.keepsUnknown) return withUnknown(type, given, out)
     if (this.#unknown !== undefined) this.#reportUnknown(type, given)
     return out
@@ -136,28 +121,27 @@ class Reader {
     if (!Array.isArray(value)) throw this.#mismatch(value, `[]${goType(field)}`)
     const items: readonly JsonValue[] = value
     const before: readonly JsonValue[] = Array.isArray(canonical) ? canonical : []
-    return items.map((item, at) => {
+    const read: JsonValue[] = []
+    for (let at = 0; at < items.length; at++) {
       this.#path.push(at)
-      const read = this.#value(field, item, before[at])
+      read.push(this.#value(field, items[at] ?? null, before[at]))
       this.#path.pop()
-      return read
-    })
+    }
+    return read
   }
 
   #map(field: FieldSchema, value: JsonValue): JsonValue {
-    const given = this.#fields(value, `map[string]${goType(field)}`)
-    // Sorted by key, as Go writes maps. `fromEntries` is safe for a key such as `__proto__`.
-    const entries = Object.keys(given)
-      .filter((key) => given[key] !== null || field.nullItems !== 'dropped')
-      .toSorted()
-      .map((key) => {
-        const item = given[key] ?? null
-        this.#path.push(key)
-        const read = field.shape === 'map' ? this.#value(field, item) : this.#list(field, item)
-        this.#path.pop()
-        return [key, read] as const
-      })
-    return Object.fromEntries(entries)
+    if (!isObject(value)) throw this.#mismatch(value, `map[string]${goType(field)}`)
+    const out: { [key: string]: JsonValue } = {}
+    // Sorted by key, as Go writes maps.
+    for (const key of sortedKeys(value)) {
+      const item = value[key] ?? null
+      if (item === null && field.nullItems === 'dropped') continue
+      this.#path.push(key)
+      setField(out, key, field.shape === 'map' ? this.#value(field, item) : this.#list(field, item))
+      this.#path.pop()
+    }
+    return out
   }
 
   #value(field: FieldSchema, value: JsonValue, canonical?: JsonValue): JsonValue {
@@ -184,13 +168,6 @@ class Reader {
     return isObject(value) ? this.object(typeSchema(SCHEMA), value) : value
   }
 
-  #fields(value: JsonValue, type: string): JsonObject {
-    if (typeof value === 'object' && value !== null && !Array.isArray(value)) {
-      return value as JsonObject
-    }
-    throw this.#mismatch(value, type)
-  }
-
   #mismatch(value: JsonValue, type: string): MalformedObjectError {
     const what = Array.isArray(value) ? 'array' : value === null ? 'null' : typeof value
     const named = what === 'boolean' ? 'bool' : what
@@ -205,14 +182,15 @@ function withUnknown(type: TypeSchema, given: JsonObject, known: JsonObject): Js
   return { ...Object.fromEntries(kept), ...known }
 }
 
-function layoutOf(type: TypeSchema): Layout {
-  let layout = layouts.get(type)
-  if (layout === undefined) {
-    const fields = [...type.byName.values()]
-    layout = { fields, positions: new Map(fields.map(({ name }, at) => [name, at])) }
-    layouts.set(type, layout)
+function planOf(type: TypeSchema): FieldPlan<FieldStep> {
+  let plan = plans.get(type)
+  if (plan === undefined) {
+    plan = new FieldPlan(
+      [...type.byName.values()].map((field) => ({ field, isAlways: field.isKept })),
+    )
+    plans.set(type, plan)
   }
-  return layout
+  return plan
 }
 
 function goType({ scalar, object }: FieldSchema): string {

@@ -1,7 +1,8 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { dependentDefaults } from './dependent-defaults.ts'
+import { FieldPlan, type FieldStep } from './field-plan.ts'
 import type { FieldSchema, TypeSchema } from './schema.ts'
-import { isObject, isSameJson, withFields } from './json.ts'
+import { isObject, isSameJson, setField, withFields } from './json.ts'
 
 /**
  * Fills in the defaults of unset fields. A type has the same defaults wherever it is embedded.
@@ -22,23 +23,25 @@ function fill(
   complete?: JsonValue,
 ): JsonObject {
   if (object === complete || !hasDefaults(type)) return object
-  let filled = object
-  const set = (name: string, value: JsonValue | undefined): void => {
-    if (value === undefined || isSameJson(value, filled[name])) return
-    if (filled === object) filled = withFields(object, {})
-    Object.assign(filled, { [name]: value })
-  }
+  let copy: { [name: string]: JsonValue } | undefined
   const dependent = isTemplate ? undefined : dependentDefaults[type.name]?.(object)
-  for (const name in dependent) set(name, dependent[name])
-  for (const field of defaultedFields(type)) {
-    const given = filled[field.name]
-    if (field.keepsNull && given === null) continue
-    const value = isUnset(field, given) && !isTemplate ? (field.filled as JsonValue) : given
-    const before = isObject(complete) ? complete[field.name] : undefined
-    if (value !== undefined && value === before) set(field.name, value)
-    else set(field.name, fillField(type.name, field, value ?? undefined, before))
+  for (const name in dependent) {
+    const value = dependent[name]
+    if (value === undefined || isSameJson(value, object[name])) continue
+    setField((copy ??= withFields(object, {})), name, value)
   }
-  return filled
+  for (const { field } of planOf(type).stepsFor(copy ?? object)) {
+    const given = (copy ?? object)[field.name]
+    if (field.keepsNull && given === null) continue
+    let value = isUnset(field, given) && !isTemplate ? (field.filled as JsonValue) : given
+    const before = isObject(complete) ? complete[field.name] : undefined
+    if (value === undefined || value !== before) {
+      value = fillField(type.name, field, value ?? undefined, before)
+    }
+    if (value === undefined || value === given) continue
+    setField((copy ??= withFields(object, {})), field.name, value)
+  }
+  return copy ?? object
 }
 
 /** A field that is always written cannot tell its zero value from an unset one. */
@@ -68,25 +71,33 @@ function fillField(
   return withEach(value, (item) => (isObject(item) ? fill(type, item, false) : item))
 }
 
+/** Maps the items of a list or a map. Returns `value` itself if none changes. */
 function withEach(
   value: JsonValue | undefined,
   each: (item: JsonValue) => JsonValue,
 ): JsonValue | undefined {
-  if (Array.isArray(value)) return (value as readonly JsonValue[]).map(each)
-  if (!isObject(value)) return value
-  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, each(item)]))
+  if (typeof value !== 'object' || value === null) return value
+  const items = isObject(value) ? Object.values(value) : value
+  const mapped = items.map(each)
+  if (mapped.every((item, at) => item === items[at])) return value
+  if (!isObject(value)) return mapped
+  return Object.fromEntries(Object.keys(value).map((key, at) => [key, mapped[at] ?? null]))
 }
 
-const defaulted = new WeakMap<TypeSchema, readonly FieldSchema[]>()
+const plans = new WeakMap<TypeSchema, FieldPlan<FieldStep>>()
 
 /** The fields that have a default, or contain one. */
-function defaultedFields(type: TypeSchema): readonly FieldSchema[] {
-  let fields = defaulted.get(type)
-  if (fields === undefined) {
-    fields = [...type.byName.values()].filter(isFilled)
-    defaulted.set(type, fields)
+function planOf(type: TypeSchema): FieldPlan<FieldStep> {
+  let plan = plans.get(type)
+  if (plan === undefined) {
+    const steps = [...type.byName.values()].filter(isFilled).map((field) => {
+      const isStruct = field.shape === 'single' && !field.isPointer
+      return { field, isAlways: isStruct || field.filled !== undefined }
+    })
+    plan = new FieldPlan(steps)
+    plans.set(type, plan)
   }
-  return fields
+  return plan
 }
 
 const known = new WeakMap<TypeSchema, boolean>()

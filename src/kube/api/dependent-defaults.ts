@@ -1,5 +1,5 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
-import { isObject, objectsOf, partOf, textOf, valueAt } from './json.ts'
+import { isObject, objectsOf, partOf, textOf, valueAt, withFields } from './json.ts'
 import { inThousandths } from './quantity.ts'
 import { autoscalerV1Defaults } from './autoscaling/versions.ts'
 
@@ -78,8 +78,8 @@ function absent(name: string, value: (object: JsonObject) => JsonValue): Derive 
 }
 
 function pullPolicy(container: JsonObject): JsonObject {
-  const policy = isLatest(container['image']) ? 'Always' : 'IfNotPresent'
-  return absent('imagePullPolicy', () => policy)(container)
+  if (container['imagePullPolicy'] !== undefined) return {}
+  return { imagePullPolicy: isLatest(container['image']) ? 'Always' : 'IfNotPresent' }
 }
 
 /** Splits an image reference into its tag and its digest. */
@@ -100,39 +100,33 @@ function podSpec({ serviceAccountName, serviceAccount }: JsonObject): JsonObject
 }
 
 function ownPod(spec: JsonObject): JsonObject {
-  const lists = ['containers', 'initContainers'].filter((name) => Array.isArray(spec[name]))
-  const filled = lists.map((name) => {
-    const containers = objectsOf(spec[name]).map((container) => ({
-      ...container,
-      ...withRequests(container),
-      ...(spec['hostNetwork'] === true ? hostPorts(container) : {}),
-    }))
-    return [name, containers] as const
-  })
-  return {
-    enableServiceLinks: true,
-    ...spec,
-    // A negative grace period, once used to mean "immediately", becomes 1.
-    ...(Number(spec['terminationGracePeriodSeconds']) < 0
-      ? { terminationGracePeriodSeconds: 1 }
-      : {}),
-    ...(Object.fromEntries(filled) as JsonObject),
+  const changes: { [name: string]: JsonValue } = {}
+  if (spec['enableServiceLinks'] === undefined) changes['enableServiceLinks'] = true
+  // A negative grace period, once used to mean "immediately", becomes 1.
+  if (Number(spec['terminationGracePeriodSeconds']) < 0)
+    changes['terminationGracePeriodSeconds'] = 1
+  for (const list of ['containers', 'initContainers']) {
+    const given = objectsOf(spec[list])
+    const filled = given.map(spec['hostNetwork'] === true ? onHostNetwork : withRequests)
+    if (filled.some((container, at) => container !== given[at])) changes[list] = filled
   }
+  return Object.keys(changes).length === 0 ? spec : withFields(spec, changes)
 }
 
 /** Requests default to the limits. */
-function withRequests({ resources }: JsonObject): JsonObject {
-  if (!isObject(resources) || !isObject(resources['limits'])) return {}
-  const requests = { ...resources['limits'], ...partOf(resources, 'requests') }
-  return { resources: { ...resources, requests } }
+function withRequests(container: JsonObject): JsonObject {
+  const resources = partOf(container, 'resources')
+  const limits = partOf(resources, 'limits')
+  const given = partOf(resources, 'requests')
+  if (Object.keys(limits).every((name) => Object.hasOwn(given, name))) return container
+  return { ...container, resources: { ...resources, requests: { ...limits, ...given } } }
 }
 
 /** With `hostNetwork`, `hostPort` defaults to `containerPort`. */
-function hostPorts({ ports }: JsonObject): JsonObject {
-  if (!Array.isArray(ports)) return {}
-  return {
-    ports: objectsOf(ports).map((port) => ({ hostPort: port['containerPort'] ?? 0, ...port })),
-  }
+function onHostNetwork(container: JsonObject): JsonObject {
+  const given = objectsOf(container['ports'])
+  const ports = given.map((port) => ({ hostPort: port['containerPort'] ?? 0, ...port }))
+  return withRequests(ports.length === 0 ? container : { ...container, ports })
 }
 
 /** The default HPA behavior per 15 s: up by 100% or four pods, down by 100%. */

@@ -30,19 +30,23 @@ export function withFields(
   changes: Readonly<Record<string, JsonValue | undefined>>,
 ): JsonObject {
   const copy: { [name: string]: JsonValue } = {}
-  for (const name of Object.keys(object)) {
+  for (const name in object) {
     const value = Object.hasOwn(changes, name) ? changes[name] : object[name]
     if (value !== undefined) setField(copy, name, value)
   }
-  for (const name of Object.keys(changes)) {
+  for (const name in changes) {
     const value = changes[name]
     if (value !== undefined && !Object.hasOwn(object, name)) setField(copy, name, value)
   }
   return copy
 }
 
-/** An assignment to `__proto__` would change the prototype instead. */
-function setField(object: { [name: string]: JsonValue }, name: string, value: JsonValue): void {
+/** Sets a field of any name. An assignment to `__proto__` would change the prototype instead. */
+export function setField(
+  object: { [name: string]: JsonValue },
+  name: string,
+  value: JsonValue,
+): void {
   if (name !== '__proto__') object[name] = value
   else
     Object.defineProperty(object, name, {
@@ -51,6 +55,15 @@ function setField(object: { [name: string]: JsonValue }, name: string, value: Js
       writable: true,
       configurable: true,
     })
+}
+
+/** An object's keys in ascending order, which most are in already. */
+export function sortedKeys(object: JsonObject): readonly string[] {
+  const keys = Object.keys(object)
+  for (let at = 1; at < keys.length; at++) {
+    if ((keys[at - 1] ?? '') > (keys[at] ?? '')) return keys.toSorted()
+  }
+  return keys
 }
 
 /** Looks up an own property. Use it for client-supplied keys, which may be `constructor`. */
@@ -82,15 +95,20 @@ export function valueAt(object: JsonObject, path: string): JsonValue | undefined
 /** Whether two JSON values are equal. Parts that they share are not visited. */
 export function isSameJson(a: JsonValue | undefined, b: JsonValue | undefined): boolean {
   if (a === b) return true
-  if (isObject(a)) {
-    if (!isObject(b)) return false
-    const names = Object.keys(a)
-    if (names.length !== Object.keys(b).length) return false
-    return names.every((name) => Object.hasOwn(b, name) && isSameJson(a[name], b[name]))
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false
+  if (isObject(a)) return isObject(b) && haveSameFields(a, b)
+  if (isObject(b) || a.length !== b.length) return false
+  for (let at = 0; at < a.length; at++) if (!isSameJson(a[at], b[at])) return false
+  return true
+}
+
+function haveSameFields(a: JsonObject, b: JsonObject): boolean {
+  let count = 0
+  for (const name in a) {
+    if (!Object.hasOwn(b, name) || !isSameJson(a[name], b[name])) return false
+    count++
   }
-  if (!Array.isArray(a) || !Array.isArray(b) || a.length !== b.length) return false
-  const others: readonly JsonValue[] = b
-  return a.every((item: JsonValue, at) => isSameJson(item, others[at]))
+  return count === Object.keys(b).length
 }
 
 /**

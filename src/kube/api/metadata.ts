@@ -7,12 +7,15 @@ export function metadataOf(object: JsonObject): JsonObject {
   return isObject(metadata) ? metadata : {}
 }
 
-/** A copy with some metadata fields replaced; undefined removes a field. */
+/** The object with some metadata fields replaced; undefined removes a field. */
 export function withMetadata(
   object: JsonObject,
   changes: Readonly<Record<string, JsonValue | undefined>>,
 ): JsonObject {
-  return { ...object, metadata: withFields(metadataOf(object), changes) }
+  const metadata = metadataOf(object)
+  let isChanged = metadata !== object['metadata']
+  for (const name in changes) isChanged ||= changes[name] !== metadata[name]
+  return isChanged ? { ...object, metadata: withFields(metadata, changes) } : object
 }
 
 export function nameOf(object: JsonObject): string {

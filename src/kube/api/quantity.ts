@@ -18,8 +18,22 @@ export const NANO = 1_000_000_000n
 /** As in Go, a suffix without digits means zero. */
 const TEXT = /^(?=.)([+-]?)(\d*\.?\d*)(?:([eE][+-]?\d{1,4})|([numkMGTPE]|[KMGTPE]i)?)$/
 
+/** A cluster uses few different quantities, and one write reads each of its own several times. */
+const parsed = new Map<string, Quantity>()
+const PARSED_MAX = 500
+const PARSED_CHARS_MAX = 12
+
 /** Parses a quantity. Undefined if invalid. */
 export function parseQuantity(text: string): Quantity | undefined {
+  const known = parsed.get(text)
+  if (known !== undefined) return known
+  const quantity = parse(text)
+  if (parsed.size === PARSED_MAX) parsed.clear()
+  if (quantity !== undefined && text.length <= PARSED_CHARS_MAX) parsed.set(text, quantity)
+  return quantity
+}
+
+function parse(text: string): Quantity | undefined {
   const [, sign, digits = '', exponent, suffix = ''] = TEXT.exec(text) ?? []
   if (sign === undefined) return undefined
   const [whole = '', fraction = ''] = digits.split('.')

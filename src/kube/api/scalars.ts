@@ -26,6 +26,8 @@ function whole(bits: 32 | 64): JsonForm {
   }
 }
 
+const INT32 = whole(32)
+
 /** A `Time` that is certainly valid and canonical: whole seconds in UTC, on a day that exists. */
 const PLAIN_TIME =
   /^\d{4}-(?!02-(29|30))(0[1-9]|1[0-2])-(0[1-9]|[12]\d|30)T([01]\d|2[0-3]):[0-5]\d:[0-5]\dZ$/
@@ -52,7 +54,11 @@ function asGiven(zero: JsonValue, goType: string): JsonForm {
 const QUANTITY =
   "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
 
+/** A quantity that is certainly canonical: no larger unit divides a number below 1000. */
+const PLAIN_QUANTITY = /^[1-9]\d{0,2}(?:[mkMG]|[KMGT]i)?$/
+
 function readQuantity(value: JsonValue): JsonValue | undefined {
+  if (typeof value === 'string' && PLAIN_QUANTITY.test(value)) return value
   if (typeof value !== 'string' && typeof value !== 'number') return undefined
   const quantity = parseQuantity(String(value))
   return quantity === undefined ? undefined : formatQuantity(quantity)
@@ -72,7 +78,7 @@ export const jsonForms: { readonly [S in Scalar]: JsonForm } = {
     zero: '',
     goType: 'string',
   },
-  int32: whole(32),
+  int32: INT32,
   int64: whole(64),
   bool: {
     read: (value) => (typeof value === 'boolean' ? value : undefined),
@@ -103,7 +109,7 @@ export const jsonForms: { readonly [S in Scalar]: JsonForm } = {
     unreadable: () => QUANTITY,
   },
   intOrString: {
-    read: (value) => (typeof value === 'string' ? value : whole(32).read(value)),
+    read: (value) => (typeof value === 'string' ? value : INT32.read(value)),
     zero: 0,
     goType: 'intstr.IntOrString',
   },

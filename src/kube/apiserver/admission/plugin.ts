@@ -116,7 +116,8 @@ export function isWriteOf(
   ...operations: readonly Operation[]
 ): boolean {
   if (subresource !== '' || !operations.includes(operation)) return false
-  return `${kind.group}/${kind.plural}` === resource
+  const { group, plural } = kind
+  return resource.length === group.length + 1 + plural.length && `${group}/${plural}` === resource
 }
 
 /** The 403 with which a plugin refuses a write. */

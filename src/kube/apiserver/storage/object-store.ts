@@ -143,7 +143,7 @@ export class ObjectStore implements ObjectAccess {
     const updated = attachment?.updates.map(({ seen }) => seen) ?? []
     const guards = [...within, ...updated].map((one) => this.#isStill(one.path, one))
     if (attachment === undefined) return guards
-    const revisions = compare.modRevision(prefix(this.#root + attachment.prefix))
+    const revisions = compare.modRevision(prefix(this.#keyOf(attachment.prefix)))
     return [...guards, revisions.lessThan(attachment.revision + 1)]
   }
 

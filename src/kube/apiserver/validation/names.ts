@@ -69,6 +69,7 @@ export function labelProblem(text: string): string | undefined {
 
 /** Validates a label key: a name with an optional DNS prefix and slash. */
 export function labelKeyProblems(key: string): readonly string[] {
+  if (key.length <= 63 && QUALIFIED.test(key)) return []
   const [first = '', second, ...more] = key.split('/')
   if (more.length > 0) {
     const example = "with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')"

@@ -6,8 +6,9 @@ import { duplicate, type Problem } from './problem.ts'
 export function repeatedNames(
   items: readonly JsonObject[],
   at: string,
-  taken: ReadonlySet<string> = new Set(),
+  taken?: ReadonlySet<string>,
 ): readonly Problem[] {
+  if (items.length + (taken?.size ?? 0) < 2 || items.length === 0) return []
   const names = new Set(taken)
   return items.flatMap((item, index) => {
     const name = textIn(item, 'name')

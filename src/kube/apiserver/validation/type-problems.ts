@@ -1,7 +1,8 @@
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { enumValues } from '../../api/enums.ts'
+import { FieldPlan, type FieldStep } from '../../api/field-plan.ts'
 import { isObject, textOf } from '../../api/json.ts'
-import type { FieldSchema, TypeSchema } from '../../api/schema.ts'
+import type { TypeSchema } from '../../api/schema.ts'
 import {
   alsoRequired,
   checkedByParent,
@@ -9,7 +10,7 @@ import {
   fieldRules,
   mayBeEmpty,
 } from './field-rules.ts'
-import { invalidValue, required, unsupported, type Problem } from './problem.ts'
+import { invalidValue, required, unsupported, type Problem, type TypeRule } from './problem.ts'
 import { typeRules } from './type-rules.ts'
 import { withEffectiveTemplate } from './kinds/workloads/workloads.ts'
 
@@ -17,8 +18,7 @@ import { withEffectiveTemplate } from './kinds/workloads/workloads.ts'
 const VALIDATED_SEPARATELY = new Set(['metadata', 'status'])
 
 /** The rules of one field. */
-interface FieldCheck {
-  readonly field: FieldSchema
+interface FieldCheck extends FieldStep {
   /** Whether an empty or absent value goes through the rule, as an empty string. */
   readonly isEmptyChecked: boolean
   readonly isNeeded: boolean
@@ -31,7 +31,8 @@ interface FieldCheck {
 /** The rules of one type, without the fields that have none. */
 interface TypeCheck {
   readonly name: string
-  readonly fields: readonly FieldCheck[]
+  readonly fields: FieldPlan<FieldCheck>
+  readonly rule: TypeRule | undefined
 }
 
 const checks = new WeakMap<TypeSchema, TypeCheck>()
@@ -46,18 +47,16 @@ export function typeProblems(
   at = '',
   accepted?: JsonObject,
 ): readonly Problem[] {
-  const { name, fields } = checkOf(type)
+  const { name, fields, rule } = checkOf(type)
   const object = name === 'apps.StatefulSetSpec' ? withEffectiveTemplate(given) : given
   const found: Problem[] = []
-  for (const check of fields) {
+  for (const check of fields.stepsFor(object)) {
     const value = object[check.field.name]
-    const isOptional = !check.isNeeded && !check.isEmptyChecked
-    if (value === undefined ? isOptional : value === accepted?.[check.field.name]) continue
-    const place = at === '' ? check.field.name : `${at}.${check.field.name}`
-    for (const problem of fieldProblems(check, value, place)) found.push(problem)
+    if (value !== undefined && value === accepted?.[check.field.name]) continue
+    checkField(check, value, at === '' ? check.field.name : `${at}.${check.field.name}`, found)
   }
-  const own = typeRules[name]?.(object, at, found)
-  return own === undefined ? found : found.concat(own)
+  const own = rule?.(object, at, found)
+  return own === undefined || own.length === 0 ? found : found.concat(own)
 }
 
 /** The key of a type's rules, which all versions share: `core.Pod` for `core.v1.Pod`. */
@@ -79,39 +78,42 @@ function checkOf(type: TypeSchema): TypeCheck {
       const isRequired = field.isRequired && !mayBeEmpty.has(key) && !isEmptyChecked
       const isNeeded = why !== undefined || isRequired
       const known = field.enumName === undefined ? undefined : enumValues(field.enumName)
-      return { field, isEmptyChecked, isNeeded, why, rule: fieldRules[key], known }
+      const isAlways = isNeeded || isEmptyChecked
+      return { field, isAlways, isEmptyChecked, isNeeded, why, rule: fieldRules[key], known }
     })
     .filter(({ field, isNeeded, rule, known }) => isNeeded || (rule ?? known ?? field.object))
-  const check = { name, fields }
+  const check = { name, fields: new FieldPlan(fields), rule: typeRules[name] }
   checks.set(type, check)
   return check
 }
 
-function fieldProblems(
+function checkField(
   check: FieldCheck,
   value: JsonValue | undefined,
   at: string,
-): readonly Problem[] {
+  found: Problem[],
+): void {
   const { field, isNeeded, why } = check
   if (isMissing(value) || (value === 0 && why !== undefined)) {
-    if (isNeeded) return [required(at, why)]
-    return check.isEmptyChecked ? valueProblems(check, value ?? '', at) : []
-  }
-  if (field.shape === 'single') return valueProblems(check, value ?? null, at)
-  return valuesOf(field, value, at).flatMap(([place, one]) => valueProblems(check, one, place))
+    if (isNeeded) found.push(required(at, why))
+    else if (check.isEmptyChecked) checkValue(check, value ?? '', at, found)
+  } else if (field.shape === 'single') checkValue(check, value ?? null, at, found)
+  else forEachValue(value, at, (one, place) => checkValue(check, one, place, found))
 }
 
-function valueProblems(
+function checkValue(
   { field, rule, known }: FieldCheck,
   value: JsonValue,
   at: string,
-): readonly Problem[] {
+  found: Problem[],
+): void {
   const wrong = rule?.(value)
-  if (wrong !== undefined) return [invalidValue(at, value, wrong)]
-  if (known?.includes(textOf(value)) === false) return [unsupported(at, textOf(value), known)]
-  return field.object !== undefined && isObject(value)
-    ? typeProblems(field.object(), value, at)
-    : []
+  if (wrong !== undefined) found.push(invalidValue(at, value, wrong))
+  else if (known?.includes(textOf(value)) === false) {
+    found.push(unsupported(at, textOf(value), known))
+  } else if (field.object !== undefined && isObject(value)) {
+    for (const problem of typeProblems(field.object(), value, at)) found.push(problem)
+  }
 }
 
 function isMissing(value: JsonValue | undefined): boolean {
@@ -119,15 +121,13 @@ function isMissing(value: JsonValue | undefined): boolean {
   return Array.isArray(value) && value.length === 0
 }
 
-/** The value, or each of those in a list or a map, with its path. */
-export function valuesOf(
-  { shape }: FieldSchema,
-  value: JsonValue | undefined,
+/** Visits the values in a list or a map, each with its path. */
+export function forEachValue(
+  values: JsonValue | undefined,
   at: string,
-): readonly (readonly [place: string, value: JsonValue])[] {
-  if (shape === 'single' || value === undefined) return [[at, value ?? null]]
-  if (Array.isArray(value)) {
-    return (value as readonly JsonValue[]).map((item, index) => [`${at}[${index}]`, item] as const)
-  }
-  return Object.entries(isObject(value) ? value : {}).map(([key, item]) => [`${at}[${key}]`, item])
+  visit: (value: JsonValue, place: string) => void,
+): void {
+  if (typeof values !== 'object' || values === null) return
+  if (isObject(values)) for (const key in values) visit(values[key] ?? null, `${at}[${key}]`)
+  else values.forEach((item, index) => visit(item, `${at}[${index}]`))
 }

@@ -128,9 +128,10 @@ function quantityWarnings(resources: JsonObject, at: string): readonly string[] 
 }
 
 function volumeWarnings(volume: JsonObject, at: string): readonly string[] {
-  return Object.entries(OLD_VOLUMES).flatMap(([name, why]) => {
-    return isObject(volume[name]) ? [`${at}.${name}: ${why}`] : []
-  })
+  return Object.keys(volume)
+    .filter((name) => Object.hasOwn(OLD_VOLUMES, name))
+    .toSorted()
+    .map((name) => `${at}.${name}: ${OLD_VOLUMES[name]}`)
 }
 
 function oldLabelWarnings(object: JsonObject, field: string, at: string): readonly string[] {

@@ -1,11 +1,11 @@
-import type { JsonObject } from '../../../proto/index.ts'
+import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { entryOf, isObject } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 import type { TypeSchema } from '../../api/schema.ts'
 import { typeWarnings } from './type-warnings.ts'
 import { metadataOf, nameOf } from '../../api/metadata.ts'
 import { labelProblem } from './names.ts'
-import { rulesOf, valuesOf } from './type-problems.ts'
+import { forEachValue, rulesOf } from './type-problems.ts'
 import { newCoreWarnings } from './kinds/core/warnings.ts'
 import { newNetworkWarnings } from './kinds/network/warnings.ts'
 import { noEffectWarnings } from './no-effect-warnings.ts'
@@ -68,12 +68,18 @@ function nestedWarnings(
   found: string[] = [],
 ): readonly string[] {
   for (const warning of typeWarnings[rulesOf(type)]?.(object, at) ?? []) found.push(warning)
-  for (const name of Object.keys(object)) {
-    const field = type.byName.get(name)
-    if (field?.object === undefined) continue
-    for (const [place, part] of valuesOf(field, object[name], at === '' ? name : `${at}.${name}`)) {
-      if (isObject(part)) nestedWarnings(field.object(), part, place, found)
+  for (const name in object) {
+    const value = object[name]
+    const field = typeof value === 'object' ? type.byName.get(name) : undefined
+    // No rule concerns metadata, which is often half of an object.
+    if (field?.object === undefined || field.object().name === 'meta.v1.ObjectMeta') continue
+    const inner = field.object()
+    const place = at === '' ? name : `${at}.${name}`
+    const visit = (part: JsonValue | undefined, where: string): void => {
+      if (isObject(part)) nestedWarnings(inner, part, where, found)
     }
+    if (field.shape === 'single') visit(value, place)
+    else forEachValue(value, place, visit)
   }
   return found
 }

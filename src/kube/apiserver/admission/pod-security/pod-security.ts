@@ -60,7 +60,7 @@ export const podSecurity: AdmissionPlugin = {
 function checkPod(attributes: Attributes, policy: Policy): void {
   const { object: pod, oldObject, notes } = attributes
   // A pod that the level would now refuse can still get labels and lose finalizers.
-  if (oldObject !== undefined && imagesOf(pod) === imagesOf(oldObject)) return
+  if (oldObject !== undefined && haveSameImages(pod, oldObject)) return
   notes.annotate(`${PREFIX}enforce-policy`, standardText(policy.enforce))
   audit(attributes, policy, pod)
   const found = findingOf(policy.enforce, pod)
@@ -104,6 +104,10 @@ function policyIn(namespace: JsonObject): Policy {
     policies.get(namespace) ?? policyOf(partOf(metadataOf(namespace), 'labels') as Labels)
   policies.set(namespace, policy)
   return policy
+}
+
+function haveSameImages(pod: JsonObject, old: JsonObject): boolean {
+  return pod['spec'] === old['spec'] || imagesOf(pod) === imagesOf(old)
 }
 
 /** Changes when a container gets another image, or an ephemeral one is added. */

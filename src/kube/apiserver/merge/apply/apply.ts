@@ -1,15 +1,22 @@
 import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
 import { canonicalObject } from '../../../api/canonical.ts'
-import { uidOf, withMetadata } from '../../../api/metadata.ts'
+import { metadataOf, uidOf, withMetadata } from '../../../api/metadata.ts'
 import type { TypeSchema } from '../../../api/schema.ts'
 import { compareValues, statedFields } from './compare.ts'
 import type { Conflict } from './conflicts.ts'
-import { difference, intersection, isEmptyTree, NO_FIELDS, union } from './field-tree.ts'
+import {
+  difference,
+  intersection,
+  isEmptyTree,
+  NO_FIELDS,
+  union,
+  type FieldTree,
+} from './field-tree.ts'
 import { fieldsLastApplied } from './last-applied.ts'
 import { managersToJson, ownable, readManagers, statedManagers, type Manager } from './managers.ts'
 import { mergeValues, removeFields } from './merge-values.ts'
 import { rootTopology } from './topology.ts'
-import { isObject, isSameJson, partOf, withFields } from '../../../api/json.ts'
+import { entryOf, isObject, isSameJson, partOf, withFields } from '../../../api/json.ts'
 
 /** The field manager of a write. */
 export interface FieldManager {
@@ -45,11 +52,14 @@ export function applyConfig(
   const others = managers.filter((manager) => manager !== own)
   const stated = ownable(statedFields(topology, withoutManagers(config)))
   const dropped = difference(own?.fields ?? NO_FIELDS, stated)
-  const owned = others.reduce((all, { fields }) => union(all, fields), stated)
-  const merged = mergeValues(topology, withoutManagers(live), withoutManagers(config))
-  const object = removeFields(topology, merged, dropped, owned) as JsonObject
+  const bare = withoutManagers(live)
+  const merged = mergeValues(topology, bare, withoutManagers(config))
+  const owned = (): FieldTree => others.reduce((all, { fields }) => union(all, fields), stated)
+  const object = (
+    isEmptyTree(dropped) ? merged : removeFields(topology, merged, dropped, owned())
+  ) as JsonObject
 
-  const changes = compareValues(topology, withoutManagers(live), object)
+  const changes = compareValues(topology, bare, object)
   const taken = difference(changes.written, fieldsLastApplied(type, live, writer.name))
   const conflicts = others
     .map((manager) => ({ manager, fields: intersection(manager.fields, taken) }))
@@ -75,10 +85,14 @@ export function recordUpdate(
   object: JsonObject,
   writer: FieldManager,
 ): JsonObject {
-  const changes = compareValues(rootTopology(type), withoutManagers(live), withoutManagers(object))
+  const topology = rootTopology(type)
+  const areEntriesKept = isSameJson(entriesOf(object), entriesOf(live))
+  const changes = areEntriesKept
+    ? compareValues(topology, live, object)
+    : compareValues(topology, withoutManagers(live), withoutManagers(object))
   const written = ownable(changes.written)
   // A subresource write cannot set `managedFields`.
-  const isStated = writer.subresource === '' && entriesOf(object) !== entriesOf(live)
+  const isStated = writer.subresource === '' && !areEntriesKept
   const stated = isStated ? statedManagers(object) : undefined
   const managers = stated ?? readManagers(live)
   // An object whose managers were reset is not tracked until it is applied.
@@ -135,14 +149,21 @@ function withoutManagers(object: JsonObject): JsonObject {
 
 function withManagers(object: JsonObject, managers: readonly Manager[]): JsonObject {
   const entries: readonly JsonValue[] = managersToJson(managers)
-  const rest = withoutManagers(object)
-  return entries.length === 0 ? rest : withMetadata(rest, { managedFields: entries })
+  if (entries.length === 0) return withoutManagers(object)
+  return withMetadata(object, { managedFields: entries })
 }
 
 /** Whether two objects are equal, ignoring the timestamps in `managedFields`. */
 export function equalIgnoringTimestamps(a: JsonObject, b: JsonObject): boolean {
-  if (!isSameJson(withoutManagers(a), withoutManagers(b))) return false
+  if (!isSameBut('metadata', a, b)) return false
+  if (!isSameBut('managedFields', metadataOf(a), metadataOf(b))) return false
   return isSameJson(a, b) || isSameJson(timeless(a), timeless(b))
+}
+
+function isSameBut(ignored: string, a: JsonObject, b: JsonObject): boolean {
+  for (const name in a) if (name !== ignored && !isSameJson(a[name], entryOf(b, name))) return false
+  for (const name in b) if (name !== ignored && !Object.hasOwn(a, name)) return false
+  return true
 }
 
 function timeless(object: JsonObject): JsonObject {

@@ -1,7 +1,7 @@
-import type { JsonValue } from '../../../../proto/index.ts'
-import { isObject, isSameJson } from '../../../api/json.ts'
-import { NO_FIELDS, treeOf, union, WHOLE, type FieldTree } from './field-tree.ts'
-import { partsOf, type Topology } from './topology.ts'
+import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
+import { entryOf, isObject, isSameJson } from '../../../api/json.ts'
+import { NO_FIELDS, TreeBuilder, union, WHOLE, type FieldTree } from './field-tree.ts'
+import { hasFields, partsOf, stepTo, type Topology } from './topology.ts'
 
 /** The fields in which two versions of an object differ. */
 export interface Changes {
@@ -11,6 +11,9 @@ export interface Changes {
 }
 
 const NO_CHANGE: Changes = { written: NO_FIELDS, removed: NO_FIELDS }
+const WRITTEN: Changes = { written: WHOLE, removed: NO_FIELDS }
+const REMOVED: Changes = { written: NO_FIELDS, removed: WHOLE }
+const EMPTY: JsonObject = {}
 
 /** The fields in which two versions of the value at `topology` differ; absent is undefined. */
 export function compareValues(
@@ -19,26 +22,55 @@ export function compareValues(
   after: JsonValue | undefined,
 ): Changes {
   if (isSameJson(before, after)) return NO_CHANGE
-  const old = partsOf(topology, before)
-  const now = partsOf(topology, after)
+  const whole = after === undefined ? REMOVED : WRITTEN
+  if (topology.type === 'leaf') return whole
+  const parts = new PartChanges()
+  if (topology.type === 'set' || topology.type === 'keyed') parts.ofItems(topology, before, after)
+  else if (hasFields(topology, before) && hasFields(topology, after)) {
+    parts.ofFields(topology, isObject(before) ? before : EMPTY, isObject(after) ? after : EMPTY)
+  }
   // Two empty values have no parts to compare, but one may be null or absent.
-  if (old === undefined || now === undefined || (old.size === 0 && now.size === 0)) {
-    return after === undefined
-      ? { written: NO_FIELDS, removed: WHOLE }
-      : { written: WHOLE, removed: NO_FIELDS }
-  }
-  const written: [string, FieldTree][] = []
-  const removed: [string, FieldTree][] = []
-  const compare = (step: string, inner: Topology): void => {
-    const changes = compareValues(inner, old.get(step)?.value, now.get(step)?.value)
-    if (changes.written !== NO_FIELDS) written.push([step, changes.written])
-    if (changes.removed !== NO_FIELDS) removed.push([step, changes.removed])
-  }
-  for (const [step, part] of now) compare(step, part.topology)
-  for (const [step, part] of old) if (!now.has(step)) compare(step, part.topology)
+  if (parts.isEmpty) return whole
   return {
-    written: treeOf(before === undefined, written),
-    removed: treeOf(after === undefined, removed),
+    written: parts.written.build(before === undefined),
+    removed: parts.removed.build(after === undefined),
+  }
+}
+
+/** Collects the changes in the parts of one value. */
+class PartChanges {
+  readonly written = new TreeBuilder()
+  readonly removed = new TreeBuilder()
+  /** Whether neither version has a part. */
+  isEmpty = true
+
+  ofFields(of: Topology, old: JsonObject, now: JsonObject): void {
+    for (const name in now) {
+      const { step, topology } = stepTo(of, name)
+      this.#add(step, compareValues(topology, entryOf(old, name), now[name] ?? null))
+    }
+    for (const name in old) {
+      if (Object.hasOwn(now, name)) continue
+      const { step, topology } = stepTo(of, name)
+      this.#add(step, compareValues(topology, old[name] ?? null, undefined))
+    }
+  }
+
+  ofItems(of: Topology, before: JsonValue | undefined, after: JsonValue | undefined): void {
+    const old = partsOf(of, before)
+    const now = partsOf(of, after)
+    for (const [step, { topology, value }] of now ?? []) {
+      this.#add(step, compareValues(topology, old?.get(step)?.value, value))
+    }
+    for (const [step, { topology, value }] of old ?? []) {
+      if (now?.has(step) !== true) this.#add(step, compareValues(topology, value, undefined))
+    }
+  }
+
+  #add(step: string, { written, removed }: Changes): void {
+    this.isEmpty = false
+    this.written.add(step, written)
+    this.removed.add(step, removed)
   }
 }
 
@@ -49,13 +81,23 @@ function saysNothing(value: JsonValue): boolean {
 
 /** The fields that a configuration specifies, which its manager will own. */
 export function statedFields(topology: Topology, value: JsonValue): FieldTree {
-  const parts = partsOf(topology, value)
-  if (parts === undefined) return WHOLE
+  const stated = new TreeBuilder()
   // List items and map keys are owned by their presence, struct fields only through their values.
   const isOpen = topology.type !== 'fields'
-  const inner = [...parts].map(([step, part]): [string, FieldTree] => {
-    const stated = statedFields(part.topology, part.value)
-    return [step, isOpen || saysNothing(part.value) ? union(stated, WHOLE) : stated]
-  })
-  return treeOf(false, inner)
+  const add = (step: string, inner: Topology, part: JsonValue): void => {
+    const below = statedFields(inner, part)
+    stated.add(step, isOpen || saysNothing(part) ? union(below, WHOLE) : below)
+  }
+  if (hasFields(topology, value)) {
+    const object = isObject(value) ? value : EMPTY
+    for (const name in object) {
+      const to = stepTo(topology, name)
+      add(to.step, to.topology, object[name] ?? null)
+    }
+  } else {
+    const items = partsOf(topology, value)
+    if (items === undefined) return WHOLE
+    for (const [step, item] of items) add(step, item.topology, item.value)
+  }
+  return stated.build(false)
 }

@@ -20,18 +20,27 @@ export const NO_FIELDS: FieldTree = { isMember: false, inner: new Map() }
 export const WHOLE: FieldTree = { isMember: true, inner: new Map() }
 
 /** Builds a tree without empty branches, so that an empty set is always {@link NO_FIELDS}. */
-export function treeOf(
-  isMember: boolean,
-  inner: Iterable<readonly [string, FieldTree]>,
-): FieldTree {
-  const kept = new Map<string, FieldTree>()
-  for (const [step, tree] of inner) if (!isEmptyTree(tree)) kept.set(step, tree)
-  if (kept.size > 0) return { isMember, inner: kept }
-  return isMember ? WHOLE : NO_FIELDS
+export class TreeBuilder {
+  #inner: Map<string, FieldTree> | undefined
+
+  add(step: string, tree: FieldTree): void {
+    if (!isEmptyTree(tree)) (this.#inner ??= new Map()).set(step, tree)
+  }
+
+  build(isMember: boolean): FieldTree {
+    if (this.#inner !== undefined) return { isMember, inner: this.#inner }
+    return isMember ? WHOLE : NO_FIELDS
+  }
 }
 
-export function isEmptyTree({ isMember, inner }: FieldTree): boolean {
-  return !isMember && inner.size === 0
+function treeOf(isMember: boolean, inner: ReadonlyMap<string, FieldTree>): FieldTree {
+  const kept = new TreeBuilder()
+  for (const [step, tree] of inner) kept.add(step, tree)
+  return kept.build(isMember)
+}
+
+export function isEmptyTree(tree: FieldTree): boolean {
+  return !tree.isMember && tree.json === undefined && tree.inner.size === 0
 }
 
 export function union(a: FieldTree, b: FieldTree): FieldTree {
@@ -49,6 +58,7 @@ export function union(a: FieldTree, b: FieldTree): FieldTree {
 
 /** The paths in `a` and not in `b`. */
 export function difference(a: FieldTree, b: FieldTree): FieldTree {
+  if (a === NO_FIELDS) return a
   let inner: Map<string, FieldTree> | undefined
   for (const [step, tree] of b.inner) {
     const own = a.inner.get(step)
@@ -60,22 +70,23 @@ export function difference(a: FieldTree, b: FieldTree): FieldTree {
 }
 
 export function intersection(a: FieldTree, b: FieldTree): FieldTree {
-  const inner: [string, FieldTree][] = []
-  for (const [step, tree] of a.inner) {
-    const other = b.inner.get(step)
-    if (other !== undefined) inner.push([step, intersection(tree, other)])
+  const both = new TreeBuilder()
+  for (const [step, tree] of b.inner) {
+    const own = a.inner.get(step)
+    if (own !== undefined) both.add(step, intersection(own, tree))
   }
-  return treeOf(a.isMember && b.isMember, inner)
+  return both.build(a.isMember && b.isMember)
 }
 
 /** The paths of `a` that are not at or below a member of `b`. */
 export function outside(a: FieldTree, b: FieldTree): FieldTree {
   if (b.isMember) return NO_FIELDS
-  const inner = [...a.inner].map(([step, tree]): [string, FieldTree] => {
+  const left = new TreeBuilder()
+  for (const [step, tree] of a.inner) {
     const other = b.inner.get(step)
-    return [step, other === undefined ? tree : outside(tree, other)]
-  })
-  return treeOf(a.isMember, inner)
+    left.add(step, other === undefined ? tree : outside(tree, other))
+  }
+  return left.build(a.isMember)
 }
 
 /** Yields the path of every member: direct children first, then their descendants. */
@@ -89,9 +100,11 @@ export function* membersOf(
 }
 
 /** Serializes to `fieldsV1`. */
-export function treeToJson({ isMember, inner, json: parsed }: FieldTree): JsonObject {
-  if (parsed !== undefined) return parsed
-  const json: { [step: string]: JsonValue } = isMember && inner.size > 0 ? { '.': {} } : {}
+export function treeToJson(tree: FieldTree): JsonObject {
+  if (tree.json !== undefined) return tree.json
+  const { isMember, inner } = tree
+  if (inner.size === 0) return {}
+  const json: { [step: string]: JsonValue } = isMember ? { '.': {} } : {}
   for (const step of [...inner.keys()].toSorted()) {
     json[step] = treeToJson(inner.get(step) ?? NO_FIELDS)
   }
@@ -105,15 +118,40 @@ export function treeFromJson(json: JsonValue | undefined): FieldTree {
 }
 
 function inside(json: JsonObject, isNamed: boolean): FieldTree {
-  const steps = Object.keys(json)
-  if (steps.length === 0) return isNamed ? WHOLE : NO_FIELDS
+  let steps = 0
+  let isWellFormed = true
+  for (const step in json) {
+    if (step === '.') continue
+    steps++
+    isWellFormed &&= isObject(json[step])
+  }
   const isMember = '.' in json
+  if (steps === 0) return isMember || isNamed ? WHOLE : NO_FIELDS
+  return isWellFormed ? new ParsedTree(json) : treeOf(isMember, branchesOf(json))
+}
+
+/** Parses its branches on demand, since a write changes few of a manager's fields. */
+class ParsedTree implements FieldTree {
+  readonly isMember: boolean
+  readonly json: JsonObject
+  #inner: ReadonlyMap<string, FieldTree> | undefined
+
+  constructor(json: JsonObject) {
+    this.isMember = '.' in json
+    this.json = json
+  }
+
+  get inner(): ReadonlyMap<string, FieldTree> {
+    return (this.#inner ??= branchesOf(this.json))
+  }
+}
+
+function branchesOf(json: JsonObject): ReadonlyMap<string, FieldTree> {
   const inner = new Map<string, FieldTree>()
-  for (const step of steps) {
+  for (const step in json) {
     const value = json[step]
     const tree = step !== '.' && isObject(value) ? inside(value, true) : NO_FIELDS
-    if (!isEmptyTree(tree)) inner.set(step, tree)
+    if (tree !== NO_FIELDS) inner.set(step, tree)
   }
-  const isWellFormed = inner.size > 0 && inner.size + Number(isMember) === steps.length
-  return isWellFormed ? { isMember, inner, json } : treeOf(isMember, inner)
+  return inner
 }

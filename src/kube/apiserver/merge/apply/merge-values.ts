@@ -1,25 +1,34 @@
 import type { JsonValue } from '../../../../proto/index.ts'
 import type { FieldTree } from './field-tree.ts'
 import { mergedOrder } from './merged-order.ts'
-import { allPartsOf, partsOf, type Topology } from './topology.ts'
-import { isObject } from '../../../api/json.ts'
+import { allPartsOf, hasFields, partsOf, stepTo, type Topology } from './topology.ts'
+import { entryOf, isObject, isSameJson, withFields } from '../../../api/json.ts'
 
-/** Merges an applied configuration into the live value. */
+/**
+ * Merges an applied configuration into the live value. Parts that stay equal are shared with it,
+ * which lets the later stages of a write skip them.
+ */
 export function mergeValues(
   topology: Topology,
   live: JsonValue | undefined,
   config: JsonValue,
 ): JsonValue {
-  const stated = partsOf(topology, config)
-  const there = partsOf(topology, live)
-  if (stated === undefined || there === undefined || config === null) return config
-  if (topology.type === 'set' || topology.type === 'keyed')
-    return mergeItems(topology, live, config)
-  const merged: { [name: string]: JsonValue } = isObject(live) ? { ...live } : {}
-  for (const [step, part] of stated) {
-    merged[step.slice(2)] = mergeValues(part.topology, there.get(step)?.value, part.value)
+  if (config === null) return config
+  if (topology.type === 'set' || topology.type === 'keyed') {
+    const items = mergeItems(topology, live, config)
+    return live !== undefined && isSameJson(items, live) ? live : items
   }
-  return merged
+  if (!hasFields(topology, config) || !hasFields(topology, live)) {
+    return live !== undefined && isSameJson(config, live) ? live : config
+  }
+  const there = isObject(live) ? live : {}
+  const changes: [string, JsonValue][] = []
+  for (const [name, value] of Object.entries(isObject(config) ? config : {})) {
+    const old = entryOf(there, name)
+    const merged = mergeValues(stepTo(topology, name).topology, old, value)
+    if (merged !== old) changes.push([name, merged])
+  }
+  return changes.length === 0 ? there : withFields(there, Object.fromEntries(changes))
 }
 
 /**

@@ -1,18 +1,35 @@
 import type { JsonValue } from '../../../../proto/index.ts'
+import { isObject } from '../../../api/json.ts'
 import { fieldText } from './conflicts.ts'
-import { allPartsOf, type Topology } from './topology.ts'
+import { allPartsOf, hasFields, stepTo, type Topology } from './topology.ts'
 
 /** Returns an error text for each duplicate list entry in an applied configuration. */
-export function repeatedItems(
-  topology: Topology,
-  value: JsonValue,
-  path: readonly string[] = [],
-): readonly string[] {
-  const seen = new Set<string>()
-  return (allPartsOf(topology, value) ?? []).flatMap(([step, part]) => {
-    const what = `${fieldText(path)}: duplicate entries for key ${fieldText([step])}`
-    const own = seen.has(step) ? [what] : []
-    seen.add(step)
-    return [...own, ...repeatedItems(part.topology, part.value, [...path, step])]
-  })
+export function repeatedItems(root: Topology, config: JsonValue): readonly string[] {
+  const found: string[] = []
+  const path: string[] = []
+  const enter = (step: string, topology: Topology, value: JsonValue | undefined): void => {
+    if (typeof value !== 'object' || topology.type === 'leaf') return
+    path.push(step)
+    visit(topology, value)
+    path.pop()
+  }
+  const visit = (topology: Topology, value: JsonValue): void => {
+    if (isObject(value) && hasFields(topology, value)) {
+      for (const name in value) {
+        const to = stepTo(topology, name)
+        enter(to.step, to.topology, value[name])
+      }
+      return
+    }
+    const seen = new Set<string>()
+    for (const [step, item] of allPartsOf(topology, value) ?? []) {
+      if (seen.has(step)) {
+        found.push(`${fieldText(path)}: duplicate entries for key ${fieldText([step])}`)
+      }
+      seen.add(step)
+      enter(step, item.topology, item.value)
+    }
+  }
+  visit(root, config)
+  return found
 }

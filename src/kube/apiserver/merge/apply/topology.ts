@@ -53,7 +53,6 @@ export function partsOf(
   topology: Topology,
   value: JsonValue | undefined,
 ): ReadonlyMap<string, Part> | undefined {
-  if (topology.type === 'fields' && isObject(value)) return fieldsOf(topology, value)
   const parts = allPartsOf(topology, value)
   if (parts === undefined) return undefined
   const distinct = new Map(parts)
@@ -73,27 +72,36 @@ function withRepeatsJoined(parts: readonly (readonly [string, Part])[]): Readonl
   return joined
 }
 
-type Steps = ReadonlyMap<string, { readonly step: string; readonly topology: Topology }>
+/** The path element of a field or a map entry, and the topology of its value. */
+export interface Step {
+  readonly step: string
+  readonly topology: Topology
+}
 
-const stepsByType = new WeakMap<TypeSchema, Steps>()
+const stepsByType = new WeakMap<TypeSchema, ReadonlyMap<string, Step>>()
 
-/** The common case of `partsOf`, with the path elements and topologies of each type made once. */
-function fieldsOf(
-  of: Topology & { type: 'fields' },
-  object: JsonObject,
-): ReadonlyMap<string, Part> {
-  const stepOf = (name: string) => ({ step: `f:${name}`, topology: innerTopology(of, name) })
-  let steps = stepsByType.get(of.fields)
-  if (steps === undefined) {
-    steps = new Map([...of.fields.byName.keys()].map((name) => [name, stepOf(name)]))
-    stepsByType.set(of.fields, steps)
+/** Whether the parts of a value are the fields of an object, which `stepTo` describes. */
+export function hasFields(topology: Topology, value: JsonValue | undefined): boolean {
+  if (topology.type === 'untyped') return value === undefined || isObject(value)
+  return topology.type === 'fields' || topology.type === 'map'
+}
+
+/** The step to a field or a map entry. Those of a type's fields are made once. */
+export function stepTo(of: Topology, name: string): Step {
+  if (of.type === 'map') return { step: `f:${name}`, topology: of.inner }
+  if (of.type !== 'fields') return { step: `f:${name}`, topology: UNTYPED }
+  const { fields } = of
+  const known = (stepsByType.get(fields) ?? prepareSteps(fields)).get(name)
+  return known ?? { step: `f:${name}`, topology: fields.keepsUnknown ? UNTYPED : LEAF }
+}
+
+function prepareSteps(type: TypeSchema): ReadonlyMap<string, Step> {
+  const steps = new Map<string, Step>()
+  for (const [name, field] of type.byName) {
+    steps.set(name, { step: `f:${name}`, topology: topologyOf(field) })
   }
-  const parts = new Map<string, Part>()
-  for (const name of Object.keys(object)) {
-    const { step, topology } = steps.get(name) ?? stepOf(name)
-    parts.set(step, { topology, value: object[name] ?? null })
-  }
-  return parts
+  stepsByType.set(type, steps)
+  return steps
 }
 
 /** Like `partsOf`, but keeps list items that have the same path element. */
@@ -107,9 +115,10 @@ export function allPartsOf(
     case 'fields':
     case 'map':
     case 'untyped':
-      if (topology.type === 'untyped' && value !== undefined && !isObject(value)) return undefined
+      if (!hasFields(topology, value)) return undefined
       return Object.entries(isObject(value) ? value : {}).map(([name, inner]) => {
-        return [`f:${name}`, { topology: innerTopology(topology, name), value: inner }]
+        const to = stepTo(topology, name)
+        return [to.step, { topology: to.topology, value: inner }]
       })
     case 'set':
       return itemsOf(value).map((item) => [
@@ -124,26 +133,18 @@ export function allPartsOf(
   }
 }
 
-function innerTopology(topology: Topology, name: string): Topology {
-  if (topology.type === 'map') return topology.inner
-  if (topology.type !== 'fields') return UNTYPED
-  const field = topology.fields.byName.get(name)
-  if (field !== undefined) return topologyOf(field)
-  return topology.fields.keepsUnknown ? UNTYPED : LEAF
-}
-
 /** The `k:` path element of a list item. An absent key takes its default. */
 export function keyStep(
   { keys, items }: Extract<Topology, { type: 'keyed' }>,
   item: JsonObject,
 ): string {
-  const named = keys.toSorted().map((key): [string, JsonValue] => {
+  let named = ''
+  for (const key of keys.length > 1 ? keys.toSorted() : keys) {
     const field = items.byName.get(key)
-    const unset =
-      (field?.filled as JsonValue | undefined) ?? (field?.scalar === 'string' ? '' : null)
-    return [key, item[key] ?? unset]
-  })
-  return `k:${JSON.stringify(Object.fromEntries(named))}`
+    const value = item[key] ?? field?.filled ?? (field?.scalar === 'string' ? '' : null)
+    named += `${named === '' ? '' : ','}${JSON.stringify(key)}:${JSON.stringify(value)}`
+  }
+  return `k:{${named}}`
 }
 
 function itemsOf(value: JsonValue | undefined): readonly JsonValue[] {

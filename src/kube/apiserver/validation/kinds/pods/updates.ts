@@ -7,6 +7,7 @@ import { forbidden, invalidValue, type Problem } from '../../problem.ts'
 export function podUpdateProblems(pod: JsonObject, live: JsonObject): readonly Problem[] {
   const now = partOf(pod, 'spec')
   const before = partOf(live, 'spec')
+  if (now === before) return []
   for (const list of ['containers', 'initContainers']) {
     if (objectsOf(now[list]).length === objectsOf(before[list]).length) continue
     return [forbidden(`spec.${list}`, 'pod updates may not add or remove containers')]
