@@ -1,8 +1,15 @@
+import { createFold, FOLD_BYTES_MAX, type Fold } from './crc-fold.ts'
+
 /** The Castagnoli polynomial, lowest bit first. */
 const POLYNOMIAL = 0x82f63b78
 const SLICES = 16
 /** Shorter input is processed byte by byte, because a DataView would cost more than it saves. */
 const WORDS_FROM = 64
+/** Longer input is first folded into a short message with the same sum. */
+const FOLD_FROM = 1024
+
+/** Created on first use. */
+let folding: { readonly fold: Fold | undefined } | undefined
 
 /**
  * Slicing-by-16 tables. `TABLES[slice * 256 + byte]` is the contribution of `byte` when `slice`
@@ -29,8 +36,21 @@ function buildTables(): Int32Array {
  * these: the sum of a whole can be taken in pieces.
  */
 export function crc32c(bytes: Uint8Array, before = 0): number {
+  if (bytes.length < FOLD_FROM) return ~advance(~before, bytes) >>> 0
+  const { fold } = (folding ??= { fold: createFold() })
+  let register = ~before
+  for (let at = 0; at < bytes.length; at += FOLD_BYTES_MAX) {
+    const piece = bytes.subarray(at, at + FOLD_BYTES_MAX)
+    const folds = fold !== undefined && piece.length >= FOLD_FROM
+    register = folds ? advance(0, fold(piece, register)) : advance(register, piece)
+  }
+  return ~register >>> 0
+}
+
+/** The CRC's register after `bytes`. */
+function advance(register: number, bytes: Uint8Array): number {
   const { length } = bytes
-  let sum = ~before
+  let sum = register
   let at = 0
   if (length >= WORDS_FROM) {
     const words = new DataView(bytes.buffer, bytes.byteOffset, length)
@@ -46,7 +66,7 @@ export function crc32c(bytes: Uint8Array, before = 0): number {
     }
   }
   for (; at < length; at++) sum = (sum >>> 8) ^ table(0, (sum ^ (bytes[at] ?? 0)) & 0xff)
-  return ~sum >>> 0
+  return sum
 }
 
 /** The contribution of a little-endian word when `following` more bytes follow it. */
