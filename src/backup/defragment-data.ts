@@ -13,12 +13,13 @@ export async function defragmentData(dataDir: string): Promise<void> {
     throw new BackupError('noMember', `${dataDir} holds no member: give a member's --data-dir`)
   }
   const { path } = await readCurrent(disk)
-  for (const name of ['log', path]) {
-    const store = await disk.open(name)
-    try {
-      await store.compact()
-    } finally {
-      await store.close()
-    }
+  // The log stays open throughout, because its lock keeps a starting member out.
+  const log = await disk.open('log')
+  try {
+    await log.compact()
+    const state = await disk.open(path)
+    await state.compact().finally(() => state.close())
+  } finally {
+    await log.close()
   }
 }

@@ -1,4 +1,4 @@
-import { readFileSync, readdirSync } from 'node:fs'
+import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import {
@@ -70,7 +70,7 @@ t.test('it holds what a plain map does, also after a crash', async (t) => {
   }
 })
 
-t.test('LevelDB writes history once', async (t) => {
+t.test('history is written once, and LevelDB gets only pointers', async (t) => {
   const factory = new LevelFactory()
   const disk = await factory.make()
   const store = await openStateStore(disk, 'state-1')
@@ -83,14 +83,13 @@ t.test('LevelDB writes history once', async (t) => {
   }
   await store.close()
   const place = join(factory.folderOf(disk), 'state-1')
-  const logs = readdirSync(place).filter((name) => name.startsWith('LOG'))
-  const text = logs.map((name) => readFileSync(join(place, name), 'latin1')).join('')
-  const bytesOf = (pattern: RegExp): number =>
-    [...text.matchAll(pattern)].reduce((sum, [, bytes]) => sum + Number(bytes), 0)
-  const written = bytesOf(/Level-0 table #\d+: (\d+) bytes/g)
-  t.ok(written > 60_000_000, `${written} bytes were written`)
-  const merged = bytesOf(/Compacted .* => (\d+) bytes/g)
-  t.ok(merged < written / 4, `${merged} bytes were merged`)
+  const bytesOf = (kind: RegExp): number =>
+    readdirSync(place)
+      .filter((name) => kind.test(name))
+      .reduce((sum, name) => sum + statSync(join(place, name)).size, 0)
+  const history = 4000 * value.length
+  t.ok(bytesOf(/\.val$/) < 1.05 * history)
+  t.ok(bytesOf(/\.(ldb|log)$/) < 0.01 * history)
 })
 
 function put(key: Uint8Array, random: Random): DiskWrite {

@@ -6,10 +6,12 @@ import { VOTE_FILE } from './vote-file.ts'
 
 /**
  * The data directory's format, raised when an older Keelson could not read it. Format 1 stored
- * history as one record per write instead of pages, format 2 had no checksums in the state, and
- * format 3 kept some state records after the history.
+ * history as one record per write instead of pages, format 2 had no checksums in the state, format
+ * 3 kept some state records after the history, and format 4 kept all values in LevelDB.
  */
-const FORMAT = 4
+const FORMAT = 5
+/** From this format on, the identity's checksum is the present one. */
+const FORMAT_SUMMED = 4
 /** The oldest format that `readMember` upgrades. */
 const FORMAT_READ = 2
 /** The file that identifies the member. */
@@ -110,7 +112,8 @@ async function readLine(disk: Disk): Promise<string | undefined> {
     if (!(cause instanceof DiskError) || cause.code !== 'damaged') throw cause
     // Another format may use another checksum, so read only its format number.
     const [line = ''] = bytesToLatin1((await disk.readFile(IDENTITY)) ?? EMPTY_BYTES).split('\n')
-    if (parseRecord(line).format !== FORMAT) return line
+    const { format } = parseRecord(line)
+    if (format < FORMAT_SUMMED || format > FORMAT) return line
     throw damaged(cause)
   }
 }

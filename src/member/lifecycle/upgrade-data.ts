@@ -12,7 +12,8 @@ export async function readMember(disk: Disk): Promise<DataDirIdentity | undefine
   if (found?.oldFormat === undefined) return found
   try {
     if (found.oldFormat === 2) await addSums(disk)
-    await bringInOrder(disk, (await readCurrent(disk)).path)
+    // Format 4 needs only the new number, which keeps an older Keelson from reading pointers.
+    if (found.oldFormat < 4) await bringInOrder(disk, (await readCurrent(disk)).path)
     await writeIdentity(disk, found)
   } catch (error) {
     // Opening the state finds and repairs this damage too. The next start finishes the upgrade.

@@ -1,3 +1,5 @@
+import type { ValueLimits } from '../../member/index.ts'
+
 /** Network conditions, which can change during a run. Times are virtual milliseconds. */
 export interface Weather {
   /** One-way latency, uniform in [min, max). */
@@ -28,6 +30,8 @@ export interface WorldOptions extends Weather {
   readonly linkBytesMax: number
   /** The duration of a synced write, uniform in [min, max). */
   readonly syncMs: readonly [min: number, max: number]
+  /** Which values a disk keeps in files. Default: as on a real disk. */
+  readonly valueLimits?: ValueLimits
   /** Lines that the trace keeps. */
   readonly traceLinesMax: number
   /** Also traces every frame, call and chunk, with its CRC-32C. */

@@ -9,5 +9,6 @@ for (const { name, run } of diskChecks) {
   t.test(`in memory: ${name}`, async (t) => {
     t.comment(`seed ${seed}`)
     await run(memoryFactory(seed))
+    await run(memoryFactory(seed, { valueBytes: 5, appendBytes: 20, fileBytes: 100_000 }))
   })
 }

@@ -5,6 +5,7 @@ import { SILENT_LOG, seededRandom } from '../../../src/base/index.ts'
 import type { Clock, Disk, Log } from '../../../src/base/index.ts'
 import type { DiskFactory } from '../../../src/verify/judge/disk/contract.ts'
 import { createLevelDisk } from '../../../src/member/disk/level/level-disk.ts'
+import { VALUE_LIMITS, type ValueLimits } from '../../../src/member/index.ts'
 import { MemoryDisk } from '../../../src/verify/sim/disk/memory-disk.ts'
 
 /** Time that passes as fast as it is waited for, in the order of the times asked for. */
@@ -41,10 +42,10 @@ export function warningLog(): { readonly log: Log; readonly warnings: Record<str
 }
 
 /** The twin in memory; a crash draws from the seed what is lost. */
-export function memoryFactory(seed: number): DiskFactory {
+export function memoryFactory(seed: number, valueLimits?: ValueLimits): DiskFactory {
   const random = seededRandom(seed)
   return {
-    make: () => Promise.resolve(new MemoryDisk({ clock: rushingClock(), random })),
+    make: () => Promise.resolve(new MemoryDisk({ clock: rushingClock(), random, valueLimits })),
     restart: (disk) => Promise.resolve(disk),
     crash: (disk) => {
       if (disk instanceof MemoryDisk) disk.crash(random)
@@ -52,6 +53,9 @@ export function memoryFactory(seed: number): DiskFactory {
     },
   }
 }
+
+/** For tests of LevelDB's own files: it keeps all values. */
+export const NO_VALUE_FILES = { valueLimits: { ...VALUE_LIMITS, valueBytes: Infinity } }
 
 /** LevelDB in temporary directories. A crash is a copy of what a killed process leaves behind. */
 export class LevelFactory implements DiskFactory {

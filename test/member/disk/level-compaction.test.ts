@@ -5,7 +5,7 @@ import { bytesToLatin1, compareBytes, seededRandom, SILENT_LOG } from '../../../
 import { compactParts, type Compactable } from '../../../src/member/disk/level/compaction.ts'
 import { createLevelDisk } from '../../../src/member/disk/level/level-disk.ts'
 import { seedsOf } from '../../state/mvcc/seeds.ts'
-import { newFolder } from './disk-kinds.ts'
+import { newFolder, NO_VALUE_FILES } from './disk-kinds.ts'
 
 const MEGABYTE = 1024 * 1024
 /** A part has no more, unless it is one record. */
@@ -50,7 +50,7 @@ t.test('a store is compacted in small parts, and all of it', async (t) => {
 
 t.test('what has no second version stays where it is', async (t) => {
   const folder = newFolder()
-  const store = await createLevelDisk(folder, SILENT_LOG).open('state')
+  const store = await createLevelDisk(folder, SILENT_LOG, NO_VALUE_FILES).open('state')
   const tables = () => readdirSync(join(folder, 'state')).filter((name) => name.endsWith('.ldb'))
   const put = (at: number) =>
     store.batch([{ type: 'put', key: Uint8Array.of(at), value: new Uint8Array(MEGABYTE) }], {

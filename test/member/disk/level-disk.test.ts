@@ -3,14 +3,20 @@ import { mkdirSync, readFileSync, readdirSync, rmSync, truncateSync, writeFileSy
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
-import { concatBytes, DiskError, latin1ToBytes, seededRandom } from '../../../src/base/index.ts'
+import {
+  concatBytes,
+  DiskError,
+  latin1ToBytes,
+  seededRandom,
+  SILENT_LOG,
+} from '../../../src/base/index.ts'
 import { createLevelDisk } from '../../../src/member/disk/level/level-disk.ts'
 import { levelError } from '../../../src/member/disk/level/errors.ts'
 import { checkLevelWal } from '../../../src/member/disk/level/wal-check.ts'
 import { readCut } from '../../../src/member/repair/log-cut.ts'
 import { openStateStore } from '../../../src/member/disk/summed-store.ts'
 import { inspectWal, openRaftLog, tableFault } from '../../../src/raft/log/index.ts'
-import { LevelFactory, newFolder, warningLog } from './disk-kinds.ts'
+import { LevelFactory, newFolder, NO_VALUE_FILES, warningLog } from './disk-kinds.ts'
 import { fragment, leftBehind, prefixOf, walBatch, withWal } from './wal-fixture.ts'
 import type { LeftBehind } from './wal-fixture.ts'
 
@@ -241,8 +247,8 @@ t.test('a bit that flips anywhere in a table is found before LevelDB reads it', 
 })
 
 t.test('what LevelDB has copied of a damaged block is found by the sums of records', async (t) => {
-  const factory = new LevelFactory()
-  const disk = await factory.make()
+  const folder = newFolder()
+  const disk = createLevelDisk(folder, SILENT_LOG, NO_VALUE_FILES)
   const state = await openStateStore(disk, 'state-1')
   const log = await openRaftLog(await disk.open('log'), LOG_OPTIONS)
   const marked = latin1ToBytes('marked'.repeat(1000))
@@ -255,7 +261,7 @@ t.test('what LevelDB has copied of a damaged block is found by the sums of recor
   await log.close()
   for (const path of ['state-1', 'log']) {
     const store = await disk.open(path)
-    const place = join(factory.folderOf(disk), path)
+    const place = join(folder, path)
     for (const name of readdirSync(place).filter((each) => each.endsWith('.ldb'))) {
       const bytes = readFileSync(join(place, name))
       bytes.write('M', bytes.indexOf('markedmarked') + 3000)

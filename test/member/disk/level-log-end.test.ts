@@ -3,7 +3,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { basename, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import t from 'tap'
-import { crc32c, SILENT_LOG } from '../../../src/base/index.ts'
+import { crc32c, aroundStore, SILENT_LOG } from '../../../src/base/index.ts'
 import { createLevelDisk } from '../../../src/member/disk/level/level-disk.ts'
 import { walFiles } from '../../../src/member/disk/level/files.ts'
 import type * as logEnd from '../../../src/member/disk/level/log-end.ts'
@@ -111,23 +111,23 @@ t.test('the note follows its batch, and a sync that fails ends all writing', asy
   const original = fs.fdatasync
   Object.assign(fs, { fdatasync })
   syncBuiltinESMExports()
-  const { EndNote, readNotedEnd } = (await import(copy.href)) as typeof logEnd
+  const { readNotedEnd, withEndNote } = (await import(copy.href)) as typeof logEnd
   Object.assign(fs, { fdatasync: original })
   syncBuiltinESMExports()
   const folder = newFolder()
   const noted = () => readNotedEnd(folder)
-  const note = await EndNote.begin(folder, 3)
-  const batch = [{ type: 'put', key: HEAD_KEY, value: new Uint8Array(1) } as const]
-  await note.around(batch, async () => {
-    // As on a slow disk.
-    await wait(10)
-    t.match(await noted(), { batches: 3 })
+  const inner = await createLevelDisk(folder, SILENT_LOG).open('inner')
+  const slow = aroundStore(inner, {
+    batch: async () => {
+      await wait(10)
+      t.match(await noted(), { batches: 0 })
+    },
   })
-  t.match(await noted(), { batches: 4 })
+  const store = await withEndNote(slow, folder, false)
+  const batch = [{ type: 'put', key: HEAD_KEY, value: new Uint8Array(1) } as const]
+  await store.batch(batch, { sync: true })
+  t.match(await noted(), { batches: 1 })
   await until('the note is synced unasked', () => syncs > 0)
-  await t.rejects(
-    note.around(batch, async () => {}),
-    /EIO/,
-  )
-  await note.close()
+  await t.rejects(store.batch(batch, { sync: true }), /EIO/)
+  await store.close()
 })

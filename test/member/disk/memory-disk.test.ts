@@ -21,6 +21,7 @@ t.test('a crash loses from none to all of what no sync covers, by its seed', asy
 t.test('a handle of before a crash is dead', async (t) => {
   const disk = newDisk()
   const store = await disk.open('log')
+  const idle = await disk.open('state-1')
   const settled: string[] = []
   const watch = (name: string, promise: Promise<unknown>): void => {
     const settle = (): number => settled.push(name)
@@ -34,8 +35,8 @@ t.test('a handle of before a crash is dead', async (t) => {
   const next = await disk.open('log')
   await next.batch([], { sync: true })
   t.strictSame(settled, [], 'what it waits for never settles')
-  t.throws(() => store.get(new Uint8Array(1)), /of before a crash/)
-  t.throws(() => store.snapshot(), /of before a crash/)
+  t.throws(() => idle.get(new Uint8Array(1)), /of before a crash/)
+  t.throws(() => idle.snapshot(), /of before a crash/)
   await next.close()
 })
 

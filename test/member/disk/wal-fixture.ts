@@ -1,8 +1,9 @@
 import { cpSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { crc32c } from '../../../src/base/index.ts'
+import { crc32c, SILENT_LOG } from '../../../src/base/index.ts'
 import type { DiskStore } from '../../../src/base/index.ts'
-import { LevelFactory, newFolder } from './disk-kinds.ts'
+import { createLevelDisk } from '../../../src/member/disk/level/level-disk.ts'
+import { newFolder, NO_VALUE_FILES } from './disk-kinds.ts'
 
 /** What a killed process leaves: a LevelDB directory whose write-ahead file was never replayed. */
 export interface LeftBehind {
@@ -15,10 +16,9 @@ export interface LeftBehind {
 
 /** Writes one key a batch (`00`, `01`, ...) with a value of each of these sizes, then is gone. */
 export async function leftBehind(valueSizes: readonly number[]): Promise<LeftBehind> {
-  const factory = new LevelFactory()
-  const disk = await factory.make()
-  const store = await disk.open('log')
-  const log = join(factory.folderOf(disk), 'log')
+  const root = newFolder()
+  const store = await createLevelDisk(root, SILENT_LOG, NO_VALUE_FILES).open('log')
+  const log = join(root, 'log')
   const walName = readdirSync(log).find((name) => name.endsWith('.log')) ?? ''
   const ends: number[] = []
   for (const [at, size] of valueSizes.entries()) {
@@ -27,7 +27,7 @@ export async function leftBehind(valueSizes: readonly number[]): Promise<LeftBeh
     ends.push(statSync(join(log, walName)).size)
   }
   const folder = newFolder()
-  cpSync(factory.folderOf(disk), folder, { recursive: true })
+  cpSync(root, folder, { recursive: true })
   await store.close()
   return { folder, walName, ends }
 }

@@ -186,6 +186,24 @@ const STORAGE: readonly Mutant[] = [
     seedsMax: 10,
   },
   {
+    name: 'does not replay the journal of its log',
+    patch: patch('member/disk/values/open-values', '[...writes, cursorWrite', '[cursorWrite'),
+    world: MEMBERS,
+    seedsMax: 10,
+  },
+  {
+    name: 'stores a pointer before its value is durable',
+    patch: patch('member/disk/values/value-writer', 'await folder.append(', 'void folder.append('),
+    world: MEMBERS,
+    seedsMax: 10,
+  },
+  {
+    name: 'removes a value file before the batch that emptied it is durable',
+    patch: patch('member/disk/values/reclaimer', 'if (empty.length > 0)', 'if (false)'),
+    world: MEMBERS,
+    seedsMax: 30,
+  },
+  {
     name: 'keeps its promises while the write is under way (#14370)',
     patch: patch(
       'member/loop/log-writer',

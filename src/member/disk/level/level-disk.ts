@@ -4,21 +4,25 @@ import { DiskError, assert } from '../../../base/index.ts'
 import type { Disk, DiskStore, Log, VisitRecord } from '../../../base/index.ts'
 import { asDiskError } from './errors.ts'
 import { REMOVING, isMissing, makeFolder, namesIn, replaceFile, syncFolder } from './files.ts'
-import { batchesIn, EndNote, readNotedEnd, type NotedEnd } from './log-end.ts'
+import { batchesIn, readNotedEnd, withEndNote, type NotedEnd } from './log-end.ts'
 import { linkedFolder } from './log-folder.ts'
-import { openLevelStore, type LevelStore } from './level-store.ts'
+import { openLevelStore } from './level-store.ts'
 import { readLevelTables } from './tables.ts'
+import { ValueFiles } from './value-files.ts'
 import { checkLevelWal } from './wal-check.ts'
+import { openJournalStore, openValueStore, type TornTail } from '../values/open-values.ts'
+import { VALUE_LIMITS, type ValueLimits } from '../values/value-folder.ts'
 import { noteCut, readCut } from '../../repair/log-cut.ts'
 
 /** The Raft log's store, in which every batch may have been acknowledged. */
 const LOG = 'log'
+const CUT_TORN_END = 'cut the torn end of a write-ahead file: the last write before the stop'
 
 /**
  * The {@link Disk} of one member under `root`, which is created on the first write. Stores are
- * LevelDB directories. Opening a store checks its files first: a torn last write is cut off and
- * logged, and any other damage is refused. A log that may have lost durable writes is marked as
- * cut.
+ * LevelDB directories, with large values in files of their own. Opening a store checks its files
+ * first: a torn last write is cut off and logged, and any other damage is refused. A log that may
+ * have lost durable writes is marked as cut.
  */
 export function createLevelDisk(root: string, log: Log, options: LevelDiskOptions = {}): Disk {
   return new LevelDisk(root, log, options)
@@ -36,20 +40,24 @@ export async function logDeviceOf(root: string, log: Log): Promise<Disk | undefi
 export interface LevelDiskOptions {
   /** Never sync the stores. A power loss may then lose any write. */
   readonly neverSync?: boolean
+  /** Which values go into files of their own. */
+  readonly valueLimits?: ValueLimits
 }
 
 class LevelDisk implements Disk {
   readonly #root: string
   readonly #log: Log
   readonly #neverSync: boolean
+  readonly #valueLimits: ValueLimits
   readonly #opened = new Set<string>()
   /** The last queued file write. Writes are serialised because they share temporary names. */
   #lastFile: Promise<void> = Promise.resolve()
 
-  constructor(root: string, log: Log, { neverSync = false }: LevelDiskOptions) {
+  constructor(root: string, log: Log, { neverSync = false, valueLimits }: LevelDiskOptions) {
     this.#root = root
     this.#log = log
     this.#neverSync = neverSync
+    this.#valueLimits = valueLimits ?? VALUE_LIMITS
   }
 
   async open(path: string, visit?: VisitRecord): Promise<DiskStore> {
@@ -149,34 +157,52 @@ class LevelDisk implements Disk {
     const folder = await linkedFolder(named)
     await makeFolder(folder)
     await sweep(dirname(folder))
-    const torn = await checkLevelWal(folder, path === LOG)
-    await readLevelTables(folder, visit)
     const noted = path === LOG ? await readNotedEnd(folder) : undefined
-    const isAccountedFor = torn === undefined || (torn.how === 'short' && noted?.isExact === true)
-    // Record this before LevelDB cuts off the torn tail, which destroys the evidence.
-    if (path === LOG && !isAccountedFor) await this.#doubtEnd()
-    const store = await openLevelStore(folder, {
-      onClose: () => this.#opened.delete(path),
-      neverSync: this.#neverSync,
-    })
+    const onTorn = async (torn: TornTail): Promise<void> => {
+      const isAccountedFor = torn.how === 'short' && noted?.isExact === true
+      if (path === LOG && !isAccountedFor) await this.#doubtEnd()
+      this.#log.warn(CUT_TORN_END, { ...torn })
+    }
+    const source = {
+      folder: new ValueFiles(folder, this.#neverSync),
+      limits: this.#valueLimits,
+      openInner: (visitStored?: VisitRecord) => this.#openLevel(path, folder, onTorn, visitStored),
+    }
+    const store = await (path === LOG
+      ? openJournalStore(source, onTorn, visit)
+      : openValueStore(source, visit))
     try {
       // LevelDB syncs its files, but not all directory entries that it creates.
       await syncFolder(folder)
-      if (path === LOG) await this.#followEnd(store, folder, noted)
+      return path === LOG ? await this.#followEnd(store, folder, noted) : store
     } catch (error) {
       await store.close()
       throw error
     }
-    if (torn !== undefined) {
-      this.#log.warn('cut the torn end of a write-ahead file: the last write before the stop', {
-        ...torn,
-      })
-    }
-    return store
+  }
+
+  async #openLevel(
+    path: string,
+    folder: string,
+    onTorn: (torn: TornTail) => Promise<void>,
+    visit?: VisitRecord,
+  ): Promise<DiskStore> {
+    const torn = await checkLevelWal(folder, path === LOG)
+    await readLevelTables(folder, visit)
+    // Report this before LevelDB cuts off the torn tail, which destroys the evidence.
+    if (torn !== undefined) await onTorn(torn)
+    return openLevelStore(folder, {
+      onClose: () => this.#opened.delete(path),
+      neverSync: this.#neverSync,
+    })
   }
 
   /** Checks the log against the end note of its last run, and starts a new note. */
-  async #followEnd(store: LevelStore, folder: string, noted: NotedEnd | undefined): Promise<void> {
+  async #followEnd(
+    store: DiskStore,
+    folder: string,
+    noted: NotedEnd | undefined,
+  ): Promise<DiskStore> {
     const batches = batchesIn(store)
     if (noted !== undefined && noted.batches > batches) {
       await noteCut(this, `the log has lost ${noted.batches - batches} of its synced writes`)
@@ -184,7 +210,7 @@ class LevelDisk implements Disk {
       this.#log.warn('the END file of the log is missing or unreadable', { folder })
       await this.#doubtEnd()
     }
-    store.endNote = await EndNote.begin(folder, batches)
+    return withEndNote(store, folder, this.#neverSync)
   }
 
   /** Marks the log as cut, without overwriting a known loss. */

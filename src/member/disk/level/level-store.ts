@@ -12,7 +12,6 @@ import type {
 import { compactParts, type Compactable } from './compaction.ts'
 import { asDiskError, levelError } from './errors.ts'
 import { namesIn, syncFile, syncFolder, walFiles } from './files.ts'
-import type { EndNote } from './log-end.ts'
 import { scrubLevelFiles } from './scrub.ts'
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -46,7 +45,7 @@ export interface LevelStoreOptions {
 export async function openLevelStore(
   folder: string,
   storeOptions: LevelStoreOptions,
-): Promise<LevelStore> {
+): Promise<DiskStore> {
   // Compression is off as in etcd: it cost a seventh of all CPU of a put.
   const options = { keyEncoding: 'view', valueEncoding: 'view', compression: false } as const
   const db: Db = new Level(folder, options)
@@ -75,9 +74,7 @@ async function writeBatch(db: Db, writes: readonly DiskWrite[], sync: boolean): 
 }
 
 /** One LevelDB directory as a {@link DiskStore}. */
-export class LevelStore implements DiskStore {
-  /** Set only on the Raft log's store, and closed with it. */
-  endNote: EndNote | undefined
+class LevelStore implements DiskStore {
   readonly #db: Db
   readonly #folder: string
   readonly #options: LevelStoreOptions
@@ -180,7 +177,7 @@ export class LevelStore implements DiskStore {
   async #close(): Promise<void> {
     await this.#last
     await this.#compacted
-    await asDiskError(this.#folder, () => Promise.all([this.#db.close(), this.endNote?.close()]))
+    await asDiskError(this.#folder, () => this.#db.close())
     this.#options.onClose()
   }
 
@@ -190,10 +187,7 @@ export class LevelStore implements DiskStore {
       // A synced batch syncs its own file only, and LevelDB may have gone on to a new one since.
       if (sync && this.#unsynced)
         for (const file of await walFiles(this.#folder)) await syncFile(file)
-      const write = (all: readonly DiskWrite[]) => writeBatch(this.#db, all, sync)
-      // Without a sync the note could reach the disk before its batch.
-      const note = sync ? this.endNote : undefined
-      if (writes.length > 0) await (note?.around(writes, write) ?? write(writes))
+      if (writes.length > 0) await writeBatch(this.#db, writes, sync)
       this.#unsynced = !sync && (this.#unsynced || writes.length > 0)
     } catch (error) {
       this.#failure = levelError(error, this.#folder)

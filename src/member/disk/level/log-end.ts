@@ -2,8 +2,10 @@ import { close, fdatasync, open, write, writeSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { crc32c, equalBytes, type DiskStore, type DiskWrite } from '../../../base/index.ts'
+import { aroundStore, crc32c, equalBytes } from '../../../base/index.ts'
+import type { DiskStore, DiskWrite } from '../../../base/index.ts'
 import { HEAD_KEY, NOTE_KEY } from '../../../raft/log/index.ts'
+import { asDiskError } from './errors.ts'
 import { readIfReadable, replaceFile } from './files.ts'
 
 // A log that has lost its last batches looks as if they were never written. So each batch carries a
@@ -50,8 +52,38 @@ export function batchesIn(store: Pick<DiskStore, 'get'>): number {
   return decode(store.get(NOTE_KEY))?.batches ?? 0
 }
 
+/**
+ * Returns `store` with its synced batches numbered and noted. Replaces the note in `folder`
+ * durably, so the caller must have acted on the old one.
+ */
+export async function withEndNote(
+  store: DiskStore,
+  folder: string,
+  neverSync: boolean,
+): Promise<DiskStore> {
+  const note = await EndNote.begin(folder, batchesIn(store))
+  let last: Promise<void> = Promise.resolve()
+  let closing: Promise<void> | undefined
+  const closeNote = (): Promise<void> => asDiskError(folder, () => note.close())
+  return aroundStore(store, {
+    batch: (writes, options) => {
+      // Without a sync the note could reach the disk before its batch.
+      const isNoted = options.sync && !neverSync && writes.some(isHead)
+      if (!isNoted) return store.batch(writes, options)
+      last = asDiskError(folder, () => note.around(writes, (all) => store.batch(all, options)))
+      return last
+    },
+    close: () =>
+      (closing ??= Promise.all([store.close(), last.then(closeNote, closeNote)]).then(() => {})),
+  })
+}
+
+function isHead({ key }: DiskWrite): boolean {
+  return equalBytes(key, HEAD_KEY)
+}
+
 /** Maintains the END note of an open log. */
-export class EndNote {
+class EndNote {
   readonly #fd: number
   /** Reused for every batch, because allocating a buffer costs more than the write. */
   readonly #note: Buffer
@@ -67,7 +99,6 @@ export class EndNote {
     this.#batches = batches
   }
 
-  /** Replaces the note in `folder` durably. The caller must have acted on the old note. */
   static async begin(folder: string, batches: number): Promise<EndNote> {
     const path = join(folder, END)
     const note = Buffer.alloc(NOTE_BYTES)
@@ -85,11 +116,11 @@ export class EndNote {
     persist: (writes: readonly DiskWrite[]) => Promise<void>,
   ): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure
-    if (!writes.some(({ key }) => equalBytes(key, HEAD_KEY))) return persist(writes)
     this.#batches += 1
     const note = numbered(this.#note, this.#batches)
     const began = performance.now()
-    await persist([...writes, { type: 'put', key: NOTE_KEY, value: note }])
+    // The store may keep the value, so it gets a copy.
+    await persist([...writes, { type: 'put', key: NOTE_KEY, value: new Uint8Array(note) }])
     if (performance.now() - began < QUICK_MS) writeSync(this.#fd, note, 0, note.length, 0)
     else await writeAt(this.#fd, note, 0, note.length, 0)
     this.#isDirty = true

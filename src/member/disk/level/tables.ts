@@ -20,8 +20,8 @@ import {
 } from '../../../raft/log/index.ts'
 import { readIfThere, walFiles } from './files.ts'
 
-/** The merge yields to the event loop after this many bytes. */
-const SLICE_BYTES = 512 * 1024
+/** The merge yields to the event loop this often. A visit may read a value from a file. */
+const SLICE_MS = 2
 
 /** A table by its file, and the first key in it. */
 interface Table {
@@ -141,7 +141,7 @@ async function merge(
 ): Promise<void> {
   let opened = 0
   let last: Uint8Array | undefined
-  let passed = 0
+  let due = performance.now() + SLICE_MS
   for (;;) {
     let first = firstOf(runs)
     for (let table = tables[opened]; table !== undefined; table = tables[opened]) {
@@ -159,15 +159,14 @@ async function merge(
     if (last === undefined || !equalBytes(key, last)) {
       if (value !== undefined) visit(key, value)
       last = key
-      passed += value?.length ?? 0
     }
     if (!advance(first)) {
       runs.splice(runs.indexOf(first), 1)
       reader.release(first.bytes)
     }
-    if (passed > SLICE_BYTES) {
-      passed = 0
+    if (performance.now() > due) {
       await turn()
+      due = performance.now() + SLICE_MS
     }
   }
 }

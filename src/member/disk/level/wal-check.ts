@@ -1,15 +1,8 @@
 import { DiskError } from '../../../base/index.ts'
 import { DAMAGE_ADVICE, inspectWal } from '../../../raft/log/index.ts'
-import type { TornHow, WalReport } from '../../../raft/log/index.ts'
+import type { WalReport } from '../../../raft/log/index.ts'
+import type { TornTail } from '../values/open-values.ts'
 import { namesIn, readIfThere, walFiles } from './files.ts'
-
-/** The end of a write-ahead file that LevelDB will drop: the last write before the stop. */
-export interface TornTail {
-  readonly file: string
-  readonly offset: number
-  readonly bytes: number
-  readonly how: TornHow
-}
 
 /**
  * Checks a LevelDB directory, before it is opened, for damage that LevelDB ignores: it skips
@@ -61,6 +54,6 @@ function joins(before: WalReport, after: WalReport): boolean {
 async function checkCurrent(folder: string): Promise<void> {
   const names = await namesIn(folder)
   // A crash while the store was made leaves a manifest alone, which is no loss.
-  if (names.includes('CURRENT') || !names.some((name) => /\.(ldb|log|sst)$/.test(name))) return
+  if (names.includes('CURRENT') || !names.some((name) => /\.(ldb|log|sst|val)$/.test(name))) return
   throw new DiskError('damaged', `${folder} has lost its file CURRENT; ${DAMAGE_ADVICE}`)
 }

@@ -18,6 +18,8 @@ import type { Measurement } from './measurement.ts'
 const BLOCK_BYTES = 4096
 const NAMES = ['m1', 'm2', 'm3']
 const VALUE_BYTES = 1000
+/** The last put of every round is large, so that the newest data lies in value files. */
+const LARGE_BYTES = 66_000
 /** The time allowed for a damaged member to match the others again. */
 const MEND_MS = 20_000
 const LOOK_MS = 10
@@ -151,6 +153,8 @@ async function fill({ member }: DiskMember, puts: number): Promise<void> {
     })
     await Promise.all(batch)
   }
+  const large = { key: latin1ToBytes('large'), value: new Uint8Array(LARGE_BYTES).fill(puts) }
+  await member.propose({ put: large }, FOREVER).then(undefined, () => {})
 }
 
 /** Resolves once both members have the same revision and history hash. */

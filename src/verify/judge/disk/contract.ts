@@ -15,6 +15,7 @@ import {
   text,
   type Pairs,
 } from './fixture.ts'
+import { largeValuesFollowModel } from './large-values.ts'
 
 /** Creates disks of one implementation for the contract checks. */
 export interface DiskFactory {
@@ -39,6 +40,11 @@ const SLICE_BYTES_MAX = 320 * 1024
 
 /** The contract of base/disk.ts, as checks that any implementation must pass. */
 export const diskChecks: readonly DiskCheck[] = [
+  ...['log', 'state-1'].map((path) =>
+    check(`large and small values of ${path} read alike, also after crashes`, async (factory) =>
+      largeValuesFollowModel(await factory.make(), path, (disk) => factory.crash(disk)),
+    ),
+  ),
   check('a store is made where there is none, and is empty', async (factory) => {
     const disk = await factory.make()
     must(!(await disk.exists('log')), 'nothing exists at first')

@@ -1,6 +1,7 @@
 import type { Random } from '../../../base/index.ts'
 import { pick } from '../draw.ts'
 import type { MemoryMap } from './memory-map.ts'
+import type { MemoryStore } from './memory-store.ts'
 
 /** The kinds of silent data corruption. */
 export const DAMAGES = ['flippedBit', 'zeroedBlock', 'misdirectedBlock', 'lostRecord'] as const
@@ -10,8 +11,24 @@ export type Damage = (typeof DAMAGES)[number]
 
 const BLOCK_BYTES = 4096
 
-/** Corrupts a random record. Returns its key, or undefined if the store is empty. */
-export function damage(map: MemoryMap, kind: Damage, random: Random): Uint8Array | undefined {
+/** Corrupts a random record or append. Returns its key or file; undefined if the store is empty. */
+export function damage(store: MemoryStore, kind: Damage, random: Random): string | undefined {
+  const files = [...store.folder.files].filter(([, appends]) => appends.length > 0)
+  if (files.length === 0 || random.below(2) === 0) return damageRecord(store.map, kind, random)
+  const [file, appends] = pick(random, files)
+  const at = random.below(appends.length)
+  const bytes = appends[at] as Uint8Array
+  const changed = damaged(bytes, pick(random, appends), kind, random)
+  if (changed === undefined) store.folder.files.delete(file)
+  else {
+    // A file keeps its length.
+    appends[at] = bytes.slice()
+    appends[at].set(changed.subarray(0, bytes.length))
+  }
+  return `file ${file}`
+}
+
+function damageRecord(map: MemoryMap, kind: Damage, random: Random): string | undefined {
   const pinned = map.pin()
   const records = [...pinned.slices({})].flat()
   pinned.release()
@@ -19,7 +36,7 @@ export function damage(map: MemoryMap, kind: Damage, random: Random): Uint8Array
   const [key, value] = pick(random, records)
   const [, other] = pick(random, records)
   map.set(key, damaged(value, other, kind, random))
-  return key
+  return `key ${Buffer.from(key).toString('hex')}`
 }
 
 function damaged(

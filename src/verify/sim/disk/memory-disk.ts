@@ -1,10 +1,11 @@
 import { DiskError, assert, showRecords } from '../../../base/index.ts'
 import type { Clock, Disk, DiskStore, Random, VisitRecord } from '../../../base/index.ts'
-import { noteCut } from '../../../member/index.ts'
+import { noteCut, openJournalStore, openValueStore, VALUE_LIMITS } from '../../../member/index.ts'
+import type { ValueLimits } from '../../../member/index.ts'
 import { damage, type Damage } from './damage.ts'
 import { MemoryQueue } from './memory-queue.ts'
 import { MemoryStore } from './memory-store.ts'
-import type { MemoryDevice } from './memory-store.ts'
+import type { MemoryDevice } from './memory-device.ts'
 import { Setting } from '../setting.ts'
 
 const LOG = 'log'
@@ -18,6 +19,8 @@ export interface MemoryDiskOptions {
   readonly writeMs?: readonly [min: number, max: number]
   /** The duration of a synced batch, file write or removal. Default: 0.5 to 2. */
   readonly syncMs?: readonly [min: number, max: number]
+  /** Which values go into files. Default: as on a real disk. */
+  readonly valueLimits?: ValueLimits | undefined
 }
 
 /**
@@ -65,7 +68,16 @@ export class MemoryDisk implements Disk {
     if (path === LOG) this.#isLogTorn = false
     this.#stores.set(path, store)
     this.#makeFolder(path)
-    return showRecords(store.open(), visit)
+    const inner = store.open()
+    const source = {
+      folder: store.folder.open(path),
+      limits: this.#options.valueLimits ?? VALUE_LIMITS,
+      openInner: (visitStored?: VisitRecord) => showRecords(inner, visitStored),
+    }
+    if (path !== LOG) return openValueStore(source, visit)
+    // Only `tearLog` shortens an acknowledged frame, and it has recorded that already.
+    const onTorn = async ({ how }: { how: string }) => (how === 'short' ? undefined : noteCut(this))
+    return openJournalStore(source, onTorn, visit)
   }
 
   async exists(path: string): Promise<boolean> {
@@ -152,10 +164,10 @@ export class MemoryDisk implements Disk {
     return [...this.#stores.keys()]
   }
 
-  /** Silently corrupts a record of the store at `path`. Returns its key, if there is one. */
-  damage(path: string, kind: Damage, random: Random): Uint8Array | undefined {
+  /** Silently corrupts a record or a value file of the store at `path`. Names what it hit. */
+  damage(path: string, kind: Damage, random: Random): string | undefined {
     const store = this.#stores.get(path)
-    return store === undefined ? undefined : damage(store.map, kind, random)
+    return store === undefined ? undefined : damage(store, kind, random)
   }
 
   /** Deletes everything at `path` at once. */

@@ -1,6 +1,5 @@
 import { assert } from '../../../base/index.ts'
 import type {
-  Clock,
   DiskError,
   DiskRange,
   DiskSnapshot,
@@ -8,23 +7,12 @@ import type {
   DiskWrite,
   Random,
 } from '../../../base/index.ts'
+import type { MemoryDevice } from './memory-device.ts'
+import { MemoryFolder } from './memory-folder.ts'
 import { MemoryMap } from './memory-map.ts'
 import { MemoryQueue } from './memory-queue.ts'
 
 type Slices = ReturnType<DiskStore['scan']>
-
-/** The device's current latency and faults. */
-export interface MemoryDevice {
-  readonly clock: Clock
-  /** Milliseconds that the next write takes. */
-  writeMs(sync: boolean): number
-  /** The error with which the next write fails, if any. */
-  fault(sync: boolean): DiskError | undefined
-  /** The error with which the next read fails, if any. */
-  readFault(): DiskError | undefined
-  /** The time before which no write completes. */
-  heldUntil(): number
-}
 
 /** The number of recent synced batches that `tear` can undo. */
 const TEARABLE = 20
@@ -32,6 +20,7 @@ const TEARABLE = 20
 /** The contents of one store, which outlive its handles and survive crashes. */
 export class MemoryStore {
   readonly map = new MemoryMap()
+  readonly folder: MemoryFolder
   readonly #device: MemoryDevice
   readonly #queue: MemoryQueue
   /** Undo records of the unsynced batches, oldest first. */
@@ -42,6 +31,7 @@ export class MemoryStore {
 
   constructor(device: MemoryDevice) {
     this.#device = device
+    this.folder = new MemoryFolder(device)
     this.#queue = new MemoryQueue(device.clock, () => device.heldUntil())
   }
 
@@ -76,6 +66,7 @@ export class MemoryStore {
     const inFlightDone = Math.max(kept - this.#undo.length, 0)
     while (this.#undo.length > kept) this.#revert(this.#undo.pop() ?? [])
     this.#queue.crash(inFlightDone)
+    this.folder.crash(random)
     this.#cover()
     this.#handle?.die()
     this.#handle = undefined
@@ -84,7 +75,7 @@ export class MemoryStore {
   /** Undoes up to `count` of the newest batches, although they were synced. */
   tear(count: number): void {
     assert(!this.opened, 'a store is closed when its tail is torn')
-    const kept = Math.max(this.#covered.length - count, 0)
+    const kept = Math.max(this.#covered.length - (count - this.folder.tear(count)), 0)
     for (const undo of this.#covered.splice(kept).toReversed()) this.#revert(undo)
   }
 
@@ -102,6 +93,7 @@ export class MemoryStore {
       undo.push(before === undefined ? { type: 'del', key } : { type: 'put', key, value: before })
     }
     this.#undo.push(undo)
+    this.folder.lateAppends = 0
   }
 
   #revert(undo: readonly DiskWrite[]): void {
@@ -162,7 +154,7 @@ class MemoryHandle implements DiskStore {
 
   size(): Promise<number> {
     this.#assertOpen()
-    return Promise.resolve(this.#store.map.bytes)
+    return Promise.resolve(this.#store.map.bytes + this.#store.folder.bytes)
   }
 
   /** Deleted records take no space here. */

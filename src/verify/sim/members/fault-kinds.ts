@@ -122,10 +122,10 @@ const SILENT_FAULTS = {
     if (disk.stores.length === 0) return undefined
     const store = pick(world.random, disk.stores)
     const kind = pick(world.random, DAMAGES)
-    const key = disk.damage(store, kind, world.random)
-    if (key === undefined) return undefined
+    const place = disk.damage(store, kind, world.random)
+    if (place === undefined) return undefined
     cluster.damaged(victim)
-    world.note(`${victim}: ${kind} in ${store}, key ${Buffer.from(key).toString('hex')}`)
+    world.note(`${victim}: ${kind} in ${store}, ${place}`)
     return () => {}
   },
   amnesia: (scene) => forget(scene),

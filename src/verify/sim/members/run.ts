@@ -55,6 +55,11 @@ const TOLD_MS = 30_000
 const DEADLINE_MS = 10_000
 const START_MS = 5_000
 const TRACE_LINES = 1_000_000
+/**
+ * Three seeds of four treat the workloads' values as large: about half of all batches then go to
+ * value files, which fill up and are reclaimed many times in a run.
+ */
+const SMALL_VALUES = { valueBytes: 64, appendBytes: 256, fileBytes: 8 * 1024 }
 
 /**
  * Runs whole members, clients and watches under seeded faults, then heals the cluster and judges
@@ -70,6 +75,7 @@ export async function runMemberSeed(
     traceTraffic,
     traceLinesMax: TRACE_LINES,
     mayStray: mayRepeat,
+    ...(seed % 4 !== 0 && { valueLimits: SMALL_VALUES }),
   })
   const cluster = new MemberCluster(world, options)
   await world.runUntil(() => cluster.leader() !== undefined, START_MS)

@@ -44,7 +44,8 @@ export class SimMember {
     const { scheduler, options } = world
     this.time = new MachineTime(scheduler)
     const clock = new SimClock(scheduler, undefined)
-    this.disk = new MemoryDisk({ clock, random: seededRandom(seed), syncMs: options.syncMs })
+    const { syncMs, valueLimits } = options
+    this.disk = new MemoryDisk({ clock, random: seededRandom(seed), syncMs, valueLimits })
   }
 
   get running(): boolean {

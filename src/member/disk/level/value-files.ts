@@ -1,0 +1,186 @@
+import { close, closeSync, constants, open, openSync, read, readSync, writev } from 'node:fs'
+import { rm, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { assert, EMPTY_BYTES } from '../../../base/index.ts'
+import type { Place, ValueFolder } from '../values/value-folder.ts'
+import { asDiskError, levelError } from './errors.ts'
+import { isMissing, namesIn, syncFile, syncFolder } from './files.ts'
+
+/** How many files stay open for reading. */
+const OPEN_MAX = 32
+const NAME = /^\d+\.val$/
+
+const openFd = promisify(open)
+const closeFd = promisify(close)
+const readAt = promisify(read)
+
+/** A file that is open for reading. It is closed when its last user lets go. */
+interface Reader {
+  readonly fd: number
+  /** The cache, and each read in flight. */
+  users: number
+}
+
+/** The `*.val` files in a LevelDB directory, which LevelDB ignores. */
+export class ValueFiles implements ValueFolder {
+  readonly #folder: string
+  readonly #neverSync: boolean
+  /** The least recently used comes first. */
+  readonly #readers = new Map<number, Reader>()
+  #tail: number | undefined
+  #isClosed = false
+
+  constructor(folder: string, neverSync: boolean) {
+    this.#folder = folder
+    this.#neverSync = neverSync
+  }
+
+  list(): Promise<ReadonlyMap<number, number>> {
+    return asDiskError(this.#folder, async () => {
+      const sizes = new Map<number, number>()
+      for (const name of await namesIn(this.#folder)) {
+        if (!NAME.test(name)) continue
+        try {
+          sizes.set(Number.parseInt(name, 10), (await stat(join(this.#folder, name))).size)
+        } catch (error) {
+          if (!isMissing(error)) throw error
+        }
+      }
+      return sizes
+    })
+  }
+
+  /** With O_DSYNC, a write and its sync take one system call and one trip to another thread. */
+  create(file: number): Promise<void> {
+    const { O_CREAT, O_DSYNC, O_EXCL, O_WRONLY } = constants
+    const flags = O_WRONLY | O_CREAT | O_EXCL | (this.#neverSync ? 0 : O_DSYNC)
+    return asDiskError(this.#folder, async () => {
+      await this.#closeTail()
+      this.#tail = await openFd(this.nameOf(file), flags, 0o600)
+      if (!this.#neverSync) await syncFolder(this.#folder)
+    })
+  }
+
+  append(parts: readonly Uint8Array[]): Promise<void> {
+    const fd = this.#tail
+    assert(fd !== undefined, 'a file is created before the first append')
+    return new Promise((resolve, reject) => {
+      writev(fd, parts, (error, written) => {
+        if (error !== null) return reject(levelError(error, this.#folder))
+        // A disk that fills up takes a part, and refuses the rest with its reason.
+        const rest = partsAfter(parts, written)
+        resolve(rest.length === 0 ? undefined : this.append(rest))
+      })
+    })
+  }
+
+  sync(file: number): Promise<void> {
+    return asDiskError(this.#folder, () => syncFile(this.nameOf(file)))
+  }
+
+  read({ file, length, offset }: Place): Promise<Uint8Array> {
+    return asDiskError(this.nameOf(file), async () => {
+      const reader = this.#use(file)
+      if (reader === undefined) return EMPTY_BYTES
+      try {
+        const bytes = allocate(length)
+        let filled = 0
+        for (let last = 1; filled < length && last > 0; filled += last) {
+          last = (await readAt(reader.fd, bytes, filled, length - filled, offset + filled))
+            .bytesRead
+        }
+        return bytes.subarray(0, filled)
+      } finally {
+        release(reader)
+      }
+    })
+  }
+
+  readNow({ file, length, offset }: Place, scratch = EMPTY_BYTES): Uint8Array {
+    let reader: Reader | undefined
+    try {
+      reader = this.#use(file)
+      if (reader === undefined) return EMPTY_BYTES
+      const bytes = length <= scratch.length ? scratch : allocate(length)
+      let filled = 0
+      for (let last = 1; filled < length && last > 0; filled += last) {
+        last = readSync(reader.fd, bytes, filled, length - filled, offset + filled)
+      }
+      return bytes.subarray(0, filled)
+    } catch (error) {
+      throw levelError(error, this.nameOf(file))
+    } finally {
+      if (reader !== undefined) release(reader)
+    }
+  }
+
+  /** Closes it first: the last close of a deleted file would free its blocks on this thread. */
+  remove(file: number): Promise<void> {
+    this.#evict(file)
+    return asDiskError(this.#folder, () => rm(this.nameOf(file), { force: true }))
+  }
+
+  nameOf(file: number): string {
+    return join(this.#folder, `${String(file).padStart(6, '0')}.val`)
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true
+    for (const file of this.#readers.keys()) this.#evict(file)
+    return asDiskError(this.#folder, () => this.#closeTail())
+  }
+
+  /** Undefined if the file is missing. The caller releases it. */
+  #use(file: number): Reader | undefined {
+    // A scan may outlive its store. It must fail, and not with an answer that looks like damage.
+    if (this.#isClosed) throw new Error('the store is closed')
+    let reader = this.#readers.get(file)
+    try {
+      reader ??= { fd: openSync(this.nameOf(file), 'r'), users: 1 }
+    } catch (error) {
+      if (isMissing(error)) return undefined
+      throw error
+    }
+    reader.users += 1
+    this.#readers.delete(file)
+    this.#readers.set(file, reader)
+    for (const oldest of this.#readers.keys()) {
+      if (this.#readers.size <= OPEN_MAX) break
+      this.#evict(oldest)
+    }
+    return reader
+  }
+
+  #evict(file: number): void {
+    const reader = this.#readers.get(file)
+    this.#readers.delete(file)
+    if (reader !== undefined) release(reader)
+  }
+
+  async #closeTail(): Promise<void> {
+    const fd = this.#tail
+    this.#tail = undefined
+    if (fd !== undefined) await closeFd(fd)
+  }
+}
+
+function release(reader: Reader): void {
+  reader.users -= 1
+  if (reader.users === 0) closeSync(reader.fd)
+}
+
+/** Not zeroed: only the bytes that a read has filled are handed out. */
+function allocate(length: number): Uint8Array {
+  return new Uint8Array(Buffer.allocUnsafeSlow(length).buffer, 0, length)
+}
+
+function partsAfter(parts: readonly Uint8Array[], bytes: number): readonly Uint8Array[] {
+  const rest: Uint8Array[] = []
+  let skipped = 0
+  for (const part of parts) {
+    if (skipped + part.length > bytes) rest.push(part.subarray(Math.max(bytes - skipped, 0)))
+    skipped += part.length
+  }
+  return rest
+}

@@ -1,0 +1,77 @@
+import { bytesToLatin1, type DiskWrite } from '../../../base/index.ts'
+import { decodePointer } from './pointer.ts'
+import type { Place } from './value-folder.ts'
+
+/** A file's size, and how much of it pointers refer to. */
+export interface FileUse {
+  readonly file: number
+  bytes: number
+  liveBytes: number
+}
+
+/** Which bytes of a store's files are still needed. It is rebuilt from the pointers at a start. */
+export class FileUsage {
+  /** The highest file number so far. That file is never removed, so no number is used twice. */
+  newest = 0
+  readonly #files = new Map<number, FileUse>()
+  /** By latin1 key. */
+  readonly #places = new Map<string, Place>()
+
+  /** All files but the newest, oldest first. */
+  get sealed(): readonly FileUse[] {
+    return [...this.#files.values()].filter(({ file }) => file !== this.newest)
+  }
+
+  /** The record of a file, which is created on first use. */
+  of(file: number): FileUse {
+    let use = this.#files.get(file)
+    if (use === undefined) {
+      use = { file, bytes: 0, liveBytes: 0 }
+      this.#files.set(file, use)
+      this.newest = Math.max(this.newest, file)
+    }
+    return use
+  }
+
+  /** Follows writes as the key-value store gets them. Returns whether any bytes have died. */
+  note(stored: readonly DiskWrite[]): boolean {
+    let hasFreed = false
+    if (this.newest === 0) return false
+    for (const write of stored) {
+      const name = bytesToLatin1(write.key)
+      const before = this.#places.get(name)
+      if (before !== undefined) {
+        this.of(before.file).liveBytes -= before.length
+        this.#places.delete(name)
+        hasFreed = true
+      }
+      const place = write.type === 'put' ? decodePointer(write.value) : undefined
+      if (place !== undefined) this.add(name, place)
+    }
+    return hasFreed
+  }
+
+  /** Counts the pointer of a key that had none. */
+  add(name: string, place: Place): void {
+    this.#places.set(name, place)
+    this.of(place.file).liveBytes += place.length
+  }
+
+  /** Whether the key still points to the place that {@link livingIn} gave. */
+  isCurrent(name: string, place: Place): boolean {
+    return this.#places.get(name) === place
+  }
+
+  /** The keys whose values lie in a file, in the file's order. */
+  livingIn(file: number): readonly (readonly [name: string, place: Place])[] {
+    const living: (readonly [string, Place])[] = []
+    this.#places.forEach((place, name) => {
+      if (place.file === file) living.push([name, place])
+    })
+    return living.toSorted(([, a], [, b]) => a.offset - b.offset)
+  }
+
+  forget(file: number): void {
+    this.#files.delete(file)
+  }
+}

@@ -1,0 +1,45 @@
+/** A run of bytes in a value file. Files are numbered from 1. */
+export interface Place {
+  readonly file: number
+  readonly offset: number
+  readonly length: number
+}
+
+/**
+ * The append-only files of one store. Failures are DiskErrors. A read returns fewer bytes than
+ * asked if the file is short or missing: the checksums of the values' owners detect that.
+ */
+export interface ValueFolder {
+  /** The size of each file, by its number. */
+  list(): Promise<ReadonlyMap<number, number>>
+  /** Creates an empty file durably. All appends go to it from now on. */
+  create(file: number): Promise<void>
+  /** Appends durably. A crash may leave any part of these bytes. */
+  append(parts: readonly Uint8Array[]): Promise<void>
+  /** Makes a file durable, whose last append an earlier process may have left unfinished. */
+  sync(file: number): Promise<void>
+  read(place: Place): Promise<Uint8Array>
+  /** May use the memory of `scratch`, if that is large enough. */
+  readNow(place: Place, scratch?: Uint8Array): Uint8Array
+  remove(file: number): Promise<void>
+  /** The file's name in messages. */
+  nameOf(file: number): string
+  close(): Promise<void>
+}
+
+/** Sizes in bytes that decide what goes into files. The simulator makes them small. */
+export interface ValueLimits {
+  /** Smaller values stay in the key-value store. */
+  readonly valueBytes: number
+  /** Without a journal an append is an extra sync, so it needs this much of large values. */
+  readonly appendBytes: number
+  /** A file of this size takes no more appends. */
+  readonly fileBytes: number
+}
+
+/** The limits on a real disk. */
+export const VALUE_LIMITS: ValueLimits = {
+  valueBytes: 2 * 1024,
+  appendBytes: 64 * 1024,
+  fileBytes: 16 * 1024 * 1024,
+}

@@ -1,0 +1,112 @@
+import { assert, concatBytes, EMPTY_BYTES, type Random } from '../../../base/index.ts'
+import type { Place, ValueFolder } from '../../../member/index.ts'
+import type { MemoryDevice } from './memory-device.ts'
+import { MemoryQueue } from './memory-queue.ts'
+
+/** The value files of one store, which outlive its handles and survive crashes. */
+export class MemoryFolder {
+  /** The appends of each file. Their bytes are never changed, because reads share them. */
+  readonly files = new Map<number, Uint8Array[]>()
+  /** How many appends came after the last batch of the key-value store. */
+  lateAppends = 0
+  readonly #device: MemoryDevice
+  readonly #queue: MemoryQueue
+  #tail: Uint8Array[] = []
+  #inFlight: Uint8Array | undefined
+  #life = 0
+
+  constructor(device: MemoryDevice) {
+    this.#device = device
+    this.#queue = new MemoryQueue(device.clock, () => device.heldUntil())
+  }
+
+  get bytes(): number {
+    return [...this.files.values()].reduce((sum, appends) => sum + sizeOf(appends), 0)
+  }
+
+  /** One process's handle. After a crash its calls never settle. */
+  open(name: string): ValueFolder {
+    const life = this.#life
+    const ask = <Answer>(act: () => Promise<Answer>): Promise<Answer> =>
+      life === this.#life ? act() : new Promise(() => {})
+    const later = (): Promise<void> =>
+      new Promise((resolve) => this.#device.clock.defer(() => resolve(ask(async () => {}))))
+    return {
+      list: async () => new Map([...this.files].map(([file, appends]) => [file, sizeOf(appends)])),
+      create: (file) => ask(() => this.#write(() => this.#create(file))),
+      append: (parts) => ask(() => this.#append(concatBytes(parts))),
+      sync: async () => {},
+      read: (place) => later().then(() => this.#read(place)),
+      readNow: (place) => this.#read(place),
+      remove: (file) =>
+        ask(() => this.#queue.push(this.#device.writeMs(false), () => this.files.delete(file))),
+      nameOf: (file) => `${name}/${file}.val`,
+      close: async () => {},
+    }
+  }
+
+  /** Leaves nothing, a part or all of the append in flight. */
+  crash(random: Random): void {
+    this.#life += 1
+    this.#queue.crash(0)
+    const bytes = this.#inFlight
+    this.#inFlight = undefined
+    if (bytes === undefined) return
+    this.#add(bytes.subarray(0, [0, random.below(bytes.length), bytes.length][random.below(3)]))
+  }
+
+  /** Drops up to `count` appends that no batch has followed. Returns how many. */
+  tear(count: number): number {
+    const torn = Math.min(count, this.lateAppends, this.#tail.length)
+    this.#tail.length -= torn
+    this.lateAppends -= torn
+    return torn
+  }
+
+  #create(file: number): void {
+    assert(!this.files.has(file), 'a file is created once')
+    this.files.set(file, (this.#tail = []))
+  }
+
+  #append(bytes: Uint8Array): Promise<void> {
+    this.#inFlight = bytes
+    return this.#queue.push(this.#device.writeMs(true), () => {
+      this.#inFlight = undefined
+      const fault = this.#device.fault(true)
+      // A disk that fills up takes a part. After a failed sync the bytes may be there.
+      this.#add(fault?.code === 'noSpace' ? bytes.subarray(0, bytes.length >> 1) : bytes)
+      if (fault !== undefined) throw fault
+    })
+  }
+
+  #add(bytes: Uint8Array): void {
+    if (bytes.length === 0) return
+    this.#tail.push(bytes)
+    this.lateAppends += 1
+  }
+
+  #write(act: () => void): Promise<void> {
+    return this.#queue.push(this.#device.writeMs(true), () => {
+      const fault = this.#device.fault(true)
+      if (fault !== undefined) throw fault
+      act()
+    })
+  }
+
+  #read({ file, length, offset }: Place): Uint8Array {
+    const fault = this.#device.readFault()
+    if (fault !== undefined) throw fault
+    const parts: Uint8Array[] = []
+    let from = offset
+    for (const bytes of this.files.get(file) ?? []) {
+      if (from + length <= 0) break
+      if (from < bytes.length) parts.push(bytes.subarray(Math.max(from, 0), from + length))
+      from -= bytes.length
+    }
+    return parts.length > 1 ? concatBytes(parts) : (parts[0] ?? EMPTY_BYTES)
+  }
+}
+
+function sizeOf(appends: readonly Uint8Array[]): number {
+  return appends.reduce((sum, { length }) => sum + length, 0)
+}

@@ -1,0 +1,178 @@
+import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { equalBytes, seededRandom, type DiskStore } from '../../../src/base/index.ts'
+import { openStateStore } from '../../../src/member/disk/summed-store.ts'
+import { encodePointer } from '../../../src/member/disk/values/pointer.ts'
+import { readCut } from '../../../src/member/repair/log-cut.ts'
+import { HEAD_KEY } from '../../../src/raft/log/index.ts'
+import { bytes, collect, del, noise } from '../../../src/verify/judge/disk/fixture.ts'
+import { MemoryDisk } from '../../../src/verify/sim/disk/memory-disk.ts'
+import { LevelFactory, newFolder, rushingClock } from './disk-kinds.ts'
+
+const SYNC = { sync: true }
+const VALUE = noise(10_000, 1)
+const PAGE = noise(70_000, 2)
+const FIRST_FILE = '000001.val'
+const factory = new LevelFactory()
+
+/** One batch of a log: a record of `value`, and the head. */
+function append(store: DiskStore, at: number, value = VALUE): Promise<void> {
+  const record = { type: 'put', key: bytes(`e${at}`), value } as const
+  return store.batch([record, { type: 'put', key: HEAD_KEY, value: Uint8Array.of(at) }], SYNC)
+}
+
+function putPage(store: DiskStore, name: string, value = PAGE): Promise<void> {
+  return store.batch([{ type: 'put', key: bytes(name), value }], { sync: false })
+}
+
+function change(file: string, edit: (content: Buffer) => unknown): void {
+  const content = readFileSync(file)
+  edit(content)
+  writeFileSync(file, content)
+}
+
+function valueFiles(folder: string): readonly string[] {
+  return readdirSync(folder).filter((name) => name.endsWith('.val'))
+}
+
+t.test('the end of a journal is judged like that of a write-ahead file', async (t) => {
+  const running = await factory.make()
+  const store = await running.open('log')
+  const end = join(factory.folderOf(running), 'log', 'END')
+  for (const at of [1, 2]) await append(store, at)
+  const noteBefore = readFileSync(end)
+  await append(store, 3)
+  const size = readFileSync(join(factory.folderOf(running), 'log', FIRST_FILE)).length
+  const third = (size / 3) * 2
+  const flip = (at: number) => (file: string) =>
+    change(file, (all) => all.writeUInt8(all.readUInt8(at) ^ 1, at))
+  const zero = (from: number, to: number) => (file: string) =>
+    change(file, (all) => all.fill(0, from, to))
+  const shorten = (length: number) => (file: string) => truncateSync(file, length)
+  const lost = { loss: 'the log has lost 1 of its synced writes' }
+  const unsure = { loss: undefined }
+  const cases = [
+    ['a whole journal', () => {}, true, { head: 3, cut: undefined }],
+    ['an unfinished frame', shorten(size - 9), false, { head: 2, cut: undefined }],
+    ['an unfinished header', shorten(third + 5), false, { head: 2, cut: undefined }],
+    ['a shortened acknowledged frame', shorten(size - 9), true, { head: 2, cut: lost }],
+    ['a missing acknowledged frame', shorten(third), true, { head: 2, cut: lost }],
+    ['zeros in the last frame', zero(size - 2000, size), false, { head: 2, cut: unsure }],
+    ['zeros for the last frame', zero(third, size), false, { head: 2, cut: unsure }],
+    ['a flipped bit in the last frame', flip(size - 9), true, 'damaged'],
+    ['a flipped bit in the last header', flip(third + 13), true, 'damaged'],
+    ['zeros in an earlier frame', zero(1024, 2048), true, 'damaged'],
+    ['zeros in an earlier header', zero(0, 512), true, 'damaged'],
+    [
+      'a missing file',
+      rmSync,
+      true,
+      { head: undefined, cut: { loss: lost.loss.replace('1', '3') } },
+    ],
+  ] as const
+  for (const [name, harm, isAcknowledged, expected] of cases) {
+    const disk = await factory.crash(running)
+    const folder = join(factory.folderOf(disk), 'log')
+    harm(join(folder, FIRST_FILE))
+    if (!isAcknowledged) writeFileSync(join(folder, 'END'), noteBefore)
+    if (expected === 'damaged') {
+      await t.rejects(disk.open('log'), { code: 'damaged', message: /000001\.val/ }, name)
+      continue
+    }
+    const next = await disk.open('log')
+    t.strictSame({ head: next.get(HEAD_KEY)?.[0], cut: await readCut(disk) }, expected, name)
+    await next.close()
+  }
+  await store.close()
+})
+
+t.test('frames are not replayed over a lost batch of LevelDB', async (t) => {
+  const running = await factory.make()
+  const store = await running.open('log')
+  const folder = join(factory.folderOf(running), 'log')
+  const wal = readdirSync(folder).find((name) => name.endsWith('.log')) ?? ''
+  await append(store, 1)
+  const { length } = readFileSync(join(folder, wal))
+  await append(store, 2, bytes('small'))
+  await append(store, 3)
+  const disk = await factory.crash(running)
+  truncateSync(join(factory.folderOf(disk), 'log', wal), length)
+  const next = await disk.open('log')
+  t.strictSame([next.get(HEAD_KEY)?.[0], next.get(bytes('e3'))], [1, undefined])
+  t.match(await readCut(disk), { loss: /lost 2 of/ })
+  await Promise.all([store.close(), next.close()])
+})
+
+t.test('a damaged, short or missing value file of the state is found', async (t) => {
+  const running = await factory.make()
+  const store = await openStateStore(running, 'state-1')
+  await putPage(store, 'k1')
+  const file = join('state-1', FIRST_FILE)
+  for (const harm of [
+    (path: string) => change(path, (all) => all.fill(0, 100, 104)),
+    (path: string) => truncateSync(path, 5000),
+    (path: string) => rmSync(path),
+  ]) {
+    const disk = await factory.crash(running)
+    harm(join(factory.folderOf(disk), file))
+    await t.rejects(openStateStore(disk, 'state-1'), { code: 'damaged' })
+  }
+  const path = join(factory.folderOf(running), file)
+  change(path, (all) => all.fill(0, 100, 104))
+  t.throws(() => store.get(bytes('k1')), { code: 'damaged' })
+  await t.rejects(collect(store.scan({})), { code: 'damaged' })
+  rmSync(path)
+  await t.rejects(store.scrubFiles()[Symbol.asyncIterator]().next(), { message: /val: it is gone/ })
+  await store.close()
+})
+
+t.test('a value that looks like a pointer reads back as it is', async (t) => {
+  const disk = await factory.make()
+  const value = encodePointer({ file: 1, offset: 0, length: 5 })
+  for (const path of ['log', 'state-1']) {
+    const store = await disk.open(path)
+    await putPage(store, 'k', value)
+    t.strictSame(store.get(bytes('k')), value)
+    await store.close()
+  }
+})
+
+t.test('few descriptors serve many files, which stay for a snapshot and then go', async (t) => {
+  const folder = newFolder()
+  const disk = factory.at(folder)
+  const names = Array.from({ length: 40 }, (_, at) => `k${at}`)
+  for (const name of names) {
+    // Each start begins a file.
+    const opened = await disk.open('state-1')
+    await putPage(opened, name)
+    await opened.close()
+  }
+  const store = await disk.open('state-1')
+  const descriptors = readdirSync('/dev/fd').length
+  const pinned = store.snapshot()
+  await store.batch(names.map(del), SYNC)
+  await store.compact()
+  t.ok(names.every((name) => equalBytes(pinned.get(bytes(name)) ?? VALUE, PAGE)))
+  t.ok(readdirSync('/dev/fd').length - descriptors < names.length)
+  await pinned.close()
+  await store.compact()
+  t.strictSame(valueFiles(join(folder, 'state-1')), ['000041.val'])
+  t.ok((await store.size()) < PAGE.length)
+  await store.close()
+})
+
+t.test('dead bytes stay bounded although every file keeps a live value', async (t) => {
+  const valueLimits = { valueBytes: 100, appendBytes: 100, fileBytes: 10_000 }
+  const disk = new MemoryDisk({ clock: rushingClock(), random: seededRandom(1), valueLimits })
+  const store = await disk.open('state-1')
+  const valueOf = (at: number): Uint8Array => PAGE.subarray(at, at + 1000)
+  for (let at = 0; at < 1000; at++) await putPage(store, at % 10 ? 'hot' : `k${at}`, valueOf(at))
+  await store.releaseMemory()
+  t.ok((await store.size()) < 1.5 * 101_000 + 4 * valueLimits.fileBytes)
+  await store.compact()
+  t.ok((await store.size()) < 1.1 * 101_000)
+  const kept = Array.from({ length: 100 }, (_, at) => 10 * at)
+  t.ok(kept.every((at) => equalBytes(store.get(bytes(`k${at}`)) ?? VALUE, valueOf(at))))
+  await store.close()
+})
