@@ -46,8 +46,8 @@ export class BackWriter {
 
   varint(value: number): void {
     if (value < 0 || value > 0x7f) return this.#wideVarint(value)
-    const at = this.#reserve(1)
-    this.#bytes[at] = value
+    if (this.#at === 0) this.#grow(1)
+    this.#bytes[--this.#at] = value
   }
 
   #wideVarint(value: number): void {

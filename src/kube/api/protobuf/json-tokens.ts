@@ -1,3 +1,5 @@
+import type { JsonValue } from '../../../proto/index.ts'
+
 const QUOTE = 0x22
 const BACKSLASH = 0x5c
 const COMMA = 0x2c
@@ -8,13 +10,27 @@ const BRACKET_BIT = 0x20
 const OPENING = 0x7b
 const CLOSING = 0x7d
 
-/** A token takes three entries: its first byte, its end, and a link. */
-const STEP = 3
+/** The entries of a token: where it starts and ends, the token after it, and its sign. */
+const END = 1
+const AFTER = 2
+const SIGN = 3
+const STEP = 4
 const ENTRIES_MIN = 1024 * STEP
 const ENTRIES_KEPT_MAX = 64 * ENTRIES_MIN
 const NOTHING = Buffer.alloc(0)
 
-/** The token of a value that is absent. */
+/** The first byte of a value, which tells its type. A string with escapes has a sign of its own. */
+export const Sign = {
+  object: 0x7b,
+  array: 0x5b,
+  plainString: QUOTE,
+  escapedString: BACKSLASH,
+  null: 0x6e,
+  true: 0x74,
+  false: 0x66,
+} as const
+
+/** The token of a value that is absent. It has the sign of `null`. */
 export const ABSENT = 0
 /** The token of a text's outermost value. */
 export const ROOT: number = STEP
@@ -25,44 +41,50 @@ export const ROOT: number = STEP
  */
 export class JsonTokens {
   text: Buffer = NOTHING
-  /** A container links to the token after its contents. A string's link is 1 if it has escapes. */
-  #entries = new Int32Array(ENTRIES_MIN)
+  #entries = newEntries(ENTRIES_MIN)
 
   open(text: Buffer): void {
     this.text = text
+    const { length } = text
     let entries = this.#entries
     let token = ROOT
-    // While a container is open, its link names the container around it.
+    // While a container is open, its `AFTER` names the container around it.
     let container = ABSENT
-    for (let at = 0; at < text.length;) {
-      const byte = text[at] ?? 0
-      if (byte === COMMA || byte === COLON || byte <= SPACE) at++
-      else if ((byte | BRACKET_BIT) === CLOSING) {
-        const outer = entries[container + 2] ?? ABSENT
-        entries[container + 1] = ++at
-        entries[container + 2] = token
+    for (let at = 0; at < length;) {
+      let sign = text[at++] ?? 0
+      if (sign === COMMA || sign === COLON || sign <= SPACE) continue
+      if ((sign | BRACKET_BIT) === CLOSING) {
+        const outer = entries[container + AFTER] ?? ABSENT
+        entries[container + END] = at
+        entries[container + AFTER] = token
         container = outer
-      } else {
-        if (token === entries.length) entries = this.#grow()
-        entries[token] = at
-        if ((byte | BRACKET_BIT) === OPENING) {
-          entries[token + 2] = container
-          container = token
-          at++
-        } else {
-          entries[token + 2] = 0
-          at = byte === QUOTE ? this.#passString(token, at) : passLiteral(text, at)
-          entries[token + 1] = at
-        }
-        token += STEP
+        continue
       }
+      if (token === entries.length) entries = this.#grow()
+      entries[token] = at - 1
+      entries[token + AFTER] = token + STEP
+      if (sign === QUOTE) {
+        while (at < length) {
+          const byte = text[at++]
+          if (byte === QUOTE) break
+          if (byte !== BACKSLASH) continue
+          sign = BACKSLASH
+          at++
+        }
+      } else if ((sign | BRACKET_BIT) === OPENING) {
+        entries[token + AFTER] = container
+        container = token
+      } else at = literalEnd(text, at)
+      entries[token + END] = at
+      entries[token + SIGN] = sign
+      token += STEP
     }
   }
 
   /** Releases the text, and the memory that a large one has needed. */
   close(): void {
     this.text = NOTHING
-    if (this.#entries.length > ENTRIES_KEPT_MAX) this.#entries = new Int32Array(ENTRIES_MIN)
+    if (this.#entries.length > ENTRIES_KEPT_MAX) this.#entries = newEntries(ENTRIES_MIN)
   }
 
   start(token: number): number {
@@ -70,17 +92,12 @@ export class JsonTokens {
   }
 
   end(token: number): number {
-    return this.#entries[token + 1] ?? 0
+    return this.#entries[token + END] ?? 0
   }
 
-  /** The first byte, which tells the type. An absent value has that of `null`. */
+  /** One of {@link Sign}, or the first byte of a number. */
   sign(token: number): number {
-    return token === ABSENT ? 0x6e : (this.text[this.start(token)] ?? 0)
-  }
-
-  /** Whether it is a string without escapes, whose value is the bytes between its quotes. */
-  isPlainString(token: number): boolean {
-    return this.sign(token) === QUOTE && this.#entries[token + 2] === 0
+    return this.#entries[token + SIGN] ?? 0
   }
 
   /** The next token of the text: a container's first item or key, or the value of a key. */
@@ -90,26 +107,12 @@ export class JsonTokens {
 
   /** The token after a value and all that it contains. */
   after(token: number): number {
-    const isContainer = (this.sign(token) | BRACKET_BIT) === OPENING
-    return isContainer ? (this.#entries[token + 2] ?? 0) : token + STEP
+    return this.#entries[token + AFTER] ?? 0
   }
 
-  parse(token: number): unknown {
+  parse(token: number): JsonValue {
     if (token === ABSENT) return null
-    return JSON.parse(this.text.toString('utf8', this.start(token), this.end(token)))
-  }
-
-  #passString(token: number, start: number): number {
-    const { text } = this
-    let at = start + 1
-    for (; at < text.length; at++) {
-      const byte = text[at]
-      if (byte === QUOTE) break
-      if (byte !== BACKSLASH) continue
-      this.#entries[token + 2] = 1
-      at++
-    }
-    return at + 1
+    return JSON.parse(this.text.toString('utf8', this.start(token), this.end(token))) as JsonValue
   }
 
   #grow(): Int32Array<ArrayBuffer> {
@@ -120,9 +123,15 @@ export class JsonTokens {
   }
 }
 
-/** The end of the number, `true`, `false` or `null` at `start`. */
-function passLiteral(text: Buffer, start: number): number {
-  let at = start + 1
+function newEntries(length: number): Int32Array<ArrayBuffer> {
+  const entries = new Int32Array(length)
+  entries[ABSENT + SIGN] = Sign.null
+  return entries
+}
+
+/** The end of the number, `true`, `false` or `null` in which `from` lies. */
+function literalEnd(text: Buffer, from: number): number {
+  let at = from
   for (; at < text.length; at++) {
     const byte = text[at] ?? 0
     if (byte === COMMA || byte <= SPACE || (byte | BRACKET_BIT) === CLOSING) break

@@ -1,4 +1,5 @@
 import type { FieldSchema, TypeSchema } from '../schema.ts'
+import { SHORTCUTS, type Shortcut } from './scalar-tokens.ts'
 import { wireForms } from './wire-forms.ts'
 
 const LENGTH = 2
@@ -11,6 +12,8 @@ export interface FieldStep {
   readonly field: FieldSchema
   /** The wire type of a single value or item. */
   readonly wire: number
+  readonly isSingle: boolean
+  readonly shortcut: Shortcut | undefined
   /** Where the transcoder notes the field's value. */
   readonly slot: number
   /** Go writes a field that is no pointer even when it is zero. */
@@ -32,7 +35,7 @@ export type Step = FieldStep | PartStep
 
 /** A JSON key, in the chain of those with the same hash. */
 interface Key {
-  readonly name: Buffer
+  readonly name: Uint8Array
   readonly slot: number
   readonly next: Key | undefined
 }
@@ -87,6 +90,8 @@ export class MessagePlan {
       tag: (number << 3) | (isBare ? wire : LENGTH),
       field,
       wire,
+      isSingle: shape === 'single',
+      shortcut: scalar && SHORTCUTS[scalar],
       slot: this.#slotFor(Buffer.from(field.name)),
       isAlwaysWritten: shape === 'single' && !isPointer,
       zero: undefined,
@@ -104,5 +109,5 @@ export class MessagePlan {
 }
 
 function hashOf(text: Uint8Array, start: number, end: number): number {
-  return ((text[start] ?? 0) * 31 + (text[end - 1] ?? 0) * 7 + end - start) % BUCKETS
+  return ((text[start] ?? 0) * 31 + (text[end - 1] ?? 0) * 7 + end - start) & (BUCKETS - 1)
 }

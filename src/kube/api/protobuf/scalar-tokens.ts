@@ -4,28 +4,33 @@ import { MalformedObjectError } from '../errors.ts'
 import { jsonForms } from '../scalars.ts'
 import type { Scalar } from '../schema.ts'
 import type { BackWriter } from './back-writer.ts'
-import type { JsonTokens } from './json-tokens.ts'
+import { Sign, type JsonTokens } from './json-tokens.ts'
 import { wireForms, writeInstant } from './wire-forms.ts'
 
-const TRUE = 0x74
-const FALSE = 0x66
-const NULL = 0x6e
 const ZERO = 0x30
 /** More digits may not fit a 32-bit integer. */
 const DIGITS_MAX = 9
 /** The length of `"2006-01-02T15:04:05Z"`, with the quotes. */
 const TIME_BYTES = 22
 
-/** Writes a scalar without its tag. Null is the zero value. Throws `MalformedObjectError`. */
-export function writeScalar(
-  writer: BackWriter,
-  tokens: JsonTokens,
-  token: number,
-  scalar: Scalar,
-): void {
-  if (writeUnparsed(writer, tokens, token, scalar)) return
+/** Writes a value straight from its bytes, or returns false if it must be parsed. */
+export type Shortcut = (writer: BackWriter, tokens: JsonTokens, token: number) => boolean
+
+/** The shortcuts for the usual values of the usual scalars. They write no tag. */
+export const SHORTCUTS: { readonly [S in Scalar]?: Shortcut } = {
+  string: writePlainString,
+  int32: writeSmallNumber,
+  int64: writeSmallNumber,
+  bool: writeBool,
+  quantity: writeQuantity,
+  time: writeTime,
+  json: writeJson,
+  fieldsV1: writeJson,
+}
+
+/** Writes any scalar without its tag. Null is the zero value. Throws `MalformedObjectError`. */
+export function writeParsed(writer: BackWriter, given: JsonValue, scalar: Scalar): void {
   const { zero, read, goType } = jsonForms[scalar]
-  const given = tokens.parse(token) as JsonValue
   const value = given === null ? zero : read(given)
   if (value === undefined) throw new MalformedObjectError(`a value is no ${goType}`)
   const form = wireForms[scalar]
@@ -33,34 +38,41 @@ export function writeScalar(
   form.write(writer, value)
 }
 
-/** Writes the usual values straight from their bytes. Returns false for all others. */
-function writeUnparsed(
-  writer: BackWriter,
-  tokens: JsonTokens,
-  token: number,
-  scalar: Scalar,
-): boolean {
-  const { text } = tokens
-  const start = tokens.start(token)
-  const end = tokens.end(token)
+/** Writes a string without its tag. Throws `MalformedObjectError`. */
+export function writeString(writer: BackWriter, tokens: JsonTokens, token: number): void {
+  if (!writePlainString(writer, tokens, token)) writeParsed(writer, tokens.parse(token), 'string')
+}
+
+function writePlainString(writer: BackWriter, tokens: JsonTokens, token: number): boolean {
+  if (tokens.sign(token) !== Sign.plainString) return false
+  writer.range(tokens.text, tokens.start(token) + 1, tokens.end(token) - 1)
+  return true
+}
+
+function writeSmallNumber(writer: BackWriter, tokens: JsonTokens, token: number): boolean {
+  const length = tokens.end(token) - tokens.start(token)
+  const isShort = length > 0 && length <= DIGITS_MAX
+  const value = isShort ? digitsAt(tokens.text, tokens.start(token), length) : -1
+  if (value >= 0) writer.varint(value)
+  return value >= 0
+}
+
+function writeBool(writer: BackWriter, tokens: JsonTokens, token: number): boolean {
   const sign = tokens.sign(token)
-  if (sign === NULL) return false
-  if (scalar === 'string') {
-    if (!tokens.isPlainString(token)) return false
-    writer.range(text, start + 1, end - 1)
-  } else if (scalar === 'int32' || scalar === 'int64') {
-    const value = end - start > DIGITS_MAX ? -1 : digitsAt(text, start, end - start)
-    if (value < 0) return false
-    writer.varint(value)
-  } else if (scalar === 'bool' && (sign === TRUE || sign === FALSE)) {
-    writer.varint(sign === TRUE ? 1 : 0)
-  } else if (scalar === 'quantity' && tokens.isPlainString(token)) {
-    writeWrapped(writer, text, start + 1, end - 1)
-  } else if (scalar === 'fieldsV1' || scalar === 'json') {
-    writeWrapped(writer, text, start, end)
-  } else if (scalar === 'time' && end - start === TIME_BYTES) {
-    return writeTime(writer, text, start + 1)
-  } else return false
+  if (sign !== Sign.true && sign !== Sign.false) return false
+  writer.varint(sign === Sign.true ? 1 : 0)
+  return true
+}
+
+function writeQuantity(writer: BackWriter, tokens: JsonTokens, token: number): boolean {
+  if (tokens.sign(token) !== Sign.plainString) return false
+  writeWrapped(writer, tokens.text, tokens.start(token) + 1, tokens.end(token) - 1)
+  return true
+}
+
+function writeJson(writer: BackWriter, tokens: JsonTokens, token: number): boolean {
+  if (tokens.sign(token) === Sign.null) return false
+  writeWrapped(writer, tokens.text, tokens.start(token), tokens.end(token))
   return true
 }
 
@@ -72,7 +84,10 @@ function writeWrapped(writer: BackWriter, text: Buffer, start: number, end: numb
   writer.length(from)
 }
 
-function writeTime(writer: BackWriter, text: Buffer, at: number): boolean {
+function writeTime(writer: BackWriter, tokens: JsonTokens, token: number): boolean {
+  if (tokens.end(token) - tokens.start(token) !== TIME_BYTES) return false
+  const { text } = tokens
+  const at = tokens.start(token) + 1
   const year = digitsAt(text, at, 4)
   // `Date.UTC` takes a year below 100 for one of the 20th century.
   if (year < 100) return false

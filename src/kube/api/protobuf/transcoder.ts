@@ -2,14 +2,10 @@ import { MalformedObjectError } from '../errors.ts'
 import type { Scalar, TypeSchema } from '../schema.ts'
 import { typeSchema } from '../types.ts'
 import { BackWriter } from './back-writer.ts'
-import { ABSENT, JsonTokens, ROOT } from './json-tokens.ts'
+import { ABSENT, JsonTokens, ROOT, Sign } from './json-tokens.ts'
 import { planOf, type FieldStep, type MessagePlan, type Step } from './message-plan.ts'
-import { writeScalar } from './scalar-tokens.ts'
+import { writeParsed, writeString } from './scalar-tokens.ts'
 
-const OBJECT = 0x7b
-const ARRAY = 0x5b
-const NULL = 0x6e
-const FALSE = 0x66
 const SCHEMA = 'apiextensions.v1.JSONSchemaProps'
 
 const tokens = new JsonTokens()
@@ -38,11 +34,11 @@ function writeFields(plan: MessagePlan, object: number): void {
   const base = slotsUsed
   slotsUsed += plan.slotCount
   for (let at = base; at < slotsUsed; at++) slots[at] = ABSENT
-  const end = contentsEnd(object, OBJECT)
+  const end = contentsEnd(object, Sign.object)
   for (let key = tokens.following(object); key < end;) {
     const value = tokens.following(key)
     const slot = plan.slotOf(tokens.text, tokens.start(key) + 1, tokens.end(key) - 1)
-    if (slot >= 0) slots[base + slot] = tokens.sign(value) === NULL ? ABSENT : value
+    if (slot >= 0) slots[base + slot] = tokens.sign(value) === Sign.null ? ABSENT : value
     key = tokens.after(value)
   }
   writeSteps(plan.steps, base)
@@ -71,20 +67,20 @@ function writeZero(step: FieldStep): void {
 }
 
 function writeField(step: FieldStep, value: number): void {
-  const { shape, isWrapped } = step.field
-  if (shape === 'single') writeValue(step, value, step.tag)
-  else if (shape !== 'list') writeMap(step, value)
-  else if (isWrapped) writeWrappedList(step, value, step.tag)
+  if (step.isSingle) writeValue(step, value, step.tag)
+  else if (step.field.shape !== 'list') writeMap(step, value)
+  else if (step.field.isWrapped) writeWrappedList(step, value, step.tag)
   else writeList(step, value, step.tag)
 }
 
 function writeValue(step: FieldStep, value: number, tag: number): void {
+  if (step.shortcut?.(writer, tokens, value) === true) return writer.tag(tag)
   const { object, scalar = 'json' } = step.field
   if (object !== undefined) return writeMessage((step.inner ??= planOf(object())), value, tag)
   if (scalar === 'schemaOrArray' || scalar === 'schemaOrBool' || scalar === 'schemaOrStringArray') {
     return writeSchemaOr(scalar, value, tag)
   }
-  writeScalar(writer, tokens, value, scalar)
+  writeParsed(writer, tokens.parse(value), scalar)
   writer.tag(tag)
 }
 
@@ -112,7 +108,7 @@ function writeMap(step: FieldStep, map: number): void {
     const from = writer.size
     if (step.field.shape === 'map') writeValue(step, tokens.following(key), 0x10 | step.wire)
     else writeWrappedList(step, tokens.following(key), 0x12)
-    writeScalar(writer, tokens, key, 'string')
+    writeString(writer, tokens, key)
     writer.tag(0x0a)
     endMessage(from, step.tag)
   }
@@ -123,18 +119,18 @@ function writeSchemaOr(scalar: Scalar, value: number, tag: number): void {
   const from = writer.size
   const plan = planOf(typeSchema(SCHEMA))
   const sign = tokens.sign(value)
-  for (const item of sign === ARRAY ? itemsOf(value).toReversed() : []) {
+  for (const item of sign === Sign.array ? itemsOf(value).toReversed() : []) {
     if (scalar === 'schemaOrArray') writeMessage(plan, item, 0x12)
     else {
-      writeScalar(writer, tokens, item, 'string')
+      writeString(writer, tokens, item)
       writer.tag(0x12)
     }
   }
   if (scalar === 'schemaOrBool') {
-    if (sign === OBJECT || sign === NULL) writeMessage(plan, value, 0x12)
-    writer.varint(sign === FALSE ? 0 : 1)
+    if (sign === Sign.object || sign === Sign.null) writeMessage(plan, value, 0x12)
+    writer.varint(sign === Sign.false ? 0 : 1)
     writer.tag(0x08)
-  } else if (sign !== ARRAY) writeMessage(plan, value, 0x0a)
+  } else if (sign !== Sign.array) writeMessage(plan, value, 0x0a)
   endMessage(from, tag)
 }
 
@@ -145,7 +141,7 @@ function endMessage(from: number, tag: number): void {
 
 function itemsOf(list: number): number[] {
   const items: number[] = []
-  const end = contentsEnd(list, ARRAY)
+  const end = contentsEnd(list, Sign.array)
   for (let item = tokens.following(list); item < end; item = tokens.after(item)) items.push(item)
   return items
 }
@@ -153,7 +149,7 @@ function itemsOf(list: number): number[] {
 /** Canonical maps are sorted, except that JavaScript puts keys such as `80` first. */
 function sortedKeysOf(map: number): number[] {
   const keys: number[] = []
-  const end = contentsEnd(map, OBJECT)
+  const end = contentsEnd(map, Sign.object)
   for (let key = tokens.following(map); key < end; key = tokens.after(tokens.following(key))) {
     keys.push(key)
   }
@@ -164,7 +160,8 @@ function sortedKeysOf(map: number): number[] {
 
 /** Compares two strings by their bytes, which decide only in plain ASCII. */
 function isSurelyBefore(first: number, second: number): boolean {
-  if (!tokens.isPlainString(first) || !tokens.isPlainString(second)) return false
+  if (tokens.sign(first) !== Sign.plainString || tokens.sign(second) !== Sign.plainString)
+    return false
   const { text } = tokens
   const last = tokens.end(first) - 1
   const shift = tokens.start(second) - tokens.start(first)
@@ -178,6 +175,6 @@ function isSurelyBefore(first: number, second: number): boolean {
 /** The token after the contents of an object or array. Null counts as an empty one. */
 function contentsEnd(token: number, sign: number): number {
   const found = tokens.sign(token)
-  if (found === sign || found === NULL) return tokens.after(token)
-  throw new MalformedObjectError(`a value is no ${sign === OBJECT ? 'object' : 'array'}`)
+  if (found === sign || found === Sign.null) return tokens.after(token)
+  throw new MalformedObjectError(`a value is no ${sign === Sign.object ? 'object' : 'array'}`)
 }

@@ -8,26 +8,27 @@ import { readMessage, wireForms, type Draft } from './wire-forms.ts'
 type Read = (reader: WireReader, into: Draft) => void
 
 const LENGTH = 2
+/** The scalars whose zero value is falsy. */
+const PLAIN: ReadonlySet<Scalar | undefined> = new Set(['string', 'int32', 'int64', 'bool'])
 const known = new Map<TypeSchema, ReadonlyMap<number, Read>>()
 
-/** Reads fields into `object` up to `end` or, without `end`, from a length-prefixed message. */
-export function readFields(
-  type: TypeSchema,
-  reader: WireReader,
-  object: Draft,
-  end?: number,
-): void {
+/** Reads fields into `object` up to `end`. */
+export function readFields(type: TypeSchema, reader: WireReader, object: Draft, end: number): void {
   const fields = fieldReaders(type)
-  const take = (tag: number): boolean => {
-    const read = fields.get(tag)
-    if (read !== undefined) read(reader, object)
-    return read !== undefined
-  }
-  if (end === undefined) return readMessage(reader, take)
   while (reader.at < end) {
     const tag = reader.tag()
-    if (!take(tag)) reader.skip(tag)
+    const read = fields.get(tag)
+    if (read === undefined) reader.skip(tag)
+    else read(reader, object)
   }
+}
+
+function readObject(reader: WireReader, type: TypeSchema, object: Draft = {}): JsonValue {
+  const end = reader.lengthEnd()
+  const outer = reader.enter(end)
+  readFields(type, reader, object, end)
+  reader.leave(outer)
+  return object
 }
 
 function fieldReaders(type: TypeSchema): ReadonlyMap<number, Read> {
@@ -36,7 +37,7 @@ function fieldReaders(type: TypeSchema): ReadonlyMap<number, Read> {
   const readers = new Map<number, Read>()
   known.set(type, readers)
   for (const { number, type: part } of type.parts) {
-    readers.set((number << 3) | LENGTH, (reader, object) => readFields(part, reader, object))
+    readers.set((number << 3) | LENGTH, (reader, object) => void readObject(reader, part, object))
   }
   for (const field of type.fields) {
     const { wire, read } = valueForm(field)
@@ -50,9 +51,7 @@ function fieldReader(field: FieldSchema, read: (reader: WireReader) => JsonValue
   const { name, shape } = field
   switch (shape) {
     case 'single':
-      return (reader, object) => {
-        object[name] = read(reader)
-      }
+      return singleReader(field, read)
     case 'list':
       if (field.isWrapped) {
         return (reader, object) => {
@@ -72,6 +71,17 @@ function fieldReader(field: FieldSchema, read: (reader: WireReader) => JsonValue
       }
     default:
       return never(shape)
+  }
+}
+
+/** Go sends the zero value of each field that is no pointer. Most are not worth a property. */
+function singleReader(field: FieldSchema, read: (reader: WireReader) => JsonValue): Read {
+  const { name, isPointer, scalar } = field
+  const keepsZero = isPointer || !PLAIN.has(scalar)
+  return (reader, object) => {
+    const value = read(reader)
+    const isZero = value === '' || value === 0 || value === false
+    if (!isZero || keepsZero || Object.hasOwn(object, name)) object[name] = value
   }
 }
 
@@ -109,12 +119,6 @@ function valueForm({ scalar, object }: FieldSchema): {
   if (object !== undefined) return { wire: LENGTH, read: (reader) => readObject(reader, object()) }
   const form = wireForms[scalar ?? 'json']
   return form ?? { wire: LENGTH, read: (reader) => readSchemaOr(scalar, reader) }
-}
-
-function readObject(reader: WireReader, type: TypeSchema): JsonValue {
-  const object: Draft = {}
-  readFields(type, reader, object)
-  return object
 }
 
 /** Reads a CRD schema field that holds a schema, a list, or a boolean. */

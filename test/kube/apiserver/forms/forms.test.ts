@@ -44,6 +44,9 @@ t.test('the forms made from a stored text are those of the parsed object', (t) =
       return joined(encodeStored(kind, stored, form)) !== joined([parsed])
     })
     t.same(differing, [], kind.kind)
+    const table: Form = { encoding: 'json', as: 'table', version: 'v1' }
+    const row = Buffer.concat(rowWriter(kind, table, NOW)(stored)).toString()
+    t.equal(`[${row}]`, JSON.stringify(formed(kind, stored.read(), table, NOW, false)['rows']))
   }
   t.end()
 })

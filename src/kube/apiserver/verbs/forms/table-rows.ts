@@ -1,5 +1,7 @@
+import type { JsonObject } from '../../../../proto/index.ts'
 import { convertObject } from '../../../api/convert.ts'
 import type { Kind } from '../../../api/kinds.ts'
+import { closingAt } from '../../../api/protobuf/json-tokens.ts'
 import type { Form } from '../../http/negotiate.ts'
 import type { StoredObject } from '../../storage/stored-object.ts'
 import type { Timed } from '../../tables/cells.ts'
@@ -7,13 +9,14 @@ import type { Column } from '../../tables/columns.ts'
 import { columnsOf } from '../../tables/kind-columns.ts'
 import { rowConditions } from '../../tables/table.ts'
 import { FormCache } from './form-cache.ts'
-import { metadataJson, objectJson, type Pieces } from './json-forms.ts'
+import { isServedAsStored, metadataJson, objectJson, type Pieces } from './json-forms.ts'
 
 /** A row's JSON up to its `object`: fixed text, and the cells that change with the time. */
 type Template = readonly (string | Timed)[]
 
 /** About the memory of a function with its captured values. */
 const TIMED_BYTES = 160
+const MANAGED_FIELDS = Buffer.from(',"managedFields":[')
 const NULL = Buffer.from('null')
 const END = Buffer.from('}')
 
@@ -40,7 +43,7 @@ export function rowWriter(
 }
 
 function newTemplate(kind: Kind, columns: readonly Column[], stored: StoredObject): Template {
-  const object = convertObject(stored.read(), kind)
+  const object = shownObject(kind, stored)
   const template: (string | Timed)[] = []
   let fixed = ['{"cells":[']
   for (const [at, { cell }] of columns.entries()) {
@@ -58,4 +61,14 @@ function newTemplate(kind: Kind, columns: readonly Column[], stored: StoredObjec
   let bytes = 0
   for (const part of template) bytes += typeof part === 'string' ? part.length : TIMED_BYTES
   return templates.keep(kind, stored, template, bytes)
+}
+
+/** Parsing `managedFields` takes half of the time, and no built-in column shows them. */
+function shownObject(kind: Kind, stored: StoredObject): JsonObject {
+  const { text } = stored
+  const isBuiltIn = !('definition' in kind) && isServedAsStored(kind, stored)
+  const start = isBuiltIn ? text.indexOf(MANAGED_FIELDS) : -1
+  if (start < 0 || start > stored.metadataEnd) return convertObject(stored.read(), kind)
+  const end = closingAt(text, start + MANAGED_FIELDS.length) + 1
+  return JSON.parse(text.toString('utf8', 0, start) + text.toString('utf8', end)) as JsonObject
 }
