@@ -76,8 +76,8 @@ function fieldReader(field: FieldSchema, read: (reader: WireReader) => JsonValue
 
 /** Go sends the zero value of each field that is no pointer. Most are not worth a property. */
 function singleReader(field: FieldSchema, read: (reader: WireReader) => JsonValue): Read {
-  const { name, isPointer, scalar } = field
-  const keepsZero = isPointer || !PLAIN.has(scalar)
+  const { name, isPointer, isKept, scalar } = field
+  const keepsZero = isPointer || isKept || !PLAIN.has(scalar)
   return (reader, object) => {
     const value = read(reader)
     const isZero = value === '' || value === 0 || value === false

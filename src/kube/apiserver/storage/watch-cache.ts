@@ -91,7 +91,9 @@ export class WatchCache extends ObjectCache {
 
   #storeRevision(): Promise<number> {
     // A request in flight may predate this call, so callers share the next one.
-    this.#nextRound ??= this.#round.then(() => {
+    this.#nextRound ??= this.#round.then(async () => {
+      // The other requests of this turn of the event loop join it too.
+      await new Promise<void>((go) => this.#options.clock.defer(go))
       const round = this.#askStore()
       this.#round = round.catch(() => undefined)
       this.#nextRound = undefined

@@ -7,6 +7,9 @@ import { precisionWarnings } from '../../api/rounded-numbers.ts'
 import { MEDIA_TYPES } from '../http/negotiate.ts'
 import { ApiError } from '../api-error.ts'
 import { isDryRun, pathOf, type Call } from '../http/request.ts'
+import type { StoredObject } from '../storage/stored-object.ts'
+import { encodeStored } from './forms/encode-stored.ts'
+import type { Pieces } from './forms/json-forms.ts'
 import { checkName, requestObject, inNamespace } from './request-object.ts'
 import { generatedName } from '../../api/objects/generate-name.ts'
 import { writeTarget, objectResponse, type Outcome, type ApiContext } from '../context.ts'
@@ -54,21 +57,21 @@ export function writeOutcome(
 ): Outcome {
   const { kind, target, form } = call
   const isNew = before === undefined
-  const isAsStored =
-    form.encoding === 'json' &&
-    form.as === 'object' &&
-    !form.isPretty &&
-    target.subresource !== 'scale'
+  const pieces = stored && storedBody(call, stored)
   const answer =
-    stored !== undefined && isAsStored
-      ? {
-          status: isNew ? 201 : 200,
-          type: MEDIA_TYPES.json,
-          pieces: [Buffer.concat(stored.pieces())],
-        }
-      : objectResponse(context, call, object, isNew)
+    pieces === undefined
+      ? objectResponse(context, call, object, isNew)
+      : { status: isNew ? 201 : 200, type: MEDIA_TYPES[form.encoding], pieces }
   const own = target.subresource === '' ? warningsOf(kind, object, before) : []
   return { answer, warnings: [...own, ...precisionWarnings(object)] }
+}
+
+/** The written object as a response body, if that can be made from its stored text. */
+function storedBody({ kind, target, form }: Call, stored: StoredObject): Pieces | undefined {
+  if (target.subresource === 'scale') return undefined
+  if (form.encoding === 'protobuf') return encodeStored(kind, stored, form)
+  const isAsStored = form.encoding === 'json' && form.as === 'object' && !form.isPretty
+  return isAsStored ? [Buffer.concat(stored.pieces())] : undefined
 }
 
 /** The `update` verb. */
