@@ -1,5 +1,8 @@
 import { PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
+import { LoadGauge } from './load-gauge.ts'
+
+const IS_NODE_20 = process.versions.node.startsWith('20.')
 
 /**
  * Makes full garbage collections rarer. V8 counts buffers, of which a put allocates ten times its
@@ -22,19 +25,23 @@ const YOUNG_AT_ONCE = ['--no-parallel-scavenge', '--no-concurrent-array-buffer-s
  * otherwise need minutes to reach full speed, and a busy one gained a fifth. From Node 22 on, V8's
  * mid-tier compiler fills this gap.
  */
-const COMPILED_SOON = process.versions.node.startsWith('20.') ? ['--interrupt-budget=10000'] : []
+const COMPILED_SOON = IS_NODE_20 ? ['--interrupt-budget=10000'] : []
+/**
+ * Node 22 and later keep their optimizer. Code from their mid-tier compiler would never be
+ * optimized further if it was made while the optimizer was off.
+ */
+const PAUSES_OPTIMIZER = IS_NODE_20
 /** The young generation stops growing at 4 MiB, of which V8 reports a little less as usable. */
 const YOUNG_BYTES = 3 * 1024 * 1024
-/** More CPU time than the start of an API server takes. */
-const START_CPU_MS = 1500
-/** A process is under load when it has used this share of a core since the last check. */
-const LOADED_SHARE = 0.15
-const LOAD_CHECK_MS = 2000
+/** More CPU time and more time than the start of an API server takes. */
+const START = { cpuMs: 1500, ms: 5000 }
+const LOAD_CHECK_MS = 1000
 
 /** Tunes V8 for a long-running server: earlier optimization and fewer full collections. */
 export function tuneEngine(): void {
   for (const flag of [...HEAP_GROWTH, ...COMPILED_SOON]) setFlagsFromString(flag)
   keepYoungSmall()
+  followLoad(true)
 }
 
 /**
@@ -72,30 +79,37 @@ function keepOldSmall(): void {
 }
 
 /**
- * Favors size until the process is first under load, and speed from then on. The start of an API
- * server runs much code briefly: optimizing it early nearly doubled the start's CPU time, and V8
- * kept the start's garbage for most of a minute.
+ * Favors speed under load, and size while the process is idle. A write a second is enough to keep
+ * V8's optimizer at work for many minutes, which costs as much as the writes. The start is no load:
+ * it runs much code briefly, and optimizing that nearly doubled its cost.
  */
-function staySmallUntilLoaded(): void {
-  setFlagsFromString('--optimize-for-size')
-  let beforeMs = 0
-  const timer = setInterval(() => {
-    const { system, user } = process.cpuUsage()
-    const usedMs = (system + user) / 1000
-    const isLoaded = usedMs > START_CPU_MS && usedMs - beforeMs > LOADED_SHARE * LOAD_CHECK_MS
-    beforeMs = usedMs
-    if (!isLoaded) return
+function followLoad(isLoaded: boolean): void {
+  const gauge = new LoadGauge(isLoaded)
+  let timer: NodeJS.Timeout | undefined
+  const favor = (speed: boolean): void => {
+    if (PAUSES_OPTIMIZER) setFlagsFromString(speed ? '--opt' : '--no-opt')
+    setFlagsFromString(speed ? '--no-optimize-for-size' : '--optimize-for-size')
+    // Load shows itself by collections, so only its end needs a timer.
     clearInterval(timer)
-    for (const flag of ['--no-optimize-for-size', ...COMPILED_SOON]) setFlagsFromString(flag)
-  }, LOAD_CHECK_MS).unref()
+    if (speed) timer = setInterval(check, LOAD_CHECK_MS).unref()
+  }
+  const check = (): void => {
+    const { system, user } = process.cpuUsage()
+    const now = { cpuMs: (system + user) / 1000, ms: performance.now() }
+    if (now.cpuMs < START.cpuMs && now.ms < START.ms) return gauge.skipTo(now)
+    const changed = gauge.check(now)
+    if (changed !== undefined) favor(changed)
+  }
+  favor(isLoaded)
+  new PerformanceObserver(check).observe({ entryTypes: ['gc'] })
 }
 
 /** All of the above, for a process that serves the Kubernetes API. */
 export function tuneEngineForObjects(): void {
-  for (const flag of HEAP_GROWTH) setFlagsFromString(flag)
+  for (const flag of [...HEAP_GROWTH, ...COMPILED_SOON]) setFlagsFromString(flag)
   collectYoungAtOnce()
   keepOldSmall()
-  staySmallUntilLoaded()
+  followLoad(false)
 }
 
 /** For a node agent, which mostly waits: a small heap matters more than speed. */
