@@ -150,7 +150,8 @@ t.test('it holds no tests or sources, and declares every package that it imports
   )
   const read = (file: string): string => readFileSync(join(installed, file), 'utf8')
   const { dependencies } = JSON.parse(read('package.json')) as { dependencies: object }
-  const imports = /(?:^(?:import|export)\b.* from |^import |\bimport\()['"]([^.'"][^'"]*)['"]/gm
+  const imports =
+    /(?:^(?:import|export)\b.* from |^import |\b(?:import|loadPackage)\()['"]([^.'"][^'"]*)['"]/gm
   const imported = files
     .filter((file) => /^dist\/src\/.*\.js$/.test(file))
     .flatMap((file) => [...read(file).matchAll(imports)])

@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { createWebSocketStream, WebSocketServer, type WebSocket } from 'ws'
+import type { WebSocket } from 'ws'
+import { loadPackage } from '../../base/load-package.ts'
 import type { Codec } from '../../proto/index.ts'
 import { drained, type EncodedPieces } from '../../rpc/index.ts'
 import { HttpCall } from './http-call.ts'
@@ -20,20 +21,22 @@ export type ServeCall = (
  * headers, so a token may come as the subprotocol after `Bearer`, or in a cookie.
  */
 export class SocketGateway {
-  readonly #server: WebSocketServer
+  readonly #textBytesMax: number
 
   /** `textBytesMax` limits one message from a client. */
   constructor(textBytesMax: number) {
-    this.#server = new WebSocketServer({
-      noServer: true,
-      clientTracking: false,
-      maxPayload: textBytesMax,
-      handleProtocols: (offered) => (offered.has('Bearer') ? 'Bearer' : false),
-    })
+    this.#textBytesMax = textBytesMax
   }
 
   accept(request: IncomingMessage, socket: Duplex, head: Buffer, serve: ServeCall): void {
-    this.#server.handleUpgrade(request, socket, head, (client) => {
+    const { WebSocketServer } = loadPackage('ws')
+    const server = new WebSocketServer({
+      noServer: true,
+      clientTracking: false,
+      maxPayload: this.#textBytesMax,
+      handleProtocols: (offered) => (offered.has('Bearer') ? 'Bearer' : false),
+    })
+    server.handleUpgrade(request, socket, head, (client) => {
       void serveSocket(request, client, serve)
     })
   }
@@ -44,7 +47,7 @@ async function serveSocket(
   client: WebSocket,
   serve: ServeCall,
 ): Promise<void> {
-  const stream = createWebSocketStream(client, { decodeStrings: false })
+  const stream = loadPackage('ws').createWebSocketStream(client, { decodeStrings: false })
   // The close code already reports errors such as an oversized message to the client.
   stream.on('error', () => {})
   const carrier = new SocketCarrier(stream)

@@ -1,4 +1,4 @@
-import { RE2JS } from 're2js'
+import { loadPackage } from '../../../base/load-package.ts'
 import { compiledOnce } from './compiled.ts'
 
 /** A regular expression that matches in linear time, and so is safe on untrusted input. */
@@ -12,7 +12,7 @@ export interface LinearPattern {
 
 /** Compiles a pattern in Go's RE2 syntax. Throws if it is invalid or needs backtracking. */
 export const linearPattern = compiledOnce((source): LinearPattern => {
-  const pattern = RE2JS.compile(source)
+  const pattern = loadPackage('re2js').RE2JS.compile(source)
   return {
     size: pattern.programSize(),
     test: (text) => pattern.matcher(text).find(),

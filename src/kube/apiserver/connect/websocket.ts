@@ -1,7 +1,8 @@
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { finished } from 'node:stream/promises'
-import { WebSocketServer, type WebSocket } from 'ws'
+import type { WebSocket } from 'ws'
+import { loadPackage } from '../../../base/load-package.ts'
 import type { ApiRequest, ApiResponse } from '../http/message.ts'
 import { webSocketProtocols } from './relay.ts'
 
@@ -19,6 +20,7 @@ export function acceptWebSocket(
   protocol: string | undefined,
   serve: (socket: WebSocket) => Promise<void>,
 ): ApiResponse {
+  const { WebSocketServer } = loadPackage('ws')
   const server = new WebSocketServer({
     noServer: true,
     clientTracking: false,

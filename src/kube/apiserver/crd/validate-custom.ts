@@ -1,4 +1,5 @@
-import { Ajv, type ErrorObject, type Options, type ValidateFunction } from 'ajv'
+import type { ErrorObject, Options, ValidateFunction } from 'ajv'
+import { loadPackage } from '../../../base/load-package.ts'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import {
   invalidValue,
@@ -84,6 +85,7 @@ export function customProblems(
 ): readonly Problem[] {
   let validate = compiled.get(openApi)
   if (validate === undefined) {
+    const { Ajv } = loadPackage('ajv')
     // One Ajv instance per schema, because an instance retains everything that it compiles.
     validate = new Ajv(OPTIONS).compile(toJsonSchema(openApi) as object)
     compiled.set(openApi, validate)
