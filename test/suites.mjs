@@ -60,6 +60,7 @@ export const NIGHTLY = [
   'cluster/pods/upstream-api',
   'scenarios/planted',
   'verify/bench/compare',
+  'verify/bench/go',
 ]
 
 /** These load every core or measure the machine, so no other file runs beside them. */

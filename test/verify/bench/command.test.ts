@@ -1,6 +1,6 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
@@ -66,8 +66,29 @@ t.test('the command refuses what it does not understand', (t) => {
   const svg = join(t.testdir(), 'bench.svg')
   t.match(bench('--chart', svg), { status: 2, stderr: '--chart has nothing to compare with' })
   t.notOk(existsSync(svg))
+  t.match(bench('--api', '--side', 'peer'), { status: 2, stderr: 'has nothing to measure' })
+  t.match(bench('--api', '--only', 'no such case'), { status: 2, stderr: 'server-side apply' })
+  t.equal(bench('--rounds', '0').status, 2)
   const { stderr } = benchIn({ TMPDIR: '/dev/shm' }, '--peer-bin', '/nowhere/etcd')
   t.match(stderr, '/dev/shm is in memory', 'nothing is synced there')
+  t.end()
+})
+
+t.test('--draw joins the results of several runs in one chart', (t) => {
+  const dir = t.testdir()
+  const svg = join(dir, 'bench.svg')
+  const files = Object.entries({ etcd: 0.25, kubernetes: 3 }).map(([name, ratio]) => {
+    const servers = ['keelson', name].map((each) => ({ name: each, version: '1' }))
+    const judged = [{ case: 'put', metric: 'cpu', ours: ratio, theirs: 1, ratio }]
+    writeFileSync(join(dir, name), JSON.stringify({ servers, judged }))
+    return join(dir, name)
+  })
+  t.equal(bench('--chart', svg, '--draw', ...files).status, 0)
+  t.match(
+    readFileSync(svg, 'utf8'),
+    /etcd 1[^]*"better"[^]*>0.25<[^]*kubernetes 1[^]*"worse"[^]*>3.0</,
+  )
+  t.match(bench('--chart', svg, '--draw', svg), { status: 2, stderr: 'files that --json wrote' })
   t.end()
 })
 
