@@ -150,9 +150,9 @@ function chooseSides(
   )
   const isMissed = peer === undefined && flags.side !== 'keelson'
   const why = isMissed ? whyNoPeer : `--side ${flags.side}`
-  if (sides.length === 0) return void refuse(`${why}: --side peer has nothing to measure`)
+  if (sides.length === 0) return refuse(`${why}: --side peer has nothing to measure`)
   if (sides.length === 1 && flags.chart !== undefined) {
-    return void refuse(`${why}: --chart has nothing to compare with`)
+    return refuse(`${why}: --chart has nothing to compare with`)
   }
   if (isMissed) say(`${why}: measuring Keelson alone`)
   return sides
@@ -181,9 +181,10 @@ function say(text: string): void {
   process.stderr.write(`${text}\n`)
 }
 
-function refuse(why: string): void {
+function refuse(why: string): undefined {
   say(why)
   process.exitCode = EXIT_USAGE
+  return undefined
 }
 
 function titles(cases: readonly Titled[]): string {
