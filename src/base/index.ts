@@ -7,6 +7,7 @@
  *
  * - collections/: ordered containers, queues and heaps.
  * - yaml/: the YAML reader, which has its own entry point.
+ * - packages/: loads rarely used libraries on first use, and has its own entry point too.
  *
  * base must not import another top-level folder, read a clock or a random source, or do I/O.
  */

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { WebSocket } from 'ws'
-import { loadPackage } from '../../base/load-package.ts'
+import { loadPackage } from '../../base/packages/index.ts'
 import type { Codec } from '../../proto/index.ts'
 import { drained, type EncodedPieces } from '../../rpc/index.ts'
 import { HttpCall } from './http-call.ts'

@@ -1,4 +1,4 @@
-import { loadPackage } from '../../../base/load-package.ts'
+import { loadPackage } from '../../../base/packages/index.ts'
 import { compiledOnce } from './compiled.ts'
 
 /** A regular expression that matches in linear time, and so is safe on untrusted input. */

@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import type { WebSocket } from 'ws'
-import { loadPackage } from '../../../base/load-package.ts'
+import { loadPackage } from '../../../base/packages/index.ts'
 import type { ApiRequest, ApiResponse } from '../http/message.ts'
 import { webSocketProtocols } from './relay.ts'
 

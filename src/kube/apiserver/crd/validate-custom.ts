@@ -1,5 +1,5 @@
 import type { ErrorObject, Options, ValidateFunction } from 'ajv'
-import { loadPackage } from '../../../base/load-package.ts'
+import { loadPackage } from '../../../base/packages/index.ts'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import {
   invalidValue,
