@@ -41,6 +41,7 @@ const PARTS = [
   ],
   ['same answers as etcd 3.7', 'test/run.mjs beside-etcd', { ETCD: 'etcd-3.7' }, 'etcd-3.7'],
   ["etcd's benchmark tool", 'test/run.mjs bench/go', {}, 'etcd-3.7'],
+  ['rolling upgrade from format 4', 'test/run.mjs rolling-upgrade', {}, 'keelson-030991b'],
   ['package from a tarball', 'test/run.mjs package/install', { PACKAGE_STARTS: '20' }],
   [
     'package from a git URL',

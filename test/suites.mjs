@@ -49,6 +49,7 @@ export const SMOKE = [
 /** `npm run nightly`: they take minutes, need a program that does, or check only a test. */
 export const NIGHTLY = [
   'cluster/kube/sample-apiserver',
+  'cluster/machines/rolling-upgrade',
   'conformance/beside-etcd',
   'cluster/workloads/all-upstream',
   'cluster/workloads/upstream-api',

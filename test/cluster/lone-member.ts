@@ -1,3 +1,4 @@
+import { basename } from 'node:path'
 import type { Test } from 'tap'
 import { http2Engine } from '../../src/rpc/http2/index.ts'
 import type { Channel } from '../../src/rpc/index.ts'
@@ -54,7 +55,9 @@ export function launch(
     `--name=${name}`,
     ...more,
   ]
-  return kind === 'keelson' ? startKeelson(t, ['server', ...flags]) : startProgram(t, kind, flags)
+  if (kind === 'keelson') return startKeelson(t, ['server', ...flags])
+  // An older build of Keelson is named `keelson-COMMIT`.
+  return startProgram(t, kind, basename(kind).startsWith('keelson-') ? ['server', ...flags] : flags)
 }
 
 /** Like {@link launch}, and waits until the server is ready. */
