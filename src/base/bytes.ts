@@ -16,6 +16,11 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && compareBytes(a, b) === 0
 }
 
+/** An array with a buffer of its own that is not zeroed. Hand out only what was written to it. */
+export function unzeroedBytes(length: number): Uint8Array {
+  return new Uint8Array(Buffer.allocUnsafeSlow(length).buffer, 0, length)
+}
+
 /** The parts, one after another, in one new array. */
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0))
@@ -69,4 +74,27 @@ const utf8 = new TextEncoder()
 /** Encodes text as UTF-8. A lone surrogate becomes U+FFFD. */
 export function textToBytes(text: string): Uint8Array {
   return utf8.encode(text)
+}
+
+/** Writes a big-endian number. A DataView would cost more than a small array itself. */
+export function writeUint32(bytes: Uint8Array, at: number, value: number): void {
+  bytes[at] = value >>> 24
+  bytes[at + 1] = value >>> 16
+  bytes[at + 2] = value >>> 8
+  bytes[at + 3] = value
+}
+
+/** The inverse of {@link writeUint32}. */
+export function readUint32(bytes: Uint8Array, at: number): number {
+  const first = bytes[at] as number
+  const second = bytes[at + 1] as number
+  const third = bytes[at + 2] as number
+  const fourth = bytes[at + 3] as number
+  return ((first << 24) | (second << 16) | (third << 8) | fourth) >>> 0
+}
+
+/** Writes a safe integer as eight big-endian bytes. */
+export function writeUint64(bytes: Uint8Array, at: number, value: number): void {
+  writeUint32(bytes, at, Math.floor(value / 0x1_0000_0000))
+  writeUint32(bytes, at + 4, value)
 }

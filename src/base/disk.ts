@@ -1,9 +1,22 @@
+import { concatBytes } from './bytes.ts'
 import { KeelsonError } from './error.ts'
 
 /** One change in a batch. */
-export type DiskWrite =
-  | { readonly type: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
-  | { readonly type: 'del'; readonly key: Uint8Array }
+export type DiskWrite = DiskPut | { readonly type: 'del'; readonly key: Uint8Array }
+
+/** Sets a key. The bytes must not change afterwards. */
+export interface DiskPut {
+  readonly type: 'put'
+  readonly key: Uint8Array
+  readonly value: Uint8Array
+  /** Bytes that are stored as the end of the value, which spares the caller a copy. */
+  readonly trailer?: Uint8Array
+}
+
+/** The value that a put stores. */
+export function storedValue({ trailer, value }: DiskPut): Uint8Array {
+  return trailer === undefined ? value : concatBytes([value, trailer])
+}
 
 /**
  * Keys with `gte <= key < lt`, in byte order (`reverse`: from the last), at most `limit` of them.

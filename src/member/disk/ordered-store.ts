@@ -7,6 +7,7 @@ import {
   DiskError,
   EMPTY_BYTES,
   latin1ToBytes,
+  storedValue,
   type BatchOptions,
   type Disk,
   type DiskRange,
@@ -173,7 +174,7 @@ class OrderedStore implements Pick<DiskStore, 'batch' | 'get' | 'scan' | 'snapsh
     if (marks.length === 0) return pages
     const { last, riders, riding } = this.#known
     for (const write of marks) {
-      if (write.type === 'put') riding.set(bytesToLatin1(write.key), write.value)
+      if (write.type === 'put') riding.set(bytesToLatin1(write.key), storedValue(write))
     }
     const key = concatBytes([latin1ToBytes(last), RIDER_END])
     const records = [...riding].flatMap(([name, value]) => packRecord(latin1ToBytes(name), value))

@@ -1,4 +1,4 @@
-import { bytesToLatin1, concatBytes, crc32c, DiskError, equalBytes } from '../../base/index.ts'
+import { bytesToLatin1, crc32c, DiskError, equalBytes, writeUint32 } from '../../base/index.ts'
 import type {
   BatchOptions,
   Disk,
@@ -88,7 +88,7 @@ export class SummedStore implements DiskStore {
       }
       const sum = sumOf(write.key, write.value)
       this.#sums.set(write.key, sum)
-      return { type: 'put', key: write.key, value: concatBytes([write.value, sumBytes(sum)]) }
+      return { type: 'put', key: write.key, value: write.value, trailer: sumBytes(sum) }
     })
     this.#isStored = options.more !== true
     if (this.#isStored) {
@@ -201,7 +201,7 @@ function readSum(bytes: Uint8Array, at: number): number {
 
 function sumBytes(sum: number): Uint8Array {
   const bytes = new Uint8Array(SUM_BYTES)
-  new DataView(bytes.buffer).setUint32(0, sum)
+  writeUint32(bytes, 0, sum)
   return bytes
 }
 

@@ -59,6 +59,12 @@ export class EntryTail {
     this.#tidy()
   }
 
+  /** Forgets entries before `index`, oldest first, until at most `bytes` are kept. */
+  shrink(index: number, bytes: number): void {
+    while (this.firstIndex < index && this.#bytes > bytes) this.#dropFirst()
+    this.#tidy()
+  }
+
   /** The entry at an index that is kept. */
   at(index: number): Entry {
     const entry = this.#entries[this.#start + index - this.firstIndex]

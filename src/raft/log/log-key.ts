@@ -1,4 +1,4 @@
-import { assert } from '../../base/index.ts'
+import { assert, writeUint64 } from '../../base/index.ts'
 import type { DiskSpan } from '../../base/index.ts'
 
 const RECORD = 'e'.charCodeAt(0)
@@ -24,7 +24,7 @@ export function recordsBefore(first: number): DiskSpan {
 export function recordKey(first: number): Uint8Array {
   const key = new Uint8Array(9)
   key[0] = RECORD
-  new DataView(key.buffer).setBigUint64(1, BigInt(first))
+  writeUint64(key, 1, first)
   return key
 }
 

@@ -1,4 +1,4 @@
-import { concatBytes, crc32c } from '../../base/index.ts'
+import { crc32c, writeUint32, writeUint64 } from '../../base/index.ts'
 import type { HardState } from '../core/index.ts'
 
 /** The index and term that identify an entry. Zeros mean the position before the first entry. */
@@ -18,7 +18,7 @@ const VERSION = 1
 /** Version (1), term (8), vote (8), commit (8), index and term of the end (8, 8), CRC-32C (4). */
 export function encodeHead({ hardState, end }: LogHead): Uint8Array {
   const { term, vote, commit } = hardState
-  return seal([BigInt(term), vote, BigInt(commit), BigInt(end.index), BigInt(end.term)])
+  return seal([term, vote, commit, end.index, end.term])
 }
 
 /** Decodes a head; undefined if its checksum is wrong. */
@@ -34,7 +34,7 @@ export function decodeHead(bytes: Uint8Array): LogHead | undefined {
 
 /** Version (1), index (8), term (8), CRC-32C (4). */
 export function encodeStart({ index, term }: Position): Uint8Array {
-  return seal([BigInt(index), BigInt(term)])
+  return seal([index, term])
 }
 
 /** Decodes a start position; undefined if its checksum is wrong. */
@@ -45,14 +45,21 @@ export function decodeStart(bytes: Uint8Array): Position | undefined {
   return { index: Number(index), term: Number(term) }
 }
 
-function seal(numbers: readonly bigint[]): Uint8Array {
-  const body = new Uint8Array(1 + 8 * numbers.length)
-  const view = new DataView(body.buffer)
-  view.setUint8(0, VERSION)
-  numbers.forEach((value, slot) => view.setBigUint64(1 + 8 * slot, value))
-  const sum = new Uint8Array(4)
-  new DataView(sum.buffer).setUint32(0, crc32c(body))
-  return concatBytes([body, sum])
+/** Uses no view of the array, which would move it off the heap. */
+function seal(numbers: readonly (number | bigint)[]): Uint8Array {
+  const sealed = new Uint8Array(1 + 8 * numbers.length + 4)
+  sealed[0] = VERSION
+  let at = 1
+  for (const value of numbers) {
+    if (typeof value === 'number') writeUint64(sealed, at, value)
+    else {
+      writeUint32(sealed, at, Number(value >> 32n))
+      writeUint32(sealed, at + 4, Number(value & 0xffff_ffffn))
+    }
+    at += 8
+  }
+  writeUint32(sealed, at, crc32c(sealed.slice(0, at)))
+  return sealed
 }
 
 function unseal(bytes: Uint8Array): readonly bigint[] | undefined {

@@ -1,4 +1,14 @@
-import { assert, crc32c, readVarint, varintBytes, writeVarint } from '../../base/index.ts'
+import {
+  assert,
+  crc32c,
+  readUint32,
+  readVarint,
+  varintBytes,
+  writeUint32,
+  writeUint64,
+  writeVarint,
+} from '../../base/index.ts'
+import { allocate } from '../../proto/index.ts'
 import type { Entry } from '../core/index.ts'
 import { decodeConfChange, encodeConfChange } from './conf-change-wire.ts'
 
@@ -30,10 +40,9 @@ export function encodeRecord(entries: readonly Entry[], termBefore: number): Uin
     const length = payloads[at]?.length ?? 0
     bytes += varintBytes(entry.term) + 1 + varintBytes(length) + length
   })
-  const record = new Uint8Array(bytes)
-  const view = new DataView(record.buffer)
-  view.setUint8(0, VERSION)
-  view.setUint32(COUNT_AT, entries.length)
+  const record = allocate(bytes)
+  record[0] = VERSION
+  writeUint32(record, COUNT_AT, entries.length)
   let at = writeVarint(record, BODY_AT, termBefore)
   entries.forEach((entry, slot) => {
     assert(entry.index === first.index + slot, 'the entries of a record follow one another')
@@ -45,7 +54,7 @@ export function encodeRecord(entries: readonly Entry[], termBefore: number): Uin
     at += payload.length
   })
   assert(at === bytes - SUM_BYTES, 'a record is filled exactly')
-  view.setUint32(at, sumOf(first.index, record))
+  writeUint32(record, at, sumOf(first.index, record))
   return record
 }
 
@@ -86,7 +95,7 @@ export function recordFault(first: number, record: Uint8Array): string | undefin
 /** How a record differs from what was written; undefined when it does not. */
 export function damageOf(first: number, record: Uint8Array): string | undefined {
   if (record.length < BODY_AT + SUM_BYTES) return 'cut short'
-  const stored = viewOf(record).getUint32(record.length - SUM_BYTES)
+  const stored = readUint32(record, record.length - SUM_BYTES)
   return stored === sumOf(first, record) ? undefined : 'checksum mismatch'
 }
 
@@ -135,7 +144,7 @@ export function decodeRecord(first: number, record: Uint8Array): readonly Entry[
 }
 
 function walkRecord(first: number, record: Uint8Array, visit: (place: Place) => void): number {
-  const count = viewOf(record).getUint32(COUNT_AT)
+  const count = readUint32(record, COUNT_AT)
   const reader = { at: BODY_AT }
   takeVarint(record, reader)
   for (let index = first; index < first + count; index++) {
@@ -158,12 +167,8 @@ function payloadOf(entry: Entry): Uint8Array {
 /** The first index is part of the checksum, so a record under another key fails the check. */
 function sumOf(first: number, record: Uint8Array): number {
   const place = new Uint8Array(8)
-  new DataView(place.buffer).setBigUint64(0, BigInt(first))
+  writeUint64(place, 0, first)
   return crc32c(record.subarray(0, record.length - SUM_BYTES), crc32c(place))
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
 }
 
 function takeVarint(record: Uint8Array, cursor: { at: number }): number {

@@ -33,6 +33,8 @@ export const TAIL_BYTES_MAX = 16 * 1024 * 1024
  * twice, and a follower further behind is served from records of many entries.
  */
 const APPLIED_KEPT = 512
+/** Large entries go sooner: those that stay long are freed only by a full collection. */
+const APPLIED_KEPT_BYTES = 2 * 1024 * 1024
 /** Old records that stay decoded, so that this many lagging followers can each read their own. */
 const COLD_KEPT = 4
 /** Truncated records deleted in one batch: about a millisecond. The rest waits for the next. */
@@ -254,6 +256,7 @@ export class RaftLog implements LogReader {
   /** All up to `index` is applied: most of it is read from the store from now on. */
   applied(index: number): void {
     this.#tail.cutBefore(index + 1 - APPLIED_KEPT)
+    this.#tail.shrink(index + 1, APPLIED_KEPT_BYTES)
   }
 
   /**

@@ -1,5 +1,5 @@
 import { Level } from 'level'
-import { assert } from '../../../base/index.ts'
+import { assert, storedValue } from '../../../base/index.ts'
 import type {
   DiskError,
   DiskRange,
@@ -66,7 +66,7 @@ async function writeBatch(db: Db, writes: readonly DiskWrite[], sync: boolean): 
       bytes = 0
     }
     if (write.type === 'put') {
-      batch.put(write.key, write.value)
+      batch.put(write.key, storedValue(write))
       bytes += write.value.length
     } else batch.del(write.key)
   }

@@ -2,7 +2,7 @@ import { close, closeSync, constants, open, openSync, read, readSync, writev } f
 import { rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { assert, EMPTY_BYTES } from '../../../base/index.ts'
+import { assert, EMPTY_BYTES, unzeroedBytes } from '../../../base/index.ts'
 import type { Place, ValueFolder } from '../values/value-folder.ts'
 import { asDiskError, levelError } from './errors.ts'
 import { isMissing, namesIn, syncFile, syncFolder } from './files.ts'
@@ -84,7 +84,7 @@ export class ValueFiles implements ValueFolder {
       const reader = this.#use(file)
       if (reader === undefined) return EMPTY_BYTES
       try {
-        const bytes = allocate(length)
+        const bytes = unzeroedBytes(length)
         let filled = 0
         for (let last = 1; filled < length && last > 0; filled += last) {
           last = (await readAt(reader.fd, bytes, filled, length - filled, offset + filled))
@@ -102,7 +102,7 @@ export class ValueFiles implements ValueFolder {
     try {
       reader = this.#use(file)
       if (reader === undefined) return EMPTY_BYTES
-      const bytes = length <= scratch.length ? scratch : allocate(length)
+      const bytes = length <= scratch.length ? scratch : unzeroedBytes(length)
       let filled = 0
       for (let last = 1; filled < length && last > 0; filled += last) {
         last = readSync(reader.fd, bytes, filled, length - filled, offset + filled)
@@ -168,11 +168,6 @@ export class ValueFiles implements ValueFolder {
 function release(reader: Reader): void {
   reader.users -= 1
   if (reader.users === 0) closeSync(reader.fd)
-}
-
-/** Not zeroed: only the bytes that a read has filled are handed out. */
-function allocate(length: number): Uint8Array {
-  return new Uint8Array(Buffer.allocUnsafeSlow(length).buffer, 0, length)
 }
 
 function partsAfter(parts: readonly Uint8Array[], bytes: number): readonly Uint8Array[] {

@@ -45,7 +45,7 @@ export class FileUsage {
         this.#places.delete(name)
         hasFreed = true
       }
-      const place = write.type === 'put' ? decodePointer(write.value) : undefined
+      const place = write.type === 'put' && !write.trailer ? decodePointer(write.value) : undefined
       if (place !== undefined) this.add(name, place)
     }
     return hasFreed

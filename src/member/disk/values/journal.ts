@@ -1,7 +1,12 @@
-import { crc32c, latin1ToBytes, type DiskWrite } from '../../../base/index.ts'
+import {
+  crc32c,
+  latin1ToBytes,
+  readUint32,
+  writeUint32,
+  type DiskWrite,
+} from '../../../base/index.ts'
 import type { TornHow } from '../../../raft/log/index.ts'
-import { readUint32, writeUint32 } from '../../../state/mvcc/index.ts'
-import { POINTER_BYTES } from './pointer.ts'
+import { lengthOf, POINTER_BYTES } from './pointer.ts'
 
 // A journal file is a sequence of frames, one per batch:
 //
@@ -59,12 +64,12 @@ export function frameHeadBytes(
   let bytes = HEADER_BYTES
   for (const write of writes) {
     bytes += LENGTHS_BYTES + write.key.length
-    if (write.type === 'put') bytes += chosen?.(write) ? POINTER_BYTES : write.value.length
+    if (write.type === 'put') bytes += chosen?.(write) ? POINTER_BYTES : lengthOf(write)
   }
   return bytes
 }
 
-/** The header and the writes of a frame, which `values` must follow. */
+/** The header and the writes of a frame, which `values` must follow. No write has a trailer. */
 export function encodeFrameHead(
   batch: number,
   stored: readonly DiskWrite[],

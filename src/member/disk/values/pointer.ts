@@ -1,5 +1,11 @@
-import { crc32c, type DiskWrite } from '../../../base/index.ts'
-import { readUint32, writeUint32 } from '../../../state/mvcc/index.ts'
+import {
+  crc32c,
+  readUint32,
+  storedValue,
+  writeUint32,
+  type DiskPut,
+  type DiskWrite,
+} from '../../../base/index.ts'
 import type { Place } from './value-folder.ts'
 
 /**
@@ -31,10 +37,11 @@ export function decodePointer(stored: Uint8Array): Place | undefined {
 
 /** Whether a value must go into a file whatever its size, because it would be read as a pointer. */
 export function isAmbiguous(write: DiskWrite): boolean {
-  return write.type === 'put' && decodePointer(write.value) !== undefined
+  if (write.type === 'del' || lengthOf(write) !== POINTER_BYTES) return false
+  return decodePointer(storedValue(write)) !== undefined
 }
 
-/** `writes` with pointers for the `chosen` values, which lie back to back from `start` on. */
+/** `writes` with pointers for the `chosen` values, which lie back to back from `offset` on. */
 export function withPointers(
   writes: readonly DiskWrite[],
   chosen: (write: DiskWrite) => boolean,
@@ -42,12 +49,18 @@ export function withPointers(
 ): readonly DiskWrite[] {
   let next = offset
   return writes.map((write) => {
-    if (write.type === 'del' || !chosen(write)) return write
-    const { length } = write.value
+    if (write.type === 'del') return write
+    if (!chosen(write)) return { type: 'put', key: write.key, value: storedValue(write) }
+    const length = lengthOf(write)
     const value = encodePointer({ file, offset: next, length })
     next += length
     return { type: 'put', key: write.key, value }
   })
+}
+
+/** The length of the value that a put stores. */
+export function lengthOf({ trailer, value }: DiskPut): number {
+  return value.length + (trailer?.length ?? 0)
 }
 
 /** `slice`, because a view would move so small an array off the heap, which costs more. */

@@ -1,4 +1,4 @@
-import { bytesToLatin1, compareBytes, equalBytes } from '../../../base/index.ts'
+import { bytesToLatin1, compareBytes, equalBytes, storedValue } from '../../../base/index.ts'
 import type { DiskRange, DiskSnapshot, DiskStore, DiskWrite } from '../../../base/index.ts'
 import { CURSOR_KEY } from './journal.ts'
 import { decodePointer } from './pointer.ts'
@@ -21,7 +21,7 @@ export interface ValueView {
 export function getValue(view: ValueView, key: Uint8Array): Uint8Array | undefined {
   const write = view.pending.size > 0 ? view.pending.get(bytesToLatin1(key)) : undefined
   if (write?.type === 'del') return undefined
-  const stored = write?.value ?? view.inner.get(key)
+  const stored = write === undefined ? view.inner.get(key) : storedValue(write)
   const place = stored && decodePointer(stored)
   return place === undefined ? stored : view.folder.readNow(place)
 }
@@ -86,7 +86,7 @@ async function* scanStored({ inner, pending }: ValueView, range: DiskRange): Sli
   const hidden = new Set(pending.keys())
   const order = ([a]: Pair, [b]: Pair): number => compareBytes(a, b) * (range.reverse ? -1 : 1)
   let added = [...pending.values()]
-    .flatMap((write): Pair[] => (write.type === 'put' ? [[write.key, write.value]] : []))
+    .flatMap((write): Pair[] => (write.type === 'put' ? [[write.key, storedValue(write)]] : []))
     .filter(([key]) => isWithin(key, range))
   // Each pending write may hide a record, and so does the cursor.
   const limit = range.limit === undefined ? {} : { limit: range.limit + hidden.size + 1 }

@@ -94,7 +94,9 @@ export class ValueWriter {
     const tail = this.#tail
     const parts: Uint8Array[] = []
     for (const write of writes) {
-      if (write.type === 'put' && this.#isLarge(write)) parts.push(write.value)
+      if (write.type === 'del' || !this.#isLarge(write)) continue
+      parts.push(write.value)
+      if (write.trailer !== undefined) parts.push(write.trailer)
     }
     const offset = tail.offset + (isJournal ? frameHeadBytes(writes, this.#isLarge) : 0)
     const stored = withPointers(writes, this.#isLarge, { file: tail.file, offset })

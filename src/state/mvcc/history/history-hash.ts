@@ -1,5 +1,11 @@
-import { crc32c, latin1ToBytes, varintBytes, writeVarint } from '../../../base/index.ts'
-import { writeUint32, type Page, type RecordPlace } from './page.ts'
+import {
+  crc32c,
+  latin1ToBytes,
+  varintBytes,
+  writeUint32,
+  writeVarint,
+} from '../../../base/index.ts'
+import { type Page, type RecordPlace } from './page.ts'
 import { findKeys } from '../range/range.ts'
 import { keyAt } from './record.ts'
 import { readRevision, type View } from '../view.ts'

@@ -1,4 +1,12 @@
-import { assert, toBigEndian, type PackedKeys } from '../../../base/index.ts'
+import {
+  assert,
+  readUint32,
+  toBigEndian,
+  unzeroedBytes,
+  writeUint32,
+  writeUint64,
+} from '../../../base/index.ts'
+import type { PackedKeys } from '../../../base/index.ts'
 import { MvccError } from '../errors.ts'
 
 /** The first byte of the backend keys of pages. */
@@ -28,7 +36,7 @@ export const PAGE_KEY_BYTES = 13
 const ENTRY_BYTES = 12
 /** A page ends with its number of records. */
 const TAIL_BYTES = 4
-const ENTRIES_FIRST = 32
+const ENTRIES_FIRST = 64
 const TWO_POW_32 = 0x1_0000_0000
 const DELETE = 1
 /** The limit on writes in one revision. */
@@ -49,7 +57,7 @@ export class Page implements RecordPlace {
   count: number
   /** The directory entries begin at `#directoryAt`. */
   #directory: Uint8Array
-  readonly #directoryAt: number
+  #directoryAt: number
 
   private constructor(
     first: RecordPlace,
@@ -69,8 +77,11 @@ export class Page implements RecordPlace {
    * Creates an empty page with a capacity of `room` bytes, whose first record will be at `first`.
    */
   static open(first: RecordPlace, room: number): Page {
-    const bytes = new Uint8Array(room)
-    const directory = new Uint8Array(ENTRIES_FIRST * ENTRY_BYTES)
+    const spareAt = 4 * Math.ceil(room / 4)
+    const directoryBytes = ENTRIES_FIRST * ENTRY_BYTES
+    const { buffer } = unzeroedBytes(spareAt + directoryBytes + TAIL_BYTES)
+    const bytes = new Uint8Array(buffer, 0, room)
+    const directory = new Uint8Array(buffer, spareAt, directoryBytes)
     return new Page(first, bytes, { used: 0, count: 0, directory, directoryAt: 0 })
   }
 
@@ -185,14 +196,29 @@ export class Page implements RecordPlace {
     return at >= 0 && at < this.count && this.mainAt(at) === main && this.subAt(at) === sub
   }
 
-  /** Encodes the page into a new buffer. */
+  /** Encodes a page from {@link Page.open} into a new buffer. */
   stored(): Uint8Array {
-    const directoryBytes = this.count * ENTRY_BYTES
-    const stored = new Uint8Array(this.used + directoryBytes + TAIL_BYTES)
+    const stored = new Uint8Array(this.#storedBytes)
     stored.set(this.bytes.subarray(0, this.used))
-    const { length } = this.#directory
-    const directoryEnd = Math.min(this.#directoryAt + directoryBytes, length)
-    stored.set(this.#directory.subarray(this.#directoryAt, directoryEnd), this.used)
+    return this.#endWithDirectory(stored)
+  }
+
+  /** Like `stored`, for a page that takes no more records. It mostly needs no copy. */
+  seal(): Uint8Array {
+    const { buffer } = this.bytes
+    if (this.#storedBytes > buffer.byteLength) return this.stored()
+    this.#directory = this.#endWithDirectory(new Uint8Array(buffer, 0, this.#storedBytes))
+    this.#directoryAt = this.used
+    return this.#directory
+  }
+
+  get #storedBytes(): number {
+    return this.used + this.count * ENTRY_BYTES + TAIL_BYTES
+  }
+
+  #endWithDirectory(stored: Uint8Array): Uint8Array {
+    const end = this.#directoryAt + this.count * ENTRY_BYTES
+    stored.set(this.#directory.subarray(this.#directoryAt, end), this.used)
     writeUint32(stored, stored.length - TAIL_BYTES, this.count)
     return stored
   }
@@ -255,8 +281,7 @@ export function pageKey({ main, sub }: RecordPlace): Uint8Array {
   assert(Number.isSafeInteger(main) && main >= 0, 'a revision is a safe integer')
   const key = new Uint8Array(PAGE_KEY_BYTES)
   key[0] = RECORD_PREFIX
-  writeUint32(key, 1, Math.floor(main / TWO_POW_32))
-  writeUint32(key, 5, main)
+  writeUint64(key, 1, main)
   writeUint32(key, 9, sub)
   return key
 }
@@ -267,21 +292,4 @@ export function parsePageKey(key: Uint8Array): RecordPlace {
   const main = readUint32(key, 1) * TWO_POW_32 + readUint32(key, 5)
   if (!Number.isSafeInteger(main)) throw new MvccError('damaged', 'revision of a page key')
   return { main, sub: readUint32(key, 9) }
-}
-
-/** Big-endian. */
-export function writeUint32(bytes: Uint8Array, at: number, value: number): void {
-  bytes[at] = value >>> 24
-  bytes[at + 1] = value >>> 16
-  bytes[at + 2] = value >>> 8
-  bytes[at + 3] = value
-}
-
-/** The inverse of {@link writeUint32}. */
-export function readUint32(bytes: Uint8Array, at: number): number {
-  const first = bytes[at] as number
-  const second = bytes[at + 1] as number
-  const third = bytes[at + 2] as number
-  const fourth = bytes[at + 3] as number
-  return ((first << 24) | (second << 16) | (third << 8) | fourth) >>> 0
 }

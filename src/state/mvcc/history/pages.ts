@@ -5,12 +5,13 @@ import { addMarks, deadKey, placeName, readMarks } from './dead-marks.ts'
 import { keyValueBytes, writeKeyValue } from './key-value-bytes.ts'
 import { HistoryTrail } from './history-trail.ts'
 import { Page, pageKey, parsePageKey, type RecordPlace, type VisitWrite } from './page.ts'
+import { PageCache } from './page-cache.ts'
 import { removeEmpty, Slot } from './slot.ts'
 import { visitLiving } from './stored-page.ts'
 
 /** Sizes of history pages and their cache. */
 export interface PagesOptions {
-  /** The capacity of a page. A larger record gets a page of its own. */
+  /** The capacity of a page of small records. Large records get up to four times as much. */
   readonly pageBytes: number
   /** The size of the cache, which holds new and recently read pages. */
   readonly cacheBytes: number
@@ -36,6 +37,9 @@ const DEAD_SHARE = 1 / 4
 /** A flush with this many full pages closes the open page too. */
 const FULL_PAGES = 2
 
+/** A page has room for this many records like its first, within as many times the usual size. */
+const LARGE_RECORDS = 4
+
 /** Whether a record is still needed. */
 export type Lives = (page: Page, at: number) => boolean
 
@@ -55,9 +59,7 @@ export class Pages {
   #saved = 0
   /** Pages that were closed since the last flush. */
   #full = 0
-  /** The closed slots whose page is cached, in eviction order. */
-  readonly #cached = new Set<Slot>()
-  #cachedBytes = 0
+  readonly #cache: PageCache
   /** The bytes of the records in all closed pages. */
   #closedBytes = 0
   /** The slot that the last lookup found. */
@@ -71,6 +73,7 @@ export class Pages {
   constructor(backend: Backend, options: PagesOptions) {
     this.#backend = backend
     this.#options = options
+    this.#cache = new PageCache(options.cacheBytes)
     backend.beforeFlush(() => this.#flushed())
   }
 
@@ -86,7 +89,7 @@ export class Pages {
       records += slot.count
       dead += slot.dead
     }
-    return { pages: this.#slots.length, records, dead, cachedBytes: this.#cachedBytes }
+    return { pages: this.#slots.length, records, dead, cachedBytes: this.#cache.bytes }
   }
 
   /** Loads a page's stored dead marks, before the page itself. Throws `damaged`. */
@@ -257,7 +260,7 @@ export class Pages {
   #remove(slot: Slot): void {
     this.#backend.del(pageKey(slot))
     if (slot.marked) this.#backend.del(deadKey(slot))
-    this.#forget(slot)
+    this.#cache.forget(slot)
     this.#closedBytes -= slot.used
     slot.count = 0
     slot.used = 0
@@ -266,18 +269,18 @@ export class Pages {
   }
 
   #replace(slot: Slot, page: Page): void {
-    this.#forget(slot)
+    this.#cache.forget(slot)
     this.#closedBytes += page.used - slot.used
     slot.count = page.count
     slot.used = page.used
-    this.#backend.put(pageKey(slot), page.stored())
+    this.#backend.put(pageKey(slot), page.seal())
   }
 
   #pageFor(place: RecordPlace, bytes: number): Page {
     const open = this.#open?.page
     if (open !== undefined && open.takes(place.main, bytes)) return open
     this.#close()
-    const page = Page.open(place, Math.max(bytes, this.#options.pageBytes))
+    const page = Page.open(place, roomFor(bytes, this.#options.pageBytes))
     this.#open = new Slot(page)
     this.#open.page = page
     this.#slots.push(this.#open)
@@ -298,15 +301,15 @@ export class Pages {
     const slot = this.#open
     const page = slot?.page
     if (slot === undefined || page === undefined) return
-    this.#save()
+    if (this.#saved < page.count) this.#backend.put(pageKey(page), page.seal())
     this.#full += 1
     this.#open = undefined
     this.#closedBytes += slot.used
-    this.#cache(slot, page)
+    this.#cache.addWritten(slot)
   }
 
   /**
-   * Under heavy load each flush gets its own pages, so LevelDB need not merge overlapping writes.
+   * Under heavy load each flush gets its own pages, so that none is written twice.
    */
   #flushed(): void {
     if (this.#full >= FULL_PAGES) this.#close()
@@ -326,7 +329,7 @@ export class Pages {
     slot.touched = true
     if (slot.page !== undefined) return slot.page
     const page = this.#read(slot)
-    this.#cache(slot, page)
+    this.#cache.addRead(slot, page)
     return page
   }
 
@@ -334,29 +337,6 @@ export class Pages {
     const stored = this.#backend.get(pageKey(slot))
     assert(stored !== undefined, 'each page that is known is in the backend')
     return Page.read(slot, stored)
-  }
-
-  #cache(slot: Slot, page: Page): void {
-    slot.page = page
-    this.#cached.add(slot)
-    this.#cachedBytes += page.bytes.length
-    for (const oldest of this.#cached) {
-      if (this.#cachedBytes <= this.#options.cacheBytes || this.#cached.size === 1) return
-      this.#cached.delete(oldest)
-      // A page that was read since the last round gets a second chance.
-      if (oldest.touched) this.#cached.add(oldest)
-      else this.#drop(oldest)
-      oldest.touched = false
-    }
-  }
-
-  #forget(slot: Slot): void {
-    if (this.#cached.delete(slot)) this.#drop(slot)
-  }
-
-  #drop(slot: Slot): void {
-    this.#cachedBytes -= slot.page?.bytes.length ?? 0
-    slot.page = undefined
   }
 
   /** The last slot that begins at or before the place; -1 when there is none. */
@@ -381,4 +361,10 @@ export class Pages {
     const slot = this.#slots[at]
     return slot !== undefined && (slot.main < main || (slot.main === main && slot.sub <= sub))
   }
+}
+
+/** The capacity of a page whose first record has `bytes`. Its successors may be slightly larger. */
+function roomFor(bytes: number, pageBytes: number): number {
+  const records = Math.min(Math.floor((LARGE_RECORDS * pageBytes) / bytes), LARGE_RECORDS)
+  return Math.max(pageBytes, records > 1 ? records * (bytes + (bytes >> 6)) : bytes)
 }

@@ -51,7 +51,8 @@ function draw(random: Random, model: Model): readonly DiskWrite[] {
     }
     const value = SOURCE.subarray(random.below(SOURCE.length - size)).subarray(0, size)
     model.set(name, value)
-    return { type: 'put', key: bytes(name), value }
+    if (random.below(2) === 0) return { type: 'put', key: bytes(name), value }
+    return { type: 'put', key: bytes(name), value: value.subarray(0, -4), trailer: value.slice(-4) }
   })
 }
 

@@ -1,4 +1,4 @@
-import { assert } from '../../../base/index.ts'
+import { assert, storedValue } from '../../../base/index.ts'
 import type {
   DiskError,
   DiskRange,
@@ -87,7 +87,7 @@ export class MemoryStore {
   #apply(writes: readonly DiskWrite[]): void {
     const undo: DiskWrite[] = []
     for (const write of writes) {
-      const value = write.type === 'put' ? write.value.slice() : undefined
+      const value = write.type === 'put' ? storedValue(write).slice() : undefined
       const before = this.map.set(write.key, value)
       const key = write.key.slice()
       undo.push(before === undefined ? { type: 'del', key } : { type: 'put', key, value: before })

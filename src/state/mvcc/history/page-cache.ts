@@ -1,0 +1,67 @@
+import type { Page } from './page.ts'
+import type { Slot } from './slot.ts'
+
+/** The share of the cache for pages that were written, but not read since. */
+const UNREAD_SHARE = 1 / 16
+
+/**
+ * The closed pages that stay in memory, bounded in bytes. Most history is never read, and a page
+ * that stays long is freed only by a full garbage collection. So a new page goes unless read soon.
+ */
+export class PageCache {
+  readonly #bytesMax: number
+  /** Both in eviction order. */
+  readonly #unread = new Set<Slot>()
+  readonly #read = new Set<Slot>()
+  #unreadBytes = 0
+  #readBytes = 0
+
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax
+  }
+
+  get bytes(): number {
+    return this.#unreadBytes + this.#readBytes
+  }
+
+  /** Keeps the page of a slot that was just closed. */
+  addWritten(slot: Slot): void {
+    this.#unread.add(slot)
+    this.#unreadBytes += sizeOf(slot)
+    for (const oldest of this.#unread) {
+      if (this.#unreadBytes <= this.#bytesMax * UNREAD_SHARE) break
+      this.#unread.delete(oldest)
+      this.#unreadBytes -= sizeOf(oldest)
+      if (oldest.touched && oldest.page !== undefined) this.addRead(oldest, oldest.page)
+      else oldest.page = undefined
+    }
+  }
+
+  /** Keeps a page that a read has needed. */
+  addRead(slot: Slot, page: Page): void {
+    slot.page = page
+    this.#read.add(slot)
+    this.#readBytes += sizeOf(slot)
+    for (const oldest of this.#read) {
+      if (this.#readBytes <= this.#bytesMax * (1 - UNREAD_SHARE) || this.#read.size === 1) return
+      if (oldest.touched) {
+        // A page that was read since the last round gets a second chance.
+        this.#read.delete(oldest)
+        this.#read.add(oldest)
+        oldest.touched = false
+      } else this.forget(oldest)
+    }
+  }
+
+  /** Drops a slot's page, if it is cached. */
+  forget(slot: Slot): void {
+    if (this.#unread.delete(slot)) this.#unreadBytes -= sizeOf(slot)
+    else if (this.#read.delete(slot)) this.#readBytes -= sizeOf(slot)
+    else return
+    slot.page = undefined
+  }
+}
+
+function sizeOf({ page }: Slot): number {
+  return page?.bytes.length ?? 0
+}
