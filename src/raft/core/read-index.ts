@@ -15,21 +15,38 @@ export function requestRead(node: RaftNode, readId: number): Refusal | undefined
   if (!isActive(node)) return 'notMember'
   const wireId = node.reads.nextWireId++
   node.reads.forwarded.push({ readId, wireId, tick: node.ticks })
-  sendRequest(node, { from: node.id, readId: wireId })
+  sendRequest(node, { from: node.id, readId: wireId }, node.term)
   return undefined
 }
 
-/** A peer's read request: the leader queues it, and a follower forwards it to its leader. */
+/** A peer's read request: the leader answers or queues it, and a follower forwards it. */
 export function handleReadRequest(
   node: RaftNode,
-  { from, readId }: Extract<Message, { type: 'readIndex' }>,
+  { from, readId, term }: Extract<Message, { type: 'readIndex' }>,
 ): void {
-  if (node.role === 'leader') node.reads.waiting.push({ from, readId })
-  else if (node.leader !== NOBODY) sendRequest(node, { from, readId })
+  const request = { from, readId }
+  if (node.role !== 'leader') {
+    if (node.leader !== NOBODY) sendRequest(node, request, 0)
+  } else if (confirmsLeader(node, from, term)) answer(node, [request], node.log.committed)
+  else node.reads.waiting.push(request)
 }
 
-function sendRequest(node: RaftNode, { from, readId }: ReadRequest): void {
-  node.outbox.push({ type: 'readIndex', from, to: node.leader, term: 0, readId })
+/**
+ * A request shows that its sender was in `term` after the read began, as a heartbeat reply would.
+ * If it and the leader are a majority, no later leader can have committed anything before that.
+ */
+function confirmsLeader(node: RaftNode, from: MemberId, term: number): boolean {
+  return term === node.term && isMajority(node, [from]) && node.termCommitted
+}
+
+/** Whether this member and `peers` are a majority. */
+function isMajority({ conf, id: self }: RaftNode, peers: readonly MemberId[]): boolean {
+  return quorumValue(conf, (id) => (id === self || peers.includes(id) ? 1 : 0)) > 0
+}
+
+/** `term` is that of the member with the read, or 0 if this one only passes the request on. */
+function sendRequest(node: RaftNode, { from, readId }: ReadRequest, term: number): void {
+  node.outbox.push({ type: 'readIndex', from, to: node.leader, term, readId })
 }
 
 /**
@@ -63,12 +80,12 @@ export function startReads(node: RaftNode): void {
  * member, or else all voters. If one is lost, the next heartbeat goes to all and confirms the
  * round.
  */
-function quickQuorum({ conf, id: self, reads }: RaftNode): readonly MemberId[] {
+function quickQuorum(node: RaftNode): readonly MemberId[] {
+  const { conf, reads } = node
   const heard = reads.heard.filter((id) => isVoter(conf, id))
   for (let count = 0; count <= heard.length; count++) {
     const asked = heard.slice(0, count)
-    const isMajority = quorumValue(conf, (id) => (id === self || asked.includes(id) ? 1 : 0)) > 0
-    if (isMajority) return asked
+    if (isMajority(node, asked)) return asked
   }
   return votersOf(conf)
 }

@@ -48,7 +48,7 @@ export function tick(node: RaftNode): void {
 
 /** Reconciles the message's term with this member's. Returns false if it needs no more handling. */
 function settleTerm(node: RaftNode, message: Message): boolean {
-  // Forwarded messages carry no term.
+  // Forwarded requests are valid in any term.
   if (message.type === 'propose' || message.type === 'readIndex') return true
   if (message.term < node.term) return answerStale(node, message)
   if (message.term > node.term) return joinTerm(node, message)

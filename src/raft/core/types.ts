@@ -67,9 +67,7 @@ export interface SnapshotMeta {
 interface Envelope {
   readonly from: MemberId
   readonly to: MemberId
-  /**
-   * The sender's term; 0 on the messages that a follower only forwards (`propose`, `readIndex`).
-   */
+  /** The sender's term; 0 on `propose`, and on a `readIndex` that a third member passes on. */
   readonly term: number
 }
 

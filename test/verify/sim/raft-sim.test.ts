@@ -100,7 +100,7 @@ const BUGS: readonly Bug[] = [
     does: 'votes for a log that lacks entries',
     wound: votesForShortLogs,
     seedsMax: 300,
-    finding: /lacks the committed|replaces the committed|never replaced|holds every committed/,
+    finding: /(lacks the|replaces the|holds every|is) committed|never replaced/,
   },
   {
     does: 'commits without a quorum',
