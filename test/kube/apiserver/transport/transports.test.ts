@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { connect as connectHttp2 } from 'node:http2'
+import { connect as connectHttp2, constants, createSecureServer } from 'node:http2'
 import { createServer as createHttp1Server } from 'node:https'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { buffer, text } from 'node:stream/consumers'
@@ -195,6 +195,27 @@ void t.test('HTTP/2 takes one connection, and a second only beyond the stream li
   await Promise.all(more.map((one) => one.next()))
   t.match(await api.call('GET', `${MAPS}/a`), { kind: 'ConfigMap' })
   t.equal(connections(), 2)
+})
+
+void t.test("the client works with Node's HTTP/2 server, also when that goes away", async (t) => {
+  let refusals = 1
+  const server = createSecureServer(serving).on('stream', (stream, headers) => {
+    stream.on('error', () => {})
+    if (refusals-- > 0) return stream.close(constants.NGHTTP2_REFUSED_STREAM)
+    stream.additionalHeaders({ ':status': 103 })
+    stream.respond({ ':status': 200, 'x-note': ['a', 'b'] })
+    stream.session?.close()
+    stream.end(headers[':path'])
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => void server.close())
+  const { port } = server.address() as AddressInfo
+  const transport = httpTransport({ url: `https://127.0.0.1:${port}`, ca })
+  await t.rejects(get(transport, '/', { accept: 'a\r\nb: c' }), /"accept" has an invalid/)
+  for (const path of ['/first', '/second']) {
+    const { status, headers, bytes } = await get(transport, path)
+    t.same([status, headers['x-note'], String(bytes)], [200, 'a, b', path])
+  }
 })
 
 void t.test('a dead HTTP/2 connection is noticed, and the next call connects again', async (t) => {
