@@ -29,7 +29,8 @@ export function withCondition<Condition extends AnyCondition>(
   const all = conditions ?? []
   const old = conditionOf(all, next.type)
   const lastTransitionTime = old?.status === next.status ? old.lastTransitionTime : timeText(now)
-  const timed = { ...next, lastTransitionTime }
+  // Not a spread: Node 20 creates a hidden class each time a field is added to a copy.
+  const timed = Object.assign({}, next, { lastTransitionTime })
   return old === undefined ? [...all, timed] : all.map((one) => (one === old ? timed : one))
 }
 

@@ -1,4 +1,4 @@
-import type { Node, Pod, Taint } from '../../api/generated/core.ts'
+import type { Node, Pod, PodSpec, Taint } from '../../api/generated/core.ts'
 import { isTrue } from '../../api/objects/conditions.ts'
 import {
   addAmounts,
@@ -7,6 +7,7 @@ import {
   hostPortsOf,
   lackingResources,
   podRequests,
+  type Amounts,
 } from '../../api/objects/requests.ts'
 import { fitsNodeAffinity } from '../../api/objects/selectors.ts'
 import { untoleratedTaints } from '../../api/objects/taints.ts'
@@ -17,6 +18,9 @@ import type { Cause } from './model.ts'
 /** The priority of `system-cluster-critical`, the lower of the two system classes. */
 const CRITICAL_PRIORITY = 2_000_000_000
 const MEMORY_PRESSURE: Taint = { key: 'node.kubernetes.io/memory-pressure', effect: 'NoSchedule' }
+
+/** Each admission sums the requests of all pods of the node. */
+const parsed = new WeakMap<PodSpec, Amounts>()
 
 /** Whether a pod is admitted under pressure and never evicted. */
 export function isCritical({ spec }: Pod): boolean {
@@ -61,11 +65,17 @@ function pressureOn(pod: Pod, { status }: Node): Cause | undefined {
   return { reason: EVICTED, message: `The node had condition: [${types.join(' ')}]. ` }
 }
 
-function shortageOf({ spec }: Pod, node: Node, others: readonly Pod[]): Cause | undefined {
-  const requests = podRequests(spec)
+function requestsOf({ spec }: Pod): Amounts {
+  const requests = parsed.get(spec) ?? podRequests(spec)
+  parsed.set(spec, requests)
+  return requests
+}
+
+function shortageOf(pod: Pod, node: Node, others: readonly Pod[]): Cause | undefined {
+  const requests = requestsOf(pod)
   const allocatable = allocatableOf(node)
   const used = new Map<string, number>()
-  for (const other of others) addAmounts(used, podRequests(other.spec))
+  for (const other of others) addAmounts(used, requestsOf(other))
   const [name] = lackingResources(requests, used, allocatable)
   if (name === undefined) return undefined
   const amounts = `requested: ${requests.get(name)}, used: ${used.get(name) ?? 0}, capacity: ${allocatable.get(name) ?? 0}`

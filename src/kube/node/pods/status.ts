@@ -16,14 +16,16 @@ const TRUE: Verdict = { status: 'True' }
 export function podStatus(views: Views, ending: Ending | undefined, seen: Observation): PodStatus {
   const { pod, memory, hostIp } = seen
   if (isTerminal(pod)) return pod.status
-  const kept = {
-    ...pod.status,
-    observedGeneration: pod.metadata.generation,
-    startTime: startTimeOf(seen),
-  }
+  const started = { observedGeneration: pod.metadata.generation, startTime: startTimeOf(seen) }
   if (memory.rejection !== undefined) {
     const { reason, message } = memory.rejection
-    return { ...kept, phase: 'Failed', reason, message: `Pod was rejected: ${message}` }
+    return {
+      ...pod.status,
+      ...started,
+      phase: 'Failed',
+      reason,
+      message: `Pod was rejected: ${message}`,
+    }
   }
   const phase = phaseOf(views, ending)
   const progress = { ending, isInitialized: uninitialized(views).length === 0 }
@@ -31,9 +33,9 @@ export function podStatus(views: Views, ending: Ending | undefined, seen: Observ
   const inits = pod.spec.initContainers?.length ?? 0
   const regulars = inits + pod.spec.containers.length
   const podIP = podIpOf(seen)
-  return {
-    ...kept,
-    ...(ending?.isOver === true ? ending.failure : undefined),
+  const failure = ending?.isOver === true ? ending.failure : undefined
+  // Not a spread: Node 20 creates a hidden class each time a field is added to a copy.
+  return Object.assign({}, pod.status, started, failure, {
     phase,
     conditions: conditionsOf(views, phase, seen),
     hostIP: hostIp,
@@ -43,7 +45,7 @@ export function podStatus(views: Views, ending: Ending | undefined, seen: Observ
     initContainerStatuses: statuses.slice(0, inits),
     containerStatuses: statuses.slice(inits, regulars),
     ephemeralContainerStatuses: statuses.length > regulars ? statuses.slice(regulars) : undefined,
-  }
+  })
 }
 
 /** A final phase is reported only when nothing runs, since it frees the pod's resources. */
