@@ -82,7 +82,7 @@ export class Deadline {
         },
         (error: unknown) => {
           this.#listeners.delete(giveUp)
-          reject(error as Error)
+          reject(error)
         },
       )
     })

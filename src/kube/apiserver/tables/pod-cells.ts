@@ -17,8 +17,16 @@ interface Counted {
   ready: number
 }
 
+/** Three cells of a row ask for the same pod in turn. */
+let latest: { readonly pod: JsonObject; readonly summary: PodSummary } | undefined
+
 /** Summarizes a pod's container statuses, in start order. */
 export function summarizePod(pod: JsonObject): PodSummary {
+  if (latest?.pod !== pod) latest = { pod, summary: summaryOf(pod) }
+  return latest.summary
+}
+
+function summaryOf(pod: JsonObject): PodSummary {
   const inits = objectsAt(pod, 'spec.initContainers')
   const sidecarNames = new Set(inits.filter(isSidecar).map(({ name }) => name))
   const first: Counted = { restarts: 0, lastEnd: '', ready: 0 }
