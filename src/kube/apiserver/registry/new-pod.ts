@@ -37,12 +37,12 @@ export function newPod(draft: JsonObject): JsonObject {
     if (value !== undefined) spec[field] = withLabelKeys(value, partOf(metadata, 'labels'))
   }
   if (isObject(spec['resources'])) spec['resources'] = withPodRequests(spec)
-  const annotations = partOf(metadata, 'annotations')
+  const { annotations } = metadata
   for (const list of ['containers', 'initContainers']) {
-    if (list in spec)
+    if (isObject(annotations) && list in spec)
       spec[list] = objectsOf(spec[list]).map((one) => withAppArmor(one, annotations))
   }
-  const pod = { ...draft, spec, status: { phase: 'Pending', qosClass: qosClass(spec) } }
+  const pod = withFields(draft, { spec, status: { phase: 'Pending', qosClass: qosClass(spec) } })
   if (objectsOf(spec['schedulingGates']).length === 0) return pod
   return withPodCondition(pod, GATED, textIn(metadata, 'creationTimestamp'))
 }

@@ -111,6 +111,7 @@ export const onWrite: Readonly<Record<string, Complete>> = {
     const status = partOf(pod, 'status')
     const listed = objectsOf(status['podIPs']).map((one) => textIn(one, 'ip'))
     const podIPs = withPrimary(textIn(status, 'podIP'), listed).map((ip) => ({ ip }))
+    if (podIPs.length === 0) return pod
     return { ...pod, status: withFields(status, { podIP: podIPs[0]?.ip, podIPs }) }
   },
   // `stringData` is write-only: it is merged into `data`.

@@ -107,7 +107,8 @@ export function prepareForUpdate(
   const rules = subresource === 'status' ? onStatusUpdate : subresource === '' ? onUpdate : {}
   const continued = rules[nameOf(kind)]?.(part, live) ?? part
   const whole = { ...canonicalObject(kind.schema(), continued, { known: part }) }
-  for (const [name, value] of Object.entries(live)) {
+  for (const name in live) {
+    const value = live[name] ?? null
     if (name !== 'metadata' && isSameJson(whole[name], value)) whole[name] = value
   }
   const generation = Number(metadataOf(live)['generation'] ?? 0)
@@ -177,7 +178,7 @@ export function applicablePart(kind: Kind, config: JsonObject, subresource: stri
 /** Copies a field from another object, or removes it if that has none. */
 function withPart(object: JsonObject, name: string, from: JsonObject): JsonObject {
   const value = from[name]
-  return value === undefined ? without(object, name) : { ...object, [name]: value }
+  return value === object[name] ? object : withFields(object, { [name]: value })
 }
 
 /** Whether the desired state changed: anything but metadata and status. */
@@ -229,5 +230,5 @@ function isCustom(kind: Kind): boolean {
 }
 
 function without(object: JsonObject, name: string): JsonObject {
-  return withFields(object, { [name]: undefined })
+  return Object.hasOwn(object, name) ? withFields(object, { [name]: undefined }) : object
 }

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../../../proto/index.ts'
-import { partOf } from '../../api/json.ts'
+import { partOf, setField, withFields } from '../../api/json.ts'
 import { checkJsonNesting } from '../../api/nesting.ts'
 import { closingAt } from '../../api/protobuf/json-tokens.ts'
 
@@ -80,9 +80,13 @@ export function unshared(bytes: Buffer): Buffer {
  * `MalformedObjectError` if it is nested too deeply.
  */
 export function textToStore(object: JsonObject): Buffer {
-  const { kind = '', apiVersion = '', metadata: _, ...rest } = object
-  const { resourceVersion: __, ...metadata } = partOf(object, 'metadata')
-  const text = JSON.stringify({ kind, apiVersion, metadata, ...rest })
+  const metadata = withFields(partOf(object, 'metadata'), { resourceVersion: undefined })
+  const ordered = { kind: object['kind'] ?? '', apiVersion: object['apiVersion'] ?? '', metadata }
+  for (const name in object) {
+    const value = object[name]
+    if (value !== undefined && !Object.hasOwn(ordered, name)) setField(ordered, name, value)
+  }
+  const text = JSON.stringify(ordered)
   // Successive patches could nest an object too deeply to be read back.
   checkJsonNesting(text)
   return Buffer.from(text)

@@ -8,7 +8,7 @@ import type { TypeSchema } from '../../api/schema.ts'
 import { ApiError, invalid, untypedConfig } from '../api-error.ts'
 import type { Encoding } from '../http/negotiate.ts'
 import { parseJsonStrictly, parseYaml, parseYamlStrictly } from '../http/parse-body.ts'
-import { isObject, textOf } from '../../api/json.ts'
+import { isObject, textOf, withFields } from '../../api/json.ts'
 import { groupVersion } from '../../api/kinds.ts'
 import { metadataOf, nameOf, withMetadata } from '../../api/metadata.ts'
 import { invalidValue } from '../validation/problem.ts'
@@ -84,14 +84,16 @@ function readFields(
   value: JsonObject,
   { apiVersion, kind, schema }: Expected,
   validation: FieldValidation,
-  { doubles = [], ...options }: CanonicalOptions & { readonly doubles?: readonly string[] },
+  options: CanonicalOptions & { readonly doubles?: readonly string[] },
 ): ReadObject | string {
+  const { doubles = [], isPart = false, known } = options
   const problems = doubles.map((path) => `duplicate field "${path}"`)
   const warn = (path: string): unknown => problems.push(`unknown field "${path}"`)
   const unknown = options.unknown ?? (validation === 'Ignore' ? undefined : warn)
   try {
-    const given = { ...withResetSpelledOut(value), apiVersion, kind }
-    const object = canonicalObject(schema, given, { ...options, unknown })
+    const isTyped = value['apiVersion'] === apiVersion && value['kind'] === kind
+    const given = withResetSpelledOut(isTyped ? value : withFields(value, { apiVersion, kind }))
+    const object = canonicalObject(schema, given, { unknown, isPart, known })
     if (validation !== 'Strict' || problems.length === 0) return { object, warnings: problems }
   } catch (error) {
     return errorText(error)

@@ -15,8 +15,10 @@ const REPEATED_OWNERS =
 export async function requestObject(call: Call): Promise<{ readonly object: JsonObject }> {
   const body = await call.body()
   const encoding = readContentType(call.request.headers['content-type'])
+  const { apiVersion, kind, schema } = expected(call)
   const isCustom = 'definition' in call.kind && call.target.subresource !== 'scale'
-  const read = readObject(body, encoding, { ...expected(call), isCustom }, validationOf(call))
+  const type = { apiVersion, kind, schema, isCustom }
+  const read = readObject(body, encoding, type, validationOf(call))
   return { object: noted(call, read) }
 }
 

@@ -74,7 +74,7 @@ export function applyConfig(
   // An entry's time is that of its manager's last change.
   const isChanged = !isEmptyTree(changes.written) || !isEmptyTree(changes.removed)
   const time = isChanged ? writer.time : (own?.time ?? '')
-  const mine: Manager = { ...writer, operation: 'Apply', fields: stated, time }
+  const mine = entryFor(writer, 'Apply', stated, time)
   return { type: 'applied', object: withManagers(object, [...left, mine]) }
 }
 
@@ -113,7 +113,17 @@ export function recordUpdate(
   const fields = isOmitted ? difference(kept, written) : union(kept, written)
   // Kubernetes records no time for a write to `scale`.
   const time = isScale ? '' : writer.time
-  return withManagers(object, [...others, { ...writer, operation: 'Update', fields, time }])
+  return withManagers(object, [...others, entryFor(writer, 'Update', fields, time)])
+}
+
+/** Not a spread, for which Node 20 would create a hidden class each time. */
+function entryFor(
+  { name, apiVersion, subresource }: FieldManager,
+  operation: Manager['operation'],
+  fields: FieldTree,
+  time: string,
+): Manager {
+  return { name, operation, apiVersion, subresource, time, fields }
 }
 
 function isSame(manager: Manager, writer: FieldManager, operation: Manager['operation']): boolean {

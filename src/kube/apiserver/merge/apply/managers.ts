@@ -111,17 +111,18 @@ function isStep(step: string): boolean {
 
 /** Serializes `managedFields`, omitting managers that own no field. */
 export function managersToJson(managers: readonly Manager[]): readonly JsonObject[] {
-  return merged(managers.filter(({ fields }) => !isEmptyTree(fields)))
-    .toSorted(compareManagers)
-    .map(({ name, operation, apiVersion, subresource, time, fields }) => ({
-      manager: name,
-      operation,
-      apiVersion,
-      ...(time === '' ? {} : { time }),
-      fieldsType: 'FieldsV1',
-      fieldsV1: treeToJson(fields),
-      ...(subresource === '' ? {} : { subresource }),
-    }))
+  const owners = merged(managers.filter(({ fields }) => !isEmptyTree(fields)))
+  return (owners.length > 1 ? owners.toSorted(compareManagers) : owners).map(managerToJson)
+}
+
+function managerToJson(manager: Manager): JsonObject {
+  const { name, operation, apiVersion, subresource, time, fields } = manager
+  const entry: { [name: string]: JsonValue } = { manager: name, operation, apiVersion }
+  if (time !== '') entry['time'] = time
+  entry['fieldsType'] = 'FieldsV1'
+  entry['fieldsV1'] = treeToJson(fields)
+  if (subresource !== '') entry['subresource'] = subresource
+  return entry
 }
 
 function merged(managers: readonly Manager[]): readonly Manager[] {
