@@ -27,6 +27,18 @@ const YOUNG_AT_ONCE = ['--no-parallel-scavenge', '--no-concurrent-array-buffer-s
  */
 const COMPILED_SOON = IS_NODE_20 ? ['--interrupt-budget=10000'] : []
 /**
+ * A request of the Kubernetes API runs hundreds of functions briefly, and optimizing them took a
+ * third of the CPU time of the first 3,000 creates. With less inlining the optimizer needs a third
+ * less, and its code is nearly as fast.
+ */
+const COMPILED_CHEAPLY = IS_NODE_20
+  ? [
+      '--max-inlined-bytecode-size=150',
+      '--max-inlined-bytecode-size-cumulative=250',
+      '--no-turbo-loop-peeling',
+    ]
+  : []
+/**
  * Node 22 and later keep their optimizer. Code from their mid-tier compiler would never be
  * optimized further if it was made while the optimizer was off.
  */
@@ -106,7 +118,8 @@ function followLoad(isLoaded: boolean): void {
 
 /** All of the above, for a process that serves the Kubernetes API. */
 export function tuneEngineForObjects(): void {
-  for (const flag of [...HEAP_GROWTH, ...COMPILED_SOON]) setFlagsFromString(flag)
+  for (const flag of [...HEAP_GROWTH, ...COMPILED_SOON, ...COMPILED_CHEAPLY])
+    setFlagsFromString(flag)
   collectYoungAtOnce()
   keepOldSmall()
   followLoad(false)
