@@ -75,6 +75,8 @@ export interface Plan<Memory = never, Status = unknown> {
   readonly events?: readonly Notice[] | undefined
   /** When to plan again if nothing changes, in Unix milliseconds. */
   readonly wakeAt?: number | undefined
+  /** Raises the controller's `minIntervalMs` after this plan, whose writes are costly. */
+  readonly minIntervalMs?: number | undefined
   readonly memory?: Memory | undefined
 }
 

@@ -108,7 +108,7 @@ export class Runner {
     this.#counts.writes += execution.stored
     await execution.seen()
     return {
-      restMs: startedAt + minIntervalMs - clock.now(),
+      restMs: startedAt + Math.max(minIntervalMs, plan.minIntervalMs ?? 0) - clock.now(),
       hasFailed: problem !== undefined || execution.failures.length > 0 || leading.aborted,
       againInMs: Math.max(1, (plan.wakeAt ?? Infinity) - clock.wallTime()),
     }

@@ -20,6 +20,9 @@ import { subsetsOf } from './subsets.ts'
 const MANAGED_BY = 'endpoints.kubernetes.io/managed-by'
 const COMPONENT = 'endpoint-controller'
 const OVER_CAPACITY = 'endpoints.kubernetes.io/over-capacity'
+/** The pause after a write grows with its size, or a rollout would cost the square of its pods. */
+const MS_PER_POD = 10
+const INTERVAL_MS_MAX = 1000
 
 /** The uid of the Endpoints that a Service had when it was last seen. */
 type LastEndpoints = string
@@ -38,7 +41,10 @@ export const endpoints: Controller = defineController<Service, LastEndpoints>({
     const current = context.get(Endpoints, service.metadata)
     const memory = current?.metadata.uid
     if (!selectsPods(service)) return { memory }
-    return { writes: endpointsWrites(service, podsOf(service, context), current), memory }
+    const pods = podsOf(service, context)
+    const writes = endpointsWrites(service, pods, current)
+    const minIntervalMs = writes.length * Math.min(pods.length * MS_PER_POD, INTERVAL_MS_MAX)
+    return { writes, minIntervalMs, memory }
   },
 })
 

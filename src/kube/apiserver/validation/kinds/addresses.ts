@@ -1,4 +1,4 @@
-import { BlockList } from 'node:net'
+import { BlockList, SocketAddress } from 'node:net'
 import {
   addressText,
   boundsOf,
@@ -55,8 +55,9 @@ const LISTS = RANGES.map(([why, ranges]) => {
 export function endpointAddress(text: string): string | undefined {
   const address = parseAddress(withoutLeadingZeros(text))
   if (address === undefined) return 'must be a valid IP address'
-  const type = address.family === 'IPv6' ? 'ipv6' : 'ipv4'
-  const why = LISTS.find(({ list }) => list.check(addressText(address), type))?.why
+  const family = address.family === 'IPv6' ? 'ipv6' : 'ipv4'
+  const native = new SocketAddress({ address: addressText(address), family })
+  const why = LISTS.find(({ list }) => list.check(native))?.why
   return address.value === 0n ? `may not be unspecified (${text})` : why
 }
 
