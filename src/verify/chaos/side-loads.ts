@@ -5,6 +5,7 @@ import {
   runCompactions,
   runContender,
   runDeadlineWriter,
+  runLargePuts,
   runLeases,
   runObserver,
   runPermissions,
@@ -56,6 +57,7 @@ export async function runSideLoads(
     ({ client, number, random }) => runContender(number, client, random, context, signal),
   )
   const { client, random } = seat()
+  const large = seat()
   const openChannel = () => cluster.channel(random.below(cluster.urls.length))
   // Those writers do not log in, and count on a margin that etcd does not leave.
   const testsDeadlines = !cluster.auth && shared.sparesEtcd !== true
@@ -66,6 +68,7 @@ export async function runSideLoads(
     runCompactions({ client, openChannel }, random, context, COMPACT_EVERY_MS, signal),
     cluster.auth ? runAccess(seat, shared, signal) : { records: [], terms: [] },
     testsDeadlines ? runDeadlineWriters(cluster.urls, seat, context, signal) : undefined,
+    runLargePuts(large.number, large.client, large.random, context, signal),
   ])
   return { ...archive, access, leases: leases.flat(), claims: claims.flat(), observers: [observer] }
 }

@@ -1,5 +1,9 @@
+import { crc32c } from '../../base/index.ts'
 import type { HistoryEvent, KeyState, WatchedEvent } from '../judge/index.ts'
 import { EventType, type Event } from '../../proto/index.ts'
+
+/** A history holds only the length and the checksum of a longer value. */
+const VALUE_BYTES_MAX = 64 * 1024
 
 /** A key-value pair with byte strings, as on the wire and in the client. */
 export interface ByteState {
@@ -13,7 +17,7 @@ export interface ByteState {
 /** Converts a key-value pair to its form in histories. */
 export function stateOf({ key, value, ...revisions }: ByteState): KeyState {
   const { createRevision, modRevision, version } = revisions
-  return { key: textOf(key), value: textOf(value), createRevision, modRevision, version }
+  return { key: textOf(key), value: valueText(value), createRevision, modRevision, version }
 }
 
 /** Converts a change to its form in histories. */
@@ -39,4 +43,9 @@ export function bytesOf(text: string): Uint8Array {
 
 function textOf(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString('latin1')
+}
+
+/** A value as histories hold it. */
+export function valueText(value: Uint8Array): string {
+  return value.length > VALUE_BYTES_MAX ? `${value.length} bytes, ${crc32c(value)}` : textOf(value)
 }
