@@ -1,5 +1,5 @@
-import { PerformanceObserver } from 'node:perf_hooks'
-import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
+import { constants, PerformanceObserver, type NodeGCPerformanceDetail } from 'node:perf_hooks'
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { LoadGauge } from './load-gauge.ts'
 
 const IS_NODE_20 = process.versions.node.startsWith('20.')
@@ -45,6 +45,9 @@ const COMPILED_CHEAPLY = IS_NODE_20
 const PAUSES_OPTIMIZER = IS_NODE_20
 /** The young generation stops growing at 4 MiB, of which V8 reports a little less as usable. */
 const YOUNG_BYTES = 3 * 1024 * 1024
+/** A heap below this size whose full collections come sooner than this gets more room. */
+const SMALL_HEAP_BYTES = 32 * 1024 * 1024
+const FULL_COLLECTIONS_APART_MS = 3000
 /** More CPU time and more time than the start of an API server takes. */
 const START = { cpuMs: 1500, ms: 5000 }
 const LOAD_CHECK_MS = 1000
@@ -53,7 +56,28 @@ const LOAD_CHECK_MS = 1000
 export function tuneEngine(): void {
   for (const flag of [...HEAP_GROWTH, ...COMPILED_SOON]) setFlagsFromString(flag)
   keepYoungSmall()
+  spaceFullCollections()
   followLoad(true)
+}
+
+/**
+ * V8 counts young buffers against the old generation's limit, but scavenges for them only at 32 MB.
+ * With large values a small heap reaches that limit first, again and again. So the heap may grow
+ * more for as long as full collections follow each other closely.
+ */
+function spaceFullCollections(): void {
+  let last = -Infinity
+  const observer = new PerformanceObserver((list) => {
+    for (const entry of list.getEntries()) {
+      const { kind } = (entry as unknown as { detail: NodeGCPerformanceDetail }).detail
+      if (kind !== constants.NODE_PERFORMANCE_GC_MAJOR) continue
+      const isSoon = entry.startTime - last < FULL_COLLECTIONS_APART_MS
+      const isSmall = getHeapStatistics().used_heap_size < SMALL_HEAP_BYTES
+      last = entry.startTime
+      setFlagsFromString(`--heap-growing-percent=${isSoon && isSmall ? 600 : 200}`)
+    }
+  })
+  observer.observe({ entryTypes: ['gc'] })
 }
 
 /**
