@@ -10,7 +10,7 @@ export const STRACE_FLAGS = [
   '-y',
   '-s0',
   '--signal=none',
-  '--trace=/^(rename|(sym|un)?link|mkdir|f(data)?sync|p?write)',
+  '--trace=/^(rename|(sym|un)?link|mkdir|f(data)?sync|p?write|open)',
 ]
 
 /** LevelDB's diary, and the note of a log's end: both may lag behind. */
@@ -25,11 +25,17 @@ export interface FileCall {
 
 /** The calls of a trace that are about `root` and what is in it. */
 export function callsIn(trace: string, root: string): readonly FileCall[] {
+  // Each write to a file that was opened with O_DSYNC is synced before it returns.
+  const selfSynced = new Set(
+    [...trace.matchAll(/"([^"]*)", [\w|]*O_DSYNC/g)].map(([, path]) => path),
+  )
   return trace.split('\n').flatMap((line) => {
     const kind = /(rename|symlink|unlink|link|mkdir|sync|write)\w*\(/.exec(line)?.[1]
     const all = [...line.matchAll(/["<](\/[^">]*)/g)].map(([, path = '']) => path)
     const [from, path = from] = all.filter((each) => isWithin(each, root))
     if (kind === undefined || from === undefined || path === undefined) return []
+    if (kind === 'write' && selfSynced.has(path))
+      return [kind, 'sync'].map((each) => ({ kind: each, from, path }))
     return kind === 'write' && NEVER_SYNCED.test(path) ? [] : [{ kind, from, path }]
   })
 }

@@ -66,7 +66,11 @@ t.test('a cluster of commit 030991b is upgraded one member at a time', { skip },
   }
   const check = async (when: string): Promise<void> => {
     const found = await Promise.all(members.map((member) => contentOf(member, written)))
-    t.match(found, Array(3).fill({ wrong: 0, hash: found[0]?.hash }), when)
+    t.match(
+      found,
+      members.map(() => ({ wrong: 0, hash: found[0]?.hash })),
+      when,
+    )
   }
   await Promise.all(members.map((member) => member.start(OLD)))
   await write(a)
