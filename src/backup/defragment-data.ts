@@ -18,7 +18,11 @@ export async function defragmentData(dataDir: string): Promise<void> {
   try {
     await log.compact()
     const state = await disk.open(path)
-    await state.compact().finally(() => state.close())
+    try {
+      await state.compact()
+    } finally {
+      await state.close()
+    }
   } finally {
     await log.close()
   }

@@ -4,7 +4,7 @@ import { KeelsonError } from './error.ts'
 /** One change in a batch. */
 export type DiskWrite = DiskPut | { readonly type: 'del'; readonly key: Uint8Array }
 
-/** Sets a key. The bytes must not change afterwards. */
+/** Sets a key. The value's memory may be reused once its batch has resolved. */
 export interface DiskPut {
   readonly type: 'put'
   readonly key: Uint8Array

@@ -1,6 +1,7 @@
 import {
   assert,
   crc32c,
+  EMPTY_BYTES,
   readUint32,
   readVarint,
   varintBytes,
@@ -8,7 +9,6 @@ import {
   writeUint64,
   writeVarint,
 } from '../../base/index.ts'
-import { allocate } from '../../proto/index.ts'
 import type { Entry } from '../core/index.ts'
 import { decodeConfChange, encodeConfChange } from './conf-change-wire.ts'
 
@@ -31,7 +31,11 @@ const TYPE_CONF = 1
  * raftpb.ConfChangeV2. As index and term name an entry (log matching, thesis 3.5), the term before
  * proves that the record follows the one it was written after.
  */
-export function encodeRecord(entries: readonly Entry[], termBefore: number): Uint8Array {
+export function encodeRecord(
+  entries: readonly Entry[],
+  termBefore: number,
+  scratch = EMPTY_BYTES,
+): Uint8Array {
   const first = entries[0]
   assert(first !== undefined, 'a record holds at least one entry')
   const payloads = entries.map(payloadOf)
@@ -40,7 +44,7 @@ export function encodeRecord(entries: readonly Entry[], termBefore: number): Uin
     const length = payloads[at]?.length ?? 0
     bytes += varintBytes(entry.term) + 1 + varintBytes(length) + length
   })
-  const record = allocate(bytes)
+  const record = bytes <= scratch.length ? scratch.subarray(0, bytes) : new Uint8Array(bytes)
   record[0] = VERSION
   writeUint32(record, COUNT_AT, entries.length)
   let at = writeVarint(record, BODY_AT, termBefore)
@@ -64,10 +68,14 @@ export interface PackedRecord {
   readonly value: Uint8Array
 }
 
-/** Entries that follow one another, as one record, or a few where they are many bytes. */
+/**
+ * Entries that follow one another, as one record, or a few where they are many bytes. The first
+ * record lies in `scratch` if it fits.
+ */
 export function packEntries(
   entries: readonly Entry[],
   termBefore: number,
+  scratch = EMPTY_BYTES,
 ): readonly PackedRecord[] {
   const records: PackedRecord[] = []
   for (let from = 0; from < entries.length;) {
@@ -80,7 +88,11 @@ export function packEntries(
     const slice = from === 0 && to === entries.length ? entries : entries.slice(from, to)
     records.push({
       first: slice[0]?.index ?? 0,
-      value: encodeRecord(slice, entries[from - 1]?.term ?? termBefore),
+      value: encodeRecord(
+        slice,
+        entries[from - 1]?.term ?? termBefore,
+        from === 0 ? scratch : EMPTY_BYTES,
+      ),
     })
     from = to
   }

@@ -1,4 +1,4 @@
-import { DiskError, assert } from '../../base/index.ts'
+import { DiskError, assert, unzeroedBytes } from '../../base/index.ts'
 import type { DiskStore, DiskWrite } from '../../base/index.ts'
 import type {
   ConfState,
@@ -17,7 +17,7 @@ import { encodeHead, encodeStart } from './log-marks.ts'
 import type { Position } from './log-marks.ts'
 import { mergeWrites } from './merge-writes.ts'
 import type { MergedWrite } from './merge-writes.ts'
-import { decodeRecord, packEntries, recordFault } from './packed-record.ts'
+import { decodeRecord, packEntries, RECORD_BYTES_MAX, recordFault } from './packed-record.ts'
 import type { PackedRecord } from './packed-record.ts'
 import type { RecordIndex } from './record-index.ts'
 import { checkRecord, recoverLog } from './recover-log.ts'
@@ -100,6 +100,8 @@ export class RaftLog implements LogReader {
   readonly #tail: EntryTail
   readonly #terms: TermRuns
   readonly #records: RecordIndex
+  /** Memory for the record in flight. A new buffer for each would hasten garbage collections. */
+  readonly #scratch = unzeroedBytes(RECORD_BYTES_MAX)
   #start: Position
   #hardState: HardState
   #lastIndex: number
@@ -295,7 +297,7 @@ export class RaftLog implements LogReader {
     const hardState = merged.hardState ?? this.#hardState
     const start = snapshot ?? this.#start
     const before = snapshot ?? this.#positionBefore(entries[0]?.index ?? this.#lastIndex + 1)
-    const records = packEntries(entries, before.term)
+    const records = packEntries(entries, before.term, this.#scratch)
     const writes = this.#deletes(merged).map((first): DiskWrite => ({
       type: 'del',
       key: recordKey(first),

@@ -119,8 +119,7 @@ class EndNote {
     this.#batches += 1
     const note = numbered(this.#note, this.#batches)
     const began = performance.now()
-    // The store may keep the value, so it gets a copy.
-    await persist([...writes, { type: 'put', key: NOTE_KEY, value: new Uint8Array(note) }])
+    await persist([...writes, { type: 'put', key: NOTE_KEY, value: note }])
     if (performance.now() - began < QUICK_MS) writeSync(this.#fd, note, 0, note.length, 0)
     else await writeAt(this.#fd, note, 0, note.length, 0)
     this.#isDirty = true

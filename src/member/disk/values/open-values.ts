@@ -68,7 +68,7 @@ export async function openJournalStore(
       await countPointers(parts)
     }
   } catch (error) {
-    await folder.close().finally(() => inner.close())
+    await Promise.all([inner.close(), folder.close()])
     throw error
   }
   return showRecords(new ValueStore(parts), visit)

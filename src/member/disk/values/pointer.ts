@@ -41,7 +41,10 @@ export function isAmbiguous(write: DiskWrite): boolean {
   return decodePointer(storedValue(write)) !== undefined
 }
 
-/** `writes` with pointers for the `chosen` values, which lie back to back from `offset` on. */
+/**
+ * `writes` with pointers for the `chosen` values, which lie back to back from `offset` on. The
+ * other values are copied, so that the result may be kept.
+ */
 export function withPointers(
   writes: readonly DiskWrite[],
   chosen: (write: DiskWrite) => boolean,
@@ -49,13 +52,18 @@ export function withPointers(
 ): readonly DiskWrite[] {
   let next = offset
   return writes.map((write) => {
-    if (write.type === 'del') return write
-    if (!chosen(write)) return { type: 'put', key: write.key, value: storedValue(write) }
+    if (write.type === 'del' || !chosen(write)) return copyOf(write)
     const length = lengthOf(write)
     const value = encodePointer({ file, offset: next, length })
     next += length
     return { type: 'put', key: write.key, value }
   })
+}
+
+/** A write that stays valid when the caller reuses the value's memory. */
+export function copyOf(write: DiskWrite): DiskWrite {
+  if (write.type === 'del') return write
+  return { type: 'put', key: write.key, value: new Uint8Array(storedValue(write)) }
 }
 
 /** The length of the value that a put stores. */

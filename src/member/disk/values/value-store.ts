@@ -122,7 +122,7 @@ export class ValueStore implements DiskStore {
     try {
       if (this.#failure === undefined) await this.#writer.finish()
     } finally {
-      await folder.close().finally(() => inner.close())
+      await Promise.all([inner.close(), folder.close()])
     }
   }
 
