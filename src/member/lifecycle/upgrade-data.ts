@@ -10,6 +10,7 @@ import { openStateStore } from '../disk/summed-store.ts'
 export async function readMember(disk: Disk): Promise<DataDirIdentity | undefined> {
   const found = await readIdentity(disk)
   if (found?.oldFormat === undefined) return found
+  await refuseIfInUse(disk)
   try {
     if (found.oldFormat === 2) await addSums(disk)
     // Format 4 needs only the new number, which keeps an older Keelson from reading pointers.
@@ -20,6 +21,21 @@ export async function readMember(disk: Disk): Promise<DataDirIdentity | undefine
     if (!isDamage(error)) throw error
   }
   return found
+}
+
+/**
+ * Throws `locked` while another process has the log. That may be an older Keelson, which could not
+ * start again after an upgrade.
+ */
+async function refuseIfInUse(disk: Disk): Promise<void> {
+  // Opening would create a lost log.
+  if (!(await disk.exists('log'))) return
+  try {
+    await (await disk.open('log')).close()
+  } catch (error) {
+    // The start finds and repairs this damage.
+    if (!isDamage(error)) throw error
+  }
 }
 
 /** Format 2 had no sums. */

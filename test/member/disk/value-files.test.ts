@@ -2,8 +2,11 @@ import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from '
 import { join } from 'node:path'
 import t from 'tap'
 import { equalBytes, seededRandom, type DiskStore } from '../../../src/base/index.ts'
+import { writeMirrored } from '../../../src/member/disk/checksummed-file.ts'
+import { IDENTITY, readIdentity } from '../../../src/member/disk/data-dir.ts'
 import { openStateStore } from '../../../src/member/disk/summed-store.ts'
 import { encodePointer } from '../../../src/member/disk/values/pointer.ts'
+import { readMember } from '../../../src/member/lifecycle/upgrade-data.ts'
 import { readCut } from '../../../src/member/repair/log-cut.ts'
 import { HEAD_KEY } from '../../../src/raft/log/index.ts'
 import { bytes, collect, del, noise } from '../../../src/verify/judge/disk/fixture.ts'
@@ -175,4 +178,16 @@ t.test('dead bytes stay bounded although every file keeps a live value', async (
   const kept = Array.from({ length: 100 }, (_, at) => 10 * at)
   t.ok(kept.every((at) => equalBytes(store.get(bytes(`k${at}`)) ?? VALUE, valueOf(at))))
   await store.close()
+})
+
+t.test('a directory of format 4 is upgraded only once its member has stopped', async (t) => {
+  const folder = newFolder()
+  const older = factory.at(folder)
+  await writeMirrored(older, IDENTITY, '{"format":4,"memberId":"1","clusterId":"2"}')
+  const log = await older.open('log')
+  await t.rejects(readMember(factory.at(folder)), { code: 'locked' })
+  t.match(await readIdentity(older), { oldFormat: 4 })
+  await log.close()
+  await readMember(factory.at(folder))
+  t.strictSame(await readIdentity(older), { memberId: 1n, clusterId: 2n, oldFormat: undefined })
 })
