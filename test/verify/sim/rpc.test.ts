@@ -20,7 +20,7 @@ async function countReplies(seed: number): Promise<number> {
     void replies.send({ version: '3.7.0' })
   world.addMember('server').start(async (host) => {
     const services = { 'etcdserverpb.Maintenance': { Snapshot } }
-    await host.network.serve([urlOf('server')], rpcHandler(services as never, host))
+    await host.network.serve([urlOf('server')], rpcHandler(services, host))
   })
   const client = world.addMember('client')
   client.start(() => {})
