@@ -180,6 +180,22 @@ t.test('dead bytes stay bounded although every file keeps a live value', async (
   await store.close()
 })
 
+t.test('a defragmentation takes no room while a snapshot keeps the old files', async (t) => {
+  const valueLimits = { valueBytes: 100, appendBytes: 100, fileBytes: 10_000 }
+  const disk = new MemoryDisk({ clock: rushingClock(), random: seededRandom(1), valueLimits })
+  const store = await disk.open('state-1')
+  const value = PAGE.subarray(0, 1000)
+  for (let at = 0; at < 200; at++) await putPage(store, at % 5 ? `k${at}` : 'hot', value)
+  const before = await store.size()
+  const pinned = store.snapshot()
+  await store.compact()
+  t.ok((await store.size()) < before + 2 * valueLimits.fileBytes)
+  await pinned.close()
+  await store.releaseMemory()
+  t.ok((await store.size()) < before - 2 * valueLimits.fileBytes, 'it goes on afterwards')
+  await store.close()
+})
+
 t.test('a directory of format 4 is upgraded only once its member has stopped', async (t) => {
   const folder = newFolder()
   const older = factory.at(folder)

@@ -28,6 +28,8 @@ export class Reclaimer {
   readonly #readers = new Set<object>()
   /** Empty files, each with the readers that may still point to it. */
   readonly #doomed = new Map<number, readonly object[]>()
+  /** The files that a defragmentation has yet to move. */
+  #sparse: FileUse[] = []
   #work: Promise<void> = Promise.resolve()
   #isQueued = false
 
@@ -52,21 +54,24 @@ export class Reclaimer {
     this.#isQueued = true
     this.#queue(() => {
       this.#isQueued = false
-      return this.#reclaim(() => this.#worstIfTooMany())
+      return this.#reclaim()
     }).catch(() => {
       // A failed write fails the next batch too, and the scrubber finds an unreadable value.
     })
   }
 
-  /** Rewrites every file that has a notable share of dead bytes. */
+  /**
+   * Rewrites every file that has a notable share of dead bytes. If a reader keeps an emptied file,
+   * it resolves early, and the rest follows when that reader ends.
+   */
   defragment(): Promise<void> {
     const { usage } = this.#parts
     const isSparse = (use: FileUse): boolean => deadShareOf(use) > DEFRAGMENT_SHARE
     return this.#queue(async () => {
       if (usage.newest === 0) return
       if (isSparse(usage.of(usage.newest))) await this.#host.inTurn((writer) => writer.rotate())
-      const sparse = usage.sealed.filter(isSparse)
-      await this.#reclaim(() => sparse.shift())
+      this.#sparse = usage.sealed.filter(isSparse)
+      await this.#reclaim()
     })
   }
 
@@ -83,11 +88,12 @@ export class Reclaimer {
     return turn
   }
 
-  /** One file at a time, so that a nearly full disk has room for it. */
-  async #reclaim(next: () => FileUse | undefined): Promise<void> {
+  /** Moves a file only once the last one is gone, so that a nearly full disk has room for it. */
+  async #reclaim(): Promise<void> {
     while (!this.#host.isClosing()) {
       await this.#removeEmpty()
-      const use = next()
+      if (this.#doomed.size > 0) return
+      const use = this.#sparse.shift() ?? this.#worstIfTooMany()
       if (use === undefined) return
       await this.#moveOut(use.file)
     }
