@@ -1,3 +1,5 @@
+import { unzeroedBytes } from '../base/index.ts'
+
 // An array over 64 bytes is allocated outside the JavaScript heap, which takes a microsecond or
 // more, often longer than the rest of decoding. Medium arrays are therefore cut from shared slabs,
 // like Node's Buffers. One retained array retains its whole slab, so code that stores values
@@ -12,8 +14,7 @@ let used = 0
 /** Allocates an array whose contents are unspecified. The caller must overwrite all of it. */
 export function allocate(length: number): Uint8Array {
   if (length <= onHeapMax) return new Uint8Array(length)
-  // Unlike the constructor, this does not fill the memory with zeros first.
-  if (length > sharedMax) return new Uint8Array(Buffer.allocUnsafeSlow(length).buffer, 0, length)
+  if (length > sharedMax) return unzeroedBytes(length)
   if (used + length > slab.length) {
     slab = new Uint8Array(slabBytes)
     used = 0

@@ -101,7 +101,7 @@ export class Housekeeper {
     this.#hearDeletes()
   }
 
-  /** Called once per heartbeat interval. Also expires unused auth tokens. */
+  /** Called at each tick of Raft. Also expires unused auth tokens. */
   ticked(): void {
     if (this.#options.mendsDisk) this.#scrubber.start()
     const { appliedTerm, auth, lessor } = this.#storage.machine

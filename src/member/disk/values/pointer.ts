@@ -52,7 +52,7 @@ export function withPointers(
 ): readonly DiskWrite[] {
   let next = offset
   return writes.map((write) => {
-    if (write.type === 'del' || !chosen(write)) return copyOf(write)
+    if (write.type === 'del' || !chosen(write)) return detached(write)
     const length = lengthOf(write)
     const value = encodePointer({ file, offset: next, length })
     next += length
@@ -61,7 +61,7 @@ export function withPointers(
 }
 
 /** A write that stays valid when the caller reuses the value's memory. */
-export function copyOf(write: DiskWrite): DiskWrite {
+export function detached(write: DiskWrite): DiskWrite {
   if (write.type === 'del') return write
   return { type: 'put', key: write.key, value: new Uint8Array(storedValue(write)) }
 }

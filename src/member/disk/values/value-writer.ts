@@ -2,7 +2,7 @@ import { bytesToLatin1 } from '../../../base/index.ts'
 import type { BatchOptions, DiskStore, DiskWrite } from '../../../base/index.ts'
 import type { FileUsage } from './file-usage.ts'
 import { cursorWrite, encodeFrameHead, frameHeadBytes, NO_FRAMES } from './journal.ts'
-import { copyOf, isAmbiguous, withPointers } from './pointer.ts'
+import { detached, isAmbiguous, withPointers } from './pointer.ts'
 import type { ValueFolder, ValueLimits } from './value-folder.ts'
 
 /** With this many pending writes the next batch goes to the key-value store, with them. */
@@ -123,7 +123,7 @@ export class ValueWriter {
   /** Reads look at pending writes first, so `stored` joins them: no read sees half of it. */
   async #commitPending(stored: readonly DiskWrite[], options: BatchOptions): Promise<void> {
     let left = [...this.pending.values()]
-    this.#hold(stored.map(copyOf))
+    this.#hold(stored.map(detached))
     try {
       await this.#parts.inner.batch([...this.pending.values()], options)
       left = []
