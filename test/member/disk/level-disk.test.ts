@@ -394,7 +394,7 @@ t.test('a device that takes no more ends all writing', (t) => {
   t.match(result, {
     codes: ['io', 'io'],
     same: true,
-    text: /the device failed at .*File too large/,
+    text: /the device failed at .*file too large/i,
   })
   t.ok(Number(result['written']) > 5, 'what fits is written')
   t.end()
