@@ -18,6 +18,7 @@ const PARTS = [
   ['chaos', 'dist/src/verify/chaos/main.js --minutes 30 --no-open'],
   ['1,000 nodes and 30,000 pods', 'dist/src/verify/bench/main.js --scale'],
   ['overload', 'dist/src/verify/chaos/measure/main.js overload'],
+  ['a short overload with fixed bounds', 'test/run.mjs chaos/overload'],
   ['foreign API server', 'test/run.mjs sample-apiserver', { SAMPLE_APISERVER: 'build' }],
   [
     'objects over etcd',

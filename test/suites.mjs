@@ -62,6 +62,7 @@ export const NIGHTLY = [
   'scenarios/planted',
   'verify/bench/compare',
   'verify/bench/go',
+  'verify/chaos/overload',
 ]
 
 /** These load every core or measure the machine, so no other file runs beside them. */
