@@ -40,11 +40,8 @@ const SLICE_BYTES_MAX = 320 * 1024
 
 /** The contract of base/disk.ts, as checks that any implementation must pass. */
 export const diskChecks: readonly DiskCheck[] = [
-  ...['log', 'state-1'].map((path) =>
-    check(`large and small values of ${path} read alike, also after crashes`, async (factory) =>
-      largeValuesFollowModel(await factory.make(), path, (disk) => factory.crash(disk)),
-    ),
-  ),
+  largeValuesCheck('log'),
+  largeValuesCheck('state-1'),
   check('a store is made where there is none, and is empty', async (factory) => {
     const disk = await factory.make()
     must(!(await disk.exists('log')), 'nothing exists at first')
@@ -360,4 +357,12 @@ async function crashLosesSuffix(factory: DiskFactory): Promise<void> {
 
 function check(name: string, run: DiskCheck['run']): DiskCheck {
   return { name, run }
+}
+
+function largeValuesCheck(path: string): DiskCheck {
+  return check(
+    `large and small values of ${path} read alike, also after crashes`,
+    async (factory) =>
+      largeValuesFollowModel(await factory.make(), path, (disk) => factory.crash(disk)),
+  )
 }
