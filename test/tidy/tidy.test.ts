@@ -20,6 +20,7 @@ const LAYERS = [
   'server',
   'client',
   'kube',
+  'console',
   'verify',
   'cli',
 ]
@@ -127,7 +128,7 @@ t.test('ARCHITECTURE.md names every top-level folder', (t) => {
 t.test('every source file is used', (t) => {
   const used = new Set([...sources, ...tests].flatMap(imports))
   // Started by their path, not imported.
-  const programs = /(^|\/)(index|main|generate|generator|put-thread|shifted-clock|sync-loop)\.ts$/
+  const programs = /(^|\/)(index|main|generate|generator|put-thread|shifted-clock|sync-loop)\.tsx?$/
   for (const file of sources) {
     if (!programs.test(file) && !used.has(file)) t.fail(`nothing imports ${file}`)
   }
@@ -155,7 +156,7 @@ t.test('names and words', (t) => {
   const faults: string[] = []
   for (const file of [...sources, ...tests]) {
     const name = file.split('/').at(-1) ?? ''
-    if (!/^[a-z0-9-]+(\.test|\.record)?\.ts$/.test(name))
+    if (!/^[a-z0-9-]+(\.test|\.record)?\.tsx?$/.test(name))
       faults.push(`${file} is not in kebab-case`)
     if (/^(utils|helpers|common)\.ts$/.test(name)) faults.push(`${file} has a vague name`)
     const lines = readFileSync(file, 'utf8').split('\n')
@@ -180,7 +181,7 @@ t.test('names and words', (t) => {
 function files(folder: string): string[] {
   return readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .map((name) => join(folder, name))
-    .filter((name) => name.endsWith('.ts'))
+    .filter((name) => /\.tsx?$/.test(name))
     .toSorted()
 }
 

@@ -1,0 +1,22 @@
+/** Why a call failed. */
+export interface Failure {
+  /** `unavailable` is worth another try; `expired` means that the history is compacted. */
+  readonly code: 'forbidden' | 'invalid' | 'notFound' | 'expired' | 'unavailable'
+  readonly message: string
+}
+
+/** A message from the page. `hello` comes first, and the page numbers its calls. */
+export type PageFrame =
+  | { readonly type: 'hello'; readonly token: string }
+  | { readonly type: 'start'; readonly id: number; readonly call: string; readonly params: unknown }
+  | { readonly type: 'input'; readonly id: number; readonly input: unknown }
+  | { readonly type: 'cancel'; readonly id: number }
+
+/** A message from the server. `welcome` answers `hello`; a call is its items and one `end`. */
+export type ServerFrame =
+  | { readonly type: 'welcome' }
+  | { readonly type: 'item'; readonly id: number; readonly item: unknown }
+  | { readonly type: 'end'; readonly id: number; readonly failure?: Failure | undefined }
+
+/** The WebSocket's close code for a session that is unknown or has ended. */
+export const SIGNED_OUT = 4401

@@ -1,0 +1,16 @@
+/** What can be done to a member or a node of `keelson up`. */
+export type Fault = 'kill' | 'start' | 'pause' | 'resume' | 'isolate' | 'heal'
+
+/** A member or a node that `keelson up` runs. */
+export interface LocalPart {
+  readonly type: 'member' | 'node'
+  readonly name: string
+  readonly state: 'running' | 'paused' | 'isolated' | 'stopped'
+}
+
+/** The calls that only the console of `keelson up` has. */
+export interface LocalCalls {
+  /** All parts, at once and after each change. */
+  'local.parts': { params: null; item: readonly LocalPart[] }
+  'local.act': { params: { readonly name: string; readonly fault: Fault }; item: null }
+}

@@ -1,0 +1,2 @@
+/** The calls that go to the store. */
+export interface StoreCalls {}
