@@ -1,5 +1,5 @@
 // Bundles the program into a few files in `dist/bundle`, each with a V8 code cache.
-// `src/cli/bundle.ts` loads them.
+// `src/cli/bundle.ts` loads them. Bundles the console's page too.
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
@@ -7,6 +7,7 @@ import { Script } from 'node:vm'
 import { rolldown } from 'rolldown'
 import { codeCacheOf } from '../dist/src/cli/bundle.js'
 import { packDocuments } from '../dist/src/kube/apiserver/openapi/built-in-documents.js'
+import { bundleConsole } from './bundle-console.mjs'
 
 const dist = fileURLToPath(new URL('../dist/', import.meta.url))
 const folder = `${dist}bundle/`
@@ -119,7 +120,7 @@ async function deleteOld(kept, now) {
 
 const begun = new Date()
 await mkdir(folder, { recursive: true })
-const files = await bundle()
+const [files] = await Promise.all([bundle(), bundleConsole()])
 for (const file of files) await write(file)
 await deleteOld(new Set(['entry', ...files.map((file) => file.fileName)]), begun.getTime())
 // Written last, because it activates the bundle. Its mtime is when the modules were read.

@@ -20,8 +20,9 @@ import { fileURLToPath } from 'node:url'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 
-/** The devDependencies that compile and bundle. */
-const BUILD_TOOLS = ['rolldown', 'typescript']
+/** The devDependencies that compile and bundle, and those that the console's page is built from. */
+const FOR_BUILDING =
+  /^(rolldown|typescript|preact|uplot|diff|@(preact|xterm|codemirror|lezer)\/.*)$/
 const TRANSPILE_INFO = 'transpile.tsbuildinfo'
 
 function fail(message, status = 1) {
@@ -46,7 +47,7 @@ function readJson(path) {
 function isInstalled(all) {
   if (!existsSync(`${root}node_modules/.package-lock.json`)) return false
   const installed = readJson('node_modules/.package-lock.json').packages
-  const isBuildTool = (path) => BUILD_TOOLS.some((name) => path === `node_modules/${name}`)
+  const isBuildTool = (path) => FOR_BUILDING.test(path.slice('node_modules/'.length))
   return Object.entries(readJson('package-lock.json').packages).every(([path, entry]) => {
     const isOptional = path === '' || entry.optional || entry.devOptional
     const isNeeded = !isOptional && (all || !entry.dev || isBuildTool(path))
@@ -66,7 +67,7 @@ function npmCi(folder) {
 function installForRunning() {
   const staging = `${root}.cache/install`
   const manifest = readJson('package.json')
-  const tools = BUILD_TOOLS.map((name) => [name, manifest.devDependencies[name]])
+  const tools = Object.entries(manifest.devDependencies).filter(([name]) => FOR_BUILDING.test(name))
   mkdirSync(staging, { recursive: true })
   const reduced = { ...manifest, devDependencies: Object.fromEntries(tools) }
   writeFileSync(`${staging}/package.json`, JSON.stringify(reduced))
@@ -77,22 +78,25 @@ function installForRunning() {
   rmSync(staging, { recursive: true })
 }
 
-function compile(project) {
+function compile(...projects) {
   // Transpiling and building write the same files, so each invalidates the other's record of them.
-  const isTranspiling = project === 'tsconfig.transpile.json'
+  const isTranspiling = projects.includes('tsconfig.transpile.json')
   mkdirSync(`${root}dist/build`, { recursive: true })
   for (const name of readdirSync(`${root}dist/build`)) {
     if ((name === TRANSPILE_INFO) !== isTranspiling) rmSync(`${root}dist/build/${name}`)
   }
-  run('building', process.execPath, [`${root}node_modules/typescript/bin/tsc`, '-b', project])
+  run('building', process.execPath, [`${root}node_modules/typescript/bin/tsc`, '-b', ...projects])
 }
 
 async function bundle() {
   const { isBundled } = await import('../dist/src/cli/bundle.js')
   const changedAt = (path) => statSync(root + path).mtimeMs
-  // The bundle contains packages too.
+  const styles = 'src/console/page/styles/'
+  const sheets = readdirSync(root + styles).map((name) => styles + name)
+  // The bundle contains packages and style sheets too, which the compiler does not see.
+  const inputs = ['node_modules/.package-lock.json', ...sheets]
   const isCurrent =
-    isBundled() && changedAt('node_modules/.package-lock.json') < changedAt('dist/bundle/entry')
+    isBundled() && inputs.every((path) => changedAt(path) < changedAt('dist/bundle/entry'))
   if (!isCurrent) run('bundling', process.execPath, [`${root}cluster-scripts/bundle.mjs`])
 }
 
@@ -109,6 +113,6 @@ if (goal === 'run' && !hasAllPackages) {
   compile('tsconfig.transpile.json')
 } else {
   if (!hasAllPackages) npmCi(root)
-  compile(goal === 'all' ? '.' : 'src/cli')
+  compile(...(goal === 'all' ? ['.'] : ['src/cli', 'src/console/page']))
 }
 await bundle()

@@ -1,0 +1,39 @@
+import type { Failure } from '../../protocol/index.ts'
+
+/** A call or a request that failed. */
+export class CallError extends Error implements Failure {
+  readonly code: Failure['code']
+  /** The HTTP status of a Kubernetes response, or 0. */
+  readonly status: number
+
+  constructor({ code, message }: Failure, status = 0) {
+    super(message)
+    this.code = code
+    this.status = status
+  }
+}
+
+const CODES: Readonly<Record<number, Failure['code']>> = {
+  401: 'forbidden',
+  403: 'forbidden',
+  404: 'notFound',
+  410: 'expired',
+  429: 'unavailable',
+}
+
+/** The error for an HTTP status. */
+export function statusError(status: number, message: string): CallError {
+  const code = CODES[status] ?? (status >= 500 ? 'unavailable' : 'invalid')
+  return new CallError({ code, message }, status)
+}
+
+/** Anything that was thrown, as a failure. */
+export function failureOf(error: unknown): Failure {
+  if (error instanceof CallError) return error
+  return { code: 'invalid', message: error instanceof Error ? error.message : String(error) }
+}
+
+/** The error of all calls while the page has no connection. */
+export function disconnected(): CallError {
+  return new CallError({ code: 'unavailable', message: 'The console’s server does not answer.' })
+}

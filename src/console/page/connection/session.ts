@@ -1,0 +1,58 @@
+import { signal } from '@preact/signals'
+import { ROUTES, SIGN_IN_FRAGMENT, type Credentials, type Session } from '../../protocol/index.ts'
+import { failureOf } from './failure.ts'
+import { send } from './http.ts'
+
+const STORED = 'keelson.session'
+
+/** The signed-in user. All tabs of this origin share the session. */
+export const session = signal<Session | undefined>()
+
+/** Why the sign-in form is shown, if something went wrong. */
+export const signInProblem = signal('')
+
+/** Signs in by the link in the address bar, or else takes the stored session. */
+export async function restoreSession(): Promise<void> {
+  if (location.hash.startsWith(SIGN_IN_FRAGMENT)) {
+    const code = location.hash.slice(SIGN_IN_FRAGMENT.length)
+    location.replace('#/')
+    await signIn({ type: 'link', code })
+  }
+  const stored = localStorage.getItem(STORED)
+  if (stored !== null) session.value ??= JSON.parse(stored) as Session
+}
+
+/** Sets `session`, or else `signInProblem`. */
+export async function signIn(credentials: Credentials): Promise<void> {
+  try {
+    const headers = { 'content-type': 'application/json' }
+    const body = JSON.stringify(credentials)
+    const text = await (await send(ROUTES.session, { method: 'POST', headers, body })).text()
+    localStorage.setItem(STORED, text)
+    signInProblem.value = ''
+    session.value = JSON.parse(text) as Session
+  } catch (error) {
+    signInProblem.value = failureOf(error).message
+  }
+}
+
+/** Ends the session, on the server too if it answers. */
+export async function signOut(): Promise<void> {
+  const ended = send(ROUTES.session, { method: 'DELETE', headers: authorization() })
+  forgetSession('')
+  await ended.catch(() => undefined)
+}
+
+/** Shows the sign-in form. */
+export function forgetSession(problem: string): void {
+  // Another tab may have stored a newer session.
+  if (localStorage.getItem(STORED)?.includes(session.value?.token ?? '') === true)
+    localStorage.removeItem(STORED)
+  signInProblem.value ||= problem
+  session.value = undefined
+}
+
+/** The header that identifies the session. */
+export function authorization(): Record<string, string> {
+  return { authorization: `Bearer ${session.peek()?.token ?? ''}` }
+}

@@ -1,0 +1,118 @@
+import { effect, signal } from '@preact/signals'
+import {
+  ROUTES,
+  SIGNED_OUT,
+  type CallName,
+  type InputOf,
+  type ItemOf,
+  type PageFrame,
+  type ParamsOf,
+  type ServerFrame,
+} from '../../protocol/index.ts'
+import { CallError, disconnected } from './failure.ts'
+import { forgetSession, session } from './session.ts'
+
+const RECONNECT_MS = 1000
+
+/** A call in progress. */
+export interface OpenCall<Name extends CallName> {
+  /** Resolves at the call's end, and rejects with `CallError` or the abort's reason. */
+  readonly ended: Promise<void>
+  readonly send: (input: InputOf<Name>) => void
+}
+
+interface Receiver {
+  readonly onItem: (item: never) => void
+  readonly end: (error?: unknown) => void
+}
+
+/** The state of the page's one WebSocket. `connecting` is the time before its first answer. */
+export const connection = signal<'connecting' | 'open' | 'lost'>('connecting')
+
+const receivers = new Map<number, Receiver>()
+let socket: WebSocket | undefined
+let lastId = 0
+
+effect(() => {
+  const token = session.value?.token
+  if (token === undefined) return undefined
+  const signedOut = new AbortController()
+  connection.value = 'connecting'
+  connect(token, signedOut.signal)
+  return () => signedOut.abort()
+})
+
+/** Starts a call. It fails at once while there is no connection. */
+export function open<Name extends CallName>(
+  call: Name,
+  params: ParamsOf<Name>,
+  onItem: (item: ItemOf<Name>) => void,
+  signal?: AbortSignal,
+): OpenCall<Name> {
+  const id = ++lastId
+  const ended = new Promise<void>((resolve, reject) => {
+    signal?.throwIfAborted()
+    if (connection.peek() !== 'open') throw disconnected()
+    const cancel = (): void => end(signal?.reason)
+    const end = (error?: unknown): void => {
+      receivers.delete(id)
+      signal?.removeEventListener('abort', cancel)
+      if (error === undefined) return resolve()
+      sendFrame({ type: 'cancel', id })
+      reject(error)
+    }
+    signal?.addEventListener('abort', cancel)
+    receivers.set(id, { onItem, end })
+    sendFrame({ type: 'start', id, call, params })
+  })
+  return { ended, send: (input) => sendFrame({ type: 'input', id, input }) }
+}
+
+/** Makes a call that has one item. */
+export async function call<Name extends CallName>(
+  name: Name,
+  params: ParamsOf<Name>,
+  signal?: AbortSignal,
+): Promise<ItemOf<Name>> {
+  const items: ItemOf<Name>[] = []
+  await open(name, params, (item) => items.push(item), signal).ended
+  return items[0] as ItemOf<Name>
+}
+
+function connect(token: string, signedOut: AbortSignal): void {
+  if (signedOut.aborted) return
+  const own = new WebSocket(location.origin.replace(/^http/, 'ws') + ROUTES.socket)
+  const close = (): void => {
+    own.close()
+    for (const { end } of receivers.values()) end(disconnected())
+  }
+  const onClose = ({ code }: CloseEvent): void => {
+    signedOut.removeEventListener('abort', close)
+    if (code === SIGNED_OUT) return forgetSession('The session has ended. Sign in again.')
+    connection.value = 'lost'
+    close()
+    setTimeout(() => connect(token, signedOut), RECONNECT_MS)
+  }
+  socket = own
+  signedOut.addEventListener('abort', close)
+  const untilSignedOut = { signal: signedOut }
+  own.addEventListener('open', () => sendFrame({ type: 'hello', token }), untilSignedOut)
+  own.addEventListener('message', ({ data }) => receive(data as string), untilSignedOut)
+  own.addEventListener('close', onClose, untilSignedOut)
+}
+
+function receive(text: string): void {
+  const frame = JSON.parse(text) as ServerFrame
+  if (frame.type === 'welcome') return void (connection.value = 'open')
+  const receiver = receivers.get(frame.id)
+  if (frame.type === 'end') return receiver?.end(frame.failure && new CallError(frame.failure))
+  try {
+    receiver?.onItem(frame.item as never)
+  } catch (error) {
+    receiver?.end(error)
+  }
+}
+
+function sendFrame(frame: PageFrame): void {
+  if (socket?.readyState === WebSocket.OPEN) socket.send(JSON.stringify(frame))
+}

@@ -1,0 +1,86 @@
+import type { ComponentChildren, VNode } from 'preact'
+import { useMemo, useState } from 'preact/hooks'
+import { VirtualList } from './virtual-list.tsx'
+
+/** As in `styles/kit.css`. */
+const ROW_HEIGHT = 36
+
+/** A column of a {@link DataTable}. */
+export interface Column<Item> {
+  readonly title: string
+  /** A track of a CSS grid, such as `90px` or `2fr`; `1fr` by default. */
+  readonly width?: string
+  readonly cell: (item: Item) => ComponentChildren
+  /** With this, a click on the title sorts the rows. */
+  readonly sortBy?: (item: Item) => string | number
+}
+
+interface Props<Item> {
+  readonly label: string
+  readonly columns: readonly Column<Item>[]
+  readonly items: readonly Item[]
+  readonly keyOf: (item: Item) => string
+}
+
+interface Order {
+  readonly title: string
+  readonly sign: 1 | -1
+}
+
+/** A table of any length, with rows of one line. */
+export function DataTable<Item>({ label, columns, items, keyOf }: Props<Item>): VNode {
+  const [order, setOrder] = useState<Order | undefined>(undefined)
+  const sortBy = columns.find(({ title }) => title === order?.title)?.sortBy
+  const rows = useMemo(
+    () => (order && sortBy ? sorted(items, sortBy, order.sign) : items),
+    [items, order],
+  )
+  const tracks = columns.map(({ width = '1fr' }) => width.replace(/.*fr$/, 'minmax(64px, $&)'))
+  const style = { gridTemplateColumns: tracks.join(' ') }
+  const head = (
+    <div role="row" style={style}>
+      {columns.map((column) => (
+        <Title key={column.title} column={column} order={order} onSort={setOrder} />
+      ))}
+    </div>
+  )
+  return (
+    <div class="table" role="table" aria-label={label} aria-rowcount={rows.length + 1}>
+      <VirtualList items={rows} rowHeight={ROW_HEIGHT} head={head}>
+        {(item, at) => (
+          <div key={keyOf(item)} role="row" aria-rowindex={at + 2} style={style}>
+            {columns.map(({ cell }) => (
+              <div role="cell">{cell(item)}</div>
+            ))}
+          </div>
+        )}
+      </VirtualList>
+    </div>
+  )
+}
+
+function Title<Item>(props: {
+  column: Column<Item>
+  order: Order | undefined
+  onSort: (order: Order) => void
+}): VNode {
+  const { title, sortBy } = props.column
+  if (sortBy === undefined) return <div role="columnheader">{title}</div>
+  const sign = props.order?.title === title ? props.order.sign : undefined
+  return (
+    <div role="columnheader" aria-sort={sign && (sign > 0 ? 'ascending' : 'descending')}>
+      <button onClick={() => props.onSort({ title, sign: sign === 1 ? -1 : 1 })}>{title}</button>
+    </div>
+  )
+}
+
+function sorted<Item>(
+  items: readonly Item[],
+  sortBy: (item: Item) => string | number,
+  sign: number,
+): readonly Item[] {
+  return items
+    .map((item) => ({ item, rank: sortBy(item) }))
+    .sort((a, b) => sign * (Number(a.rank > b.rank) - Number(a.rank < b.rank)))
+    .map(({ item }) => item)
+}

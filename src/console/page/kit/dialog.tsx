@@ -1,0 +1,56 @@
+import type { ComponentChildren, VNode } from 'preact'
+import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { failureOf } from '../connection/failure.ts'
+
+interface Props {
+  readonly title: string
+  /** The text of the confirming button. */
+  readonly action: string
+  readonly isDestructive?: boolean
+  readonly isWide?: boolean
+  /** The dialog closes when this resolves, and shows the error when it rejects. */
+  readonly onConfirm: () => Promise<unknown>
+  readonly onClose: () => void
+  readonly children?: ComponentChildren
+}
+
+/** A modal question, open for as long as it is drawn. Escape closes it. */
+export function Dialog(props: Props): VNode {
+  const { title, action, isDestructive, isWide, onConfirm, onClose, children } = props
+  const dialog = useRef<HTMLDialogElement>(null)
+  const titleId = useId()
+  const [isBusy, setBusy] = useState(false)
+  const [problem, setProblem] = useState('')
+  useLayoutEffect(() => dialog.current?.showModal(), [])
+  // Closing the element, before it is removed, gives the focus back to the button that opened it.
+  const close = (): void => dialog.current?.close()
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    setBusy(true)
+    onConfirm().then(close, (error: unknown) => {
+      setBusy(false)
+      setProblem(failureOf(error).message)
+    })
+  }
+  return (
+    <dialog ref={dialog} class={isWide ? 'wide' : ''} aria-labelledby={titleId} onClose={onClose}>
+      <form onSubmit={submit}>
+        <h2 id={titleId}>{title}</h2>
+        {children}
+        {problem !== '' && (
+          <p class="banner bad" role="alert">
+            {problem}
+          </p>
+        )}
+        <footer class="row">
+          <button type="button" onClick={close}>
+            Cancel
+          </button>
+          <button class={isDestructive ? 'danger' : 'primary'} disabled={isBusy}>
+            {action}
+          </button>
+        </footer>
+      </form>
+    </dialog>
+  )
+}

@@ -1,0 +1,40 @@
+import type { ComponentChildren, VNode } from 'preact'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+
+/** Rows beyond each edge, so that scrolling and the Tab key find them drawn. */
+const SPARE_ROWS = 12
+
+interface Props<Item> {
+  readonly items: readonly Item[]
+  /** The height of every row in pixels. */
+  readonly rowHeight: number
+  /** Draws a row, with a `key`. */
+  readonly children: (item: Item, at: number) => ComponentChildren
+  /** Stays at the top while the rows scroll. */
+  readonly head?: ComponentChildren
+  /** Called when the last row is drawn, to load more. */
+  readonly onEnd?: (() => void) | undefined
+}
+
+/** A scrolling list that draws only the rows in view. It fills its parent, a column of flexbox. */
+export function VirtualList<Item>(props: Props<Item>): VNode {
+  const { items, rowHeight, children, head, onEnd } = props
+  const scroller = useRef<HTMLDivElement>(null)
+  const [topRow, setTopRow] = useState(0)
+  const first = Math.max(0, Math.min(topRow, items.length) - SPARE_ROWS)
+  // The window's height bounds the list's, and is known without measuring.
+  const end = Math.min(items.length, topRow + Math.ceil(innerHeight / rowHeight) + SPARE_ROWS)
+  const onScroll = (): void => setTopRow(Math.floor((scroller.current?.scrollTop ?? 0) / rowHeight))
+  useLayoutEffect(() => {
+    if (end === items.length) onEnd?.()
+  }, [end, items.length])
+  const style = { height: `${items.length * rowHeight}px`, paddingTop: `${first * rowHeight}px` }
+  return (
+    <div class="scroller" ref={scroller} onScroll={onScroll}>
+      {head}
+      <div style={style}>
+        {items.slice(first, end).map((item, at) => children(item, first + at))}
+      </div>
+    </div>
+  )
+}

@@ -1,0 +1,18 @@
+import { signal } from '@preact/signals'
+import type { VNode } from 'preact'
+import { durationText } from '../kit/format.ts'
+import { moment } from './scope.ts'
+
+const now = signal(Date.now())
+setInterval(() => (now.value = Date.now()), 1000)
+
+/** The time since a timestamp of the API. It counts on, except in a view of the past. */
+export function Age({ since }: { readonly since: string | null | undefined }): VNode | null {
+  if (typeof since !== 'string') return null
+  const time = Date.parse(since)
+  return (
+    <time dateTime={since} title={new Date(time).toLocaleString()}>
+      {durationText((moment.value?.time ?? now.value) - time)}
+    </time>
+  )
+}

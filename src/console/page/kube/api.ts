@@ -1,0 +1,77 @@
+import type { Resource } from '../../../kube/api/objects/resource.ts'
+import { ROUTES } from '../../protocol/index.ts'
+import { send } from '../connection/http.ts'
+import { authorization } from '../connection/session.ts'
+import { open } from '../connection/socket.ts'
+
+/** The parameters of a query. Those that are undefined or empty are left out. */
+export type Query = Readonly<Record<string, string | number | boolean | undefined>>
+
+/** What a path names below its resource. Without a namespace it names all of them. */
+export interface Target {
+  readonly namespace?: string | undefined
+  readonly name?: string | undefined
+  readonly subresource?: string | undefined
+}
+
+/** A request to the Kubernetes API. A body that is not a string is sent as JSON. */
+export interface KubeRequest {
+  readonly method?: string
+  readonly body?: unknown
+  readonly contentType?: string
+  readonly accept?: string | undefined
+  readonly signal?: AbortSignal | undefined
+}
+
+const JSON_TYPE = 'application/json'
+
+/** The API path of a collection, an object or a subresource. */
+export function pathOf(resource: Resource, target: Target = {}, query: Query = {}): string {
+  const { apiVersion, plural, isNamespaced } = resource
+  const { namespace = '', name = '', subresource = '' } = target
+  const scope = isNamespaced && namespace !== '' ? ['namespaces', namespace] : []
+  const root = apiVersion.includes('/') ? 'apis' : 'api'
+  const parts = [root, ...apiVersion.split('/'), ...scope, plural, name, subresource]
+  const path = parts.filter((part) => part !== '').map(encodeURIComponent)
+  return `/${path.join('/')}${queryText(query)}`
+}
+
+/** `?a=b&c=d`, or nothing. */
+export function queryText(query: Query): string {
+  const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== '')
+  const text = new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString()
+  return text === '' ? '' : `?${text}`
+}
+
+/** Sends a request as the signed-in user. Throws `CallError`. */
+export function kubeResponse(path: string, request: KubeRequest = {}): Promise<Response> {
+  const { method = 'GET', body, contentType = JSON_TYPE, accept = JSON_TYPE, signal } = request
+  const headers = { ...authorization(), accept }
+  const init = { method, headers, signal: signal ?? null }
+  if (body === undefined) return send(ROUTES.kube + path, init)
+  return send(ROUTES.kube + path, {
+    ...init,
+    headers: { ...headers, 'content-type': contentType },
+    body: typeof body === 'string' ? body : JSON.stringify(body),
+  })
+}
+
+/** Like {@link kubeResponse}, and parses the response. */
+export async function kubeJson<Body>(path: string, request?: KubeRequest): Promise<Body> {
+  return (await kubeResponse(path, request)).json() as Promise<Body>
+}
+
+/** Passes on each complete line of a streamed response. Resolves at its end. */
+export function kubeLines(
+  path: string,
+  onLine: (line: string) => void,
+  { accept, signal }: Pick<KubeRequest, 'accept' | 'signal'>,
+): Promise<void> {
+  let unfinished = ''
+  const onText = (text: string): void => {
+    const lines = (unfinished + text).split('\n')
+    unfinished = lines.pop() ?? ''
+    for (const line of lines) onLine(line)
+  }
+  return open('kube.stream', { path, accept }, onText, signal).ended
+}

@@ -1,0 +1,57 @@
+import type { VNode } from 'preact'
+import { useEffect, useErrorBoundary } from 'preact/hooks'
+import type { Session } from '../../protocol/index.ts'
+import { failureOf } from '../connection/failure.ts'
+import { session } from '../connection/session.ts'
+import { connection } from '../connection/socket.ts'
+import { Empty, Failed, Loading } from '../kit/states.tsx'
+import { Toasts } from '../kit/toasts.tsx'
+import { NamespacePicker } from '../kube/namespace-picker.tsx'
+import { route } from './router.ts'
+import { Sidebar } from './sidebar.tsx'
+import { SignIn } from './sign-in.tsx'
+import type { View } from './view.ts'
+
+/** The whole page. */
+export function App({ views }: { readonly views: readonly View[] }): VNode {
+  const user = session.value
+  if (user === undefined) return <SignIn />
+  const allowed = views.filter(({ half }) => (half === 'store' ? user.hasStore : user.hasKube))
+  return <Console key={user.token} views={allowed} user={user} />
+}
+
+function Console({ views, user }: { views: readonly View[]; user: Session }): VNode {
+  const { path } = route.value
+  const view = path === '' ? views[0] : views.find((one) => one.path === path)
+  useEffect(() => void (document.title = `${view?.title ?? 'Not found'} · Keelson`), [view])
+  const isConnecting = connection.value === 'connecting'
+  return (
+    <div class="shell">
+      <Sidebar views={views} current={view} user={user} />
+      <div class="content">
+        {connection.value === 'lost' && (
+          <p class="banner bad" role="alert">
+            Disconnected. What you see may be out of date. Reconnecting…
+          </p>
+        )}
+        {view?.half === 'cluster' && !isConnecting && (
+          <div class="scope">
+            <NamespacePicker />
+          </div>
+        )}
+        <main tabIndex={-1}>{isConnecting ? <Loading /> : <Current key={path} view={view} />}</main>
+      </div>
+      <Toasts />
+    </div>
+  )
+}
+
+/** An object that a view cannot draw must not take the navigation with it. */
+function Current({ view }: { view: View | undefined }): VNode {
+  const [error, reset] = useErrorBoundary() as [unknown, () => void]
+  const { params } = route.value
+  useEffect(() => (error === undefined ? undefined : reset), [params, error])
+  if (error !== undefined) return <Failed failure={failureOf(error)} />
+  if (view === undefined) return <Empty title="There is no such view for this user" />
+  return <view.Content params={params} />
+}

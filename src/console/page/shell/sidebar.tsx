@@ -1,0 +1,63 @@
+import type { VNode } from 'preact'
+import type { Session } from '../../protocol/index.ts'
+import { signOut } from '../connection/session.ts'
+import { Icon, IconButton } from '../kit/icon.tsx'
+import { linkTo } from './router.ts'
+import { theme, toggleTheme } from './theme.ts'
+import type { View } from './view.ts'
+
+const HALVES = { cluster: 'Cluster', store: 'Store' }
+
+interface Props {
+  readonly views: readonly View[]
+  readonly current: View | undefined
+  readonly user: Session
+}
+
+/** The navigation, and the signed-in user. */
+export function Sidebar({ views, current, user }: Props): VNode {
+  const isDark = theme.value === 'dark'
+  return (
+    <aside class="sidebar">
+      <button class="skip" onClick={() => document.querySelector('main')?.focus()}>
+        Skip to content
+      </button>
+      <a class="brand" href={linkTo('')}>
+        <img src="icon.svg" alt="" />
+        Keelson
+      </a>
+      {Object.entries(HALVES).map(([half, title]) => {
+        const listed = views.filter((view) => view.half === half)
+        return listed.length > 0 && <Group title={title} views={listed} current={current} />
+      })}
+      <footer>
+        <span class="user" title={user.user}>
+          {user.user}
+        </span>
+        <IconButton
+          icon={isDark ? 'sun' : 'moon'}
+          label={isDark ? 'Light theme' : 'Dark theme'}
+          onClick={toggleTheme}
+        />
+        <IconButton icon="signOut" label="Sign out" onClick={() => void signOut()} />
+      </footer>
+    </aside>
+  )
+}
+
+function Group({ title, views, current }: Omit<Props, 'user'> & { title: string }): VNode {
+  return (
+    <nav aria-label={title}>
+      <h2>{title}</h2>
+      {views.map(
+        (view) =>
+          view.icon && (
+            <a href={linkTo(view.path)} aria-current={view === current ? 'page' : undefined}>
+              <Icon name={view.icon} />
+              {view.title}
+            </a>
+          ),
+      )}
+    </nav>
+  )
+}
