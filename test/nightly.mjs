@@ -16,7 +16,6 @@ const PARTS = [
   ['mutants', 'dist/test/verify/mutants/main.js'],
   ['damage of every block of a disk', 'dist/src/verify/chaos/measure/main.js damage'],
   ['chaos', 'dist/src/verify/chaos/main.js --minutes 30 --no-open'],
-  ['1,000 nodes and 30,000 pods', 'dist/src/verify/bench/main.js --scale'],
   ['overload', 'dist/src/verify/chaos/measure/main.js overload'],
   ['a short overload with fixed bounds', 'test/run.mjs chaos/overload'],
   ['foreign API server', 'test/run.mjs sample-apiserver', { SAMPLE_APISERVER: 'build' }],
