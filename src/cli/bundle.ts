@@ -19,7 +19,7 @@ const folder = `${dist}bundle/`
 export function loadBundle(): typeof Program | undefined {
   if (!isBundled()) return undefined
   const outside = createRequire(folder)
-  forgetHeapFlag(outside)
+  forgetHeapFlags(outside)
   const loaded = new Map<string, object>()
   const require = (id: string): unknown => {
     if (!id.startsWith('./')) return outside(id)
@@ -36,10 +36,11 @@ export function loadBundle(): typeof Program | undefined {
 }
 
 /** V8 rejects code caches while a flag is set. The heap has its size by now, and keeps it. */
-function forgetHeapFlag(outside: (id: string) => unknown): void {
+function forgetHeapFlags(outside: (id: string) => unknown): void {
   if (!process.execArgv.some((flag) => flag.startsWith('--max-old-space-size='))) return
   const { setFlagsFromString } = outside('node:v8') as typeof V8
   setFlagsFromString('--max-old-space-size=0')
+  setFlagsFromString('--max-semi-space-size=0')
 }
 
 function loadFile(filename: string): Load {

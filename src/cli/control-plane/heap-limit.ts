@@ -3,6 +3,11 @@ import { totalmem } from 'node:os'
 const MIB = 1024 * 1024
 /** The rest is for the member, and for the cached objects' texts, which lie outside the heap. */
 const HEAP_SHARE = 1 / 2
+/**
+ * Each half of the young generation. The objects of a hundred writes in flight survive its
+ * collections: with 16 MiB those took 10 % of a busy control plane's time, and with 64 MiB 5 %.
+ */
+const YOUNG = { share: 1 / 128, mibMax: 64 }
 
 /** The memory that this process and its children may use: the container's, or the machine's. */
 export function memoryLimitBytes(): number {
@@ -15,6 +20,10 @@ export function memoryLimitBytes(): number {
  * container is. A size in `NODE_OPTIONS` is the operator's choice, and stays.
  */
 export function heapFlags(limitBytes: number, nodeOptions = ''): readonly string[] {
-  if (/--max[-_](old[-_]space|heap)[-_]size/.test(nodeOptions)) return []
-  return [`--max-old-space-size=${Math.floor((limitBytes * HEAP_SHARE) / MIB)}`]
+  if (/--max[-_](old[-_]space|semi[-_]space|heap)[-_]size/.test(nodeOptions)) return []
+  const limitMib = limitBytes / MIB
+  return [
+    `--max-old-space-size=${Math.floor(limitMib * HEAP_SHARE)}`,
+    `--max-semi-space-size=${Math.min(Math.ceil(limitMib * YOUNG.share), YOUNG.mibMax)}`,
+  ]
 }
