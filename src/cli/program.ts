@@ -12,6 +12,7 @@ import { kubeconfigCommand } from './commands/kubeconfig.ts'
 import { initCommand, joinCommand } from './commands/join.ts'
 import { objectCommand } from './commands/object.ts'
 import { recoverCommand } from './commands/recover.ts'
+import { runWithClusterCommand } from './commands/run.ts'
 import { rootCommand, runCommand, withCommands } from './run-command.ts'
 import { tokenCommand } from './commands/token.ts'
 import { upCommand } from './commands/up.ts'
@@ -44,6 +45,7 @@ function commands(): readonly Command[] {
     upCommand(),
     downCommand(),
     clusterCommand(),
+    runWithClusterCommand(),
     initCommand(),
     tokenCommand(),
     joinCommand(),

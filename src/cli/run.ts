@@ -1,3 +1,4 @@
+import { TEST_CLUSTER_COMMAND } from '../testing/protocol/index.ts'
 import { CTL_COMMANDS } from './ctl-commands.ts'
 import { CONTROL_PLANE_COMMAND } from './control-plane/messages.ts'
 import { NODE_COMMAND } from './join/flags.ts'
@@ -23,6 +24,10 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
   if (first === CONTROL_PLANE_COMMAND) {
     return (await import('./control-plane/child.ts')).runControlPlaneChild()
   }
+  if (first === TEST_CLUSTER_COMMAND) {
+    return (await import('./local/test-cluster-child.ts')).runTestClusterChild()
+  }
+  if (first === 'run') return (await import('./commands/run.ts')).runRunCommand(args)
   if (first === '--version' || first === '-V') {
     return (await import('./commands/server.ts')).runServer(['--version'])
   }

@@ -4,7 +4,7 @@
  * `startMember` opens the data directory and returns a `RunningMember`, which implements `Member`
  * (api.ts). Subfolders:
  * - loop: the Raft Ready loop, proposals, linearizable reads and snapshot transfer.
- * - disk: the data directory and the state store; disk/level is the LevelDB implementation.
+ * - disk: the data directory and the state store; disk/level is on LevelDB, disk/memory in memory.
  * - lifecycle: bootstrap, join, restore, start and membership changes.
  * - upkeep: background work such as flushing, compaction, leases and the quota.
  * - repair: detection of damaged or divergent data, and rebuilding from peers.

@@ -8,7 +8,7 @@ import { HistoryTrail } from '../../src/state/mvcc/history/history-trail.ts'
 import { newestCommon } from '../../src/member/repair/divergence-check.ts'
 import type { Write } from '../../src/raft/core/index.ts'
 import { openRaftLog } from '../../src/raft/log/index.ts'
-import { MemoryDisk } from '../../src/verify/sim/disk/memory-disk.ts'
+import { MemoryDisk } from '../../src/member/disk/memory/index.ts'
 import { rushingClock } from './disk/disk-kinds.ts'
 
 const SYNC = { sync: true }

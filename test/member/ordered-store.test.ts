@@ -14,7 +14,7 @@ import {
 import { openOrdered } from '../../src/member/disk/ordered-store.ts'
 import { openStateStore } from '../../src/member/disk/summed-store.ts'
 import { pageKey } from '../../src/state/mvcc/history/page.ts'
-import { MemoryDisk } from '../../src/verify/sim/disk/memory-disk.ts'
+import { MemoryDisk } from '../../src/member/disk/memory/index.ts'
 import { LevelFactory, rushingClock } from './disk/disk-kinds.ts'
 import { oneOf } from '../state/mvcc/random-requests.ts'
 import { seedsOf } from '../state/mvcc/seeds.ts'

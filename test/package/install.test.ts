@@ -15,6 +15,7 @@ import t, { type Test } from 'tap'
 import type { ClusterRecord } from '../../src/member/supervisor/index.ts'
 import { Etcdctl, etcdctlMissing } from '../cluster/etcdctl.ts'
 import { startProgram, temporaryDir, until } from '../cluster/processes.ts'
+import { checkNodeExample } from '../testing/node-example.ts'
 
 // Installs the package as a user does, on a PATH without a C compiler, and uses it.
 // `npm run nightly -- package` also installs from a git URL, and starts 20 clusters from each.
@@ -158,6 +159,11 @@ t.test('it holds no tests or sources, and declares every package that it imports
     .map(([, id = '']) => /^(@[^/]+\/)?[^/]+/.exec(id)?.[0] ?? id)
     .filter((name) => !isBuiltin(name))
   t.strictSame([...new Set(imported)].toSorted(), Object.keys(dependencies).toSorted())
+})
+
+t.test('keelson/testing, keelson/kube and keelson run work', async (t) => {
+  await checkNodeExample(t, project)
+  t.equal(await run(t, dir, keelson, 'run', '--', keelson, 'put', 'a', 'b'), 'OK\n')
 })
 
 t.test('the bundle is used, also without a code cache for this Node', async (t) => {

@@ -21,6 +21,7 @@ const LAYERS = [
   'client',
   'kube',
   'console',
+  'testing',
   'verify',
   'cli',
 ]

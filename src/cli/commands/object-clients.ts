@@ -1,9 +1,9 @@
 import { Command } from 'commander'
 import { printable } from '../../base/index.ts'
+import { stderrLog } from '../../member/real-world/index.ts'
 import type { KubeconfigFlags } from '../control-plane/remote-world.ts'
 import { controllersOption, loadControllers } from '../flags/component-options.ts'
 import { nodeCount, nodeNames, nodePrefix } from '../local/node-names.ts'
-import { stderrLog } from '../local/stderr-log.ts'
 
 /** The subcommands of `keelson object` that are clients of any Kubernetes API server. */
 export function objectClientCommands(): readonly Command[] {

@@ -131,7 +131,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
       {
         ...security,
         listeners: [listener],
-        keysDir,
+        keys: keysDir,
         tlsSans: flags.tlsSan,
         advertiseAddress: flags.advertiseObjectAddress,
         egressSocket: flags.objectEgressSocket,

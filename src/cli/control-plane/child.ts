@@ -77,7 +77,7 @@ function start(setup: Setup, acceptors: Acceptors, stopping: Promise<void>): Pro
     {
       ...loadApiSecurity(setup.apiFlags, log),
       listeners: [first, ...others],
-      keysDir,
+      keys: keysDir,
       tlsSans,
       advertiseAddress,
       egressSocket,

@@ -8,12 +8,11 @@ import type { ApiAccess } from '../../kube/client/access.ts'
 import { backoffMs } from '../../kube/client/backoff.ts'
 import type { KubeWorld } from '../../kube/client/cache/informers.ts'
 import { hasStatus } from '../../kube/client/kube-client.ts'
-import { realClock } from '../../member/real-world/index.ts'
+import { realClock, stderrLog } from '../../member/real-world/index.ts'
 import { remoteWorld } from '../control-plane/remote-world.ts'
 import { createFileLog } from '../server/server-log.ts'
 import { NODES_LOG, OWN_LABEL } from './node-names.ts'
 import type { RealNodes } from './real-nodes.ts'
-import { stderrLog } from './stderr-log.ts'
 
 const RETRY = { firstMs: 250, maxMs: 10_000 }
 

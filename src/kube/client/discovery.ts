@@ -1,8 +1,9 @@
+import type { JsonObject } from '../../proto/index.ts'
 import { objectsOf, partOf, textIn, textsOf } from '../api/json.ts'
 import { groupVersion, versionPath } from '../api/kinds.ts'
 import type { Resource } from '../api/objects/resource.ts'
 import { ApiRefusal } from './api-client.ts'
-import type { Api } from './kube-client.ts'
+import { hasStatus, type Api } from './kube-client.ts'
 
 /** The result of discovery. */
 export interface Discovered {
@@ -34,18 +35,39 @@ export function groupResource({ apiVersion, plural }: Resource): string {
   return `${plural}.${groupVersion(apiVersion).group}`
 }
 
+/** The resource that holds a kind. Undefined if the server does not serve it in this version. */
+export async function discoverKind(
+  api: Api,
+  apiVersion: string,
+  kind: string,
+): Promise<Resource | undefined> {
+  try {
+    const { resources } = await api.call('GET', versionPath(apiVersion))
+    return objectsOf(resources)
+      .map((entry) => resourceOf(apiVersion, entry))
+      .find((resource) => resource.kind === kind && !resource.plural.includes('/'))
+  } catch (error) {
+    if (hasStatus(error, 404)) return undefined
+    throw error
+  }
+}
+
+function resourceOf(apiVersion: string, entry: JsonObject): Resource {
+  return {
+    apiVersion,
+    kind: textIn(entry, 'kind'),
+    plural: textIn(entry, 'name'),
+    isNamespaced: entry['namespaced'] === true,
+  }
+}
+
 /** Undefined if the server refuses. A version that has just been removed has no resources. */
 async function resourcesOf(api: Api, apiVersion: string): Promise<readonly Resource[] | undefined> {
   try {
     const { resources } = await api.call('GET', versionPath(apiVersion))
     return objectsOf(resources)
       .filter(({ verbs }) => VERBS.every((verb) => textsOf(verbs).includes(verb)))
-      .map((resource) => ({
-        apiVersion,
-        kind: textIn(resource, 'kind'),
-        plural: textIn(resource, 'name'),
-        isNamespaced: resource['namespaced'] === true,
-      }))
+      .map((entry) => resourceOf(apiVersion, entry))
   } catch (error) {
     if (!(error instanceof ApiRefusal)) throw error
     return error.status === 404 ? [] : undefined

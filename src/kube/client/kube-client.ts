@@ -149,6 +149,18 @@ export class KubeClient {
     ).catch(uidMismatchAsConflict)
   }
 
+  /** Creates or changes an object by server-side apply. `fieldManager` takes over its fields. */
+  apply<Type extends KubeObject>(
+    resource: Resource<Type>,
+    object: NoInfer<Draft<Type>> & { readonly metadata: ObjectName },
+    fieldManager: string,
+  ): Promise<Type> {
+    const { apiVersion, kind } = resource
+    const query = `fieldManager=${encodeURIComponent(fieldManager)}&force=true`
+    const path = `${objectPath(resource, object.metadata)}?${query}`
+    return this.#call('PATCH', path, { apiVersion, kind, ...object }, 'apply-patch+yaml')
+  }
+
   /** Resolves with the object if the server returns it, as it does while the deletion lasts. */
   async delete<Type extends KubeObject>(
     resource: Resource<Type>,

@@ -9,7 +9,7 @@ import {
   type ObjectServer,
   type ServiceRanges,
 } from '../apiserver/index.ts'
-import { ObjectAuthority } from '../apiserver/pki/authority.ts'
+import { ObjectAuthority, type ApiKeys } from '../apiserver/pki/authority.ts'
 import { keepRenewed } from '../apiserver/pki/renewal.ts'
 import { withSigner } from '../controllers/certificates/index.ts'
 import { clusterAddresses, servingHosts } from './addresses.ts'
@@ -25,8 +25,8 @@ export type ApiSecurity = Pick<ApiServerOptions, 'audit' | 'encryptionRules' | '
 export interface ControlPlaneOptions extends ApiSecurity {
   /** The first is the endpoint of the Service `kubernetes`. */
   readonly listeners: readonly [ApiPort, ...ApiPort[]]
-  /** Holds the CAs and the token key. All API servers of a store must have the same. */
-  readonly keysDir: string
+  /** The CAs and the token key, or their folder. All API servers of a store need the same. */
+  readonly keys: ApiKeys | string
   /** Further names and addresses for the serving certificate. */
   readonly tlsSans: readonly string[]
   /** The address under which pods reach this API server, if not the first listener's. */
@@ -48,21 +48,24 @@ export interface ControlPlaneOptions extends ApiSecurity {
 }
 
 /** A running API server with its controllers and its scheduler. */
-export type ControlPlane = Pick<Assembly, 'ready' | 'close'>
+export type ControlPlane = Pick<Assembly, 'api' | 'ready' | 'close'>
 
-/** Serves the Kubernetes API over any etcd v3, with certificates from `keysDir`. */
+/** Serves the Kubernetes API over any etcd v3, with certificates that it issues and renews. */
 export async function startControlPlane(
   options: ControlPlaneOptions,
   { clock, log }: { readonly clock: Clock; readonly log: Log },
 ): Promise<ControlPlane> {
-  const { listeners, keysDir, components, ranges, compactionMs = 0 } = options
+  const { listeners, keys, components, ranges, compactionMs = 0 } = options
   const { advertiseAddress, egressSocket } = options
   const closing = new AbortController()
   const world = { clock, log, signal: closing.signal }
   const urls = listeners.flatMap(({ url, boundUrl }) => [url, boundUrl])
   const hosts = [...urls.flatMap((url) => servingHosts(url, ranges)), ...options.tlsSans]
   if (advertiseAddress !== undefined) hosts.push(advertiseAddress)
-  let identities = await issueIdentities(keysDir, hosts)
+  const loadKeys = async (): Promise<ApiKeys> =>
+    typeof keys === 'string' ? ObjectAuthority.openAll(keys) : keys
+  const firstKeys = await loadKeys()
+  let identities = await issueIdentities(firstKeys, hosts)
   const addresses = clusterAddresses(listeners[0].boundUrl, ranges, advertiseAddress)
   const { authorities } = identities
   const { api, places, ready, close } = assembleControlPlane({
@@ -71,7 +74,7 @@ export async function startControlPlane(
     clock,
     random: realRandom(),
     log,
-    tokenKey: await ObjectAuthority.tokenKey(keysDir),
+    tokenKey: firstKeys.tokenKey,
     frontProxy: () => identities.frontProxy,
     nodeClient: () => identities.nodeClient,
     dial: egressSocket === undefined ? undefined : egressDialer(egressSocket),
@@ -91,7 +94,7 @@ export async function startControlPlane(
     servers.push(server)
   }
   const renew = async (): Promise<void> => {
-    identities = await issueIdentities(keysDir, hosts)
+    identities = await issueIdentities(await loadKeys(), hosts)
     for (const server of servers) server.replaceTls(identities.serving)
   }
   void keepRenewed('Kubernetes API server', renew, world)
@@ -99,6 +102,7 @@ export async function startControlPlane(
     for (const { client } of places) void compactHistory(client, compactionMs, world)
   }
   return {
+    api,
     ready,
     close: async () => {
       closing.abort()

@@ -2,7 +2,7 @@ import { KUBELET_CLIENT } from '../api/rbac/default-roles/keelson.ts'
 import type { Sign } from '../api/objects/signing-requests.ts'
 import { FRONT_PROXY } from '../api/request-headers.ts'
 import type { ObjectTls } from '../apiserver/index.ts'
-import { ObjectAuthority, type KeyPair } from '../apiserver/pki/authority.ts'
+import type { ApiKeys, KeyPair } from '../apiserver/pki/authority.ts'
 import type { Authorities } from '../controllers/apiserver/authentication-trust.ts'
 
 /** The certificates that one control plane presents. */
@@ -17,15 +17,11 @@ export interface Identities {
   readonly sign: Sign
 }
 
-/** Issues fresh certificates from the CAs in `keysDir`. `hosts` go into the serving certificate. */
+/** Issues fresh certificates from the CAs. `hosts` go into the serving certificate. */
 export async function issueIdentities(
-  keysDir: string,
+  { main, frontProxy: proxy }: ApiKeys,
   hosts: readonly string[],
 ): Promise<Identities> {
-  const [main, proxy] = await Promise.all([
-    ObjectAuthority.open(keysDir),
-    ObjectAuthority.frontProxy(keysDir),
-  ])
   const [serving, frontProxy, nodeClient] = await Promise.all([
     main.issue({ name: 'keelson', hosts: [...new Set(hosts)] }),
     proxy.issue({ name: FRONT_PROXY }),

@@ -1,5 +1,5 @@
 /**
- * member/real-world: Node's clock, randomness and SHA-1, and durable file writes.
+ * member/real-world: Node's clock, randomness and SHA-1, durable file writes, and a log on stderr.
  *
  * A separate entry point for code that talks to a member but does not run one. Importing
  * member/index.ts loads the whole member, which takes longer than a typical CLI command.
@@ -9,6 +9,7 @@ import { randomFrom, TIMER_MS_MAX } from '../../base/index.ts'
 import type { Clock, Random } from '../../base/index.ts'
 
 export { createFile, makeFolder, replaceFile, syncFolder } from '../disk/level/files.ts'
+export { stderrLog } from './stderr-log.ts'
 
 /** The clock of Node's timers. */
 export const realClock: Clock = {

@@ -12,6 +12,7 @@ export interface Flags {
   readonly api?: true
   readonly cluster?: true
   readonly pods?: true
+  readonly start?: true
   readonly authorization?: true
   readonly scale?: true
   readonly scaleNodes: number
@@ -60,6 +61,12 @@ export function parseFlags(): Flags {
         '--pods',
         'benchmark real pods instead, beside the Kubernetes on PATH; needs root',
       ).conflicts([...WHOLE_ONLY, 'cluster']),
+    )
+    .addOption(
+      new Option(
+        '--start',
+        'measure the start of keelson/testing instead, beside etcd and kube-apiserver',
+      ).conflicts([...WHOLE_ONLY, 'cluster', 'pods', 'authorization', 'scale']),
     )
     .addOption(
       new Option('--authorization', 'measure what RBAC adds to the CPU of a get instead').conflicts(

@@ -10,8 +10,9 @@ import { CASES } from './cases.ts'
 import { chart, type Charted } from './chart.ts'
 import { measureAuthorization, showAuthorization } from './cluster/authorization.ts'
 import { upstreamVersion } from './cluster/commands.ts'
-import { compareClusters } from './cluster/compare.ts'
+import { compareClusters, type ClusterBench } from './cluster/compare.ts'
 import { CONTROL_PLANE } from './cluster/control-plane.ts'
+import { FIRST_WRITE } from './cluster/first-write.ts'
 import { compare, type BenchResult } from './compare.ts'
 import { etcd, keelson, withNodeFlags, type Contender } from './contender.ts'
 import { EXIT_USAGE, parseFlags } from './flags.ts'
@@ -50,7 +51,9 @@ async function main(): Promise<void> {
   if (flags.api === true) return benchApi(other)
   if (flags.scale === true) return benchScale()
   if (flags.authorization === true) return benchAuthorization()
-  return flags.cluster === true || flags.pods === true ? benchCluster(other) : benchStore(other)
+  if (flags.start === true) return benchCluster(FIRST_WRITE, other)
+  if (flags.pods === true) return benchCluster(PODS, other)
+  return flags.cluster === true ? benchCluster(CONTROL_PLANE, other) : benchStore(other)
 }
 
 function chooseTimes(): BenchTimes {
@@ -60,13 +63,12 @@ function chooseTimes(): BenchTimes {
   return { rounds: flags.rounds ?? usual.rounds, warmMs, measureMs }
 }
 
-async function benchCluster(store: Contender | undefined): Promise<void> {
+async function benchCluster(bench: ClusterBench, store: Contender | undefined): Promise<void> {
   const kubernetes = kubernetesOn(store)
   const contenders = chooseSides(kubernetes, NO_KUBERNETES) ?? []
   const begin = performance.now()
   const { rounds } = times
   const peer = kubernetes && store
-  const bench = flags.pods === true ? PODS : CONTROL_PLANE
   const result = await compareClusters(bench, peer, rounds, (text) => progress(text, begin))
   finish(contenders, result, showClusterResult(contenders, result, bench.method))
 }

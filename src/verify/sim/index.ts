@@ -5,7 +5,7 @@
  *   Disk, Network and Random interfaces of base.
  * - `cluster/`: control planes, node agents and users on top of those members. It loads the
  *   Kubernetes API, and so has an entry point of its own.
- * - `disk/` and `network/`: that world's disks and network, with their faults.
+ * - `network/`: that world's network, with its faults. Its disks are `member/disk/memory`.
  * - `raft/`: Raft cores alone (`runRaftSeed`), about a thousand times faster, with a checker that
  *   sees all members and fails a run at the step that breaks an invariant.
  *
@@ -16,7 +16,7 @@
  */
 export * from './draw.ts'
 export * from './host.ts'
-export * from './disk/memory-disk.ts'
+export { MemoryDisk } from '../../member/disk/memory/index.ts'
 export { MemberCluster, type MemberClusterOptions } from './members/cluster.ts'
 export {
   DAMAGING_FAULTS,

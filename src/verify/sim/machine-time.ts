@@ -1,5 +1,5 @@
 import type { Scheduler } from './scheduler.ts'
-import { Setting } from './setting.ts'
+import { Setting } from '../../base/index.ts'
 
 /** The wall time at which every world begins: 2026-01-01T00:00:00Z. */
 const EPOCH_MS = Date.UTC(2026, 0, 1)

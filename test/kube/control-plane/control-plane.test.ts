@@ -68,7 +68,14 @@ async function prepare(t: Test, options: RigOptions = {}) {
   const start = async (): Promise<void> => {
     const tlsSans = ['api.example.com', '192.0.2.7']
     const components = { holder: 'test', controllers: [], runsScheduler: false }
-    const chosen = { keysDir, tlsSans, main, ranges: readRanges(), components, advertiseAddress }
+    const chosen = {
+      keys: keysDir,
+      tlsSans,
+      main,
+      ranges: readRanges(),
+      components,
+      advertiseAddress,
+    }
     const running = await startControlPlane({ ...chosen, listeners: [listener] }, world)
     t.teardown(() => running.close())
     await running.ready

@@ -34,7 +34,7 @@ export async function startSecure(
   const controlPlane = await startControlPlane(
     {
       listeners: [listener],
-      keysDir,
+      keys: keysDir,
       tlsSans,
       main: connect({ endpoints: ['127.0.0.1:1'], openChannel: () => openStore(true) }),
       components: { holder: 'a', controllers: selectControllers(['*']), runsScheduler: false },

@@ -6,7 +6,7 @@ import type { Clock, Disk, Log } from '../../../src/base/index.ts'
 import type { DiskFactory } from '../../../src/verify/judge/disk/contract.ts'
 import { createLevelDisk } from '../../../src/member/disk/level/level-disk.ts'
 import { VALUE_LIMITS, type ValueLimits } from '../../../src/member/index.ts'
-import { MemoryDisk } from '../../../src/verify/sim/disk/memory-disk.ts'
+import { MemoryDisk } from '../../../src/member/disk/memory/index.ts'
 
 /** Time that passes as fast as it is waited for, in the order of the times asked for. */
 export function rushingClock(): Clock {

@@ -3,7 +3,7 @@ import { aroundStore, seededRandom } from '../../../src/base/index.ts'
 import type { Disk, DiskRange, DiskStore } from '../../../src/base/index.ts'
 import { diskChecks } from '../../../src/verify/judge/disk/contract.ts'
 import type { DiskFactory } from '../../../src/verify/judge/disk/contract.ts'
-import { MemoryDisk } from '../../../src/verify/sim/disk/memory-disk.ts'
+import { MemoryDisk } from '../../../src/member/disk/memory/index.ts'
 import { memoryFactory, rushingClock } from './disk-kinds.ts'
 
 const seed = 1 + Math.floor(Math.random() * 2 ** 31)

@@ -10,7 +10,7 @@ import { readMember } from '../../../src/member/lifecycle/upgrade-data.ts'
 import { readCut } from '../../../src/member/repair/log-cut.ts'
 import { HEAD_KEY } from '../../../src/raft/log/index.ts'
 import { bytes, collect, del, noise } from '../../../src/verify/judge/disk/fixture.ts'
-import { MemoryDisk } from '../../../src/verify/sim/disk/memory-disk.ts'
+import { MemoryDisk } from '../../../src/member/disk/memory/index.ts'
 import { LevelFactory, newFolder, rushingClock } from './disk-kinds.ts'
 
 const SYNC = { sync: true }

@@ -11,7 +11,7 @@ import type { Entry, Write } from '../../../src/raft/core/index.ts'
 import { openRaftLog, readHardState, readLog } from '../../../src/raft/log/index.ts'
 import { recordKey } from '../../../src/raft/log/log-key.ts'
 import { encodeRecord } from '../../../src/raft/log/packed-record.ts'
-import { MemoryDisk } from '../../../src/verify/sim/disk/memory-disk.ts'
+import { MemoryDisk } from '../../../src/member/disk/memory/index.ts'
 import { rushingClock } from '../../member/disk/disk-kinds.ts'
 
 const SYNC = { sync: true }

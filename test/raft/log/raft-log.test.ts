@@ -22,7 +22,7 @@ import {
   readLog,
 } from '../../../src/raft/log/index.ts'
 import type { RaftLog } from '../../../src/raft/log/index.ts'
-import { MemoryDisk } from '../../../src/verify/sim/disk/memory-disk.ts'
+import { MemoryDisk } from '../../../src/member/disk/memory/index.ts'
 import { LevelFactory, memoryFactory, rushingClock } from '../../member/disk/disk-kinds.ts'
 import { EMPTY_MODEL, afterTruncate, afterWrite, differs, randomWrites, show } from './log-model.ts'
 import type { LogModel } from './log-model.ts'

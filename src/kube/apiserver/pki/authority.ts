@@ -24,6 +24,8 @@ import { algorithm, alternativeName, keyText, newKeys, readKeys, validFor } from
 import { grantedLeaf, literalName, type Leaf } from './leaf.ts'
 
 const AUTHORITY_DAYS = 3650
+const MAIN_NAME = 'keelson-objects'
+const FRONT_PROXY_NAME = 'keelson-front-proxy'
 /** How long an issued certificate is valid. */
 export const CERTIFICATE_DAYS = 365
 
@@ -31,6 +33,14 @@ export const CERTIFICATE_DAYS = 365
 export interface KeyPair {
   readonly cert: string
   readonly key: string
+}
+
+/** The secrets that all API servers of a cluster share. */
+export interface ApiKeys {
+  readonly main: ObjectAuthority
+  readonly frontProxy: ObjectAuthority
+  /** The PEM key that signs service account tokens. */
+  readonly tokenKey: string
 }
 
 /** The identity that a certificate asserts. */
@@ -62,7 +72,7 @@ export class ObjectAuthority {
    * Opens the CA in `folder`, and creates it if there is none. All API servers of a cluster must
    * use the same key, because clients trust one CA.
    */
-  static async open(folder: string, name = 'keelson-objects'): Promise<ObjectAuthority> {
+  static async open(folder: string, name: string = MAIN_NAME): Promise<ObjectAuthority> {
     const certFile = join(folder, 'ca.crt')
     const isNew = !existsSync(certFile)
     const keyFile = join(folder, 'ca.key')
@@ -89,7 +99,7 @@ export class ObjectAuthority {
    * separate CA so that no ordinary client can pose as the API server.
    */
   static frontProxy(folder: string): Promise<ObjectAuthority> {
-    return ObjectAuthority.open(join(folder, 'front-proxy'), 'keelson-front-proxy')
+    return ObjectAuthority.open(join(folder, 'front-proxy'), FRONT_PROXY_NAME)
   }
 
   /** The PEM key that signs service account tokens. It is created if there is none. */
@@ -97,6 +107,30 @@ export class ObjectAuthority {
     const file = join(folder, 'sa.key')
     if (!existsSync(file)) await createKeyFile(file)
     return readFile(file, 'utf8')
+  }
+
+  /** Opens the CAs and the token key in `folder`, and creates those that are missing. */
+  static async openAll(folder: string): Promise<ApiKeys> {
+    const [main, frontProxy, tokenKey] = await Promise.all([
+      ObjectAuthority.open(folder),
+      ObjectAuthority.frontProxy(folder),
+      ObjectAuthority.tokenKey(folder),
+    ])
+    return { main, frontProxy, tokenKey }
+  }
+
+  /** Creates CAs and a token key that exist only in memory. */
+  static async createAll(): Promise<ApiKeys> {
+    const create = async (name: string): Promise<ObjectAuthority> => {
+      const keys = await newKeys()
+      return new ObjectAuthority(await selfSign(name, keys), keys.privateKey)
+    }
+    const [main, frontProxy, tokenKey] = await Promise.all([
+      create(MAIN_NAME),
+      create(FRONT_PROXY_NAME),
+      newKeys().then(keyText),
+    ])
+    return { main, frontProxy, tokenKey }
   }
 
   /** The CA certificate as PEM. */

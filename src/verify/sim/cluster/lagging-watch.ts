@@ -1,5 +1,4 @@
-import { Fifo, sleep, type Clock } from '../../../base/index.ts'
-import type { Setting } from '../setting.ts'
+import { Fifo, sleep, type Clock, type Setting } from '../../../base/index.ts'
 
 /** Aborting a watch with this reason makes it end as one whose resourceVersion is too old. */
 export const EXPIRED: Error = new Error('too old resource version')

@@ -1,4 +1,4 @@
-import { chance, pick, sleep } from '../../../base/index.ts'
+import { chance, pick, Setting, sleep } from '../../../base/index.ts'
 import {
   TransportError,
   type Transport,
@@ -6,7 +6,6 @@ import {
   type TransportResponse,
 } from '../../../kube/client/transport.ts'
 import type { SimHost } from '../host.ts'
-import { Setting } from '../setting.ts'
 import { EXPIRED, lagging } from './lagging-watch.ts'
 
 /** How long a request takes to fail while the link is cut. */

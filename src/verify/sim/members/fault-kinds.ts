@@ -1,5 +1,5 @@
 import { NOBODY } from '../../../raft/core/index.ts'
-import { DAMAGES } from '../disk/damage.ts'
+import { DAMAGES } from '../../../member/disk/memory/index.ts'
 import { between, chance, pick, shuffled } from '../draw.ts'
 import type { MemberCluster } from './cluster.ts'
 import type { World } from '../world.ts'

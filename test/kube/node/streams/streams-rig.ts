@@ -74,7 +74,7 @@ export async function startStreams(t: Test) {
   const egress = await startEgress(t, egressSocket)
   const components = { holder: 'test', controllers: [], runsScheduler: false }
   const options = {
-    keysDir: dir,
+    keys: dir,
     tlsSans: [],
     main,
     ranges: readRanges(),

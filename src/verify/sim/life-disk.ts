@@ -4,8 +4,8 @@ import {
   type DiskSnapshot,
   type DiskStore,
   type VisitRecord,
-} from '../../../base/index.ts'
-import type { Life } from '../life.ts'
+} from '../../base/index.ts'
+import type { Life } from './life.ts'
 
 type Slices = ReturnType<DiskStore['scan']>
 

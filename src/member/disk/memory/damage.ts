@@ -1,5 +1,4 @@
-import type { Random } from '../../../base/index.ts'
-import { pick } from '../draw.ts'
+import { pick, type Random } from '../../../base/index.ts'
 import type { MemoryMap } from './memory-map.ts'
 import type { MemoryStore } from './memory-store.ts'
 

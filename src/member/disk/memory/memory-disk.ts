@@ -1,12 +1,12 @@
-import { DiskError, assert, showRecords } from '../../../base/index.ts'
+import { DiskError, assert, Setting, showRecords } from '../../../base/index.ts'
 import type { Clock, Disk, DiskStore, Random, VisitRecord } from '../../../base/index.ts'
-import { noteCut, openJournalStore, openValueStore, VALUE_LIMITS } from '../../../member/index.ts'
-import type { ValueLimits } from '../../../member/index.ts'
+import { noteCut } from '../../repair/log-cut.ts'
+import { openJournalStore, openValueStore } from '../values/open-values.ts'
+import { VALUE_LIMITS, type ValueLimits } from '../values/value-folder.ts'
 import { damage, type Damage } from './damage.ts'
 import { MemoryQueue } from './memory-queue.ts'
 import { MemoryStore } from './memory-store.ts'
 import type { MemoryDevice } from './memory-device.ts'
-import { Setting } from '../setting.ts'
 
 const LOG = 'log'
 

@@ -1,5 +1,5 @@
 import { assert, concatBytes, EMPTY_BYTES, type Random } from '../../../base/index.ts'
-import type { Place, ValueFolder } from '../../../member/index.ts'
+import type { Place, ValueFolder } from '../values/value-folder.ts'
 import type { MemoryDevice } from './memory-device.ts'
 import { MemoryQueue } from './memory-queue.ts'
 

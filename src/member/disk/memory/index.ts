@@ -1,0 +1,7 @@
+/**
+ * member/disk/memory: a Disk that writes no file, for the simulator and for `keelson/testing`.
+ *
+ * It has an entry point of its own, so that a server does not load it.
+ */
+export { DAMAGES, type Damage } from './damage.ts'
+export { MemoryDisk, type MemoryDiskOptions } from './memory-disk.ts'

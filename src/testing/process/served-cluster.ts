@@ -1,0 +1,69 @@
+import { join, resolve } from 'node:path'
+import { assert, SILENT_LOG } from '../../base/index.ts'
+import type { KubeClient } from '../../kube/client/kube-client.ts'
+import { stderrLog } from '../../member/real-world/index.ts'
+import type { Addresses, AppliedObject, Calls, Settings, Source } from '../protocol/index.ts'
+import { applyManifests } from './apply.ts'
+import { startKubernetes } from './kubernetes.ts'
+import { readDefinitions, readManifests } from './read-manifests.ts'
+import { TestStore } from './test-store.ts'
+
+/** Both halves of a test's cluster, behind the calls of the protocol. */
+export class ServedCluster implements Calls {
+  #store: TestStore | undefined
+  #client: KubeClient | undefined
+  #faults: Promise<unknown> = Promise.resolve()
+
+  async start(settings: Settings): Promise<Addresses> {
+    const { members, nodes, controllers, dataDir } = settings
+    const definitions = settings.crds.flatMap(readDefinitions)
+    const log = settings.verbose ? stderrLog('keelson') : SILENT_LOG
+    const store = (this.#store = new TestStore(members, dataDir, log))
+    await store.start()
+    const kubeconfig = resolve('kubeconfig')
+    const keysDir = dataDir && join(dataDir, 'object-keys')
+    const options = { storeUrls: store.trustedUrls, kubeconfig, keysDir, nodes, controllers }
+    this.#client = await startKubernetes(options, log)
+    await applyManifests(this.#client, definitions)
+    return { kubeconfig, members: store.members }
+  }
+
+  apply(sources: readonly Source[]): Promise<readonly AppliedObject[]> {
+    assert(this.#client !== undefined, 'the cluster has started')
+    return applyManifests(this.#client, sources.flatMap(readManifests))
+  }
+
+  leader(): Promise<string | undefined> {
+    return this.#inTurn((store) => store.leader())
+  }
+
+  kill(name?: string): Promise<string> {
+    return this.#inTurn((store) => store.kill(name))
+  }
+
+  restart(name?: string): Promise<void> {
+    return this.#inTurn((store) => store.restart(name))
+  }
+
+  isolate(name?: string): Promise<string> {
+    return this.#inTurn((store) => store.isolate(name))
+  }
+
+  heal(name?: string): Promise<void> {
+    return this.#inTurn((store) => store.heal(name))
+  }
+
+  /** Closes what is on disk. All else ends with the process. */
+  async close(): Promise<void> {
+    await this.#store?.close()
+  }
+
+  /** Faults run one at a time, so that each sees the leader that the last one left. */
+  #inTurn<Result>(act: (store: TestStore) => Promise<Result>): Promise<Result> {
+    const store = this.#store
+    assert(store !== undefined, 'the cluster has started')
+    const done = this.#faults.then(() => act(store))
+    this.#faults = done.catch(() => undefined)
+    return done
+  }
+}
