@@ -10,6 +10,8 @@ export interface World {
   readonly network: Network
   readonly random: Random
   readonly log: Log
+  /** Called whenever the member finds damage on its disk, whether or not it can repair it. */
+  readonly onDamage?: (() => void) | undefined
   /** SHA-1, which etcd derives member and cluster ids with. */
   readonly sha1: (bytes: Uint8Array) => Uint8Array
 }

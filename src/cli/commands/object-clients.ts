@@ -52,7 +52,7 @@ async function scheduler(flags: KubeconfigFlags): Promise<void> {
   const { openComponent } = await import('../control-plane/remote-world.ts')
   const { runScheduler } = await import('../../kube/scheduler/scheduler.ts')
   const { world, holder } = await openComponent(flags, 'kube-scheduler')
-  await runScheduler(world, { holder })
+  await runScheduler(world, { holder }).stopped
 }
 
 async function nodes(flags: KubeconfigFlags & { count: number; prefix: string }): Promise<void> {

@@ -71,6 +71,9 @@ const EXIT_USAGE = 2
 
 type Closable = { close(): Promise<void> }
 
+/** When damage was last found, in Unix seconds. It outlasts the restart that repairs the damage. */
+let damagedAt = 0
+
 /** `keelson server`: runs one member until it is signalled. Resolves with the exit status. */
 export async function runServer(args: readonly string[]): Promise<number> {
   const ask = await parseServerFlags(args, process.env)
@@ -217,6 +220,7 @@ async function serve(
     network: crashPoints.network(network),
     random: realRandom(),
     log,
+    onDamage: () => void (damagedAt = realClock.wallTime() / 1000),
     sha1,
   }
   const options = { ...memberOptions(flags), ...(await foundCluster(flags, world.disk, log)) }
@@ -241,6 +245,7 @@ async function serve(
     workTimes,
     features: featuresOf(flags.gates()),
     traffic: () => rpc.traffic(),
+    damagedAt: () => damagedAt,
   })
   const shown = { member, metrics, log }
   const limits = serverOptions(flags)

@@ -16,7 +16,8 @@ import type { FlowLimits } from './flow/seats.ts'
 import { Health } from './http/health.ts'
 import type { ApiRequest, ApiResponse, RequestHandler } from './http/message.ts'
 import { cacheMetrics, metricsAnswer, type Metric } from './http/metrics.ts'
-import { readRequestInfo } from './http/request-info.ts'
+import { RequestCounts } from './http/request-counts.ts'
+import { readRequestInfo, type RequestInfo } from './http/request-info.ts'
 import { timeoutIn } from './http/request.ts'
 import { refuse, respond, whenSent, withWarnings } from './http/respond.ts'
 import { RequestNotes } from './request-notes.ts'
@@ -46,6 +47,7 @@ export class ObjectApi implements RequestHandler {
   readonly #flow: FlowControl
   readonly #dispatcher: Dispatcher
   readonly #refusals: ComponentRefusals
+  readonly #requests = new RequestCounts()
 
   /** `elsewhere` holds the resources with a store of their own, by storage path. */
   constructor(
@@ -64,14 +66,17 @@ export class ObjectApi implements RequestHandler {
 
   async handle(request: ApiRequest): Promise<ApiResponse> {
     const { audit } = this.#options
+    const { clock } = this.#context
+    const arrivedAt = clock.now()
     const notes = new RequestNotes()
+    let info: RequestInfo | undefined
     let deadline: Deadline | undefined
     let trail: AuditTrail | undefined
     let response: ApiResponse
     try {
-      const info = readRequestInfo(request)
+      info = readRequestInfo(request)
       const timeoutMs = info.isLong ? undefined : timeoutIn(info.query)
-      deadline = new Deadline(this.#context.clock, timeoutMs, request.signal)
+      deadline = new Deadline(clock, timeoutMs, request.signal)
       trail = audit && new AuditTrail(audit, { request, info, notes }, this.#context)
       const arrived = { request: trail?.request ?? request, info, deadline, notes }
       response = whenSent(await deadline.race(this.#serve(arrived, trail)), deadline.end)
@@ -79,6 +84,7 @@ export class ObjectApi implements RequestHandler {
       deadline?.end()
       response = refuse(request, this.#apiError(request, error))
     }
+    this.#requests.note(request, info, response.status, clock.now() - arrivedAt)
     response = withWarnings(response, notes.warnings)
     return trail?.finish(response) ?? response
   }
@@ -103,10 +109,18 @@ export class ObjectApi implements RequestHandler {
       if (url.pathname !== '/metrics') {
         return await this.#dispatcher.dispatch({ request, info, user, deadline, notes })
       }
-      const others = [this.#refusals.metric(), ...(this.#options.metrics?.() ?? [])]
-      const metrics = [...cacheMetrics(this.#places), ...this.#flow.metrics(), ...others]
-      return respond(request, deadline, metricsAnswer(metrics))
+      return respond(request, deadline, metricsAnswer(this.#metrics()))
     })
+  }
+
+  #metrics(): readonly Metric[] {
+    return [
+      ...this.#requests.metrics(),
+      ...cacheMetrics(this.#places),
+      ...this.#flow.metrics(),
+      this.#refusals.metric(),
+      ...(this.#options.metrics?.() ?? []),
+    ]
   }
 
   /** Authenticates the request, and applies impersonation if the user is allowed to. */

@@ -16,7 +16,7 @@ import { FirstUse } from './first-use.ts'
 const RETRY_MS = 500
 
 /** Options of {@link assembleControlPlane}. */
-export interface AssemblyOptions extends Omit<ApiServerOptions, 'prepare' | 'metrics'> {
+export interface AssemblyOptions extends Omit<ApiServerOptions, 'prepare'> {
   /** Without it only the API server runs, and not even the system namespaces are created. */
   readonly components: ComponentOptions | undefined
 }
@@ -42,7 +42,7 @@ export function assembleControlPlane(options: AssemblyOptions): Assembly {
     prepare: async (_, user): Promise<void> => {
       if (user.name !== API_SERVER_USER) await firstUse?.waitForBootstrap()
     },
-    metrics: () => components?.metrics() ?? [],
+    metrics: () => [...(components?.metrics() ?? []), ...(options.metrics?.() ?? [])],
   })
   const components: Components | undefined =
     options.components && new Components(server, options.components, world)

@@ -1,3 +1,4 @@
+import { Node } from '../api/generated/core.ts'
 import { accountGroups, MASTERS } from '../apiserver/authn/user.ts'
 import { inMemoryTransport, type ApiServer, type Metric } from '../apiserver/index.ts'
 import { ApiClient } from '../client/api-client.ts'
@@ -11,11 +12,20 @@ import { bootstrapCluster, type ClusterAddresses } from '../controllers/apiserve
 import { controllerUser, MANAGER_USER } from '../controllers/accounts.ts'
 import { withTokenSigner } from '../controllers/cluster/token-secrets.ts'
 import { recordHosts } from '../controllers/certificates/api-server-hosts.ts'
-import { runControllerManager, type ControllerManager } from '../controllers/index.ts'
+import {
+  MANAGER_LEASE,
+  runControllerManager,
+  type ControllerManager,
+} from '../controllers/index.ts'
 import type { Authorities } from '../controllers/apiserver/authentication-trust.ts'
-import { runScheduler } from '../scheduler/scheduler.ts'
-import { controllerMetrics } from './controller-metrics.ts'
-import { runControllers } from './controllers.ts'
+import { runScheduler, SCHEDULER_LEASE, type Scheduler } from '../scheduler/scheduler.ts'
+import {
+  controllerMetrics,
+  leaseMetric,
+  nodeMetrics,
+  schedulerMetrics,
+} from './component-metrics.ts'
+import { OWN_LEASE, runControllers } from './controllers.ts'
 
 /** The user of the bootstrap, and of the controllers that upstream runs inside kube-apiserver. */
 export const API_SERVER_USER = 'keelson-controllers'
@@ -43,8 +53,9 @@ export class Components {
   readonly #options: ComponentOptions
   readonly #world: ComponentWorld
   readonly #informers: Informers
-  readonly #managers: ControllerManager[] = []
-  #scheduling: Promise<void> | undefined
+  /** By the name of their Lease. */
+  readonly #managers = new Map<string, ControllerManager>()
+  #scheduler: Scheduler | undefined
 
   constructor(server: ApiServer, options: ComponentOptions, world: ComponentWorld) {
     this.#server = server
@@ -62,29 +73,38 @@ export class Components {
     if (own.signal.aborted) return
     if (addresses.hosts !== undefined) void recordHosts(own, addresses.hosts)
     if (addresses.address !== undefined) void announceServer(own, addresses.address, addresses.port)
-    const managing = this.#worldOf(MANAGER_USER)
-    this.#managers.push(
-      runControllers(own, holder, authorities),
-      runControllerManager(managing, {
-        holder,
-        controllers: withTokenSigner(controllers, (account, secret) => {
-          return this.#server.tokens.issueForSecret(account.namespace, account, secret)
-        }),
-        rootCa: authorities.clients,
-        clientOf: (name) => new KubeClient(this.#clientOf(controllerUser(name), MANAGER_USER)),
+    this.#managers.set(OWN_LEASE, runControllers(own, holder, authorities))
+    const manager = runControllerManager(this.#worldOf(MANAGER_USER), {
+      holder,
+      controllers: withTokenSigner(controllers, (account, secret) => {
+        return this.#server.tokens.issueForSecret(account.namespace, account, secret)
       }),
-    )
+      rootCa: authorities.clients,
+      clientOf: (name) => new KubeClient(this.#clientOf(controllerUser(name), MANAGER_USER)),
+    })
+    if (controllers.length > 0) this.#managers.set(MANAGER_LEASE, manager)
     if (!runsScheduler) return
-    this.#scheduling = runScheduler(this.#worldOf('system:kube-scheduler'), { holder })
+    this.#scheduler = runScheduler(this.#worldOf('system:kube-scheduler'), { holder })
   }
 
+  /** Only a leader reports queues and nodes, so that sums over all servers are right. */
   metrics(): readonly Metric[] {
-    return controllerMetrics(this.#managers.flatMap((manager) => manager.metrics()))
+    const scheduler = this.#scheduler
+    const holds = new Map([...this.#managers].map(([lease, one]) => [lease, one.isLeading()]))
+    if (scheduler !== undefined) holds.set(SCHEDULER_LEASE, scheduler.pending() !== undefined)
+    const nodes = holds.get(MANAGER_LEASE) === true ? this.#informers.running(Node) : undefined
+    return [
+      leaseMetric(holds),
+      ...controllerMetrics([...this.#managers.values()].flatMap((one) => one.metrics())),
+      ...(scheduler === undefined ? [] : schedulerMetrics(scheduler)),
+      ...nodeMetrics(nodes?.cache.list() ?? []),
+    ]
   }
 
   /** After the world's signal has aborted, resolves when the Leases are released. */
   async stopped(): Promise<void> {
-    await Promise.all([...this.#managers.map(({ stopped }) => stopped), this.#scheduling])
+    const managers = [...this.#managers.values()].map(({ stopped }) => stopped)
+    await Promise.all([...managers, this.#scheduler?.stopped])
   }
 
   #worldOf(user: string): KubeWorld & { readonly api: ApiClient } {

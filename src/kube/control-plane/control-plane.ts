@@ -17,6 +17,7 @@ import { assembleControlPlane, type Assembly } from './assembly.ts'
 import type { ComponentOptions } from './components.ts'
 import { issueIdentities } from './identities.ts'
 import type { ApiPort } from './listener.ts'
+import { processMetrics } from './process-metrics.ts'
 
 /** The audit log, encryption at rest and OIDC logins. Each is off by default. */
 export type ApiSecurity = Pick<ApiServerOptions, 'audit' | 'encryptionRules' | 'oidc'>
@@ -75,6 +76,7 @@ export async function startControlPlane(
     random: realRandom(),
     log,
     tokenKey: firstKeys.tokenKey,
+    metrics: processMetrics,
     frontProxy: () => identities.frontProxy,
     nodeClient: () => identities.nodeClient,
     dial: egressSocket === undefined ? undefined : egressDialer(egressSocket),

@@ -4,6 +4,9 @@ import type { KubeWorld } from '../client/cache/informers.ts'
 import { apiServerControllers, type Authorities } from '../controllers/apiserver/index.ts'
 import { runControllerManager, type ControllerManager } from '../controllers/manager.ts'
 
+/** The Lease of the controllers that run beside the API server. */
+export const OWN_LEASE = 'keelson-controllers'
+
 /**
  * Runs the controllers that upstream runs inside kube-apiserver, whenever this process is their
  * leader, until the signal aborts. `holder` identifies the process in the Lease.
@@ -14,5 +17,5 @@ export function runControllers(
   authorities: Authorities,
 ): ControllerManager {
   const controllers = [...apiServerControllers(authorities), availability, ...CLAIM_REPAIRS]
-  return runControllerManager(world, { holder, controllers, lease: 'keelson-controllers' })
+  return runControllerManager(world, { holder, controllers, lease: OWN_LEASE })
 }

@@ -15,7 +15,7 @@ import { NODES_CONTROLLERS } from './nodes/index.ts'
 import { resourceQuotaController } from './quota/resource-quota.ts'
 import { STORAGE_CONTROLLERS } from './storage/index.ts'
 
-export { runControllerManager, type ControllerManager } from './manager.ts'
+export { MANAGER_LEASE, runControllerManager, type ControllerManager } from './manager.ts'
 
 /** All controllers that `--controllers` can choose. */
 export const CONTROLLERS: readonly Controller[] = [

@@ -5,7 +5,7 @@ import type { Controller } from '../client/runner/controller.ts'
 import { Runner, type ControllerMetrics } from '../client/runner/runner.ts'
 
 /** The Lease of kube-controller-manager. Holding the same one keeps the two from both acting. */
-const LEASE = 'kube-controller-manager'
+export const MANAGER_LEASE = 'kube-controller-manager'
 
 /** Options of {@link runControllerManager}. */
 export interface ControllerManagerOptions {
@@ -24,17 +24,22 @@ export interface ControllerManagerOptions {
 export interface ControllerManager {
   /** Resolves after the world's signal has aborted and the Lease is released. */
   readonly stopped: Promise<void>
-  /** Empty until this process has led. */
+  /** Whether this process holds the Lease and runs the controllers. */
+  isLeading(): boolean
+  /** Empty until this process has led. Keys count as queued only while it leads. */
   metrics(): readonly ControllerMetrics[]
 }
 
 /** Runs controllers whenever this process holds the Lease. The caches load on first leading. */
 export function runControllerManager(
   world: KubeWorld,
-  { holder, controllers, lease = LEASE, rootCa, clientOf }: ControllerManagerOptions,
+  { holder, controllers, lease = MANAGER_LEASE, rootCa, clientOf }: ControllerManagerOptions,
 ): ControllerManager {
   let runners: readonly Runner[] | undefined
+  let term: AbortSignal | undefined
+  const isLeading = (): boolean => term?.aborted === false
   const lead = async (leading: AbortSignal): Promise<void> => {
+    term = leading
     runners ??= controllers.map((controller) => {
       const client = clientOf?.(controller.name) ?? world.client
       return new Runner(controller, { ...world, client }, rootCa)
@@ -47,6 +52,11 @@ export function runControllerManager(
       controllers.length === 0
         ? Promise.resolve()
         : whileLeading(world, { name: lease, holder }, lead),
-    metrics: () => runners?.map((runner) => runner.metrics()) ?? [],
+    isLeading,
+    metrics: () => {
+      const all = runners?.map((runner) => runner.metrics()) ?? []
+      // A former leader's queues keep filling, but another process does that work.
+      return isLeading() ? all : all.map((one) => ({ ...one, queueDepth: 0 }))
+    },
   }
 }

@@ -16,6 +16,9 @@ export interface Ticket {
 /** Makes one attempt, and never rejects. Resolves with false to be retried with back-off. */
 export type Handle = (ticket: Ticket) => Promise<boolean>
 
+/** The pods that need a node, by the names of kube-scheduler's queues. */
+export type PendingPods = Readonly<Record<'active' | 'backoff' | 'unschedulable', number>>
+
 interface Entry extends HeapItem {
   pod: Pod
   /** Orders the pods of one priority by when they became due. */
@@ -59,6 +62,18 @@ export class SchedulingQueue {
 
   pods(): readonly Pod[] {
     return [...this.#entries.values()].map(({ pod }) => pod)
+  }
+
+  /** A pod that waits for a change, or for its volumes, counts as unschedulable. */
+  pending(): PendingPods {
+    const counts = { active: 0, backoff: 0, unschedulable: 0 }
+    const waiting = [...this.#waiting.values()]
+    for (const entry of this.#entries.values()) {
+      if (entry.isDue || entry.isBusy) counts.active++
+      else if (entry.failures > 0) counts.backoff++
+      else counts[waiting.some((entries) => entries.has(entry)) ? 'unschedulable' : 'active']++
+    }
+    return counts
   }
 
   /** Adds a pod, which is then due, or replaces it by a newer version. */

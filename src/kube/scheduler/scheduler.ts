@@ -20,7 +20,8 @@ import type { Resource } from '../api/objects/resource.ts'
 import type { KubeWorld } from '../client/cache/informers.ts'
 import { EventRecorder } from '../client/events.ts'
 import { whileLeading } from '../client/leader-election.ts'
-import { Term } from './term.ts'
+import type { PendingPods } from './queue.ts'
+import { Term, type AttemptCounts } from './term.ts'
 
 /** Options of {@link runScheduler}. */
 export interface SchedulerOptions {
@@ -30,9 +31,18 @@ export interface SchedulerOptions {
   readonly schedulerName?: string | undefined
 }
 
+/** A running scheduler. */
+export interface Scheduler {
+  /** Resolves after the world's signal has aborted and the Lease is released. */
+  readonly stopped: Promise<void>
+  readonly attempts: Readonly<AttemptCounts>
+  /** Undefined unless this process holds the Lease. */
+  pending(): PendingPods | undefined
+}
+
 const DEFAULT_NAME = 'default-scheduler'
 /** Holding the same Lease as kube-scheduler keeps the two from both acting. */
-const DEFAULT_LEASE = 'kube-scheduler'
+export const SCHEDULER_LEASE = 'kube-scheduler'
 
 const READS: readonly Resource[] = [
   Pod,
@@ -55,13 +65,17 @@ const READS: readonly Resource[] = [
 export function runScheduler(
   world: KubeWorld,
   { holder, schedulerName = DEFAULT_NAME }: SchedulerOptions,
-): Promise<void> {
-  const name = schedulerName === DEFAULT_NAME ? DEFAULT_LEASE : schedulerName
+): Scheduler {
+  const name = schedulerName === DEFAULT_NAME ? SCHEDULER_LEASE : schedulerName
   const events = new EventRecorder(world, { component: schedulerName })
   const log = world.log.with({ scheduler: schedulerName })
-  return whileLeading(world, { name, holder }, async (leading) => {
+  const attempts = { scheduled: 0, unschedulable: 0, error: 0 }
+  let term: Term | undefined
+  const stopped = whileLeading(world, { name, holder }, async (leading) => {
     await Promise.all(READS.map((resource) => world.informers.of(resource).synced))
     if (leading.aborted) return
-    await new Term({ ...world, log, signal: leading }, schedulerName, events).start()
+    term = new Term({ ...world, log, signal: leading }, schedulerName, events, attempts)
+    await term.start()
   })
+  return { stopped, attempts, pending: () => term?.pending() }
 }

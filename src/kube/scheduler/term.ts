@@ -11,24 +11,34 @@ import { decide, type Unschedulable } from './core/decide.ts'
 import { volumeChoices, type VolumeChoice } from './core/volume-rules.ts'
 import { fence } from './fence.ts'
 import { bind, evict, writeVerdict } from './pod-writes.ts'
-import { SchedulingQueue, type Ticket } from './queue.ts'
+import { SchedulingQueue, type PendingPods, type Ticket } from './queue.ts'
 import { Tracker } from './tracker.ts'
 import { VolumeWriter } from './volume-writes.ts'
+
+/** Counts of attempts by kube-scheduler's results. They outlast a term. */
+export type AttemptCounts = Record<'scheduled' | 'unschedulable' | 'error', number>
 
 /** Carries out decisions for one term of leadership, which ends with the world's signal. */
 export class Term {
   readonly #world: KubeWorld
   readonly #schedulerName: string
   readonly #events: EventRecorder
+  readonly #attempts: AttemptCounts
   readonly #view: View
   readonly #queue: SchedulingQueue
   readonly #tracker: Tracker
   readonly #volumes: VolumeWriter
 
-  constructor(world: KubeWorld, schedulerName: string, events: EventRecorder) {
+  constructor(
+    world: KubeWorld,
+    schedulerName: string,
+    events: EventRecorder,
+    attempts: AttemptCounts,
+  ) {
     this.#world = world
     this.#schedulerName = schedulerName
     this.#events = events
+    this.#attempts = attempts
     this.#view = viewOf((resource) => world.informers.of(resource).cache)
     this.#queue = new SchedulingQueue(world, (ticket) => this.#handle(ticket))
     this.#volumes = new VolumeWriter(world)
@@ -45,11 +55,17 @@ export class Term {
     this.#queue.start()
   }
 
+  /** Undefined once the term has ended. */
+  pending(): PendingPods | undefined {
+    return this.#world.signal.aborted ? undefined : this.#queue.pending()
+  }
+
   async #handle(ticket: Ticket): Promise<boolean> {
     let writes: Promise<void>
     try {
       writes = this.#schedule(ticket)
     } catch (error) {
+      this.#attempts.error++
       await this.#report(ticket, error)
       return false
     }
@@ -57,6 +73,7 @@ export class Term {
       await writes
       return true
     } catch (error) {
+      this.#attempts.error++
       if (!isTransientError(error) && !this.#world.signal.aborted) await this.#report(ticket, error)
       return false
     }
@@ -120,6 +137,7 @@ export class Term {
     unsettled.add(uid)
     try {
       await bind(this.#world, pod, nodeName)
+      this.#attempts.scheduled++
     } catch (error) {
       // After a conflict the cache is behind, and the pod may well be on this node.
       const isRefused = !isRepeat && !isOutcomeUnknown(error) && !hasStatus(error, 404, 409)
@@ -133,6 +151,7 @@ export class Term {
   async #refuse(pod: Pod, { message, nominatedNode, victims }: Unschedulable): Promise<void> {
     const verdict = { reason: 'Unschedulable', message, nominatedNode } as const
     const isNew = await writeVerdict(this.#world, pod, verdict)
+    this.#attempts.unschedulable++
     if (isNew) this.#events.record(pod, warning('FailedScheduling', message))
     if (nominatedNode === undefined || victims.length === 0) return
     // The pods of lower priority that wait for this node may have lost their room.

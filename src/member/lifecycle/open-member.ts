@@ -23,7 +23,7 @@ export interface OpenedMember {
  * nothing is left open.
  */
 export async function openMember(
-  { disk, log }: Pick<World, 'disk' | 'log'>,
+  { disk, log, onDamage }: Pick<World, 'disk' | 'log' | 'onDamage'>,
   voteRecord: VoteRecord | undefined,
   snapshot: () => SnapshotMeta | undefined,
   { mendsDisk: mends, prefixQuotas }: Pick<MemberOptions, 'mendsDisk' | 'prefixQuotas'>,
@@ -38,6 +38,7 @@ export async function openMember(
       const whole = await openRaftLog(logStore, { path: LOG_PATH, snapshot })
       if (whole.firstIndex() > 1 || whole.hardState().term === 0) throw error
       log.warn('the state is damaged: rebuilding it from the log', { error: damageText(error) })
+      onDamage?.()
       return emptyState(disk, prefixes)
     })
     const applied = state.machine.appliedIndex
@@ -50,6 +51,7 @@ export async function openMember(
       log.warn('the log is damaged in entries that are already applied', {
         damage: raftLog.skipped,
       })
+      onDamage?.()
       // Sync the state, because the log no longer covers it.
       await state.store.batch([], { sync: true })
     }

@@ -41,7 +41,7 @@ export async function startMember(
 ): Promise<RunningMember> {
   if (options.mendsDisk) {
     for (const device of devicesOf(world)) await useReserve(device)
-    await reportFlawedFiles(world.disk, world.log)
+    await reportFlawedFiles(world)
   }
   const known = await readMember(world.disk)
   const newcomer = known === undefined ? await initialise(world, options) : { identity: known }
@@ -91,6 +91,7 @@ async function openOrRebuild(
     if (!isDamage(error) || !options.mendsDisk) throw error
     fault = error
   }
+  world.onDamage?.()
   // `openMember` may just have written the marker.
   const keepsLog = (await readRebuildMarker(world.disk)) === undefined
   await rebuildMember(world, options, identity, voteRecord, { fault, keepsLog })
@@ -116,6 +117,7 @@ async function assemble(
   if (cut?.loss !== undefined) {
     if (isOnlyVoter(identity.memberId, { raftLog, state })) throw lossOfLoneMember(cut.loss)
     world.log.warn(`${cut.loss}: check the disk`)
+    world.onDamage?.()
   }
   if (isCut) await checkVoteKnown(world.disk, { raftLog, state })
   const start = { ...raftLog.start({ applied, conf }), electionElapsed, isCut }

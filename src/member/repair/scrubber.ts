@@ -7,6 +7,7 @@ import {
   type Disk,
   type DiskStore,
   type Log,
+  type LogFields,
 } from '../../base/index.ts'
 import { damageText, type RaftLog } from '../../raft/log/index.ts'
 import { flawsOf } from '../disk/checksummed-file.ts'
@@ -50,14 +51,16 @@ export class Scrubber {
   readonly #clock: World['clock']
   readonly #disk: Disk
   readonly #log: Log
+  readonly #onDamage: World['onDamage']
   readonly #host: ScrubberHost
   readonly #stop = new AbortController()
   #work: Promise<void> | undefined
 
-  constructor({ clock, disk, log }: World, host: ScrubberHost) {
+  constructor({ clock, disk, log, onDamage }: World, host: ScrubberHost) {
     this.#clock = clock
     this.#disk = disk
     this.#log = log
+    this.#onDamage = onDamage
     this.#host = host
   }
 
@@ -80,10 +83,15 @@ export class Scrubber {
 
   /** Logs damage, and stops the member for repair if the others have a quorum without it. */
   met(error: Error): void {
-    this.#log.error('found damage', { damage: damageText(error) })
+    this.#report('found damage', { damage: damageText(error) })
     void this.#host.isSpare().then((isSpare) => {
       if (isSpare) this.#host.fatal(error)
     })
+  }
+
+  #report(message: string, fields: LogFields): void {
+    this.#log.error(message, fields)
+    this.#onDamage?.()
   }
 
   async #run(): Promise<void> {
@@ -106,7 +114,7 @@ export class Scrubber {
       const flaws = found.filter(({ isMissing }) => isWritten || !isMissing)
       if (flaws.length === 0 || this.#stop.signal.aborted) return
       await small.rewrite()
-      for (const { file, isMissing } of flaws) this.#log.error(MENDED, { file, missing: isMissing })
+      for (const { file, isMissing } of flaws) this.#report(MENDED, { file, missing: isMissing })
     } catch (error) {
       // The disk may be full. The member does not need these files until its next start.
       const [file] = small.copies
@@ -121,7 +129,7 @@ export class Scrubber {
     const store = current()
     try {
       for await (const { bytes, file, isMended } of store.scrubFiles()) {
-        if (isMended) this.#log.error(MENDED, { file })
+        if (isMended) this.#report(MENDED, { file })
         await sleep(this.#clock, PAUSE_MS + bytes / FILE_BYTES_A_MS, this.#stop.signal)
         if (current() !== store) return
       }
@@ -152,7 +160,7 @@ export class Scrubber {
     if (last > this.#host.state().machine.appliedIndex) {
       return this.met(new DiskError('damaged', `the raft log is damaged: ${fault}`))
     }
-    this.#log.error('found damage in log entries that are already applied', { damage: fault })
+    this.#report('found damage in log entries that are already applied', { damage: fault })
     this.#host.forgetLog(last)
   }
 

@@ -4,6 +4,7 @@ import type { MemberContext } from '../context.ts'
 import { IDENTITY, writeIdentity } from '../disk/data-dir.ts'
 import { copiesOf, flawsOf, type Flaw } from '../disk/checksummed-file.ts'
 import { endOf, VOTE_FILE } from '../disk/vote-file.ts'
+import type { World } from '../options.ts'
 import { CURRENT, FIRST_STATE } from '../disk/state.ts'
 
 /** A metadata file that a running member can rewrite from memory. */
@@ -37,11 +38,13 @@ export function smallFiles(
 }
 
 /** Logs damaged copies before startup repairs them. A file with no copy may not be written yet. */
-export async function reportFlawedFiles(disk: Disk, log: Log): Promise<void> {
+export async function reportFlawedFiles({ disk, log, onDamage }: World): Promise<void> {
   for (const copies of [copiesOf(IDENTITY), copiesOf(CURRENT), [VOTE_FILE]]) {
     const flaws = await flawsOf(disk, copies)
     if (flaws.filter(({ isMissing }) => isMissing).length === copies.length) continue
     for (const flaw of flaws) reportFlaw(log, flaw)
+    // A crash between the writes of two copies can leave one missing, on a sound disk.
+    if (flaws.some(({ isMissing }) => !isMissing)) onDamage?.()
   }
 }
 

@@ -49,6 +49,8 @@ export interface MetricsOptions {
   /** Reads the bytes exchanged with gRPC clients, if they are counted. */
   readonly traffic?: () => Promise<Traffic>
   readonly features?: readonly Feature[]
+  /** Reads when the member last found damage on its disk, in Unix seconds; 0 if it has not. */
+  readonly damagedAt?: () => number
 }
 
 /**
@@ -57,7 +59,7 @@ export interface MetricsOptions {
  */
 export function createMetrics(
   member: MeasuredMember,
-  { workTimes, features = [], traffic }: MetricsOptions = {},
+  { workTimes, features = [], traffic, damagedAt = () => 0 }: MetricsOptions = {},
 ): Metrics {
   const extensive = workTimes !== undefined
   const registry = new Registry()
@@ -73,6 +75,7 @@ export function createMetrics(
   addRefused(read, registry)
   addPrefixes(read, registry)
   addAlarms(read, registry)
+  addDamage(damagedAt, registry)
   addFacts(member, registry)
   addAuth(member, registry)
   addFeatures(features, registry)
@@ -192,6 +195,16 @@ function addAlarms(read: () => MemberFigures, registry: Registry): void {
         gauge.set({ server_id: memberID.toString(16), alarm_type: alarmName(alarm) ?? alarm }, 1)
       }
     },
+  })
+}
+
+/** A time and not a count, because Prometheus sees no rise in a counter that starts at 1. */
+function addDamage(read: () => number, registry: Registry): void {
+  const gauge: Gauge = new Gauge({
+    name: 'keelson_disk_damage_last_timestamp_seconds',
+    help: 'Unix time at which this process last found damage on its disk; 0 if it has not.',
+    registers: [registry],
+    collect: () => gauge.set(read()),
   })
 }
 

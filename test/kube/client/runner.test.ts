@@ -1,6 +1,7 @@
 import t, { type Test } from 'tap'
 import { seededRandom, SILENT_LOG, sleep } from '../../../src/base/index.ts'
 import { ReplicaSet } from '../../../src/kube/api/generated/apps.ts'
+import { Lease } from '../../../src/kube/api/generated/coordination.ts'
 import { ConfigMap, Event, Pod } from '../../../src/kube/api/generated/core.ts'
 import { ApiRefusal } from '../../../src/kube/client/api-client.ts'
 import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
@@ -10,7 +11,7 @@ import { defineController } from '../../../src/kube/client/runner/controller.ts'
 import { WorkQueue } from '../../../src/kube/client/runner/work-queue.ts'
 import { create, remove } from '../../../src/kube/client/runner/writes.ts'
 import { claim, podFromTemplate } from '../../../src/kube/controllers/claim.ts'
-import { runControllerManager } from '../../../src/kube/controllers/index.ts'
+import { MANAGER_LEASE, runControllerManager } from '../../../src/kube/controllers/index.ts'
 import { realClock } from '../../../src/member/index.ts'
 import { eventually, startWorld } from './world-rig.ts'
 
@@ -210,4 +211,19 @@ void t.test('a key that rests is not taken again, and holds up no other key', as
   for (const end of rests.splice(0)) end()
   await eventually('a rests again', () => rests.length === 1)
   t.same(taken, ['a', 'b', 'a'])
+})
+
+void t.test('a manager that has lost its Lease reports no queued keys', async (t) => {
+  const world = await start(t)
+  const { client, manager } = world
+  await eventually('it leads', async () => manager.isLeading() || undefined)
+  const lease = { namespace: 'kube-system', name: MANAGER_LEASE }
+  await client.patch(Lease, lease, { spec: { holderIdentity: 'another' } })
+  await eventually('it has noticed', async () => !manager.isLeading() || undefined)
+  await createSet(world, 'web', 1)
+  await eventually(
+    'it has seen the set',
+    async () => world.informers.of(ReplicaSet).cache.list()[0],
+  )
+  t.match(manager.metrics(), [{ plans: 0, queueDepth: 0 }])
 })

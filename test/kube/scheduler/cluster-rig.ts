@@ -36,7 +36,7 @@ export async function startCluster(t: Test) {
       }
       const signal = AbortSignal.any([ending.signal, world.signal])
       const own = withInformers({ ...world, client: new KubeClient(through), log, signal })
-      const stopped = runScheduler(own, { holder })
+      const { stopped } = runScheduler(own, { holder })
       return () => (ending.abort(), stopped)
     },
     add: async (...objects: KubeObject[]) => {

@@ -62,8 +62,11 @@ function untaint(node: Node): readonly Write[] {
   return kept.length === taints.length ? [] : [setTaints(node, kept)]
 }
 
-function zoneOf({ metadata: { labels = {} } }: Node): string {
-  return `${labels['topology.kubernetes.io/region']}/${labels['topology.kubernetes.io/zone']}`
+/** A node's `region/zone`; empty if it has neither label. */
+export function zoneOf({ metadata: { labels = {} } }: Node): string {
+  const region = labels['topology.kubernetes.io/region'] ?? ''
+  const zone = labels['topology.kubernetes.io/zone'] ?? ''
+  return region === '' && zone === '' ? '' : `${region}/${zone}`
 }
 
 function unreadySince({ metadata, status }: Node): string {

@@ -162,6 +162,9 @@ void t.test('the timeout ends a write with a 504, and no write starts after it',
   )
   const before = await world.settle(once('/metrics'))
   t.match(before.text, 'apiserver_request_terminations_total 1\n')
+  t.match(before.text, 'apiserver_request_total{code="504",verb="POST"} 1\n')
+  t.match(before.text, 'duration_seconds_bucket{verb="POST",le="0.4"} 1\n', 'the namespace')
+  t.match(before.text, 'duration_seconds_bucket{verb="POST",le="2"} 2\n')
   t.match(
     before.text,
     'executing_requests{priority_level="limited"} 1\n',
@@ -189,6 +192,7 @@ void t.test('a client that leaves frees its place in the queue, and its watch', 
   const { text } = await world.settle(once('/metrics'))
   t.match(text, 'current_inqueue_requests{priority_level="limited"} 0\n')
   t.match(text, 'apiserver_longrunning_requests 0\n')
+  t.match(text, 'apiserver_request_total{code="499",verb="POST"} 1\n')
   release()
   await world.settle(slow)
   t.match(await world.settle(once(`${MAPS}/a`)), { status: 404 })

@@ -1,0 +1,61 @@
+import { Durations } from '../../../member/index.ts'
+import type { ApiRequest } from './message.ts'
+import type { Metric } from './metrics.ts'
+import type { RequestInfo } from './request-info.ts'
+
+/** A subset of kube-apiserver's buckets, in seconds. */
+const BUCKETS = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 1, 2, 4, 8, 15, 30, 60]
+const METHODS = new Set(['GET', 'POST', 'PUT', 'PATCH', 'DELETE'])
+/** The code of a request whose client left first, which is no error of the server. */
+const CLIENT_GONE = 499
+
+interface VerbCounts {
+  readonly byCode: Map<number, number>
+  readonly durations: Durations
+}
+
+/** Counts and times requests. The verbs are a closed set, so clients cannot add series. */
+export class RequestCounts {
+  readonly #verbs = new Map<string, VerbCounts>()
+
+  /** Records the start of a response. `info` is undefined if the URL was malformed. */
+  note(request: ApiRequest, info: RequestInfo | undefined, status: number, tookMs: number): void {
+    const verb = verbOf(request, info)
+    let counts = this.#verbs.get(verb)
+    if (counts === undefined) {
+      counts = { byCode: new Map(), durations: new Durations(BUCKETS) }
+      this.#verbs.set(verb, counts)
+    }
+    const code = status >= 400 && request.signal.aborted ? CLIENT_GONE : status
+    counts.byCode.set(code, (counts.byCode.get(code) ?? 0) + 1)
+    counts.durations.note(tookMs)
+  }
+
+  /** The counts and durations, under kube-apiserver's names. */
+  metrics(): readonly Metric[] {
+    const verbs = [...this.#verbs]
+    return [
+      {
+        name: 'apiserver_request_total',
+        help: 'Number of requests, by verb and status code.',
+        series: verbs.flatMap(([verb, { byCode }]) =>
+          [...byCode].map(([code, value]) => ({ labels: { code: String(code), verb }, value })),
+        ),
+      },
+      {
+        name: 'apiserver_request_duration_seconds',
+        help: 'Time from the arrival of a request to the start of its response.',
+        histograms: verbs.map(([verb, { durations }]) => {
+          return { labels: { verb }, durations: durations.figures() }
+        }),
+      },
+    ]
+  }
+}
+
+function verbOf({ method, headers }: ApiRequest, info: RequestInfo | undefined): string {
+  if (info?.isLong === true) return info.isWatch ? 'WATCH' : 'CONNECT'
+  if (info?.target !== undefined && info.action.verb === 'list') return 'LIST'
+  if (method === 'PATCH' && headers['content-type']?.includes('apply-patch')) return 'APPLY'
+  return METHODS.has(method) ? method : 'other'
+}

@@ -1,0 +1,74 @@
+import type { Node } from '../api/generated/core.ts'
+import { isTrue } from '../api/objects/conditions.ts'
+import type { Metric } from '../apiserver/index.ts'
+import type { ControllerMetrics } from '../client/runner/runner.ts'
+import { zoneOf } from '../controllers/nodes/eviction-pace.ts'
+import type { Scheduler } from '../scheduler/scheduler.ts'
+
+type Figure = Exclude<keyof ControllerMetrics, 'name'>
+
+const METRICS: readonly (readonly [figure: Figure, name: string, help: string])[] = [
+  ['plans', 'keelson_controller_plans_total', 'Number of times that a key was planned.'],
+  ['writes', 'keelson_controller_writes_total', 'Number of writes that were stored.'],
+  ['errors', 'keelson_controller_errors_total', 'Number of plans that threw or were refused.'],
+  ['planSeconds', 'keelson_controller_plan_seconds_total', 'Time spent planning.'],
+  ['queueDepth', 'keelson_controller_queue_depth', 'Number of keys that wait to be planned.'],
+]
+
+/** The figures of the running controllers, labelled by controller. */
+export function controllerMetrics(controllers: readonly ControllerMetrics[]): readonly Metric[] {
+  return METRICS.map(([figure, name, help]) => {
+    const values: Record<string, number> = {}
+    // Several runners may share one of upstream's names.
+    for (const each of controllers) values[each.name] = (values[each.name] ?? 0) + each[figure]
+    return { name, help, label: 'controller', values }
+  })
+}
+
+/** Whether this process holds each Lease for which it competes, by the Lease's name. */
+export function leaseMetric(holds: ReadonlyMap<string, boolean>): Metric {
+  return {
+    name: 'leader_election_master_status',
+    help: 'Whether this process holds the Lease.',
+    label: 'name',
+    values: Object.fromEntries([...holds].map(([name, isHeld]) => [name, Number(isHeld)])),
+  }
+}
+
+/** The scheduler's figures, under kube-scheduler's names. Only the leader has pending pods. */
+export function schedulerMetrics(scheduler: Scheduler): readonly Metric[] {
+  return [
+    {
+      name: 'scheduler_pending_pods',
+      help: 'Number of pods that wait for a node, without those that have scheduling gates.',
+      label: 'queue',
+      values: scheduler.pending() ?? {},
+    },
+    {
+      name: 'scheduler_schedule_attempts_total',
+      help: 'Number of attempts to schedule a pod, by result.',
+      label: 'result',
+      values: scheduler.attempts,
+    },
+  ]
+}
+
+/** The nodes of each zone, under kube-controller-manager's names. */
+export function nodeMetrics(nodes: readonly Node[]): readonly Metric[] {
+  const sizes: Record<string, number> = {}
+  const unready: Record<string, number> = {}
+  for (const node of nodes) {
+    const zone = zoneOf(node)
+    sizes[zone] = (sizes[zone] ?? 0) + 1
+    unready[zone] = (unready[zone] ?? 0) + Number(!isTrue(node.status.conditions, 'Ready'))
+  }
+  return [
+    { name: 'node_collector_zone_size', help: 'Number of nodes.', label: 'zone', values: sizes },
+    {
+      name: 'node_collector_unhealthy_nodes_in_zone',
+      help: 'Number of nodes that are not ready.',
+      label: 'zone',
+      values: unready,
+    },
+  ]
+}
