@@ -36,6 +36,12 @@ const PARTS = [
   ['leftovers of 200 pods', 'test/run.mjs pods/leftovers'],
   ['an operator and an extension server as pods', 'test/run.mjs pods/operator pods/extension'],
   ['checks of the scenarios and the benchmark', 'test/run.mjs scenarios/planted bench/compare'],
+  [
+    'dashboard and alerts on a real Prometheus',
+    'test/run.mjs monitoring/prometheus',
+    {},
+    'prometheus',
+  ],
   ['fuzz, a million inputs each', 'test/run.mjs fuzz', { FUZZ_EACH: '1000000' }],
   [
     'generated requests',

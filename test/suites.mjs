@@ -59,6 +59,7 @@ export const NIGHTLY = [
   'cluster/pods/leftovers',
   'cluster/pods/operator',
   'cluster/pods/upstream-api',
+  'monitoring/prometheus',
   'scenarios/planted',
   'testing/envtest',
   'testing/examples',

@@ -18,6 +18,7 @@ import { findMembers } from '../local/member-pid.ts'
 import { listNodes } from '../local/node-control.ts'
 import { nodeCount } from '../local/node-names.ts'
 import { planNodes } from '../local/node-runtime.ts'
+import { writeScrapeTargets } from '../local/scrape-targets.ts'
 import { tlsSanOption } from '../local/tls-san-option.ts'
 import { apiFlagsOfMembers } from '../local/up-api-flags.ts'
 import type { UpObjects } from '../local/up-objects.ts'
@@ -201,7 +202,8 @@ async function run(session: Session): Promise<NodeJS.Signals> {
     control = await serveControlSocket(cluster, objects?.nodes)
     const serving = awaitStart(cluster, watcher, warn, stopping.signal)
     const opened = objects?.open() ?? Promise.resolve()
-    const first = await Promise.race([signalled, Promise.all([serving, opened])])
+    const listed = writeScrapeTargets(cluster, objects?.servers ?? [])
+    const first = await Promise.race([signalled, Promise.all([serving, opened, listed])])
     signal = typeof first === 'string' ? first : await showStatus(session, first[0])
     screen.stopping()
   } finally {

@@ -10,6 +10,7 @@ import { JsonSocketError, tell } from '../json-socket.ts'
 import { findMembers, memberState, type LocalMember } from './member-pid.ts'
 import { removeNodeFiles } from './node-files.ts'
 import { MACHINES_DIR, NODES_LOG, REGISTRY_LOG } from './node-names.ts'
+import { TARGETS_DIR } from './scrape-targets.ts'
 
 /** `noUp`: no `keelson up` runs in the directory. */
 export type LocalMembersErrorCode = 'unknownMember' | 'notRunning' | 'running' | 'noUp' | 'noLeader'
@@ -110,7 +111,7 @@ export class LocalMembers {
     await removeNodeFiles(this.dir)
     // The record goes last, so that a failed wipe can be repeated.
     const objects = ['kubeconfig', 'object-keys', NODES_LOG, REGISTRY_LOG]
-    for (const name of [...names, ...objects, CONTROL_SOCKET, 'cluster.json']) {
+    for (const name of [...names, ...objects, TARGETS_DIR, CONTROL_SOCKET, 'cluster.json']) {
       await rm(join(this.dir, name), { recursive: true, force: true })
     }
     // The directory stays if it holds other files.

@@ -108,6 +108,11 @@ export class UpObjects {
     return new UpObjects(options, wantedPort, port, servers)
   }
 
+  /** The `host:port` of each member's API server. */
+  get servers(): readonly string[] {
+    return this.#servers.map(({ host, port }) => `${host}:${port}`)
+  }
+
   /** The server flags of the member at a position. */
   flagsOf(at: number): readonly string[] {
     const url = `https://${HOST}:${this.#servers[at]?.port ?? 0}`
