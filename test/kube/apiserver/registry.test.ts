@@ -4,6 +4,7 @@ import { KeyValue, type Client, type Watch, type WatchMessage } from '../../../s
 import { realClock } from '../../../src/member/index.ts'
 import { objectStorage } from '../../../src/kube/apiserver/storage/object-storage.ts'
 import { progressOf } from '../../../src/kube/apiserver/storage/store-progress.ts'
+import { ManualClock } from '../../base/manual-clock.ts'
 
 /** A store whose revision is set by hand; its watch tells it when it is asked, and nothing else. */
 class QuietStore {
@@ -78,6 +79,36 @@ t.test('the latest is what was written before the question, whoever asked before
   t.equal(await registry.latest(), 9, 'a question without an answer is asked again')
   t.notOk(await registry.reachedWithin(1000, 5))
   t.notOk(registry.isAwaited, 'who has given up does not wait on')
+})
+
+t.test('a revision call that hangs delays later gets briefly, and only once', async (t) => {
+  const clock = new ManualClock()
+  const store = new QuietStore()
+  let calls = 0
+  const range = () => (++calls === 0 ? new Promise(() => {}) : store.range())
+  const client = { endpoints: [], watch: store.watch, range } as unknown as Client
+  const { registry } = objectStorage(client, '/r/', { clock, log: SILENT_LOG })
+  t.teardown(() => registry.close())
+  await registry.open()
+  const answered: string[] = []
+  const get = (name: string) => void registry.hasLatest(name).then(() => answered.push(name))
+  const pass = async (milliseconds: number): Promise<void> => {
+    await clock.advanceAtRest(milliseconds)
+    await clock.advanceAtRest(0)
+  }
+  calls = -1
+  get('hung')
+  await pass(0)
+  get('a')
+  get('b')
+  await pass(49)
+  t.equal(calls, 0, 'they wait for the call in flight')
+  await pass(1)
+  t.same(answered, ['a', 'b'])
+  t.equal(calls, 1, 'they share the next call')
+  get('c')
+  await pass(0)
+  t.same(answered, ['a', 'b', 'c'])
 })
 
 t.test('a store that was restored is read anew', async (t) => {

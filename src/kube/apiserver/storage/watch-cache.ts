@@ -13,6 +13,7 @@ import { Undecryptable } from './encryption/undecryptable.ts'
 import { ObjectCache } from './object-cache.ts'
 import type { Indexed } from './indexed.ts'
 import { ObjectIndex } from './object-index.ts'
+import { SharedCall } from './shared-call.ts'
 import { MARK, progressOf } from './store-progress.ts'
 import { indexedObject } from './stored-value.ts'
 
@@ -40,6 +41,7 @@ const REVISIONS_PER_TURN = 500
 export class WatchCache extends ObjectCache {
   readonly #options: WatchCacheOptions
   readonly #turns: Turns
+  readonly #storeRevision: SharedCall<number>
   readonly #closing = new AbortController()
   #undecryptable = new Undecryptable()
   /** The paths whose last value could not be read. The index may hold an earlier one. */
@@ -49,14 +51,12 @@ export class WatchCache extends ObjectCache {
   #watch: Watch | undefined
   #askProgress: (watch: Watch) => void = () => {}
   #isAsking = false
-  /** Settles when the revision request in flight does. */
-  #round: Promise<unknown> = Promise.resolve()
-  #nextRound: Promise<number> | undefined
 
   constructor(options: WatchCacheOptions) {
     super()
     this.#options = options
     this.#turns = new Turns(options.clock)
+    this.#storeRevision = new SharedCall(options.clock, () => this.#askStore())
   }
 
   /** Loads all objects and starts the watch. Rejects if the store cannot be read. */
@@ -76,7 +76,7 @@ export class WatchCache extends ObjectCache {
 
   /** Resolves with the store's revision, once the cache has every write made before the call. */
   async latest(): Promise<number> {
-    const revision = await this.#storeRevision()
+    const revision = await this.#storeRevision.next()
     await this.reached(revision)
     return revision
   }
@@ -86,20 +86,7 @@ export class WatchCache extends ObjectCache {
    * that lags, because reading the object from the store is faster.
    */
   async hasLatest(path: string): Promise<boolean> {
-    return (await this.#storeRevision()) <= this.revision && !this.#unreadable.has(path)
-  }
-
-  #storeRevision(): Promise<number> {
-    // A request in flight may predate this call, so callers share the next one.
-    this.#nextRound ??= this.#round.then(async () => {
-      // The other requests of this turn of the event loop join it too.
-      await new Promise<void>((go) => this.#options.clock.defer(go))
-      const round = this.#askStore()
-      this.#round = round.catch(() => undefined)
-      this.#nextRound = undefined
-      return round
-    })
-    return this.#nextRound
+    return (await this.#storeRevision.next()) <= this.revision && !this.#unreadable.has(path)
   }
 
   async #askStore(): Promise<number> {

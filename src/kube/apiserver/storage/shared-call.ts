@@ -1,0 +1,47 @@
+import type { Clock } from '../../../base/index.ts'
+
+/** How long a call may delay the next one. It may hang, as on a member that was cut off. */
+const DELAY_MS_MAX = 50
+
+/** A call whose result is shared by all who asked for it before it began. */
+export class SharedCall<Result> {
+  readonly #clock: Clock
+  readonly #call: () => Promise<Result>
+  /** The latest call, until it settles. */
+  #inFlight: Promise<Result> | undefined
+  #next: Promise<Result> | undefined
+
+  constructor(clock: Clock, call: () => Promise<Result>) {
+    this.#clock = clock
+    this.#call = call
+  }
+
+  /** The result of a call that begins after now. One that is in flight could be outdated. */
+  next(): Promise<Result> {
+    return (this.#next ??= this.#callSoon())
+  }
+
+  async #callSoon(): Promise<Result> {
+    if (this.#inFlight !== undefined) await this.#waitBriefly(this.#inFlight)
+    // The other callers of this turn of the event loop join it too.
+    await new Promise<void>((go) => this.#clock.defer(go))
+    this.#next = undefined
+    const call = (this.#inFlight = this.#call())
+    try {
+      return await call
+    } finally {
+      if (this.#inFlight === call) this.#inFlight = undefined
+    }
+  }
+
+  #waitBriefly(call: Promise<Result>): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.#clock.after(DELAY_MS_MAX, resolve)
+      const onSettled = (): void => {
+        timer.cancel()
+        resolve()
+      }
+      call.then(onSettled, onSettled)
+    })
+  }
+}
