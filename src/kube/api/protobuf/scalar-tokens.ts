@@ -4,7 +4,7 @@ import { MalformedObjectError } from '../errors.ts'
 import { jsonForms } from '../scalars.ts'
 import type { Scalar } from '../schema.ts'
 import type { BackWriter } from './back-writer.ts'
-import { Sign, type JsonTokens } from './json-tokens.ts'
+import { Sign, type JsonTokens } from '../json-tokens.ts'
 import { wireForms, writeInstant } from './wire-forms.ts'
 
 const ZERO = 0x30

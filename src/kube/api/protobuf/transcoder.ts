@@ -2,7 +2,7 @@ import { MalformedObjectError } from '../errors.ts'
 import type { Scalar, TypeSchema } from '../schema.ts'
 import { typeSchema } from '../types.ts'
 import { BackWriter } from './back-writer.ts'
-import { ABSENT, JsonTokens, ROOT, Sign } from './json-tokens.ts'
+import { ABSENT, JsonTokens, ROOT, Sign } from '../json-tokens.ts'
 import { planOf, type FieldStep, type MessagePlan, type Step } from './message-plan.ts'
 import { writeParsed, writeString } from './scalar-tokens.ts'
 

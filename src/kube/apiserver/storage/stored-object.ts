@@ -1,7 +1,7 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { partOf, setField, withFields } from '../../api/json.ts'
 import { checkJsonNesting } from '../../api/nesting.ts'
-import { closingAt } from '../../api/protobuf/json-tokens.ts'
+import { closingAt } from '../../api/json-tokens.ts'
 
 const METADATA = Buffer.from('"metadata":{')
 

@@ -1,7 +1,7 @@
 import type { JsonObject } from '../../../../proto/index.ts'
 import { convertObject } from '../../../api/convert.ts'
 import type { Kind } from '../../../api/kinds.ts'
-import { closingAt } from '../../../api/protobuf/json-tokens.ts'
+import { closingAt } from '../../../api/json-tokens.ts'
 import type { Form } from '../../http/negotiate.ts'
 import type { StoredObject } from '../../storage/stored-object.ts'
 import type { Timed } from '../../tables/cells.ts'

@@ -1,4 +1,4 @@
-import type { JsonValue } from '../../../proto/index.ts'
+import type { JsonValue } from '../../proto/index.ts'
 
 const QUOTE = 0x22
 const BACKSLASH = 0x5c
