@@ -65,10 +65,13 @@ export function viewWith(objects: readonly KubeObject[], controller?: Controller
 export function planOf(
   controller: Controller,
   objects: readonly KubeObject[],
-  options: Partial<Pick<Context<unknown>, 'now' | 'memory' | 'refused'>> & { key?: string } = {},
+  options: Partial<Pick<Context<unknown>, 'now' | 'memory' | 'refused' | 'failed'>> & {
+    key?: string
+  } = {},
 ): Plan<unknown> {
-  const { key = keyOf(objects[0]?.metadata ?? { name: '' }), now = NOW, memory, refused } = options
-  return controller.plan(key, { ...viewWith(objects, controller), now, memory, refused })
+  const { key = keyOf(objects[0]?.metadata ?? { name: '' }), now = NOW, memory } = options
+  const { refused, failed } = options
+  return controller.plan(key, { ...viewWith(objects, controller), now, memory, refused, failed })
 }
 
 /** The writes of a plan, in order. */

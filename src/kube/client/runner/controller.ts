@@ -50,6 +50,8 @@ export interface Context<Memory = never> extends View {
   readonly now: number
   /** The write of this key's last plan that the API server refused, other than by a conflict. */
   readonly refused: { readonly write: Write; readonly message: string } | undefined
+  /** The first write of this key's last plan that failed for any reason, even a transient one. */
+  readonly failed?: Context['refused']
   /** The `memory` of this key's last plan. A restart loses it, so it must never be needed. */
   readonly memory: Memory | undefined
   /** The result of the controller's `source`. */

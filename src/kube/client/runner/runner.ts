@@ -24,7 +24,7 @@ export interface ControllerMetrics {
 }
 
 /** What the runner keeps of a key between two plans. */
-interface KeyState extends Pick<Context<unknown>, 'memory' | 'refused'> {
+interface KeyState extends Pick<Context<unknown>, 'memory' | 'refused' | 'failed'> {
   /** Whether the last plan failed and was logged. Further failures in a row are not. */
   readonly isFailing: boolean
 }
@@ -104,7 +104,9 @@ export class Runner {
       const isReported = write.verb === 'task' || write.onFailure !== undefined
       if (!isReported) this.#report(subject, warning('ReconcileError', problem))
     }
-    this.#keep(key, { memory: plan.memory, refused, isFailing: problem !== undefined }, problem)
+    const [failed] = execution.failures
+    const isFailing = problem !== undefined
+    this.#keep(key, { memory: plan.memory, refused, failed, isFailing }, problem)
     this.#counts.writes += execution.stored
     await execution.seen()
     return {
@@ -127,6 +129,7 @@ export class Runner {
       now,
       memory: state?.memory,
       refused: state?.refused,
+      failed: state?.failed,
       observed: this.#observed,
       rootCa: this.#rootCa,
     }
@@ -156,7 +159,7 @@ export class Runner {
       const level = this.#states.get(key)?.isFailing === true ? 'debug' : 'warn'
       this.#world.log[level]('reconciling failed; retrying with back-off', { key, error: problem })
     }
-    if (state.isFailing || state.memory !== undefined) this.#states.set(key, state)
+    if (state.isFailing || state.failed || state.memory !== undefined) this.#states.set(key, state)
     else this.#states.delete(key)
   }
 

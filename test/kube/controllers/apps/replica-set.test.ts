@@ -62,6 +62,19 @@ for (const [controller, owner] of KINDS) {
     t.same(wokenBy(controller, orphan, undefined, [owner]), ['default/web'])
   })
 
+  t.test(`a new ${owner.kind} gets a status when a create fails transiently`, async (t) => {
+    const first = planOf(controller, [owner])
+    t.equal(first.status, undefined)
+    const [write] = writesOf(first)
+    const failed = write && { write, message: 'too many requests' }
+    t.has(planOf(controller, [owner], { failed }).status, {
+      observedGeneration: 1,
+      conditions: [
+        { type: 'ReplicaFailure', reason: 'FailedCreate', message: 'too many requests' },
+      ],
+    })
+  })
+
   t.test(`a ${owner.kind} shows a refused create until it has its pods`, async (t) => {
     const [write] = writesOf(planOf(controller, [owner]))
     const refused = (message: string) => ({ refused: write && { write, message } })

@@ -46,7 +46,7 @@ export function planReplicas(owner: Replicator, context: Context): Plan<never, R
   const writes = [missing < 0 ? deletions() : Array.from({ length }, () => creation)]
   // The first pods wake a new set at once, so a status that says "none yet" would be outdated.
   const isNew = object.status.observedGeneration === undefined && claimed.owned.length === 0
-  if (isNew && missing > 0 && context.refused === undefined) return { writes }
+  if (isNew && missing > 0 && failureOf(context) === undefined) return { writes }
   return {
     writes,
     status: {
@@ -65,12 +65,19 @@ export function planReplicas(owner: Replicator, context: Context): Plan<never, R
 function conditionsOf(
   { conditions = [] }: ReplicaSetStatus,
   missing: number,
-  { refused, now }: Context,
+  context: Context,
 ): readonly ReplicaSetCondition[] {
   const type = 'ReplicaFailure'
   const verb = missing > 0 ? 'create' : 'delete'
   const reason = missing > 0 ? 'FailedCreate' : 'FailedDelete'
   if (missing !== 0 && conditionOf(conditions, type)?.reason === reason) return conditions
-  if (missing === 0 || refused?.write.verb !== verb) return withoutCondition(conditions, type)
-  return withCondition(conditions, { type, status: 'True', reason, message: refused.message }, now)
+  const failure = failureOf(context)
+  if (missing === 0 || failure?.write.verb !== verb) return withoutCondition(conditions, type)
+  const { message } = failure
+  return withCondition(conditions, { type, status: 'True', reason, message }, context.now)
+}
+
+/** A create counts even if its failure is transient, such as a 429 or a 503. */
+function failureOf({ refused, failed }: Context): Context['refused'] {
+  return refused ?? (failed?.write.verb === 'create' ? failed : undefined)
 }
