@@ -1,4 +1,5 @@
-import { constants, PerformanceObserver, type NodeGCPerformanceDetail } from 'node:perf_hooks'
+import { constants, PerformanceObserver } from 'node:perf_hooks'
+import type { NodeGCPerformanceDetail, PerformanceEntry } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { LoadGauge } from './load-gauge.ts'
 
@@ -52,12 +53,21 @@ const FULL_COLLECTIONS_APART_MS = 3000
 const START = { cpuMs: 1500, ms: 5000 }
 const LOAD_CHECK_MS = 1000
 
+/** Is told of the garbage collections since its last call. */
+type OnCollections = (collections: readonly PerformanceEntry[]) => void
+
 /** Tunes V8 for a long-running server: earlier optimization and fewer full collections. */
 export function tuneEngine(): void {
   for (const flag of [...HEAP_GROWTH, ...COMPILED_SOON]) setFlagsFromString(flag)
-  keepYoungSmall()
-  spaceFullCollections()
-  followLoad(true)
+  observeCollections(keepYoungSmall(), spaceFullCollections(), followLoad(true))
+}
+
+function observeCollections(...listeners: readonly OnCollections[]): void {
+  const observer = new PerformanceObserver((list) => {
+    const collections = list.getEntries()
+    for (const listener of listeners) listener(collections)
+  })
+  observer.observe({ entryTypes: ['gc'] })
 }
 
 /**
@@ -65,10 +75,10 @@ export function tuneEngine(): void {
  * With large values a small heap reaches that limit first, again and again. So the heap may grow
  * more for as long as full collections follow each other closely.
  */
-function spaceFullCollections(): void {
+function spaceFullCollections(): OnCollections {
   let last = -Infinity
-  const observer = new PerformanceObserver((list) => {
-    for (const entry of list.getEntries()) {
+  return (collections) => {
+    for (const entry of collections) {
       const { kind } = (entry as unknown as { detail: NodeGCPerformanceDetail }).detail
       if (kind !== constants.NODE_PERFORMANCE_GC_MAJOR) continue
       const isSoon = entry.startTime - last < FULL_COLLECTIONS_APART_MS
@@ -76,8 +86,7 @@ function spaceFullCollections(): void {
       last = entry.startTime
       setFlagsFromString(`--heap-growing-percent=${isSoon && isSmall ? 600 : 200}`)
     }
-  })
-  observer.observe({ entryTypes: ['gc'] })
+  }
 }
 
 /**
@@ -85,17 +94,16 @@ function spaceFullCollections(): void {
  * the next scavenge. Its limit is fixed at Node's start, so growth is switched off at the wanted
  * size, and on again when V8 has shrunk the generation of an idle process.
  */
-function keepYoungSmall(): void {
+function keepYoungSmall(): OnCollections {
   let mayGrow = true
-  const observer = new PerformanceObserver(() => {
+  return () => {
     const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')
     if (young === undefined) return
     const isSmall = young.space_used_size + young.space_available_size < YOUNG_BYTES
     if (isSmall === mayGrow) return
     mayGrow = isSmall
     setFlagsFromString(`--semi-space-growth-factor=${mayGrow ? 2 : 1}`)
-  })
-  observer.observe({ entryTypes: ['gc'] })
+  }
 }
 
 /**
@@ -119,7 +127,7 @@ function keepOldSmall(): void {
  * V8's optimizer at work for many minutes, which costs as much as the writes. The start is no load:
  * it runs much code briefly, and optimizing that nearly doubled its cost.
  */
-function followLoad(isLoaded: boolean): void {
+function followLoad(isLoaded: boolean): OnCollections {
   const gauge = new LoadGauge(isLoaded)
   let timer: NodeJS.Timeout | undefined
   const favor = (speed: boolean): void => {
@@ -137,7 +145,7 @@ function followLoad(isLoaded: boolean): void {
     if (changed !== undefined) favor(changed)
   }
   favor(isLoaded)
-  new PerformanceObserver(check).observe({ entryTypes: ['gc'] })
+  return check
 }
 
 /** All of the above, for a process that serves the Kubernetes API. */
@@ -146,7 +154,7 @@ export function tuneEngineForObjects(): void {
     setFlagsFromString(flag)
   collectYoungAtOnce()
   keepOldSmall()
-  followLoad(false)
+  observeCollections(followLoad(false))
 }
 
 /** For a node agent, which mostly waits: a small heap matters more than speed. */
