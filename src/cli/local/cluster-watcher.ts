@@ -1,3 +1,4 @@
+import { metricValue } from '../../base/index.ts'
 import { method } from '../../proto/index.ts'
 import { http2Engine } from '../../rpc/http2/index.ts'
 import { RpcError, type Channel } from '../../rpc/index.ts'
@@ -70,7 +71,7 @@ export class ClusterWatcher {
 }
 
 async function viewOfMetrics(url: string): Promise<Partial<MemberView>> {
-  const { metricValue, readMetrics } = await import('../ctl/index.ts')
+  const { readMetrics } = await import('../ctl/index.ts')
   const text = await readMetrics(url, undefined)
   const value = (name: string): number => metricValue(text, name) ?? 0
   return {

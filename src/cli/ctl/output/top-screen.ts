@@ -1,8 +1,7 @@
 import { createColors } from 'picocolors'
-import { printable } from '../../../base/index.ts'
+import { metricBuckets, metricValue, printable, quantile } from '../../../base/index.ts'
 import type { MemberStatus } from '../../../client/index.ts'
 import { bytesText } from './go-text.ts'
-import { metricBuckets, metricValue, quantile } from '../metrics.ts'
 import { roleText } from '../commands/status.ts'
 
 /** One member's status and metrics at one moment. */
