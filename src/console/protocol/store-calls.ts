@@ -1,2 +1,140 @@
+/** Bytes as a string of one character per byte. Such strings sort as the store sorts keys. */
+export type ByteString = string
+
+/** A member's or a lease's id in hexadecimal digits, as etcdctl prints it. */
+export type HexId = string
+
+/** An alarm that is raised. */
+export interface Alarm {
+  readonly member: HexId
+  readonly type: 'NOSPACE' | 'CORRUPT'
+}
+
+/** What a member says about itself. */
+export interface MemberReport {
+  /** Missing while the member knows no leader. */
+  readonly leader?: HexId | undefined
+  readonly term: number
+  readonly version: string
+  readonly revision: number
+  readonly appliedIndex: number
+  /** The size that counts toward the quota. */
+  readonly sizeBytes: number
+  readonly quotaBytes?: number | undefined
+}
+
+/** A member's work between its last two readings of `/metrics`. Latencies are 99th percentiles. */
+export interface MemberRates {
+  readonly requestsPerSecond?: number | undefined
+  readonly syncMs?: number | undefined
+  readonly requestMs?: number | undefined
+}
+
+/** A member at one moment. It has a `report`, or else the `problem` that prevents one. */
+export interface MemberSample {
+  readonly id: HexId
+  /** Empty until the member has started once. */
+  readonly name: string
+  readonly url?: string | undefined
+  readonly isLearner: boolean
+  readonly report?: MemberReport | undefined
+  readonly problem?: string | undefined
+  readonly rates?: MemberRates | undefined
+}
+
+/** All members at one moment. Times are milliseconds since the epoch. */
+export interface MembersSample {
+  readonly time: number
+  /** When the members' `rates` were last renewed; 0 before that. */
+  readonly ratesTime: number
+  readonly members: readonly MemberSample[]
+  readonly alarms: readonly Alarm[]
+}
+
+/** A key, or with a `count` the folder of all keys that begin with `key`, which ends in `/`. */
+export interface TreeEntry {
+  readonly key: ByteString
+  readonly count?: number
+}
+
+/** The part of the keys with a prefix that lies in `[from, until)`. */
+export interface FolderSpan {
+  readonly prefix: ByteString
+  readonly from: ByteString
+  readonly until?: ByteString | undefined
+}
+
+/** The first entries of a {@link FolderSpan}. The rest begins at `next`. */
+export interface FolderPage {
+  readonly entries: readonly TreeEntry[]
+  readonly next?: ByteString | undefined
+}
+
+/** One version of a key. */
+export interface KeyVersion {
+  readonly createRevision: number
+  readonly modRevision: number
+  readonly version: number
+  readonly lease?: HexId | undefined
+  /** A revision to read this version at. Its `modRevision` may be compacted already. */
+  readonly readAt: number
+  /** In base64, if it was asked for. */
+  readonly value?: string | undefined
+}
+
+/** Versions of a key, the newest first, and what lies before the last one. */
+export interface KeyHistory {
+  readonly versions: readonly KeyVersion[]
+  readonly end: 'created' | 'compacted' | 'more'
+}
+
+/** A lease. Times are in seconds. */
+export interface LeaseSample {
+  readonly ttl: number
+  readonly grantedTtl: number
+  /** The first attached keys, and the number of all, if they were asked for. */
+  readonly keys: readonly ByteString[]
+  readonly keyCount: number
+}
+
+interface OfKey {
+  readonly key: ByteString
+}
+
+/** A write happens only if the key's `modRevision` is this one; 0 means that it must not exist. */
+interface Swap extends OfKey {
+  readonly modRevision: number
+}
+
 /** The calls that go to the store. */
-export interface StoreCalls {}
+export interface StoreCalls {
+  /** A sample about every second. */
+  'store.members': { params: null; item: MembersSample }
+  'store.disarm': { params: Alarm; item: null }
+
+  'store.folder': { params: FolderSpan; item: FolderPage }
+  /** Batches of the keys that were created or deleted. Null, as at first, stands for any key. */
+  'store.changes': { params: { readonly prefix: ByteString }; item: readonly ByteString[] | null }
+  /** Where the ranges begin that a user's roles allow it to read. */
+  'store.readable': { params: { readonly user: string }; item: readonly ByteString[] }
+
+  /** A key, at once and after changes. Null while it does not exist. */
+  'store.key': { params: OfKey & { readonly withValue: boolean }; item: KeyVersion | null }
+  /** The versions from the one at `revision` backward, without values. */
+  'store.history': { params: OfKey & { readonly revision: number }; item: KeyHistory }
+  /** The value at a revision, in base64. */
+  'store.value': { params: OfKey & { readonly revision: number }; item: string }
+  /** Whether the value, given in base64, was written. The key keeps its lease. */
+  'store.put': { params: Swap & { readonly value: string }; item: boolean }
+  /** Whether the key was deleted. */
+  'store.delete': { params: Swap; item: boolean }
+
+  /** All leases, sorted. */
+  'store.leases': { params: null; item: readonly HexId[] }
+  /** Null if there is no such lease. */
+  'store.lease': {
+    params: { readonly id: HexId; readonly withKeys: boolean }
+    item: LeaseSample | null
+  }
+  'store.revoke': { params: { readonly id: HexId }; item: null }
+}

@@ -14,11 +14,13 @@ interface Props<Item> {
   readonly head?: ComponentChildren
   /** Called when the last row is drawn, to load more. */
   readonly onEnd?: (() => void) | undefined
+  /** Each new object scrolls its row into view. */
+  readonly reveal?: { readonly at: number } | undefined
 }
 
 /** A scrolling list that draws only the rows in view. It fills its parent, a column of flexbox. */
 export function VirtualList<Item>(props: Props<Item>): VNode {
-  const { items, rowHeight, children, head, onEnd } = props
+  const { items, rowHeight, children, head, onEnd, reveal } = props
   const scroller = useRef<HTMLDivElement>(null)
   const [topRow, setTopRow] = useState(0)
   const first = Math.max(0, Math.min(topRow, items.length) - SPARE_ROWS)
@@ -28,6 +30,12 @@ export function VirtualList<Item>(props: Props<Item>): VNode {
   useLayoutEffect(() => {
     if (end === items.length) onEnd?.()
   }, [end, items.length])
+  useLayoutEffect(() => {
+    const list = scroller.current
+    if (list === null || reveal === undefined) return
+    const top = reveal.at * rowHeight
+    list.scrollTop = Math.min(top, Math.max(list.scrollTop, top + rowHeight - list.clientHeight))
+  }, [reveal])
   const style = { height: `${items.length * rowHeight}px`, paddingTop: `${first * rowHeight}px` }
   return (
     <div class="scroller" ref={scroller} onScroll={onScroll}>

@@ -1,10 +1,7 @@
-import { signal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { durationText } from '../kit/format.ts'
+import { now } from '../kit/now.ts'
 import { moment } from './scope.ts'
-
-const now = signal(Date.now())
-setInterval(() => (now.value = Date.now()), 1000)
 
 /** The time since a timestamp of the API. It counts on, except in a view of the past. */
 export function Age({ since }: { readonly since: string | null | undefined }): VNode | null {

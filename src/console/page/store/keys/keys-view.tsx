@@ -1,0 +1,108 @@
+import type { VNode } from 'preact'
+import { useEffect, useMemo, useState } from 'preact/hooks'
+import type { ByteString, Failure } from '../../../protocol/index.ts'
+import { useFollow, useLoad, type Source } from '../../connection/follow.ts'
+import { valueOf } from '../../connection/loadable.ts'
+import { session } from '../../connection/session.ts'
+import { call, open } from '../../connection/socket.ts'
+import { whileVisible } from '../../connection/while-visible.ts'
+import { Search } from '../../kit/controls.tsx'
+import { Card, Heading } from '../../kit/layout.tsx'
+import { Await, Empty, Failed } from '../../kit/states.tsx'
+import { linkTo, setParams, type Params } from '../../shell/router.ts'
+import { keyText, parseKey } from '../bytes.ts'
+import { KeyPanel } from './key-panel.tsx'
+import { NewKey } from './new-key.tsx'
+import { TreeList } from './tree-list.tsx'
+import { KeyTree } from './tree.ts'
+
+/** Each prefix starts a watch, so the field waits for a pause in the typing. */
+const TYPING_MS = 200
+
+/** The tree of the keys with `prefix`, and the panel of `key`. */
+export function KeysView({ params }: { readonly params: Params }): VNode {
+  const { prefix = '', key = '' } = params
+  const [isCreating, setCreating] = useState(false)
+  const folder = key.slice(0, key.lastIndexOf('/') + 1)
+  const actions = (
+    <>
+      <PrefixField prefix={prefix} />
+      <button class="primary" onClick={() => setCreating(true)}>
+        New key
+      </button>
+    </>
+  )
+  return (
+    <>
+      <Heading title="Keys" actions={actions} />
+      <div class="store-split">
+        <Card fills>
+          <LiveTree key={prefix} prefix={parseKey(prefix)} selected={parseKey(key)} />
+        </Card>
+        {key === '' ? (
+          <Card fills>
+            <Empty title="No key is selected" icon="key">
+              Choose a key to see its value and its history.
+            </Empty>
+          </Card>
+        ) : (
+          <KeyPanel key={key} storeKey={parseKey(key)} />
+        )}
+      </div>
+      {isCreating && <NewKey start={folder || prefix} onClose={() => setCreating(false)} />}
+    </>
+  )
+}
+
+function PrefixField({ prefix }: { prefix: string }): VNode {
+  const [typed, setTyped] = useState(prefix)
+  useEffect(() => setTyped(prefix), [prefix])
+  useEffect(() => {
+    if (typed === prefix) return undefined
+    const timer = setTimeout(() => setParams({ prefix: typed }), TYPING_MS)
+    return () => clearTimeout(timer)
+  }, [typed])
+  return <Search label="Jump to prefix" value={typed} onInput={setTyped} />
+}
+
+function LiveTree({ prefix, selected }: { prefix: ByteString; selected: ByteString }): VNode {
+  const tree = useMemo(() => new KeyTree(prefix, selected), [])
+  const data = useFollow(whileVisible(keepCurrent(tree, prefix)), [])
+  if (data.state === 'failed' && data.failure.code === 'forbidden') {
+    return <Readable failure={data.failure} />
+  }
+  return <Await data={data}>{() => <TreeList tree={tree} selected={selected} />}</Await>
+}
+
+/** Reading begins once the watch has started, so no change is missed. */
+function keepCurrent(tree: KeyTree, prefix: ByteString): Source<null> {
+  return async (publish, signal) => {
+    const failed = new AbortController()
+    const stop = AbortSignal.any([signal, failed.signal])
+    const onChange = (keys: readonly ByteString[] | null): void => {
+      tree.markChanged(keys)
+      publish(null)
+    }
+    await Promise.all([
+      open('store.changes', { prefix }, onChange, stop).ended,
+      tree.serve((span) => call('store.folder', span, stop), stop),
+    ]).finally(() => failed.abort())
+  }
+}
+
+/** The store refuses a range unless all of it is allowed, so the user gets links to its ranges. */
+function Readable({ failure }: { failure: Failure }): VNode {
+  const user = session.value?.user ?? ''
+  const starts = valueOf(useLoad((signal) => call('store.readable', { user }, signal), [])) ?? []
+  if (starts.length === 0) return <Failed failure={failure} />
+  return (
+    <Empty title="You may not see all of these keys" icon="lock">
+      Your roles allow reading at:
+      {starts.map(keyText).map((prefix) => (
+        <a class="mono readable" href={linkTo('keys', { prefix })}>
+          {prefix}
+        </a>
+      ))}
+    </Empty>
+  )
+}

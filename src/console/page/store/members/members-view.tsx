@@ -1,0 +1,99 @@
+import type { VNode } from 'preact'
+import { useRef, useState } from 'preact/hooks'
+import type { Alarm, MemberSample, MembersSample } from '../../../protocol/index.ts'
+import { useFollow } from '../../connection/follow.ts'
+import { valueOf } from '../../connection/loadable.ts'
+import { call, open } from '../../connection/socket.ts'
+import { whileVisible } from '../../connection/while-visible.ts'
+import { Dialog } from '../../kit/dialog.tsx'
+import { plural } from '../../kit/format.ts'
+import { Heading } from '../../kit/layout.tsx'
+import { Await } from '../../kit/states.tsx'
+import { Charts } from './charts.tsx'
+import { MemberCard } from './member-card.tsx'
+import { standingOf } from './standing.ts'
+import { extend, type Timeline } from './timeline.ts'
+
+const ALARMS = {
+  NOSPACE: {
+    meaning: 'The store has reached its quota, and refuses writes that need space.',
+    advice: 'Compact and defragment first, or the alarm returns with the next write.',
+  },
+  CORRUPT: {
+    meaning: 'Its data is damaged, or differs from that of the other members.',
+    advice: 'Disarm it only after the member has been repaired or replaced.',
+  },
+}
+
+/** The members, their alarms and their work. */
+export function MembersView(): VNode {
+  const kept = useRef<Timeline | undefined>(undefined)
+  const data = useFollow<Timeline>(
+    whileVisible((publish, stop) => {
+      const add = (sample: MembersSample): void =>
+        publish((kept.current = extend(kept.current, sample)))
+      return open('store.members', null, add, stop).ended
+    }),
+    [],
+  )
+  const members = valueOf(data)?.latest.members
+  return (
+    <>
+      <Heading title="Members">{members && summaryOf(members)}</Heading>
+      <Await data={data}>{(timeline) => <Members timeline={timeline} />}</Await>
+    </>
+  )
+}
+
+function summaryOf(members: readonly MemberSample[]): string {
+  const { leader, term } = standingOf(members)
+  const answering = members.filter(({ report }) => report !== undefined).length
+  const who = leader ? `${leader.name} leads in term ${term}` : 'No leader'
+  return `${who} · ${answering} of ${plural(members.length, 'member')} answering`
+}
+
+function Members({ timeline }: { timeline: Timeline }): VNode {
+  const { members, alarms } = timeline.latest
+  const standing = standingOf(members)
+  const nameOf = ({ member }: Alarm): string =>
+    members.find(({ id }) => id === member)?.name ?? member
+  return (
+    <>
+      {alarms.map((alarm) => (
+        <AlarmBanner key={alarm.member + alarm.type} alarm={alarm} name={nameOf(alarm)} />
+      ))}
+      <div class="grid store-members">
+        {members.map((member) => (
+          <MemberCard key={member.id} member={member} standing={standing} />
+        ))}
+      </div>
+      <Charts timeline={timeline} />
+    </>
+  )
+}
+
+function AlarmBanner({ alarm, name }: { alarm: Alarm; name: string }): VNode {
+  const [isAsking, setAsking] = useState(false)
+  const { meaning, advice } = ALARMS[alarm.type]
+  return (
+    <div class="banner bad store-alarm" role="alert">
+      <p>
+        <strong>{`${alarm.type} alarm of ${name}.`}</strong> {meaning}
+      </p>
+      <button class="small" onClick={() => setAsking(true)}>
+        Disarm
+      </button>
+      {isAsking && (
+        <Dialog
+          title={`Disarm the ${alarm.type} alarm of ${name}?`}
+          action="Disarm"
+          isDestructive
+          onConfirm={() => call('store.disarm', alarm)}
+          onClose={() => setAsking(false)}
+        >
+          <p>{advice}</p>
+        </Dialog>
+      )}
+    </div>
+  )
+}

@@ -1,0 +1,60 @@
+import type { MemberRates, MembersSample } from '../../../protocol/index.ts'
+import { standingOf } from './standing.ts'
+
+/** The charts keep an hour. */
+const KEPT_MS = 3_600_000
+/** Samples further apart had a hidden tab or a lost connection between them. */
+const GAP_MS = 5000
+
+/** The values of a chart's lines at one time, by the lines' ids. A missing one leaves a gap. */
+export interface Point<Value = number | undefined> {
+  readonly time: number
+  readonly values: Readonly<Record<string, Value>>
+}
+
+/** The latest sample, and what the charts need of the earlier ones. */
+export interface Timeline {
+  readonly latest: MembersSample
+  readonly startTime: number
+  /** New revisions per second, as the line `writes`. */
+  readonly writes: readonly Point[]
+  /** A line for each member. */
+  readonly rates: readonly Point<MemberRates | undefined>[]
+}
+
+/** The timeline after one more sample. */
+export function extend(timeline: Timeline | undefined, latest: MembersSample): Timeline {
+  const { time, ratesTime, members } = latest
+  if (timeline === undefined) return { latest, startTime: time, writes: [], rates: [] }
+  const elapsedMs = time - timeline.latest.time
+  if (elapsedMs <= 0) return { ...timeline, latest }
+  const { startTime } = timeline
+  const append = <Value>(points: readonly Point<Value>[], point: Point<Value>): Point<Value>[] => [
+    ...points.filter((old) => old.time > time - KEPT_MS),
+    point,
+  ]
+  if (elapsedMs > GAP_MS) {
+    const gap = { time, values: {} }
+    return {
+      latest,
+      startTime,
+      writes: append(timeline.writes, gap),
+      rates: append(timeline.rates, gap),
+    }
+  }
+  const added =
+    (standingOf(members).revision ?? NaN) - (standingOf(timeline.latest.members).revision ?? NaN)
+  const perSecond = added >= 0 ? (1000 * added) / elapsedMs : undefined
+  const writes = append(timeline.writes, { time, values: { writes: perSecond } })
+  if (ratesTime <= timeline.latest.ratesTime) return { ...timeline, latest, writes }
+  const values = Object.fromEntries(members.map(({ id, rates }) => [id, rates]))
+  return { latest, startTime, writes, rates: append(timeline.rates, { time, values }) }
+}
+
+/** One figure of each member's rates, as a chart's points. */
+export function pointsOf({ rates }: Timeline, figure: keyof MemberRates): Point[] {
+  return rates.map(({ time, values }) => {
+    const entries = Object.entries(values).map(([id, all]) => [id, all?.[figure]] as const)
+    return { time, values: Object.fromEntries(entries) }
+  })
+}

@@ -1,0 +1,189 @@
+import { setImmediate as turn } from 'node:timers/promises'
+import t from 'tap'
+import { pick, seededRandom } from '../../../src/base/index.ts'
+import { encodeText, keyText, parseKey } from '../../../src/console/page/store/bytes.ts'
+import { isSecret } from '../../../src/console/page/store/keys/special-keys.ts'
+import { moveIn } from '../../../src/console/page/store/keys/tree-moves.ts'
+import { KeyTree } from '../../../src/console/page/store/keys/tree.ts'
+import {
+  forComparing,
+  forEditing,
+  forReading,
+  parseValue,
+} from '../../../src/console/page/store/keys/value-text.ts'
+import {
+  countdownText,
+  leasePauseMs,
+  listPauseMs,
+} from '../../../src/console/page/store/leases/pacing.ts'
+import { lagOf, roleOf, standingOf } from '../../../src/console/page/store/members/standing.ts'
+import { extend, pointsOf } from '../../../src/console/page/store/members/timeline.ts'
+import type {
+  FolderPage,
+  FolderSpan,
+  MemberReport,
+  MemberSample,
+} from '../../../src/console/protocol/index.ts'
+import { entriesOf } from '../folder-model.ts'
+
+t.test('a key shows what is invisible or not UTF-8 as escapes', async (t) => {
+  t.equal(keyText(encodeText('/größe/a b/🙂')), '/größe/a b/🙂')
+  t.equal(keyText('a\xff\0\n\\x41'), 'a\\xff\\x00\\x0a\\\\x41')
+  t.equal(keyText(encodeText('a\u202eb')), 'a\\xe2\\x80\\xaeb', 'no reversal of the text')
+  t.equal(parseKey('C:\\dir\\x2f'), 'C:\\dir/')
+  t.strictSame(['/registry/secrets/a', 'secrets/a', '/my-secrets/a'].map(isSecret), [
+    true,
+    true,
+    false,
+  ])
+})
+
+t.test('any bytes survive being shown and typed back, as a key and as a value', async (t) => {
+  const pieces = ['\\', 'x', '41', '\xc3', '\xa4', '\xed\xa0\x80', '\xef\xbb\xbf', '\r', '\n', '\0']
+  const json = ['{"a":', '[', ']', '}', '1', ',', '" \\" ,"', ' ', '{}']
+  for (let seed = 1; seed <= 3000; seed++) {
+    const random = seededRandom(seed)
+    const draw = (): string => pick(random, seed % 2 === 0 ? pieces : json)
+    const bytes = Array.from({ length: random.below(7) }, draw).join('')
+    if (parseKey(keyText(bytes)) !== bytes) t.fail(`seed ${seed}: the key`)
+    if (parseValue(forEditing(bytes)) !== bytes) t.fail(`seed ${seed}: the value`)
+  }
+  t.equal(parseValue({ form: 'hex', text: 'f' }), undefined)
+  t.equal(parseValue({ form: 'hex', text: 'fg' }), undefined)
+  t.equal(parseValue({ form: 'json', text: '{ "a": ' }), '{ "a": ', 'broken JSON stays as typed')
+})
+
+t.test('a value is read as JSON, text or a dump', async (t) => {
+  t.strictSame(forReading('{"2":[9007199254740993,{ }],"1":"a, {b"}'), {
+    form: 'json',
+    text: '{\n  "2": [\n    9007199254740993,\n    {}\n  ],\n  "1": "a, {b"\n}',
+  })
+  t.strictSame(forReading('{no'), { form: 'text', text: '{no' })
+  t.match(forReading('k8s\0\xff').text, /^000000 {2}6b 38 73 00 ff +k8s\.\.$/)
+  t.strictSame(forComparing('[1]', '[ 1 ]'), { before: '[1]', after: '[ 1 ]' })
+})
+
+/** A tree over `keys` with pages of three entries. `draw` reads for the first `count` rows. */
+function treeOver(keys: Set<string>, shownKey = '') {
+  const tree = new KeyTree('', shownKey)
+  const reads: FolderSpan[] = []
+  const read = async (span: FolderSpan): Promise<FolderPage> => {
+    reads.push(span)
+    const all = entriesOf(keys, span)
+    return { entries: all.slice(0, 3), next: all[3]?.key }
+  }
+  void tree.serve(read, new AbortController().signal)
+  const draw = async (count = Infinity): Promise<string[]> => {
+    for (let drawn; drawn !== tree.rows.value; await turn()) {
+      drawn = tree.rows.value
+      for (const { segment } of drawn.slice(0, count)) tree.want(segment)
+    }
+    const rows = tree.rows.value
+    return rows.map(({ entry }) => (entry ? `${entry.key} ${entry.count ?? ''}`.trim() : '…'))
+  }
+  return { tree, reads, draw }
+}
+
+t.test('the tree reads only what is drawn, and again only what has changed', async (t) => {
+  const keys = new Set(['/a/1', '/a/2', '/b', '/c', '/d', '/e', '/f', '/g', '/h'])
+  const { tree, reads, draw } = treeOver(keys)
+  t.strictSame(await draw(4), ['/ 9', '/a/ 2', '/b', '/c', '…'], 'the only folder opens')
+  await draw()
+  reads.length = 0
+  keys.delete('/e')
+  tree.markChanged(['/e'])
+  t.strictSame(await draw(), ['/ 8', '/a/ 2', '/b', '/c', '/d', '/f', '/g', '/h'])
+  t.strictSame(
+    reads.map(({ from }) => from),
+    ['', '/d'],
+  )
+})
+
+t.test('the tree equals the store after random changes', async (t) => {
+  for (let seed = 1; seed <= 30; seed++) {
+    const random = seededRandom(seed)
+    const keys = new Set<string>()
+    const { tree, draw } = treeOver(keys, 'a/a/')
+    for (let step = 0; step < 40; step++) {
+      const letters = () =>
+        Array.from({ length: 1 + random.below(4) }, () => pick(random, ['a', 'a', '/', '0', '.']))
+      const changed = Array.from({ length: 3 }, () => letters().join(''))
+      for (const key of changed) if (!keys.delete(key)) keys.add(key)
+      if (step === 20) keys.clear()
+      tree.markChanged(step === 20 ? null : changed)
+      await draw(random.below(12))
+    }
+    const shown = await draw()
+    const open = new Set(tree.rows.value.filter((row) => row.isOpen).map((row) => row.entry?.key))
+    const list = (prefix: string): string[] =>
+      entriesOf(keys, { prefix, from: prefix }).flatMap(({ key, count }) =>
+        count === undefined ? [key] : [`${key} ${count}`, ...(open.has(key) ? list(key) : [])],
+      )
+    t.strictSame(shown, list(''), `seed ${seed}`)
+  }
+})
+
+t.test('arrow keys move, open and close as in a file manager', async (t) => {
+  const { tree, draw } = treeOver(new Set(['a/1', 'a/2', 'b/1']), 'a/1')
+  t.strictSame(await draw(), ['a/ 2', 'a/1', 'a/2', 'b/ 1'])
+  const moves = (pressed: string) => [0, 2, 3].map((at) => moveIn(tree.rows.value, at, pressed))
+  t.strictSame(moves('ArrowDown'), [1, 3, 3])
+  t.strictSame(moves('ArrowRight'), [1, 2, 'click'])
+  t.strictSame(moves('ArrowLeft'), ['click', 0, 3])
+  t.strictSame(moves('Home'), [0, 0, 0])
+  t.strictSame(moves('Tab'), [undefined, undefined, undefined])
+})
+
+function member(id: string, report?: Partial<MemberReport>): MemberSample {
+  const usual = { term: 2, version: '', revision: 1, appliedIndex: 1, sizeBytes: 0 }
+  return { id, name: id, isLearner: id === 'learner', report: report && { ...usual, ...report } }
+}
+
+t.test('the leader is the one of the highest term that has a leader', async (t) => {
+  const members = [
+    member('deposed', { leader: 'deposed', term: 1, appliedIndex: 4 }),
+    member('leader', { leader: 'leader', appliedIndex: 9 }),
+    member('ahead', { leader: 'leader', appliedIndex: 10 }),
+    member('learner', { leader: 'leader', appliedIndex: 9 }),
+    member('candidate', { term: 7, appliedIndex: 9 }),
+    member('killed'),
+  ]
+  const standing = standingOf(members)
+  t.strictSame(
+    members.map((one) => roleOf(one, standing)),
+    ['No leader', 'Leader', 'Follower', 'Learner', 'No leader', 'Unreachable'],
+  )
+  t.strictSame(
+    members.map(({ report }) => report && lagOf(report, standing)),
+    [5, 0, 0, 0, 0, undefined],
+  )
+})
+
+t.test('the charts get a point per sample or reading, and a gap for a pause', async (t) => {
+  const samples = [
+    { time: 1000, revision: 10, ratesTime: 0 },
+    { time: 3000, revision: 20, ratesTime: 2000 },
+    { time: 4000, revision: 20, ratesTime: 2000 },
+    { time: 60_000, revision: 99, ratesTime: 0 },
+  ].map(({ revision, ...times }) => {
+    return {
+      ...times,
+      alarms: [],
+      members: [{ ...member('a', { revision }), rates: { syncMs: 2 } }],
+    }
+  })
+  const timeline = samples.reduce<ReturnType<typeof extend> | undefined>(extend, undefined)
+  t.strictSame(
+    timeline?.writes.map(({ values }) => values['writes']),
+    [5, 0, undefined],
+  )
+  t.strictSame(timeline && pointsOf(timeline, 'syncMs').map(({ values }) => values), [{ a: 2 }, {}])
+})
+
+t.test('leases are sampled more seldom the more that costs', async (t) => {
+  const lease = { ttl: 10, grantedTtl: 10, keys: [], keyCount: 0 }
+  t.equal(leasePauseMs(lease), 5000)
+  t.ok(leasePauseMs({ ...lease, keyCount: 100_000 }) > 60_000)
+  t.ok(listPauseMs(100_000) > 60_000)
+  t.strictSame([0, 245, 7500, 273_600].map(countdownText), ['0s', '4m 05s', '2h 05m', '3d 04h'])
+})
