@@ -1,4 +1,17 @@
 import type { View } from '../shell/view.ts'
+import { Events } from './events.tsx'
+import { Nodes } from './nodes.tsx'
+import { Overview } from './overview.tsx'
+import { Pods } from './pods.tsx'
+import { Services } from './services.tsx'
+import { Workloads } from './workloads.tsx'
 
 /** The views of this folder, in the order of the sidebar. */
-export const CLUSTER_VIEWS: readonly View[] = []
+export const CLUSTER_VIEWS: readonly View[] = [
+  { path: 'overview', title: 'Overview', half: 'cluster', icon: 'overview', Content: Overview },
+  { path: 'nodes', title: 'Nodes', half: 'cluster', icon: 'node', Content: Nodes },
+  { path: 'workloads', title: 'Workloads', half: 'cluster', icon: 'workload', Content: Workloads },
+  { path: 'pods', title: 'Pods', half: 'cluster', icon: 'pod', Content: Pods },
+  { path: 'services', title: 'Services', half: 'cluster', icon: 'service', Content: Services },
+  { path: 'events', title: 'Events', half: 'cluster', icon: 'event', Content: Events },
+]

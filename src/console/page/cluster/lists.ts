@@ -1,0 +1,74 @@
+import { useMemo } from 'preact/hooks'
+import { ReplicaSet } from '../../../kube/api/generated/apps.ts'
+import { Job } from '../../../kube/api/generated/batch.ts'
+import { Pod } from '../../../kube/api/generated/core.ts'
+import type { KubeObject, Resource } from '../../../kube/api/objects/resource.ts'
+import { LOADING, valueOf, type Loadable } from '../connection/loadable.ts'
+import type { Listing } from '../kube/live-list.ts'
+import { namespace } from '../kube/scope.ts'
+import { useObjects } from '../kube/use-objects.ts'
+import { WORKLOAD_KINDS } from './model/kinds.ts'
+import { rolloutOf, type Rollout } from './model/rollout.ts'
+
+/** A live list of anything. */
+export type Items<Item> = Loadable<Pick<Listing<Item>, 'items' | 'isComplete'>>
+
+/** The rollouts of all workloads, and the kinds of workload that could not be listed. */
+export interface Rollouts {
+  readonly data: Items<Rollout>
+  readonly missing: readonly string[]
+}
+
+/** One array for all empty lists, so that results which are cached by array stay valid. */
+export const NONE: readonly never[] = []
+
+/** The live objects of the chosen namespace. */
+export function useScoped<Type extends KubeObject>(
+  resource: Resource<Type>,
+  fieldSelector?: string,
+): Items<Type> {
+  return useObjects(resource, { namespace: namespace.value, fieldSelector })
+}
+
+/** The items that have arrived. */
+export function itemsOf<Item>(data: Items<Item>): readonly Item[] {
+  return valueOf(data)?.items ?? NONE
+}
+
+/** The items, but only once all have arrived. */
+export function allItemsOf<Item>(data: Items<Item>): readonly Item[] | undefined {
+  return valueOf(data)?.isComplete === true ? itemsOf(data) : undefined
+}
+
+/** A list with other items, in the same state. */
+export function mapItems<From, To>(
+  data: Items<From>,
+  map: (items: readonly From[]) => readonly To[],
+): Items<To> {
+  if (data.state !== 'ready') return data
+  return { ...data, value: { ...data.value, items: map(data.value.items) } }
+}
+
+/** The workloads of the chosen namespace. The list fails only if no kind can be listed. */
+export function useRollouts(): Rollouts {
+  const lists = WORKLOAD_KINDS.map((resource) => useScoped(resource))
+  const pods = itemsOf(useScoped(Pod))
+  const replicaSets = itemsOf(useScoped(ReplicaSet))
+  const jobs = itemsOf(useScoped(Job))
+  return useMemo(() => {
+    const missing = WORKLOAD_KINDS.filter((_, at) => lists[at]?.state === 'failed')
+    const data = mapItems(joined(lists), (workloads) =>
+      workloads.map((workload) => rolloutOf(workload, { pods, replicaSets, jobs })),
+    )
+    return { data, missing: data.state === 'ready' ? missing.map(({ kind }) => `${kind}s`) : [] }
+  }, [...lists, pods, replicaSets])
+}
+
+function joined<Item>(lists: readonly Items<Item>[]): Items<Item> {
+  if (lists.some(({ state }) => state === 'loading')) return LOADING
+  const ready = lists.filter((list) => list.state === 'ready')
+  const first = ready.find(({ staleBy }) => staleBy) ?? ready[0]
+  if (first === undefined) return lists[0] ?? LOADING
+  const isComplete = ready.every(({ value }) => value.isComplete)
+  return { ...first, value: { items: ready.flatMap(({ value }) => value.items), isComplete } }
+}

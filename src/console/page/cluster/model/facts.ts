@@ -1,0 +1,103 @@
+import { ConfigMap, Node, Pod, Secret, Service } from '../../../../kube/api/generated/core.ts'
+import { isObject, objectsOf, textOf } from '../../../../kube/api/json.ts'
+import { asJson, type KubeObject } from '../../../../kube/api/objects/resource.ts'
+import { isKind, isWorkload, podSelectorOf, selectorText } from './kinds.ts'
+import { isProblemCondition } from './node-status.ts'
+import { podStatus } from './pod-status.ts'
+import type { Status } from './status.ts'
+
+/** Texts by their titles. */
+export type FactTexts = Readonly<Record<string, string | undefined>>
+
+/** A condition of any kind. Its `text` is its status. */
+export interface Condition extends Status {
+  readonly type: string
+  readonly reason: string
+  readonly message: string
+  readonly since: string | undefined
+}
+
+const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
+
+/** The main fields of an object. Of a Secret they are its type and the names of its keys. */
+export function factsOf(object: KubeObject): FactTexts {
+  if (isKind(object, Secret)) return { Type: object.type, Keys: keysOf(object.data) }
+  if (isKind(object, ConfigMap)) return { Keys: keysOf({ ...object.data, ...object.binaryData }) }
+  if (isKind(object, Pod)) return podFacts(object)
+  if (isKind(object, Node)) return nodeFacts(object)
+  const { spec, status } = asJson(object)
+  if (isKind(object, Service)) {
+    return { Selector: selectorText({ matchLabels: object.spec.selector }), ...scalarsOf(spec) }
+  }
+  if (isWorkload(object)) return { Selector: podSelectorOf(object), ...scalarsOf(spec) }
+  return { ...scalarsOf(status), ...scalarsOf(spec) }
+}
+
+/** The annotations to show. Tools copy whole objects into them, so a Secret's have no values. */
+export function annotationsOf(object: KubeObject): FactTexts {
+  const entries = Object.entries(object.metadata.annotations ?? {})
+  const hidesAll = isKind(object, Secret)
+  return Object.fromEntries(
+    entries.map(([key, value]) => [key, hidesAll || key === LAST_APPLIED ? undefined : value]),
+  )
+}
+
+/** The conditions of an object. Those of a custom kind may have any shape. */
+export function conditionsOf(object: KubeObject): readonly Condition[] {
+  const { status } = asJson(object)
+  return objectsOf(isObject(status) ? status['conditions'] : undefined).map((condition) => {
+    const type = textOf(condition['type'])
+    const text = textOf(condition['status'])
+    const since = textOf(condition['lastTransitionTime'])
+    return {
+      type,
+      text,
+      tone: text === (isProblemCondition(type) ? 'False' : 'True') ? 'good' : 'warn',
+      reason: textOf(condition['reason']),
+      message: textOf(condition['message']),
+      since: Number.isNaN(Date.parse(since)) ? undefined : since,
+    }
+  })
+}
+
+function podFacts(pod: Pod): FactTexts {
+  const { ready, restarts } = podStatus(pod)
+  return {
+    Ready: ready,
+    Restarts: String(restarts),
+    IP: pod.status.podIP,
+    'Service account': pod.spec.serviceAccountName,
+    'QoS class': pod.status.qosClass,
+    'Restart policy': pod.spec.restartPolicy,
+  }
+}
+
+function nodeFacts({ spec, status: { addresses = [], nodeInfo } }: Node): FactTexts {
+  const taints = (spec.taints ?? []).map(
+    ({ key, value, effect }) => `${key}${value === undefined ? '' : `=${value}`}:${effect}`,
+  )
+  return {
+    Addresses: addresses.map(({ address }) => address).join(', '),
+    'Pod CIDR': spec.podCIDR,
+    Version: nodeInfo.kubeletVersion,
+    Runtime: nodeInfo.containerRuntimeVersion,
+    System: `${nodeInfo.osImage} ${nodeInfo.architecture}`.trim(),
+    Taints: taints.join(', '),
+  }
+}
+
+function keysOf(data: object | undefined): string {
+  return Object.keys(data ?? {}).join(', ')
+}
+
+/** The short plain fields of a spec or a status: `clusterIP` becomes `Cluster IP`. */
+function scalarsOf(part: Parameters<typeof isObject>[0]): FactTexts {
+  const fields = Object.entries(isObject(part) ? part : {}).flatMap(([name, value]) => {
+    if (typeof value === 'object' || String(value).length > 120) return []
+    const words = name
+      .replace(/([a-z])([A-Z])/g, '$1 $2')
+      .replace(/ [A-Z](?=[a-z])/g, (start) => start.toLowerCase())
+    return [[words.charAt(0).toUpperCase() + words.slice(1), String(value)] as const]
+  })
+  return Object.fromEntries(fields)
+}

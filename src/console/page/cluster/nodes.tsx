@@ -1,0 +1,46 @@
+import type { VNode } from 'preact'
+import { Node, Pod } from '../../../kube/api/generated/core.ts'
+import { VirtualList } from '../kit/virtual-list.tsx'
+import { namespace } from '../kube/scope.ts'
+import { useScoped } from './lists.ts'
+import { selectorText } from './model/kinds.ts'
+import { nodeStatuses } from './model/node-status.ts'
+import { ListView } from './parts/list-view.tsx'
+import { NodePanel, Unscheduled } from './parts/node-panel.tsx'
+import { PodLegend } from './parts/pod-cells.tsx'
+
+/** As in `styles/cluster.css`. */
+const ROW_HEIGHT = 116
+
+/** All nodes with their pods. Only those in view are drawn. */
+export function Nodes(): VNode {
+  const pods = useScoped(Pod)
+  const scope = namespace.value
+  return (
+    <ListView
+      title="Nodes"
+      noun="node"
+      icon="node"
+      data={useScoped(Node)}
+      textOf={searchText}
+      hint={<code>keelson up --nodes 3</code>}
+      actions={<PodLegend />}
+      above={[
+        scope !== '' && <p class="banner muted">Only the pods of {scope} are shown and counted.</p>,
+        <Unscheduled pods={pods} />,
+      ]}
+    >
+      {(nodes) => (
+        <VirtualList items={nodes} rowHeight={ROW_HEIGHT}>
+          {(node) => <NodePanel key={node.metadata.uid} node={node} pods={pods} hasFaults />}
+        </VirtualList>
+      )}
+    </ListView>
+  )
+}
+
+function searchText(node: Node): string {
+  const { name, labels } = node.metadata
+  const statuses = nodeStatuses(node).map(({ text }) => text)
+  return [name, ...statuses, selectorText({ matchLabels: labels })].join(' ')
+}

@@ -1,0 +1,122 @@
+import type { VNode } from 'preact'
+import { Event, Node, Pod, Service } from '../../../kube/api/generated/core.ts'
+import { EndpointSlice } from '../../../kube/api/generated/discovery.ts'
+import { countText } from '../kit/format.ts'
+import { Card, Heading } from '../kit/layout.tsx'
+import { Await, Empty } from '../kit/states.tsx'
+import { namespace } from '../kube/scope.ts'
+import { linkTo } from '../shell/router.ts'
+import { allItemsOf, itemsOf, mapItems, useRollouts, useScoped, type Rollouts } from './lists.ts'
+import { newestFirst, WARNINGS } from './model/events.ts'
+import { nodeStatus } from './model/node-status.ts'
+import { POD_STAGES, podStatus } from './model/pod-status.ts'
+import { isUnsettled, notableFirst } from './model/rollout.ts'
+import { routeOf } from './model/service-route.ts'
+import { mostUrgent } from './model/status.ts'
+import { EventFeed } from './parts/event-feed.tsx'
+import { FirstSteps } from './parts/first-steps.tsx'
+import { HealthTile } from './parts/health-tile.tsx'
+import { Missing } from './parts/labels.tsx'
+import { NodePanel, Unscheduled } from './parts/node-panel.tsx'
+import { PodLegend } from './parts/pod-cells.tsx'
+import { RolloutPanel } from './parts/rollout-panel.tsx'
+
+/** How many of each the overview shows. */
+const SHOWN = { nodes: 6, rollouts: 6, calmRollouts: 3, warnings: 5 }
+const UNKNOWN = { text: 'With unknown endpoints', tone: 'muted' } as const
+
+/** The state of the cluster on one screen. Each card has its own lists, and fails on its own. */
+export function Overview(): VNode {
+  const rollouts = useRollouts()
+  const pods = useScoped(Pod)
+  const isEmpty = allItemsOf(pods)?.length === 0 && allItemsOf(rollouts.data)?.length === 0
+  return (
+    <>
+      <Heading title={namespace.value === '' ? 'Overview' : `Overview of ${namespace.value}`} />
+      <Health rollouts={rollouts} />
+      <NodesCard />
+      <div class="halves">
+        {isEmpty ? <FirstSteps /> : <RolloutsCard {...rollouts} />}
+        <WarningsCard />
+      </div>
+    </>
+  )
+}
+
+function Health({ rollouts }: { rollouts: Rollouts }): VNode {
+  const nodes = mapItems(useScoped(Node), (all) => all.map(nodeStatus))
+  const pods = mapItems(useScoped(Pod), (all) => all.map((pod) => POD_STAGES[podStatus(pod).stage]))
+  const slices = useScoped(EndpointSlice)
+  const services = mapItems(useScoped(Service), (all) =>
+    all.map((service) => (allItemsOf(slices) ? routeOf(service, itemsOf(slices)) : UNKNOWN)),
+  )
+  return (
+    <div class="health">
+      <HealthTile title="Nodes" icon="node" statuses={nodes} />
+      <HealthTile title="Workloads" icon="workload" statuses={rollouts.data} />
+      <HealthTile title="Pods" icon="pod" statuses={pods} />
+      <HealthTile title="Services" icon="service" statuses={services} />
+    </div>
+  )
+}
+
+function NodesCard(): VNode {
+  const nodes = useScoped(Node)
+  const pods = useScoped(Pod)
+  const count = itemsOf(nodes).length
+  const more = count > SHOWN.nodes && <a href={linkTo('nodes')}>All {countText(count)}</a>
+  return (
+    <Card title="Nodes" actions={[count > 0 && <PodLegend />, more]}>
+      <Await data={nodes}>
+        {({ items }) =>
+          items.length === 0 ? (
+            <Empty icon="node" title="No nodes">
+              Pods wait until there is one. <code>keelson up --nodes 3</code> starts three.
+            </Empty>
+          ) : (
+            <div class="node-grid">
+              {mostUrgent(items, SHOWN.nodes, nodeStatus).map((node) => (
+                <NodePanel key={node.metadata.uid} node={node} pods={pods} />
+              ))}
+            </div>
+          )
+        }
+      </Await>
+      <Unscheduled pods={pods} />
+    </Card>
+  )
+}
+
+function RolloutsCard({ data, missing }: Rollouts): VNode {
+  const unsettled = itemsOf(data).filter(isUnsettled)
+  const shown =
+    unsettled.length > SHOWN.calmRollouts
+      ? mostUrgent(unsettled, SHOWN.rollouts, (rollout) => rollout)
+      : notableFirst(itemsOf(data)).slice(0, SHOWN.calmRollouts)
+  const panels = shown.map((one) => <RolloutPanel key={one.workload.metadata.uid} rollout={one} />)
+  return (
+    <Card title="Rollouts" actions={<a href={linkTo('workloads')}>All workloads</a>}>
+      <Missing kinds={missing} />
+      <Await data={data}>
+        {() => (panels.length > 0 ? panels : <Empty icon="workload" title="No workloads" />)}
+      </Await>
+    </Card>
+  )
+}
+
+function WarningsCard(): VNode {
+  const all = <a href={linkTo('events', { warnings: 'only' })}>All warnings</a>
+  return (
+    <Card title="Recent warnings" actions={all}>
+      <Await data={useScoped(Event, WARNINGS)}>
+        {({ items }) =>
+          items.length === 0 ? (
+            <Empty icon="event" title="No warnings" />
+          ) : (
+            <EventFeed events={newestFirst(items).slice(0, SHOWN.warnings)} hasSubjects />
+          )
+        }
+      </Await>
+    </Card>
+  )
+}

@@ -1,0 +1,44 @@
+import type { VNode } from 'preact'
+import { countText } from '../../kit/format.ts'
+import { Icon, type IconName } from '../../kit/icon.tsx'
+import { linkTo } from '../../shell/router.ts'
+import { allItemsOf, itemsOf, type Items } from '../lists.ts'
+import { tally, type Status } from '../model/status.ts'
+
+interface Props {
+  /** The title of the view that the tile leads to. */
+  readonly title: string
+  readonly icon: IconName
+  readonly statuses: Items<Status>
+}
+
+/** The number of objects of one sort, and how many of them have each status. */
+export function HealthTile({ title, icon, statuses }: Props): VNode {
+  const tallies = tally(itemsOf(statuses))
+  const failure = statuses.state === 'failed' ? statuses.failure : undefined
+  const count = statuses.state === 'ready' ? countText(itemsOf(statuses).length) : ''
+  return (
+    <a class="card health-tile" href={linkTo(title.toLowerCase())} title={failure?.message}>
+      <header>
+        <h2>
+          <Icon name={icon} />
+          {title}
+        </h2>
+        <strong>{failure ? '–' : allItemsOf(statuses) ? count : `${count}…`}</strong>
+      </header>
+      <div class="shares">
+        {tallies.toReversed().map(({ text, tone, count }) => (
+          <div key={text} class={tone} style={{ flexGrow: count }} />
+        ))}
+      </div>
+      <p>
+        {failure && (failure.code === 'forbidden' ? 'You may not see this' : 'Unavailable')}
+        {tallies.map(({ text, tone, count }) => (
+          <span key={text}>
+            <b class={tone}>{countText(count)}</b> {text.toLowerCase()}{' '}
+          </span>
+        ))}
+      </p>
+    </a>
+  )
+}
