@@ -33,6 +33,8 @@ const PARTS = [
   ["Go's envtest under keelson run", 'test/run.mjs testing/envtest'],
   ['examples for node:test and pytest', 'test/run.mjs testing/examples'],
   ['20 test clusters at once', 'test/run.mjs testing/many-clusters'],
+  ['scheduled backups of three members', 'test/run.mjs backups/scheduled'],
+  ['real pods after a restore', 'test/run.mjs pods/restore'],
   ['leftovers of 200 pods', 'test/run.mjs pods/leftovers'],
   ['an operator and an extension server as pods', 'test/run.mjs pods/operator pods/extension'],
   ['checks of the scenarios and the benchmark', 'test/run.mjs scenarios/planted bench/compare'],

@@ -48,6 +48,7 @@ export const SMOKE = [
 
 /** `npm run nightly`: they take minutes, need a program that does, or check only a test. */
 export const NIGHTLY = [
+  'cluster/backups/scheduled',
   'cluster/kube/sample-apiserver',
   'cluster/machines/rolling-upgrade',
   'conformance/beside-etcd',
@@ -58,6 +59,7 @@ export const NIGHTLY = [
   'cluster/pods/extension-server',
   'cluster/pods/leftovers',
   'cluster/pods/operator',
+  'cluster/pods/restore',
   'cluster/pods/upstream-api',
   'monitoring/prometheus',
   'scenarios/planted',

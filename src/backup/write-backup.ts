@@ -15,17 +15,20 @@ export interface BackupPiece {
 
 /**
  * Streams a pinned state as an etcd snapshot file. It makes two passes, since the first page refers
- * to the last, and yields to the event loop after each slice.
+ * to the last, and yields to the event loop after each slice. The signal also ends the first pass.
  */
 export async function* writeBackup(
   pinned: DiskSnapshot,
   clock: Clock,
   storageVersion: string,
+  signal?: AbortSignal,
 ): AsyncGenerator<BackupPiece, void, void> {
   const turns = new Turns(clock)
   let end = await turns.next()
   const pause = async (): Promise<void> => {
-    if (clock.now() >= end) end = await turns.next()
+    if (clock.now() < end) return
+    end = await turns.next()
+    signal?.throwIfAborted()
   }
   const counting = BoltWriter.counting()
   for await (const _ of addState(counting, pinned, storageVersion)) await pause()

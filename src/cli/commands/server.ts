@@ -38,8 +38,10 @@ import {
 } from '../../rpc/index.ts'
 import { countCalls, createMetrics, startHttpServer } from '../../server/http/index.ts'
 import { createServices, API_VERSION, CLUSTER_VERSION, WorkTimes } from '../../server/index.ts'
+import type { PlannedBackups } from '../backups/member-backups.ts'
 import { announce, publishMember } from '../server/announce.ts'
 import { authOptions } from '../flags/auth-flags.ts'
+import { backupFlagTexts } from '../flags/backup-flags.ts'
 import { checkControllers } from '../flags/component-options.ts'
 import { clientEngine, loadEngine } from '../server/client-engine.ts'
 import { openClientSite } from '../server/client-http.ts'
@@ -95,8 +97,9 @@ export async function runServer(args: readonly string[]): Promise<number> {
 async function run(flags: ServerFlags, warnings: readonly string[]): Promise<number> {
   const wrong =
     refuseFlags(flags) ?? (await checkControllers(flags.list('controllers')).catch(errorText))
-  if (wrong !== undefined) {
-    console.error(`keelson server: ${wrong}`)
+  const backups = wrong ?? (await backupPlan(flags).catch(errorText))
+  if (typeof backups === 'string') {
+    console.error(`keelson server: ${backups}`)
     return EXIT_USAGE
   }
   tuneEngine()
@@ -107,7 +110,7 @@ async function run(flags: ServerFlags, warnings: readonly string[]): Promise<num
     process.once('SIGTERM', resolve).once('SIGINT', resolve)
   })
   let opened: Closable[] = []
-  let reason = await runOnce(flags, log, opened, signal)
+  let reason = await runOnce(flags, backups, log, opened, signal)
   // Restart only while the directory holds a member: otherwise a start would bootstrap a new one.
   const disk = createLevelDisk(join(dataDirOf(flags), 'member'), log)
   while (reason instanceof RecoverableFault && (await isInitialised(disk).catch(() => false))) {
@@ -117,7 +120,7 @@ async function run(flags: ServerFlags, warnings: readonly string[]): Promise<num
     opened = []
     // Damage is repaired at once, but disk space must be waited for.
     if (reason.waitsForSpace) await Promise.race([signal, sleep(realClock, FULL_RETRY_MS)])
-    reason = await runOnce(flags, log, opened, signal)
+    reason = await runOnce(flags, backups, log, opened, signal)
   }
   if (reason instanceof MembershipError && reason.code === 'removed') {
     // Exit with 0, so that a supervisor does not restart a removed member.
@@ -157,6 +160,7 @@ class RecoverableFault extends Error {
 /** Runs the member once, and resolves with the signal or error that stopped it. */
 function runOnce(
   flags: ServerFlags,
+  backups: PlannedBackups | undefined,
   log: Log,
   opened: Closable[],
   signal: Promise<NodeJS.Signals>,
@@ -172,7 +176,7 @@ function runOnce(
       else resolve(fault !== undefined && (isServing || fault.waitsForSpace) ? fault : error)
     }
     void signal.then(resolve)
-    const begun = serve(flags, log, opened, onFatal).then(() => {
+    const begun = serve(flags, backups, log, opened, onFatal).then(() => {
       isServing = true
     }, onFatal)
   })
@@ -191,6 +195,7 @@ function openLog(flags: ServerFlags): Log | undefined {
 /** Starts all parts and adds each to `opened`. Resolves when clients are served. */
 async function serve(
   flags: ServerFlags,
+  plan: PlannedBackups | undefined,
   log: Log,
   opened: Closable[],
   onFatal: (error: Error) => void,
@@ -241,7 +246,10 @@ async function serve(
     ...auth,
     onFatal: (error) => member.fail(error),
   })
+  const backups = await plan?.start(member, { folder, keysDir: keysDirOf(flags) }, log)
+  if (backups !== undefined) opened.push(backups)
   const metrics = createMetrics(member, {
+    backups: backups?.figures,
     workTimes,
     features: featuresOf(flags.gates()),
     traffic: () => rpc.traffic(),
@@ -283,9 +291,21 @@ async function listenForObjects(
 ): Promise<readonly Closable[]> {
   if (flags.list('listen-object-urls').length === 0) return []
   const { serveOwnObjects } = await import('../server/member-objects.ts')
-  const keysDir = flags.text('object-keys-dir') || join(dataDirOf(flags), 'object-keys')
+  const keysDir = keysDirOf(flags)
   const { receiveBytesMax } = serverOptions(flags)
   return [await serveOwnObjects(flags, { id, keysDir, services, receiveBytesMax }, log)]
+}
+
+/** The code of scheduled backups is imported only if a flag asks for them. */
+async function backupPlan(flags: ServerFlags): Promise<PlannedBackups | undefined> {
+  const given = backupFlagTexts((name) => (flags.given(name) ? flags.value(name) : undefined))
+  if (Object.keys(given).length === 0) return undefined
+  const { planMemberBackups } = await import('../backups/member-backups.ts')
+  return planMemberBackups(given, flags.list('listen-object-urls').length > 0)
+}
+
+function keysDirOf(flags: ServerFlags): string {
+  return flags.text('object-keys-dir') || join(dataDirOf(flags), 'object-keys')
 }
 
 function dataDirOf(flags: ServerFlags): string {

@@ -4,7 +4,9 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { errorText, printable } from '../../base/index.ts'
 import { ENDING_SIGNALS, LocalCluster, readRecord } from '../../member/supervisor/index.ts'
+import { prepareUp } from '../backups/prepare-up.ts'
 import { apiFlagsOf, withApiFlags, type ApiFlagTexts } from '../flags/api-flags.ts'
+import { backupFlagsOf, withBackupFlags, type BackupFlagTexts } from '../flags/backup-flags.ts'
 import {
   checkControllers,
   controllersOption,
@@ -46,6 +48,8 @@ interface UpOptions {
   readonly scheduler: boolean
   readonly tlsSan: readonly string[]
   readonly apiFlags: ApiFlagTexts
+  readonly backupFlags: BackupFlagTexts
+  readonly restore?: string
 }
 
 /** The parts of a running `keelson up`. */
@@ -68,14 +72,18 @@ export function upCommand(): Command {
     .option('--json', 'use free ports, and print one line of JSON once the cluster serves')
     .option('--no-objects', 'do not serve the Kubernetes API')
   return (
-    withApiFlags(withNodeOptions(base), 'audit-log-path')
+    withApiFlags(withBackupFlags(withNodeOptions(base)), 'audit-log-path')
       .addOption(controllersOption())
       .addOption(noSchedulerOption())
       .addOption(tlsSanOption())
       // The default now; still accepted for older scripts.
       .addOption(new Option('--objects').default(true).hideHelp())
-      .action(async (given: Omit<UpOptions, 'apiFlags'>, command: Command) => {
-        const options = { ...given, apiFlags: apiFlagsOf(command) }
+      .action(async (given: Omit<UpOptions, 'apiFlags' | 'backupFlags'>, command: Command) => {
+        const options = {
+          ...given,
+          apiFlags: apiFlagsOf(command),
+          backupFlags: backupFlagsOf(command),
+        }
         if (!options.objects && (options.nodes ?? 0) > 0) {
           throw new InvalidArgumentError('--nodes needs the Kubernetes API: remove --no-objects')
         }
@@ -131,12 +139,14 @@ async function up(options: UpOptions): Promise<number> {
   const isJson = options.json === true
   await assertNotRunning(options.dataDir)
   const screen = new UpScreen(resolve(options.dataDir), isJson)
-  const objects = options.objects ? await planObjects(options, count, screen) : undefined
+  const layout = { members: count, clientPorts: isJson ? [] : CLIENT_PORTS, onPortTaken: warn }
+  const backups = await prepareUp(options, layout, warn, signalled)
+  const objects = options.objects
+    ? await planObjects({ ...options, ...backups.nodes }, count, screen).catch(backups.giveUp)
+    : undefined
   const cluster = await LocalCluster.open(options.dataDir, {
-    members: count,
-    flags: COMPACTION_FLAGS,
-    clientPorts: isJson ? [] : CLIENT_PORTS,
-    onPortTaken: warn,
+    ...layout,
+    flags: [...COMPACTION_FLAGS, ...backups.flags],
     ownFlags: (at) => objects?.flagsOf(at) ?? [],
   })
   // Any exit stops the members too, such as the one after stdout was closed.

@@ -1,5 +1,6 @@
 import { availableParallelism } from 'node:os'
 import { API_FLAGS } from './api-flags.ts'
+import { BACKUP_FLAGS } from './backup-flags.ts'
 import { CONTROLLERS_HELP } from './component-options.ts'
 import type { FeatureGate, FeatureGates } from './feature-gates.ts'
 import type { FlagKind, FlagValue } from './flag-value.ts'
@@ -40,7 +41,8 @@ const CA_SUBJECT = "a certificate with its CA's subject and no key identifiers i
  * `auto-disarm-nospace`, `auto-promote-learners`, `client-cert-allowed-cn` (in etcd only a config
  * file key), `controllers`, `listen-object-urls`, `local-origins-only`, `object-egress-socket`,
  * `object-keys-dir`, `prefix-quota`, `read-mode`, `rpc-engine`, `rpc-threads`, `scheduler`,
- * `service-cluster-ip-range`, `service-node-port-range` and `tls-san`; and {@link API_FLAGS}.
+ * `service-cluster-ip-range`, `service-node-port-range` and `tls-san`; {@link API_FLAGS} and
+ * {@link BACKUP_FLAGS}.
  */
 export const SERVER_FLAGS = {
   ...API_FLAGS,
@@ -77,6 +79,7 @@ export const SERVER_FLAGS = {
   'backend-batch-interval': ['duration', '0s', 'ignored', NO_BBOLT],
   'backend-batch-limit': ['integer', '0', 'ignored', NO_BBOLT],
   'backend-bbolt-freelist-type': ['text', '', 'ignored', NO_BBOLT],
+  ...BACKUP_FLAGS,
   'bcrypt-cost': ['count', '10', 'used'],
   'bootstrap-defrag-threshold-megabytes': ['count', '0', 'used'],
   'cert-file': ['text', '', 'used'],

@@ -24,6 +24,9 @@ export const REGISTRY_DIR = 'registry'
 /** The registry's log, in the cluster's directory. */
 export const REGISTRY_LOG = 'registry.log'
 
+/** Begins the name of the folder in which `up --restore` builds a cluster. A pid follows. */
+export const RESTORING_PREFIX = '.restoring-'
+
 /** A node that runs containers, as `up` shows it. */
 export interface NodeView {
   readonly name: string

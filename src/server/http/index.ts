@@ -7,6 +7,7 @@
  * endpoints must never expose a key or value, or change the member.
  */
 export type { Access } from './access.ts'
+export type { BackupFigures } from './backup-figures.ts'
 export { CallTraces } from './call-traces.ts'
 export { debugPages } from './debug-pages.ts'
 export { startHttpServer, type HttpServer } from './http-server.ts'

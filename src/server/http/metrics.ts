@@ -6,6 +6,7 @@ import { shownAlarms } from '../services/shown-alarms.ts'
 import { API_VERSION } from '../version.ts'
 import type { WorkTimes } from '../work-times.ts'
 import { FIGURES, type Figure } from './figures.ts'
+import { backupFigures, type BackupFigures } from './backup-figures.ts'
 import { addCalls } from './call-metrics.ts'
 import { fileDescriptors } from './file-descriptors.ts'
 import { addHistograms } from './histograms.ts'
@@ -51,6 +52,8 @@ export interface MetricsOptions {
   readonly features?: readonly Feature[]
   /** Reads when the member last found damage on its disk, in Unix seconds; 0 if it has not. */
   readonly damagedAt?: () => number
+  /** Set if backups are scheduled. */
+  readonly backups?: (() => BackupFigures) | undefined
 }
 
 /**
@@ -59,7 +62,7 @@ export interface MetricsOptions {
  */
 export function createMetrics(
   member: MeasuredMember,
-  { workTimes, features = [], traffic, damagedAt = () => 0 }: MetricsOptions = {},
+  { workTimes, features = [], traffic, backups, damagedAt = () => 0 }: MetricsOptions = {},
 ): Metrics {
   const extensive = workTimes !== undefined
   const registry = new Registry()
@@ -69,6 +72,7 @@ export function createMetrics(
   addProcess(extensive, registry)
   addFiles(registry)
   addFigures(extensive ? [...FIGURES, ...IDLE_FIGURES] : FIGURES, read, registry)
+  if (backups !== undefined) addFigures(backupFigures(backups), read, registry)
   addHistograms(read, extensive, registry)
   if (workTimes !== undefined) addWork(workTimes, registry)
   addPeers(member.identity.id, read, registry)

@@ -3,17 +3,18 @@ import { badArguments } from '../ctl-error.ts'
 import { bool, text, uint } from '../args/flags.ts'
 import { bytesText } from '../output/go-text.ts'
 import { showProgress } from '../output/progress.ts'
+import { S3_FLAGS, withSnapshotFile } from '../snapshot-file.ts'
 
 /**
  * The default revision bump, as in etcd's recovery guide. It exceeds the number of revisions
  * written between a backup and the loss of the cluster.
  */
-const BUMP_REVISIONS = 1_000_000_000
+export const BUMP_REVISIONS = 1_000_000_000
 const PEER_URL = 'http://localhost:2380'
 
 /** `snapshot restore`: creates the data directory for a member of a new cluster. */
 export const restoreCommand = command('restore', {
-  usage: '<filename> --data-dir <dir> [options]',
+  usage: '<filename | s3://...> --data-dir <dir> [options]',
   about: 'Restores a snapshot file, or a copy of member/snap/db, to a new data directory',
   flags: {
     bumpRevision: uint('how much to increase the latest revision after restore', BUMP_REVISIONS),
@@ -27,12 +28,13 @@ export const restoreCommand = command('restore', {
     initialMemoryMapSize: uint('ignored; accepted for compatibility with etcdutl'),
     markCompacted: bool('mark the bumped revision as compacted, so that clients relist', true),
     name: text("this member's name", 'default'),
+    ...S3_FLAGS,
     skipHashCheck: bool('skip the checksum check (needed for a copy of member/snap/db)'),
     walDir: text('directory for the Raft log (default: inside the data directory)'),
   },
   run: async ({ args, flags, given, ctl }) => {
-    const [file] = args
-    if (file === undefined || args.length > 1) {
+    const [url] = args
+    if (url === undefined || args.length > 1) {
       throw badArguments('snapshot restore requires exactly one argument')
     }
     const { name, initialClusterToken, initialAdvertisePeerUrls: urls } = flags
@@ -43,12 +45,12 @@ export const restoreCommand = command('restore', {
     const { restoreBackup } = await import('../../../backup/index.ts')
     const { skipHashCheck, walDir } = flags
     const cluster = { name, initialCluster, initialClusterToken }
-    const backup = { file, dataDir, walDir, skipHashCheck, bumpRevision }
+    const backup = { dataDir, walDir, skipHashCheck, bumpRevision }
     const progress = await showProgress(ctl.io, bytesText)
-    const restoring = restoreBackup(
-      { ...cluster, ...backup, initialAdvertisePeerUrls: peerUrls },
-      progress.set,
-    )
+    const restoring = withSnapshotFile({ ...flags, url }, ctl.io, (file) => {
+      const options = { ...cluster, ...backup, file, initialAdvertisePeerUrls: peerUrls }
+      return restoreBackup(options, progress.set)
+    })
     const restored = await restoring.finally(progress.end)
     const { compactRevision, leases, revision, writes } = restored
     await ctl.show({

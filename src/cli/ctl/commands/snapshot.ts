@@ -1,9 +1,12 @@
+import type { BackupStatus } from '../../../backup/index.ts'
 import { ClientError } from '../../../client/index.ts'
 import { command, commandGroup, type CtlCommand } from '../command.ts'
 import { badArguments, CtlError } from '../ctl-error.ts'
 import { callFailure, faultText, statusText } from '../failure.ts'
 import { bytesText } from '../output/go-text.ts'
 import { showProgress } from '../output/progress.ts'
+import { S3_FLAGS, withSnapshotFile } from '../snapshot-file.ts'
+import { listCommand } from './snapshot-list.ts'
 import { restoreCommand } from './snapshot-restore.ts'
 
 const saveCommand = command('save', {
@@ -43,43 +46,49 @@ const saveCommand = command('save', {
 })
 
 const statusCommand = command('status', {
-  usage: '<filename>',
+  usage: '<filename | s3://...>',
   about: 'Gets backend snapshot status of a given file',
-  run: async ({ args, ctl }) => {
-    const [path] = args
-    if (path === undefined || args.length > 1) {
+  flags: S3_FLAGS,
+  run: async ({ args, flags, ctl }) => {
+    const [url] = args
+    if (url === undefined || args.length > 1) {
       throw badArguments('snapshot status requires exactly one argument')
     }
-    const { BackupFile, backupStatus, EtcdBackup } = await import('../../../backup/index.ts')
-    const file = await BackupFile.open(path)
-    try {
-      const { hash, revision, totalKey, totalSize, version } = backupStatus(new EtcdBackup(file))
-      const counts = [revision, totalKey].map(String)
-      const row = [hash.toString(16), ...counts, bytesText(totalSize), version]
-      await ctl.show({
-        simple: () => [row.join(', ')],
-        table: () => ({
-          head: ['hash', 'revision', 'total keys', 'total size', 'version'],
-          rows: [row],
-        }),
-        json: () => ({ hash, revision, totalKey, totalSize, version }),
-        fields: () => [
-          `"Hash" : ${hash}`,
-          `"Revision" : ${revision}`,
-          `"Keys" : ${totalKey}`,
-          `"Size" : ${totalSize}`,
-          `"Version" : ${version}`,
-        ],
-      })
-    } finally {
-      await file.close()
-    }
+    const status = await withSnapshotFile({ ...flags, url }, ctl.io, readStatus)
+    const { hash, revision, totalKey, totalSize, version } = status
+    const counts = [revision, totalKey].map(String)
+    const row = [hash.toString(16), ...counts, bytesText(totalSize), version]
+    await ctl.show({
+      simple: () => [row.join(', ')],
+      table: () => ({
+        head: ['hash', 'revision', 'total keys', 'total size', 'version'],
+        rows: [row],
+      }),
+      json: () => ({ hash, revision, totalKey, totalSize, version }),
+      fields: () => [
+        `"Hash" : ${hash}`,
+        `"Revision" : ${revision}`,
+        `"Keys" : ${totalKey}`,
+        `"Size" : ${totalSize}`,
+        `"Version" : ${version}`,
+      ],
+    })
   },
 })
+
+async function readStatus(path: string): Promise<BackupStatus> {
+  const { BackupFile, backupStatus, EtcdBackup } = await import('../../../backup/index.ts')
+  const file = await BackupFile.open(path)
+  try {
+    return backupStatus(new EtcdBackup(file))
+  } finally {
+    await file.close()
+  }
+}
 
 /** `snapshot`: saves, inspects and restores snapshot files, which etcd can use too. */
 export const snapshotCommand: CtlCommand = commandGroup(
   'snapshot',
   'Saves, inspects and restores etcd-compatible snapshot files',
-  [saveCommand, statusCommand, restoreCommand],
+  [saveCommand, listCommand, statusCommand, restoreCommand],
 )

@@ -1,0 +1,91 @@
+import type { Place, StoredFile } from './place.ts'
+
+const SNAPSHOT = '.db'
+const KEYS = '.keys.tar'
+const OWN_NAME = /^keelson-([\da-f]{16})-(\d{8}T\d{6}Z)-r(\d+)\.(?:db|keys\.tar)$/
+
+/** What the name of a scheduled backup says. */
+export interface Origin {
+  /** In 16 hexadecimal digits. */
+  readonly clusterId: string
+  /** When the backup began, in Unix milliseconds of a whole second. */
+  readonly time: number
+  /** The store's revision then. The file holds this one, and perhaps some later ones. */
+  readonly revision: number
+}
+
+/** A snapshot file in a place. */
+export interface Backup {
+  readonly name: string
+  readonly bytes: number
+  /** The time in its name, or else that of its last change. */
+  readonly time: number
+  /** Undefined for a file that was not made by a schedule. */
+  readonly origin: Origin | undefined
+  /** The name of the archive of the Kubernetes API's keys, if one lies beside it. */
+  readonly keys: string | undefined
+}
+
+/** Such as `keelson-cdf818194e3a8c32-20260102T030405Z-r1234.db`. */
+export function backupName({ clusterId, time, revision }: Origin): string {
+  const stamp = new Date(time).toISOString().replaceAll(/[-:]|\.\d+/g, '')
+  return `keelson-${clusterId}-${stamp}-r${revision}${SNAPSHOT}`
+}
+
+/** The name of the keys that belong to a snapshot file. */
+export function keysName(backup: string): string {
+  return (backup.endsWith(SNAPSHOT) ? backup.slice(0, -SNAPSHOT.length) : backup) + KEYS
+}
+
+/** Reads the name of a scheduled backup or of its keys; undefined for any other name. */
+export function originOf(name: string): Origin | undefined {
+  const [, clusterId = '', stamp = '', revision] = OWN_NAME.exec(name) ?? []
+  const time = Date.parse(stamp.replace(/(....)(..)(..)T(..)(..)/, '$1-$2-$3T$4:$5:'))
+  return Number.isNaN(time) ? undefined : { clusterId, time, revision: Number(revision) }
+}
+
+/** The snapshot files among `files`, the oldest first. */
+export function backupsAmong(files: readonly StoredFile[]): readonly Backup[] {
+  const names = new Set(files.map(({ name }) => name))
+  const snapshots = files.filter(({ name }) => name.endsWith(SNAPSHOT))
+  const backups = snapshots.map(({ name, bytes, modified }): Backup => {
+    const origin = originOf(name)
+    const keys = names.has(keysName(name)) ? keysName(name) : undefined
+    return { name, bytes, time: origin?.time ?? modified, origin, keys }
+  })
+  const revision = ({ origin }: Backup): number => origin?.revision ?? 0
+  return backups.toSorted((a, b) => a.time - b.time || revision(a) - revision(b))
+}
+
+/** The snapshot files in a place, the oldest first. */
+export async function listBackups(place: Place): Promise<readonly Backup[]> {
+  return backupsAmong(await place.list())
+}
+
+/**
+ * Whether a file is from the past of the cluster that is at `now`. A cluster that starts empty with
+ * the same flags has the same id, and must not delete the backups that would bring its data back.
+ */
+export function isOwn(name: string, now: Origin): boolean {
+  const origin = originOf(name)
+  if (origin?.clusterId !== now.clusterId) return false
+  return origin.time <= now.time && origin.revision <= now.revision
+}
+
+/**
+ * The files to delete once the backup of `taken` is good: its cluster's backups beyond the newest
+ * `keep`, its damaged ones, and keys without a backup. With a `keep` of 0, only such keys go.
+ */
+export function expiredFiles(
+  files: readonly StoredFile[],
+  taken: Origin,
+  keep: number,
+  damaged: readonly string[],
+): readonly string[] {
+  const own = files.filter(({ name }) => isOwn(name, taken))
+  const all = backupsAmong(own).map(({ name }) => name)
+  const others = all.filter((name) => name !== backupName(taken) && !damaged.includes(name))
+  const newest = keep === 0 ? all : others.toReversed().slice(0, keep - 1)
+  const kept = new Set([backupName(taken), ...newest].flatMap((name) => [name, keysName(name)]))
+  return own.map(({ name }) => name).filter((name) => !kept.has(name))
+}

@@ -1,0 +1,61 @@
+import { createWriteStream } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import { pipeline } from 'node:stream/promises'
+import { keysName, listBackups } from './catalog.ts'
+import { findFault } from './checksum.ts'
+import { isS3Url, openPlace, splitLocation, type Location } from './open-place.ts'
+import { ArchiveError, readAll, type Environment, type Place } from './place.ts'
+
+/** A backup to restore. */
+export interface ChosenBackup {
+  readonly place: Place
+  readonly name: string
+  /** The archive of the Kubernetes API's keys, if one lies beside it. */
+  readonly keys: Buffer | undefined
+  /** What the user should know about the choice. */
+  readonly warnings: readonly string[]
+}
+
+/**
+ * The file at a location, or the newest intact backup if that is a folder. An S3 URL is a file if
+ * it ends with `.db`. Throws `noBackup`, also rather than pass over a file that it cannot read.
+ */
+export async function chooseBackup(
+  location: Location,
+  env: Environment,
+  signal: AbortSignal,
+): Promise<ChosenBackup> {
+  const { url } = location
+  const whole = openPlace(location, env, signal)
+  const isFile = isS3Url(url) ? url.endsWith('.db') : !(await stat(url)).isDirectory()
+  if (!isFile) return newestIn(whole, url)
+  const [folder, name] = splitLocation(location)
+  const place = openPlace(folder, env, signal)
+  const hasKeys = (await place.list()).some((file) => file.name === keysName(name))
+  const keys = hasKeys ? await readAll(place.read(keysName(name))) : undefined
+  return { place, name, keys, warnings: [] }
+}
+
+/** Copies a file to a path on this machine, for the owner alone. */
+export async function download(place: Place, name: string, path: string): Promise<void> {
+  await pipeline(place.read(name), createWriteStream(path, { flags: 'wx', mode: 0o600 }))
+}
+
+async function newestIn(place: Place, url: string): Promise<ChosenBackup> {
+  const backups = await listBackups(place)
+  const warnings: string[] = []
+  const clusters = new Set(backups.flatMap(({ origin }) => origin?.clusterId ?? []))
+  if (clusters.size > 1) {
+    warnings.push(`${url} holds backups of ${clusters.size} clusters; the newest of all is taken`)
+  }
+  for (const { name, keys } of backups.toReversed()) {
+    const fault = await findFault(place, name)
+    if (fault === undefined) {
+      return { place, name, keys: keys ? await readAll(place.read(keys)) : undefined, warnings }
+    }
+    if (!fault.isDamaged) throw new ArchiveError('noBackup', fault.text)
+    warnings.push(`${fault.text}; an older backup is taken`)
+  }
+  const text = backups.length === 0 ? 'holds no backup (*.db)' : 'holds only damaged backups'
+  throw new ArchiveError('noBackup', `${url} ${text}`)
+}

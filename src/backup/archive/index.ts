@@ -1,0 +1,18 @@
+/**
+ * backup/archive: keeps snapshot files in a folder or an S3 bucket.
+ *
+ * A separate entry point, which only a member with scheduled backups loads. Invariants: a
+ * file gets its name only once it is complete; a backup counts as good only after it was read back;
+ * nothing is deleted but the cluster's own files, and those only after a newer backup is good. The
+ * names of the files are the only record. Credentials never come from a flag or from the network.
+ */
+export { lowerPriority } from '../lower-priority.ts'
+export { keysName, listBackups, type Backup, type Origin } from './catalog.ts'
+export { findFault } from './checksum.ts'
+export { chooseBackup, download, type ChosenBackup } from './choose-backup.ts'
+export { unpackKeys } from './keys-archive.ts'
+export { isS3Url, openPlace, splitLocation, type Location } from './open-place.ts'
+export { surveyBackups, takeBackup } from './own-backups.ts'
+export type { BackupOrder, GoodBackup, Survey } from './own-backups.ts'
+export type { Place } from './place.ts'
+export { readCredentials } from './s3-credentials.ts'

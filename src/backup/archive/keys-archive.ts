@@ -1,0 +1,51 @@
+import { readdir, stat } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { errorText } from '../../base/index.ts'
+import { makeFolder, replaceFile } from '../../member/real-world/index.ts'
+import { BackupError } from '../errors.ts'
+
+/** A file that is still being written. */
+const UNFINISHED = '.aside'
+
+/** Packs the files of a folder of keys as a tar archive; undefined while there are none. */
+export async function packKeys(folder: string): Promise<Buffer | undefined> {
+  const paths = await readdir(folder, { recursive: true }).catch((error: unknown) => {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []
+    throw error
+  })
+  const files: string[] = []
+  for (const path of paths.filter((each) => !each.endsWith(UNFINISHED)).toSorted()) {
+    if ((await stat(join(folder, path))).isFile()) files.push(`./${path}`)
+  }
+  if (files.length === 0) return undefined
+  const { create } = await import('tar')
+  // A mounted Secret consists of links.
+  return create({ cwd: folder, follow: true, portable: true, strict: true }, files).concat()
+}
+
+/** Writes the files of {@link packKeys} into a folder, for the owner alone. Throws `damaged`. */
+export async function unpackKeys(archive: Buffer, folder: string): Promise<void> {
+  const { Parser } = await import('tar')
+  const files = new Map<string, Buffer[]>()
+  let fault: string | undefined = 'it is cut short'
+  const faults: string[] = []
+  const parser = new Parser({
+    strict: true,
+    onReadEntry: (entry) => {
+      const pieces: Buffer[] = []
+      if (entry.type === 'File') files.set(entry.path, pieces)
+      if (entry.path.split('/').includes('..')) faults.push('a path leads out of it')
+      entry.on('data', (piece) => pieces.push(piece))
+    },
+  })
+  parser.on('eof', () => (fault = undefined))
+  parser.on('error', (error) => faults.push(errorText(error))).end(archive)
+  fault = faults[0] ?? fault
+  if (fault !== undefined) {
+    throw new BackupError('damaged', `the archive of the keys is damaged: ${fault}`)
+  }
+  for (const [path, pieces] of files) {
+    await makeFolder(dirname(join(folder, path)))
+    await replaceFile(join(folder, path), Buffer.concat(pieces))
+  }
+}

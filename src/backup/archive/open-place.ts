@@ -1,0 +1,40 @@
+import { basename, dirname } from 'node:path'
+import { FolderPlace } from './folder-place.ts'
+import { ArchiveError, type Environment, type Place } from './place.ts'
+import { s3Address } from './s3-address.ts'
+import { S3Client } from './s3-client.ts'
+import { S3Place } from './s3-place.ts'
+
+/** Where backups are, as the user gave it. Empty settings come from the environment. */
+export interface Location {
+  /** A path, or `s3://BUCKET/PREFIX`. */
+  readonly url: string
+  readonly s3Endpoint: string
+  readonly s3Region: string
+}
+
+/** Whether a location is in S3, and not a path. */
+export function isS3Url(url: string): boolean {
+  return url.startsWith('s3://')
+}
+
+/** Does no I/O, and throws `badLocation`. The signal ends the reads and writes of the place. */
+export function openPlace(location: Location, env: Environment, signal?: AbortSignal): Place {
+  const { url, s3Endpoint, s3Region } = location
+  if (isS3Url(url)) {
+    const address = s3Address(url, s3Endpoint, s3Region, env)
+    return new S3Place(new S3Client(address, env), address, signal)
+  }
+  const scheme = /^[a-z][a-z0-9]*:\//i.exec(url)?.[0]
+  if (scheme === undefined) return new FolderPlace(url, signal)
+  const text = `backups are in a folder or at s3://BUCKET/PREFIX, not at ${scheme}...`
+  throw new ArchiveError('badLocation', text)
+}
+
+/** Splits the location of a file into that of its place, and its name. */
+export function splitLocation(file: Location): readonly [Location, string] {
+  if (!/^s3:\/\/[^/]*\/?$/.test(file.url)) {
+    return [{ ...file, url: dirname(file.url) }, basename(file.url)]
+  }
+  throw new ArchiveError('badLocation', `${file.url} names no file: want s3://BUCKET/KEY`)
+}

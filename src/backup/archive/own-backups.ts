@@ -1,0 +1,124 @@
+import { errorText } from '../../base/index.ts'
+import { BackupError } from '../errors.ts'
+import { backupName, expiredFiles, isOwn, keysName, listBackups } from './catalog.ts'
+import type { Backup, Origin } from './catalog.ts'
+import { Checksum, checksumOf, findFault } from './checksum.ts'
+import { packKeys } from './keys-archive.ts'
+import { readAll, type Pieces, type Place } from './place.ts'
+
+/** The clocks of two members may differ by this much. */
+const SKEW_MS = 60_000
+
+/** A backup that was read back intact. */
+export type GoodBackup = Pick<Backup, 'name' | 'time' | 'bytes'>
+
+/** What a place holds of one cluster. */
+export interface Survey {
+  readonly newest: GoodBackup | undefined
+  /** The damaged backups that are newer. */
+  readonly damaged: readonly string[]
+  /** What went wrong without stopping the work. */
+  readonly warnings: readonly string[]
+}
+
+/** What a new backup is, and what goes with it. */
+export interface BackupOrder {
+  readonly origin: Origin
+  /** How many backups stay; 0 for all. */
+  readonly keep: number
+  /** The folder of the Kubernetes API's keys, if they are kept too. */
+  readonly keysDir: string | undefined
+  /** Backups that do not count toward `keep`. */
+  readonly damaged: readonly string[]
+}
+
+/**
+ * Finds the newest intact backup of the cluster at `now`. `verified` names one that need not be
+ * read again. A backup from the future, by a wrong clock, does not count: it would delay the next.
+ */
+export async function surveyBackups(
+  place: Place,
+  now: Origin,
+  verified: string | undefined,
+): Promise<Survey> {
+  const all = await listBackups(place).catch((error: unknown) => {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []
+    throw error
+  })
+  const damaged: string[] = []
+  const warnings: string[] = []
+  for (const { name, time, bytes } of all.toReversed()) {
+    if (!isOwn(name, { ...now, time: now.time + SKEW_MS })) continue
+    const fault = name === verified ? undefined : await findFault(place, name)
+    if (fault === undefined) return { newest: { name, time, bytes }, damaged, warnings }
+    if (fault.isDamaged) damaged.push(name)
+    warnings.push(fault.text)
+  }
+  return { newest: undefined, damaged, warnings }
+}
+
+/**
+ * Writes a snapshot and reads it back. Only then it deletes the backups that have expired. A file
+ * that is complete when the signal aborts stays, since the next leader may count on it already.
+ */
+export async function takeBackup(
+  place: Place,
+  order: BackupOrder,
+  snapshot: Pieces,
+  signal: AbortSignal,
+): Promise<Survey> {
+  const name = backupName(order.origin)
+  const keys = order.keysDir === undefined ? undefined : await packKeys(order.keysDir)
+  const sent = new Checksum()
+  try {
+    // The keys come first, so that no backup is ever seen without them.
+    if (keys !== undefined) await writeKeys(place, keysName(name), keys)
+    await place.write(name, checked(snapshot, sent))
+    if ((await checksumOf(place.read(name))).sum !== sent.sum) throw differs(place, name)
+  } catch (error) {
+    const written = keys === undefined ? [name] : [name, keysName(name)]
+    const mayCount = signal.aborted && sent.sum !== undefined
+    if (!mayCount) await removeAll(place, written).catch(() => undefined)
+    throw error
+  }
+  const warnings: string[] = []
+  const warn = (what: string) => (error: unknown) => {
+    warnings.push(`cannot delete ${what}: ${errorText(error)}`)
+  }
+  await deleteExpired(place, order).catch(warn('old backups'))
+  await discardUnfinished(place, order.origin).catch(warn('unfinished backups'))
+  return { newest: { name, time: order.origin.time, bytes: sent.bytes }, damaged: [], warnings }
+}
+
+/** Throws before its end if the snapshot is incomplete, so that the file never gets its name. */
+async function* checked(snapshot: Pieces, sent: Checksum): AsyncGenerator<Uint8Array, void, void> {
+  for await (const piece of snapshot) {
+    sent.add(piece)
+    yield piece
+  }
+  if (sent.sum === undefined) throw new BackupError('damaged', 'the snapshot broke off')
+}
+
+async function writeKeys(place: Place, name: string, keys: Buffer): Promise<void> {
+  await place.write(name, [keys])
+  if (!keys.equals(await readAll(place.read(name)))) throw differs(place, name)
+}
+
+function differs(place: Place, name: string): BackupError {
+  return new BackupError('damaged', `${place.locate(name)} reads back other than it was written`)
+}
+
+async function deleteExpired(place: Place, { origin, keep, damaged }: BackupOrder): Promise<void> {
+  // Sorted, so that a backup goes before its keys.
+  await removeAll(place, expiredFiles(await place.list(), origin, keep, damaged).toSorted())
+}
+
+async function removeAll(place: Place, names: readonly string[]): Promise<void> {
+  for (const name of names) await place.remove(name)
+}
+
+async function discardUnfinished(place: Place, origin: Origin): Promise<void> {
+  for (const write of await place.unfinished()) {
+    if (isOwn(write.name, origin)) await write.discard()
+  }
+}

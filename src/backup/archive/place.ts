@@ -1,0 +1,52 @@
+import { KeelsonError } from '../../base/index.ts'
+
+/**
+ * - `badLocation`, `noCredentials`: a setting is wrong.
+ * - `refused`, `unreachable`: an S3 server has refused a request, or has not answered it.
+ * - `noBackup`: there is no intact backup.
+ */
+export type ArchiveErrorCode =
+  'badLocation' | 'noCredentials' | 'refused' | 'unreachable' | 'noBackup'
+
+/** A place of backups cannot be used. */
+export class ArchiveError extends KeelsonError<ArchiveErrorCode> {}
+
+/** The environment variables of a process. */
+export type Environment = Readonly<Record<string, string | undefined>>
+
+/** A file's content, in pieces that the receiver may keep. */
+export type Pieces = AsyncIterable<Uint8Array> | Iterable<Uint8Array>
+
+/** A complete file in a {@link Place}. */
+export interface StoredFile {
+  readonly name: string
+  readonly bytes: number
+  /** In Unix milliseconds. */
+  readonly modified: number
+}
+
+/** A write that was neither completed nor cleaned up, because its process was killed. */
+export interface UnfinishedWrite {
+  readonly name: string
+  discard(): Promise<void>
+}
+
+/** A folder, or a prefix in an S3 bucket. Subfolders are not part of it. */
+export interface Place {
+  /** The path or URL of a file. */
+  locate(name: string): string
+  list(): Promise<readonly StoredFile[]>
+  read(name: string): AsyncIterable<Uint8Array>
+  /** The file appears only once it is complete and durable. If `pieces` throws, nothing stays. */
+  write(name: string, pieces: Pieces): Promise<void>
+  /** A missing file is no error. */
+  remove(name: string): Promise<void>
+  unfinished(): Promise<readonly UnfinishedWrite[]>
+}
+
+/** Reads a small file into memory. */
+export async function readAll(pieces: Pieces): Promise<Buffer> {
+  const all: Uint8Array[] = []
+  for await (const piece of pieces) all.push(piece)
+  return Buffer.concat(all)
+}

@@ -1,0 +1,114 @@
+import { createHash } from 'node:crypto'
+import { request as httpRequest, type IncomingMessage } from 'node:http'
+import { request as httpsRequest } from 'node:https'
+import { AwsV4Signer } from 'aws4fetch'
+import { EMPTY_BYTES, errorText, printable, sleep } from '../../base/index.ts'
+import { realClock } from '../../member/real-world/index.ts'
+import { ArchiveError, readAll, type Environment } from './place.ts'
+import type { S3Address } from './s3-address.ts'
+import { readCredentials } from './s3-credentials.ts'
+import { elements, textOf } from './s3-xml.ts'
+
+/** A request fails after this long without traffic. */
+const IDLE_MS = 60_000
+/** The pauses before repeating a request. S3 answers some requests with 500 or 503 by design. */
+const RETRY_MS = [200, 1000]
+
+/** A request to a bucket. */
+export interface S3Request {
+  readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE'
+  /** The object's key; empty for the bucket itself. */
+  readonly key: string
+  readonly query?: Readonly<Record<string, string>>
+  readonly body?: Uint8Array
+  readonly signal: AbortSignal | undefined
+}
+
+/** Signs and sends requests. It follows no redirect, so they go to the given server alone. */
+export class S3Client {
+  readonly #address: S3Address
+  readonly #env: Environment
+
+  constructor(address: S3Address, env: Environment) {
+    this.#address = address
+    this.#env = env
+  }
+
+  /** Resolves with a successful response, which the caller reads. Throws `ArchiveError`. */
+  async open(request: S3Request): Promise<IncomingMessage> {
+    for (let attempt = 0; ; attempt++) {
+      const pause = RETRY_MS[attempt]
+      const response = await this.#send(request).catch((error: unknown) => {
+        const mayPass = error instanceof ArchiveError && error.code === 'unreachable'
+        if (!mayPass || pause === undefined) throw error
+      })
+      if (response !== undefined) {
+        const status = response.statusCode ?? 0
+        if (status < 300) return response
+        const text = (await readAll(response).catch(() => '')).toString()
+        const mayPass = status >= 500 || status === 429
+        if (!mayPass || pause === undefined) throw this.#refusal(request, response, text)
+      }
+      await sleep(realClock, pause ?? 0, request.signal)
+    }
+  }
+
+  /** Like {@link open}, and reads the response. */
+  async call(request: S3Request): Promise<{ readonly xml: string; readonly etag: string }> {
+    const response = await this.open(request)
+    const xml = (await readAll(response)).toString()
+    // The completion of an upload sends its status before it knows the outcome.
+    if (elements(xml, 'Error').length > 0) throw this.#refusal(request, response, xml)
+    return { xml, etag: response.headers.etag ?? '' }
+  }
+
+  /** Reads the credentials each time, so that a rotated file takes effect. */
+  async #send({ method, key, query = {}, body, signal }: S3Request): Promise<IncomingMessage> {
+    const { bucketUrl, region } = this.#address
+    const path = key === '' ? '' : `/${key.split('/').map(encode).join('/')}`
+    const pairs = Object.entries(query).map(([name, value]) => `${name}=${encode(value)}`)
+    const { url, headers } = await new AwsV4Signer({
+      ...(await readCredentials(this.#env)),
+      service: 's3',
+      region,
+      method,
+      url: bucketUrl + path + (pairs.length === 0 ? '' : `?${pairs.join('&')}`),
+      headers: bodyHeaders(body),
+    }).sign()
+    const send = url.protocol === 'https:' ? httpsRequest : httpRequest
+    const options = { method, headers: Object.fromEntries(headers), signal, timeout: IDLE_MS }
+    return new Promise((resolve, reject) => {
+      const sent = send(url, options, resolve)
+      sent.on('timeout', () => sent.destroy(new Error(`no traffic for ${IDLE_MS / 1000} s`)))
+      sent.on('error', (cause: NodeJS.ErrnoException) => {
+        const text = `cannot reach ${url.origin}: ${errorText(cause) || cause.code}`
+        reject(new ArchiveError('unreachable', text, { cause }))
+      })
+      sent.end(body)
+    })
+  }
+
+  #refusal({ method, key }: S3Request, response: IncomingMessage, xml: string): ArchiveError {
+    const { bucket, region } = this.#address
+    const said = [textOf(xml, 'Code'), textOf(xml, 'Message')].filter(Boolean).join(': ')
+    const actual = response.headers['x-amz-bucket-region'] ?? region
+    const hint = actual === region ? '' : ` (the bucket is in the region ${String(actual)})`
+    const answer = `${response.statusCode} ${said || response.statusMessage}${hint}`
+    return new ArchiveError('refused', printable(`${method} s3://${bucket}/${key}: ${answer}`))
+  }
+}
+
+/** The signature covers the body. A bucket with Object Lock also requires its MD5. */
+function bodyHeaders(body: Uint8Array | undefined): Record<string, string> {
+  const sha256 = createHash('sha256').update(body ?? EMPTY_BYTES)
+  const headers = { 'x-amz-content-sha256': sha256.digest('hex') }
+  if (body === undefined) return headers
+  return { ...headers, 'content-md5': createHash('md5').update(body).digest('base64') }
+}
+
+/** RFC 3986's encoding, which the signature uses. */
+function encode(text: string): string {
+  return encodeURIComponent(text).replaceAll(/[!'()*]/g, (mark) => {
+    return `%${mark.charCodeAt(0).toString(16).toUpperCase()}`
+  })
+}

@@ -1,0 +1,137 @@
+import { errorText } from '../../base/index.ts'
+import { ArchiveError } from './place.ts'
+import type { Pieces, Place, StoredFile, UnfinishedWrite } from './place.ts'
+import type { S3Address } from './s3-address.ts'
+import type { S3Client, S3Request } from './s3-client.ts'
+import { elements, textOf } from './s3-xml.ts'
+
+/** S3 takes at most 10,000 parts, so they grow by this much after each thousand: 430 GiB in all. */
+const PART_BYTES = 8 * 1024 * 1024
+const PARTS_PER_SIZE = 1000
+
+/** Backups under a prefix of a bucket. An upload holds one part in memory. */
+export class S3Place implements Place {
+  readonly #client: S3Client
+  readonly #address: S3Address
+  readonly #signal: AbortSignal | undefined
+
+  constructor(client: S3Client, address: S3Address, signal: AbortSignal | undefined) {
+    this.#client = client
+    this.#address = address
+    this.#signal = signal
+  }
+
+  locate(name: string): string {
+    return `s3://${this.#address.bucket}/${this.#address.prefix}${name}`
+  }
+
+  async list(): Promise<readonly StoredFile[]> {
+    const { prefix } = this.#address
+    const files: StoredFile[] = []
+    let token = ''
+    do {
+      const page = token === '' ? {} : { 'continuation-token': token }
+      const xml = await this.#askBucket({ 'list-type': '2', prefix, delimiter: '/', ...page })
+      if (elements(xml, 'ListBucketResult').length === 0) {
+        throw new ArchiveError('refused', `${this.#address.bucketUrl} does not answer as S3 does`)
+      }
+      for (const item of elements(xml, 'Contents')) {
+        files.push({
+          name: textOf(item, 'Key').slice(prefix.length),
+          bytes: Number(textOf(item, 'Size')),
+          modified: Date.parse(textOf(item, 'LastModified')),
+        })
+      }
+      token = textOf(xml, 'IsTruncated') === 'true' ? textOf(xml, 'NextContinuationToken') : ''
+    } while (token !== '')
+    return files
+  }
+
+  async *read(name: string): AsyncGenerator<Uint8Array, void, void> {
+    const response = await this.#client.open(this.#request('GET', name))
+    try {
+      yield* response
+    } catch (cause) {
+      const text = `the download of ${this.locate(name)} broke off: ${errorText(cause)}`
+      throw new ArchiveError('unreachable', text, { cause })
+    }
+  }
+
+  /** A file below the size of a part takes one request. */
+  async write(name: string, pieces: Pieces): Promise<void> {
+    const put = this.#request('PUT', name)
+    const post = this.#request('POST', name)
+    let uploadId: string | undefined
+    const parts: string[] = []
+    try {
+      for await (const body of inParts(pieces)) {
+        if (uploadId === undefined && body.length < PART_BYTES) {
+          return void (await this.#client.call({ ...put, body }))
+        }
+        uploadId ??= await this.#beginUpload(post)
+        const partNumber = String(parts.length + 1)
+        const { etag } = await this.#client.call({ ...put, query: { partNumber, uploadId }, body })
+        parts.push(`<Part><PartNumber>${partNumber}</PartNumber><ETag>${etag}</ETag></Part>`)
+      }
+      const xml = `<CompleteMultipartUpload>${parts.join('')}</CompleteMultipartUpload>`
+      const query = { uploadId: uploadId ?? '' }
+      await this.#client.call({ ...post, query, body: Buffer.from(xml) })
+    } catch (error) {
+      // If this fails too, the next good backup finds the upload through `unfinished`.
+      if (uploadId !== undefined) await this.#abortUpload(name, uploadId).catch(() => undefined)
+      throw error
+    }
+  }
+
+  async remove(name: string): Promise<void> {
+    await this.#client.call({ ...this.#request('DELETE', name), signal: undefined })
+  }
+
+  async unfinished(): Promise<readonly UnfinishedWrite[]> {
+    const { prefix } = this.#address
+    const uploads = elements(await this.#askBucket({ uploads: '', prefix }), 'Upload')
+    return uploads.map((upload) => {
+      const name = textOf(upload, 'Key').slice(prefix.length)
+      return { name, discard: () => this.#abortUpload(name, textOf(upload, 'UploadId')) }
+    })
+  }
+
+  async #beginUpload(post: S3Request): Promise<string> {
+    return textOf((await this.#client.call({ ...post, query: { uploads: '' } })).xml, 'UploadId')
+  }
+
+  /** Like `remove`, it ignores the signal, since it cleans up after that has aborted. */
+  async #abortUpload(name: string, uploadId: string): Promise<void> {
+    const request = this.#request('DELETE', name)
+    await this.#client.call({ ...request, query: { uploadId }, signal: undefined })
+  }
+
+  async #askBucket(query: Readonly<Record<string, string>>): Promise<string> {
+    return (await this.#client.call({ method: 'GET', key: '', query, signal: this.#signal })).xml
+  }
+
+  #request(method: S3Request['method'], name: string): S3Request {
+    return { method, key: this.#address.prefix + name, signal: this.#signal }
+  }
+}
+
+/** Yields at least one part. Parts share a buffer, so each is valid until the next is asked for. */
+async function* inParts(pieces: Pieces): AsyncGenerator<Uint8Array, void, void> {
+  let part = Buffer.allocUnsafe(PART_BYTES)
+  let used = 0
+  let count = 0
+  for await (const piece of pieces) {
+    for (let at = 0; at < piece.length;) {
+      const taken = piece.subarray(at, at + part.length - used)
+      part.set(taken, used)
+      used += taken.length
+      at += taken.length
+      if (used < part.length) break
+      yield part
+      used = 0
+      count += 1
+      if (count % PARTS_PER_SIZE === 0) part = Buffer.allocUnsafe(part.length + PART_BYTES)
+    }
+  }
+  if (used > 0 || count === 0) yield part.subarray(0, used)
+}

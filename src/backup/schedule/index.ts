@@ -1,0 +1,8 @@
+/**
+ * backup/schedule: decides when a member takes a backup.
+ *
+ * Only the leader takes backups, and the files at the destination say when the last one was taken.
+ * Members therefore need no record in common, and nothing is written to the store. It does no I/O.
+ */
+export { parseSchedule, type Schedule } from './schedule.ts'
+export { BackupScheduler, type BackupJobs, type LastBackup } from './scheduler.ts'

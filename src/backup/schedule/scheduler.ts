@@ -1,0 +1,125 @@
+import { errorText, sleep, type Clock, type Log } from '../../base/index.ts'
+import type { GoodBackup, Survey } from '../archive/index.ts'
+import type { Schedule } from './schedule.ts'
+
+const RETRY_FIRST_MS = 1000
+const RETRY_MAX_MS = 5 * 60_000
+/** Timers stand still while a machine is suspended, so a long wait checks the wall clock. */
+const WAIT_MAX_MS = 60_000
+
+/** The work at the destination. After its signal aborts, a job cleans up and rejects. */
+export interface BackupJobs {
+  /** Finds the newest good backup. `verified` names one that need not be read again. */
+  survey(verified: string | undefined, signal: AbortSignal): Promise<Survey>
+  take(damaged: readonly string[], signal: AbortSignal): Promise<Survey>
+  /** Keeps the newest good backup for the next start of this member. */
+  remember(last: LastBackup): Promise<void>
+}
+
+/** When the newest good backup began, and its size. Both are 0 if there is none. */
+export type LastBackup = Pick<GoodBackup, 'time' | 'bytes'>
+
+/** Takes backups by a schedule while its member leads. */
+export class BackupScheduler {
+  /** The attempts that have failed since this member started. */
+  failures = 0
+  last: LastBackup
+  readonly #schedule: Schedule
+  readonly #jobs: BackupJobs
+  readonly #clock: Clock
+  readonly #log: Log
+  #leading: AbortController | undefined
+  #running: Promise<void> = Promise.resolve()
+  /** What was logged since the last new backup, so that a lasting fault is logged once. */
+  #logged = new Set<string>()
+
+  constructor(
+    schedule: Schedule,
+    jobs: BackupJobs,
+    last: LastBackup,
+    world: { readonly clock: Clock; readonly log: Log },
+  ) {
+    this.#schedule = schedule
+    this.#jobs = jobs
+    this.last = last
+    this.#clock = world.clock
+    this.#log = world.log
+  }
+
+  /** Starts or stops the work. A backup in progress is given up; the next leader takes it. */
+  setLeading(isLeading: boolean): void {
+    if (isLeading === (this.#leading !== undefined)) return
+    this.#leading?.abort()
+    this.#leading = isLeading ? new AbortController() : undefined
+    const signal = this.#leading?.signal
+    if (signal !== undefined) this.#running = this.#running.then(() => this.#lead(signal))
+  }
+
+  /** Resolves when no job runs any more. */
+  async close(): Promise<void> {
+    this.setLeading(false)
+    await this.#running
+  }
+
+  async #lead(signal: AbortSignal): Promise<void> {
+    let known: Survey | undefined
+    for (let failures = 0; !signal.aborted;) {
+      try {
+        known = await this.#jobs.survey(known?.newest?.name, signal)
+        await this.#note(known)
+        for (; ; failures = 0) {
+          await this.#untilDue(known.newest, signal)
+          known = await this.#take(known, signal)
+        }
+      } catch (error) {
+        if (signal.aborted) return
+        this.failures += 1
+        const text = errorText(error)
+        if (this.#isNews(text)) this.#log.error('the backup failed; retrying', { error: text })
+        const longest = Math.min(RETRY_MAX_MS, this.#schedule.longestGapMs)
+        const pause = Math.min(RETRY_FIRST_MS * 2 ** failures++, longest)
+        await sleep(this.#clock, pause, signal).catch(() => undefined)
+      }
+    }
+  }
+
+  async #take({ damaged }: Survey, signal: AbortSignal): Promise<Survey> {
+    const begin = this.#clock.now()
+    const taken = await this.#jobs.take(damaged, signal)
+    const took = `${Math.round(this.#clock.now() - begin)} ms`
+    await this.#note(taken)
+    this.#logged = new Set(taken.warnings.map(causeOf))
+    this.#log.info('saved a backup', { file: taken.newest?.name, bytes: taken.newest?.bytes, took })
+    return taken
+  }
+
+  async #note({ newest, warnings }: Survey): Promise<void> {
+    this.last = { time: newest?.time ?? 0, bytes: newest?.bytes ?? 0 }
+    const unsaved = await this.#jobs.remember(this.last).then(() => [], errorText)
+    for (const text of warnings.concat(unsaved)) {
+      if (this.#isNews(text)) this.#log.warn('a problem with backups', { error: text })
+    }
+  }
+
+  /** Any number of missed backups makes one due at once. So does a clock that was set back. */
+  async #untilDue(last: GoodBackup | undefined, signal: AbortSignal): Promise<void> {
+    const due = last === undefined ? 0 : this.#schedule.next(last.time)
+    for (;;) {
+      signal.throwIfAborted()
+      const left = due - this.#clock.wallTime()
+      if (left <= 0 || left > this.#schedule.longestGapMs + WAIT_MAX_MS) return
+      await sleep(this.#clock, Math.min(left, WAIT_MAX_MS), signal)
+    }
+  }
+
+  #isNews(text: string): boolean {
+    const isNews = !this.#logged.has(causeOf(text))
+    this.#logged.add(causeOf(text))
+    return isNews
+  }
+}
+
+/** The time and the revision in a file's name differ from attempt to attempt. */
+function causeOf(text: string): string {
+  return text.replaceAll(/\d{8}T\d{6}Z-r\d+/g, '')
+}

@@ -1,0 +1,39 @@
+import type { Figure } from './figures.ts'
+
+/** What one member knows of the scheduled backups. */
+export interface BackupFigures {
+  readonly lastSuccessSeconds: number
+  readonly lastSizeBytes: number
+  readonly failures: number
+  readonly intervalSeconds: number
+}
+
+/** The metrics of a member with scheduled backups. A gauge's maximum is the cluster's value. */
+export function backupFigures(read: () => BackupFigures): readonly Figure[] {
+  return [
+    {
+      name: 'keelson_backup_last_success_timestamp_seconds',
+      type: 'gauge',
+      help: 'When the newest verified backup that this member knows of began; 0 if there is none.',
+      read: () => read().lastSuccessSeconds,
+    },
+    {
+      name: 'keelson_backup_last_size_bytes',
+      type: 'gauge',
+      help: 'Size of the newest verified backup; 0 on members other than the leader.',
+      read: () => read().lastSizeBytes,
+    },
+    {
+      name: 'keelson_backup_failures_total',
+      type: 'counter',
+      help: 'Number of attempts at a backup that have failed on this member.',
+      read: () => read().failures,
+    },
+    {
+      name: 'keelson_backup_interval_seconds',
+      type: 'gauge',
+      help: 'Longest time between two backups by the schedule.',
+      read: () => read().intervalSeconds,
+    },
+  ]
+}

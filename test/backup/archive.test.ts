@@ -1,0 +1,157 @@
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t, { type Test } from 'tap'
+import { backupName, keysName } from '../../src/backup/archive/catalog.ts'
+import { checksumOf } from '../../src/backup/archive/checksum.ts'
+import {
+  chooseBackup,
+  openPlace,
+  readCredentials,
+  surveyBackups,
+  takeBackup,
+  unpackKeys,
+  type BackupOrder,
+  type Origin,
+} from '../../src/backup/archive/index.ts'
+import type { Pieces } from '../../src/backup/archive/place.ts'
+import { s3Address } from '../../src/backup/archive/s3-address.ts'
+import { temporaryDir } from '../cluster/processes.ts'
+import { at, inPieces, NEVER, order, summed } from './snapshot-files.ts'
+
+const FILE = summed(4096)
+
+function folder(t: Test) {
+  const dir = temporaryDir(t)
+  const location = { url: dir, s3Endpoint: '', s3Region: '' }
+  const place = openPlace(location, {})
+  const take = (origin: Origin, more: Partial<BackupOrder> = {}, pieces: Pieces = [FILE]) =>
+    takeBackup(place, order(origin, more), pieces, NEVER)
+  const damage = (origin: Origin): void => {
+    writeFileSync(join(dir, backupName(origin)), Buffer.from(FILE).fill('x', 100, 101))
+  }
+  return { dir, location, place, take, damage, names: () => readdirSync(dir).toSorted() }
+}
+
+const namesOf = (...origins: readonly Origin[]): string[] => origins.map(backupName).toSorted()
+
+t.test('the checksum is found however the file is cut into pieces', async (t) => {
+  for (const size of [1, 7, 31, 32, 33, 4096, 4100, 9999]) {
+    const { sum } = await checksumOf(inPieces(FILE, size))
+    t.equal(sum, FILE.subarray(-32).toString('hex'), `pieces of ${size}`)
+  }
+  for (const length of [0, 32, 4096, 4127]) {
+    t.equal((await checksumOf([FILE.subarray(0, length)])).sum, undefined, `cut at ${length}`)
+  }
+})
+
+t.test("retention deletes only the cluster's own oldest backups and leftovers", async (t) => {
+  const { dir, take, names } = folder(t)
+  t.equal(backupName(at(4)), 'keelson-00000000000000aa-20260102T030400Z-r5.db')
+  const other = at(0, { clusterId: '00000000000000bb' })
+  const beforeLoss = at(0, { revision: 9000 })
+  const foreign = ['mine.db', 'mine.db.part', `${backupName(other)}.part`]
+  const leftovers = [`${backupName(at(0))}.part`, keysName(backupName(at(0)))]
+  for (const name of [...foreign, ...leftovers, ...namesOf(other, beforeLoss, at(99))]) {
+    writeFileSync(join(dir, name), FILE)
+  }
+  for (const minute of [1, 2, 3, 4]) await take(at(minute))
+  const stay = [...foreign, ...namesOf(other, beforeLoss, at(99))]
+  t.same(names(), [...stay, ...namesOf(at(3), at(4))].toSorted())
+  t.equal(statSync(join(dir, backupName(at(4)))).mode & 0o777, 0o600)
+  await take(at(5), { keep: 0 })
+  t.same(names(), [...stay, ...namesOf(at(3), at(4), at(5))].toSorted(), '0 keeps all')
+  await take(at(6), { keep: 1 })
+  t.same(names(), [...stay, ...namesOf(at(6))].toSorted())
+})
+
+t.test('a backup that fails leaves no file, and the last good one stays', async (t) => {
+  const { place, take, names } = folder(t)
+  await take(at(1))
+  await t.rejects(take(at(2), { keep: 1 }, [FILE.subarray(0, 4096)]), /the snapshot broke off/)
+  const write = place.write.bind(place)
+  place.write = async (name, pieces) => {
+    await checksumOf(pieces)
+    await write(name, [summed(4096, 'another')])
+  }
+  await t.rejects(take(at(3), { keep: 1 }), /reads back other than it was written/)
+  t.same(names(), namesOf(at(1)))
+})
+
+t.test('a damaged backup does not count as good, and is not restored', async (t) => {
+  const { place, location, take, damage, names } = folder(t)
+  for (const minute of [1, 2]) await take(at(minute))
+  t.match(await surveyBackups(place, at(3), undefined), { newest: { time: at(2).time } })
+  damage(at(2))
+  const { newest, damaged, warnings } = await surveyBackups(place, at(3), undefined)
+  t.same(newest, { name: backupName(at(1)), time: at(1).time, bytes: FILE.length })
+  t.match(warnings, [/is damaged/])
+  const chosen = await chooseBackup(location, {}, NEVER)
+  t.match(chosen, { name: backupName(at(1)), warnings: [/an older backup is taken/] })
+  await take(at(3), { damaged })
+  t.same(names(), namesOf(at(1), at(3)), 'it does not take the place of a good one')
+  for (const minute of [1, 3]) damage(at(minute))
+  await t.rejects(chooseBackup(location, {}, NEVER), /holds only damaged backups/)
+})
+
+t.test('a backup from the future does not delay the next', async (t) => {
+  const { place, take } = folder(t)
+  await take(at(60, { revision: 1 }))
+  t.equal((await surveyBackups(place, at(5), undefined)).newest, undefined)
+})
+
+t.test('keys are kept for the owner alone, and go with their backup', async (t) => {
+  const { dir, location, take, names } = folder(t)
+  const keysDir = join(temporaryDir(t), 'keys')
+  await take(at(1), { keysDir })
+  t.same(names(), namesOf(at(1)), 'there are no keys yet')
+  mkdirSync(join(keysDir, 'front-proxy'), { recursive: true })
+  writeFileSync(join(keysDir, 'front-proxy/ca.key'), 'secret', { mode: 0o644 })
+  for (const minute of [2, 3]) await take(at(minute), { keysDir, keep: 1 })
+  const archive = keysName(backupName(at(3)))
+  t.same(names(), [backupName(at(3)), archive])
+  t.equal(statSync(join(dir, archive)).mode & 0o777, 0o600)
+  const { keys = Buffer.of() } = await chooseBackup(location, {}, NEVER)
+  const restored = temporaryDir(t)
+  await unpackKeys(keys, restored)
+  t.equal(readFileSync(join(restored, 'front-proxy/ca.key'), 'utf8'), 'secret')
+  t.equal(statSync(join(restored, 'front-proxy/ca.key')).mode & 0o777, 0o600)
+  for (const bad of [keys.subarray(0, 515), Buffer.alloc(2048, 'no tar'), Buffer.of()]) {
+    await t.rejects(unpackKeys(bad, restored), /the archive of the keys is damaged/)
+  }
+})
+
+t.test('the address of a bucket follows from the flags, then from the variables', (t) => {
+  t.same(s3Address('s3://my-bucket/a//b/', '', '', {}), {
+    bucket: 'my-bucket',
+    prefix: 'a/b/',
+    region: 'us-east-1',
+    bucketUrl: 'https://my-bucket.s3.us-east-1.amazonaws.com',
+  })
+  const dotted = s3Address('s3://my.bucket', '', '', { AWS_REGION: 'eu-west-1' })
+  t.equal(dotted.bucketUrl, 'https://s3.eu-west-1.amazonaws.com/my.bucket')
+  const env = { AWS_ENDPOINT_URL: 'http://203.0.113.1:9000/', AWS_REGION: 'one' }
+  t.equal(s3Address('s3://abc', '', '', env).bucketUrl, 'http://203.0.113.1:9000/abc')
+  const flagged = s3Address('s3://abc', 'https://203.0.113.2', 'two', env)
+  t.match(flagged, { region: 'two', bucketUrl: 'https://203.0.113.2/abc' })
+  t.throws(() => s3Address('s3://id:secret@abc', '', '', {}), /only the name of a bucket/)
+  t.throws(() => s3Address('s3://abc/../def', '', '', {}), /cannot have the parts/)
+  t.throws(() => s3Address('s3://abc', 'https://id:secret@203.0.113.1', '', {}), /without cred/)
+  t.end()
+})
+
+t.test('credentials come from the variables, or else from a profile of the file', async (t) => {
+  const HOME = temporaryDir(t)
+  await t.rejects(readCredentials({ HOME }), /S3 needs AWS_ACCESS_KEY_ID .* no such file/)
+  mkdirSync(join(HOME, '.aws'))
+  const profile = (name: string): string =>
+    `[${name}]\r\n# a comment\r\naws_access_key_id = ${name}-id\r\naws_secret_access_key=a/b+c=\r\n`
+  writeFileSync(join(HOME, '.aws/credentials'), profile('default') + profile('other'))
+  const found = { accessKeyId: 'default-id', secretAccessKey: 'a/b+c=', sessionToken: '' }
+  t.same(await readCredentials({ HOME }), found)
+  t.match(await readCredentials({ HOME, AWS_PROFILE: 'other' }), { accessKeyId: 'other-id' })
+  await t.rejects(readCredentials({ HOME, AWS_PROFILE: 'none' }), /no keys in the profile \[none]/)
+  const half = { HOME, AWS_ACCESS_KEY_ID: 'id', AWS_SESSION_TOKEN: 'token' }
+  await t.rejects(readCredentials(half), /only one of them is set/)
+  const set = await readCredentials({ ...half, AWS_SECRET_ACCESS_KEY: 'secret' })
+  t.same(set, { accessKeyId: 'id', secretAccessKey: 'secret', sessionToken: 'token' })
+})

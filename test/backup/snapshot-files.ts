@@ -1,0 +1,25 @@
+import { createHash } from 'node:crypto'
+import type { BackupOrder, Origin } from '../../src/backup/archive/index.ts'
+
+export const NEVER: AbortSignal = new AbortController().signal
+export const CLUSTER = '00000000000000aa'
+const START = Date.parse('2026-01-02T03:00:00Z')
+
+/** A file that ends with the right checksum. Its content is no database. */
+export function summed(bytes: number, fill = 'backup'): Buffer {
+  const content = Buffer.alloc(bytes, fill)
+  return Buffer.concat([content, createHash('sha256').update(content).digest()])
+}
+
+export function* inPieces(file: Uint8Array, bytes: number): Generator<Uint8Array, void, void> {
+  for (let at = 0; at < file.length; at += bytes) yield file.subarray(at, at + bytes)
+}
+
+/** The cluster after some minutes. It writes one revision a minute. */
+export function at(minute: number, more: Partial<Origin> = {}): Origin {
+  return { clusterId: CLUSTER, time: START + minute * 60_000, revision: minute + 1, ...more }
+}
+
+export function order(origin: Origin, more: Partial<BackupOrder> = {}): BackupOrder {
+  return { origin, keep: 2, keysDir: undefined, damaged: [], ...more }
+}
