@@ -174,6 +174,27 @@ groups:
             See the codes on the dashboard. Unavailable points to a missing leader,
             ResourceExhausted to overload or a quota, and DeadlineExceeded to a slow disk.
 
+      # The timestamp is 0 until the first backup, so this also fires if none ever succeeds.
+      - alert: KeelsonBackupTooOld
+        expr: |
+          time() - max by (cluster) (keelson_backup_last_success_timestamp_seconds{job="keelson-store"})
+            > 2 * max by (cluster) (keelson_backup_interval_seconds{job="keelson-store"})
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: No backup has succeeded for two intervals of the schedule.
+          action: >-
+            Take one now with `keelson snapshot save`. Then read the leader's log, and check that
+            every member has --backup-to.
+
+      - alert: KeelsonBackupFailing
+        expr: sum by (cluster) (increase(keelson_backup_failures_total{job="keelson-store"}[10m])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Attempts at a backup keep failing.
+          action: The leader's log has the cause. Check the destination's space and credentials.
+
   - name: keelson-control-plane
     rules:
       - alert: KeelsonApiDown

@@ -43,6 +43,7 @@ const QUIET: Readonly<Record<string, History>> = {
     etcd_server_proposals_failed_total: counter(0, 5, 1),
     'grpc_server_handled_total{grpc_type="unary",grpc_code="Unavailable"}': counter(0, 9, 1),
   }),
+  'one backup needs a retry': store({ keelson_backup_failures_total: gauge(0, 1) }),
   'no quota is set': store({ etcd_server_quota_backend_bytes: gauge(-1) }),
   'a second cluster of one member is far ahead': {
     ...member('m1', 'b'),
@@ -146,6 +147,18 @@ const STORE: readonly AlertCase[] = [
     }),
     fires: ['RequestsFailing'],
     says: ['10% of the calls to member m1 fail.', INSTANCE],
+  },
+  {
+    title: 'backups stop',
+    change: onEach(MEMBERS, (name) =>
+      on('store', name, { keelson_backup_last_success_timestamp_seconds: counter(1, 0) }),
+    ),
+    fires: ['BackupTooOld'],
+  },
+  {
+    title: 'backups keep failing',
+    change: store({ keelson_backup_failures_total: counter(0, 1 / 300) }),
+    fires: ['BackupFailing'],
   },
 ]
 

@@ -20,7 +20,7 @@ export interface MonitoredCluster extends ObjectPlace {
 export async function startMonitored(t: Test): Promise<MonitoredCluster> {
   const dir = temporaryDir(t)
   const flags = ['--runtime=simulated', '--nodes=2', `--data-dir=${dir}`, '--json']
-  const up = startKeelson(t, ['up', ...flags])
+  const up = startKeelson(t, ['up', ...flags, `--backup-to=${join(dir, 'backups')}`])
   await up.says('"kubeconfig"', 60_000)
   const { members } = JSON.parse(up.stdout) as { members: [{ client: string }] }
   const place = placeOf(dir, join(dir, 'kubeconfig'))
