@@ -25,7 +25,7 @@ const folder = join(data, 'backups')
 const keyless = join(dir, 'keyless.db')
 
 async function podOf(place: ObjectPlace): Promise<Partial<Pod>> {
-  return (await ask(place, 'GET', `${DEFAULT}/pods/web`)).object as unknown as Partial<Pod>
+  return (await ask(place, 'GET', `${DEFAULT}/pods/web`)).object
 }
 
 const flags = [`--backup-to=${folder}`, '--backup-schedule=1s', '--backup-keys']
