@@ -1,8 +1,8 @@
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { addAbortSignal } from 'node:stream'
-import { KeelsonError, splitLines } from '../base/index.ts'
-import { openSocketPath, type SocketPath } from '../rpc/index.ts'
+import { errorText, KeelsonError, splitLines } from '../base/index.ts'
+import { openSocketPath, serveLines, type SocketPath } from '../rpc/index.ts'
 
 /** `refused`: the server replied with an error. `broken`: it closed without a reply. */
 export class JsonSocketError extends KeelsonError<'refused' | 'broken'> {}
@@ -45,6 +45,21 @@ export async function ask(
   const reply = JSON.parse(await firstOf(lines, path)) as Reply
   if (reply.ok === true) return reply
   throw new JsonSocketError('refused', reply.error ?? 'the request was refused')
+}
+
+/** Serves a unix socket for `ask`. The reply holds the result of `perform`, or its error. */
+export function serveJson(
+  path: string,
+  perform: (request: object) => Promise<unknown>,
+): Promise<{ close(): Promise<void> }> {
+  const reply = (socket: Socket, sent: Reply): void => void socket.end(`${JSON.stringify(sent)}\n`)
+  return serveLines(
+    path,
+    async (line, socket) => {
+      reply(socket, { ok: true, result: await perform(JSON.parse(line) as object) })
+    },
+    (error, socket) => reply(socket, { ok: false, error: errorText(error) }),
+  )
 }
 
 async function firstOf(lines: AsyncIterable<string>, path: string): Promise<string> {

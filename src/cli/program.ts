@@ -1,6 +1,7 @@
 import { Command, Help, Option } from 'commander'
 import { agentCommand } from './commands/agent.ts'
 import { clusterCommand } from './commands/cluster.ts'
+import { consoleCommand } from './commands/console.ts'
 import { debugCommand } from './commands/debug.ts'
 import { CTL_COMMANDS } from './ctl-commands.ts'
 import { downCommand } from './commands/down.ts'
@@ -46,6 +47,7 @@ function commands(): readonly Command[] {
     downCommand(),
     clusterCommand(),
     runWithClusterCommand(),
+    consoleCommand(),
     initCommand(),
     tokenCommand(),
     joinCommand(),

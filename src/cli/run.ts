@@ -1,6 +1,7 @@
 import { TEST_CLUSTER_COMMAND } from '../testing/protocol/index.ts'
 import { BACKUP_JOB_COMMAND } from './backups/jobs.ts'
 import { CTL_COMMANDS } from './ctl-commands.ts'
+import { CONSOLE_COMMAND } from './console/setup.ts'
 import { CONTROL_PLANE_COMMAND } from './control-plane/messages.ts'
 import { NODE_COMMAND } from './join/flags.ts'
 
@@ -30,6 +31,7 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
   }
   if (first === 'run') return (await import('./commands/run.ts')).runRunCommand(args)
   if (first === BACKUP_JOB_COMMAND) return (await import('./backups/job-child.ts')).runJobChild()
+  if (first === CONSOLE_COMMAND) return (await import('./console/child.ts')).runConsoleChild()
   if (first === '--version' || first === '-V') {
     return (await import('./commands/server.ts')).runServer(['--version'])
   }

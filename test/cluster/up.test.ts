@@ -74,6 +74,8 @@ t.test('up --json: one line, in the foreground; SIGTERM ends all; the data stays
     'nodes',
     'runtime',
     'registry',
+    'console',
+    'consoleLink',
   ])
   t.strictSame(
     record.members.map((member) => Object.keys(member)),

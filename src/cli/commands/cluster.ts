@@ -1,11 +1,11 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { Command, InvalidArgumentError } from 'commander'
 import { printable } from '../../base/index.ts'
-import { lookAt, statusView, termOf } from '../local/cluster-status.ts'
-import type { NodeAction } from '../local/control-socket.ts'
+import { lookAt, statusView } from '../local/cluster-status.ts'
+import { actOn, findLeader, type Action } from '../local/faults.ts'
 import { LocalMembers } from '../local/local-members.ts'
 import type { LocalMember } from '../local/member-pid.ts'
-import { actOnNode, execInNode, isNodeName, listNodes } from '../local/node-control.ts'
+import { execInNode, isNodeName, listNodes } from '../local/node-control.ts'
 import { show, type OutputForm } from '../printer.ts'
 import { directory } from '../flags/read-argument.ts'
 
@@ -19,18 +19,7 @@ interface ClusterFlags {
   readonly service?: string
 }
 
-/** The commands that take the name of a node too, and their past tense. */
-const DONE_TO_NODES: Readonly<Record<Exclude<NodeAction, 'enter'>, string>> = {
-  start: 'started',
-  kill: 'killed',
-  restart: 'restarted',
-  pause: 'paused',
-  resume: 'resumed',
-  isolate: 'isolated',
-  heal: 'healed',
-}
-
-type Act = (cluster: LocalMembers, name: string) => Promise<string>
+type Act = (cluster: LocalMembers) => Promise<string>
 
 /** `keelson cluster`: inspects the cluster that `keelson up` runs, and injects faults. */
 export function clusterCommand(): Command {
@@ -39,17 +28,17 @@ export function clusterCommand(): Command {
     .option('--data-dir <dir>', 'the directory that keelson up uses', directory, 'data')
   const commands = [
     clusterStatusCommand(),
-    namedCommand('start', 'restart members that have exited, or a node', start, 'all'),
+    namedCommand('start', 'restart members that have exited, or a node', 'all'),
     plainCommand('kill-leader', 'kill the leader (SIGKILL)', killLeader),
-    namedCommand('kill', 'kill a member, or a node with its pods (SIGKILL)', kill).option(
+    namedCommand('kill', 'kill a member, or a node with its pods (SIGKILL)').option(
       '--service <name>',
       "kill only the node's agent or containerd, which then restarts",
     ),
-    namedCommand('restart', 'kill a member or node, and start it again', restart),
-    namedCommand('pause', 'suspend a member or node (SIGSTOP)', pause),
-    namedCommand('resume', 'resume a suspended member or node (SIGCONT)', resume),
-    namedCommand('isolate', 'disconnect a member from its peers, or a node from the LAN', isolate),
-    namedCommand('heal', 'reconnect an isolated member or node', heal),
+    namedCommand('restart', 'kill a member or node, and start it again'),
+    namedCommand('pause', 'suspend a member or node (SIGSTOP)'),
+    namedCommand('resume', 'resume a suspended member or node (SIGCONT)'),
+    namedCommand('isolate', 'disconnect a member from its peers, or a node from the LAN'),
+    namedCommand('heal', 'reconnect an isolated member or node'),
     execCommand(),
     plainCommand('stop', 'stop all members and nodes, like keelson down', stop),
     plainCommand('wipe', 'delete the data, logs, keys and images of a stopped cluster', wipe),
@@ -61,16 +50,11 @@ export function clusterCommand(): Command {
 function plainCommand(name: string, description: string, act: Act): Command {
   return new Command(name)
     .description(description)
-    .action((_flags: object, command: Command) => run(command, '', act))
+    .action((_flags: object, command: Command) => run(command, act))
 }
 
-/** A command that takes a name. `act` is what it does to a member. */
-function namedCommand(
-  name: keyof typeof DONE_TO_NODES,
-  description: string,
-  act: Act,
-  fallback?: string,
-): Command {
+/** A command that takes a name. */
+function namedCommand(name: Action, description: string, fallback?: string): Command {
   const about = 'a member such as m2, "leader", or a node such as node-1'
   return new Command(name)
     .description(description)
@@ -79,21 +63,14 @@ function namedCommand(
       if (service !== undefined && !isNodeName(target)) {
         throw new InvalidArgumentError('--service needs the name of a node')
       }
-      await run(command, target, isNodeName(target) ? onNode(name, service) : act)
+      await run(command, (cluster) => actOn(cluster, target, name, service))
     })
 }
 
-async function run(command: Command, name: string, act: Act): Promise<void> {
+async function run(command: Command, act: Act): Promise<void> {
   const { dataDir, output } = command.optsWithGlobals<ClusterFlags>()
-  const done = await act(await LocalMembers.open(dataDir), name)
+  const done = await act(await LocalMembers.open(dataDir))
   await show({ json: { ok: true, done }, head: ['done'], rows: [[printable(done)]] }, output)
-}
-
-function onNode(action: keyof typeof DONE_TO_NODES, service: string | undefined): Act {
-  return async ({ dir }, name) => {
-    await actOnNode(dir, name, action, service)
-    return `${DONE_TO_NODES[action]} ${service === undefined ? name : `${service} on ${name}`}`
-  }
 }
 
 function execCommand(): Command {
@@ -105,24 +82,6 @@ function execCommand(): Command {
       const { dataDir } = command.optsWithGlobals<ClusterFlags>()
       process.exitCode = await execInNode(dataDir, node, argv)
     })
-}
-
-async function kill(cluster: LocalMembers, name: string): Promise<string> {
-  const member = await find(cluster, name)
-  await cluster.kill(member)
-  return `killed ${member.name}`
-}
-
-async function restart(cluster: LocalMembers, name: string): Promise<string> {
-  const member = await find(cluster, name)
-  if (member.state !== 'stopped') await cluster.kill(member)
-  await cluster.start(member.name)
-  return `restarted ${member.name}`
-}
-
-async function start(cluster: LocalMembers, name: string): Promise<string> {
-  await cluster.start(name)
-  return name === 'all' ? 'all members are running' : `${name} is running`
 }
 
 async function killLeader(cluster: LocalMembers): Promise<string> {
@@ -148,30 +107,6 @@ async function waitForNewLeader(others: readonly LocalMember[]): Promise<string 
   return undefined
 }
 
-async function pause(cluster: LocalMembers, name: string): Promise<string> {
-  const member = await find(cluster, name)
-  cluster.signal(member, 'SIGSTOP')
-  return `paused ${member.name}`
-}
-
-async function resume(cluster: LocalMembers, name: string): Promise<string> {
-  const member = cluster.named(name)
-  cluster.signal(member, 'SIGCONT')
-  return `resumed ${member.name}`
-}
-
-async function isolate(cluster: LocalMembers, name: string): Promise<string> {
-  const member = await find(cluster, name)
-  await cluster.cut(member, 'isolate')
-  return `isolated ${member.name}`
-}
-
-async function heal(cluster: LocalMembers, name: string): Promise<string> {
-  const member = cluster.named(name)
-  await cluster.cut(member, 'heal')
-  return `healed ${member.name}`
-}
-
 async function stop(cluster: LocalMembers): Promise<string> {
   await cluster.stop()
   return 'all members have stopped'
@@ -180,21 +115,6 @@ async function stop(cluster: LocalMembers): Promise<string> {
 async function wipe(cluster: LocalMembers): Promise<string> {
   await cluster.wipe()
   return `removed the cluster in ${cluster.dir}`
-}
-
-async function find(cluster: LocalMembers, name: string): Promise<LocalMember> {
-  return name === 'leader' ? findLeader(cluster) : cluster.named(name)
-}
-
-/**
- * Asks the members, because the record may be stale. An isolated leader still claims to lead, so
- * the highest term wins.
- */
-async function findLeader(cluster: LocalMembers): Promise<LocalMember> {
-  const views = await lookAt(cluster.members)
-  const leaders = views.filter(({ status }) => status?.isLeader === true)
-  const newest = leaders.toSorted((a, b) => termOf(b) - termOf(a))[0]
-  return newest?.member ?? cluster.named('leader')
 }
 
 function clusterStatusCommand(): Command {

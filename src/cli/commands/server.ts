@@ -279,6 +279,10 @@ async function serve(
   // Closed before the client listeners, so clients can still call while leadership moves.
   opened.push({ close: () => member.resign() })
   opened.push(...(await listenForObjects(flags, member.identity.id, clients.services, log)))
+  if (flags.list('listen-console-urls').length > 0) {
+    const { serveOwnConsole } = await import('../console/member-console.ts')
+    opened.push(await serveOwnConsole(flags, { dataDir, keysDir: keysDirOf(flags) }, log))
+  }
   void announce(member, published.done, log)
 }
 

@@ -5,6 +5,7 @@ import { Command, InvalidArgumentError, Option } from 'commander'
 import { errorText, printable } from '../../base/index.ts'
 import { ENDING_SIGNALS, LocalCluster, readRecord } from '../../member/supervisor/index.ts'
 import { prepareUp } from '../backups/prepare-up.ts'
+import { UpConsole } from '../console/up-console.ts'
 import { apiFlagsOf, withApiFlags, type ApiFlagTexts } from '../flags/api-flags.ts'
 import { backupFlagsOf, withBackupFlags, type BackupFlagTexts } from '../flags/backup-flags.ts'
 import {
@@ -39,6 +40,7 @@ interface UpOptions {
   readonly members: string
   readonly json?: boolean
   readonly objects: boolean
+  readonly console: boolean
   readonly nodes?: number
   readonly runtime: string
   readonly offline?: boolean
@@ -57,6 +59,7 @@ interface Session {
   readonly cluster: LocalCluster
   readonly watcher: ClusterWatcher
   readonly objects: UpObjects | undefined
+  readonly web: UpConsole | undefined
   readonly screen: UpScreen
   readonly isJson: boolean
   /** Resolves with the first signal that asks the process to stop. */
@@ -71,6 +74,7 @@ export function upCommand(): Command {
     .option('--members <count>', 'number of members, from 1 to 9', '3')
     .option('--json', 'use free ports, and print one line of JSON once the cluster serves')
     .option('--no-objects', 'do not serve the Kubernetes API')
+    .option('--no-console', 'do not serve the web console')
   return (
     withApiFlags(withBackupFlags(withNodeOptions(base)), 'audit-log-path')
       .addOption(controllersOption())
@@ -151,9 +155,10 @@ async function up(options: UpOptions): Promise<number> {
   })
   // Any exit stops the members too, such as the one after stdout was closed.
   process.once('exit', () => void cluster.stop(STOP_GRACE_MS))
+  const web = options.console ? await UpConsole.listen(isJson, warn) : undefined
   const watcher = new ClusterWatcher(cluster)
   try {
-    const signal = await run({ cluster, watcher, objects, screen, isJson, signalled })
+    const signal = await run({ cluster, watcher, objects, web, screen, isJson, signalled })
     // Ctrl-C and `keelson down` ask for a clean stop, which is a success.
     return signal === 'SIGINT' ? 0 : 128 + constants.signals[signal]
   } finally {
@@ -203,13 +208,13 @@ async function assertNotRunning(dataDir: string): Promise<void> {
 
 /** Starts the members, shows their status until a signal arrives, and stops them. */
 async function run(session: Session): Promise<NodeJS.Signals> {
-  const { cluster, watcher, objects, screen, signalled } = session
+  const { cluster, watcher, objects, web, screen, signalled } = session
   const stopping = new AbortController()
   let control: { close(): Promise<void> } | undefined
   let signal: NodeJS.Signals
   try {
     await cluster.launch()
-    control = await serveControlSocket(cluster, objects?.nodes)
+    control = await serveControlSocket(cluster, objects?.nodes, web && (() => web.issueLink()))
     const serving = awaitStart(cluster, watcher, warn, stopping.signal)
     const opened = objects?.open() ?? Promise.resolve()
     const listed = writeScrapeTargets(cluster, objects?.servers ?? [])
@@ -218,6 +223,7 @@ async function run(session: Session): Promise<NodeJS.Signals> {
     screen.stopping()
   } finally {
     stopping.abort()
+    web?.close()
     await objects?.close()
     await control?.close()
     await cluster.stop(STOP_GRACE_MS)
@@ -228,14 +234,16 @@ async function run(session: Session): Promise<NodeJS.Signals> {
 }
 
 async function showStatus(
-  { cluster, watcher, objects, screen, isJson, signalled }: Session,
+  { cluster, watcher, objects, web, screen, isJson, signalled }: Session,
   { views: firstViews, report }: Started,
 ): Promise<NodeJS.Signals> {
+  web?.serve(cluster, objects)
+  const link = web?.issueLink()
   const update = async (views: readonly MemberView[]): Promise<void> => {
     objects?.updateRouting(views)
     await cluster.writeRecord(leaderOf(views))
     const count = screen.isLive && objects !== undefined ? await watcher.countObjects() : 0
-    screen.show(views, report, objects, count)
+    screen.show(views, report, objects, count, link && web?.describe(link))
   }
   await update(firstViews)
   void objects?.nodes.startOnceUsed(firstViews.map(({ client }) => client))
@@ -245,7 +253,7 @@ async function showStatus(
     runtime: objects.plan.runtime,
     registry: objects.registry.address,
   }
-  const record = { ...cluster.record(leaderOf(firstViews)), ...kubernetes }
+  const record = { ...cluster.record(leaderOf(firstViews)), ...kubernetes, ...link }
   if (isJson) console.log(JSON.stringify(record))
   for (let views = firstViews; ; await update(views)) {
     // A lone member stays the leader, so without a screen only its exit is news.

@@ -32,6 +32,11 @@ export interface Target {
   readonly commandTimeout: number
 }
 
+type TlsFlags = Pick<
+  Target,
+  'cert' | 'key' | 'cacert' | 'insecureTransport' | 'insecureSkipTlsVerify'
+>
+
 /** The client's clock, random source and log. */
 export interface World {
   readonly clock: Clock
@@ -75,7 +80,7 @@ export async function openConnection(
 }
 
 /** Returns undefined if no flag asks for TLS. An `https://` endpoint can still use it. */
-async function readTls(target: Target): Promise<ClientTls | undefined> {
+export async function readTls(target: TlsFlags): Promise<ClientTls | undefined> {
   const { cert, key, cacert, insecureTransport, insecureSkipTlsVerify } = target
   if ((cert === '') !== (key === '')) {
     const text = `KeyFile and CertFile must both be present[key: ${key}, cert: ${cert}]`
@@ -100,7 +105,7 @@ async function readTls(target: Target): Promise<ClientTls | undefined> {
 }
 
 /** As in etcdctl, an endpoint without a scheme uses TLS if TLS is configured. */
-function toUrl(endpoint: string, secure: boolean): string {
+export function toUrl(endpoint: string, secure: boolean): string {
   if (/^[a-z]+:\/\/|^unixs?:/i.test(endpoint)) return endpoint
   return `${secure ? 'https' : 'http'}://${endpoint}`
 }

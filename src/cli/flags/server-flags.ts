@@ -39,10 +39,10 @@ const CA_SUBJECT = "a certificate with its CA's subject and no key identifiers i
 /**
  * etcd's server flags, and Keelson's own: `advertise-object-address`, `auto-compaction-near-quota`,
  * `auto-disarm-nospace`, `auto-promote-learners`, `client-cert-allowed-cn` (in etcd only a config
- * file key), `controllers`, `listen-object-urls`, `local-origins-only`, `object-egress-socket`,
- * `object-keys-dir`, `prefix-quota`, `read-mode`, `rpc-engine`, `rpc-threads`, `scheduler`,
- * `service-cluster-ip-range`, `service-node-port-range` and `tls-san`; {@link API_FLAGS} and
- * {@link BACKUP_FLAGS}.
+ * file key), `controllers`, `listen-console-urls`, `listen-object-urls`, `local-origins-only`,
+ * `object-egress-socket`, `object-keys-dir`, `prefix-quota`, `read-mode`, `rpc-engine`,
+ * `rpc-threads`, `scheduler`, `service-cluster-ip-range`, `service-node-port-range` and `tls-san`;
+ * {@link API_FLAGS} and {@link BACKUP_FLAGS}.
  */
 export const SERVER_FLAGS = {
   ...API_FLAGS,
@@ -159,6 +159,12 @@ export const SERVER_FLAGS = {
   'key-file': ['text', '', 'used'],
   'listen-client-http-urls': ['urls', '', 'used'],
   'listen-client-urls': ['urls', 'http://localhost:2379', 'used'],
+  'listen-console-urls': [
+    'urls',
+    '',
+    'used',
+    'serves the web console on these URLs; https unless on loopback',
+  ],
   'listen-metrics-urls': ['urls', '', 'used'],
   'listen-object-urls': [
     'urls',

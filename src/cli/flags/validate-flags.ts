@@ -40,10 +40,23 @@ export function refuseFlags(flags: ServerFlags): string | undefined {
     refuseDiscovery(flags) ??
     refuseEngine(flags) ??
     refuseTlsFlags(flags) ??
+    refuseConsoleUrls(flags) ??
     refuseLogFlags(flags) ??
     refuseAuthFlags(flags) ??
     refuseUpkeepFlags(flags)
   )
+}
+
+function refuseConsoleUrls(flags: ServerFlags): string | undefined {
+  const hasCertificate = flags.text('cert-file') !== '' || flags.bool('auto-tls')
+  for (const url of flags.list('listen-console-urls')) {
+    if (/^http:\/\/(localhost|127(\.\d+){3}|\[::1\]):/.test(url)) continue
+    if (!url.startsWith('https:')) {
+      return `--listen-console-urls must be https, or http on a loopback address: ${url}`
+    }
+    if (!hasCertificate) return `--cert-file and --key-file are required to listen on ${url}`
+  }
+  return undefined
 }
 
 function refuseDiscovery(flags: ServerFlags): string | undefined {

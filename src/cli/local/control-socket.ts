@@ -1,8 +1,8 @@
 import { join } from 'node:path'
-import { errorText } from '../../base/index.ts'
 import type { Machine } from '../../kube/machines/machine.ts'
-import { serveLines } from '../../rpc/index.ts'
 import type { LocalCluster } from '../../member/supervisor/index.ts'
+import type { ConsoleLink } from '../console/links.ts'
+import { serveJson } from '../json-socket.ts'
 import type { NodeView } from './node-names.ts'
 
 /** The socket's file name in the cluster's directory. */
@@ -46,17 +46,13 @@ interface Request {
 export async function serveControlSocket(
   cluster: LocalCluster,
   nodes?: ControlledNodes,
+  issueLink?: () => ConsoleLink,
 ): Promise<{ close(): Promise<void> }> {
-  return serveLines(
-    join(cluster.dir, CONTROL_SOCKET),
-    async (line, socket) => {
-      const result = await perform(JSON.parse(line) as Request, cluster, nodes)
-      socket.end(`${JSON.stringify({ ok: true, result })}\n`)
-    },
-    (error, socket) => {
-      socket.end(`${JSON.stringify({ ok: false, error: errorText(error) })}\n`)
-    },
-  )
+  return serveJson(join(cluster.dir, CONTROL_SOCKET), async (request: Request) => {
+    if (request.command !== 'console') return perform(request, cluster, nodes)
+    if (issueLink === undefined) throw new Error('keelson up was started with --no-console')
+    return issueLink()
+  })
 }
 
 async function perform(
@@ -75,7 +71,7 @@ async function perform(
     case 'node':
       return actOnNode(request, nodes)
     default:
-      throw new Error('unknown command; expected start, stop, nodes or node')
+      throw new Error('unknown command; expected start, stop, nodes, node or console')
   }
 }
 

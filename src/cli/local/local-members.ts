@@ -6,7 +6,7 @@ import { removeLeftovers } from '../../kube/machines/leftovers.ts'
 import { readRecord, type ClusterRecord } from '../../member/supervisor/index.ts'
 import { CONTROL_SOCKET } from './control-socket.ts'
 import { isDataLocked } from '../data-lock.ts'
-import { JsonSocketError, tell } from '../json-socket.ts'
+import { ask, JsonSocketError, tell } from '../json-socket.ts'
 import { findMembers, memberState, type LocalMember } from './member-pid.ts'
 import { removeNodeFiles } from './node-files.ts'
 import { MACHINES_DIR, NODES_LOG, REGISTRY_LOG } from './node-names.ts'
@@ -20,6 +20,7 @@ export class LocalMembersError extends KeelsonError<LocalMembersErrorCode> {}
 
 const DEBUG_SOCKET = 'debug.sock'
 const STOP_GRACE_MS = 10_000
+const MEMBER_ANSWERS_MS = 1000
 const UP_ANSWERS_MS = 5000
 const UP_ENDS_MS = 20_000
 const POLL_MS = 50
@@ -73,7 +74,7 @@ export class LocalMembers {
       const text = `${member.name} is paused: run keelson cluster resume ${member.name} first`
       throw new LocalMembersError('notRunning', text)
     }
-    const socket = join(this.dir, member.name, 'member', DEBUG_SOCKET)
+    const socket = debugSocketOf(this.dir, member.name)
     if (!(await tell(socket, { command }))) throw notRunning(member, this.dir)
   }
 
@@ -164,6 +165,17 @@ export class LocalMembers {
       throw error
     })
   }
+}
+
+/** Whether a running member is disconnected from its peers. False if it does not answer. */
+export async function isIsolated(dir: string, name: string): Promise<boolean> {
+  const late = AbortSignal.timeout(MEMBER_ANSWERS_MS)
+  const asked = ask(debugSocketOf(dir, name), { command: 'isolated' }, late)
+  return (await asked.catch(() => undefined))?.result === true
+}
+
+function debugSocketOf(dir: string, name: string): string {
+  return join(dir, name, 'member', DEBUG_SOCKET)
 }
 
 /** False if there is no such process. */

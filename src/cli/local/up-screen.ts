@@ -76,12 +76,14 @@ export class UpScreen {
     report: SmokeReport,
     objects: ObjectsView | undefined,
     count: number,
+    consoleText: string | undefined,
   ): void {
     if (this.#quiet) this.#reportExits(views)
     else if (this.isLive) {
       const lines = objects === undefined ? [] : objectLines(objects, count)
-      this.#draw([clusterPicture(views, report, this.#dir), ...lines].join('\n'))
-    } else this.#print(views, report, objects)
+      const web = consoleText === undefined ? [] : [`web   ${consoleText}`]
+      this.#draw([clusterPicture(views, report, this.#dir), ...lines, ...web].join('\n'))
+    } else this.#print(views, report, objects, consoleText)
   }
 
   /** Writes a line to stderr. On a terminal it stays above the status. */
@@ -126,6 +128,7 @@ export class UpScreen {
     views: readonly MemberView[],
     report: SmokeReport,
     objects: ObjectsView | undefined,
+    consoleText: string | undefined,
   ): void {
     const summary = views
       .map(({ name, leads, state }) => `${name}${leads ? ' (leader)' : ''}: ${state}`)
@@ -143,6 +146,7 @@ export class UpScreen {
         console.log(`nodes: ${nodesText(objects)}`)
         console.log(`images: ${registryText(objects)}`)
       }
+      if (consoleText !== undefined) console.log(`console: ${consoleText}`)
       console.log(`data and logs are in ${this.#dir}; Ctrl-C stops the cluster`)
     }
     this.#last = summary

@@ -21,8 +21,8 @@ export async function acceptorOptions(
 }
 
 /** Logs certificate reloads and rejected connections. Tools match on etcd's text for the latter. */
-function acceptorLog(
-  side: 'client' | 'peer',
+export function acceptorLog(
+  side: 'client' | 'peer' | 'console',
   clock: Clock,
   log: Log,
 ): (event: AcceptorEvent) => void {

@@ -7,15 +7,16 @@ import { ApiListener } from '../../kube/control-plane/listener.ts'
 import { realClock } from '../../member/real-world/index.ts'
 import { serveSocketPair } from '../../rpc/http2/index.ts'
 import { localChannel, type ServiceTable } from '../../rpc/index.ts'
+import { superviseChild } from '../child/supervise.ts'
 import { untilApiIsUsed } from '../control-plane/api-in-use.ts'
-import type { Setup } from '../control-plane/messages.ts'
-import { superviseControlPlane } from '../control-plane/supervise.ts'
+import { CONTROL_PLANE_COMMAND, type Setup } from '../control-plane/messages.ts'
 import { apiFlagTexts } from '../flags/api-flags.ts'
 import { serverDefaults } from '../flags/parse-server-flags.ts'
 import type { ServerFlags } from '../flags/server-flags.ts'
 
 /** Delays loading on the other members, so that it does not slow the first client's request. */
 const LOAD_DELAY_MS = 3000
+const CHILD = { title: 'the control plane', command: CONTROL_PLANE_COMMAND }
 
 /** What the control plane needs of its member. */
 export interface OwnMember {
@@ -41,7 +42,7 @@ export async function serveOwnObjects(
   const addresses = listeners.map(({ url, boundUrl }) => ({ url, boundUrl }))
   // A member has one control plane at a time, so a restarted one may resume its Leases at once.
   const holder = `${hostname()}_${id.toString(16)}`
-  const setup = { ...settings, addresses, keysDir, holder }
+  const setup: Setup = { ...settings, addresses, keysDir, holder }
   // A trusted client bypasses etcd's authentication, which is safe only if the API server
   // authenticates every request, that is, serves HTTPS only.
   const isTrusted = urls.every((url) => url.startsWith('https:'))
@@ -58,7 +59,7 @@ export async function serveOwnObjects(
     }),
   ])
     .catch(() => undefined)
-    .then(() => superviseControlPlane(listeners, { setup, serveStore, log }, closing.signal))
+    .then(() => superviseChild(listeners, { ...CHILD, setup, serveStore, log }, closing.signal))
   return {
     close: async () => {
       closing.abort()

@@ -137,6 +137,16 @@ export async function serverTls(
   }
 }
 
+/** The member's certificate for clients, without any requirement of theirs, as browsers need. */
+export async function browserTls(
+  flags: ServerFlags,
+  dataDir: string,
+  log: Log,
+): Promise<ServerTls | undefined> {
+  const files = await ownFiles(flags, 'client', dataDir, log)
+  return files.certFile === '' ? undefined : { ...tlsRange(flags), ...files }
+}
+
 /** Returns undefined if a trusted certificate is enough. */
 function clientRules(flags: ServerFlags, side: Side): ClientRules | undefined {
   const names = flags.list(SIDES[side].names)

@@ -3,7 +3,10 @@ import type { StoreCalls } from './store-calls.ts'
 
 /** The long requests to the Kubernetes API. A browser would allow only six of them over HTTP. */
 export interface KubeCalls {
-  /** A GET whose body arrives in pieces of text: a watch, or a log that is followed. */
+  /**
+   * A GET whose body arrives in pieces of text: a watch, or a log that is followed. The first piece
+   * is empty, and says that the API has accepted the request.
+   */
   'kube.stream': {
     params: { readonly path: string; readonly accept?: string | undefined }
     item: string

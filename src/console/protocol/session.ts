@@ -17,6 +17,8 @@ export interface SignInOptions {
   readonly hasStorePassword: boolean
   /** The command that prints a new one-time link, if there is one. */
   readonly linkCommand?: string | undefined
+  /** Sentences that say why tokens or passwords cannot sign in here. */
+  readonly obstacles?: readonly string[] | undefined
 }
 
 /** What a user signs in with. */

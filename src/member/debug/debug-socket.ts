@@ -24,6 +24,7 @@ export interface DebugTarget {
  * - `log` prints every committed entry that the log still holds.
  * - `heap` writes a V8 heap snapshot, which contains keys, tokens and private keys.
  * - `isolate` and `heal` disconnect this member from its peers and reconnect it.
+ * - `isolated` tells whether it is disconnected.
  */
 export async function serveDebugSocket(
   path: string,
@@ -62,8 +63,10 @@ async function answer(line: string, socket: Socket, target: DebugTarget): Promis
     case 'heal':
       target.network.cut(false)
       return reply({ ok: true })
+    case 'isolated':
+      return reply({ ok: true, result: target.network.isCut() })
     default:
-      return reply({ ok: false, error: 'commands are log, heap, isolate and heal' })
+      return reply({ ok: false, error: 'commands are log, heap, isolate, heal and isolated' })
   }
 }
 

@@ -4,6 +4,7 @@ import { NetworkError, type Network, type PeerHandler, type PeerLink } from '../
 export interface SwitchableNetwork extends Network {
   /** While cut, nothing comes in and nothing goes out. */
   cut(isCut: boolean): void
+  isCut(): boolean
 }
 
 /** Wraps a member's network. It starts connected. */
@@ -16,6 +17,7 @@ export function switchable(network: Network): SwitchableNetwork {
     cut: (cut) => {
       isCut = cut
     },
+    isCut: () => isCut,
     serve: (urls, handler) => network.serve(urls, guarded(handler)),
     connect: (urls, onState, onFrame) =>
       guardedLink(

@@ -1,4 +1,4 @@
-import { rm } from 'node:fs/promises'
+import { chmod, rm } from 'node:fs/promises'
 import { createServer, type Socket } from 'node:net'
 import { openSocketPath } from './socket-path.ts'
 
@@ -33,6 +33,8 @@ export async function serveLines(
     server.once('error', reject)
     server.listen(place.path, resolve)
   })
+  // The umask may let other users connect.
+  await chmod(path, 0o600)
   // An accept error, such as EMFILE, loses one connection and must not end the server.
   server.on('error', () => {})
   return {

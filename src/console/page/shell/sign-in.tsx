@@ -27,7 +27,7 @@ export function SignIn(): VNode {
   )
 }
 
-function Ways({ hasKubeToken, hasStorePassword, linkCommand }: SignInOptions): VNode {
+function Ways({ hasKubeToken, hasStorePassword, linkCommand, obstacles }: SignInOptions): VNode {
   return (
     <>
       <section>
@@ -37,6 +37,9 @@ function Ways({ hasKubeToken, hasStorePassword, linkCommand }: SignInOptions): V
             For a new link, run <code>{linkCommand}</code>
           </p>
         )}
+        {obstacles?.map((text) => (
+          <p>{text}</p>
+        ))}
       </section>
       {hasKubeToken && (
         <Form type="kubeToken" action="Sign in with token">

@@ -79,7 +79,12 @@ function mergeHeaders(...maps: readonly HeaderMap[]): HeaderMap {
   return merged
 }
 
-function trustOptions({ ca, serverName, skipsVerification = false }: ApiAccess): TlsClientOptions {
+/** Node's options for verifying the server of `access`. */
+export function trustOptions({
+  ca,
+  serverName,
+  skipsVerification = false,
+}: ApiAccess): TlsClientOptions {
   return tlsClientOptions({
     ...(ca === undefined ? {} : { ca }),
     ...(serverName === undefined ? {} : { serverName }),

@@ -5,26 +5,30 @@ import { deferred, errorText, type Log } from '../../base/index.ts'
 import { WAITING_CONNECTIONS_MAX } from '../../kube/control-plane/listener.ts'
 import { realClock } from '../../member/real-world/index.ts'
 import { heapFlags, memoryLimitBytes } from './heap-limit.ts'
-import { CONTROL_PLANE_COMMAND, STORE_FD, type Order, type Report, type Setup } from './messages.ts'
+import { STORE_FD, type Order, type Report } from './messages.ts'
 
 const MAIN = fileURLToPath(new URL('../main.js', import.meta.url))
-/** A member that runs under one of Node's profilers has its control plane profiled too. */
+/** A member that runs under one of Node's profilers has its children profiled too. */
 const PROFILING_FLAGS = process.execArgv.filter((flag) => /^--((cpu|heap)-prof|perf-)/.test(flag))
 /** The time to release the Leases at a stop, after which the process is killed. */
 const STOP_GRACE_MS = 3000
 /** How much of the end of stderr is kept. V8's report of a full heap takes a few kilobytes. */
 const STDERR_LENGTH_MAX = 16_384
 
-/** What a member gives to each process of its control plane. */
+/** What a member gives to each run of a child. */
 export interface ProcessOptions {
-  readonly setup: Setup
-  /** Serves the member's store on this end of the socket pair. */
-  readonly serveStore: (socket: Socket) => void
+  /** The child in log lines, such as `the control plane`. */
+  readonly title: string
+  /** The internal `keelson` command that it runs. */
+  readonly command: string
+  readonly setup: object
+  /** Serves the member's store on this end of a socket pair. Without it the child gets none. */
+  readonly serveStore?: (socket: Socket) => void
   readonly log: Log
 }
 
-/** One run of the control plane, as a child process of the member. */
-export class ControlPlaneProcess {
+/** One run of the control plane or the console, as a child process of the member. */
+export class MemberChild {
   /** Resolves when the process takes connections. */
   readonly serving: Promise<void>
   /** Resolves with the cause when the process has ended. */
@@ -35,11 +39,11 @@ export class ControlPlaneProcess {
   #failure: string | undefined
   #stderr = ''
 
-  constructor({ setup, serveStore, log }: ProcessOptions) {
+  constructor({ title, command, setup, serveStore, log }: ProcessOptions) {
     const heap = heapFlags(memoryLimitBytes(), process.env['NODE_OPTIONS'])
-    const args = [...heap, ...PROFILING_FLAGS, MAIN, CONTROL_PLANE_COMMAND]
+    const args = [...heap, ...PROFILING_FLAGS, MAIN, command]
     const child = spawn(process.execPath, args, {
-      stdio: ['ignore', 'ignore', 'pipe', 'pipe', 'ipc'],
+      stdio: ['ignore', 'ignore', 'pipe', serveStore ? 'pipe' : 'ignore', 'ipc'],
       // glibc gives each of V8's helper threads an arena, and keeps what the thread has freed.
       env: { MALLOC_ARENA_MAX: '1', ...process.env },
     })
@@ -49,7 +53,7 @@ export class ControlPlaneProcess {
     this.serving = serving.promise
     // The system has refused the process, which `ended` reports.
     if (child.pid === undefined) return
-    log.info('started the control plane', { pid: child.pid })
+    log.info(`started ${title}`, { pid: child.pid })
     child.on('message', (report: Report) => {
       if (report.type === 'log') log[report.level](report.message, report.fields)
       else if (report.type === 'failed') this.#failure ??= report.cause
@@ -59,7 +63,7 @@ export class ControlPlaneProcess {
     child.stderr?.setEncoding('utf8').on('data', (text: string) => {
       this.#stderr = (this.#stderr + text).slice(-STDERR_LENGTH_MAX)
     })
-    serveStore(child.stdio[STORE_FD] as Socket)
+    serveStore?.(child.stdio[STORE_FD] as Socket)
     this.#send({ type: 'start', setup })
   }
 

@@ -1,7 +1,7 @@
 import { errorText, sleep } from '../../base/index.ts'
 import type { ApiListener } from '../../kube/control-plane/listener.ts'
 import { realClock, realRandom } from '../../member/real-world/index.ts'
-import { ControlPlaneProcess, type ProcessOptions } from './control-plane-process.ts'
+import { MemberChild, type ProcessOptions } from './member-child.ts'
 
 const RESTART_FIRST_MS = 200
 const RESTART_LONGEST_MS = 30_000
@@ -15,10 +15,10 @@ interface Ending {
 }
 
 /**
- * Runs the control plane as a child process, and restarts it with back-off whenever it ends.
+ * Runs a child process of the member, and restarts it with back-off whenever it ends.
  * Resolves when the signal has aborted and the process has stopped.
  */
-export async function superviseControlPlane(
+export async function superviseChild(
   listeners: readonly ApiListener[],
   options: ProcessOptions,
   signal: AbortSignal,
@@ -33,7 +33,7 @@ export async function superviseControlPlane(
     if (signal.aborted) return
     if (realClock.now() - startedAt >= STABLE_MS) backOffMs = RESTART_FIRST_MS
     const waitMs = Math.round(backOffMs * (0.75 + random.next() / 4))
-    options.log.error('the control plane ended; restarting it', { cause, 'wait-ms': waitMs })
+    options.log.error(`${options.title} ended; restarting it`, { cause, 'wait-ms': waitMs })
     for (const listener of listeners) {
       // Waiting helps after a crash. If the start itself fails, clients should try elsewhere.
       if (hasServed) listener.hold()
@@ -50,7 +50,7 @@ async function runOnce(
   options: ProcessOptions,
   signal: AbortSignal,
 ): Promise<Ending> {
-  const child = new ControlPlaneProcess(options)
+  const child = new MemberChild(options)
   const stop = (): void => void child.stop()
   signal.addEventListener('abort', stop)
   const hasServed = await Promise.race([

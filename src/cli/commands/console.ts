@@ -1,0 +1,87 @@
+import { join } from 'node:path'
+import { Command, InvalidArgumentError, Option } from 'commander'
+import { LINK_MINUTES, type ConsoleLink } from '../console/links.ts'
+import { CONSOLE_PORT } from '../console/loopback.ts'
+import type { TargetFlags } from '../console/standalone.ts'
+import { CONSOLE_SOCKET } from '../console/setup.ts'
+import { directory } from '../flags/read-argument.ts'
+import { ask } from '../json-socket.ts'
+import { CONTROL_SOCKET } from '../local/control-socket.ts'
+import { show, type OutputForm } from '../printer.ts'
+
+/** A suspended process must not hold up the command. */
+const ANSWER_MS = 5000
+const STORE_FLAGS = ['cacert', 'cert', 'key', 'insecureSkipTlsVerify', 'user', 'password'] as const
+
+interface ConsoleFlags extends TargetFlags {
+  readonly dataDir: string
+  readonly output: OutputForm
+}
+
+/** `keelson console`: a link to a running console, or a console of its own. */
+export function consoleCommand(): Command {
+  const dataDir = new Option('--data-dir <dir>', 'directory of a running keelson up or member')
+    .argParser(directory)
+    .default('data')
+    .conflicts(['endpoints', 'kubeconfig', 'port'])
+  return new Command('console')
+    .description('print a sign-in link for the web console, or serve one for any cluster')
+    .addOption(dataDir)
+    .option('--endpoints <list>', 'serve a console for the etcd with these client addresses')
+    .option('--cacert <file>', "verify the store's certificate with this CA bundle")
+    .option('--cert <file>', 'client certificate for the store')
+    .option('--key <file>', 'key of the client certificate')
+    .option('--insecure-skip-tls-verify', "do not verify the store's certificate")
+    .option('--user <name[:password]>', 'user of the store; prompts for a missing password')
+    .option('--password <password>', 'password of that user')
+    .option('--kubeconfig <file>', 'serve a console for the Kubernetes of this kubeconfig')
+    .option('--context <name>', 'context of the kubeconfig')
+    .option(
+      '--port <number>',
+      `loopback port to serve on; 0 for any (default: ${CONSOLE_PORT})`,
+      port,
+    )
+    .action((_flags: object, command: Command) => run(command.optsWithGlobals<ConsoleFlags>()))
+}
+
+function port(text: string): number {
+  if (/^\d+$/.test(text) && Number(text) <= 65_535) return Number(text)
+  throw new InvalidArgumentError('want a number from 0 to 65535')
+}
+
+async function run(flags: ConsoleFlags): Promise<void> {
+  const { endpoints, kubeconfig, output } = flags
+  if (endpoints === undefined && STORE_FLAGS.some((name) => flags[name] !== undefined)) {
+    throw new InvalidArgumentError("the store's TLS and user flags need --endpoints")
+  }
+  if (kubeconfig === undefined && flags.context !== undefined) {
+    throw new InvalidArgumentError('--context needs --kubeconfig')
+  }
+  const print = (link: ConsoleLink): Promise<void> => {
+    return show({ json: link, head: ['sign-in link'], rows: [[link.consoleLink]] }, output)
+  }
+  if (endpoints === undefined && kubeconfig === undefined) {
+    if (flags.port !== undefined) {
+      throw new InvalidArgumentError('--port needs --endpoints or --kubeconfig')
+    }
+    return print(await askForLink(flags.dataDir))
+  }
+  const { serveConsole } = await import('../console/standalone.ts')
+  await serveConsole(flags, async (link) => {
+    await print(link)
+    if (output === 'json') return
+    const again = `kill -USR2 ${process.pid} prints another`
+    console.error(`This link works once, within ${LINK_MINUTES} minutes; ${again}. Ctrl-C stops.`)
+  })
+}
+
+async function askForLink(dir: string): Promise<ConsoleLink> {
+  for (const name of [CONTROL_SOCKET, CONSOLE_SOCKET]) {
+    const reply = await ask(join(dir, name), { command: 'console' }, AbortSignal.timeout(ANSWER_MS))
+    if (reply !== undefined) return reply.result as ConsoleLink
+  }
+  const advice = 'pass --data-dir, or --endpoints or --kubeconfig to serve one'
+  throw new Error(
+    `neither keelson up nor a member with --listen-console-urls runs in ${dir}: ${advice}`,
+  )
+}

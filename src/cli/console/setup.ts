@@ -1,0 +1,25 @@
+import type { ServerTls } from '../../rpc/index.ts'
+
+/** The internal `keelson` command that a member starts its console with. */
+export const CONSOLE_COMMAND = '__console'
+
+/** Where in a member's data directory its console gives out links. */
+export const CONSOLE_SOCKET = 'member/console.sock'
+
+/** The settings of a member's console. */
+export interface ConsoleSetup {
+  /** The URL of each listener. */
+  readonly urls: readonly string[]
+  /** The URL in links. */
+  readonly address: string
+  readonly dataDir: string
+  /** The member's certificate, if it has one. */
+  readonly tls: ServerTls | undefined
+  readonly clientUrls: readonly string[]
+  /** The CA of clients' certificates; empty if there is none. */
+  readonly caFile: string
+  readonly needsCertificate: boolean
+  /** The member's Kubernetes API, if it serves one. */
+  readonly kube: { readonly url: string; readonly keysDir: string } | undefined
+  readonly logsDebug: boolean
+}

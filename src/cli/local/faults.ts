@@ -1,0 +1,89 @@
+import { lookAt, termOf } from './cluster-status.ts'
+import type { NodeAction } from './control-socket.ts'
+import type { LocalMembers } from './local-members.ts'
+import type { LocalMember } from './member-pid.ts'
+import { actOnNode, isNodeName } from './node-control.ts'
+
+/** What can be done to both a member and a node. */
+export type Action = Exclude<NodeAction, 'enter'>
+
+const ON_MEMBERS = { start, kill, restart, pause, resume, isolate, heal }
+
+const DONE_TO_NODES: Readonly<Record<Action, string>> = {
+  start: 'started',
+  kill: 'killed',
+  restart: 'restarted',
+  pause: 'paused',
+  resume: 'resumed',
+  isolate: 'isolated',
+  heal: 'healed',
+}
+
+/** Injects or ends a fault of a member, a node or a node's service. Resolves with what it did. */
+export async function actOn(
+  cluster: LocalMembers,
+  name: string,
+  action: Action,
+  service?: string,
+): Promise<string> {
+  if (!isNodeName(name)) return ON_MEMBERS[action](cluster, name)
+  await actOnNode(cluster.dir, name, action, service)
+  return `${DONE_TO_NODES[action]} ${service === undefined ? name : `${service} on ${name}`}`
+}
+
+async function kill(cluster: LocalMembers, name: string): Promise<string> {
+  const member = await find(cluster, name)
+  await cluster.kill(member)
+  return `killed ${member.name}`
+}
+
+async function restart(cluster: LocalMembers, name: string): Promise<string> {
+  const member = await find(cluster, name)
+  if (member.state !== 'stopped') await cluster.kill(member)
+  await cluster.start(member.name)
+  return `restarted ${member.name}`
+}
+
+async function start(cluster: LocalMembers, name: string): Promise<string> {
+  await cluster.start(name)
+  return name === 'all' ? 'all members are running' : `${name} is running`
+}
+
+async function pause(cluster: LocalMembers, name: string): Promise<string> {
+  const member = await find(cluster, name)
+  cluster.signal(member, 'SIGSTOP')
+  return `paused ${member.name}`
+}
+
+async function resume(cluster: LocalMembers, name: string): Promise<string> {
+  const member = cluster.named(name)
+  cluster.signal(member, 'SIGCONT')
+  return `resumed ${member.name}`
+}
+
+async function isolate(cluster: LocalMembers, name: string): Promise<string> {
+  const member = await find(cluster, name)
+  await cluster.cut(member, 'isolate')
+  return `isolated ${member.name}`
+}
+
+async function heal(cluster: LocalMembers, name: string): Promise<string> {
+  const member = cluster.named(name)
+  await cluster.cut(member, 'heal')
+  return `healed ${member.name}`
+}
+
+async function find(cluster: LocalMembers, name: string): Promise<LocalMember> {
+  return name === 'leader' ? findLeader(cluster) : cluster.named(name)
+}
+
+/**
+ * Asks the members, because the record may be stale. An isolated leader still claims to lead, so
+ * the highest term wins.
+ */
+export async function findLeader(cluster: LocalMembers): Promise<LocalMember> {
+  const views = await lookAt(cluster.members)
+  const leaders = views.filter(({ status }) => status?.isLeader === true)
+  const newest = leaders.toSorted((a, b) => termOf(b) - termOf(a))[0]
+  return newest?.member ?? cluster.named('leader')
+}

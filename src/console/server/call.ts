@@ -1,0 +1,51 @@
+import { errorText, KeelsonError, type Clock } from '../../base/index.ts'
+import { ClientError, type Client } from '../../client/index.ts'
+import type { Failure } from '../protocol/index.ts'
+
+/** What every handler gets besides its parameters. */
+export interface CallContext {
+  /** Aborts when the page cancels the call, its socket closes, or its session ends. */
+  readonly signal: AbortSignal
+  readonly clock: Clock
+  /** What the page sends during the call. */
+  readonly inputs: AsyncIterable<unknown>
+}
+
+/** The store, with the rights of one session. */
+export interface StoreAccess {
+  readonly client: Client
+  /**
+   * The body of a GET, such as of `/metrics`, with the session's TLS settings. `clientUrl` must
+   * come from the store's member list or the client's endpoints, never from the page.
+   */
+  readonly get: (clientUrl: string, path: string, signal: AbortSignal) => Promise<string>
+}
+
+/**
+ * A handler for each call of a group. The next item is taken only when the socket has room. The
+ * parameters come unchecked from the page; whatever a handler throws becomes the call's failure.
+ */
+export type Handlers<Group, Access> = {
+  readonly [Name in keyof Group]: Group[Name] extends { params: infer Params; item: infer Item }
+    ? (params: Params, context: Access & CallContext) => AsyncIterable<Item>
+    : never
+}
+
+/** Ends a call with this failure. */
+export class CallError extends KeelsonError<Failure['code']> {}
+
+/** The failure that the page gets for a handler's error. */
+export function failureOf(error: unknown): Failure {
+  return { code: codeOf(error), message: errorText(error) }
+}
+
+function codeOf(error: unknown): Failure['code'] {
+  if (error instanceof CallError) return error.code
+  if (error instanceof TypeError || error instanceof RangeError) return 'invalid'
+  if (!(error instanceof ClientError)) return 'unavailable'
+  if (error.code === 'compacted' || error.message.includes('has been compacted')) return 'expired'
+  if (error.code !== 'refused') return 'unavailable'
+  if (error.status === 'NotFound') return 'notFound'
+  const isDenied = error.status === 'PermissionDenied' || error.status === 'Unauthenticated'
+  return isDenied || error.message.includes('user name is empty') ? 'forbidden' : 'invalid'
+}

@@ -1,0 +1,36 @@
+import type { KubeCalls } from '../protocol/index.ts'
+import { CallError, type CallContext, type Handlers } from './call.ts'
+import type { KubeAccess } from './kube/access.ts'
+import { execInPod } from './kube/exec.ts'
+import { streamKube } from './kube/stream.ts'
+import type { Rights } from './session/sessions.ts'
+
+const STORE_HANDLERS = {}
+const KUBE_HANDLERS: Handlers<KubeCalls, KubeAccess> = {
+  'kube.stream': streamKube,
+  'kube.exec': execInPod,
+}
+
+type Handler = (params: unknown, context: CallContext) => AsyncIterable<unknown>
+
+/** Starts a call. A handler gets only the access of its own group, which the session must have. */
+export function dispatch(
+  { store, kube, local }: Rights,
+  name: string,
+  params: unknown,
+  context: CallContext,
+): AsyncIterable<unknown> {
+  const start = (handlers: object | undefined, access: object | undefined, what: string) => {
+    if (handlers === undefined || access === undefined) {
+      throw new CallError('forbidden', `this session has no access to ${what}`)
+    }
+    const handler = Object.hasOwn(handlers, name)
+      ? (Reflect.get(handlers, name) as Handler)
+      : undefined
+    if (handler === undefined) throw new CallError('invalid', 'there is no such call')
+    return handler(params, { ...access, ...context })
+  }
+  if (name.startsWith('kube.')) return start(KUBE_HANDLERS, kube, 'the Kubernetes API')
+  if (name.startsWith('local.')) return start(local, {}, 'keelson up')
+  return start(STORE_HANDLERS, store, 'the store')
+}

@@ -1,0 +1,49 @@
+import type { Clock } from '../../../base/index.ts'
+import { connect, type Client, type ClientOptions } from '../../../client/index.ts'
+import { httpTransport } from '../../../kube/client/http/http-transport.ts'
+import type { Transport } from '../../../kube/client/transport.ts'
+import { http2Engine } from '../../../rpc/http2/index.ts'
+import type { ClientTls } from '../../../rpc/index.ts'
+import type { StoreAccess } from '../call.ts'
+import { readBody } from '../http/messages.ts'
+import type { StoreTarget } from '../options.ts'
+
+const GET_BYTES_MAX = 16 << 20
+/** Notices a member that is paused or cut off. Servers refuse pings that come more often. */
+const KEEPALIVE = { keepaliveIntervalMs: 10_000, keepaliveTimeoutMs: 3000 }
+
+/** The same store without the owner's login and client certificate. */
+export function withoutCredentials({ endpoints, tls }: StoreTarget): StoreTarget {
+  const { cert: _cert, key: _key, ...trust } = tls ?? {}
+  return { endpoints, tls: trust }
+}
+
+/** A client that connects on first use. */
+export function openClient(
+  { endpoints, tls = {}, login }: StoreTarget,
+  clock: Clock,
+  limits: Pick<ClientOptions, 'timeoutMs' | 'attemptTimeoutMs'> = {},
+): Client {
+  const openChannel = (url: string) => http2Engine.connect(url, { ...KEEPALIVE, tls })
+  return connect({ ...limits, endpoints, login, clock, openChannel })
+}
+
+/** The caller closes the client. */
+export function openStore(target: StoreTarget, clock: Clock): StoreAccess {
+  const transports = new Map<string, Transport>()
+  const get: StoreAccess['get'] = async (url, path, signal) => {
+    const transport = transports.get(url) ?? transportTo(url, target.tls ?? {})
+    transports.set(url, transport)
+    const { status, body } = await transport({ method: 'GET', path, headers: {}, signal })
+    const text = String(await readBody(body, GET_BYTES_MAX))
+    if (status !== 200) throw new Error(`${url}${path} returned HTTP status ${status}`)
+    return text
+  }
+  return { client: openClient(target, clock), get }
+}
+
+function transportTo(url: string, tls: ClientTls): Transport {
+  const { ca, serverName, trustsAnybody = false, cert, key } = tls
+  const credentials = { get: async () => ({ cert, key }) }
+  return httpTransport({ url, ca, serverName, skipsVerification: trustsAnybody, credentials })
+}

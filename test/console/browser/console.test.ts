@@ -1,0 +1,21 @@
+import t from 'tap'
+import { startUp } from '../running-up.ts'
+import { launchBrowser, runScenario, type Scenarios } from './rig.ts'
+import { SESSION_SCENARIOS } from './session.ts'
+
+// The console in Chromium. `SCENARIO=PATTERN` runs only the scenarios whose title matches.
+t.setTimeout(300_000)
+
+const SCENARIOS: readonly Scenarios[] = [
+  // One file's scenarios per line.
+  SESSION_SCENARIOS,
+]
+const wanted = new RegExp(process.env['SCENARIO'] ?? '')
+
+const [browser, up] = await Promise.all([launchBrowser(t), startUp(t, ['--nodes=3'])])
+for (const [title, scenario] of SCENARIOS.flatMap((each) => Object.entries(each))) {
+  if (!wanted.test(title)) continue
+  if (browser === undefined) t.pass(title, { skip: 'NOT TESTED: chromium is not on PATH' })
+  else await t.test(title, (t) => runScenario(t, browser, up, scenario))
+}
+t.end()

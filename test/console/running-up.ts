@@ -1,0 +1,65 @@
+import type { Test } from 'tap'
+import type { ConsoleLink } from '../../src/cli/console/links.ts'
+import { ask } from '../../src/cli/json-socket.ts'
+import { connect, type Client } from '../../src/client/index.ts'
+import { ServiceAccount } from '../../src/kube/api/generated/core.ts'
+import { Role, RoleBinding } from '../../src/kube/api/generated/rbac.ts'
+import { KubeClient } from '../../src/kube/client/kube-client.ts'
+import { loadKubeconfig } from '../../src/kube/client/kubeconfig/index.ts'
+import type { ClusterRecord } from '../../src/member/supervisor/index.ts'
+import { startKeelson, temporaryDir, until, type Program } from '../cluster/processes.ts'
+import { httpClient } from '../kube/client/http-client.ts'
+
+type Rules = NonNullable<Role['rules']>
+
+/** A running `keelson up`, and an administrator's clients of it. */
+export interface RunningUp {
+  readonly program: Program
+  readonly dir: string
+  /** Its line of JSON. */
+  readonly record: ClusterRecord & ConsoleLink & { readonly kubeconfig: string }
+  /** The console's address. */
+  readonly address: string
+  readonly kube: KubeClient
+  readonly store: Client
+  /** A new one-time link. */
+  readonly newLink: () => Promise<string>
+  /** The token of a new service account in `default`, which may do there what `rules` allow. */
+  readonly newToken: (name: string, rules?: Rules) => Promise<string>
+}
+
+/** Starts `keelson up`, with simulated nodes unless `flags` say otherwise. */
+export async function startUp(t: Test, flags: readonly string[] = []): Promise<RunningUp> {
+  const dir = temporaryDir(t)
+  const args = ['up', '--runtime=simulated', `--data-dir=${dir}`, '--json', ...flags]
+  const program = startKeelson(t, args)
+  const hasAnswered = (): boolean => program.stdout.includes('\n') || program.ending !== undefined
+  await until('keelson up serves', hasAnswered, 60_000)
+  if (program.ending !== undefined) throw new Error(`keelson up ended: ${program.stderr}`)
+  const record = JSON.parse(program.stdout) as RunningUp['record']
+  const access = await loadKubeconfig({ file: record.kubeconfig, env: {} })
+  const kube = new KubeClient(httpClient({ ...access, name: 'test' }))
+  const store = connect({ endpoints: record.members.map(({ client }) => client) })
+  t.teardown(() => store.close())
+  const newLink = async (): Promise<string> => {
+    const reply = await ask(`${dir}/control.sock`, { command: 'console' })
+    return (reply?.result as ConsoleLink).consoleLink
+  }
+  const newToken = (name: string, rules: Rules = []) => issueToken(kube, name, rules)
+  return { program, dir, record, address: record.console, kube, store, newLink, newToken }
+}
+
+async function issueToken(kube: KubeClient, name: string, rules: Rules): Promise<string> {
+  const metadata = { namespace: 'default', name }
+  await kube.create(ServiceAccount, { metadata })
+  await kube.create(Role, { metadata, rules })
+  await kube.create(RoleBinding, {
+    metadata,
+    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name },
+    subjects: [{ kind: 'ServiceAccount', ...metadata }],
+  })
+  const path = `/api/v1/namespaces/default/serviceaccounts/${name}/token`
+  const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: {} }
+  const { status } = await kube.api.call('POST', path, request)
+  return (status as { token: string }).token
+}
