@@ -1,7 +1,7 @@
 import type { ComponentChildren, VNode } from 'preact'
+import type { Tone } from './tone.ts'
 
-/** The meaning of a colour. */
-export type Tone = 'good' | 'warn' | 'bad' | 'info' | 'muted'
+export type { Tone }
 
 interface Titled {
   readonly title: ComponentChildren

@@ -1,4 +1,4 @@
-import type { Tone } from '../../kit/layout.tsx'
+import type { Tone } from '../../kit/tone.ts'
 import { groupBy } from './collections.ts'
 
 /** How an object is doing, in a word or two. */
