@@ -61,6 +61,7 @@ export const NIGHTLY = [
   'cluster/pods/operator',
   'cluster/pods/restore',
   'cluster/pods/upstream-api',
+  'cluster/pods/upstream-kubelet',
   'monitoring/prometheus',
   'scenarios/planted',
   'testing/envtest',
@@ -69,6 +70,7 @@ export const NIGHTLY = [
   'verify/bench/compare',
   'verify/bench/go',
   'verify/chaos/overload',
+  'verify/chaos/rounds',
 ]
 
 /** These load every core or measure the machine, so no other file runs beside them. */
