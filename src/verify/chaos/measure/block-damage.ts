@@ -71,8 +71,11 @@ interface Found {
 export async function damageBlocks(options: BlockDamageOptions): Promise<Measurement> {
   const { lanes, seed } = options
   const found: Found = { tried: new Set(), counts: new Map(), failures: [] }
-  await Promise.all(Array.from({ length: lanes }, (_, lane) => runLane(options, lane, found)))
   const { counts, failures } = found
+  // All lanes must end before their folder is deleted, so an error of one counts as a failure.
+  const run = (lane: number): Promise<unknown> =>
+    runLane(options, lane, found).catch((error: unknown) => failures.push(errorText(error)))
+  await Promise.all(Array.from({ length: lanes }, (_, lane) => run(lane)))
   return {
     name: `repair of damaged blocks on one member's disk (seed ${seed})`,
     columns: ['file', 'damaged', 'by a new state', 'not mended'],
