@@ -14,6 +14,8 @@ export interface CallContext {
 /** The store, with the rights of one session. */
 export interface StoreAccess {
   readonly client: Client
+  /** Another client, for a URL from the member list. The caller closes it. */
+  readonly connectTo: (clientUrl: string) => Client
   /**
    * The body of a GET, such as of `/metrics`, with the session's TLS settings. `clientUrl` must
    * come from the store's member list or the client's endpoints, never from the page.
@@ -47,5 +49,8 @@ function codeOf(error: unknown): Failure['code'] {
   if (error.code !== 'refused') return 'unavailable'
   if (error.status === 'NotFound') return 'notFound'
   const isDenied = error.status === 'PermissionDenied' || error.status === 'Unauthenticated'
-  return isDenied || error.message.includes('user name is empty') ? 'forbidden' : 'invalid'
+  // A refused watch has only etcd's text, and no status.
+  return isDenied || /user name is empty|permission denied/.test(error.message)
+    ? 'forbidden'
+    : 'invalid'
 }

@@ -4,8 +4,8 @@ import type { KubeAccess } from './kube/access.ts'
 import { execInPod } from './kube/exec.ts'
 import { streamKube } from './kube/stream.ts'
 import type { Rights } from './session/sessions.ts'
+import { storeHandlers } from './store/index.ts'
 
-const STORE_HANDLERS = {}
 const KUBE_HANDLERS: Handlers<KubeCalls, KubeAccess> = {
   'kube.stream': streamKube,
   'kube.exec': execInPod,
@@ -32,5 +32,5 @@ export function dispatch(
   }
   if (name.startsWith('kube.')) return start(KUBE_HANDLERS, kube, 'the Kubernetes API')
   if (name.startsWith('local.')) return start(local, {}, 'keelson up')
-  return start(STORE_HANDLERS, store, 'the store')
+  return start(storeHandlers, store, 'the store')
 }

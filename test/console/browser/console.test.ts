@@ -2,6 +2,7 @@ import t from 'tap'
 import { startUp } from '../running-up.ts'
 import { launchBrowser, runScenario, type Scenarios } from './rig.ts'
 import { SESSION_SCENARIOS } from './session.ts'
+import { STORE_SCENARIOS } from './store.ts'
 
 // The console in Chromium. `SCENARIO=PATTERN` runs only the scenarios whose title matches.
 t.setTimeout(300_000)
@@ -9,6 +10,7 @@ t.setTimeout(300_000)
 const SCENARIOS: readonly Scenarios[] = [
   // One file's scenarios per line.
   SESSION_SCENARIOS,
+  STORE_SCENARIOS,
 ]
 const wanted = new RegExp(process.env['SCENARIO'] ?? '')
 

@@ -39,7 +39,8 @@ export function openStore(target: StoreTarget, clock: Clock): StoreAccess {
     if (status !== 200) throw new Error(`${url}${path} returned HTTP status ${status}`)
     return text
   }
-  return { client: openClient(target, clock), get }
+  const connectTo = (url: string): Client => openClient({ ...target, endpoints: [url] }, clock)
+  return { client: openClient(target, clock), connectTo, get }
 }
 
 function transportTo(url: string, tls: ClientTls): Transport {

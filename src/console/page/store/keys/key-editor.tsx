@@ -74,7 +74,9 @@ function Conflict({ base, stored }: { base: Stored; stored: Stored }): VNode {
       <p class="banner bad" role="alert">
         <strong>Conflict:</strong> the key {what} while you were editing. Your text is kept below.
       </p>
+      {!isDeleted && <h3>The other change</h3>}
       {!isDeleted && <ValueDiff before={base.value} after={stored.value} />}
+      <h3>Your text</h3>
     </div>
   )
 }

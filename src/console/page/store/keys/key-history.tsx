@@ -48,7 +48,7 @@ function Versions(
         {onNewer && <button onClick={onNewer}>Show newer</button>}
         {versions.map(({ version, modRevision }, index) => (
           <button key={modRevision} aria-pressed={index === at} onClick={() => setAt(index)}>
-            Version {version} <span class="muted">{modRevision}</span>
+            Version {version} <span class="muted">rev {modRevision}</span>
           </button>
         ))}
         {end === 'more' && <button onClick={loadOlder}>Show older</button>}

@@ -1,0 +1,115 @@
+// The calls to the store. They use only etcd's public API and `/metrics`, so any etcd serves them.
+import { bytesToLatin1, latin1ToBytes } from '../../../base/index.ts'
+import { compare, op, prefix as withPrefix, type WatchEvent } from '../../../client/index.ts'
+import { AlarmAction, AlarmType, method } from '../../../proto/index.ts'
+import type { StoreCalls } from '../../protocol/index.ts'
+import { CallError, type Handlers, type StoreAccess } from '../call.ts'
+import { changedKeys } from './changes.ts'
+import { readFolder } from './folder.ts'
+import { sampleMembers } from './member-sampler.ts'
+import {
+  byteString,
+  flag,
+  hexId,
+  idBits,
+  invalid,
+  keyBytes,
+  revisionNumber,
+  valueBytes,
+} from './params.ts'
+import { readableStarts } from './readable.ts'
+import { readHistory, readVersion } from './versions.ts'
+
+const alarmMethod = method('etcdserverpb.Maintenance', 'Alarm')
+const LEASE_KEYS_MAX = 1000
+
+/** The handlers of the store's calls. */
+export const storeHandlers: Handlers<StoreCalls, StoreAccess> = {
+  'store.members': (_, context) => sampleMembers(context),
+
+  async *'store.disarm'({ member, type }, { client, signal }) {
+    if (type !== 'NOSPACE' && type !== 'CORRUPT') throw invalid('the alarm', 'NOSPACE or CORRUPT')
+    const alarm = { memberID: idBits(member), alarm: AlarmType[type] }
+    await client.call(alarmMethod, { ...alarm, action: AlarmAction.DEACTIVATE }, { signal })
+    yield null
+  },
+
+  async *'store.folder'(span, context) {
+    const prefix = byteString(span.prefix, 'the prefix')
+    for (const bound of span.until === undefined ? [span.from] : [span.from, span.until]) {
+      if (!byteString(bound, 'a bound').startsWith(prefix))
+        throw invalid('a bound', 'in the folder')
+    }
+    yield await readFolder(span, context)
+  },
+
+  async *'store.changes'({ prefix }, context) {
+    const keys = withPrefix(latin1ToBytes(byteString(prefix, 'the prefix')))
+    yield* changedKeys(keys, createsOrDeletes, context)
+  },
+
+  async *'store.readable'({ user }, { client, signal }) {
+    if (typeof user !== 'string') throw invalid('the user', 'a name')
+    yield await readableStarts(client, user, signal)
+  },
+
+  async *'store.key'(params, context) {
+    const key = keyBytes(params.key)
+    const options = { withValue: flag(params.withValue, 'withValue'), signal: context.signal }
+    for await (const _ of changedKeys(key, () => true, context)) {
+      yield await readVersion(context.client, key, options)
+    }
+  },
+
+  async *'store.history'({ key, revision }, { client, signal }) {
+    yield await readHistory(client, keyBytes(key), revisionNumber(revision), signal)
+  },
+
+  async *'store.value'({ key, revision }, { client, signal }) {
+    const options = { withValue: true, revision: revisionNumber(revision), signal }
+    const found = await readVersion(client, keyBytes(key), options)
+    if (found?.value === undefined) throw new CallError('notFound', 'the key did not exist then')
+    yield found.value
+  },
+
+  async *'store.put'(params, { client, signal }) {
+    const key = keyBytes(params.key)
+    const expected = revisionNumber(params.modRevision)
+    const put = op.put(key, valueBytes(params.value), { ignoreLease: expected > 0 })
+    const swap = client.txn().if(compare.modRevision(key).equals(expected)).then(put)
+    yield (await swap.commit({ signal })).succeeded
+  },
+
+  async *'store.delete'(params, { client, signal }) {
+    const key = keyBytes(params.key)
+    const isUnchanged = compare.modRevision(key).equals(revisionNumber(params.modRevision))
+    yield (await client.txn().if(isUnchanged).then(op.delete(key)).commit({ signal })).succeeded
+  },
+
+  async *'store.leases'(_, { client, signal }) {
+    // The store's order, by expiry, changes with every renewal.
+    yield Array.from(BigUint64Array.from(await client.lease.list({ signal })).sort(), hexId)
+  },
+
+  async *'store.lease'({ id, withKeys }, { client, signal }) {
+    const options = { keys: flag(withKeys, 'withKeys'), signal }
+    const { ttl, grantedTtl, keys } = await client.lease.timeToLive(leaseId(id), options)
+    const names = keys.map((key) => bytesToLatin1(key)).toSorted()
+    const lease = { ttl, grantedTtl, keys: names.slice(0, LEASE_KEYS_MAX), keyCount: keys.length }
+    yield ttl < 0 ? null : lease
+  },
+
+  async *'store.revoke'({ id }, { client, signal }) {
+    await client.lease.revoke(leaseId(id), { signal })
+    yield null
+  },
+}
+
+function createsOrDeletes({ type, kv }: WatchEvent): boolean {
+  return type === 'delete' || kv.version === 1
+}
+
+/** Unlike a member's id, a lease's is signed. */
+function leaseId(given: unknown): bigint {
+  return BigInt.asIntN(64, idBits(given))
+}

@@ -1,0 +1,145 @@
+import { deferred, sleep, type Clock } from '../../../base/index.ts'
+import type { Client, MemberInfo } from '../../../client/index.ts'
+import type { MemberSample, MembersSample } from '../../protocol/index.ts'
+import { CallError, type CallContext, type StoreAccess } from '../call.ts'
+import { hexId } from './params.ts'
+import { Probe } from './probe.ts'
+
+const SAMPLE_MS = 1000
+/** A sample waits this long for a slow member, and then takes its previous answer. */
+const PATIENCE_MS = 250
+/** The pauses between readings of `/metrics` and the member list. The last one repeats. */
+const METRICS_MS = [2000, 4000, 8000, 15_000]
+
+const samplers = new WeakMap<Client, MemberSampler>()
+
+/** Yields a sample every second. The calls of one session, such as its tabs, share the samples. */
+export async function* sampleMembers(
+  context: StoreAccess & CallContext,
+): AsyncGenerator<MembersSample, never, void> {
+  const { client, clock, signal } = context
+  const sampler = samplers.get(client) ?? new MemberSampler(context, clock)
+  samplers.set(client, sampler)
+  sampler.users += 1
+  try {
+    for (;;) {
+      yield await sampler.sample()
+      await sleep(clock, Math.max(sampler.dueAt - clock.now(), 0), signal)
+    }
+  } finally {
+    if (--sampler.users === 0) {
+      samplers.delete(client)
+      sampler.close()
+    }
+  }
+}
+
+class MemberSampler {
+  users = 0
+  dueAt = -Infinity
+  readonly #access: StoreAccess
+  readonly #clock: Clock
+  readonly #probes = new Map<string, Probe>()
+  #latest: Promise<MembersSample> | undefined
+  #members: readonly MemberInfo[] | undefined
+  #metrics = { rounds: 0, dueAt: -Infinity, time: 0 }
+
+  constructor(access: StoreAccess, clock: Clock) {
+    this.#access = access
+    this.#clock = clock
+  }
+
+  sample(): Promise<MembersSample> {
+    const now = this.#clock.now()
+    // Timers of several callers fire a little apart, also before they are due.
+    if (this.#latest !== undefined && now < this.dueAt - SAMPLE_MS / 10) return this.#latest
+    this.dueAt = now + SAMPLE_MS
+    return (this.#latest = this.#take())
+  }
+
+  close(): void {
+    for (const probe of this.#probes.values()) probe.close()
+  }
+
+  async #take(): Promise<MembersSample> {
+    if (this.#members === undefined) {
+      // The endpoints come first: a member's own URL may be out of reach, as behind a tunnel.
+      await Promise.all([this.#listMembers(), this.#askAll()])
+    }
+    if (this.#clock.now() >= this.#metrics.dueAt) void this.#readMetrics()
+    await this.#askAll()
+    const probes = [...this.#probes.values()]
+    const denial = probes.find(({ failure }) => failure?.code === 'forbidden')?.failure
+    if (denial !== undefined && probes.every(({ report }) => report === undefined)) {
+      throw new CallError('forbidden', denial.message)
+    }
+    const alarms = probes.flatMap((probe) => probe.alarms)
+    return {
+      time: this.#clock.wallTime(),
+      ratesTime: this.#metrics.time,
+      members: (this.#members ?? []).map((member) => this.#describe(member)),
+      alarms: [...new Map(alarms.map((alarm) => [alarm.member + alarm.type, alarm])).values()],
+    }
+  }
+
+  async #askAll(): Promise<void> {
+    const late = deferred<void>()
+    const timer = this.#clock.after(PATIENCE_MS, late.resolve)
+    const answers = Promise.all(this.#currentProbes().map((probe) => probe.askStatus()))
+    await Promise.race([answers, late.promise])
+    timer.cancel()
+  }
+
+  async #listMembers(): Promise<void> {
+    const members = await this.#access.client.members({ serializable: true })
+    this.#members = members.toSorted((a, b) =>
+      a.name.localeCompare(b.name, 'en', { numeric: true }),
+    )
+  }
+
+  async #readMetrics(): Promise<void> {
+    const round = this.#metrics.rounds++
+    const pauseMs = METRICS_MS[Math.min(round, METRICS_MS.length - 1)] ?? 0
+    this.#metrics.dueAt = this.#clock.now() + pauseMs - SAMPLE_MS / 2
+    // If no member answers, the last list stays and each card shows the reason.
+    if (round > 0) this.#listMembers().catch(() => undefined)
+    await Promise.all(this.#currentProbes().map((probe) => probe.askMetrics()))
+    if (round > 0) this.#metrics.time = this.#clock.wallTime()
+  }
+
+  /** A probe for each endpoint, and for each member that none of the endpoints leads to. */
+  #currentProbes(): Probe[] {
+    const { endpoints } = this.#access.client
+    const reached = new Set(endpoints.map((url) => this.#probes.get(url)?.memberId))
+    const others = (this.#members ?? []).filter(({ id }) => !reached.has(id))
+    const urls = new Set([...endpoints, ...others.flatMap((member) => urlOf(member) ?? [])])
+    for (const [url, probe] of this.#probes) {
+      if (urls.has(url)) continue
+      probe.close()
+      this.#probes.delete(url)
+    }
+    // A sample that is under way when the last user leaves must open no connection.
+    for (const url of this.users > 0 ? urls : []) {
+      if (!this.#probes.has(url)) this.#probes.set(url, new Probe(url, this.#access, this.#clock))
+    }
+    return [...this.#probes.values()]
+  }
+
+  #describe(member: MemberInfo): MemberSample {
+    const { id, name, isLearner } = member
+    const url = urlOf(member)
+    const known = { id: hexId(id), name, url, isLearner }
+    const own = [...this.#probes.values()].filter(({ memberId }) => memberId === id)
+    const answering = own.find(({ report }) => report !== undefined)
+    if (answering) return { ...known, report: answering.report, rates: answering.rates }
+    if (url === undefined) return { ...known, problem: 'it has not started, or has no client URL' }
+    const probe = own[0] ?? this.#probes.get(url)
+    if (probe?.report) return { ...known, problem: 'another member answers at its URL' }
+    return { ...known, problem: probe?.failure?.message ?? 'it has not answered yet' }
+  }
+}
+
+/** A Unix socket that a member advertises is on its machine, which need not be this one. */
+function urlOf({ clientUrls }: MemberInfo): string | undefined {
+  return clientUrls.find((url) => /^https?:/.test(url))?.replace(/\/$/, '')
+}
