@@ -57,3 +57,21 @@ void t.test(
     t.match(await api.call('GET', `${MAPS}/a`), { code: 500 }, 'nor does a read call it missing')
   },
 )
+
+void t.test('a list by name at an old version reads only that object', async (t) => {
+  let ranges = 0
+  const api = await startApi(t, async (path) => void (ranges += Number(path.endsWith('/Range'))))
+  const made = await api.call('POST', MAPS, { metadata })
+  // More names that begin alike than one page of the store holds.
+  const names = Array.from({ length: 501 }, (_, at) => `a-${at}`)
+  const client = api.client()
+  for (const name of names) await client.call('POST', MAPS, { metadata: { name } })
+  const version = textIn(partOf(await api.call('GET', `${MAPS}?limit=1`), 'metadata'), 'resourceVersion')
+  await api.call('DELETE', `${MAPS}/a`)
+  await api.call('GET', `${MAPS}?limit=1`)
+  ranges = 0
+  const query = `fieldSelector=metadata.name=a&resourceVersionMatch=Exact&resourceVersion=${version}`
+  const { items } = await api.call('GET', `${MAPS}?${query}`)
+  t.match(items, [{ metadata: partOf(made, 'metadata') }])
+  t.equal(ranges, 1)
+})

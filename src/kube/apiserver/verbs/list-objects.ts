@@ -114,7 +114,9 @@ async function listAt(
   from: string,
 ): Promise<Listed> {
   const objects: StoredObject[] = []
-  const { rangeEnd } = prefix(root + selection.prefix)
+  // A list by name reads one key, and not those of the objects whose names begin alike.
+  const isOne = !selection.prefix.endsWith('/')
+  const rangeEnd = isOne ? `${root}${selection.prefix}\0` : prefix(root + selection.prefix).rangeEnd
   const isAll = isUnconditional(selection)
   // A selector may discard most keys, so full pages are read.
   const page = isAll && limit > 0 ? limit + 1 : PAGE
