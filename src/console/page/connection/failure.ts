@@ -1,15 +1,25 @@
 import type { Failure } from '../../protocol/index.ts'
 
+/** One of the causes in a Kubernetes Status. */
+export interface Cause {
+  readonly reason?: string
+  readonly field?: string
+  readonly message?: string
+}
+
 /** A call or a request that failed. */
 export class CallError extends Error implements Failure {
   readonly code: Failure['code']
   /** The HTTP status of a Kubernetes response, or 0. */
   readonly status: number
+  /** The details of a Kubernetes refusal, such as each invalid field. */
+  readonly causes: readonly Cause[]
 
-  constructor({ code, message }: Failure, status = 0) {
+  constructor({ code, message }: Failure, status = 0, causes: readonly Cause[] = []) {
     super(message)
     this.code = code
     this.status = status
+    this.causes = causes
   }
 }
 
@@ -22,9 +32,9 @@ const CODES: Readonly<Record<number, Failure['code']>> = {
 }
 
 /** The error for an HTTP status. */
-export function statusError(status: number, message: string): CallError {
+export function statusError(status: number, message: string, causes?: readonly Cause[]): CallError {
   const code = CODES[status] ?? (status >= 500 ? 'unavailable' : 'invalid')
-  return new CallError({ code, message }, status)
+  return new CallError({ code, message }, status, causes)
 }
 
 /** Anything that was thrown, as a failure. */

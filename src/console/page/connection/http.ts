@@ -1,5 +1,5 @@
 import type { Refusal } from '../../protocol/index.ts'
-import { disconnected, statusError } from './failure.ts'
+import { disconnected, statusError, type Cause } from './failure.ts'
 
 const EXCERPT_LENGTH = 300
 
@@ -9,15 +9,16 @@ export async function send(path: string, init: RequestInit = {}): Promise<Respon
     init.signal?.throwIfAborted()
     throw disconnected()
   })
-  if (!response.ok) throw statusError(response.status, messageIn(await response.text()))
-  return response
+  if (response.ok) return response
+  const { message, details } = refusalIn(await response.text())
+  throw statusError(response.status, message, details?.causes)
 }
 
 /** The console's refusals and Kubernetes' Status objects both have a `message`. */
-function messageIn(body: string): string {
+function refusalIn(body: string): Refusal & { details?: { causes?: readonly Cause[] } } {
   try {
-    return (JSON.parse(body) as Refusal).message
+    return JSON.parse(body) as Refusal
   } catch {
-    return body.slice(0, EXCERPT_LENGTH)
+    return { message: body.slice(0, EXCERPT_LENGTH) }
   }
 }

@@ -43,6 +43,11 @@ export function queryText(query: Query): string {
   return text === '' ? '' : `?${text}`
 }
 
+/** The field selector for one name. */
+export function nameSelector(name: string): string {
+  return `metadata.name=${name.replaceAll(/[\\,=]/g, '\\$&')}`
+}
+
 /** Sends a request as the signed-in user. Throws `CallError`. */
 export function kubeResponse(path: string, request: KubeRequest = {}): Promise<Response> {
   const { method = 'GET', body, contentType = JSON_TYPE, accept = JSON_TYPE, signal } = request

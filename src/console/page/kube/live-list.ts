@@ -13,6 +13,8 @@ export interface Selection {
   readonly asTable?: boolean
   /** Lists the objects as they were at this version, and does not watch. */
   readonly resourceVersion?: string | undefined
+  /** Lists once, for a resource without the verb `watch`. */
+  readonly isOnce?: boolean
 }
 
 /** A column of a Table. */
@@ -39,7 +41,7 @@ export interface Listing<Type> {
 
 /** A List or a Table. */
 interface Page {
-  readonly metadata: { readonly resourceVersion: string; readonly continue?: string }
+  readonly metadata: { readonly resourceVersion?: string; readonly continue?: string }
   readonly items?: readonly KubeObject[]
   readonly columnDefinitions?: readonly TableColumn[] | null
   readonly rows?: readonly { readonly cells: unknown[]; readonly object: KubeObject }[] | null
@@ -85,7 +87,8 @@ class LiveList<Type extends KubeObject> {
 
   async run(publish: (listing: Listing<Type>) => void, signal: AbortSignal): Promise<void> {
     const show = (): void => publish(this.#listing())
-    if (this.#selection.resourceVersion !== undefined) return this.#list(show, signal)
+    const { resourceVersion, isOnce = false } = this.#selection
+    if (isOnce || resourceVersion !== undefined) return this.#list(show, signal)
     while (!signal.aborted) {
       try {
         if (this.#version === undefined) await this.#list(show, signal)
@@ -107,7 +110,7 @@ class LiveList<Type extends KubeObject> {
       const page = await kubeJson<Page>(this.#path(query), { accept: this.#accept, signal })
       for (const item of page.items ?? rowsOf(page)) this.#set(item)
       this.#columns = page.columnDefinitions ?? this.#columns
-      const { continue: next = '', resourceVersion: version } = page.metadata
+      const { continue: next = '', resourceVersion: version = '' } = page.metadata
       if (next === '') this.#version = version
       query = { limit: PAGE_SIZES.later, continue: next }
       show()

@@ -1,4 +1,11 @@
 import type { View } from '../shell/view.ts'
+import { ApplyView } from './edit/apply-view.tsx'
+import { ObjectView } from './object-view.tsx'
+import { ResourcesView } from './resources-view.tsx'
 
 /** The views of this folder, in the order of the sidebar. */
-export const OBJECT_VIEWS: readonly View[] = []
+export const OBJECT_VIEWS: readonly View[] = [
+  { path: 'resources', title: 'Resources', half: 'cluster', icon: 'object', Content: ResourcesView },
+  { path: 'apply', title: 'Apply YAML', half: 'cluster', Content: ApplyView },
+  { path: 'object', title: 'Object', half: 'cluster', Content: ObjectView },
+]

@@ -7,6 +7,7 @@ import { connection } from '../connection/socket.ts'
 import { Empty, Failed, Loading } from '../kit/states.tsx'
 import { Toasts } from '../kit/toasts.tsx'
 import { NamespacePicker } from '../kube/namespace-picker.tsx'
+import { TimeControl } from '../object/history/time-control.tsx'
 import { route } from './router.ts'
 import { Sidebar } from './sidebar.tsx'
 import { SignIn } from './sign-in.tsx'
@@ -37,6 +38,7 @@ function Console({ views, user }: { views: readonly View[]; user: Session }): VN
         {view?.half === 'cluster' && !isConnecting && (
           <div class="scope">
             <NamespacePicker />
+            <TimeControl />
           </div>
         )}
         <main tabIndex={-1}>{isConnecting ? <Loading /> : <Current key={path} view={view} />}</main>

@@ -1,0 +1,75 @@
+import type { Resource } from '../../../kube/api/objects/resource.ts'
+import { CallError } from '../connection/failure.ts'
+import { kubeJson } from '../kube/api.ts'
+
+/** A kind that the API serves, in one version. */
+export interface ServedKind extends Resource {
+  /** Empty for the core group. */
+  readonly group: string
+  /** Whether this is the most preferred version that has the kind. */
+  readonly isPreferred: boolean
+  readonly verbs: readonly string[]
+  readonly shortNames: readonly string[]
+  readonly subresources: readonly string[]
+}
+
+interface DiscoveredResource {
+  readonly resource: string
+  readonly responseKind?: { readonly kind: string }
+  readonly scope: string
+  readonly verbs?: readonly string[] | null
+  readonly shortNames?: readonly string[]
+  readonly subresources?: readonly { readonly subresource: string }[]
+}
+
+interface DiscoveredGroup {
+  readonly metadata: { readonly name?: string }
+  /** In order of preference. */
+  readonly versions?: readonly { version: string; resources?: readonly DiscoveredResource[] }[]
+}
+
+const AGGREGATED = ['v2', 'v2beta1']
+  .map((version) => `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`)
+  .join()
+
+let known: readonly ServedKind[] = []
+
+/** Asks the API for all its kinds. */
+export async function discover(signal?: AbortSignal): Promise<readonly ServedKind[]> {
+  const lists = await Promise.all(
+    ['/api', '/apis'].map((path) =>
+      kubeJson<{ items: readonly DiscoveredGroup[] }>(path, { accept: AGGREGATED, signal }),
+    ),
+  )
+  known = lists.flatMap(({ items }) => items).flatMap(kindsOf)
+  return known
+}
+
+/** Looks a kind up, and asks the API if it is new. Throws `CallError` if it is not served. */
+export async function findKind(apiVersion: string, kind: string): Promise<ServedKind> {
+  const isIt = (one: ServedKind): boolean => one.apiVersion === apiVersion && one.kind === kind
+  const found = known.find(isIt) ?? (await discover()).find(isIt)
+  if (found !== undefined) return found
+  const message = `The API serves no kind "${kind}" in version "${apiVersion}".`
+  throw new CallError({ code: 'notFound', message })
+}
+
+function kindsOf({ metadata, versions = [] }: DiscoveredGroup): readonly ServedKind[] {
+  const group = metadata.name ?? ''
+  const all = versions.flatMap(({ version, resources = [] }) =>
+    resources.map((one) => ({
+      group,
+      apiVersion: group === '' ? version : `${group}/${version}`,
+      kind: one.responseKind?.kind ?? '',
+      plural: one.resource,
+      isNamespaced: one.scope === 'Namespaced',
+      verbs: one.verbs ?? [],
+      shortNames: one.shortNames ?? [],
+      subresources: (one.subresources ?? []).map(({ subresource }) => subresource),
+    })),
+  )
+  return all.map((one) => ({
+    ...one,
+    isPreferred: all.find(({ plural }) => plural === one.plural) === one,
+  }))
+}

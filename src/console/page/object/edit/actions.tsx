@@ -1,0 +1,122 @@
+import type { VNode } from 'preact'
+import { useState } from 'preact/hooks'
+import { keyOf, type KubeObject } from '../../../../kube/api/objects/resource.ts'
+import { useLoad } from '../../connection/follow.ts'
+import { valueOf } from '../../connection/loadable.ts'
+import { Dialog } from '../../kit/dialog.tsx'
+import { plural } from '../../kit/format.ts'
+import { Await } from '../../kit/states.tsx'
+import { toast } from '../../kit/toasts.tsx'
+import { kubeJson, pathOf } from '../../kube/api.ts'
+import type { ServedKind } from '../discovery.ts'
+import { send } from './write.ts'
+
+const RESTARTABLE = new Set(['Deployment', 'StatefulSet', 'DaemonSet'])
+const DIALOGS = { Scale: ScaleDialog, Restart: RestartDialog, Delete: DeleteDialog }
+
+type Action = keyof typeof DIALOGS
+
+interface Props {
+  readonly kind: ServedKind
+  readonly object: KubeObject
+}
+
+type DialogProps = Props & { readonly onClose: () => void }
+
+/** The buttons that change an object. Each write names the uid that the user was asked about. */
+export function Actions({ kind, object }: Props): VNode {
+  const [asked, setAsked] = useState<{ action: Action; object: KubeObject } | undefined>(undefined)
+  const isOffered = {
+    Scale: kind.subresources.includes('scale'),
+    Restart: kind.group === 'apps' && RESTARTABLE.has(kind.kind),
+    Delete: kind.verbs.includes('delete'),
+  }
+  const offered = (Object.keys(DIALOGS) as Action[]).filter((action) => isOffered[action])
+  const Question = asked && DIALOGS[asked.action]
+  return (
+    <>
+      {offered.map((action) => (
+        <button key={action} onClick={() => setAsked({ action, object })}>
+          {action}
+        </button>
+      ))}
+      {Question && <Question kind={kind} object={asked.object} onClose={() => setAsked(undefined)} />}
+    </>
+  )
+}
+
+function ScaleDialog({ kind, object: { metadata }, onClose }: DialogProps): VNode {
+  const path = pathOf(kind, { ...metadata, subresource: 'scale' })
+  const current = useLoad(async (signal) => {
+    const { spec } = await kubeJson<{ spec: { replicas?: number } }>(path, { signal })
+    return spec.replicas ?? 0
+  }, [])
+  const [typed, setTyped] = useState<number | undefined>(undefined)
+  const scale = async (): Promise<void> => {
+    const replicas = typed ?? valueOf(current)
+    if (replicas === undefined) throw new Error('The number of replicas is not known.')
+    const body = { metadata: { uid: metadata.uid }, spec: { replicas } }
+    await send({ verb: 'patch', path, body })
+    toast(`Scaled ${metadata.name} to ${plural(replicas, 'replica')}`)
+  }
+  return (
+    <Dialog title={`Scale ${metadata.name}`} action="Scale" onConfirm={scale} onClose={onClose}>
+      <Await data={current}>{(count) => <Replicas count={count} onInput={setTyped} />}</Await>
+    </Dialog>
+  )
+}
+
+function Replicas(props: { count: number; onInput: (count: number) => void }): VNode {
+  return (
+    <label>
+      Replicas
+      <input
+        ref={focusField}
+        type="number"
+        min={0}
+        required
+        defaultValue={String(props.count)}
+        onInput={({ currentTarget }) => props.onInput(currentTarget.valueAsNumber)}
+      />
+    </label>
+  )
+}
+
+/** The field appears after its dialog has opened, which is too late for `autofocus`. */
+function focusField(field: HTMLInputElement | null): void {
+  field?.focus()
+  field?.select()
+}
+
+function RestartDialog({ kind, object: { metadata }, onClose }: DialogProps): VNode {
+  const restart = async (): Promise<void> => {
+    const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date().toISOString() }
+    const spec = { template: { metadata: { annotations } } }
+    const body = { metadata: { uid: metadata.uid }, spec }
+    await send({ verb: 'patch', path: pathOf(kind, metadata), body })
+    toast(`Restarting ${metadata.name}`)
+  }
+  const title = `Restart ${metadata.name}?`
+  return (
+    <Dialog title={title} action="Restart" onConfirm={restart} onClose={onClose}>
+      <p>Its pods are replaced according to its update strategy.</p>
+    </Dialog>
+  )
+}
+
+function DeleteDialog({ kind, object: { metadata }, onClose }: DialogProps): VNode {
+  const remove = async (): Promise<void> => {
+    const body = { preconditions: { uid: metadata.uid }, propagationPolicy: 'Background' }
+    await send({ verb: 'delete', path: pathOf(kind, metadata), body })
+    toast(`Deleting ${metadata.name}`)
+  }
+  const title = `Delete ${metadata.name}?`
+  return (
+    <Dialog title={title} action="Delete" isDestructive onConfirm={remove} onClose={onClose}>
+      <p>
+        This deletes the {kind.kind} <code>{keyOf(metadata)}</code> and everything that it owns or
+        contains.
+      </p>
+    </Dialog>
+  )
+}

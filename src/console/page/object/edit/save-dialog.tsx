@@ -1,0 +1,59 @@
+import type { VNode } from 'preact'
+import { partOf, withFields } from '../../../../kube/api/json.ts'
+import { Dialog } from '../../kit/dialog.tsx'
+import { toast } from '../../kit/toasts.tsx'
+import { ObjectDiff } from '../object-diff.tsx'
+import type { Yaml } from '../use-yaml.ts'
+import type { Draft } from './drafts.ts'
+import { mergePatch } from './merge-patch.ts'
+import { Warnings } from './notices.tsx'
+import { commit, conflictsOf, dryRun, type Outcome, type Write } from './write.ts'
+
+/** An edit after its dry run. */
+export interface Review {
+  readonly write: Write
+  readonly outcome: Outcome
+  /** The edited fields that others have changed too. */
+  readonly conflicts: readonly string[]
+}
+
+/** Tries a draft. The patch has only the user's changes, so all other fields stay as they are. */
+export async function reviewEdit(path: string, draft: Draft, yaml: Yaml): Promise<Review> {
+  const [edited, ...more] = yaml.fromYaml(draft.text)
+  if (edited === undefined || more.length > 0) throw new Error('The text must hold one object.')
+  const { base = {} } = draft
+  const metadata = withFields(partOf(base, 'metadata'), { managedFields: undefined })
+  const write = { verb: 'patch', path, body: mergePatch({ ...base, metadata }, edited) } as const
+  const outcome = await dryRun(write)
+  return { write, outcome, conflicts: conflictsOf(write, base, outcome.before) }
+}
+
+/** Shows the diff of a dry run, and saves. A Secret is edited only with its values revealed. */
+export function SaveDialog(props: Review & { onSaved: () => void; onClose: () => void }): VNode {
+  const { write, outcome, conflicts, onSaved, onClose } = props
+  const hasConflicts = conflicts.length > 0
+  const save = async (): Promise<void> => {
+    await commit(write, outcome)
+    toast('Saved')
+    onSaved()
+  }
+  return (
+    <Dialog
+      title="Review changes"
+      action={hasConflicts ? 'Overwrite' : 'Save'}
+      isDestructive={hasConflicts}
+      isWide
+      onConfirm={save}
+      onClose={onClose}
+    >
+      <p class="muted">The result of a dry run on the server, against the object as it is now.</p>
+      {hasConflicts && (
+        <p class="banner bad" role="alert">
+          Saving overwrites what has changed since you began to edit: {conflicts.join(', ')}.
+        </p>
+      )}
+      <Warnings texts={outcome.warnings} />
+      <ObjectDiff before={outcome.before} after={outcome.after} isRevealed />
+    </Dialog>
+  )
+}

@@ -1,0 +1,107 @@
+import type { ComponentChildren, VNode } from 'preact'
+import { useMemo, useState } from 'preact/hooks'
+import { asJson, type KubeObject, type ObjectName } from '../../../../kube/api/objects/resource.ts'
+import { Editor } from '../../kit/editor.tsx'
+import { Card } from '../../kit/layout.tsx'
+import { Await } from '../../kit/states.tsx'
+import { pathOf } from '../../kube/api.ts'
+import { moment } from '../../kube/scope.ts'
+import type { ServedKind } from '../discovery.ts'
+import type { Reveal } from '../secret-values.tsx'
+import { hideValues, isSecret } from '../secrets.ts'
+import { useYaml, type Yaml } from '../use-yaml.ts'
+import { useDraft, type Draft } from './drafts.ts'
+import { Problem } from './notices.tsx'
+import { reviewEdit, SaveDialog, type Review } from './save-dialog.tsx'
+
+interface Props extends Reveal {
+  readonly kind: ServedKind
+  readonly name: ObjectName
+  readonly object: KubeObject | undefined
+  /** Shown if there is neither an object nor a draft. */
+  readonly missing: ComponentChildren
+}
+
+interface EditProps extends Props {
+  readonly yaml: Yaml
+  readonly draft: Draft | undefined
+  readonly setDraft: (draft?: Draft) => void
+}
+
+/** An object as YAML: live, or as the user's draft. */
+export function YamlTab(props: Props): VNode {
+  const { kind, name, object, missing, isRevealed } = props
+  const [draft, setDraft] = useDraft(pathOf(kind, name))
+  const showsDraft = moment.value === undefined && (isRevealed || !isSecret(kind))
+  const draw = (yaml: Yaml): ComponentChildren => {
+    const all = { ...props, yaml, setDraft }
+    if (draft && showsDraft) return <Editing {...all} draft={draft} />
+    return object === undefined ? missing : <Reading {...all} draft={draft} object={object} />
+  }
+  return <Await data={useYaml()}>{draw}</Await>
+}
+
+function Reading(props: EditProps & { object: KubeObject }): VNode {
+  const { kind, yaml, draft, isRevealed } = props
+  const object = asJson(props.object)
+  const text = useMemo(
+    () => yaml.toYaml(isRevealed ? object : hideValues(object)),
+    [props.object, isRevealed],
+  )
+  const edit = (): void => {
+    props.setRevealed(true)
+    props.setDraft(draft ?? { text: yaml.toYaml(object), base: object })
+  }
+  const isEditable = moment.value === undefined && kind.verbs.includes('patch')
+  const label = isSecret(kind) && !isRevealed ? 'Show values and edit' : 'Edit'
+  const actions = (
+    <>
+      {draft && <span class="muted">Your unsaved text is kept.</span>}
+      {isEditable && <button onClick={edit}>{label}</button>}
+    </>
+  )
+  return (
+    <Card fills title={`Version ${props.object.metadata.resourceVersion}`} actions={actions}>
+      <Editor label="YAML" text={text} isYaml />
+    </Card>
+  )
+}
+
+function Editing(props: EditProps & { draft: Draft }): VNode {
+  const { kind, name, object, yaml, draft, setDraft } = props
+  const [error, setError] = useState<unknown>(undefined)
+  const [review, setReview] = useState<Review | undefined>(undefined)
+  const start = (): void => {
+    setError(undefined)
+    reviewEdit(pathOf(kind, name), draft, yaml).then(setReview, setError)
+  }
+  const actions = (
+    <>
+      <button onClick={() => setDraft()}>Discard</button>
+      <button class="primary" disabled={object === undefined} onClick={start}>
+        Review changes
+      </button>
+    </>
+  )
+  return (
+    <>
+      {object === undefined && (
+        <p class="banner warn" role="alert">
+          The object has been deleted. Your text is kept, and “Apply YAML” can create it again.
+        </p>
+      )}
+      {error !== undefined && <Problem error={error} />}
+      <Card fills title="Editing" actions={actions}>
+        <Editor
+          label="Edited YAML"
+          text={draft.text}
+          isYaml
+          onChange={(text) => setDraft({ ...draft, text })}
+        />
+      </Card>
+      {review && (
+        <SaveDialog {...review} onSaved={() => setDraft()} onClose={() => setReview(undefined)} />
+      )}
+    </>
+  )
+}

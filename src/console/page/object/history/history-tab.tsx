@@ -1,0 +1,73 @@
+import type { VNode } from 'preact'
+import { useMemo, useRef, useState } from 'preact/hooks'
+import type { KubeObject, ObjectName, Resource } from '../../../../kube/api/objects/resource.ts'
+import { useLoad } from '../../connection/follow.ts'
+import { Card } from '../../kit/layout.tsx'
+import { Await, Empty } from '../../kit/states.tsx'
+import { moment } from '../../kube/scope.ts'
+import { VersionRow } from './version-row.tsx'
+import { VersionReader, type Version } from './versions.ts'
+
+/** Each version costs one request. */
+const PAGE = 25
+
+interface Props {
+  readonly kind: Resource
+  readonly name: ObjectName
+  readonly object: KubeObject | undefined
+  readonly isRevealed: boolean
+}
+
+/** The versions of an object that the store still has, also after its deletion. */
+export function HistoryTab({ kind, name, object, isRevealed }: Props): VNode {
+  const reader = useMemo(() => new VersionReader(kind, name), [])
+  const [count, setCount] = useState(PAGE)
+  const [hasStatus, setHasStatus] = useState(true)
+  const at = moment.value && Number(moment.value.resourceVersion)
+  const inputs = [at, count, object?.metadata.resourceVersion]
+  const loaded = useLoad((signal) => reader.read(at, count, signal), inputs)
+  // The list stays on the screen while a newer one loads.
+  const shown = useRef(loaded)
+  if (loaded.state !== 'loading') shown.current = loaded
+  const toggle = (
+    <label class="row">
+      <input type="checkbox" checked={hasStatus} onChange={() => setHasStatus(!hasStatus)} />
+      Status updates
+    </label>
+  )
+  const draw = (versions: readonly Version[]): VNode => (
+    <div class="scroller">
+      <ol class="versions" aria-label="Versions">
+        {versions.map((one) => (
+          <VersionRow key={one.revision} version={one} {...{ hasStatus, isRevealed }} />
+        ))}
+      </ol>
+      <End last={versions.at(-1)} onMore={() => setCount(count + PAGE)} />
+    </div>
+  )
+  return (
+    <Card fills title="Versions, the newest first" actions={toggle}>
+      <Await data={shown.current}>{draw}</Await>
+    </Card>
+  )
+}
+
+function End({ last, onMore }: { last: Version | undefined; onMore: () => void }): VNode | null {
+  if (last === undefined) {
+    return (
+      <Empty title="No version of this object was found" icon="clock">
+        It has never existed, or it was deleted long ago. The store compacts old history.
+      </Empty>
+    )
+  }
+  if (last.type === 'created') return null
+  return (
+    <p class="versions-end muted">
+      {last.type === 'oldest' ? (
+        'The store has compacted what came before this version, so earlier ones are gone.'
+      ) : (
+        <button onClick={onMore}>Older versions</button>
+      )}
+    </p>
+  )
+}

@@ -1,0 +1,64 @@
+// The store has no timestamps. The control plane renews its Leases every few seconds, and each
+// renewal is a write that states its own time, so the Leases at a revision tell what time it was.
+
+/** The latest renewal of a Lease as of some revision. */
+export interface Mark {
+  readonly revision: number
+  /** In Unix milliseconds. */
+  readonly time: number
+}
+
+/** Undefined for a revision that is compacted, or older than the first renewal. */
+export type ReadMark = (revision: number) => Promise<Mark | undefined>
+
+/** The part of the past that can be shown. */
+export interface Span {
+  readonly oldest: Mark
+  readonly newest: Mark
+}
+
+/** The first revision from `low` on that `holds` is true for. It is true from there to `high`. */
+export async function firstRevision(
+  low: number,
+  high: number,
+  holds: (revision: number) => Promise<boolean>,
+): Promise<number> {
+  if (low >= high) return high
+  const middle = Math.floor((low + high) / 2)
+  const isLate = await holds(middle)
+  return isLate ? firstRevision(low, middle, holds) : firstRevision(middle + 1, high, holds)
+}
+
+/** Finds the oldest renewal that the store still has. */
+export async function findSpan(read: ReadMark, newest: Mark): Promise<Span> {
+  const kept = await firstRevision(1, newest.revision, async (at) => (await read(at)) !== undefined)
+  // The Leases at the oldest revision may have been renewed at one that is compacted.
+  const isKept = async (at: number): Promise<boolean> => ((await read(at))?.revision ?? 0) >= kept
+  return { oldest: (await read(await firstRevision(kept, newest.revision, isKept))) ?? newest, newest }
+}
+
+/** The last renewal at or before a time, or else the oldest. Undefined if it is compacted now. */
+export async function findMark(read: ReadMark, span: Span, time: number): Promise<Mark | undefined> {
+  const { oldest, newest } = span
+  const isLater = async (at: number): Promise<boolean> => ((await read(at))?.time ?? 0) > time
+  return read((await firstRevision(oldest.revision + 1, newest.revision + 1, isLater)) - 1)
+}
+
+/**
+ * Some revision at which an object was deleted that does not exist at `absentAt`. It looks back in
+ * growing steps, and so can miss an object that lived only briefly.
+ */
+export async function probeDeletion(
+  stateAt: (revision: number) => Promise<'present' | 'absent' | 'compacted'>,
+  absentAt: number,
+): Promise<number | undefined> {
+  const kept = await firstRevision(1, absentAt, async (at) => (await stateAt(at)) !== 'compacted')
+  for (let late = absentAt; late > kept;) {
+    const early = Math.max(kept, late - 1 - Math.floor((absentAt - late) / 4))
+    if ((await stateAt(early)) === 'present') {
+      return firstRevision(early + 1, late, async (at) => (await stateAt(at)) !== 'present')
+    }
+    late = early
+  }
+  return undefined
+}

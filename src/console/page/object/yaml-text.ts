@@ -1,0 +1,40 @@
+// This module is loaded on first use, through `use-yaml.ts`.
+import { parseAllDocuments, stringify, type Tags } from 'yaml'
+import { isObject, partOf, withFields } from '../../../kube/api/json.ts'
+import type { JsonObject, JsonValue } from '../../../proto/index.ts'
+
+/** kubectl reads YAML 1.1, in which `0644` is octal and `yes` is true. */
+const VERSION = '1.1'
+
+/** An object as kubectl prints it, without `managedFields`. */
+export function toYaml(object: JsonObject): string {
+  const metadata = withFields(partOf(object, 'metadata'), { managedFields: undefined })
+  return stringify(withFields(object, { metadata }), {
+    version: VERSION,
+    aliasDuplicateObjects: false,
+    indentSeq: false,
+    lineWidth: 0,
+    sortMapEntries: true,
+  })
+}
+
+/** The objects of a text with any number of documents. Throws for a text that has other things. */
+export function fromYaml(text: string): readonly JsonObject[] {
+  const documents = parseAllDocuments(text, { version: VERSION, customTags: withoutTimes })
+  return documents.flatMap((document, at) => {
+    // The lines after the first quote the text, which may be a Secret.
+    const [error] = document.errors
+    if (error !== undefined) throw new Error(error.message.replace(/:?\n.*/s, ''))
+    const value = document.toJS() as JsonValue
+    if (value === null) return []
+    if (!isObject(value)) throw new Error(`Document ${at + 1} is not an object.`)
+    return [value]
+  })
+}
+
+/** kubectl leaves `2026-01-01` and `12:30` as strings. */
+function withoutTimes(tags: Tags): Tags {
+  return tags.filter(
+    (tag) => typeof tag === 'string' || !(tag.format === 'TIME' || tag.tag.endsWith(':timestamp')),
+  )
+}

@@ -1,0 +1,241 @@
+import type { Locator, Page } from 'playwright-core'
+import { Deployment } from '../../../src/kube/api/generated/apps.ts'
+import { Lease } from '../../../src/kube/api/generated/coordination.ts'
+import { ConfigMap, Secret } from '../../../src/kube/api/generated/core.ts'
+import { until } from '../../cluster/processes.ts'
+import type { Rig, Scenarios } from './rig.ts'
+
+const namespace = 'default'
+const MAPS = '/api/v1/namespaces/default/configmaps'
+const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments'
+const MERGE = 'merge-patch+json'
+const MANIFESTS = `apiVersion: v1
+kind: Namespace
+metadata: {name: zoo}
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: yaks.zoo.test}
+spec:
+  group: zoo.test
+  scope: Namespaced
+  names: {kind: Yak, plural: yaks}
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    additionalPrinterColumns: [{name: Coat, type: string, jsonPath: .coat}]
+    schema: {openAPIV3Schema: {type: object, properties: {coat: {type: string}}}}
+---
+{apiVersion: zoo.test/v1, kind: Yak, metadata: {name: bo, namespace: zoo}, coat: <b>shaggy</b>}
+---
+{apiVersion: zoo.test/v1, kind: Yak, metadata: {name: mo, namespace: zoo}, coat: shorn}
+`
+
+const button = (within: Page | Locator, name: string) =>
+  within.getByRole('button', { name, exact: true })
+const editor = (page: Page, name: string) => page.getByRole('textbox', { name, exact: true })
+
+function routeOf(kind: string, name: string, tab = 'summary'): string {
+  const apiVersion = kind === 'Deployment' ? 'apps/v1' : 'v1'
+  return `/object?${new URLSearchParams({ apiVersion, kind, namespace, name, tab }).toString()}`
+}
+
+function createDeployment({ kube }: Rig, name: string): Promise<Deployment> {
+  const labels = { app: name }
+  const template = { metadata: { labels }, spec: { containers: [{ name, image: 'app:1' }] } }
+  const spec = { replicas: 1, selector: { matchLabels: labels }, template }
+  return kube.create(Deployment, { metadata: { namespace, name }, spec })
+}
+
+/** The editor draws only the lines in view, so tests write the whole text. */
+async function write(page: Page, name: string, text: string): Promise<void> {
+  await editor(page, name).press('ControlOrMeta+a')
+  await page.keyboard.insertText(text)
+}
+
+async function edit(page: Page, from: string, to: string): Promise<void> {
+  const lines = await editor(page, 'Edited YAML').locator('.cm-line').allTextContents()
+  await write(page, 'Edited YAML', lines.join('\n').replace(from, to))
+  await button(page, 'Review changes').click()
+}
+
+async function confirm(page: Page, action: string): Promise<void> {
+  await button(page.getByRole('dialog'), action).click()
+  await page.getByRole('dialog').waitFor({ state: 'detached' })
+}
+
+/** Resources, an object's tabs and actions, and the past. */
+export const OBJECT_SCENARIOS: Scenarios = {
+  async 'YAML is saved after a dry-run diff, and no other change is lost'(rig) {
+    const { t, page, kube } = rig
+    const metadata = { namespace, name: 'edited' }
+    const dialog = page.getByRole('dialog')
+    const stored = async () => (await kube.get(ConfigMap, metadata))?.data
+    const change = (data: Record<string, string>) => kube.api.call('PATCH', `${MAPS}/edited`, { data }, MERGE)
+    await kube.create(ConfigMap, { metadata, data: { colour: 'red', size: 'small' } })
+    await rig.signIn(routeOf('ConfigMap', 'edited', 'yaml'))
+    await button(page, 'Edit').click()
+    await edit(page, 'colour: red', 'no good: blue')
+    t.match(await page.getByRole('alert').innerText(), 'data[no good]', 'the invalid field')
+
+    await page.getByRole('tab', { name: 'History' }).click()
+    await page.getByRole('tab', { name: 'YAML' }).click()
+    await change({ size: 'large' })
+    await edit(page, 'no good', 'colour')
+    await dialog.locator('.added').waitFor()
+    t.same(await dialog.locator('.removed, .added').allTextContents(), [
+      '-  colour: red',
+      '+  colour: blue',
+    ])
+    t.same(await stored(), { colour: 'red', size: 'large' }, 'the dry run has changed nothing')
+
+    await change({ colour: 'green' })
+    await button(dialog, 'Save').click()
+    t.match(await dialog.getByRole('alert').innerText(), /Not saved.*data\.colour/)
+    await button(dialog, 'Cancel').click()
+    await button(page, 'Review changes').click()
+    await dialog.getByText(/Saving overwrites.*data\.colour/).waitFor()
+    await change({ size: 'huge' })
+    await confirm(page, 'Overwrite')
+    t.same(await stored(), { colour: 'blue', size: 'huge' })
+  },
+
+  async 'a workload is scaled and restarted, and its history names each manager'(rig) {
+    const { t, page, kube } = rig
+    const { metadata } = await createDeployment(rig, 'scaled')
+    await rig.signIn(routeOf('Deployment', 'scaled', 'history'))
+    await button(page, 'Scale').click()
+    await page.getByLabel('Replicas').fill('2')
+    await confirm(page, 'Scale')
+    await button(page, 'Restart').click()
+    await confirm(page, 'Restart')
+    const { spec } = (await kube.get(Deployment, metadata)) ?? {}
+    t.equal(spec?.replicas, 2)
+    t.ok(spec?.template.metadata?.annotations?.['kubectl.kubernetes.io/restartedAt'])
+
+    const image = { spec: { template: { spec: { containers: [{ name: 'scaled', image: 'app:2' }] } } } }
+    await kube.api.call('PATCH', `${DEPLOYMENTS}/scaled?fieldManager=release-bot`, image, 'strategic-merge-patch+json')
+    const row = page.getByRole('listitem').filter({ hasText: 'containers[name=scaled].image' })
+    t.match(await row.innerText(), /release-bot[^]*app:1 app:2/)
+    await row.locator('summary').click()
+    t.match(await row.locator('.added', { hasText: 'image' }).innerText(), 'app:2')
+
+    await button(page, 'Delete').click()
+    await kube.delete(Deployment, metadata)
+    await createDeployment(rig, 'scaled')
+    await button(page.getByRole('dialog'), 'Delete').click()
+    t.match(await page.getByRole('alert').innerText(), /Precondition failed: UID/)
+    await button(page, 'Cancel').click()
+    await page.getByText('app:2').first().waitFor({ state: 'detached' })
+    await button(page, 'Delete').click()
+    await confirm(page, 'Delete')
+    t.equal(await kube.get(Deployment, metadata), undefined)
+  },
+
+  async 'a Secret stays hidden until it is asked for'(rig) {
+    const { t, page, kube } = rig
+    const values = ['first-password', 'second-password']
+    const leak = new RegExp([...values, ...values.map(btoa)].join('|'))
+    const secret = (password = '') => {
+      const applied = JSON.stringify({ stringData: { password } })
+      const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': applied }
+      return { metadata: { namespace, name: 'login', annotations }, stringData: { password } }
+    }
+    await kube.create(Secret, secret(values[0]))
+    await kube.api.call('PUT', '/api/v1/namespaces/default/secrets/login', secret(values[1]))
+    await rig.signIn(routeOf('Secret', 'login'))
+    await page.getByRole('heading', { name: 'password' }).waitFor()
+    t.notMatch(await page.content(), leak, 'in the summary')
+    await page.getByRole('tab', { name: 'YAML' }).click()
+    await page.getByText('password: (hidden)').waitFor()
+    t.notMatch(await page.content(), leak, 'in the YAML')
+    await page.getByRole('tab', { name: 'History' }).click()
+    await page.getByText('data.password').click()
+    await page.getByText('+  password: (hidden, changed)').waitFor()
+    t.notMatch(await page.content(), leak, 'in the history')
+    await button(page, 'Show values').click()
+    await page.getByText(`+  password: ${btoa('second-password')}`).waitFor()
+    await page.getByRole('tab', { name: 'Summary' }).click()
+    await page.getByText('second-password', { exact: true }).waitFor()
+
+    await rig.open('/apply')
+    const data = 'data: {other: eA==}'
+    await write(page, 'YAML to apply', `{apiVersion: v1, kind: Secret, metadata: {name: login}, ${data}}`)
+    await button(page, 'Dry run').click()
+    await page.getByText('+  other: (hidden)').waitFor()
+    t.notMatch(await page.content(), leak, 'in the diff of an apply')
+  },
+
+  async 'several documents are applied, and a custom kind gets its table'(rig) {
+    const { t, page, kube } = rig
+    await rig.signIn('/apply')
+    await write(page, 'YAML to apply', MANIFESTS)
+    await button(page, 'Dry run').click()
+    await page.getByText('Yak mo').waitFor()
+    const states = () => page.locator('.steps .badge').allTextContents()
+    t.same(await states(), ['To be created', 'To be created', 'Not checked', 'Not checked'])
+    await button(page, 'Apply').click()
+    await page.getByText('Applied 4 objects').waitFor()
+
+    const bo = '/apis/zoo.test/v1/namespaces/zoo/yaks/bo?fieldManager=barber'
+    await kube.api.call('PATCH', bo, { coat: 'bald' }, MERGE)
+    await button(page, 'Dry run').click()
+    t.match(await page.getByRole('alert').innerText(), 'conflict with "barber"')
+    t.same(await states(), ['Unchanged', 'Unchanged', 'Refused', 'Unchanged'])
+    await button(page, 'Dry run, taking over these fields').click()
+    await button(page, 'Apply by force').click()
+    await page.getByText('Changed', { exact: true }).waitFor()
+
+    await page.getByRole('link', { name: 'Resources' }).click()
+    await page.getByRole('link', { name: 'Yak' }).click()
+    await page.getByRole('cell', { name: 'shorn' }).waitFor()
+    await page.getByRole('searchbox', { name: 'Search' }).fill('shaggy')
+    await page.getByRole('cell', { name: 'shorn' }).waitFor({ state: 'detached' })
+    t.same(await page.getByRole('cell').allTextContents(), ['bo', 'zoo', '<b>shaggy</b>'])
+  },
+
+  async 'a deleted object is back in the past, and has a history'(rig) {
+    const { t, page, kube } = rig
+    const made = await kube.create(ConfigMap, { metadata: { namespace, name: 'bygone' } })
+    await rig.signIn('/resources?apiVersion=v1&kind=ConfigMap&search=bygone')
+    const link = page.getByRole('link', { name: 'bygone' })
+    await link.waitFor()
+    let renewedAt = NaN
+    await until('a Lease is renewed', async () => {
+      const { items } = await kube.list(Lease, { namespace: 'kube-system' })
+      const later = items.find((one) => +one.metadata.resourceVersion > +made.metadata.resourceVersion)
+      renewedAt = Date.parse(later?.spec.renewTime ?? '')
+      return later !== undefined
+    })
+    await kube.delete(ConfigMap, made.metadata)
+    await link.waitFor({ state: 'detached' })
+
+    await page.getByLabel('Time', { exact: true }).selectOption('As far back as possible')
+    await page.getByText('History reaches back to').waitFor()
+    await page.getByLabel('Point in time').fill(String(renewedAt))
+    await link.click()
+    await page.getByRole('tab', { name: 'YAML' }).click()
+    await page.getByText(made.metadata.uid).waitFor()
+    t.equal(await page.locator('main').getByRole('button').count(), 0, 'no action is offered')
+
+    await button(page, 'Back to now').click()
+    await page.getByRole('link', { name: 'its history' }).click()
+    await page.getByText('Deleted', { exact: true }).waitFor()
+    t.same(await page.locator('.versions .badge').allTextContents(), ['Deleted', 'Created'])
+  },
+
+  async 'an object, its history and the past need no more than the rights for them'(rig) {
+    const { page, kube } = rig
+    await kube.create(ConfigMap, { metadata: { namespace, name: 'readable' } })
+    const rules = [{ apiGroups: [''], resources: ['configmaps'], verbs: ['get'] }]
+    const token = await rig.newToken('getter', rules)
+    await rig.signInWithToken(token, routeOf('ConfigMap', 'readable', 'yaml'))
+    await page.getByText('name: readable').waitFor()
+    await page.getByText('Not live').waitFor()
+    await page.getByRole('tab', { name: 'History' }).click()
+    await page.getByText('You may not see this').waitFor()
+    await page.getByLabel('Time', { exact: true }).selectOption('1 minute ago')
+    await page.getByText('takes the right to list the Leases').waitFor()
+  },
+}

@@ -1,0 +1,133 @@
+import t from 'tap'
+import { isPrerequisite, manifestsOf } from '../../../src/console/page/object/edit/manifests.ts'
+import { mergePatch, overwrittenFields } from '../../../src/console/page/object/edit/merge-patch.ts'
+import { warningsIn } from '../../../src/console/page/object/edit/warnings.ts'
+import { changeBetween } from '../../../src/console/page/object/history/changes.ts'
+import * as search from '../../../src/console/page/object/history/revision-search.ts'
+import { LOG_LIMITS, LogBuffer } from '../../../src/console/page/object/pod/log-buffer.ts'
+import { decodeValue, hideValues } from '../../../src/console/page/object/secrets.ts'
+import { fromYaml, toYaml } from '../../../src/console/page/object/yaml-text.ts'
+import { warningHeaders } from '../../../src/kube/apiserver/http/warning-headers.ts'
+import type { JsonObject } from '../../../src/proto/index.ts'
+
+void t.test('YAML is read as kubectl reads it, and survives a round trip', async (t) => {
+  t.strictSame(fromYaml('mode: 0644\nis: yes\nday: 2026-01-01\nat: 12:30\n---\n---\na: 1'), [
+    { mode: 420, is: true, day: '2026-01-01', at: '12:30' },
+    { a: 1 },
+  ])
+  const texts = ['yes', '0644', '1e3', '', ' a', 'a\r\nb\n', 'a\n\n', '\u001B', '~', '12:30', '<<']
+  const object = { metadata: {}, texts, keys: { on: '1', 8080: 'x' } }
+  t.strictSame(fromYaml(toYaml(object)), [object])
+  t.throws(() => fromYaml('a: 1\na: hunter2'), { message: /^Map keys .* line 2, column 1$/ })
+  t.throws(() => fromYaml('a: 1\n---\n- 1'), /Document 2 is not an object/)
+})
+
+void t.test('manifests are unpacked from lists, and need a kind and a name', async (t) => {
+  const zoo = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'zoo' } }
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { generateName: 'a-' } }
+  const [first, second] = manifestsOf([{ kind: 'List', items: [zoo, pod] }], 'zoo')
+  t.match(second, { kind: 'Pod', namespace: 'zoo' })
+  t.ok(first && second && isPrerequisite(first, second) && !isPrerequisite(second, first))
+  t.throws(() => manifestsOf([zoo, { ...pod, metadata: {} }], ''), /Object 2 has no metadata.name/)
+  t.throws(() => manifestsOf([], ''), /no object/)
+})
+
+void t.test('an edit conflicts only with changes to the fields that it writes', async (t) => {
+  const base = { spec: { a: 1, b: 1, gone: 1, list: [1], map: { x: 1 } }, status: { ready: 0 } }
+  const patch = mergePatch(base, { spec: { a: 2, b: 1, list: [1, 2] }, status: { ready: 5 } })
+  t.strictSame(patch, { spec: { a: 2, gone: null, list: [1, 2], map: null }, status: { ready: 5 } })
+  const against = (spec: JsonObject) =>
+    overwrittenFields(patch, base, { spec: { ...base.spec, ...spec }, status: { ready: 1 } })
+  t.strictSame(against({ b: 2, added: 1 }), [])
+  t.strictSame(against({ a: 2 }), [], 'both have made the same change')
+  t.strictSame(against({ a: 3, list: [0], map: { x: 1, y: 1 } }), ['spec.a', 'spec.list', 'spec.map'])
+})
+
+void t.test('warnings are read from their joined headers', async (t) => {
+  const texts = ['unknown field "a, b"', String.raw`grüße \ 299`]
+  t.strictSame(warningsIn(warningHeaders(texts).join(', ')), texts)
+  t.strictSame(warningsIn(null), [])
+})
+
+void t.test('a hidden Secret tells which values have changed, and nothing else', async (t) => {
+  const secret = (a: string) => ({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { annotations: { note: 'plain', copy: JSON.stringify({ data: { a } }) } },
+    data: { a, b: 'eA==' },
+  })
+  t.has(hideValues(secret('new'), secret('old')), {
+    metadata: { annotations: { note: 'plain', copy: '(hidden, changed)' } },
+    data: { a: '(hidden, changed)', b: '(hidden)' },
+  })
+  const map = { ...secret('a'), kind: 'ConfigMap' }
+  t.equal(hideValues(map), map)
+  t.strictSame(['w7w=', '/w=='].map(decodeValue), ['ü', undefined])
+})
+
+void t.test('a change names its fields, and the manager that owns them', async (t) => {
+  const item = (name: string) => ({ 'f:list': { [`k:{"name":"${name}"}`]: { 'f:image': {} } } })
+  const version = (spec: JsonObject, firstTime = '1'): JsonObject => {
+    const managedFields = [
+      { manager: 'first', time: firstTime, fieldsV1: { 'f:spec': { ...item('a'), 'f:rules': {} } } },
+      { manager: 'second', time: '1', fieldsV1: { 'f:spec': item('b') } },
+    ]
+    return { metadata: { managedFields }, spec }
+  }
+  const a = { name: 'a', image: '1' }
+  const b = { name: 'b', image: '1' }
+  const base = { list: [a, b], rules: [{ verb: 'get' }] }
+  const told = (after: JsonObject) => {
+    const { writer, fields } = changeBetween(version(base), after)
+    return [writer?.manager, ...fields.map(({ path }) => path)]
+  }
+  const withList = (...list: JsonObject[]) => version({ ...base, list })
+  t.strictSame(told(withList({ ...b, image: '2' }, a)), ['second', 'spec.list[name=b].image'])
+  t.strictSame(told(withList(a)).slice(1), ['spec.list[name=b]'])
+  t.strictSame(told(withList(b, a)).slice(1), ['spec.list'], 'only the order')
+  t.strictSame(told(version({ ...base, rules: [{ verb: 'list' }] })), ['first', 'spec.rules[0].verb'])
+  t.strictSame(told(version({ list: base.list })), [undefined, 'spec.rules'], 'a removal')
+  t.strictSame(told(version({ list: base.list }, '2')), ['first', 'spec.rules'])
+})
+
+void t.test('a time is found by the renewals of Leases, as far as history is kept', async (t) => {
+  let reads = 0
+  // Every hundredth revision is a renewal, 3 s after the last.
+  const read: search.ReadMark = async (at) => {
+    reads++
+    const count = Math.floor(at / 100)
+    return at < 5050 ? undefined : { revision: count * 100, time: count * 3000 }
+  }
+  const span = await search.findSpan(read, { revision: 1_000_000, time: 30_000_000 })
+  t.strictSame(span.oldest, { revision: 5100, time: 153_000 })
+  const revisionAt = async (time: number) => (await search.findMark(read, span, time))?.revision
+  t.equal(await revisionAt(602_999), 20_000)
+  t.ok(reads < 70, `${reads} requests`)
+  t.equal(await revisionAt(603_000), 20_100)
+  t.equal(await revisionAt(-Infinity), 5100)
+  t.equal(await revisionAt(Infinity), 1_000_000)
+})
+
+void t.test('a deletion that the watch cache has forgotten is found by probes', async (t) => {
+  const find = (from: number, to: number) =>
+    search.probeDeletion(async (at) => {
+      if (at < 100) return 'compacted'
+      return at >= from && at < to ? 'present' : 'absent'
+    }, 10_000)
+  t.equal(await find(9999, 10_000), 10_000)
+  t.equal(await find(7000, 8000), 8000)
+  t.equal(await find(1, 101), 101)
+  t.equal(await find(1, 100), undefined)
+})
+
+void t.test('a log keeps its latest lines within limits, and shows escape codes', async (t) => {
+  const log = new LogBuffer()
+  const texts = () => log.lines().map(({ text }) => text)
+  for (const piece of ['a\tb\r', '\n\n\u001B[1m\u202E', 'c']) log.add(piece)
+  t.strictSame(texts(), ['a\tb', '', '␛[1m\uFFFDc'])
+  log.add('\n'.repeat(LOG_LIMITS.lines) + 'last\n')
+  t.equal(texts().length, LOG_LIMITS.lines)
+  t.equal(texts().at(-1), 'last')
+  for (let count = 0; count < 100; count++) log.add('x'.repeat(65_536))
+  t.ok(texts().join('').length <= LOG_LIMITS.characters + LOG_LIMITS.lineLength, 'without line ends')
+})
