@@ -1,0 +1,56 @@
+import type { VNode } from 'preact'
+import { ReplicaSet } from '../../../../kube/api/generated/apps.ts'
+import { Job } from '../../../../kube/api/generated/batch.ts'
+import { Pod, type Node, type Service } from '../../../../kube/api/generated/core.ts'
+import { EndpointSlice } from '../../../../kube/api/generated/discovery.ts'
+import { Card } from '../../kit/layout.tsx'
+import { useObjects } from '../../kube/use-objects.ts'
+import { itemsOf } from '../lists.ts'
+import { podSelectorOf, selectorText, type Workload } from '../model/kinds.ts'
+import { rolloutOf } from '../model/rollout.ts'
+import { SERVICE_NAME } from '../model/service-route.ts'
+import { Missing } from '../parts/labels.tsx'
+import { NodePanel } from '../parts/node-panel.tsx'
+import { PodLegend } from '../parts/pod-cells.tsx'
+import { RolloutPanel } from '../parts/rollout-panel.tsx'
+import { RoutePanel } from '../parts/route-panel.tsx'
+
+/** A node with its pods of all namespaces. */
+export function NodePods({ node }: { readonly node: Node }): VNode {
+  const pods = useObjects(Pod, { fieldSelector: `spec.nodeName=${node.metadata.name}` })
+  return (
+    <Card title="Pods" actions={<PodLegend />}>
+      <NodePanel node={node} pods={pods} hasFaults />
+    </Card>
+  )
+}
+
+/** The way from a Service to its pods. */
+export function ServicePods({ service }: { readonly service: Service }): VNode {
+  const { namespace, name } = service.metadata
+  const slices = useObjects(EndpointSlice, { namespace, labelSelector: `${SERVICE_NAME}=${name}` })
+  const labelSelector = selectorText({ matchLabels: service.spec.selector })
+  const pods = useObjects(Pod, { namespace, labelSelector })
+  return (
+    <Card title="Endpoints">
+      <RoutePanel service={service} slices={slices} pods={pods} limit={60} />
+    </Card>
+  )
+}
+
+/** The rollout of a workload. */
+export function WorkloadPods({ workload }: { readonly workload: Workload }): VNode {
+  const selection = {
+    namespace: workload.metadata.namespace,
+    labelSelector: podSelectorOf(workload),
+  }
+  const pods = useObjects(Pod, selection)
+  const replicaSets = itemsOf(useObjects(ReplicaSet, selection))
+  const jobs = itemsOf(useObjects(Job, selection))
+  return (
+    <Card title="Rollout" actions={<PodLegend />}>
+      <Missing kinds={pods.state === 'failed' ? ['Pods'] : []} />
+      <RolloutPanel rollout={rolloutOf(workload, { pods: itemsOf(pods), replicaSets, jobs })} />
+    </Card>
+  )
+}
