@@ -1,5 +1,6 @@
 import t from 'tap'
 import { startUp } from '../running-up.ts'
+import { OBJECT_SCENARIOS } from './object.ts'
 import { launchBrowser, runScenario, type Scenarios } from './rig.ts'
 import { SESSION_SCENARIOS } from './session.ts'
 import { STORE_SCENARIOS } from './store.ts'
@@ -11,6 +12,7 @@ const SCENARIOS: readonly Scenarios[] = [
   // One file's scenarios per line.
   SESSION_SCENARIOS,
   STORE_SCENARIOS,
+  OBJECT_SCENARIOS,
 ]
 const wanted = new RegExp(process.env['SCENARIO'] ?? '')
 

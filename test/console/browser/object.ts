@@ -72,7 +72,8 @@ export const OBJECT_SCENARIOS: Scenarios = {
     const metadata = { namespace, name: 'edited' }
     const dialog = page.getByRole('dialog')
     const stored = async () => (await kube.get(ConfigMap, metadata))?.data
-    const change = (data: Record<string, string>) => kube.api.call('PATCH', `${MAPS}/edited`, { data }, MERGE)
+    const change = (data: Record<string, string>) =>
+      kube.api.call('PATCH', `${MAPS}/edited`, { data }, MERGE)
     await kube.create(ConfigMap, { metadata, data: { colour: 'red', size: 'small' } })
     await rig.signIn(routeOf('ConfigMap', 'edited', 'yaml'))
     await button(page, 'Edit').click()
@@ -114,8 +115,15 @@ export const OBJECT_SCENARIOS: Scenarios = {
     t.equal(spec?.replicas, 2)
     t.ok(spec?.template.metadata?.annotations?.['kubectl.kubernetes.io/restartedAt'])
 
-    const image = { spec: { template: { spec: { containers: [{ name: 'scaled', image: 'app:2' }] } } } }
-    await kube.api.call('PATCH', `${DEPLOYMENTS}/scaled?fieldManager=release-bot`, image, 'strategic-merge-patch+json')
+    const image = {
+      spec: { template: { spec: { containers: [{ name: 'scaled', image: 'app:2' }] } } },
+    }
+    await kube.api.call(
+      'PATCH',
+      `${DEPLOYMENTS}/scaled?fieldManager=release-bot`,
+      image,
+      'strategic-merge-patch+json',
+    )
     const row = page.getByRole('listitem').filter({ hasText: 'containers[name=scaled].image' })
     t.match(await row.innerText(), /release-bot[^]*app:1 app:2/)
     await row.locator('summary').click()
@@ -161,7 +169,11 @@ export const OBJECT_SCENARIOS: Scenarios = {
 
     await rig.open('/apply')
     const data = 'data: {other: eA==}'
-    await write(page, 'YAML to apply', `{apiVersion: v1, kind: Secret, metadata: {name: login}, ${data}}`)
+    await write(
+      page,
+      'YAML to apply',
+      `{apiVersion: v1, kind: Secret, metadata: {name: login}, ${data}}`,
+    )
     await button(page, 'Dry run').click()
     await page.getByText('+  other: (hidden)').waitFor()
     t.notMatch(await page.content(), leak, 'in the diff of an apply')
@@ -204,7 +216,9 @@ export const OBJECT_SCENARIOS: Scenarios = {
     let renewedAt = NaN
     await until('a Lease is renewed', async () => {
       const { items } = await kube.list(Lease, { namespace: 'kube-system' })
-      const later = items.find((one) => +one.metadata.resourceVersion > +made.metadata.resourceVersion)
+      const later = items.find(
+        (one) => +one.metadata.resourceVersion > +made.metadata.resourceVersion,
+      )
       renewedAt = Date.parse(later?.spec.renewTime ?? '')
       return later !== undefined
     })

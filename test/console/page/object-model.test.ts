@@ -40,7 +40,11 @@ void t.test('an edit conflicts only with changes to the fields that it writes', 
     overwrittenFields(patch, base, { spec: { ...base.spec, ...spec }, status: { ready: 1 } })
   t.strictSame(against({ b: 2, added: 1 }), [])
   t.strictSame(against({ a: 2 }), [], 'both have made the same change')
-  t.strictSame(against({ a: 3, list: [0], map: { x: 1, y: 1 } }), ['spec.a', 'spec.list', 'spec.map'])
+  t.strictSame(against({ a: 3, list: [0], map: { x: 1, y: 1 } }), [
+    'spec.a',
+    'spec.list',
+    'spec.map',
+  ])
 })
 
 void t.test('warnings are read from their joined headers', async (t) => {
@@ -69,7 +73,11 @@ void t.test('a change names its fields, and the manager that owns them', async (
   const item = (name: string) => ({ 'f:list': { [`k:{"name":"${name}"}`]: { 'f:image': {} } } })
   const version = (spec: JsonObject, firstTime = '1'): JsonObject => {
     const managedFields = [
-      { manager: 'first', time: firstTime, fieldsV1: { 'f:spec': { ...item('a'), 'f:rules': {} } } },
+      {
+        manager: 'first',
+        time: firstTime,
+        fieldsV1: { 'f:spec': { ...item('a'), 'f:rules': {} } },
+      },
       { manager: 'second', time: '1', fieldsV1: { 'f:spec': item('b') } },
     ]
     return { metadata: { managedFields }, spec }
@@ -85,7 +93,10 @@ void t.test('a change names its fields, and the manager that owns them', async (
   t.strictSame(told(withList({ ...b, image: '2' }, a)), ['second', 'spec.list[name=b].image'])
   t.strictSame(told(withList(a)).slice(1), ['spec.list[name=b]'])
   t.strictSame(told(withList(b, a)).slice(1), ['spec.list'], 'only the order')
-  t.strictSame(told(version({ ...base, rules: [{ verb: 'list' }] })), ['first', 'spec.rules[0].verb'])
+  t.strictSame(told(version({ ...base, rules: [{ verb: 'list' }] })), [
+    'first',
+    'spec.rules[0].verb',
+  ])
   t.strictSame(told(version({ list: base.list })), [undefined, 'spec.rules'], 'a removal')
   t.strictSame(told(version({ list: base.list }, '2')), ['first', 'spec.rules'])
 })
@@ -129,5 +140,8 @@ void t.test('a log keeps its latest lines within limits, and shows escape codes'
   t.equal(texts().length, LOG_LIMITS.lines)
   t.equal(texts().at(-1), 'last')
   for (let count = 0; count < 100; count++) log.add('x'.repeat(65_536))
-  t.ok(texts().join('').length <= LOG_LIMITS.characters + LOG_LIMITS.lineLength, 'without line ends')
+  t.ok(
+    texts().join('').length <= LOG_LIMITS.characters + LOG_LIMITS.lineLength,
+    'without line ends',
+  )
 })

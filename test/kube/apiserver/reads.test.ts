@@ -66,7 +66,10 @@ void t.test('a list by name at an old version reads only that object', async (t)
   const names = Array.from({ length: 501 }, (_, at) => `a-${at}`)
   const client = api.client()
   for (const name of names) await client.call('POST', MAPS, { metadata: { name } })
-  const version = textIn(partOf(await api.call('GET', `${MAPS}?limit=1`), 'metadata'), 'resourceVersion')
+  const version = textIn(
+    partOf(await api.call('GET', `${MAPS}?limit=1`), 'metadata'),
+    'resourceVersion',
+  )
   await api.call('DELETE', `${MAPS}/a`)
   await api.call('GET', `${MAPS}?limit=1`)
   ranges = 0

@@ -5,7 +5,13 @@ import { ResourcesView } from './resources-view.tsx'
 
 /** The views of this folder, in the order of the sidebar. */
 export const OBJECT_VIEWS: readonly View[] = [
-  { path: 'resources', title: 'Resources', half: 'cluster', icon: 'object', Content: ResourcesView },
+  {
+    path: 'resources',
+    title: 'Resources',
+    half: 'cluster',
+    icon: 'object',
+    Content: ResourcesView,
+  },
   { path: 'apply', title: 'Apply YAML', half: 'cluster', Content: ApplyView },
   { path: 'object', title: 'Object', half: 'cluster', Content: ObjectView },
 ]

@@ -40,7 +40,9 @@ export function Actions({ kind, object }: Props): VNode {
           {action}
         </button>
       ))}
-      {Question && <Question kind={kind} object={asked.object} onClose={() => setAsked(undefined)} />}
+      {Question && (
+        <Question kind={kind} object={asked.object} onClose={() => setAsked(undefined)} />
+      )}
     </>
   )
 }

@@ -31,7 +31,11 @@ function titleOf(step: Step): VNode | string {
   if (!('outcome' in step)) return `${kind} ${name}`
   const { metadata } = step.outcome.after as unknown as KubeObject
   const title = `${kind} ${keyOf(metadata)}`
-  return step.state === 'applied' ? <a href={objectLink(step.manifest, metadata)}>{title}</a> : title
+  return step.state === 'applied' ? (
+    <a href={objectLink(step.manifest, metadata)}>{title}</a>
+  ) : (
+    title
+  )
 }
 
 function statusOf(step: Step): readonly [Tone, string] {

@@ -27,7 +27,11 @@ interface Owner {
 
 type OwnedChange = FieldChange & { readonly owners: readonly Owner[] }
 
-const BOOKKEEPING = new Set(['.metadata.managedFields', '.metadata.resourceVersion', '.metadata.generation'])
+const BOOKKEEPING = new Set([
+  '.metadata.managedFields',
+  '.metadata.resourceVersion',
+  '.metadata.generation',
+])
 
 /**
  * What one write has changed, and its field manager. A manager that changes a value takes the
@@ -63,7 +67,8 @@ function compare(
   owners: readonly Owner[],
 ): readonly OwnedChange[] {
   if (BOOKKEEPING.has(path) || isSameJson(before, after)) return []
-  const inner = compareFields(path, before, after, owners) ?? compareItems(path, before, after, owners)
+  const inner =
+    compareFields(path, before, after, owners) ?? compareItems(path, before, after, owners)
   // A list can differ in nothing but its order, and an empty object has no fields.
   const isContainer = isObject(before) && isObject(after)
   if (inner !== undefined && (inner.length > 0 || isContainer)) return inner

@@ -19,7 +19,10 @@ export async function listAt<Type extends KubeObject>(
   signal?: AbortSignal,
 ): Promise<PastList<Type> | undefined> {
   const { apiVersion, kind } = resource
-  const exact = revision !== undefined && { resourceVersion: revision, resourceVersionMatch: 'Exact' }
+  const exact = revision !== undefined && {
+    resourceVersion: revision,
+    resourceVersionMatch: 'Exact',
+  }
   const path = pathOf(resource, { namespace }, { fieldSelector, ...exact })
   try {
     const list = await kubeJson<KubeObject & { items: readonly Type[] }>(path, { signal })

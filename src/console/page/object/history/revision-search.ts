@@ -34,11 +34,18 @@ export async function findSpan(read: ReadMark, newest: Mark): Promise<Span> {
   const kept = await firstRevision(1, newest.revision, async (at) => (await read(at)) !== undefined)
   // The Leases at the oldest revision may have been renewed at one that is compacted.
   const isKept = async (at: number): Promise<boolean> => ((await read(at))?.revision ?? 0) >= kept
-  return { oldest: (await read(await firstRevision(kept, newest.revision, isKept))) ?? newest, newest }
+  return {
+    oldest: (await read(await firstRevision(kept, newest.revision, isKept))) ?? newest,
+    newest,
+  }
 }
 
 /** The last renewal at or before a time, or else the oldest. Undefined if it is compacted now. */
-export async function findMark(read: ReadMark, span: Span, time: number): Promise<Mark | undefined> {
+export async function findMark(
+  read: ReadMark,
+  span: Span,
+  time: number,
+): Promise<Mark | undefined> {
   const { oldest, newest } = span
   const isLater = async (at: number): Promise<boolean> => ((await read(at))?.time ?? 0) > time
   return read((await firstRevision(oldest.revision + 1, newest.revision + 1, isLater)) - 1)

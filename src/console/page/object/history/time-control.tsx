@@ -134,7 +134,11 @@ function explain({ time }: Moment, { oldest }: Span, asked: number): string {
 }
 
 /** The field is uncontrolled, so that a redraw does not move it while it is dragged. */
-function Slider({ span, asked, goTo }: { span: Span; asked: number } & Pick<Travel, 'goTo'>): VNode {
+function Slider({
+  span,
+  asked,
+  goTo,
+}: { span: Span; asked: number } & Pick<Travel, 'goTo'>): VNode {
   const field = useRef<HTMLInputElement>(null)
   useEffect(() => {
     if (field.current) field.current.valueAsNumber = Math.max(asked, span.oldest.time)

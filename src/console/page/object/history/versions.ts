@@ -68,7 +68,9 @@ export class VersionReader {
     if (earlier === undefined) {
       return { revision, type: 'oldest', object, before, time: undefined, isTimeEstimated: false }
     }
-    const stated = before ? changeBetween(before, object).writer?.time : stored.metadata.creationTimestamp
+    const stated = before
+      ? changeBetween(before, object).writer?.time
+      : stored.metadata.creationTimestamp
     const type = before ? 'changed' : 'created'
     return { revision, type, object, before, ...(await timeOf(revision, stated, signal)) }
   }

@@ -56,7 +56,8 @@ export function IfReachable(props: { pod: Pod; children: ComponentChildren }): V
 function IfReal({ nodeName, children }: { nodeName: string; children: ComponentChildren }): VNode {
   const nodes = useObjects(Node, { fieldSelector: nameSelector(nodeName) })
   if (nodes.state === 'loading') return <Loading />
-  if (valueOf(nodes)?.items[0]?.metadata.labels?.[SIMULATED_LABEL] !== 'true') return <>{children}</>
+  if (valueOf(nodes)?.items[0]?.metadata.labels?.[SIMULATED_LABEL] !== 'true')
+    return <>{children}</>
   return (
     <Empty title={`The node ${nodeName} is simulated`} icon="node">
       Nothing executes on it, so this pod has no logs and no processes. Real containers need{' '}

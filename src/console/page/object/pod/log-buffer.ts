@@ -23,7 +23,9 @@ export class LogBuffer {
     const { lineLength } = LOG_LIMITS
     const texts = (this.#unfinished + piece).split(/\r?\n/).flatMap((line) => {
       const parts = Math.max(1, Math.ceil(line.length / lineLength))
-      return Array.from({ length: parts }, (_, at) => line.slice(at * lineLength, (at + 1) * lineLength))
+      return Array.from({ length: parts }, (_, at) =>
+        line.slice(at * lineLength, (at + 1) * lineLength),
+      )
     })
     this.#unfinished = texts.pop() ?? ''
     for (const text of texts) {

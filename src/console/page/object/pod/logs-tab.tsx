@@ -32,7 +32,12 @@ export function LogsTab({ pod }: { readonly pod: Pod }): VNode {
 function Log({ pod, container }: { pod: Pod; container: string }): VNode {
   const [isPrevious, setPrevious] = useState(false)
   const [search, setSearch] = useState('')
-  const query = { container, follow: !isPrevious, previous: isPrevious, tailLines: LOG_LIMITS.lines }
+  const query = {
+    container,
+    follow: !isPrevious,
+    previous: isPrevious,
+    tailLines: LOG_LIMITS.lines,
+  }
   const path = pathOf(Pod, { ...pod.metadata, subresource: 'log' }, query)
   // A container that starts, or starts again, has a new log.
   const status = containerStatus(pod, container)
@@ -45,7 +50,11 @@ function Log({ pod, container }: { pod: Pod; container: string }): VNode {
   const hold = (): void => setHeld({ path, lines: all })
   const actions = (
     <>
-      <Check label="Follow" isOn={isFollowing} onToggle={isFollowing ? hold : () => setHeld(undefined)} />
+      <Check
+        label="Follow"
+        isOn={isFollowing}
+        onToggle={isFollowing ? hold : () => setHeld(undefined)}
+      />
       <Check label="Previous run" isOn={isPrevious} onToggle={() => setPrevious(!isPrevious)} />
       <ContainerPicker pod={pod} />
       <Search label="Search the log" value={search} onInput={setSearch} />
@@ -54,7 +63,11 @@ function Log({ pod, container }: { pod: Pod; container: string }): VNode {
   const isCut = (all.at(-1)?.number ?? 0) >= LOG_LIMITS.lines || (all[0]?.number ?? 1) > 1
   const total = `${isCut ? 'the last ' : ''}${plural(all.length, 'line')}`
   return (
-    <Card fills title={search === '' ? `Log: ${total}` : `${lines.length} of ${total}`} actions={actions}>
+    <Card
+      fills
+      title={search === '' ? `Log: ${total}` : `${lines.length} of ${total}`}
+      actions={actions}
+    >
       <Await data={log}>
         {() => <LineList lines={lines} isFollowing={isFollowing} onLeaveEnd={hold} />}
       </Await>

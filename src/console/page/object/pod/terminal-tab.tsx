@@ -7,7 +7,11 @@ import { Await, Empty } from '../../kit/states.tsx'
 import { pathOf } from '../../kube/api.ts'
 import { chosenContainer, ContainerPicker, IfReachable } from './containers.tsx'
 
-const SHELL = ['sh', '-c', 'export TERM=xterm-256color; command -v bash >/dev/null && exec bash; exec sh']
+const SHELL = [
+  'sh',
+  '-c',
+  'export TERM=xterm-256color; command -v bash >/dev/null && exec bash; exec sh',
+]
 
 type Run = typeof import('./terminal.ts').runTerminal
 
@@ -36,14 +40,22 @@ function Shells({ pod }: { pod: Pod }): VNode {
   const isRunning = shell !== undefined && shell.outcome === undefined
   const actions = (
     <>
-      {isRunning ? <span class="muted">Shift+Tab leaves the terminal</span> : <ContainerPicker pod={pod} />}
-      <button class={isRunning ? '' : 'primary'} onClick={isRunning ? () => setShell(undefined) : start}>
+      {isRunning ? (
+        <span class="muted">Shift+Tab leaves the terminal</span>
+      ) : (
+        <ContainerPicker pod={pod} />
+      )}
+      <button
+        class={isRunning ? '' : 'primary'}
+        onClick={isRunning ? () => setShell(undefined) : start}
+      >
         {isRunning ? 'Disconnect' : 'Open a shell'}
       </button>
     </>
   )
   const draw = ({ runTerminal }: { runTerminal: Run }): VNode => {
-    if (shell === undefined) return <Empty title="No shell is open">It runs bash, or else sh.</Empty>
+    if (shell === undefined)
+      return <Empty title="No shell is open">It runs bash, or else sh.</Empty>
     const onEnd = (outcome: string): void => setShell({ ...shell, outcome })
     return <Screen key={shell.number} run={runTerminal} path={execPath(pod, shell)} onEnd={onEnd} />
   }

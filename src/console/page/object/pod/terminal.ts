@@ -11,7 +11,11 @@ const SCROLLBACK_LINES = 5000
 const INPUT_PIECE = /.{1,16384}/gsu
 
 /** Runs a pod's `exec` in a terminal inside `parent`. `signal` ends it and removes the terminal. */
-export function runTerminal(parent: HTMLElement, path: string, signal: AbortSignal): Promise<string> {
+export function runTerminal(
+  parent: HTMLElement,
+  path: string,
+  signal: AbortSignal,
+): Promise<string> {
   const terminal = createTerminal(parent, signal)
   let outcome = 'The shell has ended.'
   const call = open(
