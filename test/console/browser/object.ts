@@ -133,7 +133,7 @@ export const OBJECT_SCENARIOS: Scenarios = {
     await kube.delete(Deployment, metadata)
     await createDeployment(rig, 'scaled')
     await button(page.getByRole('dialog'), 'Delete').click()
-    t.match(await page.getByRole('alert').innerText(), /Precondition failed: UID/)
+    t.match(await page.getByRole('alert').innerText(), /UID in the precondition .* does not match/)
     await button(page, 'Cancel').click()
     await page.getByText('app:2').first().waitFor({ state: 'detached' })
     await button(page, 'Delete').click()

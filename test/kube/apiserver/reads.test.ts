@@ -65,7 +65,7 @@ void t.test('a list by name at an old version reads only that object', async (t)
   // More names that begin alike than one page of the store holds.
   const names = Array.from({ length: 501 }, (_, at) => `a-${at}`)
   const client = api.client()
-  for (const name of names) await client.call('POST', MAPS, { metadata: { name } })
+  await Promise.all(names.map((name) => client.call('POST', MAPS, { metadata: { name } })))
   const version = textIn(
     partOf(await api.call('GET', `${MAPS}?limit=1`), 'metadata'),
     'resourceVersion',
