@@ -14,7 +14,7 @@ const PARTS = [
   ['simulation of the whole cluster', 'dist/src/verify/sim/main.js --cluster --seeds 1000'],
   ['simulation of raft', 'dist/src/verify/sim/main.js --cores --seeds 500000'],
   ['mutants', 'dist/test/verify/mutants/main.js'],
-  ['damage of every block of a disk', 'dist/src/verify/chaos/measure/main.js damage'],
+  ['damage of the blocks of a disk', 'dist/src/verify/chaos/measure/main.js damage'],
   ['chaos', 'dist/src/verify/chaos/main.js --minutes 30 --no-open'],
   ['rounds of a chaos run', 'test/run.mjs chaos/rounds'],
   ['overload', 'dist/src/verify/chaos/measure/main.js overload'],

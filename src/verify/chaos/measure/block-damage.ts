@@ -16,6 +16,11 @@ import { DiskMember } from './disk-member.ts'
 import type { Measurement } from './measurement.ts'
 
 const BLOCK_BYTES = 4096
+/**
+ * Blocks this far apart in a file count as one place. A value file grows with each try by more
+ * blocks than the try covers, so a run over all of them would not end.
+ */
+const BLOCKS_PER_FILE = 128
 const NAMES = ['m1', 'm2', 'm3']
 const VALUE_BYTES = 1000
 /** The last put of every round is large, so that the newest data lies in value files. */
@@ -38,7 +43,7 @@ export interface BlockDamageOptions {
   /** An empty folder for the members' data. */
   readonly folder: string
   readonly puts: number
-  /** The number of damages to try. Infinity tries every kind on every block. */
+  /** The number of damages to try. Infinity tries every kind on every place. */
   readonly tries: number
   /** The share of the blocks to damage. */
   readonly part: Part
@@ -135,7 +140,7 @@ async function isMended(
     await victim.start()
     await alike(first, victim)
   } catch (error) {
-    failures.push(`${nameOf(place)}: ${errorText(error)}`)
+    failures.push(`${place.harm} block ${place.block} of ${place.file}: ${errorText(error)}`)
     return false
   }
   const now = await readdir(victim.folder)
@@ -209,7 +214,7 @@ function kindOf(file: string): string {
 }
 
 function nameOf({ block, file, harm }: Place): string {
-  return `${harm} block ${block} of ${kindOf(file)}`
+  return `${harm} block ${block % BLOCKS_PER_FILE} of ${kindOf(file)}`
 }
 
 async function damage(folder: string, { file, block, harm }: Place): Promise<void> {
