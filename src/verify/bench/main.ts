@@ -190,7 +190,8 @@ function refuse(why: string): undefined {
 }
 
 function titles(cases: readonly Titled[]): string {
-  const head = `no case matches ${flags.only?.source ?? 'these flags'}; the cases are:`
+  const among = flags.quick === true ? ' of --quick' : ''
+  const head = `no case${among} matches ${flags.only?.source ?? 'these flags'}; the cases are:`
   return [head, ...cases.map((one) => `  ${title(one)}`)].join('\n')
 }
 

@@ -31,7 +31,8 @@ interface Run {
 /** Why a cluster of this size cannot be measured. Undefined if it can. */
 export function sizeProblem({ nodes, pods }: Size): string | undefined {
   if (nodes < 2 || pods < 2) return '--scale needs at least 2 nodes and 2 pods'
-  return pods > nodes * PODS_PER_NODE ? `a node holds at most ${PODS_PER_NODE} pods` : undefined
+  if (pods <= nodes * PODS_PER_NODE) return undefined
+  return `${nodes} nodes cannot hold ${pods} pods, at ${PODS_PER_NODE} each: lower --scale-pods`
 }
 
 /** Grows one cluster to the small size and then to `size`, and measures both steps. */
