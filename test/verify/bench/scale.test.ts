@@ -62,7 +62,7 @@ t.test('the marks and the growth follow from the two steps', (t) => {
 
 t.test('a size that cannot become ready is refused', (t) => {
   t.equal(sizeProblem({ nodes: 1000, pods: 30_000 }), undefined)
-  t.match(sizeProblem({ nodes: 2, pods: 221 }), 'at most 110 pods')
+  t.match(sizeProblem({ nodes: 2, pods: 221 }), 'at 110 each: lower --scale-pods')
   t.match(sizeProblem({ nodes: 1, pods: 10 }), 'at least 2 nodes')
   t.end()
 })
