@@ -1,5 +1,6 @@
 import t from 'tap'
 import { startUp } from '../running-up.ts'
+import { CLUSTER_SCENARIOS } from './cluster.ts'
 import { OBJECT_SCENARIOS } from './object.ts'
 import { launchBrowser, runScenario, type Scenarios } from './rig.ts'
 import { SESSION_SCENARIOS } from './session.ts'
@@ -11,6 +12,7 @@ t.setTimeout(300_000)
 const SCENARIOS: readonly Scenarios[] = [
   // One file's scenarios per line.
   SESSION_SCENARIOS,
+  CLUSTER_SCENARIOS,
   STORE_SCENARIOS,
   OBJECT_SCENARIOS,
 ]

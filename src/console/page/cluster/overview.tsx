@@ -22,7 +22,7 @@ import { PodLegend } from './parts/pod-cells.tsx'
 import { RolloutPanel } from './parts/rollout-panel.tsx'
 
 /** How many of each the overview shows. */
-const SHOWN = { nodes: 6, rollouts: 6, calmRollouts: 3, warnings: 5 }
+const SHOWN = { nodes: 6, rollouts: 6, calmRollouts: 2, warnings: 5 }
 const UNKNOWN = { text: 'With unknown endpoints', tone: 'muted' } as const
 
 /** The state of the cluster on one screen. Each card has its own lists, and fails on its own. */

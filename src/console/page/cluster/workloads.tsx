@@ -33,7 +33,7 @@ const COLUMNS: readonly Column<Rollout>[] = [
     ),
     sortBy: ({ text }) => text,
   },
-  { title: 'Progress', width: '190px', cell: ({ detail }) => detail },
+  { title: 'Progress', width: '216px', cell: ({ detail }) => detail },
   {
     title: 'Pods',
     width: '190px',

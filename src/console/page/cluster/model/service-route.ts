@@ -23,6 +23,8 @@ export interface Route extends Status {
   readonly ready: number
 }
 
+const NO_ENDPOINTS: Status = { text: 'No endpoints', tone: 'warn' }
+
 const byService = memoized((slices: readonly EndpointSlice[]) =>
   groupBy(slices, ({ metadata: { namespace, labels } }) =>
     keyOf({ namespace, name: labels?.[SERVICE_NAME] ?? '' }),
@@ -78,6 +80,7 @@ function backendOf({ addresses: [address = ''], conditions, targetRef }: Endpoin
 
 function statusOf({ spec }: Service, backends: number, ready: number): Status {
   if (spec.type === 'ExternalName') return { text: 'External', tone: 'muted' }
-  if (backends === 0) return { text: 'No endpoints', tone: 'warn' }
+  // Without a selector no pods are expected.
+  if (backends === 0) return spec.selector ? NO_ENDPOINTS : { text: 'Manual', tone: 'muted' }
   return ready === 0 ? { text: 'Not ready', tone: 'bad' } : { text: 'Ready', tone: 'good' }
 }

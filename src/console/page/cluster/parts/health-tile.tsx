@@ -27,7 +27,7 @@ export function HealthTile({ title, icon, statuses }: Props): VNode {
         <strong>{failure ? '–' : allItemsOf(statuses) ? count : `${count}…`}</strong>
       </header>
       <div class="shares">
-        {tallies.toReversed().map(({ text, tone, count }) => (
+        {tallies.map(({ text, tone, count }) => (
           <div key={text} class={tone} style={{ flexGrow: count }} />
         ))}
       </div>

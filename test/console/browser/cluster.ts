@@ -1,0 +1,127 @@
+import type { Page } from 'playwright-core'
+import { Deployment } from '../../../src/kube/api/generated/apps.ts'
+import { Event, Namespace, Secret, Service } from '../../../src/kube/api/generated/core.ts'
+import { Role } from '../../../src/kube/api/generated/rbac.ts'
+import type { Rig, Scenarios } from './rig.ts'
+
+const MARKUP = '<img src=x onerror=alert(1)>'
+const PULL = 'simulated.keelson.io/pull'
+
+const card = (page: Page, name: string) =>
+  page.locator('section', { has: page.getByRole('heading', { name, exact: true }) })
+
+/** Signs in, and chooses a new namespace. */
+async function enter({ kube, page, signIn }: Rig, name: string, route: string): Promise<void> {
+  await kube.create(Namespace, { metadata: { name } })
+  await signIn(route)
+  await page.getByRole('combobox', { name: 'Namespace' }).selectOption(name)
+}
+
+function deploy({ kube }: Rig, namespace: string): Promise<Deployment> {
+  const labels = { app: 'web' }
+  const spec = { containers: [{ name: 'app', image: 'web:1' }] }
+  return kube.create(Deployment, {
+    metadata: { namespace, name: 'web' },
+    spec: {
+      replicas: 2,
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec },
+    },
+  })
+}
+
+/** The overview views, and the summary of an object. */
+export const CLUSTER_SCENARIOS: Scenarios = {
+  'the overview follows a rollout without a reload, and says why it is stuck': async (rig) => {
+    const { t, page, kube } = rig
+    await enter(rig, 'rollout', '/overview')
+    let loads = 0
+    page.on('load', () => loads++)
+    await card(page, 'Nothing runs here yet').waitFor()
+    await page.getByRole('article', { name: 'Node sim-1' }).getByText('Simulated').waitFor()
+
+    const { metadata } = await deploy(rig, 'rollout')
+    const rollout = page.getByRole('article', { name: 'Rollout of web' })
+    const change = (image: string, pull: string | null) => {
+      const spec = { containers: [{ name: 'app', image }] }
+      const template = { metadata: { annotations: { [PULL]: pull } }, spec }
+      return kube.patch(Deployment, metadata, { spec: { template } })
+    }
+    await rollout.getByText('2 of 2 available').waitFor()
+    await change('web:typo', 'fail')
+    await rollout.getByText('Stuck').waitFor()
+    t.match(await rollout.innerText(), /Revision 2\s+web:typo\s+0\/1\s+Revision 1\s+web:1\s+2\/2/)
+    t.match(await rollout.innerText(), /ErrImagePull|ImagePullBackOff/)
+    await card(page, 'Recent warnings').getByText('web:typo').first().waitFor()
+
+    await change('web:2', null)
+    await rollout.getByText('2 of 2 available').waitFor()
+    await rollout.getByText('Revision 1').waitFor({ state: 'detached' })
+    t.match(await rollout.innerText(), /Revision 3\s+web:2\s+2\/2/)
+    t.equal(loads, 0)
+  },
+
+  'a Service leads to its pod, and the pod to its Deployment': async (rig) => {
+    const { t, page, kube } = rig
+    await enter(rig, 'route', '/services')
+    const spec = { selector: { app: 'web' }, ports: [{ port: 80, targetPort: 8080 }] }
+    await kube.create(Service, { metadata: { namespace: 'route', name: 'front' }, spec })
+    const route = page.getByRole('article', { name: 'Service front' })
+    await route.getByText('The selector app=web matches no pod').waitFor()
+    await deploy(rig, 'route')
+    await route.getByText('2 of 2 ready').waitFor()
+    t.match(await route.innerText(), '80 → 8080')
+
+    await route.getByRole('link', { name: /^web-/ }).first().click()
+    t.match(await page.getByRole('article', { name: 'Container app' }).innerText(), 'web:1')
+    await card(page, 'Owners and dependents')
+      .getByRole('link', { name: /^Deployment/ })
+      .click()
+    const cells = page.getByRole('article', { name: 'Rollout of web' }).getByRole('toolbar')
+    const last = cells.getByRole('link', { name: /Running, 1\/1 ready/ }).nth(1)
+    const href = await last.getAttribute('href')
+    await cells.getByRole('link').first().press('ArrowRight')
+    await page.keyboard.press('Enter')
+    await page.waitForURL(({ hash }) => hash === href)
+
+    await rig.open('/pods')
+    await page.getByRole('searchbox').fill(/name=([^&]+)/.exec(href ?? '')?.[1] ?? '')
+    await page.getByText('1 of 2 pods').waitFor()
+    t.match(await page.getByRole('row').nth(1).innerText(), /route\s+1\/1\s+Running/)
+  },
+
+  'markup in names, annotations and events stays text, and a Secret keeps its values': async (
+    rig,
+  ) => {
+    const { t, page, kube, open } = rig
+    const namespace = 'markup'
+    await enter(rig, namespace, '/events')
+    const annotations = { note: `${MARKUP} hunter2` }
+    await kube.create(Role, { metadata: { namespace, name: MARKUP, annotations } })
+    const secret = { metadata: { namespace, name: 'login', annotations } }
+    await kube.create(Secret, { ...secret, stringData: { password: 'hunter2' } })
+    await kube.create(Event, {
+      metadata: { namespace, name: 'markup' },
+      involvedObject: { apiVersion: Role.apiVersion, kind: 'Role', namespace, name: MARKUP },
+      type: 'Warning',
+      reason: '<b>Bold</b>',
+      message: `Saw ${MARKUP}`,
+    })
+    const expectText = async (place: string): Promise<void> => {
+      await page.getByText(`Saw ${MARKUP}`).waitFor()
+      await page.getByText('<b>Bold</b>').waitFor()
+      t.equal(await page.locator('main img').count(), 0, place)
+    }
+    await expectText('in the table of events')
+    await open('/overview')
+    await card(page, 'Recent warnings').waitFor()
+    await expectText('on the overview')
+    await page.getByRole('link', { name: `Role ${MARKUP}` }).click()
+    await page.getByRole('list', { name: 'Annotations' }).getByText(MARKUP).waitFor()
+    await expectText('in a summary')
+
+    await open(`/object?apiVersion=v1&kind=Secret&namespace=${namespace}&name=login`)
+    await page.getByText('password', { exact: true }).first().waitFor()
+    t.notMatch(await page.content(), new RegExp(`hunter2|${btoa('hunter2')}`))
+  },
+}
