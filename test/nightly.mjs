@@ -36,6 +36,7 @@ const PARTS = [
   ['20 test clusters at once', 'test/run.mjs testing/many-clusters'],
   ['scheduled backups of three members', 'test/run.mjs backups/scheduled'],
   ['real pods after a restore', 'test/run.mjs pods/restore'],
+  ['the console of each command, and on a real node', 'test/run.mjs server/commands pods/console'],
   ['leftovers of 200 pods', 'test/run.mjs pods/leftovers'],
   ['an operator and an extension server as pods', 'test/run.mjs pods/operator pods/extension'],
   ['checks of the scenarios and the benchmark', 'test/run.mjs scenarios/planted bench/compare'],

@@ -41,12 +41,24 @@ export async function startUp(t: Test, flags: readonly string[] = []): Promise<R
   const kube = new KubeClient(httpClient({ ...access, name: 'test' }))
   const store = connect({ endpoints: record.members.map(({ client }) => client) })
   t.teardown(() => store.close())
-  const newLink = async (): Promise<string> => {
-    const reply = await ask(`${dir}/control.sock`, { command: 'console' })
-    return (reply?.result as ConsoleLink).consoleLink
-  }
   const newToken = (name: string, rules: Rules = []) => issueToken(kube, name, rules)
-  return { program, dir, record, address: record.console, kube, store, newLink, newToken }
+  return {
+    program,
+    dir,
+    record,
+    address: record.console,
+    kube,
+    store,
+    newToken,
+    newLink: () => newLink(dir),
+  }
+}
+
+/** A new one-time link of the `keelson up` in a directory. */
+export async function newLink(dir: string): Promise<string> {
+  const reply = await ask(`${dir}/control.sock`, { command: 'console' })
+  if (reply === undefined) throw new Error(`keelson up does not run in ${dir}`)
+  return (reply.result as ConsoleLink).consoleLink
 }
 
 async function issueToken(kube: KubeClient, name: string, rules: Rules): Promise<string> {

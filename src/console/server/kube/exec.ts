@@ -1,5 +1,5 @@
 import { StringDecoder } from 'node:string_decoder'
-import type { ClientOptions, WebSocket } from 'ws'
+import type { WebSocket } from 'ws'
 import { loadPackage } from '../../../base/packages/index.ts'
 import type { ApiAccess } from '../../../kube/client/access.ts'
 import { trustOptions } from '../../../kube/client/http/http-transport.ts'
@@ -53,8 +53,7 @@ async function dial(api: ApiAccess, path: string): Promise<WebSocket> {
   const headers = { ...api.headers, ...(authorization !== undefined && { authorization }) }
   const options = { ...trustOptions(api), cert, key, headers, maxPayload: MESSAGE_BYTES_MAX }
   const url = api.url.replace(/^http/, 'ws').replace(/\/+$/, '') + path
-  // The types of `ws` declare `checkServerIdentity` unlike Node, which it is passed to.
-  return new (loadPackage('ws').WebSocket)(url, PROTOCOLS, options as unknown as ClientOptions)
+  return new (loadPackage('ws').WebSocket)(url, PROTOCOLS, options)
 }
 
 function opened(socket: WebSocket): Promise<void> {
