@@ -56,7 +56,7 @@ function Frame({ kind, name, asked }: Place & { asked: string }): VNode {
   const actions = (
     <>
       {isSecret(kind) && <RevealButton {...reveal} />}
-      {object && moment.value === undefined && <Actions kind={kind} object={object} />}
+      {moment.value === undefined && <Actions kind={kind} object={object} />}
     </>
   )
   return (

@@ -18,10 +18,11 @@ type Action = keyof typeof DIALOGS
 
 interface Props {
   readonly kind: ServedKind
-  readonly object: KubeObject
+  /** Undefined while it does not exist. A dialog that is open then stays open. */
+  readonly object: KubeObject | undefined
 }
 
-type DialogProps = Props & { readonly onClose: () => void }
+type DialogProps = Props & { readonly object: KubeObject; readonly onClose: () => void }
 
 /** The buttons that change an object. Each write names the uid that the user was asked about. */
 export function Actions({ kind, object }: Props): VNode {
@@ -35,11 +36,12 @@ export function Actions({ kind, object }: Props): VNode {
   const Question = asked && DIALOGS[asked.action]
   return (
     <>
-      {offered.map((action) => (
-        <button key={action} onClick={() => setAsked({ action, object })}>
-          {action}
-        </button>
-      ))}
+      {object &&
+        offered.map((action) => (
+          <button key={action} onClick={() => setAsked({ action, object })}>
+            {action}
+          </button>
+        ))}
       {Question && (
         <Question kind={kind} object={asked.object} onClose={() => setAsked(undefined)} />
       )}

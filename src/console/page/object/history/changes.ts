@@ -47,7 +47,7 @@ export function changeBetween(before: JsonObject | undefined, after: JsonObject)
   const isRewritten = (entry: ManagedFieldsEntry): boolean =>
     !old.some((one) => identityOf(one) === identityOf(entry) && one.time === entry.time)
   return {
-    fields: changes.map(({ owners: _, path, ...values }) => ({ path: path.slice(1), ...values })),
+    fields: changes.map((change) => ({ ...change, path: change.path.slice(1) })),
     writer: owning.find(isRewritten) ?? owning[0] ?? entries.find(isRewritten),
   }
 }

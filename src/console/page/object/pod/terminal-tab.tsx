@@ -6,6 +6,7 @@ import { Card } from '../../kit/layout.tsx'
 import { Await, Empty } from '../../kit/states.tsx'
 import { pathOf } from '../../kube/api.ts'
 import { chosenContainer, ContainerPicker, IfReachable } from './containers.tsx'
+import type { runTerminal } from './terminal.ts'
 
 const SHELL = [
   'sh',
@@ -13,7 +14,7 @@ const SHELL = [
   'export TERM=xterm-256color; command -v bash >/dev/null && exec bash; exec sh',
 ]
 
-type Run = typeof import('./terminal.ts').runTerminal
+type Run = typeof runTerminal
 
 interface Shell {
   readonly container: string
@@ -53,11 +54,11 @@ function Shells({ pod }: { pod: Pod }): VNode {
       </button>
     </>
   )
-  const draw = ({ runTerminal }: { runTerminal: Run }): VNode => {
+  const draw = ({ runTerminal: run }: { runTerminal: Run }): VNode => {
     if (shell === undefined)
       return <Empty title="No shell is open">It runs bash, or else sh.</Empty>
     const onEnd = (outcome: string): void => setShell({ ...shell, outcome })
-    return <Screen key={shell.number} run={runTerminal} path={execPath(pod, shell)} onEnd={onEnd} />
+    return <Screen key={shell.number} run={run} path={execPath(pod, shell)} onEnd={onEnd} />
   }
   return (
     <Card fills title={shell ? `Shell in ${shell.container}` : 'Terminal'} actions={actions}>
