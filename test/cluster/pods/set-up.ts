@@ -9,6 +9,7 @@ import {
 } from '../../../src/verify/bench/index.ts'
 import { MAIN } from '../processes.ts'
 import { expectNoRefusals } from '../workloads/refusals.ts'
+import { checkConsolePod, CONSOLE_POD } from './console-pod.ts'
 import { SCENARIO_IMAGES } from './images.ts'
 import { checkNodeRights, NODE_RIGHTS } from './node-rights.ts'
 import { runScenarios, SCENARIOS } from './run-scenarios.ts'
@@ -51,6 +52,7 @@ export async function runSuite(t: Test, controlPlane: Whose, agents: Whose): Pro
     const cluster = await clusterFor(t, spec)
     await runScenarios(t, cluster, chosen)
     if (controlPlane !== 'keelson') return
+    if (agents === 'keelson') await t.test(CONSOLE_POD, (t) => checkConsolePod(t, cluster))
     await expectNoRefusals(t, cluster.kubeconfig)
     // Last, because the API server counts these refusals.
     if (agents === 'keelson') await t.test(NODE_RIGHTS, (t) => checkNodeRights(t, cluster))
