@@ -48,20 +48,35 @@ t.test("retention deletes only the cluster's own oldest backups and leftovers", 
   const { dir, take, names } = folder(t)
   t.equal(backupName(at(4)), 'keelson-00000000000000aa-20260102T030400Z-r5.db')
   const other = at(0, { clusterId: '00000000000000bb' })
-  const beforeLoss = at(0, { revision: 9000 })
   const foreign = ['mine.db', 'mine.db.part', `${backupName(other)}.part`]
   const leftovers = [`${backupName(at(0))}.part`, keysName(backupName(at(0)))]
-  for (const name of [...foreign, ...leftovers, ...namesOf(other, beforeLoss, at(99))]) {
+  for (const name of [...foreign, ...leftovers, ...namesOf(other, at(99))]) {
     writeFileSync(join(dir, name), FILE)
   }
   for (const minute of [1, 2, 3, 4]) await take(at(minute))
-  const stay = [...foreign, ...namesOf(other, beforeLoss, at(99))]
+  const stay = [...foreign, ...namesOf(other, at(99))]
   t.same(names(), [...stay, ...namesOf(at(3), at(4))].toSorted())
   t.equal(statSync(join(dir, backupName(at(4)))).mode & 0o777, 0o600)
   await take(at(5), { keep: 0 })
   t.same(names(), [...stay, ...namesOf(at(3), at(4), at(5))].toSorted(), '0 keeps all')
   await take(at(6), { keep: 1 })
   t.same(names(), [...stay, ...namesOf(at(6))].toSorted())
+})
+
+t.test('after a loss of data, older backups stay, and a restore asks for a file', async (t) => {
+  const { location, take, names } = folder(t)
+  const beforeLoss = at(0, { revision: 3 })
+  const empty = at(1, { revision: 1 })
+  for (const origin of [beforeLoss, empty, at(4), at(5), at(6)]) await take(origin, { keep: 1 })
+  t.same(names(), namesOf(beforeLoss, empty, at(6)), 'also once the revision has passed theirs')
+  await t.rejects(chooseBackup(location, {}, NEVER), /fell between .*-r3.db and .*-r1.db/)
+})
+
+t.test('a file that was copied into the folder does not pass for the newest backup', async (t) => {
+  const { dir, location, take } = folder(t)
+  await take(at(1))
+  writeFileSync(join(dir, 'last-month.db'), FILE)
+  t.equal((await chooseBackup(location, {}, NEVER)).name, backupName(at(1)))
 })
 
 t.test('a backup that fails leaves no file, and the last good one stays', async (t) => {

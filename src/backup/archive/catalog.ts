@@ -53,8 +53,11 @@ export function backupsAmong(files: readonly StoredFile[]): readonly Backup[] {
     const keys = names.has(keysName(name)) ? keysName(name) : undefined
     return { name, bytes, time: origin?.time ?? modified, origin, keys }
   })
-  const revision = ({ origin }: Backup): number => origin?.revision ?? 0
-  return backups.toSorted((a, b) => a.time - b.time || revision(a) - revision(b))
+  return backups.toSorted((a, b) => a.time - b.time || revisionOf(a) - revisionOf(b))
+}
+
+function revisionOf({ origin }: Backup): number {
+  return origin?.revision ?? 0
 }
 
 /** The snapshot files in a place, the oldest first. */
@@ -73,8 +76,23 @@ export function isOwn(name: string, now: Origin): boolean {
 }
 
 /**
+ * The two scheduled backups between which the revision last fell, as it does when a cluster has
+ * lost its data and starts empty. Takes the oldest first.
+ */
+export function lastLoss(backups: readonly Backup[]): readonly [Backup, Backup] | undefined {
+  const scheduled = backups.filter(({ origin }) => origin !== undefined)
+  const at = scheduled.findLastIndex(
+    (backup, at) => revisionOf(backup) < revisionOf(scheduled[at - 1] ?? backup),
+  )
+  const before = scheduled[at - 1]
+  const after = scheduled[at]
+  return before && after && [before, after]
+}
+
+/**
  * The files to delete once the backup of `taken` is good: its cluster's backups beyond the newest
  * `keep`, its damaged ones, and keys without a backup. With a `keep` of 0, only such keys go.
+ * All up to the first backup after a loss stay; that one shows the loss to later calls.
  */
 export function expiredFiles(
   files: readonly StoredFile[],
@@ -82,7 +100,9 @@ export function expiredFiles(
   keep: number,
   damaged: readonly string[],
 ): readonly string[] {
-  const own = files.filter(({ name }) => isOwn(name, taken))
+  const ofCluster = files.filter(({ name }) => originOf(name)?.clusterId === taken.clusterId)
+  const lossAt = lastLoss(backupsAmong(ofCluster))?.[1].time ?? -Infinity
+  const own = files.filter(({ name }) => isOwn(name, taken) && (originOf(name)?.time ?? 0) > lossAt)
   const all = backupsAmong(own).map(({ name }) => name)
   const others = all.filter((name) => name !== backupName(taken) && !damaged.includes(name))
   const newest = keep === 0 ? all : others.toReversed().slice(0, keep - 1)

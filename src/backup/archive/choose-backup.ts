@@ -1,7 +1,7 @@
 import { createWriteStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { pipeline } from 'node:stream/promises'
-import { keysName, listBackups } from './catalog.ts'
+import { keysName, lastLoss, listBackups } from './catalog.ts'
 import { findFault } from './checksum.ts'
 import { isS3Url, openPlace, splitLocation, type Location } from './open-place.ts'
 import { ArchiveError, readAll, type Environment, type Place } from './place.ts'
@@ -42,8 +42,17 @@ export async function download(place: Place, name: string, path: string): Promis
 }
 
 async function newestIn(place: Place, url: string): Promise<ChosenBackup> {
-  const backups = await listBackups(place)
+  const all = await listBackups(place)
+  const [before, after] = lastLoss(all) ?? []
+  if (before !== undefined && after !== undefined) {
+    const loss = `the revision fell between ${before.name} and ${after.name}, as after a loss of data`
+    throw new ArchiveError('noBackup', `in ${url} ${loss}; name the file to restore`)
+  }
+  // Any other file is dated by its last change, which may be the day on which it was copied.
+  const scheduled = all.filter(({ origin }) => origin !== undefined)
+  const backups = scheduled.length > 0 ? scheduled : all
   const warnings: string[] = []
+  if (backups.length < all.length) warnings.push(`only the scheduled backups in ${url} count`)
   const clusters = new Set(backups.flatMap(({ origin }) => origin?.clusterId ?? []))
   if (clusters.size > 1) {
     warnings.push(`${url} holds backups of ${clusters.size} clusters; the newest of all is taken`)

@@ -65,6 +65,6 @@ function nodesOf(
 ): UpBackups['nodes'] {
   const count = realNodes || simulatedNodes
   if (count === 0) return {}
-  const isSimulated = runtime === 'auto' && realNodes === 0
-  return { nodes: nodes ?? count, runtime: isSimulated ? 'simulated' : runtime }
+  const asBefore = realNodes === 0 ? 'simulated' : 'containerd'
+  return { nodes: nodes ?? count, runtime: runtime === 'auto' ? asBefore : runtime }
 }
