@@ -39,8 +39,17 @@ export function openStore(target: StoreTarget, clock: Clock): StoreAccess {
     if (status !== 200) throw new Error(`${url}${path} returned HTTP status ${status}`)
     return text
   }
-  const connectTo = (url: string): Client => openClient({ ...target, endpoints: [url] }, clock)
+  const connectTo = (url: string): Client => {
+    // A member may advertise a plain URL, and a password that was meant for TLS must not go there.
+    const isDowngrade = url.startsWith('http:') && target.endpoints.some(isEncrypted)
+    const login = isDowngrade ? undefined : target.login
+    return openClient({ ...target, login, endpoints: [url] }, clock)
+  }
   return { client: openClient(target, clock), connectTo, get }
+}
+
+function isEncrypted(url: string): boolean {
+  return /^(https|unixs):/.test(url)
 }
 
 function transportTo(url: string, tls: ClientTls): Transport {
