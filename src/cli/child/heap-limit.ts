@@ -20,10 +20,9 @@ export function memoryLimitBytes(): number {
  * container is. A size in `NODE_OPTIONS` is the operator's choice, and stays.
  */
 export function heapFlags(limitBytes: number, nodeOptions = ''): readonly string[] {
-  if (/--max[-_](old[-_]space|semi[-_]space|heap)[-_]size/.test(nodeOptions)) return []
+  if (/--max[-_](old[-_]space|heap)[-_]size/.test(nodeOptions)) return []
   const limitMib = limitBytes / MIB
-  return [
-    `--max-old-space-size=${Math.floor(limitMib * HEAP_SHARE)}`,
-    `--max-semi-space-size=${Math.min(Math.ceil(limitMib * YOUNG.share), YOUNG.mibMax)}`,
-  ]
+  const old = `--max-old-space-size=${Math.floor(limitMib * HEAP_SHARE)}`
+  const young = `--max-semi-space-size=${Math.min(Math.ceil(limitMib * YOUNG.share), YOUNG.mibMax)}`
+  return /--max[-_]semi[-_]space[-_]size/.test(nodeOptions) ? [old] : [old, young]
 }

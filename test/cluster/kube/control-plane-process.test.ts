@@ -80,6 +80,7 @@ void t.test('the heap may take half of the memory, unless NODE_OPTIONS sizes it'
     '--max-old-space-size=16384',
     '--max-semi-space-size=64',
   ])
+  t.strictSame(heapFlags(2 ** 29, '--max-semi-space-size=8'), ['--max-old-space-size=256'])
   t.strictSame(heapFlags(2 ** 29), ['--max-old-space-size=256', '--max-semi-space-size=4'])
   t.strictSame(heapFlags(32 * 2 ** 30, '--max_old_space_size=900'), [])
   const { api, log } = await startMember(t)
