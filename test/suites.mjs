@@ -49,9 +49,12 @@ export const SMOKE = [
 /** `npm run nightly`: they take minutes, need a program that does, or check only a test. */
 export const NIGHTLY = [
   'cluster/backups/scheduled',
+  'cluster/kube/object-stores',
   'cluster/kube/sample-apiserver',
+  'cluster/kube/slow-control-plane',
   'cluster/machines/rolling-upgrade',
   'conformance/beside-etcd',
+  'console/browser/console',
   'console/server/commands',
   'cluster/workloads/all-upstream',
   'cluster/workloads/upstream-api',
@@ -73,6 +76,7 @@ export const NIGHTLY = [
   'verify/bench/go',
   'verify/chaos/overload',
   'verify/chaos/rounds',
+  'verify/mutants/mutants',
 ]
 
 /** These load every core or measure the machine, so no other file runs beside them. */
