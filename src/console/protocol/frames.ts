@@ -5,6 +5,19 @@ export interface Failure {
   readonly message: string
 }
 
+const CODES: Readonly<Record<number, Failure['code']>> = {
+  401: 'forbidden',
+  403: 'forbidden',
+  404: 'notFound',
+  410: 'expired',
+  429: 'unavailable',
+}
+
+/** The code of the failure that an HTTP status stands for. */
+export function failureCodeOf(status: number): Failure['code'] {
+  return CODES[status] ?? (status >= 400 && status < 500 ? 'invalid' : 'unavailable')
+}
+
 /** A message from the page. `hello` comes first, and the page numbers its calls. */
 export type PageFrame =
   | { readonly type: 'hello'; readonly token: string }

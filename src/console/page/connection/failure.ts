@@ -1,4 +1,4 @@
-import type { Failure } from '../../protocol/index.ts'
+import { failureCodeOf, type Failure } from '../../protocol/index.ts'
 
 /** One of the causes in a Kubernetes Status. */
 export interface Cause {
@@ -23,18 +23,9 @@ export class CallError extends Error implements Failure {
   }
 }
 
-const CODES: Readonly<Record<number, Failure['code']>> = {
-  401: 'forbidden',
-  403: 'forbidden',
-  404: 'notFound',
-  410: 'expired',
-  429: 'unavailable',
-}
-
 /** The error for an HTTP status. */
 export function statusError(status: number, message: string, causes?: readonly Cause[]): CallError {
-  const code = CODES[status] ?? (status >= 500 ? 'unavailable' : 'invalid')
-  return new CallError({ code, message }, status, causes)
+  return new CallError({ code: failureCodeOf(status), message }, status, causes)
 }
 
 /** Anything that was thrown, as a failure. */

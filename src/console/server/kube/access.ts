@@ -1,21 +1,13 @@
 import type { ApiAccess } from '../../../kube/client/access.ts'
 import { httpTransport } from '../../../kube/client/http/http-transport.ts'
 import type { Transport } from '../../../kube/client/transport.ts'
-import type { Failure } from '../../protocol/index.ts'
+import { failureCodeOf } from '../../protocol/index.ts'
 import { CallError } from '../call.ts'
 import { fieldsOf, readBody } from '../http/messages.ts'
 
 /** The API server also makes the default field manager of it. */
 const USER_AGENT = 'keelson-console/1'
 const STATUS_BYTES_MAX = 64 << 10
-
-const CODES: Readonly<Record<number, Failure['code']>> = {
-  401: 'forbidden',
-  403: 'forbidden',
-  404: 'notFound',
-  410: 'expired',
-  429: 'unavailable',
-}
 
 /** The Kubernetes API, with the rights of one session. */
 export interface KubeAccess {
@@ -48,7 +40,7 @@ export async function refusalOf(
 ): Promise<CallError> {
   const text = await readBody(body, STATUS_BYTES_MAX).then(String, () => '')
   const { message = text.trim() } = fieldsOf(text)
-  const code = CODES[status] ?? (status >= 400 && status < 500 ? 'invalid' : 'unavailable')
+  const code = failureCodeOf(status)
   const hasMessage = typeof message === 'string' && message !== ''
   return new CallError(
     code,
