@@ -37,6 +37,7 @@ const PARTS = [
   ['other stores, and a slow control plane', 'test/run.mjs object-stores slow-control-plane'],
   ['20 test clusters at once', 'test/run.mjs testing/many-clusters'],
   ['scheduled backups of three members', 'test/run.mjs backups/scheduled'],
+  ['add-ons on real nodes', 'test/run.mjs cluster/addons/', {}, 'addons'],
   ['real pods after a restore', 'test/run.mjs pods/restore'],
   ['the console of each command, and on a real node', 'test/run.mjs server/commands pods/console'],
   ['leftovers of 200 pods', 'test/run.mjs pods/leftovers'],

@@ -35,7 +35,7 @@ async function refusal(args: readonly string[]): Promise<string | undefined> {
 }
 
 t.test('every flag of etcd 3.7 is known, and its default harms nobody', async (t) => {
-  t.equal(Object.keys(SERVER_FLAGS).length, 110 + 41, 'all but --version, and 41 of our own')
+  t.equal(Object.keys(SERVER_FLAGS).length, 110 + 42, 'all but --version, and 42 of our own')
   const args = Object.entries(SERVER_FLAGS).map(([name, [, fallback]]) => `--${name}=${fallback}`)
   const { warnings } = await read(args.filter((arg) => !arg.startsWith('--config-file')))
   t.same(warnings, [])

@@ -42,7 +42,7 @@ import type { PlannedBackups } from '../backups/member-backups.ts'
 import { announce, publishMember } from '../server/announce.ts'
 import { authOptions } from '../flags/auth-flags.ts'
 import { backupFlagTexts } from '../flags/backup-flags.ts'
-import { checkControllers } from '../flags/component-options.ts'
+import { checkComponents } from '../flags/component-options.ts'
 import { clientEngine, loadEngine } from '../server/client-engine.ts'
 import { openClientSite } from '../server/client-http.ts'
 import { crashPointWrappers } from '../server/crash-points.ts'
@@ -96,7 +96,8 @@ export async function runServer(args: readonly string[]): Promise<number> {
 
 async function run(flags: ServerFlags, warnings: readonly string[]): Promise<number> {
   const wrong =
-    refuseFlags(flags) ?? (await checkControllers(flags.list('controllers')).catch(errorText))
+    refuseFlags(flags) ??
+    (await checkComponents(flags.list('controllers'), flags.list('addons')).catch(errorText))
   const backups = wrong ?? (await backupPlan(flags).catch(errorText))
   if (typeof backups === 'string') {
     console.error(`keelson server: ${backups}`)

@@ -9,7 +9,8 @@ import { UpConsole } from '../console/up-console.ts'
 import { apiFlagsOf, withApiFlags, type ApiFlagTexts } from '../flags/api-flags.ts'
 import { backupFlagsOf, withBackupFlags, type BackupFlagTexts } from '../flags/backup-flags.ts'
 import {
-  checkControllers,
+  addonsOption,
+  checkComponents,
   controllersOption,
   noSchedulerOption,
 } from '../flags/component-options.ts'
@@ -47,6 +48,7 @@ interface UpOptions {
   readonly podNetwork: string
   readonly agentFlag?: readonly string[]
   readonly controllers: readonly string[]
+  readonly addons: readonly string[]
   readonly scheduler: boolean
   readonly tlsSan: readonly string[]
   readonly apiFlags: ApiFlagTexts
@@ -78,6 +80,7 @@ export function upCommand(): Command {
   return (
     withApiFlags(withBackupFlags(withNodeOptions(base)), 'audit-log-path')
       .addOption(controllersOption())
+      .addOption(addonsOption())
       .addOption(noSchedulerOption())
       .addOption(tlsSanOption())
       // The default now; still accepted for older scripts.
@@ -91,7 +94,7 @@ export function upCommand(): Command {
         if (!options.objects && (options.nodes ?? 0) > 0) {
           throw new InvalidArgumentError('--nodes needs the Kubernetes API: remove --no-objects')
         }
-        await checkControllers(options.controllers)
+        await checkComponents(options.controllers, options.addons)
         process.exitCode = await up(options).catch((error: unknown) => {
           warn(errorText(error))
           return 1
@@ -180,6 +183,7 @@ async function planObjects(
   const controllers = options.controllers.join()
   const flags = [
     ...(controllers === '*' ? [] : [`--controllers=${controllers}`]),
+    `--addons=${options.addons.join()}`,
     ...(options.scheduler ? [] : ['--scheduler=false']),
     ...(options.tlsSan.length === 0 ? [] : [`--tls-san=${options.tlsSan.join()}`]),
   ]

@@ -3,7 +3,7 @@ import { assert } from '../../base/index.ts'
 import { connect } from '../../client/index.ts'
 import { readRanges } from '../../kube/apiserver/index.ts'
 import { startControlPlane, type ControlPlane } from '../../kube/control-plane/control-plane.ts'
-import { selectControllers } from '../../kube/control-plane/controller-selection.ts'
+import { selectAddons, selectControllers } from '../../kube/control-plane/controller-selection.ts'
 import type { ApiPort } from '../../kube/control-plane/listener.ts'
 import { realClock } from '../../member/real-world/index.ts'
 import { socketPairChannel } from '../../rpc/http2/index.ts'
@@ -37,7 +37,8 @@ function start(setup: Setup, acceptors: Acceptors, stopping: Promise<void>): Pro
   })
   assert(first !== undefined, 'the Kubernetes API has a URL')
   const { keysDir, tlsSans, advertiseAddress, egressSocket, holder, runsScheduler } = setup
-  const components = { holder, controllers: selectControllers(setup.controllers), runsScheduler }
+  const controllers = selectControllers(setup.controllers)
+  const components = { holder, controllers, runsScheduler, addons: selectAddons(setup.addons) }
   const ranges = readRanges(setup.serviceNetworks, setup.nodePorts)
   return startControlPlane(
     {

@@ -16,6 +16,8 @@ export interface Setup {
   readonly nodePorts: string
   /** The entries of `--controllers`. */
   readonly controllers: readonly string[]
+  /** The entries of `--addons`. */
+  readonly addons: readonly string[]
   readonly runsScheduler: boolean
   readonly holder: string
   readonly logsDebug: boolean

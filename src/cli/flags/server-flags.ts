@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os'
 import { API_FLAGS } from './api-flags.ts'
 import { BACKUP_FLAGS } from './backup-flags.ts'
-import { CONTROLLERS_HELP } from './component-options.ts'
+import { ADDONS_HELP, CONTROLLERS_HELP } from './component-options.ts'
 import type { FeatureGate, FeatureGates } from './feature-gates.ts'
 import type { FlagKind, FlagValue } from './flag-value.ts'
 
@@ -37,15 +37,17 @@ const NO_SELF_CALLS = 'a member does not connect to its own client port'
 const CA_SUBJECT = "a certificate with its CA's subject and no key identifiers is rejected"
 
 /**
- * etcd's server flags, and Keelson's own: `advertise-object-address`, `auto-compaction-near-quota`,
- * `auto-disarm-nospace`, `auto-promote-learners`, `client-cert-allowed-cn` (in etcd only a config
- * file key), `controllers`, `listen-console-urls`, `listen-object-urls`, `local-origins-only`,
- * `object-egress-socket`, `object-keys-dir`, `prefix-quota`, `read-mode`, `rpc-engine`,
- * `rpc-threads`, `scheduler`, `service-cluster-ip-range`, `service-node-port-range` and `tls-san`;
- * {@link API_FLAGS} and {@link BACKUP_FLAGS}.
+ * etcd's server flags, and Keelson's own: `addons`, `advertise-object-address`,
+ * `auto-compaction-near-quota`, `auto-disarm-nospace`, `auto-promote-learners`,
+ * `client-cert-allowed-cn` (in etcd only a config file key), `controllers`, `listen-console-urls`,
+ * `listen-object-urls`, `local-origins-only`, `object-egress-socket`, `object-keys-dir`,
+ * `prefix-quota`, `read-mode`, `rpc-engine`, `rpc-threads`, `scheduler`,
+ * `service-cluster-ip-range`, `service-node-port-range` and `tls-san`; {@link API_FLAGS} and
+ * {@link BACKUP_FLAGS}.
  */
 export const SERVER_FLAGS = {
   ...API_FLAGS,
+  addons: ['list', '', 'used', ADDONS_HELP],
   'advertise-client-urls': ['urls', 'http://localhost:2379', 'used'],
   'advertise-object-address': [
     'text',

@@ -101,6 +101,7 @@ async function readSettings(
     serviceNetworks,
     nodePorts,
     controllers: flags.list('controllers'),
+    addons: flags.list('addons'),
     runsScheduler: flags.bool('scheduler'),
     logsDebug: flags.text('log-level') === 'debug',
   }

@@ -1,3 +1,5 @@
+import type { Addon } from '../addons/addon.ts'
+import { startAddon, type RunAs } from '../addons/manager.ts'
 import { Node } from '../api/generated/core.ts'
 import { accountGroups, MASTERS } from '../apiserver/authn/user.ts'
 import { inMemoryTransport, type ApiServer, type Metric } from '../apiserver/index.ts'
@@ -18,6 +20,7 @@ import {
   type ControllerManager,
 } from '../controllers/index.ts'
 import type { Authorities } from '../controllers/apiserver/authentication-trust.ts'
+import type { AddControllers } from '../controllers/manager.ts'
 import { runScheduler, SCHEDULER_LEASE, type Scheduler } from '../scheduler/scheduler.ts'
 import {
   controllerMetrics,
@@ -37,6 +40,7 @@ export interface ComponentOptions {
   /** Without any, the Lease stays free for another controller manager. */
   readonly controllers: readonly Controller[]
   readonly runsScheduler: boolean
+  readonly addons?: readonly Addon[]
   readonly addresses: ClusterAddresses
   /** The CA certificates that are published to the cluster. */
   readonly authorities: Authorities
@@ -73,7 +77,8 @@ export class Components {
     if (own.signal.aborted) return
     if (addresses.hosts !== undefined) void recordHosts(own, addresses.hosts)
     if (addresses.address !== undefined) void announceServer(own, addresses.address, addresses.port)
-    this.#managers.set(OWN_LEASE, runControllers(own, holder, authorities))
+    const startAddons = (add: AddControllers): void => this.#startAddons(own, add)
+    this.#managers.set(OWN_LEASE, runControllers(own, holder, authorities, startAddons))
     const manager = runControllerManager(this.#worldOf(MANAGER_USER), {
       holder,
       controllers: withTokenSigner(controllers, (account, secret) => {
@@ -105,6 +110,13 @@ export class Components {
   async stopped(): Promise<void> {
     const managers = [...this.#managers.values()].map(({ stopped }) => stopped)
     await Promise.all([...managers, this.#scheduler?.stopped])
+  }
+
+  #startAddons(world: KubeWorld, add: AddControllers): void {
+    const runAs: RunAs = (account, controllers) => {
+      add(controllers, new KubeClient(this.#clientOf(controllerUser(account), account)))
+    }
+    for (const addon of this.#options.addons ?? []) void startAddon(world, addon, runAs)
   }
 
   #worldOf(user: string): KubeWorld & { readonly api: ApiClient } {

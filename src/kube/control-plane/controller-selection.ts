@@ -1,3 +1,5 @@
+import type { Addon } from '../addons/addon.ts'
+import { ADDONS } from '../addons/index.ts'
 import type { Controller } from '../client/runner/controller.ts'
 import { CONTROLLERS } from '../controllers/index.ts'
 
@@ -40,16 +42,30 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
  * controller decides, and `*` turns on the rest. Throws for an unknown name.
  */
 export function selectControllers(entries: readonly string[]): readonly Controller[] {
-  const names = [...new Set(CONTROLLERS.map(({ name }) => name))].toSorted()
+  return select('controller', CONTROLLERS, entries, ALIASES)
+}
+
+/** Chooses add-ons in the same way. `none` is the empty list. */
+export function selectAddons(entries: readonly string[]): readonly Addon[] {
+  return entries.includes('none') ? [] : select('add-on', ADDONS, entries)
+}
+
+function select<Part extends { readonly name: string }>(
+  noun: string,
+  parts: readonly Part[],
+  entries: readonly string[],
+  aliases?: ReadonlyMap<string, string>,
+): readonly Part[] {
+  const names = [...new Set(parts.map(({ name }) => name))].toSorted()
   const chosen = new Map<string, boolean>()
   for (const entry of entries.filter((each) => each !== '*')) {
     const given = entry.replace(/^-/, '')
-    const name = ALIASES.get(given) ?? given
+    const name = aliases?.get(given) ?? given
     if (!names.includes(name)) {
-      const known = `the controllers are ${names.join(', ')}`
-      throw new Error(`there is no controller ${JSON.stringify(given)}; ${known}`)
+      const known = `the ${noun}s are ${names.join(', ')}`
+      throw new Error(`there is no ${noun} ${JSON.stringify(given)}; ${known}`)
     }
     if (!chosen.has(name)) chosen.set(name, given === entry)
   }
-  return CONTROLLERS.filter(({ name }) => chosen.get(name) ?? entries.includes('*'))
+  return parts.filter(({ name }) => chosen.get(name) ?? entries.includes('*'))
 }

@@ -2,20 +2,26 @@ import { availability } from '../apiserver/aggregation/availability.ts'
 import { CLAIM_REPAIRS } from '../apiserver/allocation/repair-claims.ts'
 import type { KubeWorld } from '../client/cache/informers.ts'
 import { apiServerControllers, type Authorities } from '../controllers/apiserver/index.ts'
-import { runControllerManager, type ControllerManager } from '../controllers/manager.ts'
+import {
+  runControllerManager,
+  type AddControllers,
+  type ControllerManager,
+} from '../controllers/manager.ts'
 
 /** The Lease of the controllers that run beside the API server. */
 export const OWN_LEASE = 'keelson-controllers'
 
 /**
  * Runs the controllers that upstream runs inside kube-apiserver, whenever this process is their
- * leader, until the signal aborts. `holder` identifies the process in the Lease.
+ * leader, until the signal aborts. `holder` identifies the process in the Lease. The add-ons join
+ * them through `onFirstLead`.
  */
 export function runControllers(
   world: KubeWorld,
   holder: string,
   authorities: Authorities,
+  onFirstLead?: (add: AddControllers) => void,
 ): ControllerManager {
   const controllers = [...apiServerControllers(authorities), availability, ...CLAIM_REPAIRS]
-  return runControllerManager(world, { holder, controllers, lease: OWN_LEASE })
+  return runControllerManager(world, { holder, controllers, lease: OWN_LEASE, onFirstLead })
 }

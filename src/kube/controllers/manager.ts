@@ -7,6 +7,9 @@ import { Runner, type ControllerMetrics } from '../client/runner/runner.ts'
 /** The Lease of kube-controller-manager. Holding the same one keeps the two from both acting. */
 export const MANAGER_LEASE = 'kube-controller-manager'
 
+/** Adds controllers to a running manager. They write through `client`. */
+export type AddControllers = (controllers: readonly Controller[], client: KubeClient) => void
+
 /** Options of {@link runControllerManager}. */
 export interface ControllerManagerOptions {
   /** Identifies this process in the Lease. */
@@ -18,6 +21,8 @@ export interface ControllerManagerOptions {
   readonly rootCa?: string | undefined
   /** The client of a controller with this name. By default all use the world's. */
   readonly clientOf?: (controller: string) => KubeClient
+  /** Is called when this process first leads, with a function that adds controllers at any time. */
+  readonly onFirstLead?: ((add: AddControllers) => void) | undefined
 }
 
 /** A running set of controllers. */
@@ -33,17 +38,25 @@ export interface ControllerManager {
 /** Runs controllers whenever this process holds the Lease. The caches load on first leading. */
 export function runControllerManager(
   world: KubeWorld,
-  { holder, controllers, lease = MANAGER_LEASE, rootCa, clientOf }: ControllerManagerOptions,
+  options: ControllerManagerOptions,
 ): ControllerManager {
-  let runners: readonly Runner[] | undefined
+  const { holder, controllers, lease = MANAGER_LEASE, rootCa, clientOf } = options
+  const runners: Runner[] = []
   let term: AbortSignal | undefined
   const isLeading = (): boolean => term?.aborted === false
+  const add: AddControllers = (added, client) => {
+    for (const controller of added) {
+      const runner = new Runner(controller, { ...world, client }, rootCa)
+      runners.push(runner)
+      if (term !== undefined) void runner.run(term)
+    }
+  }
   const lead = async (leading: AbortSignal): Promise<void> => {
+    if (term === undefined) {
+      for (const one of controllers) add([one], clientOf?.(one.name) ?? world.client)
+      options.onFirstLead?.(add)
+    }
     term = leading
-    runners ??= controllers.map((controller) => {
-      const client = clientOf?.(controller.name) ?? world.client
-      return new Runner(controller, { ...world, client }, rootCa)
-    })
     await Promise.all(runners.map((runner) => runner.run(leading)))
   }
   return {
@@ -54,7 +67,7 @@ export function runControllerManager(
         : whileLeading(world, { name: lease, holder }, lead),
     isLeading,
     metrics: () => {
-      const all = runners?.map((runner) => runner.metrics()) ?? []
+      const all = runners.map((runner) => runner.metrics())
       // A former leader's queues keep filling, but another process does that work.
       return isLeading() ? all : all.map((one) => ({ ...one, queueDepth: 0 }))
     },

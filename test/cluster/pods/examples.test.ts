@@ -23,7 +23,8 @@ void t.test('each file of examples/ does what it says', await needsNodes('nginx'
     await box.kubectl(['apply', '-f', `${EXAMPLES}${name}.yaml`])
     return box
   }
-  t.same(readdirSync(EXAMPLES), ['cron-job.yaml', 'init-secret.yaml', 'testing', 'web.yaml'])
+  const files = readdirSync(EXAMPLES).filter((name) => name.endsWith('.yaml'))
+  t.same(files, ['cron-job.yaml', 'init-secret.yaml', 'web.yaml'])
   const cron = await apply('cron-job')
   const init = await apply('init-secret')
   const web = await apply('web')

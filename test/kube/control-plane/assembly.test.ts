@@ -3,12 +3,16 @@ import { text } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
 import { SILENT_LOG } from '../../../src/base/index.ts'
 import { connect } from '../../../src/client/index.ts'
+import { defaultObject, inUse, type Addon } from '../../../src/kube/addons/addon.ts'
+import { CustomResourceDefinition } from '../../../src/kube/api/generated/apiextensions.ts'
 import { Deployment } from '../../../src/kube/api/generated/apps.ts'
 import { Lease } from '../../../src/kube/api/generated/coordination.ts'
-import { Pod } from '../../../src/kube/api/generated/core.ts'
+import { ConfigMap, Pod, Secret } from '../../../src/kube/api/generated/core.ts'
 import { inMemoryTransport } from '../../../src/kube/apiserver/index.ts'
 import { ApiClient } from '../../../src/kube/client/api-client.ts'
 import { KubeClient } from '../../../src/kube/client/kube-client.ts'
+import { defineController } from '../../../src/kube/client/runner/controller.ts'
+import { task } from '../../../src/kube/client/runner/writes.ts'
 import { assembleControlPlane } from '../../../src/kube/control-plane/assembly.ts'
 import type { ComponentOptions } from '../../../src/kube/control-plane/components.ts'
 import { selectControllers } from '../../../src/kube/control-plane/controller-selection.ts'
@@ -23,7 +27,7 @@ const OWN = 'keelson-controllers'
 const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
 const tokenKey = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
 
-type Choice = Pick<ComponentOptions, 'holder' | 'controllers' | 'runsScheduler'>
+type Choice = Pick<ComponentOptions, 'holder' | 'controllers' | 'runsScheduler' | 'addons'>
 
 function assemble(t: Test, openChannel: () => Channel, choice?: Choice) {
   const addresses = { serviceAddress: '10.0.0.1', networks: ['10.0.0.0/24'], port: 6443 }
@@ -107,3 +111,59 @@ void t.test("without controllers and scheduler, upstream's Leases stay free", as
   await close()
   t.same(await holders(assemble(t, open).client), { [OWN]: '' })
 })
+
+void t.test(
+  'an add-on installs its CRD, and starts on first use with its own rights',
+  async (t) => {
+    const Widget = {
+      apiVersion: 'a.test/v1',
+      kind: 'Widget',
+      plural: 'widgets',
+      isNamespaced: false,
+    }
+    const schema = { openAPIV3Schema: { type: 'object' } }
+    const definition = defaultObject(CustomResourceDefinition, {
+      metadata: { name: 'widgets.a.test' },
+      spec: {
+        group: 'a.test',
+        scope: 'Cluster',
+        names: { kind: 'Widget', plural: 'widgets' },
+        versions: [{ name: 'v1', served: true, storage: true, schema }],
+      },
+    })
+    const inSystem = { metadata: { namespace: 'kube-system', name: 'made' } }
+    const elsewhere = { metadata: { namespace: 'default', name: 'made' } }
+    let outcomes: readonly string[] | undefined
+    const write = task('write', async (client) => {
+      const results = await Promise.allSettled([
+        client.create(ConfigMap, elsewhere),
+        client.create(Secret, inSystem),
+        client.create(Secret, elsewhere),
+      ])
+      outcomes ??= results.map(({ status }) => status)
+    })
+    let loads = 0
+    const addon: Addon = {
+      name: 'widgets',
+      rules: 'create on configmaps',
+      systemRules: 'create on secrets',
+      objects: async () => [definition, defaultObject(Widget, { metadata: { name: 'default' } })],
+      usedBy: [inUse(Widget, ({ metadata }) => metadata.name !== 'default')],
+      load: async () => {
+        loads++
+        return [
+          defineController({ name: 'widgets', for: Widget, plan: () => ({ writes: [write] }) }),
+        ]
+      },
+    }
+    const { openStore } = await startUnloaded(t)
+    const choice = { holder: 'a', controllers: [], runsScheduler: false, addons: [addon] }
+    const { client } = assemble(t, () => openStore(true), choice)
+    await eventually('its objects exist', () => client.get(Widget, { name: 'default' }))
+    t.equal(loads, 0)
+    await client.create(Widget, { metadata: { name: 'mine' } })
+    const seen = await eventually('its controller has run', async () => outcomes)
+    t.same(seen, ['fulfilled', 'fulfilled', 'rejected'])
+    t.equal(loads, 1)
+  },
+)

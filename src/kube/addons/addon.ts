@@ -1,0 +1,49 @@
+import type { Draft, KubeObject, ObjectName, Resource } from '../api/objects/resource.ts'
+import type { KubeClient } from '../client/kube-client.ts'
+import type { Controller } from '../client/runner/controller.ts'
+
+/**
+ * An optional part of the platform. Every control plane loads this record, so its file imports
+ * little more than resources. The rest comes by `import()`, once the cluster uses the add-on.
+ */
+export interface Addon {
+  /** As `--addons` takes it. Its controllers act as the service account `keelson-NAME`. */
+  readonly name: string
+  /** The rights of that account in the whole cluster, in the notation of the default roles. */
+  readonly rules?: string
+  /** Its further rights in `kube-system`. Informers need neither. */
+  readonly systemRules?: string
+  /** Its CRDs and default classes, which are created in order if they are missing. */
+  readonly objects?: (client: KubeClient) => Promise<readonly DefaultObject[]>
+  /** The first such object starts its controllers. */
+  readonly usedBy: readonly Use[]
+  readonly load: () => Promise<readonly Controller[]>
+}
+
+/** An object that an add-on brings along. */
+export interface DefaultObject {
+  readonly resource: Resource
+  readonly object: { readonly metadata: ObjectName }
+}
+
+/** The objects that show that an add-on is needed. */
+export interface Use {
+  readonly resource: Resource
+  readonly matches: (object: KubeObject) => boolean
+}
+
+/** Declares an object that an add-on brings along. */
+export function defaultObject<Type extends KubeObject>(
+  resource: Resource<Type>,
+  object: NoInfer<Draft<Type>> & { readonly metadata: ObjectName },
+): DefaultObject {
+  return { resource, object }
+}
+
+/** Declares that an add-on is needed by the objects of a resource, by default by all of them. */
+export function inUse<Type extends KubeObject>(
+  resource: Resource<Type>,
+  matches: (object: Type) => boolean = () => true,
+): Use {
+  return { resource, matches: matches as Use['matches'] }
+}

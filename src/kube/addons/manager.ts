@@ -1,0 +1,103 @@
+import { deferred, errorText, sleep, ThrottledLog } from '../../base/index.ts'
+import { CustomResourceDefinition } from '../api/generated/apiextensions.ts'
+import { ClusterRole, ClusterRoleBinding, Role, RoleBinding } from '../api/generated/rbac.ts'
+import type { ObjectName } from '../api/objects/resource.ts'
+import { isSame } from '../api/objects/same.ts'
+import { account, parseRules } from '../api/rbac/default-roles/notation.ts'
+import { RBAC_GROUP } from '../api/rbac/rules.ts'
+import { backoffMs } from '../client/backoff.ts'
+import type { KubeWorld } from '../client/cache/informers.ts'
+import { hasStatus, type KubeClient } from '../client/kube-client.ts'
+import type { Controller } from '../client/runner/controller.ts'
+import type { Addon, DefaultObject } from './addon.ts'
+
+const RETRY = { firstMs: 20, maxMs: 30_000 }
+/** A CRD takes a moment to be established, and a store to elect a leader. */
+const QUIET_FAILURES = 8
+
+/** Runs controllers as a service account of `kube-system`. */
+export type RunAs = (account: string, controllers: readonly Controller[]) => void
+
+/**
+ * Installs an add-on's objects, waits until the cluster uses it, and then grants its rights and
+ * runs its controllers. The world's client must be an administrator's. It retries every failure.
+ */
+export async function startAddon(world: KubeWorld, addon: Addon, runAs: RunAs): Promise<void> {
+  const { client } = world
+  const own = { ...world, log: world.log.with({ addon: addon.name }) }
+  await untilDone(own, async () => {
+    for (const one of (await addon.objects?.(client)) ?? []) await install(client, one)
+  })
+  if (world.signal.aborted) return
+  await firstUse(world, addon)
+  await untilDone(own, async () => {
+    const name = `keelson-${addon.name}`
+    await grant(client, name, addon.rules, undefined)
+    await grant(client, name, addon.systemRules, 'kube-system')
+    runAs(name, await addon.load())
+    own.log.info('started an add-on')
+  })
+}
+
+async function untilDone(world: KubeWorld, attempt: () => Promise<void>): Promise<void> {
+  const { clock, random, log, signal } = world
+  const warnings = new ThrottledLog(clock, log)
+  for (let failures = 1; !signal.aborted; failures++) {
+    try {
+      return await attempt()
+    } catch (error) {
+      if (failures > QUIET_FAILURES) {
+        warnings.warn('cannot start an add-on; retrying', { error: errorText(error) })
+      }
+      await sleep(clock, backoffMs(RETRY, failures, random), signal).catch(() => undefined)
+    }
+  }
+}
+
+/** Rejects while a CRD is not served, since its objects and informers come next. */
+async function install(client: KubeClient, one: DefaultObject): Promise<void> {
+  await createIfMissing(client, one)
+  if (one.resource.kind !== CustomResourceDefinition.kind) return
+  const { metadata } = one.object
+  const { conditions } = (await client.get(CustomResourceDefinition, metadata))?.status ?? {}
+  if (conditions?.some(({ type, status }) => type === 'Established' && status === 'True')) return
+  throw new Error(`the CRD ${metadata.name} is not established`)
+}
+
+/** Reads first, because a create passes admission, and a webhook that is down would refuse it. */
+async function createIfMissing(client: KubeClient, { resource, object }: DefaultObject) {
+  if ((await client.get(resource, object.metadata)) !== undefined) return
+  await client.create(resource, object).catch((error: unknown) => {
+    if (!hasStatus(error, 409)) throw error
+  })
+}
+
+async function firstUse({ informers }: KubeWorld, { usedBy }: Addon): Promise<void> {
+  const used = deferred<void>()
+  const subscriptions = usedBy.map(({ resource, matches }) =>
+    informers.of(resource).subscribe((now) => {
+      if (now !== undefined && matches(now)) used.resolve()
+    }),
+  )
+  await used.promise
+  for (const unsubscribe of subscriptions) unsubscribe()
+}
+
+async function grant(
+  client: KubeClient,
+  user: string,
+  text: string | undefined,
+  namespace: string | undefined,
+): Promise<void> {
+  if (text === undefined) return
+  const [role, binding] = namespace ? [Role, RoleBinding] : [ClusterRole, ClusterRoleBinding]
+  const metadata: ObjectName = { namespace, name: user.replace('keelson-', 'keelson:addon:') }
+  const rules = parseRules(text)
+  // A newer release may need other rights.
+  if (!isSame((await client.get(role, metadata))?.rules, rules)) {
+    await client.apply(role, { metadata, rules }, 'keelson')
+  }
+  const roleRef = { apiGroup: RBAC_GROUP, kind: role.kind, name: metadata.name }
+  const object = { metadata, roleRef, subjects: [account(user)] }
+  await createIfMissing(client, { resource: binding, object })
+}
