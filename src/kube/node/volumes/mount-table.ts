@@ -2,20 +2,15 @@ import { readFileSync, statSync } from 'node:fs'
 import { realpath, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { hasCode, ifExists } from '../../host/files.ts'
+import { isWithin, parseMountTable } from '../../host/mounts.ts'
 import { runProgram } from '../../host/programs.ts'
 
 /** The mount points at and below a directory in the text of a mountinfo file, deepest first. */
 export function mountPointsIn(mountinfo: string, dir: string): readonly string[] {
-  return mountinfo
-    .split('\n')
-    .map((line) => unescaped(line.split(' ')[4] ?? ''))
+  return parseMountTable(mountinfo)
+    .map(({ point }) => point)
     .filter((point) => isWithin(point, dir))
     .toSorted((a, b) => b.length - a.length)
-}
-
-/** Whether a normalized path is a directory or lies below it. */
-export function isWithin(path: string, dir: string): boolean {
-  return path === dir || path.startsWith(dir.endsWith('/') ? dir : `${dir}/`)
 }
 
 /** Mounts a tmpfs on a directory, unless a file system is mounted there. */
@@ -60,8 +55,4 @@ async function detach(points: readonly string[]): Promise<void> {
     if (hasInner) await runProgram(['mount', '-n', '--make-rprivate', top])
   }
   await runProgram(['umount', '-n', '--lazy', '--no-canonicalize', ...tops])
-}
-
-function unescaped(field: string): string {
-  return field.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCharCode(parseInt(code, 8)))
 }

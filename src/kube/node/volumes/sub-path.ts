@@ -9,9 +9,10 @@ import {
 } from 'node:fs/promises'
 import { basename, dirname, join, relative } from 'node:path'
 import { hasCode, ifExists } from '../../host/files.ts'
+import { isWithin } from '../../host/mounts.ts'
 import { runProgram } from '../../host/programs.ts'
 import { pathOf, pin } from './descriptors.ts'
-import { isWithin, removeTree } from './mount-table.ts'
+import { removeTree } from './mount-table.ts'
 
 /**
  * Bind-mounts a path inside a volume on `target`, and makes it as a directory if it is missing. A
