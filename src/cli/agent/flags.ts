@@ -12,6 +12,8 @@ export interface AgentFlags extends KubeconfigFlags {
   readonly cniConfDir: string
   readonly podNetwork: 'routes' | 'vxlan' | 'none'
   readonly clusterCidr: string
+  readonly cloudProvider?: 'external'
+  readonly loopbackLoadBalancers?: true
   readonly serviceProxy: boolean
   readonly dns: boolean
   readonly clusterDns?: string

@@ -132,5 +132,6 @@ export function describeMachine(
     bootID: textOf('/proc/sys/kernel/random/boot_id'),
     kernelVersion: release(),
   }
-  return { capacity, machine: { ip, port, reserved, nodeInfo } }
+  const hasProvider = flags.cloudProvider === 'external'
+  return { capacity, machine: { ip, port, reserved, nodeInfo, hasProvider } }
 }

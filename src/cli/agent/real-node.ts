@@ -4,7 +4,7 @@ import { amountsOf } from '../../kube/api/objects/requests.ts'
 import type { KubeWorld } from '../../kube/client/cache/informers.ts'
 import { PolicyEnforcer } from '../../kube/network/policy/enforcer.ts'
 import { runNodeAgent } from '../../kube/node/agent.ts'
-import { PodConfigurer } from '../../kube/node/config/pod-configurer.ts'
+import { PodConfigurer, type ConfigurerOptions } from '../../kube/node/config/pod-configurer.ts'
 import { attachmentLister } from '../../kube/node/cri/attachments.ts'
 import { CriClient } from '../../kube/node/cri/client.ts'
 import { CriRuntime } from '../../kube/node/cri/cri-runtime.ts'
@@ -22,6 +22,8 @@ import { awaitSocket, describeMachine } from './host.ts'
 /** Longer than a sandbox or a container usually takes to start, so that a pod costs one write. */
 const STATUS_DELAY_MS = 1000
 
+type NetworkSysctls = ConfigurerOptions['networkSysctls']
+
 /** The flags, and what stands for those that were left out. */
 export interface NodeSetup extends Pick<AgentApiOptions, 'tls' | 'onCertificate'> {
   readonly flags: AgentFlags
@@ -33,6 +35,7 @@ export interface NodeSetup extends Pick<AgentApiOptions, 'tls' | 'onCertificate'
 export class RealNode {
   readonly #world: KubeWorld
   readonly #setup: NodeSetup
+  readonly #networkSysctls: NetworkSysctls
   readonly #cri: CriClient
   readonly #sources: PodSources
   readonly #volumes: PodVolumes
@@ -41,10 +44,11 @@ export class RealNode {
   #check: RuntimeCheck | undefined
   #pods: NodePods | undefined
 
-  constructor(world: KubeWorld, setup: NodeSetup) {
+  constructor(world: KubeWorld, setup: NodeSetup, networkSysctls: NetworkSysctls) {
     const { runtimeEndpoint, rootDir } = setup.flags
     this.#world = world
     this.#setup = setup
+    this.#networkSysctls = networkSysctls
     this.#cri = new CriClient(runtimeEndpoint)
     this.#sources = new PodSources(world)
     this.#volumes = new PodVolumes(world, {
@@ -106,6 +110,7 @@ export class RealNode {
       clusterDns,
       clusterDomain,
       resolvConf,
+      networkSysctls: this.#networkSysctls,
     })
     await awaitSocket(this.#world, this.#cri.socketPath)
     const admit = this.#enforcePolicies()

@@ -4,6 +4,10 @@ import { aborted } from '../../base/index.ts'
 import type { KubeWorld } from '../../kube/client/cache/informers.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
 import { runClusterDns } from '../../kube/network/dns/cluster-dns.ts'
+import {
+  LOOPBACK_SYSCTLS,
+  prepareLoopbackBalancers,
+} from '../../kube/network/pod-network/loopback-balancers.ts'
 import { runPodNetwork } from '../../kube/network/pod-network/pod-network.ts'
 import { runServiceProxy } from '../../kube/network/proxy/service-proxy.ts'
 import { parseResolvConf } from '../../kube/node/config/resolver.ts'
@@ -55,11 +59,15 @@ export async function runNode(world: KubeWorld, setup: NodeSetup): Promise<void>
 async function runParts(world: KubeWorld, setup: NodeSetup): Promise<void> {
   const { flags, name: nodeName, ip: nodeIp } = setup
   const { clusterCidr, cniConfDir, podNetwork: backend } = flags
-  const node = new RealNode(world, setup)
+  const hasLoopbackBalancers =
+    flags.loopbackLoadBalancers === true &&
+    backend !== 'none' &&
+    (await prepareLoopbackBalancers(nodeIp, world.log))
+  const node = new RealNode(world, setup, hasLoopbackBalancers ? LOOPBACK_SYSCTLS : undefined)
   const network = { nodeName, nodeIp, clusterCidr, cniConfDir, onReady: () => node.onNetwork() }
   await Promise.all([
     node.run(),
-    backend !== 'none' && runPodNetwork(world, { ...network, backend }),
+    backend !== 'none' && runPodNetwork(world, { ...network, backend, hasLoopbackBalancers }),
     flags.serviceProxy && runServiceProxy(world, { nodeName, clusterCidr }),
     flags.dns &&
       runClusterDns(world, {

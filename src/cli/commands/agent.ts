@@ -55,10 +55,18 @@ function networkOptions(command: Command): void {
     '--pod-network <kind>',
     'how pods reach other nodes; none leaves it to a CNI add-on',
   )
+  const provider = new Option(
+    '--cloud-provider <kind>',
+    "run no pod until a cloud controller manager has set the node's addresses",
+  )
+  // Only `keelson up` has load balancers on a loopback.
+  const loopback = new Option('--loopback-load-balancers').hideHelp()
   command
     .optionsGroup('Network:')
     .option('--node-ip <ip>', "the node's address (default: that of the default route)", ipv4)
     .addOption(backend.choices(['routes', 'vxlan', 'none']).default('routes'))
+    .addOption(provider.choices(['external']))
+    .addOption(loopback)
     .option('--cni-conf-dir <dir>', 'where containerd reads CNI configuration', '/etc/cni/net.d')
     .option('--cluster-cidr <cidr>', "the range of all pods' addresses", '10.244.0.0/16')
     .option('--no-service-proxy', 'leave Services to another proxy')

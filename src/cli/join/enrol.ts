@@ -1,6 +1,7 @@
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Node } from '../../kube/api/generated/core.ts'
+import { UNINITIALIZED_TAINT } from '../../kube/api/objects/cloud.ts'
 import type { KeyPair } from '../../kube/apiserver/pki/authority.ts'
 import type { ApiAccess } from '../../kube/client/access.ts'
 import { hasStatus } from '../../kube/client/kube-client.ts'
@@ -21,7 +22,9 @@ export interface Invitation {
   readonly token: string
 }
 
-type Newcomer = Pick<Machine, 'dir' | 'name' | 'ip'>
+interface Newcomer extends Pick<Machine, 'dir' | 'name' | 'ip'> {
+  readonly flags?: Pick<Machine['flags'], 'cloudProvider'>
+}
 
 /** Runs requests with a bootstrap token, and explains the server's refusal of it. */
 export async function withToken<Result>(
@@ -68,10 +71,12 @@ async function firstCertificate(access: ApiAccess, name: string): Promise<KeyPai
 }
 
 /** Two machines that ask for one name at the same time both get it signed. This picks one. */
-async function claimName(access: ApiAccess, { name, ip }: Newcomer): Promise<boolean> {
+async function claimName(access: ApiAccess, { name, ip, flags }: Newcomer): Promise<boolean> {
   const status = { addresses: [{ type: 'InternalIP', address: ip }] } as const
+  // A node may set its taints only when it creates its Node.
+  const spec = flags?.cloudProvider === 'external' ? { taints: [UNINITIALIZED_TAINT] } : undefined
   try {
-    await commandClient(access).create(Node, { metadata: { name }, status })
+    await commandClient(access).create(Node, { metadata: { name }, spec, status })
     return true
   } catch (error) {
     if (hasStatus(error, 409)) return false

@@ -1,15 +1,19 @@
 import { errorText } from '../../base/index.ts'
 import { Service } from '../../kube/api/generated/core.ts'
 import type { KubeWorld } from '../../kube/client/cache/informers.ts'
-import { publishTcp, publishUdp, type PortTargets } from '../../kube/machines/published-ports.ts'
+import type { Lan } from '../../kube/machines/lan.ts'
+import { publishTcp, publishUdp, type Address } from '../../kube/machines/published-ports.ts'
+
+const LOOPBACK = '127.0.0.1'
 
 /**
  * Opens each node port of a Service on the host's loopback, until the world's signal aborts. A port
- * that is taken is reported once.
+ * that is taken is reported once. `machines` gives the addresses to try, the best first.
  */
 export function publishNodePorts(
   { informers, signal }: KubeWorld,
-  targets: PortTargets,
+  lan: Lan,
+  machines: () => readonly string[],
   warn: (text: string) => void,
 ): void {
   const open = new Map<string, { readonly owner: string; close(): void }>()
@@ -26,7 +30,11 @@ export function publishNodePorts(
       if (open.has(key) || signal.aborted) continue
       const onError = (error: unknown): void =>
         warn(`node port ${key} of Service ${owner} is not open on this host: ${errorText(error)}`)
-      open.set(key, { owner, close: publish(port, targets, onError) })
+      const targets = (): readonly Address[] => machines().map((address) => ({ address, port }))
+      open.set(key, {
+        owner,
+        close: publish({ address: LOOPBACK, port }, { lan, targets }, onError),
+      })
     }
   })
   signal.addEventListener('abort', () => {

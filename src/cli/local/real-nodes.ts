@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { errorText } from '../../base/index.ts'
-import { Node } from '../../kube/api/generated/core.ts'
+import { Node, Service } from '../../kube/api/generated/core.ts'
 import { keepRenewed } from '../../kube/apiserver/pki/renewal.ts'
 import type { KubeWorld } from '../../kube/client/cache/informers.ts'
 import { nodeKubeconfig } from '../../kube/control-plane/node-kubeconfig.ts'
@@ -90,7 +90,7 @@ export class RealNodes {
     return nodes
   }
 
-  /** Keeps routes, node ports and certificates current until the world's signal aborts. */
+  /** Keeps routes, listeners and certificates current until the world's signal aborts. */
   follow(world: KubeWorld): void {
     world.informers.of(Node).subscribe((now, before) => this.#onNode(now, before))
     const addresses = (): readonly string[] =>
@@ -98,7 +98,8 @@ export class RealNodes {
         .filter(({ state }) => state === 'running')
         .toSorted((a, b) => Number(this.#ready.has(b.name)) - Number(this.#ready.has(a.name)))
         .map(({ ip }) => ip)
-    publishNodePorts(world, { lan: this.#lan, addresses }, this.#options.warn)
+    publishNodePorts(world, this.#lan, addresses, this.#options.warn)
+    this.#publishBalancersOnceUsed(world)
     void keepRenewed('nodes', () => this.#renew(), world)
   }
 
@@ -121,6 +122,17 @@ export class RealNodes {
     return this.#lan.stop()
   }
 
+  #publishBalancersOnceUsed(world: KubeWorld): void {
+    const { warn } = this.#options
+    let started: Promise<void> | undefined
+    world.informers.of(Service).subscribe((service) => {
+      if (service?.spec.type !== 'LoadBalancer') return
+      started ??= import('./load-balancers.ts')
+        .then(({ LoadBalancers }) => new LoadBalancers(world, this.#lan, warn).run())
+        .catch((error: unknown) => warn(`cannot open load balancers: ${errorText(error)}`))
+    })
+  }
+
   async #add(name: string, index: number, sandboxImage: string | undefined): Promise<void> {
     const ip = machineIp(index)
     const agent = [
@@ -135,6 +147,7 @@ export class RealNodes {
       `--cni-conf-dir=${CNI_CONF_DIR}`,
       `--cluster-cidr=${POD_CIDR}`,
       `--resolv-conf=${join(this.#lan.dirOf(name), 'resolv.conf')}`,
+      '--loopback-load-balancers',
       ...(this.#lan.hasCgroups ? [] : ['--no-cgroups']),
       ...DISK_FLAGS,
       ...this.#options.agentFlags,

@@ -11,6 +11,7 @@ import { hasStatus } from '../../kube/client/kube-client.ts'
 import { realClock, stderrLog } from '../../member/real-world/index.ts'
 import { remoteWorld } from '../control-plane/remote-world.ts'
 import { createFileLog } from '../server/server-log.ts'
+import { provideBalancerPool } from './balancer-pool.ts'
 import { NODES_LOG, OWN_LABEL } from './node-names.ts'
 import type { RealNodes } from './real-nodes.ts'
 
@@ -42,7 +43,11 @@ export async function startUpNodes(options: UpNodesOptions, signal: AbortSignal)
       stderrLog('keelson up').error('the nodes have stopped', { error: errorText(error) })
     })
   }
-  await Promise.all([deleteSurplus(world, new Set(names)), untilReady(world, names)])
+  void retried(world, 'provide a pool of addresses', () => provideBalancerPool(world.client, dir))
+  await Promise.all([
+    retried(world, 'delete the nodes of earlier runs', () => deleteSurplus(world, new Set(names))),
+    untilReady(world, names),
+  ])
 }
 
 async function simulate(world: KubeWorld, names: readonly string[]): Promise<void> {
@@ -64,25 +69,29 @@ async function issueAccess(
   return { url, ca: authority.cert, credentials: { get: async () => keyPair } }
 }
 
-async function deleteSurplus(world: KubeWorld, wanted: ReadonlySet<string>): Promise<void> {
-  const { client, clock, random, log, signal } = world
+async function retried(world: KubeWorld, what: string, step: () => Promise<void>): Promise<void> {
+  const { clock, random, log, signal } = world
   for (let failures = 1; !signal.aborted; failures++) {
     try {
-      for (const { metadata } of (await client.list(Node, { labelSelector: OWN_LABEL })).items) {
-        if (wanted.has(metadata.name)) continue
-        await client.delete(Node, metadata)
-        const pods = await deletePodsOf(world, metadata.name)
-        log.info('deleted a node of an earlier run', { node: metadata.name, pods })
-        const text = `deleted the node ${metadata.name} and its pods`
-        if (pods > 0) stderrLog('keelson up').warn(text, { pods })
-      }
-      return
+      return await step()
     } catch (error) {
       if (failures === 1 && !hasStatus(error, 404)) {
-        log.warn('cannot delete the nodes of earlier runs; retrying', { error: errorText(error) })
+        log.warn(`cannot ${what}; retrying`, { error: errorText(error) })
       }
       await sleep(clock, backoffMs(RETRY, failures, random), signal).catch(() => undefined)
     }
+  }
+}
+
+async function deleteSurplus(world: KubeWorld, wanted: ReadonlySet<string>): Promise<void> {
+  const { client, log } = world
+  for (const { metadata } of (await client.list(Node, { labelSelector: OWN_LABEL })).items) {
+    if (wanted.has(metadata.name)) continue
+    await client.delete(Node, metadata)
+    const pods = await deletePodsOf(world, metadata.name)
+    log.info('deleted a node of an earlier run', { node: metadata.name, pods })
+    const text = `deleted the node ${metadata.name} and its pods`
+    if (pods > 0) stderrLog('keelson up').warn(text, { pods })
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Addon } from './addon.ts'
+import { cloudProviderAddon } from './cloud-provider/addon.ts'
 
 /** All add-ons that `--addons` can choose. */
-export const ADDONS: readonly Addon[] = []
+export const ADDONS: readonly Addon[] = [cloudProviderAddon]

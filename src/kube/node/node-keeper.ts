@@ -1,5 +1,6 @@
 import { errorText } from '../../base/index.ts'
 import { Node } from '../api/generated/core.ts'
+import { PROVIDED_NODE_IP, UNINITIALIZED_TAINT } from '../api/objects/cloud.ts'
 import { isSame } from '../api/objects/same.ts'
 import { hasLabels } from '../api/objects/selectors.ts'
 import { hasStatus } from '../client/kube-client.ts'
@@ -13,15 +14,21 @@ const RETRY_MAX_MS = 5000
 /** Creates the Node, or takes over the one that has its name, and reports its status. */
 export async function registerNode(world: ClientWorld, profile: NodeProfile): Promise<Node> {
   const { client, clock } = world
-  const { name, labels } = profile
+  const { name, labels, machine } = profile
+  const providedIp = machine?.hasProvider === true ? machine.ip : undefined
   try {
     const found = await client.get(Node, { name })
     if (found === undefined) {
       const status = nodeStatus(profile, undefined, clock.wallTime())
-      return await client.create(Node, { metadata: { name, labels }, status })
+      const annotations = providedIp === undefined ? undefined : { [PROVIDED_NODE_IP]: providedIp }
+      const spec = annotations && { taints: [UNINITIALIZED_TAINT] }
+      return await client.create(Node, { metadata: { name, labels, annotations }, spec, status })
     }
-    const isLabelled = hasLabels(found.metadata.labels, labels)
-    const node = isLabelled ? found : await client.patch(Node, { name }, { metadata: { labels } })
+    const isCurrent =
+      hasLabels(found.metadata.labels, labels) &&
+      found.metadata.annotations?.[PROVIDED_NODE_IP] === providedIp
+    const metadata = { labels, annotations: { [PROVIDED_NODE_IP]: providedIp ?? null } }
+    const node = isCurrent ? found : await client.patch(Node, { name }, { metadata })
     return await reportStatus(world, profile, node)
   } catch (error) {
     if (!hasStatus(error, 409)) throw error

@@ -14,6 +14,8 @@ export interface MachineFacts {
   /** The port of the agent's API. */
   readonly port: number
   readonly nodeInfo: Draft<NodeStatus['nodeInfo']>
+  /** Whether a cloud provider sets the node's addresses and `providerID`. */
+  readonly hasProvider?: boolean | undefined
   /** The bytes of each resource that pods cannot request, because eviction keeps them free. */
   readonly reserved: Readonly<Record<string, number>>
 }
@@ -44,6 +46,8 @@ export function nodeStatus(
     return withCondition(all, { ...next, lastHeartbeatTime: timeText(now) }, now)
   }, status?.conditions ?? [])
   const all = { ...status?.capacity, ...capacity }
+  // The agent's addresses stand until a provider sets others, so pods with hostNetwork work.
+  const provided = machine?.hasProvider === true ? status?.addresses : undefined
   const images = health?.current.images
   return {
     ...status,
@@ -53,7 +57,7 @@ export function nodeStatus(
     nodeInfo: { ...status?.nodeInfo, ...nodeInfo, ...machine?.nodeInfo },
     ...(images && { images: images.length > 0 ? images : undefined }),
     ...(machine && {
-      addresses: [
+      addresses: provided ?? [
         { type: 'InternalIP', address: machine.ip },
         { type: 'Hostname', address: name },
       ],

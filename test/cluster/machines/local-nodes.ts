@@ -83,6 +83,23 @@ export class LocalNodes {
     })
   }
 
+  /** Makes the Service of {@link serve} a load balancer, also at port 80. Returns its address. */
+  async balance(name: string): Promise<string> {
+    const ports = [
+      { port: 8080, name: 'high' },
+      { port: 80, name: 'low', targetPort: 8080, nodePort: 30_080 },
+    ]
+    const spec = { type: 'LoadBalancer', ports }
+    await this.client.patch(Service, { namespace, name }, { spec }, { type: 'strategic-merge' })
+    let ip: string | undefined
+    await until(`${name} has an address`, async () => {
+      const service = await this.client.get(Service, { namespace, name })
+      ip = service?.status.loadBalancer.ingress?.[0]?.ip
+      return ip !== undefined
+    })
+    return ip ?? ''
+  }
+
   /** Creates a UDP node port for the name server that the nodes ask for outside names. */
   async publishNodeDns(nodePort: number): Promise<void> {
     const port = { port: 53, protocol: 'UDP' } as const
@@ -122,10 +139,10 @@ export class LocalNodes {
 }
 
 /** Waits until a port of the host's loopback answers, and resolves with the answer. */
-export async function answerAt(port: number): Promise<string> {
+export async function answerAt(port: number, host = '127.0.0.1'): Promise<string> {
   let answer = ''
   await until(`port ${port} answers`, async () => {
-    const socket = connect(port, '127.0.0.1').setTimeout(1000, () => socket.destroy())
+    const socket = connect(port, host).setTimeout(1000, () => socket.destroy())
     answer = await text(socket).catch(() => '')
     return answer !== ''
   })

@@ -60,6 +60,8 @@ t.test(
     t.strictSame(await resolveAt(30_053, 'www.outside.test'), [OUTSIDE_IP], 'a UDP node port too')
     await nodes.serve('taken', 30_001, { nodeName: 'elsewhere' })
     await up.says('node port 30001/TCP of Service default/taken is not open on this host')
+    const balancer = await nodes.balance('web')
+    t.equal(await answerAt(80, balancer), '0', 'a load balancer answers on the host')
     t.strictSame(networkState(), network, "running nodes change nothing in the host's network")
 
     const gateways = '10.243.0.1 10.243.1.2 10.243.1.3'
@@ -93,6 +95,7 @@ printf 'POST /v2/a/blobs/uploads/ HTTP/1.0\\r\\nHost: 10.243.0.1\\r\\n\\r\\n' | 
 
     const again = await nodes.up('--offline')
     t.equal(await answerAt(30_000), '0', 'the pod is back after a restart')
+    t.equal(await answerAt(80, balancer), '0', 'and so is its load balancer')
     const leases = readdirSync(join(dir, 'machines/node-2/lib/cni/networks'), { recursive: true })
     t.equal(leases.filter((name) => name.includes('10.244.')).length, 1, 'with one address')
     t.match(await nodes.inPod('offline', `nc -w 1 ${OUTSIDE_IP} 80 || echo closed`), /closed\n$/)
@@ -124,7 +127,12 @@ for (const [ids, subordinate, runAsUser] of [
     await nodes.loadImage(scratch)
     await nodes.serve('web', 30_000, { nodeName: 'node-2', securityContext: { runAsUser } })
     t.equal(await answerAt(30_000), `${runAsUser}`)
-    t.equal(await nodes.inPod('client', 'nc web 8080'), `${runAsUser}\n`)
+    const balancer = await nodes.balance('web')
+    t.equal(await answerAt(8080, balancer), `${runAsUser}`, 'a load balancer answers')
+    await up.says(`use ${balancer}:30080, or a port above 1023`)
+    t.equal(await answerAt(30_080, balancer), `${runAsUser}`, 'at the node port for a low port')
+    const both = `nc web 8080; until nc -w 1 ${balancer} 80 2>/dev/null; do :; done`
+    t.equal(await nodes.inPod('client', both), `${runAsUser}\n`.repeat(2))
     await nodes.client.create(NetworkPolicy, {
       metadata: { namespace: 'default', name: 'web' },
       spec: {

@@ -120,7 +120,6 @@ void t.test('who first asks for what nothing does yet is told', async (t) => {
   const ports = [{ port: 80 }]
   const balanced = { spec: { ports, type: 'LoadBalancer' } }
   t.equal(await told(`${HOME}/services`, { spec: { ports } }), null)
-  t.match(await told(`${HOME}/services`, balanced), /LoadBalancer has no effect yet/)
   t.equal(await told(`${HOME}/services`, balanced), null)
   const ingress = { spec: { defaultBackend: { service: { name: 'a', port: { number: 80 } } } } }
   const ingresses = '/apis/networking.k8s.io/v1/namespaces/default/ingresses'

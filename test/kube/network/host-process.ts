@@ -83,6 +83,11 @@ const commands = {
       .finally(() => socket.close())
   },
 
+  async prepareLoopbackBalancers(nodeIp: string): Promise<boolean> {
+    const loopback = await import('../../../src/kube/network/pod-network/loopback-balancers.ts')
+    return loopback.prepareLoopbackBalancers(nodeIp, SILENT_LOG)
+  },
+
   stopAgent: async () => running.abort(),
 
   async startAgent(url: string, options: PodNetworkOptions): Promise<void> {

@@ -203,6 +203,15 @@ async function checkLoopback(t: Test, { one, a }: Cluster): Promise<void> {
   t.match(await a.call('tcp', '127.0.0.1', 8080), /^node /, 'it is the rule that prevents it')
 }
 
+/** Follows {@link checkLoopback}, which leaves `a` without 127.0.0.1 and the node unguarded. */
+async function checkNeighbourLoopback(t: Test, { one, a, b }: Cluster): Promise<void> {
+  await b.call('run', ['sh', '-c', 'echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet'])
+  await a.call('run', ['ip', 'route', 'replace', '127.0.0.1', 'via', b.address])
+  t.match(await a.call('tcp', '127.0.0.1', 8080), /^b /, 'the setting for load balancers opens it')
+  t.ok(await one.call('prepareLoopbackBalancers', one.address))
+  t.ok(await a.call('isDropped', '127.0.0.1', 8080), 'and the rule on the bridge closes it')
+}
+
 const PROGRAMS = ['nft', 'ip', 'bridge', 'conntrack', join(CNI_DIR, 'bridge')]
 
 if (isInOwnNetwork(import.meta.url, [], PROGRAMS)) {
@@ -216,6 +225,7 @@ if (isInOwnNetwork(import.meta.url, [], PROGRAMS)) {
     await t.test('external traffic keeps to its policy', (t) => checkExternal(t, cluster))
     await t.test('routes return with their link', (t) => checkLinkLoss(t, cluster))
     await t.test("a pod cannot reach its node's loopback", (t) => checkLoopback(t, cluster))
+    await t.test("nor its neighbour's", (t) => checkNeighbourLoopback(t, cluster))
   })
 
   void t.test('with vxlan, and without br_netfilter', { timeout: 60_000 }, async (t) => {

@@ -1,5 +1,6 @@
 import t from 'tap'
 import type { Service } from '../../../src/kube/api/generated/core.ts'
+import { targetsFor } from '../../../src/kube/network/proxy/client-targets.ts'
 import { RuleTable } from '../../../src/kube/network/proxy/rule-table.ts'
 import { proxiedPorts } from '../../../src/kube/network/proxy/service-ports.ts'
 import type { ServiceRules } from '../../../src/kube/network/proxy/service-rules.ts'
@@ -137,3 +138,22 @@ void t.test(
     ])
   },
 )
+
+void t.test("a load balancer's clients are spread over the ready endpoints", async (t) => {
+  const endpoints = [endpoint(A), endpoint(B), endpoint(C, 'node-2', DRAINING)]
+  const firstTries = (of: Service, from = '127.0.0.1', among = endpoints): readonly unknown[] => {
+    const [port] = proxiedPorts(of, [slice('web', among)], '')
+    const clients = Array.from({ length: 30 }, (_, at) => ({ address: from, port: 40_000 + at }))
+    const tries = clients.map((client) => port && targetsFor(port, client)[0]?.address)
+    return [...new Set(tries)].toSorted()
+  }
+  t.same(firstTries(service('web')), [A, B])
+  t.same(firstTries(service('web'), '127.0.0.1', endpoints.slice(2)), [C], 'or the draining ones')
+  t.equal(firstTries(service('web', { sessionAffinity: 'ClientIP' })).length, 1)
+  const guarded = service('web', { loadBalancerSourceRanges: ['127.0.0.2/31'] })
+  t.same(firstTries(guarded), [undefined])
+  t.same(firstTries(guarded, '127.0.0.3'), [A, B])
+  const annotations = { 'service.beta.kubernetes.io/load-balancer-source-ranges': '10.0.0.0/8, ' }
+  const older = { ...service('web'), metadata: { ...guarded.metadata, annotations } }
+  t.same(firstTries(older), [undefined], 'the older annotation counts too')
+})

@@ -1,5 +1,4 @@
 import type { JsonObject } from '../../../proto/index.ts'
-import { partOf } from '../../api/json.ts'
 import type { Kind } from '../../api/kinds.ts'
 
 /** Kinds that are stored and served, but that no Keelson component acts on yet. */
@@ -16,8 +15,6 @@ const KINDS: Readonly<Record<string, readonly string[]>> = {
 
 /** Fields of other kinds that have no effect yet, by `apiVersion/Kind`. */
 const FEATURES: Readonly<Record<string, (object: JsonObject) => readonly string[]>> = {
-  'v1/Service': (service) =>
-    partOf(service, 'spec')['type'] === 'LoadBalancer' ? ['spec.type LoadBalancer'] : [],
   // Claims are bound to existing volumes of a class, but no volume is provisioned.
   'storage.k8s.io/v1/StorageClass': ({ provisioner }) =>
     provisioner === 'kubernetes.io/no-provisioner' ? [] : ['provisioner'],

@@ -1,3 +1,4 @@
+import { LOOPBACK_BALANCER_CIDR } from '../../api/objects/cloud.ts'
 import type { Subnet } from '../ipv4.ts'
 
 /** The bridge that joins the pods of a node. */
@@ -5,7 +6,8 @@ export const BRIDGE = 'cni0'
 const TABLE = 'ip keelson-pods'
 
 /** The node's CNI configuration. portmap calls iptables only for a pod with a hostPort. */
-export function cniConfig(subnet: Subnet, mtu: number): string {
+export function cniConfig(subnet: Subnet, mtu: number, hasLoopbackBalancers: boolean): string {
+  const routed = ['0.0.0.0/0', ...(hasLoopbackBalancers ? [LOOPBACK_BALANCER_CIDR] : [])]
   const bridge = {
     type: 'bridge',
     bridge: BRIDGE,
@@ -17,7 +19,7 @@ export function cniConfig(subnet: Subnet, mtu: number): string {
     ipam: {
       type: 'host-local',
       ranges: [[{ subnet: subnet.cidr }]],
-      routes: [{ dst: '0.0.0.0/0' }],
+      routes: routed.map((dst) => ({ dst })),
     },
   }
   const portmap = { type: 'portmap', capabilities: { portMappings: true } }
@@ -37,7 +39,7 @@ export function podRules(subnet: Subnet, cluster: Subnet, isBridgeFiltered: bool
   // Otherwise a reply would cross the bridge directly, without its address being translated back.
   if (!isBridgeFiltered) nat.push(`${fromPod} ip daddr ${subnet.cidr} ct status dnat masquerade`)
   // portmap turns route_localnet on, which would open the node's loopback to pods (CVE-2020-8558).
-  const guard = `iifname "${BRIDGE}" ip daddr 127.0.0.0/8 drop`
+  const guard = `iifname "${BRIDGE}" ip daddr 127.0.0.0/8 ip daddr != ${LOOPBACK_BALANCER_CIDR} drop`
   return [
     `add table ${TABLE}`,
     `delete table ${TABLE}`,

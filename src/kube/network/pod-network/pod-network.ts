@@ -23,6 +23,8 @@ export interface PodNetworkOptions {
   readonly clusterCidr: string
   readonly backend: Backend
   readonly cniConfDir: string
+  /** Whether pods get a route to the load balancers of `keelson up`. */
+  readonly hasLoopbackBalancers?: boolean | undefined
   /** Called when the CNI configuration for the node's subnet is in place. */
   readonly onReady?: (() => void) | undefined
 }
@@ -68,7 +70,7 @@ function routingFacts(node: Node | undefined): string {
 async function configureNode(
   self: Peer,
   cluster: Subnet,
-  { backend, cniConfDir }: PodNetworkOptions,
+  { backend, cniConfDir, hasLoopbackBalancers = false }: PodNetworkOptions,
 ): Promise<void> {
   await turnOn('ipv4/ip_forward')
   const isBridgeFiltered = await turnOn('bridge/bridge-nf-call-iptables').then(
@@ -82,7 +84,7 @@ async function configureNode(
   // containerd loads the file at once, so it must never see a part of it.
   const path = join(cniConfDir, CNI_CONFIG_FILE)
   await mkdir(cniConfDir, { recursive: true })
-  await writeFile(`${path}.new`, cniConfig(self.subnet, mtu))
+  await writeFile(`${path}.new`, cniConfig(self.subnet, mtu, hasLoopbackBalancers))
   await rename(`${path}.new`, path)
 }
 

@@ -1,6 +1,8 @@
 import { isIPv4 } from 'node:net'
 import type { Service, ServicePort } from '../../api/generated/core.ts'
 import type { EndpointSlice } from '../../api/generated/discovery.ts'
+import { LOOPBACK_BALANCER_PREFIX } from '../../api/objects/cloud.ts'
+import { keyOf } from '../../api/objects/resource.ts'
 import { parseSubnet } from '../ipv4.ts'
 
 // Users' objects reach the rules only through this file, which checks every text and number.
@@ -34,6 +36,7 @@ export interface ProxiedPort {
 }
 
 const OTHER_PROXY_LABEL = 'service.kubernetes.io/service-proxy-name'
+const SOURCE_RANGES_ANNOTATION = 'service.beta.kubernetes.io/load-balancer-source-ranges'
 const PROTOCOLS = new Set(['TCP', 'UDP', 'SCTP'])
 const KEY = /^[a-z0-9-]{1,63}\/[a-z0-9-]{1,63}$/
 /** Unspecified, loopback, link-local, multicast and reserved addresses. */
@@ -57,14 +60,16 @@ export function proxiedPorts(
   const clusterIp = clusterIpsOf(service).find(isUsableAddress)
   if (clusterIp === undefined || !KEY.test(key)) return []
   const ingress = spec.type === 'LoadBalancer' ? (status.loadBalancer.ingress ?? []) : []
-  const ranges = spec.loadBalancerSourceRanges ?? []
+  const ranges = sourceRangesOf(service)
   const cidrs = ranges.flatMap((range) => parseSubnet(range.trim())?.cidr ?? [])
   const shared = {
     clusterIp,
     externalIps: (spec.externalIPs ?? []).filter(isUsableAddress),
     balancerIps: ingress
       .flatMap(({ ip = '', ipMode }) => (ipMode === 'Proxy' ? [] : ip))
-      .filter(isUsableAddress),
+      .filter(
+        (ip) => isUsableAddress(ip) || (isIPv4(ip) && ip.startsWith(LOOPBACK_BALANCER_PREFIX)),
+      ),
     sourceRanges: ranges.length === 0 ? undefined : cidrs,
     isInternalLocal: spec.internalTrafficPolicy === 'Local',
     isExternalLocal: spec.externalTrafficPolicy === 'Local',
@@ -82,9 +87,23 @@ export function proxiedPorts(
     }))
 }
 
+/** The key of the Service that a slice belongs to, as the terms of an index. */
+export function serviceKeysOf({
+  metadata: { namespace, labels },
+}: EndpointSlice): readonly string[] {
+  const name = labels?.['kubernetes.io/service-name']
+  return name === undefined ? [] : [keyOf({ namespace, name })]
+}
+
 /** Whether a number is a port. */
 export function isPort(port: number | undefined): port is number {
   return isBetweenOneAnd(65_535, port)
+}
+
+function sourceRangesOf({ metadata, spec }: Service): readonly string[] {
+  if (spec.loadBalancerSourceRanges?.length) return spec.loadBalancerSourceRanges
+  const older = metadata.annotations?.[SOURCE_RANGES_ANNOTATION]?.trim()
+  return older ? older.split(',') : []
 }
 
 function affinitySecondsOf({ spec }: Service): number | undefined {

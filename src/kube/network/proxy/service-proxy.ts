@@ -10,7 +10,7 @@ import { syncOnDemand } from '../sync-on-demand.ts'
 import { healthCheckOf, HealthChecks } from './health-checks.ts'
 import { replaceTable } from './nftables.ts'
 import type { RuleTable } from './rule-table.ts'
-import { clusterIpsOf, proxiedPorts, type ProxiedPort } from './service-ports.ts'
+import { clusterIpsOf, proxiedPorts, serviceKeysOf, type ProxiedPort } from './service-ports.ts'
 import { serviceRules } from './service-rules.ts'
 import { udpFlowCleaner } from './udp-flows.ts'
 
@@ -114,11 +114,6 @@ interface Plan {
   readonly key: string
   readonly service: Service | undefined
   readonly ports: readonly ProxiedPort[]
-}
-
-function serviceKeysOf({ metadata: { namespace, labels } }: EndpointSlice): readonly string[] {
-  const name = labels?.['kubernetes.io/service-name']
-  return name === undefined ? [] : [keyOf({ namespace, name })]
 }
 
 function hasIpv6(service: Service): boolean {

@@ -15,6 +15,8 @@ export interface SandboxInputs extends NodeDns {
   readonly attempt: number
   readonly cgroupParent?: string | undefined
   readonly logsDir: string
+  /** The sysctls that the pod network needs in each pod. */
+  readonly networkSysctls?: Readonly<Record<string, string>> | undefined
 }
 
 /** What a container's config is made from, beside its pod. */
@@ -47,7 +49,7 @@ export function sandboxConfig(pod: Pod, inputs: SandboxInputs): PodSandboxConfig
     linux: {
       cgroupParent: inputs.cgroupParent,
       securityContext: sandboxSecurity(pod),
-      sysctls: sysctlsOf(pod.spec),
+      sysctls: { ...sysctlsOf(pod.spec), ...(isOnHost ? {} : inputs.networkSysctls) },
       resources: podResources({ ...pod, spec: { ...pod.spec, overhead: undefined } }),
       overhead: pod.spec.overhead && overheadResources(pod),
     },

@@ -42,6 +42,8 @@ export interface ConfigurerOptions {
   /** Seccomp profiles are in its subdirectory `seccomp`. */
   readonly rootDir: string
   readonly cgroups: boolean
+  /** The sysctls that the pod network needs in each pod. */
+  readonly networkSysctls?: Readonly<Record<string, string>> | undefined
 }
 
 /** Which sandbox of a pod is meant. */
@@ -92,7 +94,8 @@ export class PodConfigurer {
 
   /** The config that CRI wants again with each container, also after the RuntimeClass is gone. */
   sandboxConfig(pod: Pod, options: SandboxOptions): cri.PodSandboxConfig {
-    return sandboxConfig(pod, { ...options, ...this.#dns(), logsDir: this.#options.logsDir })
+    const { logsDir, networkSysctls } = this.#options
+    return sandboxConfig(pod, { ...options, ...this.#dns(), logsDir, networkSysctls })
   }
 
   /** Prepares the files of a new run, and resolves with its config. Rejects with `StartError`. */

@@ -1,5 +1,6 @@
 // What Keelson's parts need beyond upstream's roles, which stay as they are.
 import type { Subject } from '../../generated/rbac.ts'
+import { CLOUD_SETTINGS } from '../../objects/cloud.ts'
 import { account, EVENTS, group, user, type RoleTable } from './notation.ts'
 
 /** The user of the API server's calls to the agents of nodes. */
@@ -31,7 +32,9 @@ export const KEELSON_ROLES: RoleTable = {
     create delete get list patch watch on nodes;
     delete list watch on pods;
     update on nodes/status pods/status;
-    list watch on services`,
+    list watch on services;
+    list watch on endpointslices in discovery.k8s.io`,
+  'kube-system/keelson:up-nodes': `create get patch on configmaps named ${CLOUD_SETTINGS.name}`,
   'kube-node-lease/keelson:up-nodes': 'create patch on leases in coordination.k8s.io',
   ...Object.fromEntries(
     Object.entries(CONTROLLER_ROLES).map(([name, rules]) => [CONTROLLER + name, rules]),
@@ -43,6 +46,7 @@ export const KEELSON_SUBJECTS: Readonly<Record<string, readonly Subject[]>> = {
   'keelson:kubelet-client': [user(KUBELET_CLIENT)],
   'keelson:node-network': [group('system:nodes')],
   'keelson:up-nodes': UP_NODES.groups.map(group),
+  'kube-system/keelson:up-nodes': UP_NODES.groups.map(group),
   'kube-node-lease/keelson:up-nodes': UP_NODES.groups.map(group),
   ...Object.fromEntries(
     Object.keys(CONTROLLER_ROLES).map((name) => [CONTROLLER + name, [account(name)]]),

@@ -1,0 +1,35 @@
+import type { Node, Service, Taint } from '../generated/core.ts'
+
+/** Keeps pods off a new node until a cloud provider has described it. */
+export const UNINITIALIZED_TAINT: Taint = {
+  key: 'node.cloudprovider.kubernetes.io/uninitialized',
+  value: 'true',
+  effect: 'NoSchedule',
+}
+
+/** The annotation by which an agent tells the cloud provider which address it serves at. */
+export const PROVIDED_NODE_IP = 'alpha.kubernetes.io/provided-node-ip'
+
+/** The ConfigMap with the settings of the built-in cloud provider. */
+export const CLOUD_SETTINGS = { namespace: 'kube-system', name: 'keelson-cloud-provider' } as const
+
+/** How the addresses of `keelson up`'s load balancers begin. A host has them without any set-up. */
+export const LOOPBACK_BALANCER_PREFIX = '127.240.'
+
+/** The range of those addresses. */
+export const LOOPBACK_BALANCER_CIDR: string = `${LOOPBACK_BALANCER_PREFIX}0.0/16`
+
+/** Whether a node still waits for its cloud provider. */
+export function isUninitialized({ spec }: Node): boolean {
+  return spec.taints?.some(({ key }) => key === UNINITIALIZED_TAINT.key) === true
+}
+
+/** Whether a node's agent leaves its addresses to a cloud provider. */
+export function wantsProvider(node: Node): boolean {
+  return isUninitialized(node) || node.metadata.annotations?.[PROVIDED_NODE_IP] !== undefined
+}
+
+/** Whether a Service asks the cloud provider for a load balancer. A class names another program. */
+export function wantsBalancer({ spec }: Service): boolean {
+  return spec.type === 'LoadBalancer' && spec.loadBalancerClass === undefined
+}

@@ -1,0 +1,26 @@
+import { fileURLToPath } from 'node:url'
+import t, { type Test } from 'tap'
+import { TOOLS_IMAGE } from '../pods/images.ts'
+import type { PodBox } from '../pods/pod-box.ts'
+import { openBox } from '../pods/run-scenarios.ts'
+import { clusterFor, needsNodes } from '../pods/set-up.ts'
+import { expectNoRefusals } from '../workloads/refusals.ts'
+import { checkLoadBalancers } from './load-balancers.ts'
+
+const EXAMPLES = fileURLToPath(new URL('../../../../examples/addons/', import.meta.url))
+
+t.setTimeout(600_000)
+
+void t.test('load balancers and autoscalers on real nodes', await needsNodes(), async (t) => {
+  const images = [TOOLS_IMAGE, { name: 'busybox:stable' }]
+  const cluster = await clusterFor(t, { agents: 'keelson', nodes: 2, images })
+  const apply = async (t: Test, name: string): Promise<PodBox> => {
+    const box = await openBox(t, name, cluster)
+    await box.kubectl(['apply', '-f', `${EXAMPLES}${name}.yaml`])
+    return box
+  }
+  await t.test('the host, pods and nodes reach a load balancer', async (t) => {
+    await checkLoadBalancers(t, await apply(t, 'load-balancer'))
+  })
+  await expectNoRefusals(t, cluster.kubeconfig)
+})

@@ -1,0 +1,183 @@
+import t from 'tap'
+import { BUILT_IN_PROVIDER } from '../../../src/kube/addons/cloud-provider/built-in.ts'
+import { nodeController } from '../../../src/kube/addons/cloud-provider/nodes.ts'
+import { addressesIn, parsePool } from '../../../src/kube/addons/cloud-provider/pool.ts'
+import { serviceController } from '../../../src/kube/addons/cloud-provider/services.ts'
+import { ConfigMap, Node, Service } from '../../../src/kube/api/generated/core.ts'
+import {
+  CLOUD_SETTINGS,
+  PROVIDED_NODE_IP,
+  UNINITIALIZED_TAINT,
+} from '../../../src/kube/api/objects/cloud.ts'
+import type { Draft, KubeObject } from '../../../src/kube/api/objects/resource.ts'
+import { SIMULATED_LABEL } from '../../../src/kube/api/objects/simulated.ts'
+import { registerNode } from '../../../src/kube/node/node-keeper.ts'
+import { eventually, runEach, startWorld } from '../client/world-rig.ts'
+import { ago, planOf, stored, writesOf } from '../controllers/plan-rig.ts'
+
+const SERVICES = serviceController(BUILT_IN_PROVIDER)
+const NODES = nodeController(BUILT_IN_PROVIDER)
+const [A, B, C] = ['203.0.113.1', '203.0.113.2', '203.0.113.3'] as const
+const MARK = { type: 'AddressAssigned', status: 'True', reason: 'Assigned' } as const
+
+function settings(data: Record<string, string>): ConfigMap {
+  return stored(ConfigMap, { metadata: CLOUD_SETTINGS, data })
+}
+
+function service(name: string, spec: Draft<Service['spec']> = {}, ip?: string, isOurs = true) {
+  const status = {
+    loadBalancer: { ingress: [{ ip, ipMode: 'VIP' }] },
+    conditions: isOurs ? [{ ...MARK, message: `the load balancer has the address ${ip}` }] : [],
+  } as const
+  return stored(Service, {
+    metadata: { name, creationTimestamp: ago(name === 'z-old' ? 7200 : 3600) },
+    spec: { type: 'LoadBalancer', ...spec },
+    status: ip === undefined ? {} : status,
+  })
+}
+
+/** The Services as a plan writes them. */
+function written(addresses: string, objects: readonly KubeObject[]): readonly Service[] {
+  const plan = planOf(SERVICES, [...objects, settings({ addresses })])
+  return writesOf(plan).flatMap((write) =>
+    write.verb === 'update' ? write.object : [],
+  ) as Service[]
+}
+
+function summary({ metadata, status }: Service): string {
+  const ip = status.loadBalancer.ingress?.[0]?.ip ?? 'none'
+  return `${metadata.name} ${ip} ${status.conditions?.[0]?.reason ?? 'unmarked'}`
+}
+
+void t.test('a pool has addresses, ranges and CIDRs without their ends', async (t) => {
+  const listed = (text: string): unknown => {
+    const pool = parsePool(text)
+    return typeof pool === 'string' ? pool : [...addressesIn(pool)]
+  }
+  t.same(listed(`${C},\n ${A}-${B}`), [C, A, B])
+  t.same(listed('203.0.113.0/30'), [A, B])
+  t.same(listed('203.0.113.2/31 127.240.0.1/32'), [B, C, '127.240.0.1'])
+  for (const bad of ['web', `${B}-${A}`, `${A}-`, `${A}-${B}-${C}`, `${A}/33`, 'fd00::/120']) {
+    t.equal(listed(`${A} ${bad}`), `"${bad}" is no IPv4 address, CIDR or range FIRST-LAST`)
+  }
+  for (const bad of ['127.0.0.1', '127.240.0.0/15', '169.254.1.0/24', '224.0.0.1', '0.0.0.0/0']) {
+    t.match(listed(bad), 'has loopback, link-local or reserved addresses')
+  }
+})
+
+void t.test('each Service gets one address of the pool, and keeps it', async (t) => {
+  const node = stored(Node, {
+    metadata: { name: 'n' },
+    status: { addresses: [{ type: 'InternalIP', address: A }] },
+  })
+  const wants = (loadBalancerIP: string) => ({ loadBalancerIP })
+  const other = { loadBalancerClass: 'a.test/other' }
+  const [a, b] = [service('a'), service('b')]
+  const cases: Record<string, readonly [readonly KubeObject[], ...string[]]> = {
+    'the oldest come first': [
+      [a, b, service('z-old')],
+      `z-old ${A} Assigned`,
+      `a ${B} Assigned`,
+      'b none PoolExhausted',
+    ],
+    'an address stays': [[a, service('b', {}, A)], `a ${B} Assigned`],
+    'even outside the pool': [[service('a', {}, C)]],
+    'a wish comes first': [[a, service('b', wants(A))], `b ${A} Assigned`, `a ${B} Assigned`],
+    'but takes nothing away': [
+      [service('a', wants(A)), service('b', {}, A)],
+      'a none AddressInUse',
+    ],
+    'two wish the same': [
+      [service('a', wants(B)), service('b', wants(B))],
+      `a ${B} Assigned`,
+      'b none AddressInUse',
+    ],
+    'an address is free only once the move is seen': [
+      [service('a', wants(B), A), b],
+      `a ${B} Assigned`,
+      'b none PoolExhausted',
+    ],
+    'a wrong wish keeps the address': [[service('a', wants(C), A)], `a ${A} AddressNotInPool`],
+    'a wish that is no address': [[service('a', wants('x'))], 'a none AddressNotInPool'],
+    'the younger of two holders moves': [
+      [service('a', {}, A), service('z-old', {}, A)],
+      `a ${B} Assigned`,
+    ],
+    'a class is left alone': [
+      [service('c', other), service('b', other, A, false), a],
+      `a ${B} Assigned`,
+    ],
+    "so is another's address": [[service('b', {}, A, false), a], `a ${B} Assigned`],
+    "a node's address is skipped": [[node, a], `a ${B} Assigned`],
+    'IPv6 alone': [[service('a', { ipFamilies: ['IPv6'] })], 'a none UnsupportedIPFamily'],
+    'another type': [
+      [stored(Service, { metadata: { name: 'a' }, status: { conditions: [MARK] } })],
+      'a none unmarked',
+    ],
+  }
+  for (const [title, [objects, ...expected]] of Object.entries(cases)) {
+    t.same(written(`${A}-${B}`, objects).map(summary), expected, title)
+  }
+  t.same(written('', [a]), [], 'without a pool, Services are left to another controller')
+  const simulated = stored(Node, { metadata: { name: 'n', labels: { [SIMULATED_LABEL]: 'true' } } })
+  t.match(written(A, [a, simulated])[0]?.status.conditions, [{ message: /nodes are simulated/ }])
+})
+
+void t.test('bad settings are reported once, and take no address away', async (t) => {
+  const services = [service('a'), service('b', {}, A)]
+  t.same(written('nonsense', services).map(summary), ['a none InvalidPool'])
+  const objects = [...services, settings({ addresses: 'nonsense', 'node.n': 'x', pool: '' })]
+  const plan = planOf(SERVICES, objects)
+  t.match(plan.events, [
+    { message: /^addresses: "nonsense" is no IPv4/, about: { kind: 'ConfigMap' } },
+    { message: 'node.n: this is no IP address' },
+    { message: 'pool: the keys are addresses and node.NAME' },
+  ])
+  t.match(
+    writesOf(plan).map((write) => write.verb !== 'task' && write.onSuccess?.('')),
+    [{ type: 'Warning', reason: 'SyncLoadBalancerFailed', message: /"nonsense"/ }],
+  )
+  t.same(planOf(SERVICES, objects, { memory: plan.memory }).events, [])
+})
+
+void t.test('an agent leaves its node to the provider that knows it', async (t) => {
+  const world = await startWorld(t)
+  const { client } = world
+  const register = (name: string, hasProvider: boolean): Promise<Node> => {
+    const machine = { ip: A, port: 10_250, nodeInfo: {}, reserved: {}, hasProvider }
+    return registerNode(world, { name, labels: {}, capacity: {}, machine })
+  }
+  const isWaiting = ({ spec }: Node) =>
+    spec.taints?.some(({ key }) => key === UNINITIALIZED_TAINT.key)
+  const fresh = await register('known', true)
+  t.ok(isWaiting(fresh))
+  t.match(fresh, {
+    metadata: { annotations: { [PROVIDED_NODE_IP]: A } },
+    spec: { providerID: undefined },
+  })
+  const unknown = await register('unknown', true)
+  const data = { 'node.known': B }
+  t.same(planOf(NODES, [unknown, settings(data)]), {})
+  const foreign = { ...fresh, spec: { ...fresh.spec, providerID: 'other://1' } }
+  t.same(planOf(NODES, [foreign, settings(data)]), {})
+
+  await client.create(ConfigMap, { metadata: CLOUD_SETTINGS, data })
+  runEach(world, NODES)
+  await eventually('the node is open', async () => {
+    const node = await client.get(Node, { name: 'known' })
+    return node && !isWaiting(node) ? node : undefined
+  })
+  const restarted = await register('known', true)
+  t.notOk(isWaiting(restarted))
+  t.equal(restarted.spec.providerID, 'keelson://known')
+  t.same(
+    restarted.status.addresses?.map(({ address }) => address),
+    [A, B, 'known'],
+  )
+  const plain = await register('known', false)
+  t.same(
+    plain.status.addresses?.map(({ address }) => address),
+    [A, 'known'],
+  )
+  t.same(planOf(NODES, [plain, settings(data)]), {}, 'without the flag, the agent decides again')
+})
