@@ -12,6 +12,7 @@ import type { CriRuntimeOptions } from '../../kube/node/cri/parts.ts'
 import { NodeHealth } from '../../kube/node/node-health.ts'
 import type { NodePods } from '../../kube/node/node-pods.ts'
 import { PodSources } from '../../kube/node/sources/pod-sources.ts'
+import type { StatsReader } from '../../kube/node/streams/agent-api.ts'
 import { serveAgentApi, type AgentApiOptions } from '../../kube/node/streams/server.ts'
 import { RuntimeCheck } from '../../kube/node/upkeep/runtime-check.ts'
 import { Upkeep } from '../../kube/node/upkeep/upkeep.ts'
@@ -141,6 +142,7 @@ export class RealNode {
       tls,
       onCertificate,
       cri: this.#cri,
+      stats: this.#statsOnFirstUse(runtime, pods),
       pods,
       podOf: (namespace, name) => {
         return pods().find(
@@ -154,6 +156,26 @@ export class RealNode {
       const advice = 'check --node-ip and --port, and that no other agent runs'
       throw new Error(`cannot serve HTTPS: ${errorText(error)}; ${advice}`, { cause: error })
     })
+  }
+
+  #statsOnFirstUse(runtime: CriRuntime, pods: AgentApiOptions['pods']): StatsReader {
+    const { flags, name: nodeName } = this.#setup
+    const parts = {
+      clock: this.#world.clock,
+      nodeName,
+      cri: this.#cri,
+      runtime,
+      volumes: this.#volumes,
+      pods,
+      capacity: () => amountsOf(this.#pods?.node.status.capacity),
+      rootDir: flags.rootDir,
+      hasCgroups: flags.cgroups,
+    }
+    let reader: Promise<StatsReader> | undefined
+    return async (path, query) => {
+      reader ??= import('../../kube/node/stats/reader.ts').then((code) => code.statsReader(parts))
+      return (await reader)(path, query)
+    }
   }
 
   #upkeep(runtime: CriRuntime, pods: NodePods): Upkeep {

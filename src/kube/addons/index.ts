@@ -1,5 +1,6 @@
 import type { Addon } from './addon.ts'
 import { cloudProviderAddon } from './cloud-provider/addon.ts'
+import { metrics } from './metrics/addon.ts'
 
 /** All add-ons that `--addons` can choose. */
-export const ADDONS: readonly Addon[] = [cloudProviderAddon]
+export const ADDONS: readonly Addon[] = [cloudProviderAddon, metrics]

@@ -38,6 +38,9 @@ export interface Kind {
   readonly selectableFields?: readonly string[]
 }
 
+/** What discovery and selectors need of a kind. One that is not stored has no more. */
+export type KindFacts = Omit<Kind, 'schema'>
+
 const STORED = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch']
 
 /** The built-in kinds, with each group's preferred version first. */

@@ -29,6 +29,7 @@ export interface ApiContext extends WriteContext {
   readonly frontProxy: FrontProxy
   /** The credentials for requests to nodes. Undefined if no node can be called. */
   readonly nodeClient: (() => ObjectTls) | undefined
+  readonly servesMetrics: boolean
 }
 
 /** A handler's response and the warnings for the client. */

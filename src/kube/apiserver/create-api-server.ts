@@ -41,6 +41,8 @@ export interface ApiServerOptions extends ObjectApiOptions, StorageOptions {
   readonly nodeClient?: (() => ObjectTls) | undefined
   /** Connects to nodes, pods and the endpoints of Services; directly by default. */
   readonly dial?: Dialer | undefined
+  /** Serves metrics.k8s.io, unless an APIService gives that group to another server. */
+  readonly servesMetrics?: boolean | undefined
   /** The admission chain; the built-in one by default. */
   readonly admission?: readonly AdmissionPlugin[] | undefined
 }
@@ -58,7 +60,7 @@ export interface ApiServer {
 export function createApiServer(options: ApiServerOptions): ApiServer {
   const { clock, random, root = ROOT, ranges = readRanges() } = options
   const { frontProxy = () => ({ cert: '', key: '' }), admission = ADMISSION_PLUGINS } = options
-  const { nodeClient, dial = dialDirectly } = options
+  const { nodeClient, dial = dialDirectly, servesMetrics = false } = options
   const placeOf = (client: Client): ObjectStorage => objectStorage(client, root, options)
   const main = placeOf(options.client)
   const overrides = [...(options.overrides ?? [])]
@@ -77,6 +79,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     frontProxy,
     nodeClient,
     dial,
+    servesMetrics,
     policy,
     authorize: unionOf([nodeAuthorizer(main.registry), rbacAuthorizer(policy)]),
     kinds: new KindTable(main.registry),

@@ -1,3 +1,4 @@
+import { METRICS_VERSION } from '../api/autoscaling/resource-metrics.ts'
 import { ForeignServers } from './aggregation/remote-servers.ts'
 import { ApiError, pathNotFound } from './api-error.ts'
 import type { User } from './authn/user.ts'
@@ -8,14 +9,16 @@ import { storeUntil } from './flow/deadline-store.ts'
 import type { Deadline } from './flow/deadline.ts'
 import { BodyReader } from './http/body-reader.ts'
 import type { ApiRequest, ApiResponse } from './http/message.ts'
-import { readAccept, readIncludes, type Form } from './http/negotiate.ts'
+import { MEDIA_TYPES, readAccept, readIncludes, type Form } from './http/negotiate.ts'
 import type { RequestInfo } from './http/request-info.ts'
 import type { Target } from './http/request-path.ts'
 import { respond } from './http/respond.ts'
-import { checkConnect, checkScope, CONNECTS, routeOf } from './http/route.ts'
+import { checkConnect, checkScope, CONNECTS, notAllowed, routeOf } from './http/route.ts'
 import type { KindTable, Served } from './kind-table.ts'
 import { SelfDescription } from './openapi/self-description.ts'
 import type { RequestNotes } from './request-notes.ts'
+import { metricsKinds } from './resource-metrics/kinds.ts'
+import type { MetricsApi } from './resource-metrics/metrics-api.ts'
 import type { ObjectStorage } from './storage/object-storage.ts'
 import { kindWarnings } from './validation/warnings.ts'
 import { serveWatch } from './verbs/watch/serve-watch.ts'
@@ -41,6 +44,7 @@ export class Dispatcher {
   readonly #conversions: Conversions
   readonly #others: ForeignServers
   readonly #bodies = new BodyReader()
+  #metrics: Promise<MetricsApi> | undefined
 
   /** `elsewhere` holds the resources with a store of their own, by storage path. */
   constructor(context: ApiContext, elsewhere: ReadonlyMap<string, ObjectStorage>) {
@@ -59,6 +63,7 @@ export class Dispatcher {
     if (this.#context.registry.revision === 0) await loaded(this.#context.registry)
     const other = this.#others.versionAt(url.pathname)
     if (other !== undefined) return this.#others.forward(other, request, { url, user, deadline })
+    if (target?.apiVersion === METRICS_VERSION) return await this.#serveMetrics(accepted, target)
     if (target !== undefined) return await this.#serveResource(accepted, target)
     const self = await this.#self.answer(url.pathname, request)
     if (self === undefined) throw pathNotFound()
@@ -102,6 +107,22 @@ export class Dispatcher {
     return respond(request, deadline, answer)
   }
 
+  async #serveMetrics(accepted: AcceptedRequest, target: Target): Promise<ApiResponse> {
+    const { request, info, deadline, notes } = accepted
+    const kinds = metricsKinds(this.#context, this.#others.versions)
+    const kind = kinds.find(({ plural }) => plural === target.plural)
+    if (kind === undefined) return await this.#serveResource(accepted, target)
+    checkScope(kind, target, request.method)
+    if (target.subresource !== '') throw pathNotFound()
+    if (request.method !== 'GET' || info.isWatch) throw notAllowed()
+    const form = formOf(withoutProtobuf(request.headers['accept']), info)
+    this.#metrics ??= import('./resource-metrics/metrics-api.ts').then(({ MetricsApi }) => {
+      return new MetricsApi(this.#context)
+    })
+    const call = { kind, target, query: info.query, form, deadline, notes }
+    return respond(request, deadline, await (await this.#metrics).answer(call))
+  }
+
   /** Waits for the cache to catch up, so that a CRD is usable right after its creation. */
   async #findLatest(target: Target): Promise<Served> {
     await this.#context.registry.latest()
@@ -116,6 +137,12 @@ function formOf(accept: string | undefined, { query, isWatch }: RequestInfo): Fo
   const isPretty = !isWatch && /^(1|t|true)$/i.test(query.get('pretty') ?? '')
   const { encoding, as, version } = readAccept(accept)
   return { encoding, as, version, includes, isPretty }
+}
+
+/** `kubectl top` and Kubernetes' autoscaler prefer protobuf, but accept JSON too. */
+function withoutProtobuf(accept: string | undefined): string | undefined {
+  const others = accept?.split(',').filter((choice) => !choice.includes(MEDIA_TYPES.protobuf))
+  return others?.join() || accept
 }
 
 /** Rejects with a 503 until the cache is loaded: clients would take missing objects as deleted. */

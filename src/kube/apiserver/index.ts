@@ -11,6 +11,7 @@
  * - `storage/` writes by compare-and-swap, and holds the watch cache.
  * - `crd/` and `cel/` serve custom resources; `aggregation/` proxies to extension servers.
  * - `connect/` relays logs, exec, port-forward and the proxies to nodes and pods.
+ * - `resource-metrics/` serves metrics.k8s.io from the figures of the nodes' agents.
  * - `tables/` prints for `kubectl get`; `openapi/` serves discovery and schemas.
  *
  * Every object has one canonical form, so a write that changes nothing is detected and skipped. The
@@ -20,7 +21,7 @@ export { readRanges, type ServiceRanges } from './allocation/service-ranges.ts'
 export { createApiServer, type ApiServer, type ApiServerOptions } from './create-api-server.ts'
 export type { ObjectApi } from './object-api.ts'
 export type { ApiRequest } from './http/message.ts'
-export type { Metric } from './http/metrics.ts'
+export type { Metric } from '../api/prometheus.ts'
 export { inMemoryTransport } from './transport/in-memory.ts'
 export { ApiError } from './api-error.ts'
 export { WatchFeed } from './verbs/watch/watch-feed.ts'

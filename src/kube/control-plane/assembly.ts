@@ -1,4 +1,5 @@
 import { errorText, sleep, ThrottledLog } from '../../base/index.ts'
+import { metrics } from '../addons/metrics/addon.ts'
 import {
   createApiServer,
   type ApiServer,
@@ -38,6 +39,7 @@ export function assembleControlPlane(options: AssemblyOptions): Assembly {
   const closing = new AbortController()
   const world = { clock, random, log, signal: closing.signal }
   const server = createApiServer({
+    servesMetrics: options.components?.addons?.includes(metrics),
     ...options,
     prepare: async (_, user): Promise<void> => {
       if (user.name !== API_SERVER_USER) await firstUse?.waitForBootstrap()

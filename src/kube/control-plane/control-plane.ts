@@ -11,13 +11,13 @@ import {
 } from '../apiserver/index.ts'
 import { ObjectAuthority, type ApiKeys } from '../apiserver/pki/authority.ts'
 import { keepRenewed } from '../apiserver/pki/renewal.ts'
+import { processMetrics } from '../client/process-metrics.ts'
 import { withSigner } from '../controllers/certificates/index.ts'
 import { clusterAddresses, servingHosts } from './addresses.ts'
 import { assembleControlPlane, type Assembly } from './assembly.ts'
 import type { ComponentOptions } from './components.ts'
 import { issueIdentities } from './identities.ts'
 import type { ApiPort } from './listener.ts'
-import { processMetrics } from './process-metrics.ts'
 
 /** The audit log, encryption at rest and OIDC logins. Each is off by default. */
 export type ApiSecurity = Pick<ApiServerOptions, 'audit' | 'encryptionRules' | 'oidc'>

@@ -5,6 +5,7 @@
  * - pods/: the pure state machine of a pod, and admission.
  * - probes/: the commands and requests of probes and lifecycle hooks.
  * - runtime/: the interface to a container runtime, and the simulated runtime.
+ * - stats/: the figures of the node, its pods and their containers, read on request.
  * - upkeep/: what a real node measures: eviction, image collection and log rotation.
  */
 import { setMaxListeners } from 'node:events'

@@ -1,7 +1,7 @@
 import { ThrottledLog, type Clock, type Log } from '../../../base/index.ts'
 import { UP_NODES } from '../../api/rbac/default-roles/keelson.ts'
 import type { User } from '../authn/user.ts'
-import type { Metric } from '../http/metrics.ts'
+import type { Metric } from '../../api/prometheus.ts'
 import type { ObjectStorage } from '../storage/object-storage.ts'
 import type { Action, Authorizer, Decision } from './action.ts'
 import { refusalOf } from './authorize.ts'

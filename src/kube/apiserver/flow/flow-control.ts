@@ -1,7 +1,7 @@
 import { ThrottledLog, type Clock, type Log } from '../../../base/index.ts'
+import type { Metric } from '../../api/prometheus.ts'
 import { tooManyRequests } from '../api-error.ts'
 import type { Action } from '../authz/action.ts'
-import type { Metric } from '../http/metrics.ts'
 import type { Deadline } from './deadline.ts'
 import { Pacer } from './pacer.ts'
 import { Seats, type Applicant, type FlowLimits } from './seats.ts'

@@ -1,6 +1,6 @@
 import { Durations } from '../../../member/index.ts'
 import type { ApiRequest } from './message.ts'
-import type { Metric } from './metrics.ts'
+import type { Metric } from '../../api/prometheus.ts'
 import type { RequestInfo } from './request-info.ts'
 
 /** A subset of kube-apiserver's buckets, in seconds. */

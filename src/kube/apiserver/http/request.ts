@@ -1,6 +1,6 @@
 import { parseDuration } from '../../../base/index.ts'
 import type { User } from '../authn/user.ts'
-import type { Kind } from '../../api/kinds.ts'
+import type { Kind, KindFacts } from '../../api/kinds.ts'
 import { switchIn } from '../../api/objects/stream-options.ts'
 import { objectPath } from '../storage/registry-path.ts'
 import {
@@ -38,6 +38,8 @@ export interface Call {
   readonly body: () => Promise<Buffer>
 }
 
+type Selecting = Pick<Call, 'home' | 'target' | 'query'> & { readonly kind: KindFacts }
+
 const TIMEOUT_MS_MAX = 60_000
 
 /** The request's `timeout`, limited to Kubernetes' default of one minute. Throws `ApiError`. */
@@ -55,7 +57,7 @@ export function pathOf({ home, target }: Call, name = target.name): string {
 }
 
 /** The objects that a list, watch or deletecollection selects. Throws `ApiError`. */
-export function selectionOf({ home, kind, target, query }: Call): Selection {
+export function selectionOf({ home, kind, target, query }: Selecting): Selection {
   const { namespace } = target
   const place = namespace === '' ? home : `${home}${namespace}/`
   try {
@@ -76,7 +78,7 @@ export function selectionOf({ home, kind, target, query }: Call): Selection {
 }
 
 /** Throws `ApiError`. */
-function whereStored(kind: Kind, field: string): string {
+function whereStored(kind: KindFacts, field: string): string {
   const stored = selectableField(kind, field)
   if (stored !== undefined) return stored
   throw new ApiError('BadRequest', unselectableText(kind, field))

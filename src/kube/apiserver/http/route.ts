@@ -1,5 +1,5 @@
 import { act, review } from '../verbs/subresource-actions.ts'
-import type { Kind } from '../../api/kinds.ts'
+import type { KindFacts } from '../../api/kinds.ts'
 import { ApiError, pathNotFound } from '../api-error.ts'
 import type { Call } from './request.ts'
 import { remove, removeMany } from '../verbs/delete-verbs.ts'
@@ -65,7 +65,7 @@ export function checkConnect({ kind, target: { subresource }, request: { method 
  * Throws `ApiError` if the path does not fit the kind's scope. A namespaced kind can only be listed
  * or watched without a namespace, and a `/watch/` path allows only GET.
  */
-export function checkScope({ isNamespaced }: Kind, target: Target, method: string): void {
+export function checkScope({ isNamespaced }: KindFacts, target: Target, method: string): void {
   if (target.isWatched && target.subresource !== '') throw pathNotFound()
   if (target.isWatched && method !== 'GET') throw notAllowed()
   const isInNamespace = target.namespace !== ''
@@ -83,7 +83,8 @@ function findRoute({ kind, target, request }: Call): Route | undefined {
   return ROUTES[`${method} ${name === '' ? 'all' : 'one'}`]
 }
 
-function notAllowed(): ApiError {
+/** The 405 for a method that a resource lacks. */
+export function notAllowed(): ApiError {
   const message = 'the server does not allow this method on the requested resource'
   return new ApiError('MethodNotAllowed', message)
 }

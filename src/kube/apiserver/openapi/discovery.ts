@@ -1,11 +1,11 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { discoveredEntries } from '../aggregation/discovered-entries.ts'
 import type { ForeignDescription } from '../aggregation/remote-discovery.ts'
-import type { Kind, Subresource } from '../../api/kinds.ts'
+import type { KindFacts, Subresource } from '../../api/kinds.ts'
 import { groupVersion } from '../../api/kinds.ts'
 
 /** The group version of a kind or of an aggregated API. */
-type Versioned = Pick<Kind, 'group' | 'version'>
+type Versioned = Pick<KindFacts, 'group' | 'version'>
 
 /** Each group's versions, in order of preference. */
 export function groupsOf(all: readonly Versioned[]): ReadonlyMap<string, readonly string[]> {
@@ -44,7 +44,10 @@ function groupEntry(name: string, versions: readonly string[]): JsonObject {
 }
 
 /** `/api/v1` and `/apis/GROUP/VERSION`; undefined for an unknown version. */
-export function resourceList(kinds: readonly Kind[], apiVersion: string): JsonObject | undefined {
+export function resourceList(
+  kinds: readonly KindFacts[],
+  apiVersion: string,
+): JsonObject | undefined {
   const served = kinds.filter((kind) => kind.apiVersion === apiVersion)
   if (served.length === 0) return undefined
   const resources = served.flatMap((kind) => [
@@ -56,7 +59,7 @@ export function resourceList(kinds: readonly Kind[], apiVersion: string): JsonOb
   return { kind: 'APIResourceList', ...typed, groupVersion: apiVersion, resources }
 }
 
-function resourceEntry(kind: Kind): JsonObject {
+function resourceEntry(kind: KindFacts): JsonObject {
   const { plural, singular, isNamespaced, verbs, shortNames, categories } = kind
   return {
     name: plural,
@@ -73,7 +76,7 @@ function resourceEntry(kind: Kind): JsonObject {
 }
 
 function subresourceEntry(
-  { plural, isNamespaced, apiVersion }: Kind,
+  { plural, isNamespaced, apiVersion }: KindFacts,
   one: Subresource,
 ): JsonObject {
   const own = one.apiVersion === apiVersion ? {} : groupVersion(one.apiVersion)
@@ -90,7 +93,7 @@ function subresourceEntry(
 
 /** Aggregated discovery: `/api` for the core group, `/apis` for the others. */
 export function aggregated(
-  kinds: readonly Kind[],
+  kinds: readonly KindFacts[],
   others: readonly ForeignDescription[],
   isCore: boolean,
   version: 'v2' | 'v2beta1',
@@ -106,7 +109,7 @@ export function aggregated(
 }
 
 function discoveredVersion(
-  kinds: readonly Kind[],
+  kinds: readonly KindFacts[],
   others: readonly ForeignDescription[],
   { group, version }: Versioned,
 ): JsonObject {
@@ -116,7 +119,7 @@ function discoveredVersion(
   return { version, resources, freshness: other?.isCurrent === false ? 'Stale' : 'Current' }
 }
 
-function discoveredKind(kind: Kind): JsonObject {
+function discoveredKind(kind: KindFacts): JsonObject {
   const { plural, singular, isNamespaced, verbs, shortNames, categories, subresources } = kind
   return {
     resource: plural,

@@ -1,4 +1,5 @@
 import type { JsonObject } from '../../../proto/index.ts'
+import type { KindFacts } from '../../api/kinds.ts'
 import { KUBERNETES_VERSION } from '../../api/version.ts'
 import { ForeignAnswers } from '../aggregation/discovery-cache.ts'
 import { describe, type ForeignDescription } from '../aggregation/remote-discovery.ts'
@@ -11,6 +12,7 @@ import { aggregated, coreVersions, groupInfo, groupList, resourceList } from './
 import type { KindTable } from '../kind-table.ts'
 import { readParameters } from '../http/negotiate.ts'
 import { documentOf, OpenApi, type Document } from './open-api.ts'
+import { metricsKinds } from '../resource-metrics/kinds.ts'
 import type { ApiContext } from '../context.ts'
 
 /** The Kubernetes version that this server implements. */
@@ -36,13 +38,13 @@ export class SelfDescription {
   readonly #others: ForeignServers
   readonly #described: ForeignAnswers<ForeignDescription>
   readonly #types: ForeignAnswers<ForeignTypes>
-  readonly #context: Pick<ApiContext, 'tokens' | 'main'>
+  readonly #context: Pick<ApiContext, 'tokens' | 'main' | 'servesMetrics'>
   readonly #openApi: OpenApi
 
   constructor(
     kinds: KindTable,
     others: ForeignServers,
-    context: Pick<ApiContext, 'tokens' | 'main' | 'clock'>,
+    context: Pick<ApiContext, 'tokens' | 'main' | 'servesMetrics' | 'clock'>,
   ) {
     this.#kinds = kinds
     this.#others = others
@@ -72,7 +74,7 @@ export class SelfDescription {
     if (version !== undefined) {
       const type = `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`
       const others = place === '/api' ? [] : await this.#described.all()
-      const bytes = jsonBytes(aggregated(this.#kinds.all, others, place === '/api', version))
+      const bytes = jsonBytes(aggregated(this.#discovered(), others, place === '/api', version))
       return documentAnswer(documentOf(bytes), type)
     }
     const object = this.#plain(place, headers['host'] ?? '')
@@ -96,7 +98,7 @@ export class SelfDescription {
   }
 
   #plain(place: string, address: string): JsonObject | undefined {
-    const kinds = this.#kinds.all
+    const kinds = this.#discovered()
     if (place === '/') return { paths: this.#paths() }
     if (place === '/api') return coreVersions(address)
     const versions = [...kinds, ...this.#others.versions.all]
@@ -111,8 +113,12 @@ export class SelfDescription {
       : resourceList(kinds, `${group}/${version}`)
   }
 
+  #discovered(): readonly KindFacts[] {
+    return [...this.#kinds.all, ...metricsKinds(this.#context, this.#others.versions)]
+  }
+
   #paths(): readonly string[] {
-    const all = [...this.#kinds.all, ...this.#others.versions.all]
+    const all = [...this.#discovered(), ...this.#others.versions.all]
     const groups = all.filter(({ group }) => group !== '')
     const versions = groups.flatMap(({ group, apiVersion }) => [
       `/apis/${group}`,

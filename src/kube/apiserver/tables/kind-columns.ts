@@ -10,6 +10,7 @@ import {
 } from './columns.ts'
 import { coreColumns } from './core-columns.ts'
 import { eventColumns } from './event-columns.ts'
+import { metricsColumns } from './metrics-columns.ts'
 import { policyColumns } from './policy-columns.ts'
 import { resourceColumns } from './resource-columns.ts'
 import { serviceColumns } from './service-columns.ts'
@@ -22,6 +23,7 @@ const COLUMNS: Columns = {
   ...serviceColumns,
   ...policyColumns,
   ...resourceColumns,
+  ...metricsColumns,
 }
 
 /** Kubernetes' columns for a kind, or name and creation time if it has none. */

@@ -73,6 +73,11 @@ export class CriRuntime implements Runtime {
     return this.#parts.cache.peek(id)?.containers.get(id)?.status.logPath
   }
 
+  /** The path of a pod's cgroup. Undefined if the node makes no cgroups. */
+  cgroupOf(pod: Pod): string | undefined {
+    return this.#parts.cgroups?.parentOf(pod)
+  }
+
   watch(onChange: (podUid: string, cause: ChangeCause) => void, signal: AbortSignal): void {
     const unsubscribe = this.#parts.sources.subscribe((uid) => onChange(uid, 'inputs'))
     signal.addEventListener('abort', unsubscribe)

@@ -1,8 +1,8 @@
 import { parseDuration, TIMER_MS_MAX } from '../../../base/index.ts'
 import type { Container, Pod } from '../../api/generated/core.ts'
 import { isSidecar } from '../../api/objects/pods.ts'
+import { parseUsage, SIMULATED_PREFIX as PREFIX } from '../../api/objects/simulated.ts'
 
-const PREFIX = 'simulated.keelson.io/'
 const COMPLETION_INDEX = 'batch.kubernetes.io/job-completion-index'
 const EXIT_CODE_MAX = 255
 
@@ -55,6 +55,7 @@ const PULL: Setting<boolean> = {
   expected: 'fail or succeed',
   parse: (text) => (text === 'fail' || text === 'succeed' ? text === 'succeed' : undefined),
 }
+const USAGE: Setting<number> = { expected: 'a quantity such as 250m or 64Mi', parse: parseUsage }
 
 const SETTINGS: ReadonlyMap<string, Setting<unknown>> = new Map<string, Setting<unknown>>([
   ['run-for', DURATION],
@@ -64,6 +65,11 @@ const SETTINGS: ReadonlyMap<string, Setting<unknown>> = new Map<string, Setting<
   ['ready', BOOLEAN],
   ['live', BOOLEAN],
   ['pull', PULL],
+  // The API server reads these, for metrics.k8s.io.
+  ['cpu', USAGE],
+  ['memory', USAGE],
+  ['total-cpu', USAGE],
+  ['total-memory', USAGE],
 ])
 
 /** The script of one container. A malformed annotation counts as absent. */

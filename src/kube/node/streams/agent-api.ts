@@ -14,6 +14,12 @@ export interface AgentState {
   readonly onChange: (listener: (podUid: string) => void, signal: AbortSignal) => void
 }
 
+/** The document at a path such as `stats/summary`. Rejects with `HttpError` if there is none. */
+export type StatsReader = (
+  path: string,
+  query: URLSearchParams,
+) => Promise<{ readonly type: string; readonly text: string }>
+
 /** A refused request. The client gets the message as plain text, as from a kubelet. */
 export class HttpError extends Error {
   readonly status: number

@@ -5,7 +5,7 @@ import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { errorText } from '../../../base/index.ts'
 import type { ClientWorld } from '../../client/world.ts'
-import { HttpError, type AgentState } from './agent-api.ts'
+import { HttpError, type AgentState, type StatsReader } from './agent-api.ts'
 import { authorize } from './authorize.ts'
 import { ContainerLogs } from './container-logs.ts'
 import { joinStream, prepareStream } from './runtime-streams.ts'
@@ -21,6 +21,8 @@ export interface AgentApiOptions extends AgentState {
   readonly nodeName: string
   readonly address: string
   readonly port: number
+  /** Answers `/stats/...` and `/metrics/...`. */
+  readonly stats: StatsReader
   /** As PEM. `ca` verifies the clients. Handshakes fail while there is no certificate. */
   readonly tls: { readonly ca: string; readonly cert?: string; readonly key?: string }
   /** Registers a listener for new serving certificates, which later connections get. */
@@ -29,13 +31,19 @@ export interface AgentApiOptions extends AgentState {
 }
 
 /**
- * Serves the part of the kubelet's HTTPS API that API servers call, until the world's signal
- * aborts. Resolves with the port once it listens, and rejects if that cannot be bound.
+ * Serves the part of the kubelet's HTTPS API that API servers and Prometheus call, until the
+ * world's signal aborts. Resolves with the port once it listens, or rejects if that is taken.
  */
 export async function serveAgentApi(world: ClientWorld, options: AgentApiOptions): Promise<number> {
   const { address: host, port, tls } = options
   const logs = new ContainerLogs(options, world.clock, world.signal)
-  const server = createServer({ ...tls, requestCert: true, maxHeaderSize: HEADER_BYTES_MAX })
+  const server = createServer({
+    ...tls,
+    requestCert: true,
+    // A client without a certificate, such as Prometheus, shows a token.
+    rejectUnauthorized: false,
+    maxHeaderSize: HEADER_BYTES_MAX,
+  })
   options.onCertificate?.((pair) => server.setSecureContext({ ...tls, ...pair }))
   server.on('request', (request, response) => {
     serveRequest(world, options, logs, request, response).catch((error: unknown) => {
@@ -67,10 +75,16 @@ async function serveRequest(
 ): Promise<void> {
   const closed = new AbortController()
   response.once('close', () => closed.abort())
-  await authorize(client, options.nodeName, request, request.method === 'GET' ? 'get' : 'create')
   const { route, steps, query } = parsePath(request)
+  const verb = request.method === 'GET' ? 'get' : 'create'
+  const subresource = route === 'stats' || route === 'metrics' ? route : 'proxy'
+  await authorize(client, options.nodeName, request, { verb, subresource })
   if (STREAMS.has(route)) throw new HttpError(400, 'Upgrade request required')
   if (request.method !== 'GET') throw new HttpError(405, '405: Method Not Allowed')
+  if (subresource !== 'proxy') {
+    const { type, text } = await options.stats([route, ...steps].join('/'), query)
+    return void response.setHeader('content-type', type).end(text)
+  }
   if (route === 'containerLogs') return logs.serve(steps, query, response, closed.signal)
   if (route === 'healthz') return void response.setHeader('content-type', 'text/plain').end('ok')
   if (route !== 'pods') throw new HttpError(404, '404 page not found')
@@ -85,7 +99,7 @@ async function serveUpgrade(
   socket: Duplex,
 ): Promise<void> {
   // A WebSocket starts with GET, but the right to read must not let anyone run a command.
-  await authorize(client, options.nodeName, request, 'create')
+  await authorize(client, options.nodeName, request, { verb: 'create', subresource: 'proxy' })
   const { route, steps, query } = parsePath(request)
   if (!STREAMS.has(route)) throw new HttpError(404, '404 page not found')
   await joinStream(await prepareStream(options, route, steps, query), request, socket)

@@ -59,6 +59,7 @@ function cgroupMemory(dir: string): { limit: number; workingSet: number } | unde
   }
 }
 
-function fieldOf(text: string, name: string): number {
+/** The number after a name at the start of a line, or 0. */
+export function fieldOf(text: string, name: string): number {
   return Number(new RegExp(`^${name} +(\\d+)`, 'm').exec(text)?.[1] ?? 0)
 }

@@ -13,9 +13,7 @@ export async function measurePods(
   withDisk: boolean,
 ): Promise<readonly PodUsage[]> {
   const { cri, runtime, podDir } = parts
-  // A runtime without cgroups has no statistics.
-  const { stats = [] } = await cri.call('ListContainerStats', {}).catch(() => ({ stats: [] }))
-  const statsById = new Map(stats.map((one) => [one.attributes?.id, one]))
+  const statsById = await containerStats(cri)
   const usages: PodUsage[] = []
   for (const pod of pods) {
     const { uid } = pod.metadata
@@ -34,6 +32,14 @@ export async function measurePods(
     usages.push({ pod, containers, volumes })
   }
   return usages
+}
+
+/** The runtime's statistics, by its ids of containers. A runtime without cgroups has none. */
+export async function containerStats(
+  cri: UpkeepParts['cri'],
+): Promise<ReadonlyMap<string | undefined, ContainerStats>> {
+  const { stats = [] } = await cri.call('ListContainerStats', {}).catch(() => ({ stats: [] }))
+  return new Map(stats.map((one) => [one.attributes?.id, one]))
 }
 
 /** The blocks and inodes below a directory. It follows no link, and stays on one file system. */

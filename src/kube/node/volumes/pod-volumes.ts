@@ -82,6 +82,11 @@ export class PodVolumes {
     return this.#setOf(pod).mounts(container, expand)
   }
 
+  /** Where a volume of a pod is on the node, if it is set up. */
+  async pathOf(podUid: string, name: string): Promise<string | undefined> {
+    return this.#sets.get(podUid)?.pathOf(name)
+  }
+
   /** Unmounts and deletes a pod's volumes, and releases its sources. Its other files stay. */
   release(podUid: string): Promise<void> {
     return this.#remove(podUid, VOLUME_DIRS)

@@ -74,6 +74,11 @@ export class VolumeSet {
     return this.#track(containerMounts(container, (name) => this.#volume(name), expand, bindDir))
   }
 
+  /** Where a volume is on the node. Undefined unless it is set up, or on its way. */
+  async pathOf(name: string): Promise<string | undefined> {
+    return (await this.#volumes.get(name)?.catch(() => undefined))?.path
+  }
+
   /** Stops all updates. Resolves when nothing more will be created or mounted. */
   async stop(): Promise<void> {
     this.#ending.abort(new Error('the pod is being removed'))

@@ -97,8 +97,9 @@ await t.test('the agent serves only clients that the cluster authorizes', async 
     text: 'Forbidden (user=eve, verb=get, resource=nodes',
   })
   const other = await ObjectAuthority.open(temporaryDir(t), 'other')
-  await t.rejects(ask(url, await other.issue({ name: 'eve', groups: ['system:masters'] })))
-  await t.rejects(ask(url, { cert: '', key: '' }))
+  const stranger = await other.issue({ name: 'eve', groups: ['system:masters'] })
+  t.match(await ask(url, stranger), { status: 401 })
+  t.match(await ask(url, { cert: '', key: '' }), { status: 401 })
 })
 
 await t.test("the API server verifies the node's name and address", async (t) => {

@@ -10,6 +10,7 @@ import type { Test } from 'tap'
 import { WebSocket } from 'ws'
 import { SILENT_LOG } from '../../../../src/base/index.ts'
 import { connect } from '../../../../src/client/index.ts'
+import { metrics } from '../../../../src/kube/addons/metrics/addon.ts'
 import type { Pod } from '../../../../src/kube/api/generated/core.ts'
 import { readRanges } from '../../../../src/kube/apiserver/index.ts'
 import { ObjectAuthority } from '../../../../src/kube/apiserver/pki/authority.ts'
@@ -17,7 +18,7 @@ import { KubeClient } from '../../../../src/kube/client/kube-client.ts'
 import { startControlPlane } from '../../../../src/kube/control-plane/control-plane.ts'
 import { ApiListener } from '../../../../src/kube/control-plane/listener.ts'
 import type { Run } from '../../../../src/kube/node/runtime/runtime.ts'
-import type { AgentState } from '../../../../src/kube/node/streams/agent-api.ts'
+import type { AgentState, StatsReader } from '../../../../src/kube/node/streams/agent-api.ts'
 import { serveAgentApi } from '../../../../src/kube/node/streams/server.ts'
 import { realClock, realRandom } from '../../../../src/member/real-world/index.ts'
 import type { JsonObject } from '../../../../src/proto/index.ts'
@@ -72,7 +73,7 @@ export async function startStreams(t: Test) {
   t.teardown(() => listener.close())
   const egressSocket = join(dir, 'egress.sock')
   const egress = await startEgress(t, egressSocket)
-  const components = { holder: 'test', controllers: [], runsScheduler: false }
+  const components = { holder: 'test', controllers: [], runsScheduler: false, addons: [metrics] }
   const options = {
     keys: dir,
     tlsSans: [],
@@ -109,6 +110,7 @@ export async function startStreams(t: Test) {
     pod: await addPod('web', { podIP: POD_IP, podIPs: [{ ip: POD_IP }] }),
     runs: [] as Run[],
     notify: (_podUid: string): void => {},
+    stats: (async () => ({ type: 'text/plain', text: '' })) as StatsReader,
     /** Where the runtime serves streams. */
     streamUrl: '',
     criCalls: [] as [method: string, request: object][],
@@ -128,6 +130,7 @@ export async function startStreams(t: Test) {
       port: 0,
       tls: { ca, ...serving },
       cri: { call } as AgentState['cri'],
+      stats: (path, query) => node.stats(path, query),
       podOf: (_, name) => (name === 'web' ? node.pod : undefined),
       pods: () => [node.pod],
       runsOf: async () => node.runs,

@@ -1,4 +1,4 @@
-import type { Metric } from '../apiserver/index.ts'
+import type { Metric } from '../api/prometheus.ts'
 
 /** The start time, CPU time and memory of this process, under Prometheus' usual names. */
 export function processMetrics(): readonly Metric[] {

@@ -1,0 +1,99 @@
+import { durationText } from '../../../base/index.ts'
+import type { JsonObject } from '../../../proto/index.ts'
+import type { KindFacts } from '../../api/kinds.ts'
+import type { KubeObject } from '../../api/objects/resource.ts'
+import type { CgroupStats, StatsSummary } from '../../api/objects/stats-summary.ts'
+import { formatQuantity, NANO } from '../../api/quantity.ts'
+import { timeText } from '../../api/times.ts'
+
+/** cAdvisor's interval, over which a kubelet measures CPU. */
+const KUBELET_WINDOW_MS = 10_000
+
+/** What a node or a container uses. */
+export interface Figures {
+  readonly cores: number
+  readonly bytes: number
+  /** The end of the window, in Unix milliseconds. */
+  readonly time: number
+  readonly windowMs: number
+}
+
+/** The figures of a pod's containers, by their names. */
+export type PodFigures = ReadonlyMap<string, Figures>
+
+/** The figures of a node, and those of its pods by their uids. */
+export interface NodeFigures {
+  readonly node: Figures
+  readonly pods: ReadonlyMap<string, PodFigures>
+}
+
+/** Reads an agent's summary, and throws if that is malformed or has no figures of the node. */
+export function readSummary(summary: StatsSummary): NodeFigures {
+  const node = figuresOf(summary.node)
+  if (node === undefined) throw new Error('it reports no CPU and memory; it may have no cgroups')
+  const pods = new Map<string, PodFigures>()
+  for (const { podRef, containers } of summary.pods ?? []) {
+    const measured = (containers ?? []).flatMap((container) => {
+      const figures = figuresOf(container)
+      return figures === undefined ? [] : [[container.name, figures] as const]
+    })
+    // The sum over a part of a pod would mislead an autoscaler.
+    if (measured.length === containers?.length) pods.set(podRef.uid, new Map(measured))
+  }
+  return { node, pods }
+}
+
+/** The NodeMetrics of a node. */
+export function nodeMetrics(
+  kind: KindFacts,
+  node: KubeObject,
+  figures: Figures,
+  now: number,
+): JsonObject {
+  return { ...headOf(kind, node, figures, now), usage: usageOf(figures) }
+}
+
+/** The PodMetrics of a pod, or undefined if it has no running container. */
+export function podMetrics(
+  kind: KindFacts,
+  pod: KubeObject,
+  figures: PodFigures,
+  now: number,
+): JsonObject | undefined {
+  const [longest] = [...figures.values()].toSorted((a, b) => b.windowMs - a.windowMs)
+  const containers = [...figures].map(([name, one]) => ({ name, usage: usageOf(one) }))
+  return longest && { ...headOf(kind, pod, longest, now), containers }
+}
+
+function figuresOf({ cpu, memory }: CgroupStats): Figures | undefined {
+  const figures = {
+    cores: Number(cpu?.usageNanoCores) / Number(NANO),
+    bytes: Number(memory?.workingSetBytes),
+    time: Date.parse(cpu?.time ?? ''),
+    windowMs: Number(cpu?.windowMs ?? KUBELET_WINDOW_MS),
+  }
+  return Object.values(figures).every((one) => one >= 0 && one < 2 ** 64) ? figures : undefined
+}
+
+function headOf(
+  { kind, apiVersion }: KindFacts,
+  { metadata: { name, namespace, labels } }: KubeObject,
+  { time, windowMs }: Figures,
+  now: number,
+): JsonObject {
+  const metadata = {
+    name,
+    ...(namespace === undefined ? {} : { namespace }),
+    creationTimestamp: timeText(now),
+    ...(labels === undefined ? {} : { labels }),
+  }
+  const window = durationText(Math.round(windowMs))
+  return { kind, apiVersion, metadata, timestamp: timeText(time), window }
+}
+
+function usageOf({ cores, bytes }: Figures): JsonObject {
+  return {
+    cpu: formatQuantity({ nano: BigInt(Math.round(cores * Number(NANO))), form: 'decimal' }),
+    memory: formatQuantity({ nano: BigInt(Math.round(bytes)) * NANO, form: 'binary' }),
+  }
+}

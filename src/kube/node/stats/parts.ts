@@ -1,0 +1,22 @@
+import type { Clock } from '../../../base/index.ts'
+import type { Pod } from '../../api/generated/core.ts'
+import type { Amounts } from '../../api/objects/requests.ts'
+import type { CriClient } from '../cri/client.ts'
+import type { CriRuntime } from '../cri/cri-runtime.ts'
+import type { PodVolumes } from '../volumes/pod-volumes.ts'
+
+/** What the figures of a real node are read from. */
+export interface StatsParts {
+  readonly clock: Clock
+  readonly nodeName: string
+  readonly cri: Pick<CriClient, 'call'>
+  readonly runtime: Pick<CriRuntime, 'podState' | 'logPathOf' | 'cgroupOf'>
+  readonly volumes: Pick<PodVolumes, 'pathOf'>
+  readonly pods: () => readonly Pod[]
+  readonly capacity: () => Amounts
+  readonly rootDir: string
+  /** Without cgroups of its own, the node's root cgroup would show other programs too. */
+  readonly hasCgroups: boolean
+  /** Stands for `/` in tests. */
+  readonly root?: string
+}

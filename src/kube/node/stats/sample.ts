@@ -1,0 +1,71 @@
+import { Turns } from '../../../base/index.ts'
+import type { Pod } from '../../api/generated/core.ts'
+import { isTerminal } from '../../api/objects/pods.ts'
+import { bareId } from '../cri/labels.ts'
+import type { Run } from '../runtime/runtime.ts'
+import { childCgroup, type Cgroups, type Memory } from './cgroups.ts'
+import type { StatsParts } from './parts.ts'
+
+/** The CPU time and the memory of a cgroup at one moment. */
+export interface Reading {
+  readonly path: string
+  /** By the monotonic clock, for rates. */
+  readonly at: number
+  /** In Unix milliseconds. */
+  readonly time: number
+  readonly cpuNs: number
+  readonly memory: Memory
+}
+
+/** A running container. */
+export interface ContainerSample {
+  readonly run: Run
+  readonly reading: Reading | undefined
+}
+
+/** A pod with a ready sandbox. */
+export interface PodSample {
+  readonly pod: Pod
+  readonly sandboxId: string
+  readonly reading: Reading | undefined
+  readonly containers: readonly ContainerSample[]
+}
+
+/** The node and what runs on it. A reading is missing where there is no cgroup. */
+export interface Sample {
+  readonly time: number
+  readonly reading: Reading | undefined
+  readonly pods: readonly PodSample[]
+}
+
+/** Reads a few files per cgroup. It calls the runtime only for pods that have changed. */
+export async function takeSample(parts: StatsParts, cgroups: Cgroups): Promise<Sample> {
+  const { clock, runtime, hasCgroups } = parts
+  const read = (path: string | undefined): Reading | undefined => {
+    if (path === undefined) return undefined
+    const moment = { at: clock.now(), time: clock.wallTime() }
+    const cpuNs = cgroups.cpuNs(path)
+    const memory = cgroups.memory(path)
+    return cpuNs === undefined ? undefined : memory && { path, ...moment, cpuNs, memory }
+  }
+  const pods: PodSample[] = []
+  const turns = new Turns(clock)
+  for (const pod of parts.pods().filter((one) => !isTerminal(one))) {
+    await turns.next()
+    const { sandboxes, runs } = await runtime.podState(pod.metadata.uid)
+    const sandbox = sandboxes.findLast(({ isReady }) => isReady)
+    if (sandbox === undefined) continue
+    const path = runtime.cgroupOf(pod)
+    const containers = runs
+      .filter(({ state }) => state === 'running')
+      .map((run) => ({ run, reading: read(path && childCgroup(path, bareId(run.id))) }))
+    pods.push({ pod, sandboxId: sandbox.id, reading: read(path), containers })
+  }
+  return { time: clock.wallTime(), reading: read(hasCgroups ? '/' : undefined), pods }
+}
+
+/** Those of the node, of its pods and of their containers. */
+export function readingsOf(sample: Sample): readonly Reading[] {
+  const all = [sample, ...sample.pods.flatMap((pod) => [pod, ...pod.containers])]
+  return all.flatMap(({ reading }) => reading ?? [])
+}
