@@ -9,7 +9,7 @@ import type { NodeView } from '../local/node-names.ts'
 
 const FAULTS: readonly Fault[] = ['kill', 'start', 'pause', 'resume', 'isolate', 'heal']
 /** No event tells that another program has suspended or isolated a member. */
-const SAMPLE_MS = 2000
+const SAMPLE_MS = 10_000
 
 /** The console's calls for the members and real nodes of `keelson up`. */
 export function localHandlers(

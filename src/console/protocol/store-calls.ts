@@ -108,7 +108,7 @@ interface Swap extends OfKey {
 
 /** The calls that go to the store. */
 export interface StoreCalls {
-  /** A sample about every second. */
+  /** A sample about every second, and rarely once no such call has started for a minute. */
   'store.members': { params: null; item: MembersSample }
   'store.disarm': { params: Alarm; item: null }
 

@@ -10,10 +10,12 @@ const SAMPLE_MS = 1000
 const PATIENCE_MS = 250
 /** The pauses between readings of `/metrics` and the member list. The last one repeats. */
 const METRICS_MS = [2000, 4000, 8000, 15_000]
+/** The pauses once no call has started for `afterMs`. A page starts one when its user acts. */
+const IDLE = { afterMs: 60_000, sampleMs: 10_000, metricsMs: 60_000 }
 
 const samplers = new WeakMap<Client, MemberSampler>()
 
-/** Yields a sample every second. The calls of one session, such as its tabs, share the samples. */
+/** Yields a sample when one is due. The calls of one session, such as its tabs, share them. */
 export async function* sampleMembers(
   context: StoreAccess & CallContext,
 ): AsyncGenerator<MembersSample, never, void> {
@@ -21,10 +23,14 @@ export async function* sampleMembers(
   const sampler = samplers.get(client) ?? new MemberSampler(context, clock)
   samplers.set(client, sampler)
   sampler.users += 1
+  sampler.attend()
   try {
     for (;;) {
       yield await sampler.sample()
-      await sleep(clock, Math.max(sampler.dueAt - clock.now(), 0), signal)
+      // In steps, because another call may bring the next sample forward.
+      const { latest } = sampler
+      do await sleep(clock, Math.min(Math.max(sampler.dueAt - clock.now(), 0), SAMPLE_MS), signal)
+      while (sampler.latest === latest && !sampler.isDue)
     }
   } finally {
     if (--sampler.users === 0) {
@@ -36,25 +42,47 @@ export async function* sampleMembers(
 
 class MemberSampler {
   users = 0
-  dueAt = -Infinity
+  latest: Promise<MembersSample> | undefined
   readonly #access: StoreAccess
   readonly #clock: Clock
   readonly #probes = new Map<string, Probe>()
-  #latest: Promise<MembersSample> | undefined
+  #sampledAt = -Infinity
+  #attendedAt = -Infinity
   #members: readonly MemberInfo[] | undefined
-  #metrics = { rounds: 0, dueAt: -Infinity, time: 0 }
+  #metrics = { rounds: 0, readAt: -Infinity, time: 0 }
 
   constructor(access: StoreAccess, clock: Clock) {
     this.#access = access
     this.#clock = clock
   }
 
+  get dueAt(): number {
+    return this.#sampledAt + (this.#isIdle ? IDLE.sampleMs : SAMPLE_MS)
+  }
+
+  /** Timers of several callers fire a little apart, also before they are due. */
+  get isDue(): boolean {
+    return this.#clock.now() >= this.dueAt - SAMPLE_MS / 10
+  }
+
+  get #isIdle(): boolean {
+    return this.#clock.now() - this.#attendedAt > IDLE.afterMs
+  }
+
+  get #areMetricsDue(): boolean {
+    const { rounds, readAt } = this.#metrics
+    const usual = METRICS_MS[Math.min(rounds, METRICS_MS.length) - 1] ?? 0
+    return this.#clock.now() >= readAt + (this.#isIdle ? IDLE.metricsMs : usual) - SAMPLE_MS / 2
+  }
+
+  attend(): void {
+    this.#attendedAt = this.#clock.now()
+  }
+
   sample(): Promise<MembersSample> {
-    const now = this.#clock.now()
-    // Timers of several callers fire a little apart, also before they are due.
-    if (this.#latest !== undefined && now < this.dueAt - SAMPLE_MS / 10) return this.#latest
-    this.dueAt = now + SAMPLE_MS
-    return (this.#latest = this.#take())
+    if (this.latest !== undefined && !this.isDue) return this.latest
+    this.#sampledAt = this.#clock.now()
+    return (this.latest = this.#take())
   }
 
   close(): void {
@@ -66,7 +94,7 @@ class MemberSampler {
       // The endpoints come first: a member's own URL may be out of reach, as behind a tunnel.
       await Promise.all([this.#listMembers(), this.#askAll()])
     }
-    if (this.#clock.now() >= this.#metrics.dueAt) void this.#readMetrics()
+    if (this.#areMetricsDue) void this.#readMetrics()
     await this.#askAll()
     const probes = [...this.#probes.values()]
     const denial = probes.find(({ failure }) => failure?.code === 'forbidden')?.failure
@@ -99,8 +127,7 @@ class MemberSampler {
 
   async #readMetrics(): Promise<void> {
     const round = this.#metrics.rounds++
-    const pauseMs = METRICS_MS[Math.min(round, METRICS_MS.length - 1)] ?? 0
-    this.#metrics.dueAt = this.#clock.now() + pauseMs - SAMPLE_MS / 2
+    this.#metrics.readAt = this.#clock.now()
     // If no member answers, the last list stays and each card shows the reason.
     if (round > 0) this.#listMembers().catch(() => undefined)
     await Promise.all(this.#currentProbes().map((probe) => probe.askMetrics()))

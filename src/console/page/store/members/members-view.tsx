@@ -14,6 +14,8 @@ import { MemberCard } from './member-card.tsx'
 import { standingOf } from './standing.ts'
 import { extend, type Timeline } from './timeline.ts'
 
+const ATTENTION_MS = 20_000
+
 const ALARMS = {
   NOSPACE: {
     meaning: 'The store has reached its quota, and refuses writes that need space.',
@@ -32,6 +34,7 @@ export function MembersView(): VNode {
     whileVisible((publish, stop) => {
       const add = (sample: MembersSample): void =>
         publish((kept.current = extend(kept.current, sample)))
+      keepSamplingFast(stop)
       return open('store.members', null, add, stop).ended
     }),
     [],
@@ -43,6 +46,18 @@ export function MembersView(): VNode {
       <Await data={data}>{(timeline) => <Members timeline={timeline} />}</Await>
     </>
   )
+}
+
+/** The server samples rarely unless a call has started lately, so the user's input starts one. */
+function keepSamplingFast(signal: AbortSignal): void {
+  let last = performance.now()
+  const onInput = ({ timeStamp }: Event): void => {
+    if (timeStamp - last < ATTENTION_MS) return
+    last = timeStamp
+    const answered = new AbortController()
+    open('store.members', null, () => answered.abort(), answered.signal).ended.catch(() => {})
+  }
+  for (const type of ['pointermove', 'keydown']) addEventListener(type, onInput, { signal })
 }
 
 function summaryOf(members: readonly MemberSample[]): string {

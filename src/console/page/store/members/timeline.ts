@@ -4,7 +4,7 @@ import { standingOf } from './standing.ts'
 /** The charts keep an hour. */
 const KEPT_MS = 3_600_000
 /** Samples further apart had a hidden tab or a lost connection between them. */
-const GAP_MS = 5000
+const GAP_MS = 15_000
 
 /** The values of a chart's lines at one time, by the lines' ids. A missing one leaves a gap. */
 export interface Point<Value = number | undefined> {
