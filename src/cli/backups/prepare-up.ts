@@ -1,6 +1,6 @@
 import { readdir } from 'node:fs/promises'
 import type { LocalClusterOptions } from '../../member/supervisor/index.ts'
-import { RESTORING_PREFIX } from '../local/node-names.ts'
+import { RESTORED_SUFFIX, RESTORING_PREFIX } from '../local/node-names.ts'
 import type { UpBackupOptions, UpBackups } from './up-types.ts'
 
 /**
@@ -18,7 +18,8 @@ export async function prepareUp(
     const names: readonly string[] = await readdir(dataDir).catch(() => [])
     const stage = names.find((name) => name.startsWith(RESTORING_PREFIX))
     if (stage !== undefined && !names.includes('cluster.json')) {
-      const advice = `run it again, or remove ${stage} from there`
+      const orRemove = stage.endsWith(RESTORED_SUFFIX) ? '' : `, or remove ${stage} from there`
+      const advice = `run it again${orRemove}`
       throw new Error(`a restore into ${dataDir} has not finished: ${advice}`)
     }
     const giveUp = (error: unknown): Promise<never> => Promise.reject(error)

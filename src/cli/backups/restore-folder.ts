@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { readdir, rename, rm, rmdir } from 'node:fs/promises'
 import { join, relative, sep } from 'node:path'
 import { makeFolder, syncFolder } from '../../member/real-world/index.ts'
-import { REGISTRY_DIR, RESTORING_PREFIX } from '../local/node-names.ts'
+import { REGISTRY_DIR, RESTORED_SUFFIX, RESTORING_PREFIX } from '../local/node-names.ts'
 
 /** The folder of the Kubernetes API's keys, in the cluster's directory. */
 export const KEYS_DIR = 'object-keys'
@@ -25,24 +25,17 @@ export class RestoreFolder {
   }
 
   /**
-   * Refuses a directory with data, and removes what a killed restore has left. `backups` are the
-   * paths of backups, which may lie inside it.
+   * Refuses a directory with data, after it has cleaned up or finished a restore that was killed.
+   * `backups` are the paths of backups, which may lie inside it.
    */
   static async open(dir: string, backups: readonly string[]): Promise<RestoreFolder> {
+    if (existsSync(dir)) await settleStages(dir)
     const before = existsSync(dir) ? await readdir(dir) : undefined
     const allowed = [...BROUGHT, ...backups.map((path) => relative(dir, path).split(sep)[0])]
-    const stages = (before ?? []).filter((name) => name.startsWith(RESTORING_PREFIX))
-    const isData = (name: string): boolean =>
-      /^m\d+$/.test(name) || !(allowed.includes(name) || stages.includes(name))
-    const data = before?.find(isData)
+    const data = before?.find((name) => /^m\d+$/.test(name) || !allowed.includes(name))
     if (data !== undefined) {
       const advice = 'choose another --data-dir, or run keelson cluster wipe'
       throw new Error(`${dir} holds ${data}, and a restore never overwrites data: ${advice}`)
-    }
-    for (const stage of stages) {
-      const pid = Number(stage.slice(RESTORING_PREFIX.length))
-      if (isRunning(pid)) throw new Error(`process ${pid} is restoring into ${dir} already`)
-      await rm(join(dir, stage), { recursive: true, force: true })
     }
     const folder = new RestoreFolder(dir, before)
     await makeFolder(folder.stage)
@@ -54,14 +47,11 @@ export class RestoreFolder {
     return this.#before?.includes(KEYS_DIR) === true
   }
 
-  /** Moves the cluster into place. Without the record, which goes last, `up` refuses the data. */
+  /** Moves the cluster into place. The new name tells a later process to finish that. */
   async commit(): Promise<void> {
-    const names = (await readdir(this.stage)).filter((name) => name !== RECORD)
-    for (const name of [...names, RECORD]) {
-      await rename(join(this.stage, name), join(this.#dir, name))
-      await syncFolder(this.#dir)
-    }
-    await rmdir(this.stage)
+    await rename(this.stage, this.stage + RESTORED_SUFFIX)
+    await syncFolder(this.#dir)
+    await moveOut(this.stage + RESTORED_SUFFIX, this.#dir)
   }
 
   /** Removes what the restore has made. Only before a member has started. */
@@ -69,12 +59,39 @@ export class RestoreFolder {
     const isMade = (name: string): boolean =>
       (/^m\d+$/.test(name) || name === RECORD || BROUGHT.includes(name)) &&
       this.#before?.includes(name) !== true
-    await rm(this.stage, { recursive: true, force: true })
+    for (const stage of [this.stage, this.stage + RESTORED_SUFFIX]) {
+      await rm(stage, { recursive: true, force: true })
+    }
     for (const name of (await readdir(this.#dir)).filter(isMade)) {
       await rm(join(this.#dir, name), { recursive: true, force: true })
     }
     if (this.#before === undefined) await rmdir(this.#dir).catch(() => undefined)
   }
+}
+
+/** Removes the stages of killed restores. Finishes one that was complete, and then throws. */
+async function settleStages(dir: string): Promise<void> {
+  for (const name of (await readdir(dir)).filter((one) => one.startsWith(RESTORING_PREFIX))) {
+    const pid = Number.parseInt(name.slice(RESTORING_PREFIX.length), 10)
+    if (isRunning(pid)) throw new Error(`process ${pid} is restoring into ${dir} already`)
+    const stage = join(dir, name)
+    if (name.endsWith(RESTORED_SUFFIX) && existsSync(join(stage, RECORD))) {
+      await moveOut(stage, dir)
+      const advice = 'start it without --restore and with its --nodes, or run keelson cluster wipe'
+      throw new Error(`${dir} holds an earlier restore, which is now finished: ${advice}`)
+    }
+    await rm(stage, { recursive: true, force: true })
+  }
+}
+
+/** Can be repeated after a kill. Without the record, which goes last, `up` refuses the data. */
+async function moveOut(stage: string, dir: string): Promise<void> {
+  const names = (await readdir(stage)).filter((name) => name !== RECORD)
+  for (const name of [...names, RECORD]) {
+    await rename(join(stage, name), join(dir, name))
+    await syncFolder(dir)
+  }
+  await rmdir(stage)
 }
 
 function isRunning(pid: number): boolean {

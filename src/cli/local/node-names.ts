@@ -27,6 +27,9 @@ export const REGISTRY_LOG = 'registry.log'
 /** Begins the name of the folder in which `up --restore` builds a cluster. A pid follows. */
 export const RESTORING_PREFIX = '.restoring-'
 
+/** Ends that folder's name once the cluster in it is complete, and is being moved into place. */
+export const RESTORED_SUFFIX = '-complete'
+
 /** A node that runs containers, as `up` shows it. */
 export interface NodeView {
   readonly name: string

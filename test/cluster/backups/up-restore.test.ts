@@ -4,6 +4,7 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  renameSync,
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
@@ -87,4 +88,24 @@ t.test('without the keys it says what is lost, and works with new ones', async (
   const renewed = placeOf(fresh, up.kubeconfig)
   t.match(await podOf(renewed), { metadata: { uid: metadata?.uid } })
   t.equal((await ask(renewed, 'GET', '/api', withToken)).status, 401)
+  await up.program.end('SIGINT')
+})
+
+t.test('a restore that was killed while it moved its files is finished', async (t) => {
+  const fresh = join(dir, 'fresh')
+  const stage = join(fresh, '.restoring-0-complete')
+  mkdirSync(stage)
+  for (const name of ['object-keys', 'cluster.json'])
+    renameSync(join(fresh, name), join(stage, name))
+  const up = ['up', '--json', '--runtime=simulated', '--members=1', `--data-dir=${fresh}`]
+  t.match(await keelson(t, up), { code: 1, err: /has not finished: run it again\n/ })
+  const repeated = await keelson(t, [...up, `--restore=${keyless}`])
+  t.match(repeated, { code: 1, err: /now finished: start it without --restore/ })
+  t.notOk(existsSync(stage))
+  const { kubeconfig } = await startUp(t, fresh, [
+    '--runtime=simulated',
+    '--members=1',
+    '--nodes=2',
+  ])
+  t.match(await podOf(placeOf(fresh, kubeconfig)), { metadata: { uid: metadata?.uid } })
 })
