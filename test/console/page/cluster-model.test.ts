@@ -17,9 +17,7 @@ import { CronJob, Job } from '../../../src/kube/api/generated/batch.ts'
 import { Event, Node, Pod, Secret, Service } from '../../../src/kube/api/generated/core.ts'
 import { EndpointSlice } from '../../../src/kube/api/generated/discovery.ts'
 import { controllerReference } from '../../../src/kube/api/objects/owners.ts'
-import { asJson, type Draft } from '../../../src/kube/api/objects/resource.ts'
-import type { KubeObject, Resource } from '../../../src/kube/api/objects/resource.ts'
-import { summarizePod } from '../../../src/kube/apiserver/tables/pod-cells.ts'
+import type { Draft, KubeObject, Resource } from '../../../src/kube/api/objects/resource.ts'
 
 const TIME = '2026-01-01T00:00:00Z'
 const template = { spec: { containers: [{ name: 'app', image: 'web:1', resources: {} }] } }
@@ -58,43 +56,6 @@ function verdict(workload: Workload, given: Partial<Dependents> = {}): string {
   const { text, detail, reason } = rolloutOf(workload, dependents)
   return [text, detail, reason].filter(Boolean).join(' | ')
 }
-
-t.test('a pod has the status, readiness and restarts that kubectl prints', (t) => {
-  const states = [
-    { state: { waiting: { reason: 'PodInitializing' } } },
-    { state: { waiting: { reason: 'CrashLoopBackOff' } }, restartCount: 3 },
-    { state: { running: {} }, started: true },
-    { state: { running: {} }, started: true, ready: true, restartCount: 1 },
-    { state: { terminated: { exitCode: 0, reason: 'Completed' } } },
-    { state: { terminated: { exitCode: 137, signal: 9 } } },
-    { state: { terminated: { exitCode: 2 } } },
-  ].map((one) => ({ ready: false, restartCount: 0, ...one }))
-  const triples = states.flatMap((a) =>
-    states.flatMap((b) => states.map((c) => [a, b, c] as const)),
-  )
-  const differing = triples.flatMap(([init, first, second]) =>
-    [undefined, 'Always' as const].flatMap((restartPolicy) =>
-      [undefined, TIME].flatMap((deletionTimestamp) => {
-        if (restartPolicy === undefined && init.ready) return []
-        const pod = make(Pod, 'p', {
-          metadata: { deletionTimestamp },
-          spec: { initContainers: [{ name: 'i', restartPolicy }], containers: [{}, {}] },
-          status: {
-            phase: 'Running',
-            initContainerStatuses: [{ name: 'i', ...init }],
-            containerStatuses: [first, second],
-          },
-        })
-        const { text, ready, restarts } = podStatus(pod)
-        const printed = summarizePod(asJson(pod))
-        const ours = [text, ready, restarts].join()
-        return ours === [printed.status, printed.ready, printed.restarts].join() ? [] : [pod]
-      }),
-    ),
-  )
-  t.strictSame(differing.slice(0, 2), [])
-  t.end()
-})
 
 t.test('a pod has a stage, and a problem if it fails or finds no node', (t) => {
   const seen = (draft: Draft<Pod>) => {

@@ -3,7 +3,7 @@ import t from 'tap'
 import { durationText, type Cell } from '../../../src/kube/apiserver/tables/cells.ts'
 import { columnsOf } from '../../../src/kube/apiserver/tables/kind-columns.ts'
 import { textOf } from '../../../src/kube/api/json.ts'
-import { summarizePod } from '../../../src/kube/apiserver/tables/pod-cells.ts'
+import { podCells } from '../../../src/kube/apiserver/tables/pod-cells.ts'
 import { builtInKinds } from '../../../src/kube/api/kinds.ts'
 import type { JsonObject, JsonValue } from '../../../src/proto/index.ts'
 
@@ -47,7 +47,7 @@ function pod(status: JsonObject, more: JsonObject = {}): JsonObject {
 }
 
 function look(...args: Parameters<typeof pod>): string {
-  const { ready, status, restarts } = summarizePod(pod(...args))
+  const { ready, status, restarts } = podCells(pod(...args))
   return `${ready} ${status} ${textOf(atNow(restarts))}`
 }
 
@@ -87,6 +87,14 @@ t.test('a pod that begins says how far it is', (t) => {
   t.equal(of({ running: {} }), '1/2 Init:1/2 0')
   t.equal(of({ waiting: { reason: 'ImagePullBackOff' } }), '1/2 Init:ImagePullBackOff 0')
   t.equal(of({ terminated: { exitCode: 1, reason: 'Error' } }), '1/2 Init:Error 0')
+  t.equal(of({ terminated: { exitCode: 137, signal: 9 } }), '1/2 Init:Signal:9 0')
+  const copied = { name: 'copy', restartCount: 4, state: { terminated: { exitCode: 0 } } }
+  const begun = {
+    phase: 'Running',
+    initContainerStatuses: [{ ...sidecar, restartCount: 1 }, copied],
+    containerStatuses: [{ ready: true, restartCount: 2, state: { running: {} } }],
+  }
+  t.equal(look(begun, { spec }), '2/2 Running 3', 'afterwards only sidecars count')
   t.end()
 })
 

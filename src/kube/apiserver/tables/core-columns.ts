@@ -3,7 +3,7 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { isObject, textIn, textOf } from '../../api/json.ts'
 import { at, isTrue, labels, listAt, objectsAt, size, someOf, text, type Cell } from './cells.ts'
 import { AGE, column, NAME, integerColumn, type Column, type Columns } from './columns.ts'
-import { summarizePod, readinessGates } from './pod-cells.ts'
+import { podCells, readinessGates } from './pod-cells.ts'
 
 const NONE = '<none>'
 const MODES = { ReadWriteOnce: 'RWO', ReadOnlyMany: 'ROX', ReadWriteMany: 'RWX' }
@@ -192,9 +192,9 @@ export const coreColumns: Columns = {
   ],
   '/Pod': [
     NAME,
-    column('Ready', (pod) => summarizePod(pod).ready),
-    column('Status', (pod) => summarizePod(pod).status),
-    column('Restarts', (pod) => summarizePod(pod).restarts),
+    column('Ready', (pod) => podCells(pod).ready),
+    column('Status', (pod) => podCells(pod).status),
+    column('Restarts', (pod) => podCells(pod).restarts),
     AGE,
     column('IP', (pod) => textOf(objectsAt(pod, 'status.podIPs')[0]?.['ip']) || NONE, 1),
     column('Node', text('spec.nodeName', NONE), 1),

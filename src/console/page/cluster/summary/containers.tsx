@@ -1,9 +1,10 @@
 import type { VNode } from 'preact'
 import type { Container, ContainerStatus, Pod } from '../../../../kube/api/generated/core.ts'
+import { reasonOf } from '../../../../kube/api/objects/pod-summary.ts'
 import { isSidecar } from '../../../../kube/api/objects/pods.ts'
 import { Card, Facts } from '../../kit/layout.tsx'
 import { Age } from '../../kube/age.tsx'
-import { isStarting, reasonOf } from '../model/pod-status.ts'
+import { isStarting } from '../model/pod-status.ts'
 import type { Status } from '../model/status.ts'
 import { StatusBadge } from '../parts/labels.tsx'
 
@@ -63,7 +64,7 @@ function stateOf(status: ContainerStatus | undefined): Status {
   if (status?.state.running !== undefined) {
     return status.ready ? { text: 'Running', tone: 'good' } : { text: 'Not ready', tone: 'warn' }
   }
-  const text = reasonOf(status?.state ?? {}) ?? 'Pending'
+  const text = reasonOf(status?.state) ?? 'Pending'
   if (status?.state.terminated?.exitCode === 0) return { text, tone: 'muted' }
   return { text, tone: isStarting(text) ? 'info' : 'bad' }
 }
