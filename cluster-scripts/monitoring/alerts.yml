@@ -236,12 +236,16 @@ groups:
             Handle the store's alerts first. Then check admission webhooks, and
             `kubectl get apiservices` for extension servers that are down.
 
-      # Lists grow with the cluster, and streams wait for pods.
+      # Lists grow with the cluster, and streams wait for pods. With fewer than 300 requests in
+      # five minutes, the 99th percentile is only the slowest two or three.
       - alert: KeelsonApiSlow
         expr: |
           histogram_quantile(0.99, sum by (cluster, instance, le) (rate(
             apiserver_request_duration_seconds_bucket{job="keelson-api", verb!~"LIST|WATCH|CONNECT"}[5m]
           ))) > 1
+            and sum by (cluster, instance) (rate(
+              apiserver_request_duration_seconds_bucket{job="keelson-api", verb!~"LIST|WATCH|CONNECT", le="+Inf"}[5m]
+            )) >= 1
         for: 10m
         labels: { severity: warning }
         annotations:

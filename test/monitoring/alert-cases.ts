@@ -50,6 +50,9 @@ const QUIET: Readonly<Record<string, History>> = {
     ...on('store', 'm1', { etcd_server_proposals_committed_total: gauge(1e9) }, 'b'),
     ...on('store', 'm1', { etcd_server_proposals_applied_total: gauge(1e9) }, 'b'),
   },
+  'an idle API server has a slow request each minute': api(
+    latency('apiserver_request_duration_seconds', 1 / 60, 'verb="PUT",', 0.5),
+  ),
   'a pod waits for five minutes': api({
     'scheduler_pending_pods{queue="unschedulable"}': gauge(0, 1, 5),
   }),

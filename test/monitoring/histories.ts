@@ -42,14 +42,14 @@ export function onEach(names: readonly string[], of: (name: string) => History):
   return Object.fromEntries(names.flatMap((name) => Object.entries(of(name))))
 }
 
-/** A histogram of 10 observations a second. In the fault, `slow` of them take 2 to 4 seconds. */
-export function latency(name: string, slow: number, labels = ''): History {
+/** A histogram of `all` observations a second. In the fault, `slow` of them take 2 to 4 seconds. */
+export function latency(name: string, slow: number, labels = '', all = 10): History {
   const bucket = (le: string): string => `${name}_bucket{${labels}le="${le}"}`
   return {
-    [bucket('0.01')]: counter(10, 10 - slow),
-    [bucket('2')]: counter(10, 10 - slow),
-    [bucket('4')]: counter(10),
-    [bucket('+Inf')]: counter(10),
+    [bucket('0.01')]: counter(all, all - slow),
+    [bucket('2')]: counter(all, all - slow),
+    [bucket('4')]: counter(all),
+    [bucket('+Inf')]: counter(all),
   }
 }
 
