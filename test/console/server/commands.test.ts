@@ -103,6 +103,13 @@ void t.test('the console of keelson up', async (t) => {
   })
 })
 
+void t.test('keelson up --no-console serves none, and keelson console says why', async (t) => {
+  const { dir, record } = await startUp(t, ['--members=1', '--nodes=0', '--no-console'])
+  t.strictSame([record.console, record.consoleLink], [undefined, undefined])
+  const asked = await keelson(t, ['console', '--data-dir', dir])
+  t.match(asked, { code: 1, err: /started with --no-console/ })
+})
+
 const noEtcd = findProgram('etcd') === undefined && 'NOT TESTED: etcd is not on PATH'
 void t.test('keelson console serves a real etcd', { skip: noEtcd }, async (t) => {
   const { url } = await serve(t, 'etcd', temporaryDir(t), await freePlace(), ['--bcrypt-cost=4'])
