@@ -17,6 +17,7 @@ export const QUICK = [
   'kube/scheduler/',
   'kube/node/',
   'kube/host/',
+  'kube/csi/',
   'kube/addons/',
   'kube/network/pod-network',
   'kube/network/policy/pod-rules',

@@ -6,13 +6,13 @@ import { fileURLToPath } from 'node:url'
 export const protoFolder: string = fileURLToPath(new URL('../../../proto', import.meta.url))
 
 /**
- * Paths of the store's or of CRI's .proto files, relative to `protoFolder`. They are sorted,
+ * Paths of the store's, CRI's or CSI's .proto files, relative to `protoFolder`. They are sorted,
  * because generated text depends on the order.
  */
-export function protoFiles(part: 'store' | 'cri' = 'store'): readonly string[] {
+export function protoFiles(part: 'store' | 'cri' | 'csi' = 'store'): readonly string[] {
   return readdirSync(protoFolder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && entry.name.endsWith('.proto'))
     .map((entry) => relative(protoFolder, join(entry.parentPath, entry.name)))
-    .filter((path) => path.startsWith('cri/') === (part === 'cri'))
+    .filter((path) => (/^(cri|csi)\//.exec(path)?.[1] ?? 'store') === part)
     .toSorted()
 }

@@ -1,5 +1,5 @@
 /**
- * Writes the generated files of src/proto/ and src/kube/node/cri/ from proto/: `npm run proto`.
+ * Writes the generated files of the store, of CRI and of CSI from proto/: `npm run proto`.
  * With `--check` it writes nothing and fails when one of them is stale.
  */
 import { readFileSync, writeFileSync } from 'node:fs'

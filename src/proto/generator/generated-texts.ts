@@ -1,18 +1,17 @@
 import { format } from 'prettier'
 import protobuf from 'protobufjs'
-import { protoFiles } from '../proto-files.ts'
-import { criTexts } from './cri-texts.ts'
 import { decodersText } from './decoders-text.ts'
 import { collect, describeEnum, describeMessage, describeService } from './describe.ts'
 import { encodersText } from './encoders-text.ts'
 import { messagesText } from './messages-text.ts'
 import { loadRoot } from './root.ts'
 import { schemasText } from './schemas-text.ts'
+import { tableTexts } from './table-texts.ts'
 import { typeNames } from './type-names.ts'
 
 const style = { parser: 'typescript', semi: false, singleQuote: true, printWidth: 100 } as const
 
-/** Generates the store's and CRI's files. Returns their texts by path below `src/`. */
+/** Generates the store's, CRI's and CSI's files. Returns their texts by path below `src/`. */
 export async function generatedTexts(): Promise<ReadonlyMap<string, string>> {
   const root = loadRoot()
   const messages = collect(root, protobuf.Type).map(describeMessage)
@@ -24,7 +23,8 @@ export async function generatedTexts(): Promise<ReadonlyMap<string, string>> {
     ['proto/generated/schemas.ts', schemasText(messages, enums, methods, names)],
     ['proto/generated/decoders.ts', decodersText(messages, names)],
     ['proto/generated/encoders.ts', encodersText(messages, names)],
-    ...criTexts(loadRoot(protoFiles('cri'))),
+    ...tableTexts('cri', 'kube/node/cri/generated'),
+    ...tableTexts('csi', 'kube/csi/generated'),
   ] as const
   const formatted = texts.map(async ([file, text]) => [file, await format(text, style)] as const)
   return new Map(await Promise.all(formatted))

@@ -18,6 +18,6 @@ export function readerOf(live: readonly KubeObject[]): Pick<KubeClient, 'get' | 
 /** Runs the live checks of a plan. Rejects if these objects contradict one. */
 export async function runChecks(plan: Plan<unknown>, ...live: KubeObject[]): Promise<void> {
   for (const write of writesOf(plan)) {
-    if (write.verb === 'task') await write.run(readerOf(live) as KubeClient)
+    if (write.verb === 'task') await write.run(readerOf(live) as KubeClient, () => {})
   }
 }

@@ -84,7 +84,7 @@ export class Execution {
     const write = planned.verb === 'create' ? this.#named(planned) : planned
     try {
       this.#leading.throwIfAborted()
-      if (write.verb === 'task') return await write.run(this.#world.client)
+      if (write.verb === 'task') return await write.run(this.#world.client, this.#report)
       if (await this.#isRequiredGone(write)) {
         return void this.failures.push({ write, message: 'its owner is gone', isTransient: true })
       }

@@ -31,7 +31,8 @@ export type ObjectWrite = WriteOptions & { readonly resource: Resource } & (
 export interface Task {
   readonly verb: 'task'
   readonly description: string
-  readonly run: (client: KubeClient) => Promise<void>
+  /** `report` records an Event. */
+  readonly run: (client: KubeClient, report: (notice: Notice) => void) => Promise<void>
 }
 
 /** Something that a plan asks the runner to do. */

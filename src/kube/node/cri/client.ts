@@ -1,7 +1,7 @@
+import { decode, encode } from '../../../proto/tables/index.ts'
 import { RpcError, UnixClient, type UnixCallOptions } from '../../../rpc/grpc-js/unix/index.ts'
-import { decode, encode } from './codec.ts'
 import type { Envelope, Methods } from './generated/messages.ts'
-import { methodRows } from './generated/schemas.ts'
+import * as tables from './generated/schemas.ts'
 
 /** The kubelet's limit for a call to the runtime. */
 export const CALL_TIMEOUT_MS = 120_000
@@ -28,12 +28,16 @@ export class CriClient {
     request: Methods[M]['request'],
     options: Partial<UnixCallOptions> = {},
   ): Promise<Methods[M]['response']> {
-    const [service, requestType, responseType] = methodRows[method]
-    const reply = await this.#client.unary(`/${service}/${method}`, encode(requestType, request), {
-      timeoutMs: options.timeoutMs ?? CALL_TIMEOUT_MS,
-      signal: options.signal,
-    })
-    return decode(responseType, reply)
+    const [service, requestType, responseType] = tables.methodRows[method]
+    const reply = await this.#client.unary(
+      `/${service}/${method}`,
+      encode(tables, requestType, request),
+      {
+        timeoutMs: options.timeoutMs ?? CALL_TIMEOUT_MS,
+        signal: options.signal,
+      },
+    )
+    return decode(tables, responseType, reply)
   }
 
   /** Follows containerd's events that match one of the filters. Resolves with why they ended. */
@@ -42,9 +46,9 @@ export class CriClient {
     onEvent: (event: Envelope) => void,
     signal: AbortSignal,
   ): Promise<Error> {
-    const [service, requestType, responseType] = methodRows.Subscribe
-    const onReply = (reply: Buffer): void => onEvent(decode(responseType, reply))
-    const request = encode(requestType, { filters })
+    const [service, requestType, responseType] = tables.methodRows.Subscribe
+    const onReply = (reply: Buffer): void => onEvent(decode(tables, responseType, reply))
+    const request = encode(tables, requestType, { filters })
     return this.#client.follow(`/${service}/Subscribe`, request, onReply, signal)
   }
 

@@ -148,7 +148,7 @@ t.test('the scale of a custom owner is read from its subresource', async (t) => 
       update: (_: unknown, written: PodDisruptionBudget) => (status = written.status),
     }
     const [write] = writesOf(planFor(budget({ maxUnavailable: 1 }), pods))
-    if (write?.verb === 'task') await write.run(client as unknown as KubeClient)
+    if (write?.verb === 'task') await write.run(client as unknown as KubeClient, () => {})
     return status
   }
   t.has(await statusWith('herds', 'herds/scale'), { expectedPods: 2, disruptionsAllowed: 1 })

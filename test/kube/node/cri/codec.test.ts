@@ -1,9 +1,10 @@
 import { loadSync, type MessageTypeDefinition } from '@grpc/proto-loader'
 import t from 'tap'
 import { CriClient, hasStatus } from '../../../../src/kube/node/cri/client.ts'
-import { decode, encode } from '../../../../src/kube/node/cri/codec.ts'
 import type { ContainerConfig } from '../../../../src/kube/node/cri/generated/messages.ts'
+import * as tables from '../../../../src/kube/node/cri/generated/schemas.ts'
 import { protoFolder } from '../../../../src/proto/index.ts'
+import { decode, encode } from '../../../../src/proto/tables/index.ts'
 
 const definitions = loadSync('cri/api.proto', {
   includeDirs: [protoFolder],
@@ -29,8 +30,8 @@ void t.test('the codec agrees with protobufjs in both directions', (t) => {
     },
   }
   const { serialize, deserialize } = reference('ContainerConfig')
-  t.strictSame(deserialize(encode('ContainerConfig', config)), config)
-  t.strictSame(decode('ContainerConfig', serialize(config)), config)
+  t.strictSame(deserialize(encode(tables, 'ContainerConfig', config)), config)
+  t.strictSame(decode(tables, 'ContainerConfig', serialize(config)), config)
   t.end()
 })
 
@@ -38,11 +39,11 @@ void t.test('decoding fills in enums, skips unknown fields and refuses a cut mes
   const status = { id: 'a', exitCode: -1, startedAt: 1.8e18 }
   const bytes = reference('ContainerStatus').serialize(status)
   const unknown = Buffer.from('f00601f906' + '00'.repeat(8) + 'fa060161', 'hex')
-  t.strictSame(decode('ContainerStatus', Buffer.concat([unknown, bytes])), {
+  t.strictSame(decode(tables, 'ContainerStatus', Buffer.concat([unknown, bytes])), {
     ...status,
     state: 'CONTAINER_CREATED',
   })
-  t.throws(() => decode('ContainerStatus', bytes.subarray(0, 2)), RangeError)
+  t.throws(() => decode(tables, 'ContainerStatus', bytes.subarray(0, 2)), RangeError)
   t.end()
 })
 

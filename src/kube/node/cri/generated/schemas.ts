@@ -1,6 +1,6 @@
 // Generated from proto/cri by `npm run proto`. Do not edit.
 
-import type { FieldRow, MethodRow } from '../schema.ts'
+import type { FieldRow, MethodRow } from '../../../../proto/tables/index.ts'
 import type { Methods } from './messages.ts'
 
 /** The fields of each message. */

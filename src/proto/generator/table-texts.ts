@@ -1,16 +1,23 @@
+import { relative } from 'node:path'
 import protobuf from 'protobufjs'
+import { protoFiles } from '../proto-files.ts'
 import type { FieldSchema, MessageSchema, MethodSchema } from '../schema.ts'
 import { collect, describeEnum, describeMessage, describeService } from './describe.ts'
+import { loadRoot } from './root.ts'
 
-const HEAD = '// Generated from proto/cri by `npm run proto`. Do not edit.'
 const SCALARS: Readonly<Record<string, string>> = {
   bool: 'boolean',
   bytes: 'Buffer',
   string: 'string',
 }
 
-/** CRI's types, and the tables that the node agent's codec reads. Returns texts by path. */
-export function criTexts(root: protobuf.Root): readonly (readonly [string, string])[] {
+/** A protocol's types and the tables for proto/tables, as texts by their paths in `folder`. */
+export function tableTexts(
+  part: 'cri' | 'csi',
+  folder: string,
+): readonly (readonly [string, string])[] {
+  const head = `// Generated from proto/${part} by \`npm run proto\`. Do not edit.`
+  const root = loadRoot(protoFiles(part))
   const messages = collect(root, protobuf.Type).map(describeMessage)
   const enums = collect(root, protobuf.Enum).map(describeEnum)
   const methods = collect(root, protobuf.Service).flatMap(describeService)
@@ -18,10 +25,10 @@ export function criTexts(root: protobuf.Root): readonly (readonly [string, strin
     const union = Object.keys(values).map((value) => `'${value}'`)
     return `/** ${name} */\nexport type ${simple(name)} = ${union.join(' | ')}`
   })
-  const types = [HEAD, ...unions, ...messages.map(messageType), methodsType(methods)]
+  const types = [head, ...unions, ...messages.map(messageType), methodsType(methods)]
   const tables = [
-    HEAD,
-    `import type { FieldRow, MethodRow } from '../schema.ts'\n` +
+    head,
+    `import type { FieldRow, MethodRow } from '${relative(folder, 'proto/tables/index.ts')}'\n` +
       `import type { Methods } from './messages.ts'`,
     table(
       'messageFields',
@@ -43,8 +50,8 @@ export function criTexts(root: protobuf.Root): readonly (readonly [string, strin
     ),
   ]
   return [
-    ['kube/node/cri/generated/messages.ts', types.join('\n\n')],
-    ['kube/node/cri/generated/schemas.ts', tables.join('\n\n')],
+    [`${folder}/messages.ts`, types.join('\n\n')],
+    [`${folder}/schemas.ts`, tables.join('\n\n')],
   ]
 }
 

@@ -1,7 +1,25 @@
-// A protobuf codec that reads the generated tables. A reflection library would cost the agent 6 MB,
-// and the store's codecs are straight-line code that is ten times as long as these tables.
-import { enumValues, messageFields } from './generated/schemas.ts'
-import type { FieldRow } from './schema.ts'
+/**
+ * proto/tables: a protobuf codec that reads generated tables, for CRI and CSI. A reflection library
+ * would cost the agent 6 MB, and the store's codecs are straight-line code that is ten times as
+ * long as these tables. It has an entry of its own, so that the agent does not load those.
+ */
+
+/** A field of a message. `type` names a scalar type, a message or an enum. */
+export type FieldRow = readonly [
+  number: number,
+  name: string,
+  type: string,
+  shape?: 'repeated' | 'map',
+]
+
+/** A method: the full name of its service, and the names of its messages. */
+export type MethodRow = readonly [service: string, request: string, response: string]
+
+/** The generated tables of one protocol. */
+export interface Tables {
+  readonly messageFields: Readonly<Record<string, readonly FieldRow[]>>
+  readonly enumValues: Readonly<Record<string, Readonly<Record<string, number>>>>
+}
 
 type Fields = Record<string, unknown>
 type Cursor = { readonly bytes: Buffer; at: number }
@@ -13,37 +31,42 @@ const MAP_ENTRY: readonly FieldRow[] = [
 ]
 
 /** Encodes a message of the named type. Undefined fields are left out. */
-export function encode(type: string, message: object): Buffer {
-  return encodeFields(messageFields[type] ?? [], message as Fields)
+export function encode(tables: Tables, type: string, message: object): Buffer {
+  return encodeFields(tables, tables.messageFields[type] ?? [], message as Fields)
 }
 
 /** Decodes a message of the named type. An absent enum gets its zero value; others stay absent. */
-export function decode(type: string, bytes: Buffer): object {
-  return decodeFields(messageFields[type] ?? [], bytes)
+export function decode(tables: Tables, type: string, bytes: Buffer): object {
+  return decodeFields(tables, tables.messageFields[type] ?? [], bytes)
 }
 
-function encodeFields(rows: readonly FieldRow[], message: Fields): Buffer {
+function encodeFields(tables: Tables, rows: readonly FieldRow[], message: Fields): Buffer {
   const parts = rows.flatMap(([number, name, type, shape]) => {
     const value = message[name]
     if (value === undefined) return []
     if (shape === 'map') {
       return Object.entries(value as Fields).flatMap(([key, text]) =>
-        delimited(number, encodeFields(MAP_ENTRY, { key, value: text })),
+        delimited(number, encodeFields(tables, MAP_ENTRY, { key, value: text })),
       )
     }
     const items = shape === 'repeated' ? (value as readonly unknown[]) : [value]
-    return items.flatMap((item) => encodeValue(number, type, item))
+    return items.flatMap((item) => encodeValue(tables, number, type, item))
   })
   return Buffer.concat(parts)
 }
 
-function encodeValue(number: number, type: string, value: unknown): readonly Buffer[] {
-  if (type in messageFields) return delimited(number, encode(type, value as object))
+function encodeValue(
+  tables: Tables,
+  number: number,
+  type: string,
+  value: unknown,
+): readonly Buffer[] {
+  if (type in tables.messageFields) return delimited(number, encode(tables, type, value as object))
   if (type === 'string') return delimited(number, Buffer.from(value as string))
   if (type === 'bytes') return delimited(number, value as Buffer)
   return [
     varint(number * 8 + WIRE.varint),
-    varint(Number(enumValues[type]?.[value as string] ?? value)),
+    varint(Number(tables.enumValues[type]?.[value as string] ?? value)),
   ]
 }
 
@@ -58,46 +81,52 @@ function varint(value: number): Buffer {
   return Buffer.from([...bytes, Number(rest)])
 }
 
-function decodeFields(rows: readonly FieldRow[], bytes: Buffer): Fields {
+function decodeFields(tables: Tables, rows: readonly FieldRow[], bytes: Buffer): Fields {
   const message: Fields = {}
-  for (const [, name, type] of rows) if (type in enumValues) message[name] = numberAs(type, 0n)
+  for (const [, name, type] of rows)
+    if (type in tables.enumValues) message[name] = numberAs(tables, type, 0n)
   const cursor = { bytes, at: 0 }
   while (cursor.at < bytes.length) {
     const tag = Number(readVarint(cursor))
     const raw = readValue(cursor, tag & 7)
     const row = rows.find(([number]) => number === tag >>> 3)
-    if (row !== undefined) setField(message, row, raw)
+    if (row !== undefined) setField(tables, message, row, raw)
   }
   return message
 }
 
-function setField(message: Fields, [, name, type, shape]: FieldRow, raw: bigint | Buffer): void {
+function setField(
+  tables: Tables,
+  message: Fields,
+  [, name, type, shape]: FieldRow,
+  raw: bigint | Buffer,
+): void {
   if (shape === 'map' && typeof raw !== 'bigint') {
-    const { key = '', value = '' } = decodeFields(MAP_ENTRY, raw)
+    const { key = '', value = '' } = decodeFields(tables, MAP_ENTRY, raw)
     const map = (message[name] ??= {}) as Fields
     map[key as string] = value
     return
   }
-  const values = valuesOf(type, raw)
+  const values = valuesOf(tables, type, raw)
   if (shape === 'repeated') ((message[name] ??= []) as unknown[]).push(...values)
   else message[name] = values.at(-1)
 }
 
-function valuesOf(type: string, raw: bigint | Buffer): readonly unknown[] {
-  if (typeof raw === 'bigint') return [numberAs(type, raw)]
-  if (type in messageFields) return [decode(type, raw)]
+function valuesOf(tables: Tables, type: string, raw: bigint | Buffer): readonly unknown[] {
+  if (typeof raw === 'bigint') return [numberAs(tables, type, raw)]
+  if (type in tables.messageFields) return [decode(tables, type, raw)]
   if (type === 'string') return [raw.toString()]
   if (type === 'bytes') return [raw]
   const packed = { bytes: raw, at: 0 }
   const values: unknown[] = []
-  while (packed.at < raw.length) values.push(numberAs(type, readVarint(packed)))
+  while (packed.at < raw.length) values.push(numberAs(tables, type, readVarint(packed)))
   return values
 }
 
-function numberAs(type: string, raw: bigint): unknown {
+function numberAs(tables: Tables, type: string, raw: bigint): unknown {
   if (type === 'bool') return raw !== 0n
   const value = Number(type.startsWith('uint') ? raw : BigInt.asIntN(64, raw))
-  const values = enumValues[type]
+  const values = tables.enumValues[type]
   return values === undefined ? value : Object.keys(values).find((name) => values[name] === value)
 }
 
@@ -106,7 +135,7 @@ function readValue(cursor: Cursor, wireType: number): bigint | Buffer {
   const fixed = wireType === WIRE.fixed64 ? 8 : wireType === WIRE.fixed32 ? 4 : undefined
   const length = fixed ?? Number(readVarint(cursor))
   cursor.at += length
-  if (cursor.at > cursor.bytes.length) throw new RangeError('CRI message ends inside a field')
+  if (cursor.at > cursor.bytes.length) throw new RangeError('the message ends inside a field')
   return cursor.bytes.subarray(cursor.at - length, cursor.at)
 }
 

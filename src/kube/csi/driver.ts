@@ -1,0 +1,84 @@
+/**
+ * kube/csi: the Container Storage Interface, as the node agent and the add-ons share it. A driver
+ * is called the same way on a socket, inside the agent's process, and through an agent's API.
+ */
+import { errorText, KeelsonError } from '../../base/index.ts'
+import type { StatusName } from '../../rpc/index.ts'
+import type { ClientWorld } from '../client/world.ts'
+import type { Methods, NodeGetInfoResponse } from './generated/messages.ts'
+
+/** The methods of CSI's three services and of plugin registration. */
+export type CsiMethod = keyof Methods
+
+/** A call that failed, with its gRPC status. */
+export class CsiError extends KeelsonError<StatusName> {}
+
+/** Calls one driver. A failed call rejects with {@link CsiError}. */
+export interface Csi {
+  call<M extends CsiMethod>(
+    method: M,
+    request: Methods[M]['request'],
+  ): Promise<Methods[M]['response']>
+}
+
+/** The methods that a driver implements. They fail by throwing {@link CsiError}. */
+export type CsiHandlers = {
+  readonly [M in CsiMethod]?: (
+    request: Methods[M]['request'],
+  ) => Methods[M]['response'] | Promise<Methods[M]['response']>
+}
+
+/** Where a built-in driver runs. `dir` is its own, and may not exist yet. */
+export interface DriverPlace {
+  readonly nodeName: string
+  readonly dir: string
+  readonly world: ClientWorld
+}
+
+/** A driver inside the agent's process. It is registered at once, and loaded on its first call. */
+export interface BuiltInDriver {
+  readonly name: string
+  readonly nodeInfo: (nodeName: string) => NodeGetInfoResponse
+  readonly load: (place: DriverPlace) => Promise<CsiHandlers>
+}
+
+/** After these, the driver may still be at work, or may have done the work. */
+const UNSETTLED: readonly StatusName[] = ['Canceled', 'DeadlineExceeded', 'Unavailable', 'Aborted']
+
+/** Calls handlers directly. Errors come out as a gRPC server would send them. */
+export function inProcess(handlers: CsiHandlers): Csi {
+  return {
+    async call(method, request) {
+      const handler = handlers[method]
+      if (handler === undefined) throw new CsiError('Unimplemented', `unknown method ${method}`)
+      try {
+        return await handler(request)
+      } catch (error) {
+        if (error instanceof CsiError) throw error
+        throw new CsiError('Internal', errorText(error), { cause: error })
+      }
+    },
+  }
+}
+
+/** Whether a call failed with one of these statuses. */
+export function hasCsiCode(error: unknown, ...codes: readonly StatusName[]): error is CsiError {
+  return error instanceof CsiError && codes.includes(error.code)
+}
+
+/** Whether the driver has answered that the call failed, so that nothing of it is under way. */
+export function isFinal(error: unknown): boolean {
+  return error instanceof CsiError && !UNSETTLED.includes(error.code)
+}
+
+/** An error as Events show it: that of a driver with its status, in the words of gRPC for Go. */
+export function csiErrorText(error: unknown): string {
+  if (!(error instanceof CsiError)) return errorText(error)
+  return `rpc error: code = ${error.code} desc = ${error.message}`
+}
+
+/** An agent's answer to `POST /csi/DRIVER/METHOD`. */
+export interface RelayedAnswer {
+  readonly response?: object
+  readonly error?: { readonly code: StatusName; readonly message: string }
+}
