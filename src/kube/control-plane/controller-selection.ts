@@ -5,6 +5,7 @@ import { CONTROLLERS } from '../controllers/index.ts'
 
 /** The older names that kube-controller-manager still takes. */
 const ALIASES: ReadonlyMap<string, string> = new Map([
+  ['attachdetach', 'persistentvolume-attach-detach-controller'],
   ['bootstrapsigner', 'bootstrap-signer-controller'],
   ['cronjob', 'cronjob-controller'],
   ['csrapproving', 'certificatesigningrequest-approving-controller'],

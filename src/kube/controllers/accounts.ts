@@ -13,6 +13,7 @@ const ACCOUNTS: ReadonlyMap<string, string> = new Map([
   ['garbage-collector-controller', 'generic-garbage-collector'],
   ['node-ipam-controller', 'node-controller'],
   ['node-lifecycle-controller', 'node-controller'],
+  ['persistentvolume-attach-detach-controller', 'attachdetach-controller'],
   ['persistentvolume-binder-controller', 'persistent-volume-binder'],
   ['persistentvolume-protection-controller', 'pv-protection-controller'],
   ['persistentvolumeclaim-protection-controller', 'pvc-protection-controller'],

@@ -15,7 +15,7 @@ import {
   Service,
 } from '../api/generated/core.ts'
 import { PodDisruptionBudget } from '../api/generated/policy.ts'
-import { StorageClass } from '../api/generated/storage.ts'
+import { CSIDriver, CSINode, StorageClass } from '../api/generated/storage.ts'
 import type { Resource } from '../api/objects/resource.ts'
 import type { KubeWorld } from '../client/cache/informers.ts'
 import { EventRecorder } from '../client/events.ts'
@@ -55,6 +55,8 @@ const READS: readonly Resource[] = [
   PersistentVolume,
   PersistentVolumeClaim,
   StorageClass,
+  CSIDriver,
+  CSINode,
   PodDisruptionBudget,
 ]
 

@@ -5,7 +5,7 @@ import {
   PersistentVolumeClaim,
   Pod,
 } from '../api/generated/core.ts'
-import { StorageClass } from '../api/generated/storage.ts'
+import { CSIDriver, CSINode, StorageClass } from '../api/generated/storage.ts'
 import { isTerminal } from '../api/objects/pods.ts'
 import { isDeleting } from '../api/objects/resource.ts'
 import { isSame } from '../api/objects/same.ts'
@@ -47,6 +47,8 @@ export class Tracker {
       informers.of(PersistentVolumeClaim).subscribe(onStorage),
       informers.of(PersistentVolume).subscribe(onStorage),
       informers.of(StorageClass).subscribe(onStorage),
+      informers.of(CSIDriver).subscribe(onStorage),
+      informers.of(CSINode).subscribe(() => this.#queue.wake('nodes')),
     ]
     signal.addEventListener('abort', () => subscriptions.forEach((unsubscribe) => unsubscribe()))
   }

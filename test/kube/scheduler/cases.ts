@@ -5,11 +5,14 @@ import {
   type TopologySpreadConstraint,
 } from '../../../src/kube/api/generated/core.ts'
 import { PodDisruptionBudget } from '../../../src/kube/api/generated/policy.ts'
+import { CSIDriver } from '../../../src/kube/api/generated/storage.ts'
+import { CSI_CONTROLLERS } from '../../../src/kube/api/objects/csi.ts'
 import type { Draft, KubeObject } from '../../../src/kube/api/objects/resource.ts'
 import type { Labels } from '../../../src/kube/api/objects/selectors.ts'
 import { stored } from '../controllers/plan-rig.ts'
 import {
   claim,
+  csiNode,
   HOST,
   mounting,
   node,
@@ -103,6 +106,11 @@ const usedOnce = [
 ]
 const allowedTopologies = [{ matchLabelExpressions: [{ key: ZONE, values: ['b'] }] }]
 const provisioner = 'example.com/disk'
+const provisioned = [storageClass('local', { provisioner }), claim('c', local)]
+const nodeLocal = stored(CSIDriver, {
+  metadata: { name: provisioner, annotations: { [CSI_CONTROLLERS]: 'node-local' } },
+  spec: {},
+})
 const selected = { 'volume.kubernetes.io/selected-node': 'n2' }
 
 // prettier-ignore
@@ -194,6 +202,19 @@ export const CASES: Record<string, Case[]> = {
       mounting('c'), 'n3'],
     ['a selected node', [...two, storageClass('local', { provisioner }),
       claim('c', { ...local, annotations: selected })], mounting('c'), 'n2'],
+    ['a node that has the driver',
+      [...two, ...provisioned, csiNode('n1'), csiNode('n2', provisioner)],
+      mounting('c'), 'n2'],
+    ['a provisioner that is no CSI driver', [...two, ...provisioned, csiNode('n1'), csiNode('n2')],
+      mounting('c'), 'n1 n2'],
+    ["a driver's limit", [node('n1'), ...provisioned, csiNode('n1', provisioner, 1),
+      claim('d', local), on('n1', 'user', mounting('d'))],
+      mounting('c'), '1 node(s) exceed max volume count'],
+    ['a volume that counts already', [node('n1'), ...provisioned, csiNode('n1', provisioner, 1),
+      on('n1', 'user', mounting('c'))], mounting('c'), 'n1'],
+    ['a clone, which decides the node', [...two, storageClass('local', { provisioner }), nodeLocal,
+      claim('c', { ...local, dataSource: { kind: 'PersistentVolumeClaim', name: 'd' } })],
+      mounting('c'), 'pod has unbound immediate PersistentVolumeClaims'],
     ['ReadWriteOncePod', [...two, ...usedOnce], mounting('c'),
       '2 node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode ' +
         'already in-use by another pod'],

@@ -5,7 +5,7 @@ import {
   Pod,
   type PodSpec,
 } from '../../../src/kube/api/generated/core.ts'
-import { StorageClass } from '../../../src/kube/api/generated/storage.ts'
+import { CSINode, StorageClass } from '../../../src/kube/api/generated/storage.ts'
 import type { Draft } from '../../../src/kube/api/objects/resource.ts'
 import type { Labels } from '../../../src/kube/api/objects/selectors.ts'
 import { stored } from '../controllers/plan-rig.ts'
@@ -70,6 +70,12 @@ export function storageClass(name: string, fields: Draft<StorageClass> = {}): St
     ...fields,
     metadata: { name, ...fields.metadata },
   })
+}
+
+/** A node's CSINode with one driver, or none. */
+export function csiNode(name: string, driver?: string, count?: number): CSINode {
+  const drivers = driver ? [{ name: driver, nodeID: name, allocatable: { count } }] : []
+  return stored(CSINode, { metadata: { name }, spec: { drivers } })
 }
 
 /** The part of a pod's spec that mounts these claims. */

@@ -1,4 +1,10 @@
-import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../generated/core.ts'
+import type {
+  Node,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+  Volume,
+} from '../generated/core.ts'
 import type { StorageClass } from '../generated/storage.ts'
 import { nanoOf } from '../quantity.ts'
 import { compareText, isDeleting } from './resource.ts'
@@ -10,6 +16,10 @@ export const BIND_COMPLETED = 'pv.kubernetes.io/bind-completed'
 export const BOUND_BY_CONTROLLER = 'pv.kubernetes.io/bound-by-controller'
 /** The node for which a claim's volume shall be provisioned. */
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node'
+/** The provisioner to which the binder has handed a claim. */
+export const PROVISIONER = 'volume.kubernetes.io/storage-provisioner'
+/** The provisioner that has made a volume, and deletes it. */
+export const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by'
 const BETA_CLASS = 'volume.beta.kubernetes.io/storage-class'
 const DEFAULT_MARKS = [
   'storageclass.kubernetes.io/is-default-class',
@@ -36,6 +46,16 @@ export function defaultClassName(
         compareText(b.creationTimestamp, a.creationTimestamp) || compareText(a.name, b.name),
     )
   return newest?.name
+}
+
+/** Whether a class's `allowedTopologies`, if it has any, include a node. */
+export function allowsNode({ allowedTopologies }: StorageClass, { metadata }: Node): boolean {
+  if (allowedTopologies === undefined) return true
+  return allowedTopologies.some(({ matchLabelExpressions }) => {
+    return matchLabelExpressions?.every(({ key, values }) => {
+      return values.some((value) => value === metadata.labels?.[key])
+    })
+  })
 }
 
 /** A copy of a claim or a volume with more annotations. */

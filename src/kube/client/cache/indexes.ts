@@ -1,4 +1,5 @@
 import { Pod, Service } from '../../api/generated/core.ts'
+import { VolumeAttachment } from '../../api/generated/storage.ts'
 import { controllerOf } from '../../api/objects/owners.ts'
 import type { KubeObject, Resource } from '../../api/objects/resource.ts'
 import { hasLabels, type Labels } from '../../api/objects/selectors.ts'
@@ -9,6 +10,13 @@ import type { View } from './view.ts'
 export const PODS_BY_NODE: Index<Pod> = {
   resource: Pod,
   termsOf: ({ spec }) => [spec.nodeName ?? ''],
+}
+
+/** Attachments by the name of their PersistentVolume. */
+export const ATTACHMENTS_BY_VOLUME: Index<VolumeAttachment> = {
+  resource: VolumeAttachment,
+  termsOf: ({ spec: { source } }) =>
+    source.persistentVolumeName ? [source.persistentVolumeName] : [],
 }
 
 /** One label of the selector is enough to find a Service from any pod that it selects. */

@@ -6,7 +6,7 @@ import type { KubeClient } from '../../client/kube-client.ts'
 import { defineController, type Controller } from '../../client/runner/controller.ts'
 import { task } from '../../client/runner/writes.ts'
 import { deleteEach } from '../delete-each.ts'
-import { hasFinalizer, removeFinalizer } from '../finalizers.ts'
+import { hasFinalizer, removeFinalizer } from '../../client/runner/finalizers.ts'
 
 const FINALIZER = 'customresourcecleanup.apiextensions.k8s.io'
 

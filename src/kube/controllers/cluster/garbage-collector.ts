@@ -2,7 +2,7 @@ import type { OwnerReference } from '../../api/generated/meta.ts'
 import { isDeleting, keyOf, type KubeObject } from '../../api/objects/resource.ts'
 import type { Controller, Plan } from '../../client/runner/controller.ts'
 import { patch, remove, task, type Write } from '../../client/runner/writes.ts'
-import { hasFinalizer, removeFinalizer } from '../finalizers.ts'
+import { hasFinalizer, removeFinalizer } from '../../client/runner/finalizers.ts'
 import type { OwnerGraph, Vertex } from './owner-graph.ts'
 import { Ownership } from './ownership.ts'
 

@@ -4,7 +4,7 @@ import { withCondition } from '../../api/objects/conditions.ts'
 import { isDeleting } from '../../api/objects/resource.ts'
 import type { View } from '../../client/cache/view.ts'
 import { defineController, watch, type Controller } from '../../client/runner/controller.ts'
-import { addFinalizer, hasFinalizer, removeFinalizer } from '../finalizers.ts'
+import { addFinalizer, hasFinalizer, removeFinalizer } from '../../client/runner/finalizers.ts'
 
 const FINALIZER = 'networking.k8s.io/service-cidr-finalizer'
 /** An API server that has not seen the deletion yet may still allocate from the range. */

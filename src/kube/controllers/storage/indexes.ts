@@ -1,4 +1,5 @@
 import { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/generated/core.ts'
+import { VolumeAttachment } from '../../api/generated/storage.ts'
 import { keyOf } from '../../api/objects/resource.ts'
 import { claimNamesOf } from '../../api/objects/volumes.ts'
 import type { Index } from '../../client/cache/cache.ts'
@@ -15,6 +16,15 @@ export const VOLUMES_BY_CLAIM: Index<PersistentVolume> = {
   termsOf: ({ spec: { claimRef } }) => [
     claimRef ? keyOf({ namespace: claimRef.namespace, name: claimRef.name ?? '' }) : '',
   ],
+}
+
+/** The attachments of PersistentVolumes by their node. Those with other names are a user's. */
+export const ATTACHMENTS_BY_NODE: Index<VolumeAttachment> = {
+  resource: VolumeAttachment,
+  termsOf: ({ metadata, spec }) =>
+    spec.source.persistentVolumeName && /^csi-[0-9a-f]{64}$/.test(metadata.name)
+      ? [spec.nodeName]
+      : [],
 }
 
 /** Pods by the keys of the claims that they use. */

@@ -9,7 +9,7 @@ import {
   type Plan,
 } from '../../client/runner/controller.ts'
 import { task, update, type Write } from '../../client/runner/writes.ts'
-import { hasFinalizer } from '../finalizers.ts'
+import { hasFinalizer } from '../../client/runner/finalizers.ts'
 import { PODS_BY_CLAIM } from './indexes.ts'
 
 const CLAIM_FINALIZER = 'kubernetes.io/pvc-protection'

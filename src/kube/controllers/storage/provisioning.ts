@@ -6,6 +6,7 @@ import {
   annotated,
   classNameOf,
   defaultClassName,
+  PROVISIONER,
   SELECTED_NODE,
 } from '../../api/objects/volumes.ts'
 import type { View } from '../../client/cache/view.ts'
@@ -14,7 +15,6 @@ import type { Plan } from '../../client/runner/controller.ts'
 import { update } from '../../client/runner/writes.ts'
 import { PODS_BY_CLAIM } from './indexes.ts'
 
-const PROVISIONER = 'volume.kubernetes.io/storage-provisioner'
 const BETA_PROVISIONER = 'volume.beta.kubernetes.io/storage-provisioner'
 
 /** Whether the claim's class delays binding until a pod's node is known. */

@@ -1,6 +1,6 @@
 import { PersistentVolume, PersistentVolumeClaim } from '../../api/generated/core.ts'
 import type { ObjectName } from '../../api/objects/resource.ts'
-import { BOUND_BY_CONTROLLER } from '../../api/objects/volumes.ts'
+import { BOUND_BY_CONTROLLER, PROVISIONED_BY } from '../../api/objects/volumes.ts'
 import type { View } from '../../client/cache/view.ts'
 import { warning } from '../../client/events.ts'
 import type { Plan } from '../../client/runner/controller.ts'
@@ -8,8 +8,6 @@ import { task, update, type Write } from '../../client/runner/writes.ts'
 
 type Phase = PersistentVolume['status']['phase']
 type VolumePlan = Plan<never, never>
-
-const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by'
 
 /** Keeps a volume's phase, and frees or releases it if its claim does not use it. */
 export function planVolume(volume: PersistentVolume, view: View): VolumePlan {

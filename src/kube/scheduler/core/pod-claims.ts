@@ -4,7 +4,8 @@ import {
   type Pod,
   type Volume,
 } from '../../api/generated/core.ts'
-import { StorageClass } from '../../api/generated/storage.ts'
+import { CSIDriver, StorageClass } from '../../api/generated/storage.ts'
+import { followsSource } from '../../api/objects/csi.ts'
 import { controllerOf } from '../../api/objects/owners.ts'
 import { isDeleting, keyOf } from '../../api/objects/resource.ts'
 import {
@@ -55,7 +56,8 @@ export function claimsOf(attempt: Attempt): PodClaims | string {
       bound.push(view.get(PersistentVolume, { name: volumeName }))
     } else if (
       volumeName === undefined &&
-      storageClass?.volumeBindingMode === 'WaitForFirstConsumer'
+      storageClass?.volumeBindingMode === 'WaitForFirstConsumer' &&
+      !followsSource(claim, view.get(CSIDriver, { name: storageClass.provisioner }))
     ) {
       delayed.push({ claim, storageClass, volumes: unreservedVolumes(claim, attempt) })
     } else {

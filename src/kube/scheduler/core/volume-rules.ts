@@ -1,12 +1,15 @@
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/generated/core.ts'
-import type { StorageClass } from '../../api/generated/storage.ts'
+import { CSINode, type StorageClass } from '../../api/generated/storage.ts'
+import { driverEntry } from '../../api/objects/csi.ts'
 import { keyOf } from '../../api/objects/resource.ts'
 import { nodeSelectorMatches } from '../../api/objects/selectors.ts'
-import { claimNamesOf, SELECTED_NODE } from '../../api/objects/volumes.ts'
+import { allowsNode, claimNamesOf, SELECTED_NODE } from '../../api/objects/volumes.ts'
+import type { Index } from '../../client/cache/cache.ts'
+import type { View } from '../../client/cache/view.ts'
 import { crowded, unsuitable, type Attempt, type FilterRule } from './attempt.ts'
-import { domainOf } from './domains.ts'
 import type { NodeState, PodQuery } from './node-state.ts'
 import { claimsOf, type DelayedClaim } from './pod-claims.ts'
+import { exceedsVolumeLimit } from './volume-limits.ts'
 
 /** How a claim gets its volume on the chosen node. Without `volume`, one is provisioned. */
 export interface VolumeChoice {
@@ -19,10 +22,16 @@ const IN_USE = crowded(
     'already in-use by another pod',
   'room',
 )
+const TOO_MANY = crowded('node(s) exceed max volume count', 'room')
 const OUT_OF_REACH = "node(s) didn't match PersistentVolume's node affinity"
 const NO_VOLUME = "node(s) didn't find available persistent volumes to bind"
 const MISSING = 'node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)'
 const NO_PROVISIONER = 'kubernetes.io/no-provisioner'
+
+const NODES_BY_DRIVER: Index<CSINode> = {
+  resource: CSINode,
+  termsOf: ({ spec }) => (spec.drivers ?? []).map(({ name }) => name),
+}
 
 /** The pod's claims are free to use, and each has or can get a volume that the node reaches. */
 export const volumeFilter: FilterRule = (attempt) => {
@@ -33,9 +42,10 @@ export const volumeFilter: FilterRule = (attempt) => {
   const isInUse = exclusiveUse(all, attempt.nodes)
   return (node) => {
     if (isInUse(node)) return IN_USE
+    if (exceedsVolumeLimit(all, node, attempt.view)) return TOO_MANY
     const reasons = [
       bound.some((volume) => volume !== undefined && !reaches(node, volume)) && OUT_OF_REACH,
-      choose(delayed, node) === undefined && NO_VOLUME,
+      choose(delayed, node, attempt.view) === undefined && NO_VOLUME,
       bound.includes(undefined) && MISSING,
     ].filter((reason) => reason !== false)
     return reasons.length === 0 ? undefined : { reasons, waitsFor: 'storage', isPreemptible: false }
@@ -45,7 +55,7 @@ export const volumeFilter: FilterRule = (attempt) => {
 /** The choices for the claims that must be bound before the pod is, on a node that fits. */
 export function volumeChoices(attempt: Attempt, node: NodeState): readonly VolumeChoice[] {
   const claims = claimsOf(attempt)
-  return typeof claims === 'string' ? [] : (choose(claims.delayed, node) ?? [])
+  return typeof claims === 'string' ? [] : (choose(claims.delayed, node, attempt.view) ?? [])
 }
 
 /** Whether a pod uses any of the `ReadWriteOncePod` claims. A trial copy replaces its original. */
@@ -70,6 +80,7 @@ function exclusiveUse(
 function choose(
   delayed: readonly DelayedClaim[],
   node: NodeState,
+  view: View,
 ): readonly VolumeChoice[] | undefined {
   const choices: VolumeChoice[] = []
   for (const { claim, storageClass, volumes } of delayed) {
@@ -80,7 +91,8 @@ function choose(
       return reaches(node, one) && choices.every((choice) => choice.volume !== one)
     })
     const isReserved = selected === undefined && volumes[0]?.spec.claimRef !== undefined
-    if (volume === undefined && (isReserved || !canProvision(storageClass, node))) return undefined
+    if (volume === undefined && (isReserved || !canProvision(storageClass, node, view)))
+      return undefined
     choices.push({ claim, volume })
   }
   return choices
@@ -91,12 +103,11 @@ function reaches({ node }: NodeState, { spec }: PersistentVolume): boolean {
   return required === undefined || nodeSelectorMatches(required, node)
 }
 
-function canProvision({ provisioner, allowedTopologies }: StorageClass, node: NodeState): boolean {
-  if (provisioner === NO_PROVISIONER) return false
-  if (allowedTopologies === undefined) return true
-  return allowedTopologies.some(({ matchLabelExpressions }) => {
-    return matchLabelExpressions?.every(({ key, values }) => {
-      return values.some((value) => value === domainOf(node, key))
-    })
-  })
+/** A node without a CSINode is simulated, and a provisioner that no node lists is no CSI driver. */
+function canProvision(storageClass: StorageClass, { node }: NodeState, view: View): boolean {
+  const { provisioner } = storageClass
+  if (provisioner === NO_PROVISIONER || !allowsNode(storageClass, node)) return false
+  const own = view.get(CSINode, node.metadata)
+  if (own === undefined || driverEntry(own, provisioner) !== undefined) return true
+  return view.find(NODES_BY_DRIVER, provisioner).length === 0
 }

@@ -1,5 +1,5 @@
-import type { KubeObject, Resource } from '../api/objects/resource.ts'
-import { patch, type Write } from '../client/runner/writes.ts'
+import type { KubeObject, Resource } from '../../api/objects/resource.ts'
+import { patch, type Write } from './writes.ts'
 
 /** Whether an object has a finalizer in its metadata. */
 export function hasFinalizer({ metadata }: KubeObject, finalizer: string): boolean {
