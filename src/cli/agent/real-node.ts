@@ -9,6 +9,7 @@ import { attachmentLister } from '../../kube/node/cri/attachments.ts'
 import { CriClient } from '../../kube/node/cri/client.ts'
 import { CriRuntime } from '../../kube/node/cri/cri-runtime.ts'
 import type { CriRuntimeOptions } from '../../kube/node/cri/parts.ts'
+import { NodeCsi } from '../../kube/node/csi/node-csi.ts'
 import { NodeHealth } from '../../kube/node/node-health.ts'
 import type { NodePods } from '../../kube/node/node-pods.ts'
 import { PodSources } from '../../kube/node/sources/pod-sources.ts'
@@ -17,6 +18,7 @@ import { serveAgentApi, type AgentApiOptions } from '../../kube/node/streams/ser
 import { RuntimeCheck } from '../../kube/node/upkeep/runtime-check.ts'
 import { Upkeep } from '../../kube/node/upkeep/upkeep.ts'
 import { PodVolumes } from '../../kube/node/volumes/pod-volumes.ts'
+import { BUILT_IN_DRIVERS } from './built-in-drivers.ts'
 import { NODE_DNS_IP, type AgentFlags } from './flags.ts'
 import { awaitSocket, describeMachine } from './host.ts'
 
@@ -39,6 +41,7 @@ export class RealNode {
   readonly #networkSysctls: NetworkSysctls
   readonly #cri: CriClient
   readonly #sources: PodSources
+  readonly #csi: NodeCsi
   readonly #volumes: PodVolumes
   readonly #health = new NodeHealth()
   readonly #listeners = new Set<(podUid: string) => void>()
@@ -52,11 +55,14 @@ export class RealNode {
     this.#networkSysctls = networkSysctls
     this.#cri = new CriClient(runtimeEndpoint)
     this.#sources = new PodSources(world)
-    this.#volumes = new PodVolumes(world, {
-      rootDir,
-      sources: this.#sources,
-      node: () => this.#node(),
+    const place = { rootDir, node: () => this.#node() }
+    this.#csi = new NodeCsi(world, {
+      ...place,
+      nodeName: setup.name,
+      builtIn: BUILT_IN_DRIVERS,
+      setInUse: (volumesInUse) => this.#health.update({ volumesInUse }),
     })
+    this.#volumes = new PodVolumes(world, { ...place, sources: this.#sources, csi: this.#csi })
   }
 
   /** Resolves when the world's signal aborts. */
@@ -77,8 +83,10 @@ export class RealNode {
       onRegistered: (pods) => {
         this.#pods = pods
         for (const listener of this.#listeners) pods.subscribe(listener)
+        this.#csi.start()
         void this.#upkeep(runtime, pods).run()
       },
+      onNode: () => this.#csi.onChange(),
     })
   }
 
@@ -141,6 +149,7 @@ export class RealNode {
       port: flags.port,
       tls,
       onCertificate,
+      callDriver: (steps, request) => this.#csi.serve(steps, request),
       cri: this.#cri,
       stats: this.#statsOnFirstUse(runtime, pods),
       pods,

@@ -2,6 +2,7 @@
  * The node agent, which does a kubelet's work: it registers a Node, keeps it alive, and runs the
  * pods that are bound to it.
  *
+ * - csi/: the CSI drivers of a real node, and their volumes.
  * - pods/: the pure state machine of a pod, and admission.
  * - probes/: the commands and requests of probes and lifecycle hooks.
  * - runtime/: the interface to a container runtime, and the simulated runtime.
@@ -49,6 +50,8 @@ export interface NodeAgentOptions {
   readonly statusDelayMs?: number | undefined
   /** Called when the Node is registered, before any pod runs. */
   readonly onRegistered?: ((pods: NodePods) => void) | undefined
+  /** Called when `NodePods.node` has changed. */
+  readonly onNode?: (() => void) | undefined
 }
 
 /** Runs one node until the signal aborts, and leaves its containers running. Waits for the API. */
@@ -75,6 +78,7 @@ export async function runNodeAgent(outer: ClientWorld, options: NodeAgentOptions
   feeds.node.subscribe((node) => {
     keeper.onNode(node)
     if (node !== undefined) pods.onNode(node)
+    options.onNode?.()
   })
   await feeds.pods.synced
   if (!world.signal.aborted) {

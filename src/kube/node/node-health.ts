@@ -10,6 +10,8 @@ export interface Health {
   readonly networkProblem?: string | undefined
   readonly pressures?: readonly Pressure[] | undefined
   readonly images?: readonly ContainerImage[] | undefined
+  /** The attachable volumes that are or may be mounted. Undefined until that is known. */
+  readonly volumesInUse?: readonly string[] | undefined
 }
 
 /** Carries a node's health from the parts that measure it to the agent, which reports it. */
@@ -24,7 +26,8 @@ export class NodeHealth {
   /** Tells the subscribers, if anything differs. */
   update(changes: Health): void {
     const next = { ...this.#current, ...changes }
-    if (isSame(next, this.#current)) return
+    const isKnownNow = next.volumesInUse !== undefined && this.#current.volumesInUse === undefined
+    if (isSame(next, this.#current) && !isKnownNow) return
     this.#current = next
     for (const onChange of this.#subscribers) onChange()
   }

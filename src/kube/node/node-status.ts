@@ -48,7 +48,7 @@ export function nodeStatus(
   const all = { ...status?.capacity, ...capacity }
   // The agent's addresses stand until a provider sets others, so pods with hostNetwork work.
   const provided = machine?.hasProvider === true ? status?.addresses : undefined
-  const images = health?.current.images
+  const { images, volumesInUse } = health?.current ?? {}
   return {
     ...status,
     capacity: all,
@@ -56,6 +56,7 @@ export function nodeStatus(
     conditions,
     nodeInfo: { ...status?.nodeInfo, ...nodeInfo, ...machine?.nodeInfo },
     ...(images && { images: images.length > 0 ? images : undefined }),
+    ...(volumesInUse && { volumesInUse: volumesInUse.length > 0 ? volumesInUse : undefined }),
     ...(machine && {
       addresses: provided ?? [
         { type: 'InternalIP', address: machine.ip },

@@ -29,7 +29,7 @@ import { serviceVariables } from './service-links.ts'
 
 /** The node on which a {@link PodConfigurer} works. */
 export interface ConfigurerOptions {
-  readonly volumes: Pick<PodVolumes, 'mounts' | 'podDir'>
+  readonly volumes: Pick<PodVolumes, 'mounts' | 'devices' | 'podDir'>
   readonly sources: Pick<PodSources, 'get'>
   readonly node: () => Node
   readonly hostIp: string
@@ -118,7 +118,8 @@ export class PodConfigurer {
       }
       const messageFile = await createMessageFile(dir, container.name, options.attempt)
       mounts.push(ownMount(container.terminationMessagePath, messageFile))
-      return { ...config, mounts, annotations: messageAnnotations(container, messageFile) }
+      const devices = container.volumeDevices && (await volumes.devices(pod, container))
+      return { ...config, mounts, devices, annotations: messageAnnotations(container, messageFile) }
     } catch (error) {
       if (error instanceof StartError) throw error
       throw new StartError('CreateContainerConfigError', errorText(error), { cause: error })

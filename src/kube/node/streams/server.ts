@@ -25,6 +25,8 @@ export interface AgentApiOptions extends AgentState {
   readonly stats: StatsReader
   /** As PEM. `ca` verifies the clients. Handshakes fail while there is no certificate. */
   readonly tls: { readonly ca: string; readonly cert?: string; readonly key?: string }
+  /** Answers `POST /csi/...` with JSON. Rejects with `HttpError`. */
+  readonly callDriver?: (steps: readonly string[], request: IncomingMessage) => Promise<object>
   /** Registers a listener for new serving certificates, which later connections get. */
   readonly onCertificate?:
     ((listener: (pair: { cert: string; key: string }) => void) => void) | undefined
@@ -80,6 +82,10 @@ async function serveRequest(
   const subresource = route === 'stats' || route === 'metrics' ? route : 'proxy'
   await authorize(client, options.nodeName, request, { verb, subresource })
   if (STREAMS.has(route)) throw new HttpError(400, 'Upgrade request required')
+  if (route === 'csi' && request.method === 'POST' && options.callDriver !== undefined) {
+    const answer = JSON.stringify(await options.callDriver(steps, request))
+    return void response.setHeader('content-type', 'application/json').end(answer)
+  }
   if (request.method !== 'GET') throw new HttpError(405, '405: Method Not Allowed')
   if (subresource !== 'proxy') {
     const { type, text } = await options.stats([route, ...steps].join('/'), query)

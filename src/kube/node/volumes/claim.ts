@@ -25,16 +25,28 @@ export interface ClaimUse {
   readonly marker: string
 }
 
-/** Prepares the local or hostPath PersistentVolume behind a claim, and resolves with its path. */
-export async function setUpClaim(client: KubeClient, node: Node, use: ClaimUse): Promise<string> {
-  const { metadata, spec } = await boundVolume(client, use)
-  const { local, hostPath, nodeAffinity, volumeMode, mountOptions = [] } = spec
+/** The PersistentVolume behind a claim. Rejects unless the pod may use it on this node. */
+export async function volumeOfClaim(
+  client: KubeClient,
+  node: Node,
+  use: ClaimUse,
+): Promise<PersistentVolume> {
+  const volume = await boundVolume(client, use)
+  const required = volume.spec.nodeAffinity?.required
+  if (required === undefined || nodeSelectorMatches(required, node)) return volume
+  const what = `PersistentVolume "${volume.metadata.name}"`
+  throw new Error(`${what}: its node affinity does not match this node`)
+}
+
+/** Prepares a local or hostPath PersistentVolume, and resolves with its path. */
+export async function setUpNodePath(
+  { metadata, spec }: PersistentVolume,
+  use: ClaimUse,
+): Promise<string> {
+  const { local, hostPath, volumeMode, mountOptions = [] } = spec
   const what = `PersistentVolume "${metadata.name}"`
   if (volumeMode === 'Block') throw new Error(`${what}: volumeMode Block is not supported`)
   if (mountOptions.length > 0) throw new Error(`${what}: mountOptions are not supported`)
-  if (nodeAffinity?.required && !nodeSelectorMatches(nodeAffinity.required, node)) {
-    throw new Error(`${what}: its node affinity does not match this node`)
-  }
   if (hostPath) return setUpHostPath(hostPath).then(() => hostPath.path)
   if (local) return setUpLocal(local.path, use).then(() => local.path)
   const type = Object.keys(spec).find((field) => !COMMON_FIELDS.has(field))

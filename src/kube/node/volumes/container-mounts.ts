@@ -3,7 +3,7 @@ import { join, posix } from 'node:path'
 import { errorText } from '../../../base/index.ts'
 import type { Container, VolumeMount } from '../../api/generated/core.ts'
 import { isWithin } from '../../host/mounts.ts'
-import type { Mount } from '../cri/generated/messages.ts'
+import type { Device, Mount } from '../cri/generated/messages.ts'
 import { StartError } from '../runtime/start-error.ts'
 import { makeParents } from './atomic-writer.ts'
 import { makeDirectory } from './ownership.ts'
@@ -15,6 +15,10 @@ export interface ReadyVolume {
   readonly isReadOnly?: boolean
   /** Whether the agent writes its files, and containers only read them. */
   readonly isManaged?: boolean
+  /** Whether the path is a block device. */
+  readonly isBlock?: boolean
+  /** Called when the pod's labels, annotations or spec have changed. */
+  readonly refresh?: () => void
 }
 
 /** Replaces the references `$(NAME)` to a container's environment. */
@@ -36,7 +40,8 @@ export async function containerMounts(
   const mounts: (Mount & Placed)[] = []
   const managed: Placed[] = []
   for (const [index, mount] of (container.volumeMounts ?? []).entries()) {
-    const { path, isReadOnly = false, isManaged = false } = await volumeOf(mount.name)
+    const { path, isReadOnly = false, isManaged = false, isBlock } = await volumeOf(mount.name)
+    if (isBlock) throw wrongMode(mount.name, 'Block', 'volumeMounts')
     const subPath = subPathOf(mount, expand)
     const hostPath = subPath === '' ? path : join(bindDir, `${index}`)
     if (subPath !== '') {
@@ -55,13 +60,21 @@ export async function containerMounts(
   return mounts
 }
 
+/** The raw block volumes of a container. */
+export function containerDevices(
+  { volumeDevices = [] }: Container,
+  volumeOf: (name: string) => Promise<ReadyVolume>,
+): Promise<Device[]> {
+  const devices = volumeDevices.map(async ({ name, devicePath: containerPath }) => {
+    const { path: hostPath, isReadOnly, isBlock } = await volumeOf(name)
+    if (!isBlock) throw wrongMode(name, 'Filesystem', 'volumeDevices')
+    return { containerPath, hostPath, permissions: isReadOnly ? 'r' : 'mrw' }
+  })
+  return Promise.all(devices)
+}
+
 /** Why a container's use of a volume cannot be honoured, if so. */
-export function refusalOf({
-  volumeMounts = [],
-  volumeDevices = [],
-}: Container): string | undefined {
-  const [device] = volumeDevices
-  if (device) return `volume "${device.name}": volumeDevices are not supported`
+export function refusalOf({ volumeMounts = [] }: Container): string | undefined {
   for (const { name, recursiveReadOnly, bindMountOptions = [] } of volumeMounts) {
     if (bindMountOptions.length > 0) return `volume "${name}": bindMountOptions are not supported`
     if (recursiveReadOnly !== 'Enabled') continue
@@ -100,6 +113,13 @@ function makeMountPoint(outer: Placed, inner: Placed): void {
   const isDirectory = statSync(inner.hostPath, { throwIfNoEntry: false })?.isDirectory() ?? true
   if (isDirectory) makeDirectory(point, 0o755)
   else writeFileSync(point, '', { mode: 0 })
+}
+
+function wrongMode(name: string, mode: string, list: string): StartError {
+  return new StartError(
+    'FailedMount',
+    `volume ${name} has volumeMode ${mode}, but is specified in ${list}`,
+  )
 }
 
 function configError(message: string): StartError {

@@ -6,7 +6,8 @@ import type { Container, Node, Pod } from '../../api/generated/core.ts'
 import { isTerminal } from '../../api/objects/pods.ts'
 import type { ClientWorld } from '../../client/world.ts'
 import { ifExists } from '../../host/files.ts'
-import type { Mount } from '../cri/generated/messages.ts'
+import type { Device, Mount } from '../cri/generated/messages.ts'
+import type { CsiVolumes } from '../csi/model.ts'
 import type { PodSources } from '../sources/pod-sources.ts'
 import type { Expand } from './container-mounts.ts'
 import { ensureTmpfs, removeTree } from './mount-table.ts'
@@ -17,12 +18,11 @@ export interface PodVolumesOptions {
   readonly rootDir: string
   readonly sources: PodSources
   readonly node: () => Node
+  readonly csi: CsiVolumes
 }
 
 /** The size is a share of the machine's memory. Only what the files use is taken. */
 const MEMORY_OPTIONS = ['mode=700', 'size=25%']
-/** A subPath is a mount of a part of a volume, so it goes first. */
-const VOLUME_DIRS = ['volume-subpaths', 'volumes']
 /** Keeps a UID from naming any other directory than its own. */
 const POD_UID = /^\w[\w.-]*$/
 
@@ -87,18 +87,23 @@ export class PodVolumes {
     return this.#sets.get(podUid)?.pathOf(name)
   }
 
+  /** The raw block volumes for a new run of a container. Rejects with `StartError`. */
+  async devices(pod: Pod, container: Container): Promise<Device[]> {
+    return this.#setOf(pod).devices(container)
+  }
+
   /** Unmounts and deletes a pod's volumes, and releases its sources. Its other files stay. */
   release(podUid: string): Promise<void> {
-    return this.#remove(podUid, VOLUME_DIRS)
+    return this.#remove(podUid, 'volumes')
   }
 
   /** Unmounts and deletes all of a pod, in whatever state, and releases its sources. */
   tearDown(podUid: string): Promise<void> {
-    return this.#remove(podUid, ['.'])
+    return this.#remove(podUid, '.')
   }
 
-  /** The removals of one pod take turns. `parts` are relative to its directory. */
-  async #remove(podUid: string, parts: readonly string[]): Promise<void> {
+  /** The removals of one pod take turns. `part` is relative to its directory. */
+  async #remove(podUid: string, part: string): Promise<void> {
     const dir = this.podDir(podUid)
     const earlier = [this.#removals.get(podUid), this.#sets.get(podUid)?.stop()]
     const underWay = earlier.filter((work) => work !== undefined)
@@ -107,7 +112,10 @@ export class PodVolumes {
     const removal = Promise.allSettled(underWay).then(async () => {
       // The directory on disk goes last, because it is how a new agent finds what is left.
       await removeTree(join(this.#memoryDir, podUid))
-      for (const part of parts) await removeTree(join(dir, part))
+      // A subPath is a mount of a part of a volume, and would keep that busy.
+      await removeTree(join(dir, 'volume-subpaths'))
+      await this.#options.csi.tearDown(podUid)
+      await removeTree(join(dir, part))
     })
     this.#removals.set(podUid, removal)
     await removal.finally(() => {
@@ -119,13 +127,14 @@ export class PodVolumes {
     const { uid } = pod.metadata
     this.#world.signal.throwIfAborted()
     if (this.#removals.has(uid)) throw new Error('the pod is being removed')
-    const { sources, node } = this.#options
+    const { sources, node, csi } = this.#options
     const dirs = {
       disk: this.podDir(uid),
       memory: join(this.#memoryDir, uid),
       mountMemory: () => this.#mountMemory(),
     }
-    const set = this.#sets.get(uid) ?? new VolumeSet({ ...this.#world, sources, node }, dirs, pod)
+    const set =
+      this.#sets.get(uid) ?? new VolumeSet({ ...this.#world, sources, node }, dirs, csi, pod)
     this.#sets.set(uid, set)
     set.update(pod)
     return set

@@ -1,7 +1,10 @@
 import { errorText, sleep } from '../../../base/index.ts'
+import type { JsonObject } from '../../../proto/index.ts'
 import type { Pod, ServiceAccountTokenProjection } from '../../api/generated/core.ts'
 import { partOf, textIn } from '../../api/json.ts'
+import type { Draft } from '../../api/objects/resource.ts'
 import { backoffMs, type Backoff } from '../../client/backoff.ts'
+import type { KubeClient } from '../../client/kube-client.ts'
 import type { ClientWorld } from '../../client/world.ts'
 
 const RENEW_AT = 0.8
@@ -31,6 +34,30 @@ export function renewalTimeOf(token: string): number {
 
 function renewalAgeMs(lifeSeconds: number): number {
   return Math.min(lifeSeconds * 1000 * RENEW_AT, AGE_MS_MAX)
+}
+
+/** Asks for a service account's token that is bound to a pod. Resolves with the TokenRequest. */
+export function requestToken(
+  { api }: KubeClient,
+  pod: Pod,
+  {
+    audience,
+    expirationSeconds,
+  }: Pick<Draft<ServiceAccountTokenProjection>, 'audience' | 'expirationSeconds'>,
+): Promise<JsonObject> {
+  const { namespace, name, uid } = pod.metadata
+  const account = pod.spec.serviceAccountName || 'default'
+  const path = `/api/v1/namespaces/${namespace}/serviceaccounts/${account}/token`
+  const spec = {
+    audiences: audience ? [audience] : [],
+    ...(expirationSeconds !== undefined && { expirationSeconds }),
+    boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name, uid },
+  }
+  return api
+    .call('POST', path, { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec })
+    .catch((error: unknown) => {
+      throw new Error(`failed to fetch token: ${errorText(error)}`, { cause: error })
+    })
 }
 
 /** Options of a {@link ProjectedToken}. */
@@ -88,19 +115,7 @@ export class ProjectedToken {
   async #request(): Promise<string> {
     const { client, clock } = this.#world
     const { pod, source } = this.#options
-    const { namespace, name, uid } = pod.metadata
-    const account = pod.spec.serviceAccountName || 'default'
-    const path = `/api/v1/namespaces/${namespace}/serviceaccounts/${account}/token`
-    const spec = {
-      audiences: source.audience ? [source.audience] : [],
-      expirationSeconds: source.expirationSeconds,
-      boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name, uid },
-    }
-    const answer = await client.api
-      .call('POST', path, { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec })
-      .catch((error: unknown) => {
-        throw new Error(`failed to fetch token: ${errorText(error)}`, { cause: error })
-      })
+    const answer = await requestToken(client, pod, source)
     // The server may grant a shorter life. Counting from now needs no agreement of the clocks.
     const granted = Number(partOf(answer, 'spec')['expirationSeconds']) || source.expirationSeconds
     this.#renewAt = clock.wallTime() + renewalAgeMs(granted)

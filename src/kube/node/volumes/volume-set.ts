@@ -6,10 +6,17 @@ import { errorText } from '../../../base/index.ts'
 import type { Container, Pod, Volume } from '../../api/generated/core.ts'
 import { allocatableOf } from '../../api/objects/requests.ts'
 import { claimNameOf } from '../../api/objects/volumes.ts'
-import type { Mount } from '../cri/generated/messages.ts'
+import type { Device, Mount } from '../cri/generated/messages.ts'
+import type { CsiVolumes } from '../csi/model.ts'
 import { StartError } from '../runtime/start-error.ts'
-import { setUpClaim } from './claim.ts'
-import { containerMounts, refusalOf, type Expand, type ReadyVolume } from './container-mounts.ts'
+import { setUpNodePath, volumeOfClaim } from './claim.ts'
+import {
+  containerDevices,
+  containerMounts,
+  refusalOf,
+  type Expand,
+  type ReadyVolume,
+} from './container-mounts.ts'
 import { asProjected } from './content.ts'
 import { setUpEmptyDir } from './empty-dir.ts'
 import { FileVolume, type VolumeWorld } from './file-volume.ts'
@@ -27,6 +34,7 @@ export interface PodDirs {
 export class VolumeSet {
   readonly #world: VolumeWorld
   readonly #dirs: PodDirs
+  readonly #csi: CsiVolumes
   readonly #ending = new AbortController()
   readonly #volumes = new Map<string, Promise<ReadyVolume>>()
   readonly #files = new Map<string, FileVolume>()
@@ -34,9 +42,10 @@ export class VolumeSet {
   readonly #underWay = new Set<Promise<unknown>>()
   #pod: Pod
 
-  constructor(world: Omit<VolumeWorld, 'pod'>, dirs: PodDirs, pod: Pod) {
+  constructor(world: Omit<VolumeWorld, 'pod'>, dirs: PodDirs, csi: CsiVolumes, pod: Pod) {
     this.#world = { ...world, signal: this.#ending.signal, pod: () => this.#pod }
     this.#dirs = dirs
+    this.#csi = csi
     this.#pod = pod
     setMaxListeners(0, this.#ending.signal)
     mkdirSync(dirs.disk, { recursive: true, mode: 0o750 })
@@ -47,7 +56,13 @@ export class VolumeSet {
     const before = this.#pod
     if (Number(pod.metadata.resourceVersion) < Number(before.metadata.resourceVersion)) return
     this.#pod = pod
-    if (!isDeepStrictEqual(downwardPartsOf(pod), downwardPartsOf(before))) this.refresh()
+    if (isDeepStrictEqual(downwardPartsOf(pod), downwardPartsOf(before))) return
+    this.refresh()
+    for (const volume of this.#volumes.values())
+      volume.then(
+        ({ refresh }) => refresh?.(),
+        () => {},
+      )
   }
 
   /** Brings the files of all volumes up to date. */
@@ -58,8 +73,11 @@ export class VolumeSet {
   /** Sets up, all at once, the volumes that the pod's containers mount. */
   async setUp(): Promise<void> {
     const { initContainers = [], containers, ephemeralContainers = [] } = this.#pod.spec
-    const volumesOf = ({ volumeMounts = [] }: Container): Promise<ReadyVolume>[] =>
-      volumeMounts.map(({ name }) => this.#volume(name))
+    const volumesOf = ({
+      volumeMounts = [],
+      volumeDevices = [],
+    }: Container): Promise<ReadyVolume>[] =>
+      [...volumeMounts, ...volumeDevices].map(({ name }) => this.#volume(name))
     // A volume that only an ephemeral container mounts fails only that container.
     void Promise.allSettled(ephemeralContainers.flatMap(volumesOf))
     const all = [...initContainers, ...containers]
@@ -77,6 +95,11 @@ export class VolumeSet {
   /** Where a volume is on the node. Undefined unless it is set up, or on its way. */
   async pathOf(name: string): Promise<string | undefined> {
     return (await this.#volumes.get(name)?.catch(() => undefined))?.path
+  }
+
+  /** The raw block volumes of a container. */
+  devices(container: Container): Promise<Device[]> {
+    return containerDevices(container, (name) => this.#volume(name))
   }
 
   /** Stops all updates. Resolves when nothing more will be created or mounted. */
@@ -123,6 +146,7 @@ export class VolumeSet {
       return { path: own }
     }
     if (hostPath) return setUpHostPath(hostPath).then(() => ({ path: hostPath.path }))
+    if (volume.csi) return this.#csi.setUp({ pod, volume })
     const claimName = claimNameOf(pod, volume)
     if (claimName === undefined) {
       const type = Object.keys(volume).find((field) => field !== 'name')
@@ -130,7 +154,10 @@ export class VolumeSet {
     }
     const isReadOnly = persistentVolumeClaim?.readOnly === true
     const use = { pod, claimName, isEphemeral: !!ephemeral, isReadOnly, marker: `${own}.owned` }
-    return { path: await setUpClaim(client, node(), use), isReadOnly }
+    const persistent = await volumeOfClaim(client, node(), use)
+    if (!persistent.spec.csi) return { path: await setUpNodePath(persistent, use), isReadOnly }
+    const published = await this.#csi.setUp({ pod, volume, persistent })
+    return { ...published, isReadOnly: isReadOnly || published.isReadOnly }
   }
 
   #track<Result>(work: Promise<Result>): Promise<Result> {

@@ -22,6 +22,7 @@ async function start(t: Test) {
   const configurer = new PodConfigurer(world, {
     volumes: {
       podDir: (uid) => join(dir, uid),
+      devices: async () => [],
       mounts: async (_, { volumeMounts = [] }) =>
         volumeMounts.map(({ mountPath }) => ({ containerPath: mountPath, hostPath: 'volume' })),
     },

@@ -135,8 +135,8 @@ inMountNamespace(() => {
     await volumes.tearDown(pod.metadata.uid)
     t.ok(existsSync(join(path, 'd/f')))
 
-    await bind(world, 'csi', { csi: { driver: 'disk.test', volumeHandle: 'h' } })
-    await t.rejects(start(await podOf('csi')), /type csi are not supported/)
+    await bind(world, 'nfs', { nfs: { server: 'files.test', path: '/' } })
+    await t.rejects(start(await podOf('nfs')), /type nfs are not supported/)
     const spec = {
       accessModes: ['ReadWriteOnce'],
       resources: { requests: { storage: '1' } },

@@ -12,6 +12,7 @@ import {
 } from '../../../../src/kube/api/generated/core.ts'
 import type { Draft } from '../../../../src/kube/api/objects/resource.ts'
 import type { ClientWorld } from '../../../../src/kube/client/world.ts'
+import { NodeCsi } from '../../../../src/kube/node/csi/node-csi.ts'
 import { PodSources } from '../../../../src/kube/node/sources/pod-sources.ts'
 import { removeTree } from '../../../../src/kube/node/volumes/mount-table.ts'
 import { PodVolumes } from '../../../../src/kube/node/volumes/pod-volumes.ts'
@@ -45,7 +46,9 @@ export function startVolumes(t: Test, shared: ClientWorld, rootDir: string) {
   t.teardown(stop)
   const world = { ...shared, signal: ending.signal }
   const sources = new PodSources(world)
-  const volumes = new PodVolumes(world, { rootDir, sources, node: () => NODE as unknown as Node })
+  const place = { rootDir, node: () => NODE as unknown as Node }
+  const csi = new NodeCsi(world, { ...place, nodeName: 'n1', builtIn: [], setInUse: () => {} })
+  const volumes = new PodVolumes(world, { ...place, sources, csi })
   const mountsOf = (pod: Pod) =>
     volumes.mounts(pod, pod.spec.containers[0] as Container, (text) => text)
   /** Sets a pod up, and resolves with the node's path of each mount. */

@@ -1,0 +1,4 @@
+import type { BuiltInDriver } from '../../kube/csi/driver.ts'
+
+/** The CSI drivers that run inside every agent. */
+export const BUILT_IN_DRIVERS: readonly BuiltInDriver[] = []

@@ -1,0 +1,156 @@
+import { dirname, join } from 'node:path'
+import { needsAttachment, uniqueVolumeName, type CsiVolumeId } from '../../api/objects/csi.ts'
+import { EventRecorder } from '../../client/events.ts'
+import { WorkQueue, type Turn } from '../../client/runner/work-queue.ts'
+import { csiErrorText } from '../../csi/driver.ts'
+import { removeTree } from '../volumes/mount-table.ts'
+import { applyFsGroup } from '../volumes/ownership.ts'
+import { expandIfPending, isExpandable } from './expansion.ts'
+import {
+  CSI_VOLUMES_DIR,
+  type CsiUse,
+  type CsiVolumes,
+  type MountHost,
+  type Published,
+} from './model.ts'
+import { isMounted, readRecords, targetPath, writeRecord, type VolumeRecord } from './records.ts'
+import { checkLifecycle, groupToApply, isReadOnly, sourceOf } from './request.ts'
+import {
+  awaitAttachment,
+  linkTo,
+  mountingOf,
+  publish,
+  stage,
+  unpublish,
+  unstage,
+} from './volume-calls.ts'
+
+/** A node may not watch claims, so it asks for a pending expansion as often as a kubelet. */
+const PERIOD_MS = 60_000
+const RETRY_MIN_MS = 1000
+
+/** Mounts and unmounts CSI volumes. The calls about one volume take turns, as CSI demands. */
+export class Mounter implements CsiVolumes {
+  readonly #host: MountHost
+  /** These two are by the directory of the record. */
+  readonly #records: Map<string, VolumeRecord>
+  readonly #uses = new Map<string, CsiUse>()
+  readonly #turns = new Map<string, Promise<unknown>>()
+  readonly #upkeep: WorkQueue
+  readonly #events: EventRecorder
+
+  constructor(host: MountHost) {
+    const { world, rootDir, node } = host
+    this.#host = host
+    this.#records = readRecords(rootDir)
+    this.#events = new EventRecorder(world, { component: 'kubelet', host: node().metadata.name })
+    this.#upkeep = new WorkQueue((dir) => this.#keepUp(dir), world, 4)
+    this.#upkeep.run(world.signal)
+    this.#reportInUse()
+  }
+
+  async setUp(use: CsiUse): Promise<Published> {
+    const { pod, volume, persistent } = use
+    const dir = join(this.#volumesDir(pod.metadata.uid), persistent?.metadata.name ?? volume.name)
+    await this.#inTurn(sourceOf(use), () => this.#mount(use, dir))
+    const refresh = (): void => this.#upkeep.add(dir)
+    this.#uses.set(dir, use)
+    refresh()
+    const isBlock = persistent?.spec.volumeMode === 'Block'
+    return { path: targetPath(dir), isReadOnly: isReadOnly(use), isBlock, refresh }
+  }
+
+  async tearDown(podUid: string): Promise<void> {
+    const own = [...this.#records].filter(([dir]) => dirname(dir) === this.#volumesDir(podUid))
+    const work = own.map(([dir, record]) => this.#inTurn(record, () => this.#unmount(dir, record)))
+    await Promise.allSettled(work)
+    await Promise.all(work)
+  }
+
+  async #mount(use: CsiUse, dir: string): Promise<void> {
+    const { driver: name, volumeHandle } = sourceOf(use)
+    const id = { driver: name, volumeHandle }
+    const old = this.#records.get(dir)
+    if (old !== undefined && uniqueVolumeName(old) !== uniqueVolumeName(id)) {
+      throw new Error('an inline volume of the pod has the name of one of its PersistentVolumes')
+    }
+    // What an earlier agent has mounted needs no driver. After a reboot nothing is mounted.
+    if (old?.isReady === true && isMounted(targetPath(dir))) return
+    const mounting = await mountingOf(this.#host, use, dir)
+    checkLifecycle(use, mounting.driver)
+    const isInline = use.persistent === undefined
+    const isAttached = !isInline && needsAttachment(mounting.driver)
+    this.#record(dir, { ...id, isInline, isAttached, isReady: false })
+    const publishContext = isAttached ? await awaitAttachment(this.#host, id) : undefined
+    await stage(mounting, publishContext)
+    await publish(mounting, publishContext)
+    const group = groupToApply(use, mounting.driver, mounting.rpcs)
+    const policy = use.pod.spec.securityContext?.fsGroupChangePolicy
+    if (group !== undefined) await applyFsGroup(targetPath(dir), group, policy)
+    this.#record(dir, { ...id, isInline, isAttached, isReady: true })
+  }
+
+  async #unmount(dir: string, record: VolumeRecord): Promise<void> {
+    this.#uses.delete(dir)
+    const link = await linkTo(this.#host, record.driver)
+    await unpublish(link, record, dir)
+    const users = [...this.#records.values()].filter(
+      (other) => uniqueVolumeName(other) === uniqueVolumeName(record),
+    )
+    if (!record.isInline && users.length === 1) await unstage(link, record, this.#host.rootDir)
+    await removeTree(dir)
+    this.#records.delete(dir)
+    this.#reportInUse()
+  }
+
+  /** Expands and publishes again. A volume whose driver needs neither gets no second turn. */
+  async #keepUp(dir: string): Promise<Turn> {
+    const use = this.#uses.get(dir)
+    if (use === undefined) return { hasFailed: false }
+    try {
+      const mounting = await mountingOf(this.#host, use, dir)
+      const republishes = mounting.driver?.spec.requiresRepublish === true
+      if (!republishes && !isExpandable(mounting)) return { hasFailed: false }
+      await this.#inTurn(sourceOf(use), async () => {
+        const record = this.#records.get(dir)
+        if (record === undefined || !this.#uses.has(dir)) return
+        if (isExpandable(mounting)) await expandIfPending(mounting, this.#events)
+        if (!republishes) return
+        await publish(mounting, record.isAttached ? await awaitAttachment(this.#host, record) : {})
+      })
+      return { hasFailed: false, againInMs: PERIOD_MS }
+    } catch (error) {
+      const fields = { pod: use.pod.metadata.name, error: csiErrorText(error) }
+      this.#host.world.log.debug('cannot expand or republish a volume; retrying', fields)
+      return { hasFailed: true, restMs: RETRY_MIN_MS }
+    }
+  }
+
+  #record(dir: string, record: VolumeRecord): void {
+    writeRecord(dir, record)
+    this.#records.set(dir, record)
+    this.#reportInUse()
+  }
+
+  #reportInUse(): void {
+    const attached = [...this.#records.values()].filter(({ isAttached }) => isAttached)
+    this.#host.setInUse([...new Set(attached.map(uniqueVolumeName))].toSorted())
+  }
+
+  async #inTurn(id: CsiVolumeId, work: () => Promise<void>): Promise<void> {
+    const key = uniqueVolumeName(id)
+    const turn = (this.#turns.get(key) ?? Promise.resolve()).then(work, work)
+    this.#turns.set(key, turn)
+    try {
+      await turn
+    } catch (error) {
+      throw new Error(csiErrorText(error), { cause: error })
+    } finally {
+      if (this.#turns.get(key) === turn) this.#turns.delete(key)
+    }
+  }
+
+  #volumesDir(podUid: string): string {
+    return join(this.#host.rootDir, 'pods', podUid, CSI_VOLUMES_DIR)
+  }
+}

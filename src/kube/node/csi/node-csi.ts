@@ -1,0 +1,110 @@
+/**
+ * node/csi: the CSI drivers of a node, and the volumes that they mount for its pods. The code that
+ * calls drivers is loaded when the first is used.
+ */
+import { existsSync, realpathSync } from 'node:fs'
+import type { IncomingMessage } from 'node:http'
+import { join } from 'node:path'
+import { errorText } from '../../../base/index.ts'
+import type { ClientWorld } from '../../client/world.ts'
+import { Drivers, type DriversOptions } from './drivers.ts'
+import {
+  CSI_VOLUMES_DIR,
+  type CsiUse,
+  type CsiVolumes,
+  type MountHost,
+  type Published,
+} from './model.ts'
+import { PluginWatcher } from './plugin-watcher.ts'
+
+/** The manifests of drivers mount this path, and expect their targets below it. */
+const KUBELET_DIR = '/var/lib/kubelet'
+/** A pod cannot end while its set-up waits, so the set-up rather fails and is repeated. */
+const WAIT_MS = 10_000
+
+/** Options of {@link NodeCsi}. */
+export interface NodeCsiOptions extends DriversOptions, Pick<MountHost, 'setInUse'> {}
+
+/** The agent's side of CSI. */
+export class NodeCsi implements CsiVolumes {
+  readonly #world: ClientWorld
+  readonly #options: NodeCsiOptions
+  readonly #drivers: Drivers
+  readonly #waiters = new Set<() => void>()
+  #mounter: Promise<CsiVolumes> | undefined
+
+  constructor(world: ClientWorld, options: NodeCsiOptions) {
+    this.#world = world
+    this.#options = options
+    this.#drivers = new Drivers(world, options, () => this.onChange())
+    world.signal.addEventListener('abort', () => this.onChange())
+  }
+
+  /** Call it once the Node is registered. */
+  start(): void {
+    const { rootDir, node } = this.#options
+    new PluginWatcher(this.#world, join(rootDir, 'plugins_registry'), this.#drivers).start()
+    if (!node().status.volumesInUse?.length) return
+    // An earlier agent may have ended between an unmount and its report.
+    this.#load().catch((error: unknown) => {
+      this.#world.log.warn('cannot read the CSI volumes of pods', { error: errorText(error) })
+    })
+  }
+
+  /** Call it when the Node has changed. */
+  onChange(): void {
+    for (const check of this.#waiters) check()
+  }
+
+  async setUp(use: CsiUse): Promise<Published> {
+    return (await this.#load()).setUp(use)
+  }
+
+  async tearDown(podUid: string): Promise<void> {
+    if (!existsSync(join(this.#options.rootDir, 'pods', podUid, CSI_VOLUMES_DIR))) return
+    await (await this.#load()).tearDown(podUid)
+  }
+
+  /** Answers `POST /csi/DRIVER/METHOD`. Rejects with `HttpError`. */
+  async serve(
+    [name = '', method = '']: readonly string[],
+    request: IncomingMessage,
+  ): Promise<object> {
+    const { relayCall } = await import('./relay.ts')
+    return relayCall(this.#drivers.get(name), name, method, request)
+  }
+
+  #load(): Promise<CsiVolumes> {
+    const { rootDir, node, setInUse } = this.#options
+    this.#mounter ??= import('./mounter.ts').then(({ Mounter }) => {
+      const isLinked =
+        existsSync(KUBELET_DIR) && realpathSync(KUBELET_DIR) === realpathSync(rootDir)
+      return new Mounter({
+        world: this.#world,
+        rootDir: isLinked ? KUBELET_DIR : rootDir,
+        node,
+        setInUse,
+        driver: (name) => this.#drivers.get(name),
+        until: (find) => this.#until(find),
+      })
+    })
+    this.#mounter.catch(() => (this.#mounter = undefined))
+    return this.#mounter
+  }
+
+  #until<Result>(find: () => Result | undefined): Promise<Result | undefined> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        timer.cancel()
+        this.#waiters.delete(check)
+        resolve(find())
+      }
+      const check = (): void => {
+        if (this.#world.signal.aborted || find() !== undefined) end()
+      }
+      const timer = this.#world.clock.after(WAIT_MS, end)
+      this.#waiters.add(check)
+      check()
+    })
+  }
+}
