@@ -40,15 +40,14 @@ export function warningsOf(
   before: JsonObject | undefined,
 ): readonly string[] {
   const fieldWarnings = (): readonly string[] => nestedWarnings(kind.schema(), object)
-  const noEffect = noEffectWarnings(kind, object, before)
   if (before === undefined) {
     const own = ON_CREATE[`${kind.group}/${kind.kind}`]?.(object) ?? []
-    return [...nameWarnings(kind, object), ...own, ...fieldWarnings(), ...noEffect]
+    return [...nameWarnings(kind, object), ...own, ...fieldWarnings(), ...noEffectWarnings(kind)]
   }
   // Updates warn only if the generation changes, and not for pods, which controllers write often.
   const { generation } = metadataOf(object)
   const isAsked = generation === undefined || generation !== metadataOf(before)['generation']
-  return isAsked && kind.kind !== 'Pod' ? [...fieldWarnings(), ...noEffect] : noEffect
+  return isAsked && kind.kind !== 'Pod' ? fieldWarnings() : []
 }
 
 function nameWarnings({ kind }: Kind, object: JsonObject): readonly string[] {

@@ -1,0 +1,73 @@
+// Which drivers are served by this add-on, and on which nodes they can be called. Pure.
+import { Node, type PersistentVolume } from '../../api/generated/core.ts'
+import { CSIDriver, CSINode } from '../../api/generated/storage.ts'
+import { isTrue } from '../../api/objects/conditions.ts'
+import { controllersMode, driverEntry } from '../../api/objects/csi.ts'
+import { compareText, type KubeObject } from '../../api/objects/resource.ts'
+import { hasSameLabels, nodeSelectorMatches } from '../../api/objects/selectors.ts'
+import { SIMULATED_LABEL } from '../../api/objects/simulated.ts'
+import type { View } from '../../client/cache/view.ts'
+import { watch, type Watch } from '../../client/runner/controller.ts'
+
+/** Whether a driver has asked for Keelson's controllers. */
+export function isManaged(view: View, name: string): boolean {
+  return controllersMode(view.get(CSIDriver, { name })) !== undefined
+}
+
+/** Whether each node's driver knows only the volumes and snapshots of that node. */
+export function isNodeLocal(view: View, name: string): boolean {
+  return controllersMode(view.get(CSIDriver, { name })) === 'node-local'
+}
+
+/** Whether a node or a volume is simulated. */
+export function isSimulated({ metadata }: KubeObject): boolean {
+  return metadata.labels?.[SIMULATED_LABEL] === 'true'
+}
+
+/** Whether a node's agent reports, and so can probably be called. */
+export function isNodeReady({ status }: Node): boolean {
+  return isTrue(status.conditions, 'Ready')
+}
+
+/** The nodes that have a driver: the real ones first, and of those the ready ones. */
+export function nodesOf(view: View, driver: string): readonly Node[] {
+  const rank = (node: Node): number => (isSimulated(node) ? 2 : 0) + (isNodeReady(node) ? 0 : 1)
+  return view
+    .list(Node)
+    .filter((node) => isSimulated(node) || driverEntry(view.get(CSINode, node.metadata), driver))
+    .toSorted((a, b) => rank(a) - rank(b) || compareText(a.metadata.name, b.metadata.name))
+}
+
+/**
+ * A node whose driver knows a volume. A driver that does not know one reports its deletion as done,
+ * so a node-local volume must match exactly one node, and a real one never a simulated node.
+ */
+export function nodeForVolume(view: View, volume: PersistentVolume): Node | undefined {
+  const { csi, nodeAffinity } = volume.spec
+  if (csi === undefined) return undefined
+  const all = nodesOf(view, csi.driver).filter((node) => isSimulated(node) === isSimulated(volume))
+  if (!isNodeLocal(view, csi.driver)) return all[0]
+  const required = nodeAffinity?.required
+  const own = all.filter((node) => required !== undefined && nodeSelectorMatches(required, node))
+  return own.length === 1 ? own[0] : undefined
+}
+
+/** Like {@link nodeForVolume}, but throws if there is none. */
+export function requireNode(view: View, volume: PersistentVolume): Node {
+  const node = nodeForVolume(view, volume)
+  if (node !== undefined) return node
+  throw new Error(`no node runs the driver ${volume.spec.csi?.driver} for this volume`)
+}
+
+/** What the functions of this file read. A change of their results wakes `keysOf`. */
+export function driverWatches(keysOf: (view: View) => Iterable<string>): readonly Watch[] {
+  return [
+    watch(CSIDriver, (_now, _before, view) => keysOf(view)),
+    watch(CSINode, (_now, _before, view) => keysOf(view)),
+    watch(Node, (now, before, view) => {
+      const isUnchanged =
+        now && before && hasSameLabels(now, before) && isNodeReady(now) === isNodeReady(before)
+      return isUnchanged ? [] : keysOf(view)
+    }),
+  ]
+}

@@ -1,0 +1,45 @@
+// The parameters of a class that are meant for the controllers, not for the driver. Pure.
+import type { SecretReference } from '../../api/generated/core.ts'
+
+type Strings = Readonly<Record<string, string>>
+
+const PREFIX = 'csi.storage.k8s.io/'
+const NAME = /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/
+/** A user must not choose the namespace, or could make a driver use the Secret of another. */
+const NAMESPACE_TOKENS = /^(pv\.name|volumesnapshotcontent\.name|\w+\.namespace)$/
+
+/** The parameters that a driver gets. */
+export function driverParameters(parameters: Strings = {}): Strings {
+  return Object.fromEntries(Object.entries(parameters).filter(([key]) => !key.startsWith(PREFIX)))
+}
+
+/**
+ * The Secret that a class names for a purpose such as `provisioner` or `node-stage`. `tokens` are
+ * the values of `${pvc.name}` and the like. Throws if the class is wrong.
+ */
+export function secretReference(
+  parameters: Strings | undefined,
+  purpose: string,
+  tokens: Strings,
+): SecretReference | undefined {
+  const key = `${PREFIX}${purpose}-secret`
+  const name = parameters?.[`${key}-name`]
+  const namespace = parameters?.[`${key}-namespace`]
+  if (name === undefined && namespace === undefined) return undefined
+  if (!name || !namespace) throw new Error(`${key}-name and ${key}-namespace must both be set`)
+  const allowed = Object.entries(tokens).filter(([token]) => NAMESPACE_TOKENS.test(token))
+  return {
+    name: resolve(name, new Map(Object.entries(tokens))),
+    namespace: resolve(namespace, new Map(allowed)),
+  }
+}
+
+function resolve(template: string, tokens: ReadonlyMap<string, string>): string {
+  const text = template.replace(/\$\{([^}]*)\}/g, (_, token: string) => {
+    const value = tokens.get(token)
+    if (value === undefined) throw new Error(`cannot resolve \${${token}} in "${template}"`)
+    return value
+  })
+  if (NAME.test(text)) return text
+  throw new Error(`"${template}" resolves to "${text}", which is not a valid name`)
+}
