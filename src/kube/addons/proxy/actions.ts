@@ -1,0 +1,125 @@
+import { assert } from '../../../base/index.ts'
+import type { Configuration } from './configuration.ts'
+import type { Backend, Forward, HeaderChanges, PathChange, Pool, Redirect, Route } from './model.ts'
+import { isChangeable, isHeaderValue, isHostName, isPath } from './syntax.ts'
+import { serverTlsOptions } from './tls.ts'
+import { identifier, integer, literal, socketAddress, word } from './words.ts'
+
+// Each action of a route becomes a backend section. The functions return its name.
+
+/** Stands for no limit. HAProxy counts milliseconds in 31 bits. */
+export const LONGEST_TIMEOUT_MS = 20 * 86_400_000
+
+/** Answers every request with a status. */
+export function respond(config: Configuration, status: number, route?: Route): string {
+  const lines = [...headerLines(route), `http-request return status ${integer(status)}`]
+  return config.backend(`status-${status}`, lines)
+}
+
+/** Answers every request with a redirect. `scheme` is that of the listener. */
+export function redirect(
+  config: Configuration,
+  route: Route & { readonly action: Redirect },
+  scheme: 'http' | 'https',
+): string {
+  const { status, host, port, path, scheme: target = scheme } = route.action
+  const isDefaultPort = port === undefined || port === (target === 'https' ? 443 : 80)
+  const location = [
+    `${word(target)}://`,
+    host === undefined ? '%[var(txn.host)]' : hostName(host),
+    isDefaultPort ? '' : `:${integer(port)}`,
+    path === undefined ? '%[path]' : newPath(route, path),
+    '%[var(txn.query)]',
+  ]
+  return config.backend('redirect', [
+    ...headerLines(route),
+    `http-request set-var(txn.query) 'pathq,regsub("^[^?]*","")'`,
+    `http-request redirect location ${location.join('')} code ${integer(status)}`,
+  ])
+}
+
+/** Passes requests to the pool of one backend of a route. */
+export function forward(
+  config: Configuration,
+  route: Route & { readonly action: Forward },
+  backend: Backend,
+): string {
+  if (backend.pool === undefined) return respond(config, 500)
+  const { host, path } = route.action
+  return config.backend(backend.pool.name, [
+    ...timingLines(route.action),
+    ...headerLines(route),
+    ...headerLines(backend),
+    ...(host === undefined ? [] : [`http-request set-header host ${hostName(host)}`]),
+    ...(path === undefined ? [] : [`http-request set-path ${newPath(route, path)}`]),
+    ...serverLines(config, backend.pool),
+  ])
+}
+
+/** Passes connections to a pool, or closes them if there is none. */
+export function forwardTcp(config: Configuration, pool: Pool | undefined): string {
+  const servers = pool === undefined ? [] : serverLines(config, { ...pool, isHttp2: false })
+  return config.backend(pool?.name ?? 'closed', ['mode tcp', ...servers])
+}
+
+function timingLines({ timeoutMs, retry }: Forward): readonly string[] {
+  const limitMs = Math.min(timeoutMs || LONGEST_TIMEOUT_MS, LONGEST_TIMEOUT_MS)
+  const causes = [
+    'conn-failure empty-response',
+    ...(retry?.onTimeout === true ? ['response-timeout'] : []),
+    ...(retry?.statuses.map(integer) ?? []),
+  ]
+  return [
+    ...(timeoutMs === undefined ? [] : [`timeout server ${integer(limitMs)}ms`]),
+    `retry-on ${causes.join(' ')}`,
+    retry === undefined
+      ? 'http-request disable-l7-retry unless METH_GET || METH_OPTIONS'
+      : `retries ${integer(retry.attempts)}`,
+  ]
+}
+
+function serverLines(config: Configuration, pool: Pool): readonly string[] {
+  const servers = pool.servers.map(({ address, port, tls = pool.tls }) => {
+    const options = tls === undefined ? [] : serverTlsOptions(config, tls)
+    const protocol = pool.isHttp2 === true ? [tls === undefined ? 'proto h2' : 'alpn h2'] : []
+    const name = identifier(`${address}:${port}`)
+    return ['server', name, socketAddress(address, port), ...options, ...protocol].join(' ')
+  })
+  return pool.isSticky === true ? ['balance source', 'hash-type consistent', ...servers] : servers
+}
+
+function headerLines(of: Route | Backend | undefined): readonly string[] {
+  return [
+    ...changeLines('http-request', of?.requestHeaders),
+    // Unlike http-response, this also changes the proxy's own answers, such as redirects.
+    ...changeLines('http-after-response', of?.responseHeaders),
+  ]
+}
+
+function changeLines(rule: string, changes: HeaderChanges = {}): readonly string[] {
+  const { remove = [], set = [], add = [] } = changes
+  const line = (verb: string, name: string, value?: string): string => {
+    assert(isChangeable(name) && isHeaderValue(value ?? ''), 'a changed header is valid')
+    return `${rule} ${verb}-header ${word(name)}${value === undefined ? '' : ` ${literal(value)}`}`
+  }
+  return [
+    ...remove.map((name) => line('del', name)),
+    ...set.map(({ name, value }) => line('set', name, value)),
+    ...add.map(({ name, value }) => line('add', name, value)),
+  ]
+}
+
+function hostName(host: string): string {
+  assert(isHostName(host), 'a new host is a DNS name')
+  return host
+}
+
+/** A log format. The rest after a prefix is empty or starts with a slash. */
+function newPath({ match }: Route, { type, value }: PathChange): string {
+  assert(isPath(value), 'a new path is valid')
+  if (type === 'whole') return literal(value)
+  const matched = match.path?.value.replace(/\/+$/, '').length ?? 0
+  const prefix = value.replace(/\/+$/, '')
+  if (prefix === '') return `/%[path,bytes(${matched + 1})]`
+  return `${literal(prefix)}%[path,bytes(${matched})]`
+}

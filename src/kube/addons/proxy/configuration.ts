@@ -1,0 +1,99 @@
+import { createHash } from 'node:crypto'
+import type { KeyPair } from './model.ts'
+import { identifier } from './words.ts'
+
+/** A proxy's configuration and the files that it names, by file name. They fit one Secret. */
+export type ProxyFiles = Readonly<Record<string, string>>
+
+/** The file that HAProxy is started with. */
+export const CONFIG_FILE = 'haproxy.cfg'
+
+const GLOBAL = [
+  'default-path config',
+  // HAProxy reads a client certificate only after it has left that directory.
+  'crt-base "$PROXY_FILES"',
+  'log stdout format raw daemon notice',
+  // One thread keeps the turns of weighted backends exact, and the process small.
+  'nbthread 1',
+  'fd-hard-limit 16384',
+  'tune.ssl.cachesize 2000',
+  'ssl-default-bind-options ssl-min-ver TLSv1.2',
+]
+
+const DEFAULTS = [
+  'mode http',
+  'balance roundrobin',
+  'timeout connect 1s',
+  'timeout client 60s',
+  'timeout server 60s',
+  'timeout tunnel 1h',
+  'timeout http-request 30s',
+  'timeout http-keep-alive 60s',
+  'retries 3',
+  'option redispatch 1',
+  // Closing an idle connection at a reload would race with the client's next request.
+  'option idle-close-on-response',
+]
+
+/** The content of the file in which HAProxy finds a key pair. */
+export function pemOf({ certificate, key }: KeyPair): string {
+  return `${certificate.trim()}\n${key.trim()}\n`
+}
+
+/** Files are named by their content, so a name holds no text of a user. */
+export function fileNameOf(text: string, extension: 'pem' | 'list'): string {
+  return `${createHash('sha256').update(text).digest('hex').slice(0, 24)}.${extension}`
+}
+
+/** Collects the sections and files of one configuration. Lines must be made of escaped words. */
+export class Configuration {
+  readonly #global = [...GLOBAL]
+  readonly #sections: string[] = []
+  readonly #files: Record<string, string> = {}
+  /** For each wanted name, the given names by the text of their sections. */
+  readonly #backends = new Map<string, Map<string, string>>()
+
+  /** Adds a section with a heading such as `frontend web`. */
+  section(heading: string, lines: readonly string[]): void {
+    const isTcpFrontend = heading.startsWith('frontend ') && lines.includes('mode tcp')
+    const withoutHttp = isTcpFrontend ? ['no option idle-close-on-response'] : []
+    this.#sections.push(sectionText(heading, [...withoutHttp, ...lines]))
+  }
+
+  /** Adds a backend unless an equal one exists, and returns its name. */
+  backend(wanted: string, lines: readonly string[]): string {
+    const base = identifier(wanted)
+    const variants = this.#backends.get(base) ?? new Map<string, string>()
+    this.#backends.set(base, variants)
+    const text = lines.join('\n')
+    const known = variants.get(text)
+    if (known !== undefined) return known
+    const name = variants.size === 0 ? base : `${base}.${variants.size + 1}`
+    variants.set(text, name)
+    this.section(`backend ${name}`, lines)
+    return name
+  }
+
+  /** Adds a file, and returns its name. */
+  file(text: string, extension: 'pem' | 'list'): string {
+    const name = fileNameOf(text, extension)
+    this.#files[name] = text
+    return name
+  }
+
+  /** Adds a variable of the process with a first value, and returns its name. */
+  variable(expression: string): string {
+    const name = `proc.v${this.#global.length - GLOBAL.length}`
+    this.#global.push(`set-var ${name} ${expression}`)
+    return name
+  }
+
+  files(): ProxyFiles {
+    const head = [sectionText('global', this.#global), sectionText('defaults', DEFAULTS)]
+    return { [CONFIG_FILE]: [...head, ...this.#sections].join('\n'), ...this.#files }
+  }
+}
+
+function sectionText(heading: string, lines: readonly string[]): string {
+  return `${[heading, ...lines].join('\n  ')}\n`
+}

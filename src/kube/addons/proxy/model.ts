@@ -1,0 +1,183 @@
+/** What a proxy shall do, as plain data. Any text may be a user's: the renderer escapes it. */
+export interface ProxyModel {
+  readonly listeners: readonly Listener[]
+  /** Serves `/healthz`, and `/metrics` for Prometheus. */
+  readonly statusPort?: number | undefined
+}
+
+/** A port on which the proxy accepts connections. */
+export type Listener = HttpListener | TcpListener
+
+/** What all listeners have. */
+export interface Binding {
+  /** Unique in a model. */
+  readonly port: number
+  /** An IP address; all of IPv4 by default. */
+  readonly address?: string | undefined
+  readonly tls?: ServerTls | undefined
+}
+
+/** Serves HTTP/1.1 and HTTP/2. The first route that matches wins, and without one it is 404. */
+export interface HttpListener extends Binding {
+  readonly protocol: 'http'
+  readonly routes: readonly Route[]
+  /** Distrusts clients: replaces their `X-Forwarded-*` headers, and refuses `..` in paths. */
+  readonly isEdge?: boolean | undefined
+}
+
+/** Passes each connection to one of its backends. */
+export interface TcpListener extends Binding {
+  readonly protocol: 'tcp'
+  readonly backends: readonly Backend[]
+}
+
+/** TLS towards clients. A name that no certificate serves fails the handshake. */
+export interface ServerTls {
+  /** Of several for one name, the first is used. */
+  readonly certificates: readonly ServerCertificate[]
+  /** If set, each client must show a certificate of these authorities, given as PEM. */
+  readonly clientCa?: string | undefined
+}
+
+/** A certificate chain and its key, as PEM. */
+export interface KeyPair {
+  readonly certificate: string
+  readonly key: string
+}
+
+/** A key pair and the names (SNI) that select it. One without `hosts` serves all other names. */
+export interface ServerCertificate extends KeyPair {
+  readonly hosts?: readonly string[] | undefined
+}
+
+/** Which requests are meant, and what happens to them. */
+export interface Route {
+  readonly match: Match
+  readonly action: Forward | Redirect | Respond
+  readonly requestHeaders?: HeaderChanges | undefined
+  readonly responseHeaders?: HeaderChanges | undefined
+}
+
+/** Conditions that must all hold. The empty match holds for every request. */
+export interface Match {
+  readonly host?: HostMatch | undefined
+  readonly path?: PathMatch | undefined
+  readonly method?: string | undefined
+  readonly headers?: readonly NameValue[] | undefined
+  readonly query?: readonly NameValue[] | undefined
+}
+
+/** The host, without its port. `child` allows one label before `name`, `descendant` one or more. */
+export interface HostMatch {
+  readonly type: 'exact' | 'child' | 'descendant'
+  readonly name: string
+}
+
+/** A prefix matches whole segments: `/a` matches `/a` and `/a/b`, but not `/ab`. */
+export interface PathMatch {
+  readonly type: 'exact' | 'prefix'
+  readonly value: string
+}
+
+/** A header or a query parameter. */
+export interface NameValue {
+  readonly name: string
+  readonly value: string
+}
+
+/** Applied in the order `remove`, `set`, `add`. */
+export interface HeaderChanges {
+  readonly remove?: readonly string[] | undefined
+  readonly set?: readonly NameValue[] | undefined
+  readonly add?: readonly NameValue[] | undefined
+}
+
+/** Replaces the whole path, or the prefix that the route matched. The query stays. */
+export interface PathChange {
+  readonly type: 'whole' | 'prefix'
+  readonly value: string
+}
+
+/** Passes the request to one of the backends, by weight. If none has a weight, it is 500. */
+export interface Forward {
+  readonly type: 'forward'
+  readonly backends: readonly Backend[]
+  readonly host?: string | undefined
+  readonly path?: PathChange | undefined
+  /** How long a backend may be silent in one attempt: 60 s by default, and 0 for no limit. */
+  readonly timeoutMs?: number | undefined
+  readonly retry?: Retry | undefined
+}
+
+/**
+ * Repeats requests of any method. Without it a request is repeated only if it was never sent, or if
+ * it is a GET, HEAD or OPTIONS and the server closed the connection without an answer.
+ */
+export interface Retry {
+  /** How many attempts may follow the first. */
+  readonly attempts: number
+  /** Each is one of {@link RETRIABLE_STATUSES}. */
+  readonly statuses: readonly number[]
+  readonly onTimeout: boolean
+}
+
+/** The statuses on which HAProxy 2.6 can retry. */
+export const RETRIABLE_STATUSES: readonly number[] = [
+  401, 403, 404, 408, 425, 500, 501, 502, 503, 504,
+]
+
+/** Answers with a `Location`. Scheme, host and path default to those of the request. */
+export interface Redirect {
+  readonly type: 'redirect'
+  readonly status: number
+  readonly scheme?: 'http' | 'https' | undefined
+  readonly host?: string | undefined
+  /** Left out of the URL if it is absent or the scheme's default. */
+  readonly port?: number | undefined
+  readonly path?: PathChange | undefined
+}
+
+/** Answers with a status and no body. */
+export interface Respond {
+  readonly type: 'respond'
+  readonly status: number
+}
+
+/** A share of the traffic. Without a pool that share gets 500, and with an empty one 503. */
+export interface Backend {
+  readonly weight: number
+  readonly pool: Pool | undefined
+  readonly requestHeaders?: HeaderChanges | undefined
+  readonly responseHeaders?: HeaderChanges | undefined
+}
+
+/** Servers that are used in turn, such as the ready pods of a Service's port. */
+export interface Pool {
+  /** For logs and metrics, where `shop/web:80` is `shop_web:80`, or `shop_web:80.2` and so on. */
+  readonly name: string
+  readonly servers: readonly Server[]
+  /** Whether the servers expect HTTP/2 rather than HTTP/1.1. */
+  readonly isHttp2?: boolean | undefined
+  /** Whether each client address keeps to one server. */
+  readonly isSticky?: boolean | undefined
+  readonly tls?: ClientTls | undefined
+}
+
+/** An IP address and a port. */
+export interface Server {
+  readonly address: string
+  readonly port: number
+  /** Replaces that of the pool. */
+  readonly tls?: ClientTls | undefined
+}
+
+/** TLS towards servers. */
+export interface ClientTls {
+  /** The authorities that servers' certificates must come from, as PEM. */
+  readonly ca: string
+  /** Sent as SNI. The server's certificate must have this DNS name. */
+  readonly serverName?: string | undefined
+  readonly identity?: KeyPair | undefined
+  /** Announces HTTP/1.1 in the handshake. A pool of HTTP/2 always announces that. */
+  readonly alpn?: 'http/1.1' | undefined
+}

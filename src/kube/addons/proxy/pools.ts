@@ -1,0 +1,60 @@
+import { isIP } from 'node:net'
+import { Service } from '../../api/generated/core.ts'
+import { EndpointSlice, type Endpoint } from '../../api/generated/discovery.ts'
+import { compareText, keyOf, type ObjectName } from '../../api/objects/resource.ts'
+import type { Index } from '../../client/cache/cache.ts'
+import type { View } from '../../client/cache/view.ts'
+import type { Pool, Server } from './model.ts'
+
+/** The key of the Service that a slice belongs to. */
+export function serviceKeyOf({ metadata: { namespace, labels } }: EndpointSlice): string {
+  return keyOf({ namespace, name: labels?.['kubernetes.io/service-name'] ?? '' })
+}
+
+const SLICES_BY_SERVICE: Index<EndpointSlice> = {
+  resource: EndpointSlice,
+  termsOf: (slice) => [serviceKeyOf(slice)],
+}
+
+/**
+ * The ready endpoints of a Service's port, given by number or name, or else why there is no such
+ * port. As in the service proxy, terminating endpoints that still serve are the last resort.
+ */
+export function poolOf(view: View, at: ObjectName, port: number | string): Pool | string {
+  const key = keyOf(at)
+  const service = view.get(Service, at)
+  if (service === undefined) return `the Service ${key} does not exist`
+  if (service.spec.type === 'ExternalName') return `the Service ${key} is of type ExternalName`
+  const found = service.spec.ports?.find(
+    (one) => one.protocol === 'TCP' && (one.port === port || one.name === port),
+  )
+  if (found === undefined) return `the Service ${key} has no TCP port ${port}`
+  const slices = view
+    .find(SLICES_BY_SERVICE, key)
+    .filter(({ addressType }) => addressType === (service.spec.ipFamilies?.[0] ?? 'IPv4'))
+  const select = (isUsable: (endpoint: Endpoint) => boolean): readonly Server[] =>
+    serversOf(slices, found.name ?? '', isUsable)
+  const ready = select(({ conditions }) => conditions.ready !== false)
+  return {
+    name: `${key}:${found.port}`,
+    servers: ready.length > 0 ? ready : select(({ conditions }) => conditions.serving === true),
+    isHttp2: found.appProtocol === 'kubernetes.io/h2c',
+  }
+}
+
+function serversOf(
+  slices: readonly EndpointSlice[],
+  portName: string,
+  isUsable: (endpoint: Endpoint) => boolean,
+): readonly Server[] {
+  const servers = new Map<string, Server>()
+  for (const slice of slices) {
+    const port = slice.ports?.find(({ name }) => name === portName)?.port
+    if (port === undefined || port < 1 || port > 65_535) continue
+    for (const endpoint of slice.endpoints ?? []) {
+      const [address = ''] = endpoint.addresses
+      if (isUsable(endpoint) && isIP(address)) servers.set(`${address} ${port}`, { address, port })
+    }
+  }
+  return [...servers].toSorted(([a], [b]) => compareText(a, b)).map(([, server]) => server)
+}

@@ -1,0 +1,91 @@
+import { LONGEST_TIMEOUT_MS } from './actions.ts'
+import { Configuration, type ProxyFiles } from './configuration.ts'
+import type { HttpListener, Listener, ProxyModel } from './model.ts'
+import { routeLines, tcpLines } from './routing.ts'
+import { bindTlsOptions } from './tls.ts'
+import { integer, socketAddress } from './words.ts'
+
+const ANY_ADDRESS = '0.0.0.0'
+
+/**
+ * The files that make HAProxy 2.6 or later carry out a model. `config` may hold further sections.
+ * It throws for a value that fails the checks of `syntax.ts`.
+ */
+export function renderProxy(model: ProxyModel, config = new Configuration()): ProxyFiles {
+  for (const listener of model.listeners) {
+    const lines =
+      listener.protocol === 'http'
+        ? httpLines(config, listener)
+        : ['mode tcp', ...tcpLines(config, listener.backends)]
+    const bind = bindLine(config, listener)
+    config.section(`frontend port-${integer(listener.port)}`, [bind, ...lines])
+  }
+  if (model.statusPort !== undefined) {
+    config.section('frontend status', [
+      `bind ${socketAddress(ANY_ADDRESS, model.statusPort)}`,
+      // An idle connection of a scraper would keep an old worker alive.
+      'option httpclose',
+      'monitor-uri /healthz',
+      'http-request use-service prometheus-exporter if { path /metrics }',
+      'http-request return status 404',
+    ])
+  }
+  return config.files()
+}
+
+/**
+ * Lines for an HTTP frontend, before its routes. After a reload the old worker still has clients'
+ * idle connections, and perhaps the addresses of pods that are gone. So it passes their last
+ * request to the current worker, with the addresses of the connection but not its TLS state.
+ */
+export function handOverLines(config: Configuration, id: number): readonly string[] {
+  const socket = innerSocket(id)
+  const successor = config.backend(`successor-${id}`, [
+    'option http-server-close',
+    `timeout server ${LONGEST_TIMEOUT_MS}ms`,
+    `server current ${socket} send-proxy-v2`,
+  ])
+  return [`bind ${socket} accept-proxy`, `use_backend ${successor} if { stopping }`]
+}
+
+/** An address by which one frontend reaches another, also in a newer worker. */
+export function innerSocket(id: number): string {
+  return `abns@keelson-proxy-${integer(id)}`
+}
+
+function bindLine(config: Configuration, listener: Listener): string {
+  const { protocol, address = ANY_ADDRESS, port, tls } = listener
+  const options = tls === undefined ? [] : bindTlsOptions(config, tls)
+  const alpn = tls !== undefined && protocol === 'http' ? ['alpn h2,http/1.1'] : []
+  return ['bind', socketAddress(address, port), ...options, ...alpn].join(' ')
+}
+
+function httpLines(config: Configuration, listener: HttpListener): readonly string[] {
+  const { port, tls, routes, isEdge = false } = listener
+  const scheme = tls === undefined ? 'http' : 'https'
+  const lines = [
+    ...(isEdge ? edgeLines(scheme) : []),
+    ...(tls?.clientCa === undefined ? handOverLines(config, port) : []),
+    ...routeLines(config, routes, scheme),
+  ]
+  return inRuleOrder(lines)
+}
+
+/** HAProxy runs `use_backend` rules last wherever they stand, but warns unless they stand last. */
+export function inRuleOrder(lines: readonly string[]): readonly string[] {
+  const isLast = (line: string): number => Number(line.startsWith('use_backend '))
+  return lines.toSorted((a, b) => isLast(a) - isLast(b))
+}
+
+function edgeLines(scheme: string): readonly string[] {
+  return [
+    // A server would resolve /public/../private to a path that no route exposes.
+    `http-request return status 400 if { path -m reg -i '(/|%2f)([.]|%2e){2}(/|%2f|$)' }`,
+    'http-request del-header forwarded',
+    'http-request del-header x-forwarded- -m beg',
+    'http-request set-header x-real-ip %[src]',
+    'http-request set-header x-forwarded-for %[src]',
+    'http-request set-header x-forwarded-host %[req.fhdr(host)]',
+    `http-request set-header x-forwarded-proto ${scheme}`,
+  ]
+}

@@ -1,0 +1,92 @@
+import { assert } from '../../../base/index.ts'
+import { forward, forwardTcp, redirect, respond } from './actions.ts'
+import type { Configuration } from './configuration.ts'
+import type { Backend, HostMatch, Match, PathMatch, Route } from './model.ts'
+import { CHOSEN, split, type Choice } from './split.ts'
+import { isToken } from './syntax.ts'
+import { argument, word } from './words.ts'
+
+/**
+ * The lines of an HTTP frontend that pass each request to the first route that matches. They come
+ * after the frontend's other `http-request` rules. `scheme` is the default of redirects.
+ */
+export function routeLines(
+  config: Configuration,
+  routes: readonly Route[],
+  scheme: 'http' | 'https' = 'http',
+): readonly string[] {
+  // Named ACLs, because a `}` would end an anonymous one, and a line has at most 64 words.
+  const acls = new Map<string, string>()
+  const aclOf = (test: string): string => {
+    if (!acls.has(test)) acls.set(test, `is${acls.size}`)
+    return acls.get(test) ?? ''
+  }
+  const splits: string[] = []
+  const rules = routes.map((route) => {
+    const choice = choiceOf(config, route, scheme)
+    splits.push(...choice.lines)
+    const conditions = ['!chosen', ...testsOf(route.match).map(aclOf)]
+    return `http-request set-var(${CHOSEN}) str(${choice.name}) if ${conditions.join(' ')}`
+  })
+  return [
+    `acl chosen var(${CHOSEN}) -m found`,
+    ...[...acls].map(([test, name]) => `acl ${name} ${test}`),
+    `http-request set-var(txn.host) 'req.fhdr(host),lower,regsub("[.]?(:[0-9]*)?$","")'`,
+    ...rules,
+    ...splits,
+    `use_backend %[var(${CHOSEN})] if chosen`,
+    `default_backend ${respond(config, 404)}`,
+  ]
+}
+
+/** The lines of a TCP frontend that pass each connection to one of the backends. */
+export function tcpLines(config: Configuration, backends: readonly Backend[]): readonly string[] {
+  const rule = 'tcp-request content'
+  const choice = split(config, rule, backends, ({ pool }) => forwardTcp(config, pool))
+  if (choice === undefined) return [`${rule} reject`]
+  if (choice.lines.length === 0) return [`default_backend ${choice.name}`]
+  return [
+    `${rule} set-var(${CHOSEN}) str(${choice.name})`,
+    ...choice.lines,
+    `use_backend %[var(${CHOSEN})]`,
+  ]
+}
+
+function choiceOf(config: Configuration, route: Route, scheme: 'http' | 'https'): Choice {
+  const { action } = route
+  const only = (name: string): Choice => ({ name, lines: [] })
+  if (action.type === 'respond') return only(respond(config, action.status, route))
+  if (action.type === 'redirect') return only(redirect(config, { ...route, action }, scheme))
+  const sectionOf = (backend: Backend): string => forward(config, { ...route, action }, backend)
+  return split(config, 'http-request', action.backends, sectionOf) ?? only(respond(config, 500))
+}
+
+function testsOf({ host, path, method, headers = [], query = [] }: Match): readonly string[] {
+  assert(
+    [...headers, ...query].every(({ name }) => isToken(name)),
+    'matched names are tokens',
+  )
+  return [
+    ...(host === undefined ? [] : [hostTest(host)]),
+    ...(path === undefined ? [] : pathTests(path)),
+    ...(method === undefined ? [] : [`method -- ${word(method)}`]),
+    ...headers.map(({ name, value }) => equals(`req.fhdr(${argument(name)})`, value)),
+    ...query.map(({ name, value }) => equals(`urlp(${argument(name)}),url_dec(1)`, value)),
+  ]
+}
+
+function hostTest({ type, name }: HostMatch): string {
+  if (type === 'descendant') return `var(txn.host) -m end -- ${word(`.${name}`)}`
+  return equals(type === 'exact' ? 'var(txn.host)' : 'var(txn.host),field(2,.,0)', name)
+}
+
+function pathTests({ type, value }: PathMatch): readonly string[] {
+  if (type === 'exact') return [equals('path', value)]
+  const prefix = value.replace(/\/+$/, '')
+  return prefix === '' ? [] : [`path,concat(/) -m beg -- ${word(`${prefix}/`)}`]
+}
+
+/** `--` ends the flags, so that a value such as `-f` is not read as one. */
+function equals(sample: string, value: string): string {
+  return value === '' ? `${sample} -m len 0` : `${sample} -m str -- ${word(value)}`
+}
