@@ -1,0 +1,87 @@
+import type { View } from '../../client/cache/view.ts'
+import type { Backend, Pool, Route } from '../proxy/model.ts'
+import { poolOf } from '../proxy/pools.ts'
+import { isHostPattern } from '../proxy/syntax.ts'
+import { isProblem, type Problem } from './conditions.ts'
+import { translateFilters } from './filters.ts'
+import { translateMatch } from './matches.ts'
+import { checkGrant } from './references.ts'
+import { translateTiming } from './timing.ts'
+import type { BackendRef, HTTPRoute, HTTPRouteRule } from './types.ts'
+import { demand, demandKnown, quoted, Unsupported } from './unsupported.ts'
+
+/** An HTTPRoute in the proxy's terms. */
+export interface Translation {
+  /** One for each match of each rule, without hosts. Sort a listener's routes `byPrecedence`. */
+  readonly routes: readonly Route[]
+  /** For the condition `Accepted`. If it is set, there are no routes. */
+  readonly unsupported: Problem | undefined
+  /** For the condition `ResolvedRefs`. The share of such a backend gets 500. */
+  readonly unresolved: Problem | undefined
+}
+
+/** Finds the servers behind a reference. */
+export type Resolve = (ref: BackendRef) => Pool | Problem
+
+const MATCHES_MAX = 128
+const RULE_FIELDS = ['name', 'matches', 'filters', 'backendRefs', 'timeouts', 'retry']
+
+/** Translates the rules of a route. `port` is the one that clients call, which redirects keep. */
+export function translateRoute(route: HTTPRoute, resolve: Resolve, port?: number): Translation {
+  const { rules = [{}], hostnames = [] } = route.spec
+  const refs = rules.flatMap(({ backendRefs = [] }) => backendRefs)
+  const resolved = new Map(refs.map((ref) => [ref, resolve(ref)]))
+  const unresolved = [...resolved.values()].find(isProblem)
+  let place = 'spec'
+  try {
+    demandKnown(route.spec, ['parentRefs', 'hostnames', 'rules'])
+    for (const host of hostnames) demand(isHostPattern(host), `${quoted(host)} is not a host name`)
+    const matches = rules.flatMap((rule) => rule.matches ?? [])
+    demand(matches.length <= MATCHES_MAX, `a route has at most ${MATCHES_MAX} matches`)
+    const routes = rules.flatMap((rule, at) => {
+      place = `spec.rules[${at}]`
+      const backends = (rule.backendRefs ?? []).map((ref) => backendOf(ref, resolved.get(ref)))
+      return translateRule(rule, backends, port)
+    })
+    return { routes, unsupported: undefined, unresolved }
+  } catch (error) {
+    if (!(error instanceof Unsupported)) throw error
+    const unsupported = { reason: 'UnsupportedValue', message: `${place}: ${error.message}` }
+    return { routes: [], unsupported, unresolved }
+  }
+}
+
+/** Resolves a route's references to the ready pods of Services, as far as ReferenceGrants allow. */
+export function resolveServices(view: View, route: HTTPRoute): Resolve {
+  return ({ group = '', kind = 'Service', namespace = route.metadata.namespace, name, port }) => {
+    if (group !== '' || kind !== 'Service') {
+      return { reason: 'InvalidKind', message: `the backend ${name} is not a Service` }
+    }
+    const refusal = checkGrant(view, route, { kind, namespace, name })
+    if (refusal !== undefined) return refusal
+    const pool =
+      port === undefined
+        ? `the backend ${name} needs a port`
+        : poolOf(view, { namespace, name }, port)
+    return typeof pool === 'string' ? { reason: 'BackendNotFound', message: pool } : pool
+  }
+}
+
+function backendOf(ref: BackendRef, resolved: Pool | Problem | undefined): Backend {
+  const { rewrite, redirect, ...headers } = translateFilters(ref.filters)
+  demand(!rewrite && !redirect, 'the filters of a backend can only change headers')
+  const pool = resolved && !isProblem(resolved) ? resolved : undefined
+  return { weight: ref.weight ?? 1, pool, ...headers }
+}
+
+function translateRule(rule: HTTPRouteRule, backends: readonly Backend[], port?: number): Route[] {
+  demandKnown(rule, RULE_FIELDS)
+  const { rewrite, redirect, ...headers } = translateFilters(rule.filters, port)
+  demand(!redirect || backends.length === 0, 'RequestRedirect and backendRefs exclude each other')
+  const action = redirect ?? { type: 'forward', backends, ...rewrite, ...translateTiming(rule) }
+  return (rule.matches?.length ? rule.matches : [{}]).map(translateMatch).map((match) => {
+    const lacksPrefix = action.path?.type === 'prefix' && match.path?.type !== 'prefix'
+    demand(!lacksPrefix, 'ReplacePrefixMatch needs a match of type PathPrefix')
+    return { match, action, ...headers }
+  })
+}

@@ -1,0 +1,63 @@
+import type { HostMatch, Match, NameValue, Route } from '../proxy/model.ts'
+import { isHeaderValue, isPath, isToken } from '../proxy/syntax.ts'
+import type { HTTPRouteMatch } from './types.ts'
+import { demand, demandKnown, quoted } from './unsupported.ts'
+
+/** A match in the proxy's terms. Throws `Unsupported`. */
+export function translateMatch(match: HTTPRouteMatch): Match {
+  demandKnown(match, ['path', 'method', 'headers', 'queryParams'])
+  const { type = 'PathPrefix', value = '/' } = match.path ?? {}
+  demand(type === 'PathPrefix' || type === 'Exact', `paths of type ${type} are not supported`)
+  demand(isPath(value), `${quoted(value)} is not a path`)
+  demand(isToken(match.method ?? 'GET'), 'the method is not valid')
+  return {
+    path: { type: type === 'Exact' ? 'exact' : 'prefix', value },
+    method: match.method,
+    headers: exactValues(match.headers, (name) => name.toLowerCase()),
+    query: exactValues(match.queryParams, (name) => name),
+  }
+}
+
+/** Of entries with the same name only the first counts. */
+function exactValues(
+  entries: HTTPRouteMatch['headers'] = [],
+  normalize: (name: string) => string,
+): readonly NameValue[] {
+  demand(entries.length <= 16, 'a match has at most 16 headers and 16 query parameters')
+  const byName = new Map<string, NameValue>()
+  for (const { type = 'Exact', name, value } of entries) {
+    demand(type === 'Exact', `matches of type ${type} are not supported`)
+    demand(isToken(name), `${quoted(name)} is not a valid name`)
+    demand(isHeaderValue(value), `the value of ${name} is too long or has a control character`)
+    if (!byName.has(normalize(name))) byName.set(normalize(name), { name, value })
+  }
+  return [...byName.values()]
+}
+
+/** The match of one of Gateway API's host names, whose wildcard stands for one or more labels. */
+export function hostMatchOf(hostname: string): HostMatch {
+  return hostname.startsWith('*.')
+    ? { type: 'descendant', name: hostname.slice(2) }
+    : { type: 'exact', name: hostname }
+}
+
+/**
+ * Orders routes by Gateway API's precedence: host, exact path, longest prefix, method, number of
+ * headers, number of query parameters. Sorting is stable, so list the oldest object's routes first.
+ */
+export function byPrecedence(a: Route, b: Route): number {
+  const other = rankOf(b.match)
+  return rankOf(a.match).reduce((order, rank, at) => order || (other[at] ?? 0) - rank, 0)
+}
+
+function rankOf({ host, path, method, headers, query }: Match): readonly number[] {
+  return [
+    Number(host?.type === 'exact'),
+    host?.name.length ?? 0,
+    Number(path?.type === 'exact'),
+    path?.value.replace(/\/+$/, '').length ?? -1,
+    Number(method !== undefined),
+    headers?.length ?? 0,
+    query?.length ?? 0,
+  ]
+}

@@ -1,0 +1,51 @@
+import { Deployment } from '../../api/generated/apps.ts'
+import { Ingress, IngressClass } from '../../api/generated/networking.ts'
+import { timeText } from '../../api/times.ts'
+import { EVENTS } from '../../api/rbac/default-roles/notation.ts'
+import { defaultObject, inUse, type Addon } from '../addon.ts'
+import { Gateway, GATEWAY_GROUP, GatewayClass, HTTPRoute } from '../gateway-api/types.ts'
+import { CONTROLLER_NAME, DEFAULT_CLASS_MARK, isGatewayRef, PROXY_LABEL } from './names.ts'
+
+const CLASS_NAME = 'keelson'
+
+/** The default class comes accepted, or its condition alone would load the controllers. */
+const ACCEPTED = {
+  type: 'Accepted',
+  status: 'True',
+  reason: 'Accepted',
+  message: '',
+  observedGeneration: 1,
+  lastTransitionTime: timeText(0),
+}
+
+/** Serves Ingresses and Gateways with HAProxy. */
+export const ingress: Addon = {
+  name: 'ingress',
+  rules: `${EVENTS}; update on ingresses/status in networking.k8s.io;
+    update on gatewayclasses/status gateways/status httproutes/status in ${GATEWAY_GROUP}`,
+  systemRules: 'create delete patch update on secrets services deployments in core apps',
+  objects: async () => [
+    defaultObject(IngressClass, {
+      metadata: { name: CLASS_NAME, annotations: { [DEFAULT_CLASS_MARK]: 'true' } },
+      spec: { controller: CONTROLLER_NAME },
+    }),
+    ...(await import('../gateway-api/definitions.ts')).GATEWAY_DEFINITIONS,
+    defaultObject(GatewayClass, {
+      metadata: { name: CLASS_NAME },
+      spec: { controllerName: CONTROLLER_NAME },
+      status: { conditions: [ACCEPTED] },
+    }),
+  ],
+  usedBy: [
+    inUse(Ingress),
+    inUse(Gateway),
+    inUse(HTTPRoute, ({ spec }) => spec.parentRefs?.some(isGatewayRef) === true),
+    inUse(
+      GatewayClass,
+      ({ metadata }) => metadata.name !== CLASS_NAME || metadata.generation !== 1,
+    ),
+    // A proxy whose last user was deleted while no controller ran.
+    inUse(Deployment, ({ metadata }) => metadata.labels?.[PROXY_LABEL] !== undefined),
+  ],
+  load: async () => (await import('./controllers.ts')).CONTROLLERS,
+}

@@ -1,0 +1,52 @@
+import type { KubeObject } from '../../api/objects/resource.ts'
+import { warning, type Notice } from '../../client/events.ts'
+import type { ProxyFiles } from '../proxy/configuration.ts'
+
+/** A Secret holds 1 MiB. */
+const BYTES_MAX = 1_000_000
+
+/** A proxy's files, and the problems met while making them. */
+export interface Built {
+  readonly files: ProxyFiles
+  readonly warnings: readonly Notice[]
+}
+
+/**
+ * Builds a proxy's files from objects, oldest first. While they are too large for a Secret, the
+ * namespace that needs the most room loses its newest object, so that it cannot block the others.
+ */
+export function fit<Type extends KubeObject, Result extends Built>(
+  objects: readonly Type[],
+  build: (objects: readonly Type[]) => Result,
+): Result {
+  let result = build(objects)
+  if (sizeOf(result) <= BYTES_MAX) return result
+  const base = sizeOf(build([]))
+  const sizes = new Map(objects.map((one) => [one, Math.max(1, sizeOf(build([one])) - base)]))
+  const warnings: Notice[] = []
+  while (sizeOf(result) > BYTES_MAX && sizes.size > 0) {
+    for (let excess = sizeOf(result) - BYTES_MAX; excess > 0 && sizes.size > 0;) {
+      const about = nextToDrop(sizes)
+      if (about === undefined) break
+      excess -= sizes.get(about) ?? 0
+      sizes.delete(about)
+      const message = "it is not served, because the proxy's configuration would exceed 1 MB"
+      warnings.push({ ...warning('ConfigurationTooLarge', message), about })
+    }
+    result = build([...sizes.keys()])
+  }
+  return { ...result, warnings: [...result.warnings, ...warnings] }
+}
+
+function nextToDrop<Type extends KubeObject>(sizes: ReadonlyMap<Type, number>): Type | undefined {
+  const namespaces = new Map<string | undefined, { total: number; newest: Type }>()
+  for (const [newest, size] of sizes) {
+    const { namespace } = newest.metadata
+    namespaces.set(namespace, { total: size + (namespaces.get(namespace)?.total ?? 0), newest })
+  }
+  return [...namespaces.values()].toSorted((a, b) => b.total - a.total)[0]?.newest
+}
+
+function sizeOf({ files }: Built): number {
+  return Object.values(files).reduce((sum, text) => sum + Buffer.byteLength(text), 0)
+}

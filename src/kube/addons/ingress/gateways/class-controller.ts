@@ -1,0 +1,39 @@
+import type { View } from '../../../client/cache/view.ts'
+import { defineController, type Controller } from '../../../client/runner/controller.ts'
+import { conditionsOf, newWarnings, type Problem } from '../../gateway-api/conditions.ts'
+import { GatewayClass, type Gateway } from '../../gateway-api/types.ts'
+import { CONTROLLER_NAME } from '../names.ts'
+
+/** Accepts the GatewayClasses that name us. */
+export const gatewayClasses: Controller = defineController({
+  name: 'gatewayclass-controller',
+  for: GatewayClass,
+  plan(object, { now }) {
+    if (object.spec.controllerName !== CONTROLLER_NAME) return {}
+    const verdicts = { Accepted: problemOf(object) }
+    const before = object.status?.conditions
+    return {
+      status: { conditions: conditionsOf(verdicts, before, { object, now }) },
+      events: newWarnings(verdicts, before, object),
+    }
+  },
+})
+
+/** Whether a Gateway's class names another controller. One that does not exist names none. */
+export function isForeign(view: View, { spec }: Gateway): boolean {
+  const found = view.get(GatewayClass, { name: spec.gatewayClassName })
+  return found !== undefined && found.spec.controllerName !== CONTROLLER_NAME
+}
+
+/** What is wrong with a Gateway's class. */
+export function classProblemOf(view: View, { spec }: Gateway): Problem | undefined {
+  const name = spec.gatewayClassName
+  const found = view.get(GatewayClass, { name })
+  if (found !== undefined) return problemOf(found)
+  return { reason: 'Invalid', message: `the GatewayClass ${name} does not exist` }
+}
+
+function problemOf({ metadata, spec }: GatewayClass): Problem | undefined {
+  const message = `the GatewayClass ${metadata.name} has a parametersRef, which is not supported`
+  return spec.parametersRef && { reason: 'InvalidParameters', message }
+}

@@ -1,0 +1,87 @@
+import { createHash } from 'node:crypto'
+import { Node, Secret } from '../../../api/generated/core.ts'
+import { keyOf, oldestFirst, type ObjectName } from '../../../api/objects/resource.ts'
+import type { View } from '../../../client/cache/view.ts'
+import { defineController, watch, type Controller } from '../../../client/runner/controller.ts'
+import type { Problem } from '../../gateway-api/conditions.ts'
+import { Gateway, type HTTPRoute } from '../../gateway-api/types.ts'
+import { describeUnknown } from '../../gateway-api/unsupported.ts'
+import { renderProxy } from '../../proxy/render.ts'
+import { fit, type Built } from '../fit.ts'
+import { LastGood } from '../last-good.ts'
+import { STATUS_PORT } from '../names.ts'
+import { reportOnce, simulationNotices, type Reported } from '../notices.ts'
+import { proxyAt, removeProxy, writeProxy } from '../proxy-objects.ts'
+import { readSettings } from '../settings.ts'
+import { ROUTES_BY_GATEWAY } from './attachment.ts'
+import { classProblemOf, isForeign } from './class-controller.ts'
+import { acceptedListeners } from './listeners.ts'
+import { gatewayStatusOf } from './status.ts'
+import { GatewayTranslation } from './translation.ts'
+import { GATEWAY_ANNOTATION, GATEWAY_WATCHES } from './watches.ts'
+
+/** Runs a proxy for each Gateway of our classes. */
+export const gateways: Controller = defineController<Gateway, Reported>({
+  name: 'gateway-controller',
+  for: Gateway,
+  minIntervalMs: 100,
+  watches: [...GATEWAY_WATCHES, watch(Node)],
+  planAbsent: (at, context) => ({ writes: removeProxy(context, proxyNameFor(at)) }),
+  plan(gateway, context) {
+    const key = keyOf(gateway.metadata)
+    const name = proxyNameFor(gateway.metadata)
+    if (isForeign(context, gateway)) return { writes: removeProxy(context, name) }
+    const settings = readSettings(context)
+    const lastGood = new LastGood(context.get(Secret, proxyAt(name)))
+    const problem = classProblemOf(context, gateway) ?? specProblemOf(gateway)
+    const spec = lastGood.keep(gateway, problem ? undefined : gateway.spec)
+    const inForce = { ...gateway, spec: spec ?? gateway.spec }
+    const routes = context.find(ROUTES_BY_GATEWAY, key).toSorted(oldestFirst)
+    const built = fit(routes, (some) => build(context, inForce, some, new LastGood(lastGood)))
+    const ports = [...new Set(acceptedListeners(inForce).map(({ port }) => port))]
+    const proxy = { name, annotations: { [GATEWAY_ANNOTATION]: key }, files: built.files, ports }
+    const findings = { proxy: name, problem, attached: built.attached, lastGood }
+    const { status, events } = gatewayStatusOf(context, gateway, findings)
+    const notices = [
+      ...settings.warnings,
+      ...built.warnings,
+      ...simulationNotices(context, [gateway]),
+    ]
+    const once = reportOnce(notices, context.memory)
+    return {
+      writes: spec ? writeProxy(context, proxy, settings) : removeProxy(context, name),
+      status,
+      events: [...events, ...(once.events ?? [])],
+      memory: once.memory,
+    }
+  },
+})
+
+/** A Service's name has at most 63 characters and no dot, so a hash keeps it unique. */
+function proxyNameFor(gateway: ObjectName): string {
+  const hash = createHash('sha256').update(keyOf(gateway)).digest('hex').slice(0, 16)
+  return `gateway-${gateway.name.replaceAll('.', '-').slice(0, 20)}-${hash}`
+}
+
+function specProblemOf(gateway: Gateway): Problem | undefined {
+  const message = describeUnknown(gateway.spec, ['gatewayClassName', 'listeners'])
+  if (message !== undefined) {
+    return { reason: 'addresses' in gateway.spec ? 'UnsupportedAddress' : 'Invalid', message }
+  }
+  if (acceptedListeners(gateway).length > 0) return undefined
+  return { reason: 'ListenersNotValid', message: 'no listener is accepted' }
+}
+
+function build(
+  view: View,
+  gateway: Gateway,
+  routes: readonly HTTPRoute[],
+  lastGood: LastGood,
+): Built & Pick<GatewayTranslation, 'attached'> {
+  lastGood.keep(gateway, gateway.spec)
+  const translation = new GatewayTranslation(view, gateway, lastGood)
+  for (const route of routes) translation.add(route)
+  const files = renderProxy({ listeners: translation.listeners(), statusPort: STATUS_PORT })
+  const { warnings, attached } = translation
+  return { files: { ...files, ...lastGood.files() }, warnings, attached }
+}

@@ -1,0 +1,98 @@
+import { Deployment } from '../../../api/generated/apps.ts'
+import type { Notice } from '../../../client/events.ts'
+import type { Context } from '../../../client/runner/controller.ts'
+import {
+  conditionsOf,
+  newWarnings,
+  type Problem,
+  type Verdicts,
+} from '../../gateway-api/conditions.ts'
+import type {
+  Gateway,
+  GatewayListener,
+  GatewayStatus,
+  ListenerStatus,
+} from '../../gateway-api/types.ts'
+import type { LastGood } from '../last-good.ts'
+import { addressesOf, proxyAt } from '../proxy-objects.ts'
+import { certificatesOf } from './certificates.ts'
+import { conflictOf, kindsOf, listenerProblemOf } from './listeners.ts'
+
+/** What the plan has found out about a Gateway. */
+export interface Findings {
+  /** The name of its proxy. */
+  readonly proxy: string
+  /** Why its present spec is not accepted. */
+  readonly problem: Problem | undefined
+  readonly attached: ReadonlyMap<string, number>
+  readonly lastGood: LastGood
+}
+
+/** The status of a Gateway, and a warning for each problem that is new in it. */
+export function gatewayStatusOf(
+  context: Context<unknown>,
+  gateway: Gateway,
+  findings: Findings,
+): { readonly status: GatewayStatus; readonly events: readonly Notice[] } {
+  const { proxy, problem, attached } = findings
+  const events: Notice[] = []
+  const state = (
+    verdicts: Verdicts,
+    before: GatewayStatus['conditions'],
+  ): ListenerStatus['conditions'] => {
+    events.push(...newWarnings(verdicts, before, gateway))
+    return conditionsOf(verdicts, before, { object: gateway, now: context.now })
+  }
+  const waiting = problem ? asInvalid(problem) : waitingOf(context, proxy)
+  const conditions = state({ Accepted: problem, Programmed: waiting }, gateway.status?.conditions)
+  const listeners = gateway.spec.listeners.map((listener): ListenerStatus => {
+    const { name } = listener
+    const before = gateway.status?.listeners?.find((one) => one.name === name)?.conditions
+    const verdicts = verdictsOf(context, gateway, listener, findings.lastGood)
+    const pending = waiting && { reason: 'Pending', message: 'the Gateway is not programmed' }
+    return {
+      name,
+      supportedKinds: kindsOf(listener).supported,
+      attachedRoutes: attached.get(name) ?? 0,
+      conditions: state({ ...verdicts, Programmed: verdicts['Programmed'] ?? pending }, before),
+    }
+  })
+  const addresses = addressesOf(context, proxy).map(({ ip, hostname = '' }) =>
+    ip ? { type: 'IPAddress', value: ip } : { type: 'Hostname', value: hostname },
+  )
+  return { status: { addresses, conditions, listeners }, events }
+}
+
+function verdictsOf(
+  context: Context<unknown>,
+  gateway: Gateway,
+  listener: GatewayListener,
+  lastGood: LastGood,
+): Verdicts {
+  const invalid = listenerProblemOf(listener)
+  const conflict = invalid ? undefined : conflictOf(gateway, listener)
+  const { certificates, problem } = certificatesOf(context, gateway, listener, lastGood)
+  const obstacle = invalid ?? conflict ?? (certificates.length === 0 ? problem : undefined)
+  return {
+    Accepted: invalid ?? conflict,
+    Conflicted: conflict,
+    ResolvedRefs: problem ?? kindsOf(listener).problem,
+    Programmed: obstacle && asInvalid(obstacle),
+  }
+}
+
+function waitingOf(context: Context<unknown>, proxy: string): Problem | undefined {
+  if (context.refused !== undefined) {
+    return { reason: 'NoResources', message: `cannot write the proxy: ${context.refused.message}` }
+  }
+  if (!context.get(Deployment, proxyAt(proxy))?.status.availableReplicas) {
+    return { reason: 'Pending', message: `the Deployment kube-system/${proxy} has no ready pod` }
+  }
+  if (addressesOf(context, proxy).length > 0) return undefined
+  const message = `the Service kube-system/${proxy} has no address of a load balancer`
+  return { reason: 'AddressNotAssigned', message }
+}
+
+function asInvalid({ message }: Problem): Problem {
+  return { reason: 'Invalid', message }
+}

@@ -1,0 +1,55 @@
+import { Deployment } from '../../../api/generated/apps.ts'
+import { ConfigMap, Namespace, Secret, Service } from '../../../api/generated/core.ts'
+import { EndpointSlice } from '../../../api/generated/discovery.ts'
+import { keyOf, type KubeObject } from '../../../api/objects/resource.ts'
+import type { Index } from '../../../client/cache/cache.ts'
+import type { View } from '../../../client/cache/view.ts'
+import type { Watch } from '../../../client/runner/controller.ts'
+import { Gateway, GatewayClass, HTTPRoute, ReferenceGrant } from '../../gateway-api/types.ts'
+import { serviceKeyOf } from '../../proxy/pools.ts'
+import { proxyNameOf } from '../proxy-objects.ts'
+import { isSettings } from '../settings.ts'
+import { watchEach } from '../watch-each.ts'
+import { gatewayKeysOf, ROUTES_BY_SERVICE } from './attachment.ts'
+
+/** On a proxy's objects, the key of their Gateway. An owner cannot be in another namespace. */
+export const GATEWAY_ANNOTATION = 'keelson.io/gateway'
+
+const BY_SECRET: Index<Gateway> = {
+  resource: Gateway,
+  termsOf: ({ metadata, spec }) =>
+    spec.listeners
+      .flatMap(({ tls }) => tls?.certificateRefs ?? [])
+      .map(({ namespace = metadata.namespace, name }) => keyOf({ namespace, name })),
+}
+
+/** The changes that wake a Gateway. */
+export const GATEWAY_WATCHES: readonly Watch[] = [
+  watchEach(HTTPRoute, gatewayKeysOf),
+  watchEach(GatewayClass, (_, view) => keysOf(view.list(Gateway))),
+  watchEach(ReferenceGrant, (_, view) => keysOf(view.list(Gateway))),
+  watchEach(ConfigMap, (map, view) => (isSettings(map) ? keysOf(view.list(Gateway)) : [])),
+  watchEach(Namespace, ({ metadata }, view) =>
+    view.list(HTTPRoute, metadata.name).flatMap(gatewayKeysOf),
+  ),
+  watchEach(Deployment, ownerOf),
+  watchEach(Secret, (one, view) => [
+    ...ownerOf(one),
+    ...keysOf(view.find(BY_SECRET, keyOf(one.metadata))),
+  ]),
+  watchEach(Service, (one, view) => [...ownerOf(one), ...usersOf(view, keyOf(one.metadata))]),
+  watchEach(EndpointSlice, (slice, view) => usersOf(view, serviceKeyOf(slice))),
+]
+
+function ownerOf(object: KubeObject): readonly string[] {
+  const key = proxyNameOf(object) && object.metadata.annotations?.[GATEWAY_ANNOTATION]
+  return key ? [key] : []
+}
+
+function usersOf(view: View, service: string): readonly string[] {
+  return view.find(ROUTES_BY_SERVICE, service).flatMap(gatewayKeysOf)
+}
+
+function keysOf(gateways: readonly Gateway[]): readonly string[] {
+  return gateways.map(({ metadata }) => keyOf(metadata))
+}

@@ -1,0 +1,141 @@
+import { Deployment } from '../../../api/generated/apps.ts'
+import { ConfigMap, Node, Secret, Service } from '../../../api/generated/core.ts'
+import { EndpointSlice } from '../../../api/generated/discovery.ts'
+import { Ingress, IngressClass } from '../../../api/generated/networking.ts'
+import {
+  keyOf,
+  oldestFirst,
+  type KubeObject,
+  type Resource,
+} from '../../../api/objects/resource.ts'
+import { isSame } from '../../../api/objects/same.ts'
+import type { Index } from '../../../client/cache/cache.ts'
+import type { View } from '../../../client/cache/view.ts'
+import { warning, type Notice } from '../../../client/events.ts'
+import {
+  defineSingleton,
+  SINGLETON_KEY,
+  watch,
+  type Context,
+  type Controller,
+  type Plan,
+  type Watch,
+} from '../../../client/runner/controller.ts'
+import { update, type Write } from '../../../client/runner/writes.ts'
+import { serviceKeyOf } from '../../proxy/pools.ts'
+import { renderProxy } from '../../proxy/render.ts'
+import { fit, type Built } from '../fit.ts'
+import { LastGood } from '../last-good.ts'
+import { STATUS_PORT } from '../names.ts'
+import { reportOnce, simulationNotices, type Reported } from '../notices.ts'
+import { addressesOf, proxyAt, proxyNameOf, removeProxy, writeProxy } from '../proxy-objects.ts'
+import { isSettings, readSettings } from '../settings.ts'
+import { watchEach } from '../watch-each.ts'
+import { ownershipOf } from './classes.ts'
+import { IngressTranslation } from './translation.ts'
+
+/** All Ingresses share this proxy, and so one address. */
+const PROXY = 'keelson-ingress'
+
+const BY_SERVICE: Index<Ingress> = {
+  resource: Ingress,
+  termsOf: ({ metadata: { namespace }, spec }) =>
+    [
+      spec.defaultBackend,
+      ...(spec.rules ?? []).flatMap(({ http }) => http?.paths.map(({ backend }) => backend)),
+    ]
+      .flatMap((backend) => backend?.service?.name ?? [])
+      .map((name) => keyOf({ namespace, name })),
+}
+
+const BY_SECRET: Index<Ingress> = {
+  resource: Ingress,
+  termsOf: ({ metadata: { namespace }, spec }) =>
+    spec.tls?.map(({ secretName: name = '' }) => keyOf({ namespace, name })) ?? [],
+}
+
+/** Runs one proxy for the Ingresses of our classes, and gives them its address. */
+export const ingresses: Controller = defineSingleton<Reported>({
+  name: 'ingress-controller',
+  minIntervalMs: 100,
+  watches: [
+    wakeIf(Ingress, () => true),
+    wakeIf(IngressClass, () => true),
+    wakeIf(ConfigMap, isSettings),
+    wakeIf(Deployment, isProxy),
+    wakeIf(Secret, (one, view) => isProxy(one) || isIn(view, BY_SECRET, keyOf(one.metadata))),
+    wakeIf(Service, (one, view) => isProxy(one) || isIn(view, BY_SERVICE, keyOf(one.metadata))),
+    wakeIf(EndpointSlice, (slice, view) => isIn(view, BY_SERVICE, serviceKeyOf(slice))),
+    watch(Node),
+  ],
+  plan,
+})
+
+function plan(context: Context<Reported>): Plan<Reported, never> {
+  const settings = readSettings(context)
+  const past = new LastGood(context.get(Secret, proxyAt(PROXY)))
+  const all = context.list(Ingress).toSorted(oldestFirst)
+  const notices: Notice[] = [...settings.warnings]
+  const ours = all.filter((about) => {
+    const { isOurs, problem } = ownershipOf(context, about)
+    if (problem === undefined) return isOurs
+    notices.push({ ...warning('InvalidClass', problem), about })
+    return past.keep(about, undefined) === true
+  })
+  const built = fit(ours, (some) => build(context, some, new LastGood(past), settings.sharesHosts))
+  const proxyWrites =
+    ours.length > 0
+      ? writeProxy(context, { name: PROXY, ...built }, settings)
+      : removeProxy(context, PROXY)
+  notices.push(...built.warnings, ...simulationNotices(context, ours))
+  if (context.refused !== undefined) {
+    const notice = warning('ProxyNotUpdated', context.refused.message)
+    notices.push(...ours.map((about) => ({ ...notice, about })))
+  }
+  const statuses = statusWrites(context, all, new Set(built.served))
+  // A Service that goes takes with it the address by which a stale status is recognized.
+  const writes = ours.length > 0 ? [...proxyWrites, statuses] : [statuses, ...proxyWrites]
+  return { writes, ...reportOnce(notices, context.memory) }
+}
+
+function build(
+  view: View,
+  served: readonly Ingress[],
+  lastGood: LastGood,
+  sharesHosts: boolean,
+): Built & { readonly served: readonly Ingress[]; readonly ports: readonly number[] } {
+  const translation = new IngressTranslation(view, lastGood, sharesHosts)
+  for (const ingress of served) {
+    lastGood.keep(ingress, true)
+    translation.add(ingress)
+  }
+  const listeners = translation.listeners()
+  const files = { ...renderProxy({ listeners, statusPort: STATUS_PORT }), ...lastGood.files() }
+  return { files, warnings: translation.warnings, served, ports: listeners.map(({ port }) => port) }
+}
+
+/** An Ingress that is not served loses our address, but keeps that of another controller. */
+function statusWrites(view: View, all: readonly Ingress[], served: ReadonlySet<Ingress>): Write[] {
+  const addresses = addressesOf(view, PROXY)
+  return all.flatMap((one) => {
+    if (isSame(one.status.loadBalancer.ingress, addresses) === served.has(one)) return []
+    if (!served.has(one) && addresses.length === 0) return []
+    const status = { loadBalancer: { ingress: served.has(one) ? addresses : [] } }
+    return [update(Ingress, { ...one, status }, { subresource: 'status' })]
+  })
+}
+
+function wakeIf<Type extends KubeObject>(
+  resource: Resource<Type>,
+  matters: (object: Type, view: View) => boolean,
+): Watch {
+  return watchEach(resource, (object, view) => (matters(object, view) ? [SINGLETON_KEY] : []))
+}
+
+function isProxy(object: KubeObject): boolean {
+  return proxyNameOf(object) === PROXY
+}
+
+function isIn(view: View, index: Index<Ingress>, term: string): boolean {
+  return view.find(index, term).length > 0
+}

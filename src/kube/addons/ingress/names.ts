@@ -1,0 +1,21 @@
+import { GATEWAY_GROUP, type ParentRef } from '../gateway-api/types.ts'
+
+/** The `controller` of our IngressClasses, and the `controllerName` of our GatewayClasses. */
+export const CONTROLLER_NAME = 'keelson.io/ingress'
+
+/** Marks the IngressClass that an Ingress without a class gets. */
+export const DEFAULT_CLASS_MARK = 'ingressclass.kubernetes.io/is-default-class'
+
+/** The proxies run here, where no user of another namespace can read their keys. */
+export const PROXY_NAMESPACE = 'kube-system'
+
+/** The label of a proxy's objects and pods. Its value is the proxy's name. */
+export const PROXY_LABEL = 'keelson.io/proxy'
+
+/** The proxy's port for its readiness probe and its metrics. */
+export const STATUS_PORT = 10_254
+
+/** Whether a route's parent is a Gateway rather than, say, a Service of the mesh. */
+export function isGatewayRef({ group = GATEWAY_GROUP, kind = 'Gateway' }: ParentRef): boolean {
+  return group === GATEWAY_GROUP && kind === 'Gateway'
+}

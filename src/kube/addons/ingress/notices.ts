@@ -1,0 +1,30 @@
+import { Node } from '../../api/generated/core.ts'
+import type { KubeObject } from '../../api/objects/resource.ts'
+import { SIMULATED_LABEL } from '../../api/objects/simulated.ts'
+import { normal, type Notice } from '../../client/events.ts'
+import type { View } from '../../client/cache/view.ts'
+import type { Plan } from '../../client/runner/controller.ts'
+
+/** The notices of a key's last plan. */
+export type Reported = ReadonlySet<string>
+
+/** The part of a plan that reports a lasting state once, and not at every change of a pod. */
+export function reportOnce(
+  notices: readonly Notice[],
+  before: Reported | undefined,
+): Pick<Plan<Reported>, 'events' | 'memory'> {
+  const byKey = new Map(notices.map((one) => [`${one.about?.metadata.uid} ${one.message}`, one]))
+  return {
+    events: [...byKey].filter(([key]) => before?.has(key) !== true).map(([, notice]) => notice),
+    memory: byKey.size > 0 ? new Set(byKey.keys()) : undefined,
+  }
+}
+
+/** Tells the users of a cluster without real nodes why their address does not answer. */
+export function simulationNotices(view: View, objects: readonly KubeObject[]): readonly Notice[] {
+  const nodes = view.list(Node)
+  const isSimulated = (node: Node): boolean => node.metadata.labels?.[SIMULATED_LABEL] === 'true'
+  if (nodes.length === 0 || !nodes.every(isSimulated)) return []
+  const notice = normal('Simulated', 'the nodes are simulated, so the proxy answers no request')
+  return objects.map((about) => ({ ...notice, about }))
+}

@@ -1,0 +1,152 @@
+import { createHash } from 'node:crypto'
+import { Deployment } from '../../api/generated/apps.ts'
+import { Secret, Service, type PodSpec } from '../../api/generated/core.ts'
+import type { ObjectMeta } from '../../api/generated/meta.ts'
+import {
+  isDeleting,
+  type Draft,
+  type KubeObject,
+  type ObjectName,
+  type Resource,
+} from '../../api/objects/resource.ts'
+import { isSame } from '../../api/objects/same.ts'
+import type { View } from '../../client/cache/view.ts'
+import { create, patch, remove, update, type Write } from '../../client/runner/writes.ts'
+import type { ProxyFiles } from '../proxy/configuration.ts'
+import { PROXY_IMAGE, proxyContainer, secretData } from '../proxy/container.ts'
+import { PROXY_LABEL, PROXY_NAMESPACE, STATUS_PORT } from './names.ts'
+import type { Settings } from './settings.ts'
+
+/** A proxy is one object of each of these, all with its name. */
+const PROXY_RESOURCES: readonly Resource[] = [Deployment, Service, Secret]
+
+/** A proxy as it should be. */
+export interface WantedProxy {
+  readonly name: string
+  readonly annotations?: Readonly<Record<string, string>>
+  readonly files: ProxyFiles
+  readonly ports: readonly number[]
+}
+
+/** The hash of the last pod spec that was written, since the stored one has defaults added. */
+const POD_HASH = 'keelson.io/pod-hash'
+/** The user `haproxy` of the official image. */
+const USER = 99
+const DRAIN_SECONDS = 3
+
+/** Where a proxy's objects are. */
+export function proxyAt(name: string): ObjectName {
+  return { namespace: PROXY_NAMESPACE, name }
+}
+
+/** The addresses of a proxy's load balancer. */
+export function addressesOf(
+  view: View,
+  name: string,
+): readonly { ip?: string | undefined; hostname?: string | undefined }[] {
+  const addresses = view.get(Service, proxyAt(name))?.status.loadBalancer.ingress ?? []
+  return addresses.map(({ ip, hostname }) => ({ ip, hostname }))
+}
+
+/** The writes that delete a proxy. */
+export function removeProxy(view: View, name: string): readonly Write[] {
+  return PROXY_RESOURCES.flatMap((resource) => {
+    const object = view.get(resource, proxyAt(name))
+    const isOurs = object?.metadata.labels?.[PROXY_LABEL] === name
+    return isOurs && !isDeleting(object) ? [remove(resource, object)] : []
+  })
+}
+
+/** The writes that create or change a proxy, in order. What others add to its objects stays. */
+export function writeProxy(view: View, proxy: WantedProxy, settings: Settings): readonly Write[] {
+  const { name, annotations, files, ports } = proxy
+  const at = proxyAt(name)
+  const metadata = { ...at, labels: { [PROXY_LABEL]: name }, annotations }
+  return [
+    secretWrite(view.get(Secret, at), metadata, files),
+    deploymentWrite(view.get(Deployment, at), metadata, settings),
+    serviceWrite(view.get(Service, at), metadata, ports),
+  ].filter((write) => write !== undefined)
+}
+
+type Metadata = Draft<ObjectMeta> & ObjectName
+
+function secretWrite(
+  old: Secret | undefined,
+  metadata: Metadata,
+  files: ProxyFiles,
+): Write | undefined {
+  const data = secretData(files)
+  if (old === undefined) return create(Secret, { metadata, data })
+  return isSame(old.data, data) ? undefined : update(Secret, { ...old, data })
+}
+
+function serviceWrite(
+  old: Service | undefined,
+  metadata: Metadata,
+  numbers: readonly number[],
+): Write | undefined {
+  const ports = numbers.map((port) => {
+    const known = old?.spec.ports?.find((one) => one.port === port)
+    return known ?? { name: `port-${port}`, port }
+  })
+  if (old !== undefined) {
+    return isSame(old.spec.ports, ports) ? undefined : patch(Service, old, { spec: { ports } })
+  }
+  const spec = { type: 'LoadBalancer', selector: metadata.labels, ports } as const
+  return create(Service, { metadata, spec })
+}
+
+function deploymentWrite(
+  old: Deployment | undefined,
+  metadata: Metadata,
+  settings: Settings,
+): Write | undefined {
+  const image = settings.image ?? old?.spec.template.spec.containers[0]?.image ?? PROXY_IMAGE
+  const { labels, name } = metadata
+  const template = { metadata: { labels }, spec: podSpecOf(name, image) }
+  const hash = createHash('sha256').update(JSON.stringify(template)).digest('hex').slice(0, 16)
+  const annotations = { ...metadata.annotations, [POD_HASH]: hash }
+  const { replicas = old?.spec.replicas } = settings
+  if (old !== undefined) {
+    const isCurrent =
+      old.metadata.annotations?.[POD_HASH] === hash && old.spec.replicas === replicas
+    const changes = { metadata: { annotations }, spec: { replicas, template } }
+    return isCurrent ? undefined : patch(Deployment, old, changes)
+  }
+  const strategy = { rollingUpdate: { maxUnavailable: 0 } }
+  return create(Deployment, {
+    metadata: { ...metadata, annotations },
+    spec: { replicas, selector: { matchLabels: labels }, strategy, template },
+  })
+}
+
+/** It names no port of a listener, so that a new listener replaces no pod. */
+function podSpecOf(name: string, image: string): Draft<PodSpec> {
+  const options = { image, secretName: name, user: USER, drainSeconds: DRAIN_SECONDS }
+  const { container, volumes } = proxyContainer(options)
+  const spread = {
+    maxSkew: 1,
+    topologyKey: 'kubernetes.io/hostname',
+    whenUnsatisfiable: 'ScheduleAnyway',
+    labelSelector: { matchLabels: { [PROXY_LABEL]: name } },
+  } as const
+  const own = {
+    ports: [{ name: 'metrics', containerPort: STATUS_PORT }],
+    readinessProbe: { httpGet: { path: '/healthz', port: STATUS_PORT }, periodSeconds: 2 },
+    resources: { requests: { cpu: '50m', memory: '32Mi' } },
+  }
+  return {
+    containers: [{ ...container, ...own }],
+    volumes,
+    automountServiceAccountToken: false,
+    enableServiceLinks: false,
+    securityContext: { sysctls: [{ name: 'net.ipv4.ip_unprivileged_port_start', value: '0' }] },
+    topologySpreadConstraints: [spread],
+  }
+}
+
+/** The name of the proxy that an object belongs to, if it does. */
+export function proxyNameOf({ metadata: { namespace, labels } }: KubeObject): string | undefined {
+  return namespace === PROXY_NAMESPACE ? labels?.[PROXY_LABEL] : undefined
+}

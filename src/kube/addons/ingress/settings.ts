@@ -1,0 +1,53 @@
+import { ConfigMap } from '../../api/generated/core.ts'
+import { parseImageReference } from '../../api/objects/image-reference.ts'
+import { keyOf } from '../../api/objects/resource.ts'
+import type { View } from '../../client/cache/view.ts'
+import { warning, type Notice } from '../../client/events.ts'
+import { quoted } from '../gateway-api/unsupported.ts'
+import { PROXY_IMAGE } from '../proxy/container.ts'
+import { PROXY_NAMESPACE } from './names.ts'
+
+/** What an administrator may choose for all proxies. A wrong value is `undefined`. */
+export interface Settings {
+  readonly image: string | undefined
+  /** If it is not set, `kubectl scale` or an autoscaler decides. */
+  readonly replicas: number | undefined
+  /** Whether Ingresses of several namespaces may have rules for one host. */
+  readonly sharesHosts: boolean
+  readonly warnings: readonly Notice[]
+}
+
+const AT = { namespace: PROXY_NAMESPACE, name: 'keelson-ingress' }
+
+const CHECKS = new Map<string, readonly [what: string, holds: (text: string) => boolean]>([
+  ['image', ['the name of an image', (text) => parseImageReference(text) !== undefined]],
+  ['replicas', ['a number from 1 to 999', (text) => /^[1-9]\d{0,2}$/.test(text)]],
+  ['shareHosts', ['true or false', (text) => text === 'true' || text === 'false']],
+])
+
+/** Whether this ConfigMap holds the settings. */
+export function isSettings(map: ConfigMap): boolean {
+  return keyOf(map.metadata) === keyOf(AT)
+}
+
+/** Reads the settings. */
+export function readSettings(view: View): Settings {
+  const about = view.get(ConfigMap, AT)
+  const values = new Map(Object.entries({ image: PROXY_IMAGE, ...about?.data }))
+  const warnings: Notice[] = []
+  for (const [key, text] of values) {
+    const [what, holds] = CHECKS.get(key) ?? []
+    if (holds?.(text) === true) continue
+    const message = what
+      ? `${key} must be ${what}, not ${quoted(text)}`
+      : `there is no setting ${key}; the settings are ${[...CHECKS.keys()].join(', ')}`
+    warnings.push({ ...warning('InvalidSetting', message), about })
+    values.delete(key)
+  }
+  return {
+    image: values.get('image'),
+    replicas: values.has('replicas') ? Number(values.get('replicas')) : undefined,
+    sharesHosts: values.get('shareHosts') === 'true',
+    warnings,
+  }
+}

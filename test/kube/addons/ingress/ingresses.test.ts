@@ -1,0 +1,249 @@
+import { generateKeyPairSync } from 'node:crypto'
+import t from 'tap'
+import { ingresses } from '../../../../src/kube/addons/ingress/ingresses/controller.ts'
+import {
+  CONTROLLER_NAME,
+  DEFAULT_CLASS_MARK,
+  STATUS_PORT,
+} from '../../../../src/kube/addons/ingress/names.ts'
+import { Deployment } from '../../../../src/kube/api/generated/apps.ts'
+import { ConfigMap, Node, Secret, Service } from '../../../../src/kube/api/generated/core.ts'
+import {
+  Ingress,
+  IngressClass,
+  type HTTPIngressPath,
+  type IngressSpec,
+} from '../../../../src/kube/api/generated/networking.ts'
+import type { Draft, KubeObject } from '../../../../src/kube/api/objects/resource.ts'
+import { SIMULATED_LABEL } from '../../../../src/kube/api/objects/simulated.ts'
+import { freePorts } from '../../../../src/member/supervisor/free-port.ts'
+import { makeCertificates } from '../../../rpc/certificates.ts'
+import { actionsOf, planOf, stored, wokenBy, writesOf } from '../../controllers/plan-rig.ts'
+import { ask, NEEDS_PROXY, outcomeOf, startProxy } from '../proxy/running-proxy.ts'
+import {
+  echoServices,
+  eventsOf,
+  filesOf,
+  metadataOf,
+  moved,
+  serviceOf,
+  storedProxy,
+  tlsSecret,
+  written,
+} from './objects.ts'
+
+const CLASSES = [
+  stored(IngressClass, {
+    metadata: { name: 'keelson', annotations: { [DEFAULT_CLASS_MARK]: 'true' } },
+    spec: { controller: CONTROLLER_NAME },
+  }),
+  stored(IngressClass, { metadata: { name: 'other' }, spec: { controller: 'example.com/other' } }),
+]
+
+function plan(objects: readonly KubeObject[], memory?: unknown) {
+  return planOf(ingresses, [...CLASSES, ...objects], { memory })
+}
+
+function ingress(key: string, spec: Draft<IngressSpec>, age?: number): Ingress {
+  return stored(Ingress, { metadata: metadataOf(key, age), spec })
+}
+
+function backend(name: string) {
+  return { service: { name, port: { name: 'http' } } }
+}
+
+function rule(
+  host: string | undefined,
+  path: string,
+  name: string,
+  pathType: HTTPIngressPath['pathType'] = 'Prefix',
+) {
+  return { host, http: { paths: [{ path, pathType, backend: backend(name) }] } }
+}
+
+function settings(data: Record<string, string>): ConfigMap {
+  return stored(ConfigMap, { metadata: metadataOf('kube-system/keelson-ingress'), data })
+}
+
+const WEB = ingress('web', { rules: [rule('a.test', '/', 'a')] })
+
+void t.test('HAProxy serves the good Ingresses beside the bad ones', NEEDS_PROXY, async (t) => {
+  const { ca, sign } = await makeCertificates()
+  const pair = await sign({ hosts: ['a.test', '*.w.test'] })
+  const otherKey = (await sign({})).key
+  const edKey = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' })
+  const badPairs = {
+    mismatch: { ...pair, key: otherKey },
+    text: { cert: 'x', key: 'y' },
+    edwards: { ...pair, key: edKey.toString() },
+  }
+  const result = plan([
+    ...(await echoServices(t, 'a', 'b', 'fallback', 'late/c')),
+    tlsSecret('good', { cert: `comment\n${pair.cert}\n-----BEGIN X-----\n`, key: pair.key }),
+    ...Object.entries(badPairs).map(([name, bad]) => tlsSecret(`late/${name}`, bad)),
+    ingress('first', {
+      rules: [
+        rule('a.test', '/x', 'a'),
+        rule('a.test', '/x/y/', 'b'),
+        rule('a.test', '/x', 'b', 'Exact'),
+        rule('*.w.test', '/', 'b'),
+      ],
+      tls: [{ secretName: 'good' }],
+    }),
+    ingress('second', {
+      rules: [
+        rule('a.test', '/x', 'b'),
+        rule('d.test', '/x', 'a'),
+        rule('d.test', '/gone', 'gone'),
+      ],
+      defaultBackend: backend('fallback'),
+    }),
+    ingress(
+      'late/late',
+      {
+        rules: [
+          rule('a.test', '/x/z', 'c'),
+          rule(undefined, '/z', 'c'),
+          rule('c.test', '/a\nb', 'c'),
+          rule('c.test', '', 'c', 'ImplementationSpecific'),
+        ],
+        tls: [...Object.keys(badPairs), 'missing'].map((secretName) => ({
+          secretName,
+          hosts: ['c.test'],
+        })),
+      },
+      60,
+    ),
+    ingress('foreign', { ingressClassName: 'other', rules: [rule('f.test', '/', 'a')] }),
+  ])
+  t.match(eventsOf(result), [
+    'second BackendNotFound: the Service default/gone does not exist',
+    'late HostTaken: an older Ingress of another namespace has the host a.test',
+    'late InvalidPath: "/a\\nb" is not a path',
+    'late InvalidCertificate: the Secret late/mismatch is not valid: tls.key is not the key of',
+    'late/text is not valid: tls.crt has no PEM data',
+    'late/edwards is not valid: the key must be RSA, or ECDSA',
+    'the Secret late/missing does not exist',
+  ])
+  const [plain = 0, secure = 0, status = 0] = await freePorts(3)
+  await startProxy(t, moved(filesOf(result), { 80: plain, 443: secure, [STATUS_PORT]: status }))
+  const table = {
+    'a.test/x': 'b /x',
+    'a.test/x/': 'a /x/',
+    'a.test/x/y': 'b /x/y',
+    'a.test/x/z': 'a /x/z',
+    'a.test/z': 'fallback /z',
+    'v.w.test/': 'b /',
+    'u.v.w.test/': 'fallback /',
+    'd.test/gone': '503',
+    'c.test/': 'late/c /',
+    'f.test/': 'fallback /',
+    'e.test/z': 'late/c /z',
+  }
+  for (const [url, expected] of Object.entries(table)) {
+    const { host, pathname } = new URL(`http://${url}`)
+    t.equal(await outcomeOf(ask(plain, pathname, { headers: { host } })), expected, url)
+  }
+  const overTls = (host: string) => outcomeOf(ask(secure, '/x', { ca, headers: { host } }))
+  t.equal(await overTls('a.test'), 'b /x')
+  t.equal(await overTls('v.w.test'), 'b /x')
+  t.equal(await overTls('c.test'), 'EPROTO')
+})
+
+void t.test('the proxy exists while an Ingress uses it, and lends it its address', async (t) => {
+  t.same(actionsOf(plan([])), [])
+  const objects = [WEB, ...serviceOf('a')]
+  const first = plan(objects)
+  const actions = (verb: string, ...kinds: string[]) =>
+    kinds.map((kind) => `${verb} ${kind} kube-system/keelson-ingress`)
+  t.same(actionsOf(first), actions('create', 'secrets', 'deployments', 'services'))
+  const status = { loadBalancer: { ingress: [{ ip: '203.0.113.9' }] } }
+  const proxy = storedProxy(first).map((one) =>
+    one.kind === Service.kind ? { ...one, status } : one,
+  )
+  t.has(written(plan([...objects, ...proxy]), Ingress), [{ status }])
+  const served = { ...WEB, status }
+  t.same(actionsOf(plan([served, ...serviceOf('a'), ...proxy])), [], 'then nothing is left to do')
+
+  const given = { ...served, spec: { ...WEB.spec, ingressClassName: 'other' } }
+  const removal = actions('delete', 'deployments', 'services', 'secrets')
+  t.same(actionsOf(plan([given, ...proxy])), ['update ingresses default/web', ...removal])
+  const taken = { ...given, status: { loadBalancer: { ingress: [{ ip: '203.0.113.8' }] } } }
+  t.same(actionsOf(plan([taken, ...proxy])), removal, "another controller's address stays")
+
+  const typo = { ...served, spec: { ...WEB.spec, ingressClassName: 'kelson' } }
+  const kept = plan([typo, ...serviceOf('a'), ...proxy])
+  t.same(eventsOf(kept), ['web InvalidClass: the IngressClass kelson does not exist'])
+  t.same(actionsOf(kept), [], 'an Ingress that was served stays so with a wrong class')
+  t.same(actionsOf(plan([typo])), [], 'a new one is not served')
+  t.same(eventsOf(plan([typo], kept.memory)), [], 'a problem is reported once')
+  const node = stored(Node, { metadata: { name: 'n', labels: { [SIMULATED_LABEL]: 'true' } } })
+  t.match(eventsOf(plan([...objects, node])), ['web Simulated'])
+})
+
+void t.test('a damaged Secret leaves its last good certificate in use', async (t) => {
+  const { server } = await makeCertificates()
+  const objects = [ingress('web', { ...WEB.spec, tls: [{ secretName: 'tls' }] }), ...serviceOf('a')]
+  const proxy = storedProxy(plan([...objects, tlsSecret('tls', server)]))
+  const damaged = plan([...objects, ...proxy, tlsSecret('tls', { ...server, key: '' })])
+  t.same(actionsOf(damaged), [])
+  t.match(eventsOf(damaged), [/tls.key has no PEM data; its last good certificate stays in use/])
+  t.same(
+    Object.keys(filesOf(plan([...objects, ...proxy]))),
+    ['haproxy.cfg', 'last-good.json'],
+    'a deleted one does not',
+  )
+})
+
+void t.test('settings apply, and a wrong one changes nothing', async (t) => {
+  const objects = [
+    WEB,
+    ...serviceOf('a'),
+    ingress('late/web', WEB.spec, 60),
+    ...serviceOf('late/a'),
+  ]
+  const first = plan([
+    ...objects,
+    settings({ image: 'proxy:1', replicas: '3', shareHosts: 'true' }),
+  ])
+  t.same(eventsOf(first), [])
+  const { spec } = written(first, Deployment)[0] ?? {}
+  t.has(spec, { replicas: 3, template: { spec: { containers: [{ image: 'proxy:1' }] } } })
+  const wrong = settings({ image: 'a b', replicas: '-1', shareHosts: 'true', colour: 'red' })
+  const second = plan([...objects, ...storedProxy(first), wrong])
+  t.same(actionsOf(second), [])
+  t.match(eventsOf(second), ['image must be', 'there is no setting colour', 'replicas must be'])
+  const reset = plan([WEB, ...storedProxy(first)])
+  t.match(writesOf(reset)[1], {
+    patch: { spec: { replicas: 3, template: { spec: { containers: [{ image: 'haproxy:' }] } } } },
+  })
+})
+
+void t.test(
+  'a namespace that would overfill the Secret loses its own newest Ingress',
+  async (t) => {
+    const large = (key: string, age: number) => {
+      const rules = Array.from({ length: 600 }, (_, at) =>
+        rule('big.test', `/${age}/${at}${'x'.repeat(900)}`, 'a'),
+      )
+      return ingress(key, { rules }, age)
+    }
+    const result = plan([
+      large('big/old', 9000),
+      large('big/new', 8000),
+      WEB,
+      ...serviceOf('a'),
+      ...serviceOf('big/a'),
+    ])
+    t.match(eventsOf(result), [/^new ConfigurationTooLarge/])
+    t.match(filesOf(result)['haproxy.cfg'], /default_a:80/)
+  },
+)
+
+void t.test('only what an Ingress names wakes the controller', async (t) => {
+  const secure = ingress('web', { ...WEB.spec, tls: [{ secretName: 'tls' }] })
+  const secret = (key: string) => stored(Secret, { metadata: metadataOf(key) })
+  const wakes = (object: KubeObject) => wokenBy(ingresses, undefined, object, [secure]).length > 0
+  t.ok([...serviceOf('a'), secret('tls'), settings({})].every(wakes))
+  t.notOk([...serviceOf('b'), ...serviceOf('late/a'), secret('other')].some(wakes))
+})
