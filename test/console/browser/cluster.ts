@@ -1,6 +1,6 @@
 import type { Page } from 'playwright-core'
 import { Deployment } from '../../../src/kube/api/generated/apps.ts'
-import { Event, Namespace, Secret, Service } from '../../../src/kube/api/generated/core.ts'
+import { Event, Namespace, Pod, Secret, Service } from '../../../src/kube/api/generated/core.ts'
 import { Role } from '../../../src/kube/api/generated/rbac.ts'
 import type { Rig, Scenarios } from './rig.ts'
 
@@ -32,6 +32,21 @@ function deploy({ kube }: Rig, namespace: string): Promise<Deployment> {
 
 /** The overview views, and the summary of an object. */
 export const CLUSTER_SCENARIOS: Scenarios = {
+  'nodes and pods have graphs of what they use': async (rig) => {
+    const { page, kube, open } = rig
+    await enter(rig, 'usage', '/nodes')
+    const legend = (name: string) => page.getByRole('figure', { name: `${name} (simulated)` })
+    await legend('Memory in MiB').getByText('sim-1').waitFor()
+    const annotations = { 'simulated.keelson.io/cpu': '321m' }
+    await kube.create(Pod, {
+      metadata: { namespace: 'usage', name: 'busy', annotations },
+      spec: { containers: [{ name: 'app', image: 'web:1' }] },
+    })
+    await open('/pods')
+    await page.getByRole('link', { name: 'busy' }).click()
+    await legend('CPU in millicores').getByText('321').waitFor()
+  },
+
   'the overview follows a rollout without a reload, and says why it is stuck': async (rig) => {
     const { t, page, kube } = rig
     await enter(rig, 'rollout', '/overview')

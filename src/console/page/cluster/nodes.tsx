@@ -8,6 +8,7 @@ import { nodeStatuses } from './model/node-status.ts'
 import { ListView } from './parts/list-view.tsx'
 import { NodePanel, Unscheduled } from './parts/node-panel.tsx'
 import { PodLegend } from './parts/pod-cells.tsx'
+import { UsageCharts } from './parts/usage-charts.tsx'
 
 /** As in `styles/cluster.css`. */
 const ROW_HEIGHT = 116
@@ -27,6 +28,7 @@ export function Nodes(): VNode {
       actions={<PodLegend />}
       above={[
         scope !== '' && <p class="banner muted">Only the pods of {scope} are shown and counted.</p>,
+        <UsageCharts />,
         <Unscheduled pods={pods} />,
       ]}
     >

@@ -7,6 +7,7 @@ import { useObjects } from '../kube/use-objects.ts'
 import { eventSelectorOf, isAbout, newestFirst } from './model/events.ts'
 import { isKind, isWorkload } from './model/kinds.ts'
 import { EventFeed } from './parts/event-feed.tsx'
+import { UsageCharts } from './parts/usage-charts.tsx'
 import { Containers } from './summary/containers.tsx'
 import { Conditions, Details } from './summary/details.tsx'
 import { Owners } from './summary/owners.tsx'
@@ -19,6 +20,7 @@ export function Summary({ object }: { readonly object: KubeObject }): VNode {
   return (
     <div class="summary" key={object.metadata.uid}>
       <Details object={object} />
+      {(isKind(object, Node) || isKind(object, Pod)) && <UsageCharts of={object} />}
       {isKind(object, Pod) && <Containers pod={object} />}
       {isKind(object, Node) && <NodePods node={object} />}
       {isKind(object, Service) && <ServicePods service={object} />}

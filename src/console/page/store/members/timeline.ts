@@ -1,16 +1,11 @@
 import type { MemberRates, MembersSample } from '../../../protocol/index.ts'
+import type { Point } from '../../kit/chart-data.ts'
 import { standingOf } from './standing.ts'
 
 /** The charts keep an hour. */
 const KEPT_MS = 3_600_000
 /** Samples further apart had a hidden tab or a lost connection between them. */
 const GAP_MS = 15_000
-
-/** The values of a chart's lines at one time, by the lines' ids. A missing one leaves a gap. */
-export interface Point<Value = number | undefined> {
-  readonly time: number
-  readonly values: Readonly<Record<string, Value>>
-}
 
 /** The latest sample, and what the charts need of the earlier ones. */
 export interface Timeline {

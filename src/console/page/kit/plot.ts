@@ -1,16 +1,9 @@
 import uPlot from 'uplot'
-import { themeColor } from '../../shell/theme.ts'
-import type { Point } from './timeline.ts'
+import { themeColor } from '../shell/theme.ts'
+import type { Line, Point } from './chart-data.ts'
 
 const HEIGHT = 150
 const FONT = '11px system-ui, sans-serif'
-
-/** A line of a chart. `color` names a colour of the theme. */
-export interface Line {
-  readonly id: string
-  readonly label: string
-  readonly color: string
-}
 
 /** A chart in the page. */
 export interface Plot {

@@ -1,0 +1,94 @@
+// What nodes and pods use, as the points of charts.
+import type { NodeMetrics, PodMetrics } from '../../../../kube/api/autoscaling/resource-metrics.ts'
+import type { NetworkStats, PodStats } from '../../../../kube/api/objects/stats-summary.ts'
+import { NANO, nanoOf } from '../../../../kube/api/quantity.ts'
+import { LINES_MAX, type Point } from '../../kit/chart-data.ts'
+
+const KEPT_MS = 3_600_000
+/** Samples further apart had a hidden tab or a lost connection between them. */
+const GAP_MS = 20_000
+const MEBIBYTE = 2 ** 20
+const KIBIBYTE = 2 ** 10
+
+/** Figures by the names of their lines. */
+export type Figures = Readonly<Record<string, number>>
+
+/** CPU in millicores, memory and disk in MiB, and the byte counters of the network. */
+export interface UsageSample {
+  readonly time: number
+  readonly cpu: Figures
+  readonly memory: Figures
+  readonly disk: Figures
+  readonly counters: Figures
+}
+
+/** The points since a view was opened. The network is in KiB per second. */
+export interface UsageTimeline {
+  readonly latest: UsageSample
+  readonly cpu: readonly Point[]
+  readonly memory: readonly Point[]
+  readonly disk: readonly Point[]
+  readonly network: readonly Point[]
+}
+
+/** A line for each node or container, or one line for all where they are too many. */
+export function usageOf(
+  items: readonly (NodeMetrics | PodMetrics)[],
+): Pick<UsageSample, 'cpu' | 'memory'> {
+  const parts = items.flatMap((item) => {
+    return 'containers' in item ? item.containers : { name: item.metadata.name, usage: item.usage }
+  })
+  const figures = (resource: string, unit: number): Figures => {
+    const each = parts.map(({ name, usage }) => {
+      return [name, Number(nanoOf(usage[resource] ?? 0)) / Number(NANO) / unit] as const
+    })
+    if (each.length <= LINES_MAX) return Object.fromEntries(each)
+    return { Total: each.reduce((sum, [, amount]) => sum + amount, 0) }
+  }
+  return { cpu: figures('cpu', 1 / 1000), memory: figures('memory', MEBIBYTE) }
+}
+
+/** The counters of one interface: a line for each direction, or one for both under `name`. */
+export function countersOf(network: NetworkStats | undefined, name?: string): Figures {
+  const { rxBytes, txBytes } = network ?? {}
+  if (rxBytes === undefined || txBytes === undefined) return {}
+  return name === undefined ? { Received: rxBytes, Sent: txBytes } : { [name]: rxBytes + txBytes }
+}
+
+/** The ephemeral storage of these pods, as one line. A claim would show its whole file system. */
+export function diskOf(pods: readonly PodStats[], name: string): Figures {
+  const bytes = pods.reduce((sum, pod) => sum + (pod['ephemeral-storage']?.usedBytes ?? 0), 0)
+  return { [name]: bytes / MEBIBYTE }
+}
+
+/** The timeline after one more sample. A counter that went back leaves a gap. */
+export function extendUsage(
+  timeline: UsageTimeline | undefined,
+  latest: UsageSample,
+): UsageTimeline {
+  const { time, counters } = latest
+  const elapsedMs = time - (timeline?.latest.time ?? time)
+  const isGap = elapsedMs > GAP_MS
+  const append = (points: readonly Point[] = [], values: Point['values']): Point[] => [
+    ...points.filter((old) => old.time > time - KEPT_MS),
+    ...(isGap ? [{ time: time - 1, values: {} }] : []),
+    { time, values },
+  ]
+  const rates = Object.entries(counters).map(([name, count]) => {
+    const added = count - (timeline?.latest.counters[name] ?? NaN)
+    const isKnown = added >= 0 && elapsedMs > 0 && !isGap
+    return [name, isKnown ? (1000 * added) / KIBIBYTE / elapsedMs : undefined] as const
+  })
+  return {
+    latest,
+    cpu: append(timeline?.cpu, latest.cpu),
+    memory: append(timeline?.memory, latest.memory),
+    disk: append(timeline?.disk, latest.disk),
+    network: append(timeline?.network, Object.fromEntries(rates)),
+  }
+}
+
+/** The names of all lines that the points have, in order. */
+export function lineNames(points: readonly Point[]): readonly string[] {
+  return [...new Set(points.flatMap(({ values }) => Object.keys(values)))].toSorted()
+}

@@ -1,0 +1,42 @@
+import t from 'tap'
+import {
+  diskOf,
+  extendUsage,
+  lineNames,
+  usageOf,
+} from '../../../src/console/page/cluster/model/usage.ts'
+import type { NodeMetrics } from '../../../src/kube/api/autoscaling/resource-metrics.ts'
+import type { PodStats } from '../../../src/kube/api/objects/stats-summary.ts'
+
+function nodes(count: number): readonly NodeMetrics[] {
+  const usage = { cpu: '250000000n', memory: '2Gi' }
+  const all = Array.from({ length: count }, (_, at) => ({ metadata: { name: `n${at}` }, usage }))
+  return all as unknown as NodeMetrics[]
+}
+
+void t.test('each node has a line, until there are more than colours', async (t) => {
+  t.same(usageOf(nodes(2)), { cpu: { n0: 250, n1: 250 }, memory: { n0: 2048, n1: 2048 } })
+  t.same(usageOf(nodes(8)).cpu, { Total: 2000 })
+})
+
+void t.test("a node's ephemeral storage is that of its measured pods", async (t) => {
+  const pod = { 'ephemeral-storage': { usedBytes: 2 ** 20 } }
+  t.same(diskOf([pod, pod, {}] as PodStats[], 'n0'), { n0: 2 })
+})
+
+void t.test('counters become rates, but not across a reset or a pause', async (t) => {
+  const sample = (time: number, Sent: number) => ({
+    time,
+    cpu: {},
+    memory: {},
+    disk: {},
+    counters: { Sent },
+  })
+  const later = [sample(2000, 4096), sample(4000, 0), sample(60_000, 1024), sample(61_000, 2048)]
+  const { network } = later.reduce(extendUsage, extendUsage(undefined, sample(0, 0)))
+  t.same(
+    network.map(({ values }) => values['Sent']),
+    [undefined, 2, undefined, undefined, undefined, 1],
+  )
+  t.same(lineNames(network), ['Sent'])
+})
