@@ -70,7 +70,7 @@ function figuresOf({ cpu, memory }: CgroupStats): Figures | undefined {
     cores: Number(cpu?.usageNanoCores) / Number(NANO),
     bytes: Number(memory?.workingSetBytes),
     time: Date.parse(cpu?.time ?? ''),
-    windowMs: Number(cpu?.windowMs ?? KUBELET_WINDOW_MS),
+    windowMs: cpu?.windowMs ?? KUBELET_WINDOW_MS,
   }
   return Object.values(figures).every((one) => one >= 0 && one < 2 ** 64) ? figures : undefined
 }

@@ -55,7 +55,7 @@ export class Gathering {
     const problems = new Map<string, string>()
     const real: string[] = []
     for (const name of names) {
-      const node = this.#get<Node>(HOMES.nodes + name)
+      const node = this.#get(HOMES.nodes + name) as Node | undefined
       if (!isTrue(node?.status.conditions, 'Ready')) problems.set(name, 'it is not ready')
       else if (node?.metadata.labels?.[SIMULATED_LABEL] !== 'true') real.push(name)
       else this.#sources.set(name, 'simulated')
@@ -132,7 +132,7 @@ export class Gathering {
     return this.select(selection).map((stored) => stored.read() as unknown as Pod)
   }
 
-  #get<Type extends KubeObject>(path: string): Type | undefined {
-    return this.#context.main.registry.index.get(path)?.stored.read() as unknown as Type | undefined
+  #get(path: string): KubeObject | undefined {
+    return this.#context.main.registry.index.get(path)?.stored.read() as KubeObject | undefined
   }
 }

@@ -1,0 +1,180 @@
+import { readFileSync } from 'node:fs'
+import { setTimeout as wait } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import t, { type Test } from 'tap'
+import { isReady } from '../../../src/kube/api/objects/pods.ts'
+import type { StatsSummary } from '../../../src/kube/api/objects/stats-summary.ts'
+import { runProgram } from '../../../src/kube/host/programs.ts'
+import type { PodCluster } from '../../../src/verify/bench/index.ts'
+import { TOOLS_IMAGE } from '../pods/images.ts'
+import { IDLE, shell, type PodBox } from '../pods/pod-box.ts'
+import { openBox } from '../pods/run-scenarios.ts'
+import { clusterFor, control, needsNodes } from '../pods/set-up.ts'
+
+t.setTimeout(300_000)
+
+const EXAMPLE = fileURLToPath(
+  new URL('../../../../examples/addons/prometheus.yaml', import.meta.url),
+)
+const PROMETHEUS = {
+  name: 'prom/prometheus:v3.5.0',
+  programs: { prometheus: 'prometheus' },
+  entrypoint: ['prometheus'],
+  cmd: [],
+}
+const MIB = 2 ** 20
+/** Prints the uptime, the CPU time in ns and the working set of the current folder's cgroup. */
+const READ_CGROUP = `cut -d' ' -f1 /proc/uptime
+field() { awk -v name=$1 '$1 == name { print $2 }' $2; }
+if [ -f cgroup.controllers ]; then
+  echo $(field usage_usec cpu.stat)000
+  echo $(($(cat memory.current) - $(field inactive_file memory.stat)))
+else
+  cat cpuacct/cpuacct.usage; cd memory
+  echo $(($(cat memory.usage_in_bytes) - $(field total_inactive_file memory.stat)))
+fi`
+
+interface Cgroup {
+  readonly seconds: number
+  readonly cpuNs: number
+  readonly bytes: number
+}
+
+function parseCgroup(text: string): Cgroup {
+  const [seconds = NaN, cpuNs = NaN, bytes = NaN] = text.split(/\s+/).map(Number)
+  return { seconds, cpuNs, bytes }
+}
+
+async function cgroupOf(box: PodBox, pod: string) {
+  const enter = `cd /sys/fs/cgroup
+[ ! -f cgroup.controllers ] || cd .$(sed -n 's/^0:://p' /proc/self/cgroup)`
+  return parseCgroup(await box.sh(pod, `${enter}\n${READ_CGROUP}`))
+}
+
+/** Reads from the host, through the agent's mounts, so that reading costs the node nothing. */
+async function nodeCgroupOf(cluster: PodCluster, name: string) {
+  const agent = (await cluster.pids()).find((pid) => {
+    const args = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')
+    return args[0] === process.execPath && args.includes(`--name=${name}`)
+  })
+  const script = `set -e; cd /proc/${agent}/root/sys/fs/cgroup\n${READ_CGROUP}`
+  return parseCgroup(await runProgram(['sh', '-c', script]))
+}
+
+function millicoresBetween(before: Cgroup, after: Cgroup): number {
+  return (after.cpuNs - before.cpuNs) / 1e6 / (after.seconds - before.seconds)
+}
+
+/** The millicores and MiB of each row of `kubectl top`, by its first cell. */
+async function top(box: PodBox, ...args: readonly string[]) {
+  const rows = (await box.kubectl(['top', ...args, '--no-headers'])).split('\n').map((row) => {
+    const figure = (unit: string) => Number(new RegExp(` (\\d+)${unit}\\b`).exec(row)?.[1])
+    return [row.split(' ', 1)[0] ?? '', { cpu: figure('m'), memory: figure('Mi') }] as const
+  })
+  return new Map(rows)
+}
+
+function near(t: Test, what: string, shown: number | undefined, expected: number): void {
+  const figures = `${shown} for ${expected.toFixed(1)}`
+  t.ok(Math.abs(Number(shown) - expected) <= expected / 10, `${what} is within 10 %: ${figures}`)
+}
+
+async function checkTop(t: Test, box: PodBox): Promise<void> {
+  const before = await cgroupOf(box, 'spins')
+  const pods = await top(box, 'pods')
+  const millicores = millicoresBetween(before, await cgroupOf(box, 'spins'))
+  near(t, 'the CPU of the first request', pods.get('spins')?.cpu, millicores)
+  near(t, 'memory', pods.get('holds')?.memory, (await cgroupOf(box, 'holds')).bytes / MIB)
+  t.match(await box.kubectl(['top', 'pod', 'spins', '--containers']), /spins +main +\d+m +\d+Mi/)
+}
+
+async function checkTopNodes(t: Test, box: PodBox, cluster: PodCluster): Promise<void> {
+  const [busy = '', idle = ''] = box.nodes.map(({ name }) => name)
+  // The first request starts the window of the second, once the API server's figures are stale.
+  await wait(2000)
+  await top(box, 'nodes')
+  const before = await nodeCgroupOf(cluster, busy)
+  await wait(10_000)
+  const nodes = await top(box, 'nodes')
+  const after = await nodeCgroupOf(cluster, busy)
+  near(t, 'CPU', nodes.get(busy)?.cpu, millicoresBetween(before, after))
+  near(t, 'memory', nodes.get(busy)?.memory, after.bytes / MIB)
+  t.ok(Number(nodes.get(idle)?.cpu) < 100, 'the other node does not count that load')
+}
+
+async function checkSummary(t: Test, box: PodBox): Promise<void> {
+  const path = `/api/v1/nodes/${box.nodes[0]?.name}/proxy/stats/summary`
+  const { node, pods } = JSON.parse((await box.request('GET', path)).text) as StatsSummary
+  const holds = pods?.find(({ podRef }) => podRef.name === 'holds')
+  t.match(node, { network: { name: 'eth0' }, fs: { usedBytes: Number }, runtime: { imageFs: {} } })
+  t.match(holds, {
+    network: { name: 'eth0', txBytes: Number },
+    containers: [{ rootfs: { usedBytes: Number }, logs: { usedBytes: Number } }],
+  })
+  near(t, 'the emptyDir', Number(holds?.volume?.[0]?.usedBytes) / MIB, 4)
+  near(t, 'ephemeral storage', Number(holds?.['ephemeral-storage']?.usedBytes) / MIB, 4)
+}
+
+async function checkPrometheus(t: Test, box: PodBox): Promise<void> {
+  const inMonitoring = (...args: string[]) => box.kubectl(['-n=monitoring', ...args])
+  await inMonitoring('apply', '-f', EXAMPLE)
+  await inMonitoring('rollout', 'status', 'deployment/prometheus', '--timeout=60s').catch(
+    async (error: unknown) => {
+      t.comment(await inMonitoring('logs', 'deployment/prometheus'))
+      throw error
+    },
+  )
+  const pod = await inMonitoring('get', 'pods', '-o=jsonpath={.items[0].metadata.name}')
+  const api = `/api/v1/namespaces/monitoring/pods/${pod}:9090/proxy/api/v1`
+  const query = async (text: string): Promise<readonly number[]> => {
+    const answer = await box.request('GET', `${api}/query?query=${encodeURIComponent(text)}`)
+    const { data } = JSON.parse(answer.text) as { data: { result: { value: string[] }[] } }
+    return data.result.map(({ value }) => Number(value[1]))
+  }
+  const targets = await box.until(
+    'two jobs of two nodes, and a pod, are scraped',
+    async () => await query('up').then((all) => all.length === 5 && all),
+    1000,
+  )
+  if (!t.same(targets, [1, 1, 1, 1, 1]))
+    t.comment((await box.request('GET', `${api}/targets`)).text)
+  const [bytes = NaN] = await query('container_memory_working_set_bytes{pod="holds",container!=""}')
+  near(t, "Prometheus' memory", bytes / MIB, (await cgroupOf(box, 'holds')).bytes / MIB)
+  const throttled = 'container_cpu_cfs_throttled_periods_total{pod="spins",container="main"} > 0'
+  t.same(await query(`count(${throttled})`), [1])
+  t.same(await query('count(container_network_receive_bytes_total{pod="holds"})'), [1])
+  t.same(await query('sum(kubelet_running_pods)'), [3])
+  t.same(await query(`prometheus_build_info{job="pods",pod="${pod}"}`), [1])
+}
+
+void t.test('metrics of real nodes', await needsNodes('prometheus'), async (t) => {
+  const images = [TOOLS_IMAGE, PROMETHEUS]
+  const cluster = await clusterFor(t, { agents: 'keelson', nodes: 2, images })
+  const box = await openBox(t, 'metrics', cluster)
+  const [nodeName = '', other = ''] = box.nodes.map(({ name }) => name)
+  const spin = shell('while :; do :; done', { resources: { limits: { cpu: '200m' } } })
+  const fill = (path: string, mib: number) => `dd if=/dev/zero of=${path} bs=1M count=${mib}`
+  const hold = shell(`${fill('/scratch/file', 4)}; ${fill('/dev/shm/file', 60)}; ${IDLE}`, {
+    volumeMounts: [{ name: 'scratch', mountPath: '/scratch' }],
+  })
+  await box.pod('spins', { nodeName, containers: [spin], terminationGracePeriodSeconds: 0 })
+  const volumes = [{ name: 'scratch', emptyDir: {} }]
+  await box.start('holds', { nodeName, containers: [hold], volumes })
+  await box.podWhen('spins', 'is ready', isReady)
+  await box.prints('memory is held', 'holds', 'wc -c </dev/shm/file', String(60 * MIB))
+
+  await t.test("kubectl top pods matches the containers' cgroups", (t) => checkTop(t, box))
+  await t.test("kubectl top nodes matches the nodes' cgroups", (t) =>
+    checkTopNodes(t, box, cluster),
+  )
+  await t.test('the summary has disks and networks', (t) => checkSummary(t, box))
+  await t.test('Prometheus finds and scrapes nodes and pods', (t) => checkPrometheus(t, box))
+  await t.test('a node that hangs is left out', async (t) => {
+    await control(cluster, 'pause', other)
+    await wait(2000)
+    const { status, text } = await box.request('GET', '/apis/metrics.k8s.io/v1beta1/nodes')
+    const { items } = JSON.parse(text) as { items: { metadata: { name: string } }[] }
+    t.same([status, items.map(({ metadata }) => metadata.name)], [200, [nodeName]])
+    await control(cluster, 'resume', other)
+  })
+})
