@@ -7,9 +7,9 @@ import { Deployment } from '../../../src/kube/api/generated/apps.ts'
 import { cpuMs, withDescendants } from '../../../src/verify/bench/index.ts'
 import { until } from '../../cluster/processes.ts'
 import { startUp } from '../running-up.ts'
-import { launchBrowser, runScenario, type Rig } from './rig.ts'
+import { launchBrowser, runScenario, type Rig, type Scenarios } from './rig.ts'
 
-type Scenario = (rig: Rig) => Promise<void>
+type Scenario = Scenarios[string]
 
 const SETTLE_MS = 120_000
 const IDLE_MS = 180_000
@@ -54,7 +54,9 @@ function untilShown(text: RegExp): string {
 }
 
 function idleOn(route: string | undefined): Scenario {
-  return async ({ t, program, signIn }) => {
+  return async ({ t, program, kube, signIn }) => {
+    // The control planes start with the first request, and must run in each case.
+    await kube.list(Deployment)
     if (route !== undefined) await signIn(route)
     await wait(SETTLE_MS)
     const pids = withDescendants([program.pid])
