@@ -49,6 +49,7 @@ export const SMOKE = [
 
 /** `npm run nightly`: they take minutes, need a program that does, or check only a test. */
 export const NIGHTLY = [
+  'cluster/addons/',
   'cluster/backups/scheduled',
   'cluster/kube/object-stores',
   'cluster/kube/sample-apiserver',
