@@ -113,9 +113,18 @@ export async function delegateControllers(dir: string): Promise<void> {
   await writeFile(join(dir, 'cgroup.subtree_control'), enable)
 }
 
+/** Shell text that thaws cgroup trees. Under v1 even SIGKILL does not end a frozen process. */
+export function thawScript(folders: readonly string[]): string {
+  return `for dir in ${quote(...folders)}; do
+  [ -f "$dir/freezer.state" ] || continue
+  find "$dir" -name freezer.state -exec sh -c 'echo THAWED | tee "$@"' sh {} + >/dev/null 2>&1 || :
+done`
+}
+
 /** Shell text that removes cgroup trees. It waits up to ten seconds for dying processes. */
 export function removalScript(folders: readonly string[]): string {
-  return `tries=100
+  return `${thawScript(folders)}
+tries=100
 for dir in ${quote(...folders)}; do
   while [ -d "$dir" ] && ! find "$dir" -depth -type d -exec rmdir {} + 2>/dev/null; do
     [ $((tries -= 1)) -gt 0 ] || break

@@ -8,6 +8,7 @@ import {
   delegateControllers,
   makeCgroup,
   removalScript,
+  thawScript,
   type CgroupPlan,
 } from './cgroups.ts'
 import { containerdConfigFile, writeContainerdConfig } from './containerd-config.ts'
@@ -242,7 +243,7 @@ export class Machine {
     const boot = this.#boot
     if (boot === undefined) return
     this.#boot = undefined
-    await runProgram(['sh', '-c', `kill -KILL ${boot.pid} || true`])
+    await runProgram(['sh', '-c', `kill -KILL ${boot.pid} || true\n${thawScript(this.#cgroups)}`])
     await boot.script.ended
     await this.#release()
   }
