@@ -1,6 +1,7 @@
 import { resolve } from 'node:path'
 import { InvalidArgumentError } from 'commander'
 import { aborted } from '../../base/index.ts'
+import { thawLeftPods } from '../../kube/addons/local-volumes/built-in.ts'
 import type { KubeWorld } from '../../kube/client/cache/informers.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
 import { runClusterDns } from '../../kube/network/dns/cluster-dns.ts'
@@ -59,6 +60,7 @@ export async function runNode(world: KubeWorld, setup: NodeSetup): Promise<void>
 async function runParts(world: KubeWorld, setup: NodeSetup): Promise<void> {
   const { flags, name: nodeName, ip: nodeIp } = setup
   const { clusterCidr, cniConfDir, podNetwork: backend } = flags
+  await thawLeftPods(world.clock, flags.rootDir)
   const hasLoopbackBalancers =
     flags.loopbackLoadBalancers === true &&
     backend !== 'none' &&

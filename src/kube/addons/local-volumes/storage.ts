@@ -1,0 +1,78 @@
+import { mkdir, readdir, realpath } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { errorText, type Clock, type Log } from '../../../base/index.ts'
+import { CsiError } from '../../csi/driver.ts'
+import { FolderStore, removeFolders, syncDir } from './folder-store.ts'
+import { Freezer } from './freezer.ts'
+import { Locks } from './locks.ts'
+import { FROZEN_FILE } from './names.ts'
+
+/** The record of a volume. It was filled from at most one of the two sources. */
+export interface VolumeFacts {
+  readonly capacityBytes: number
+  readonly fromSnapshot?: string | undefined
+  readonly fromVolume?: string | undefined
+}
+
+/** The record of a snapshot. */
+export interface SnapshotFacts {
+  readonly volumeId: string
+  /** The capacity that the volume had. */
+  readonly sizeBytes: number
+  /** Unix milliseconds. */
+  readonly takenAt: number
+}
+
+/** Options of {@link openStorage}. */
+export interface StorageOptions {
+  readonly nodeName: string
+  readonly dir: string
+  readonly world: { readonly clock: Clock; readonly log: Log }
+}
+
+/** What the driver's methods share. `dir` has no symbolic link, as in the mount table. */
+export interface Storage extends StorageOptions {
+  readonly volumes: FolderStore<VolumeFacts>
+  readonly snapshots: FolderStore<SnapshotFacts>
+  readonly locks: Locks
+  readonly freezer: Freezer
+}
+
+/** Creates the driver's folders, and undoes what a killed process has left half done. */
+export async function openStorage(options: StorageOptions): Promise<Storage> {
+  const { nodeName, world } = options
+  // Only root may pass these, because the folders of volumes are open to every user.
+  for (const name of ['volumes', 'snapshots', 'scratch']) {
+    await mkdir(join(options.dir, name), { recursive: true, mode: 0o700 })
+  }
+  const dir = await realpath(options.dir)
+  const freezer = new Freezer(world.clock, join(dir, FROZEN_FILE))
+  await freezer.thaw()
+  for (const made of [dir, dirname(dir), dirname(dirname(dir))]) await syncDir(made)
+  const scratch = join(dir, 'scratch')
+  const garbage = (await readdir(scratch)).map((name) => join(scratch, name))
+  removeFolders(garbage).catch((error: unknown) => {
+    world.log.warn('cannot remove unfinished volumes and snapshots', { error: errorText(error) })
+  })
+  const volumes = new FolderStore<VolumeFacts>(join(dir, 'volumes'), scratch)
+  const snapshots = new FolderStore<SnapshotFacts>(join(dir, 'snapshots'), scratch)
+  return { nodeName, dir, world, volumes, snapshots, locks: new Locks(), freezer }
+}
+
+/** The record of a volume that must exist. */
+export async function existingVolume(storage: Storage, id: string): Promise<VolumeFacts> {
+  const facts = await storage.volumes.get(id)
+  if (facts !== undefined) return facts
+  throw new CsiError('NotFound', `there is no volume "${id}" on the node ${storage.nodeName}`)
+}
+
+/** Runs `work` while no other operation uses these volumes and snapshots. */
+export function exclusively<Result>(
+  { locks }: Storage,
+  ids: { readonly volumes?: readonly string[]; readonly snapshot?: string | undefined },
+  work: () => Promise<Result>,
+): Promise<Result> {
+  const keys = (ids.volumes ?? []).map((id) => `the volume ${id}`)
+  if (ids.snapshot !== undefined) keys.push(`the snapshot ${ids.snapshot}`)
+  return locks.hold(keys, work)
+}

@@ -1,0 +1,149 @@
+import { CsiError } from '../../csi/driver.ts'
+import type * as csi from '../../csi/generated/messages.ts'
+import { isWithin, readMountTable } from '../../host/mounts.ts'
+import { capacityFor, checkParameters, pageOf, required, unsupported } from './checks.ts'
+import { copyData } from './copying.ts'
+import { idOf, makeEmptyData } from './folder-store.ts'
+import { mountsOf } from './mounts.ts'
+import { NODE_KEY } from './names.ts'
+import { existingSnapshot } from './snapshots.ts'
+import { exclusively, existingVolume, type Storage, type VolumeFacts } from './storage.ts'
+
+type Source = Pick<VolumeFacts, 'fromSnapshot' | 'fromVolume'>
+
+/** Creates a volume that is empty, or a copy of a snapshot or a volume of this node. */
+export async function createVolume(
+  storage: Storage,
+  request: csi.CreateVolumeRequest,
+): Promise<csi.CreateVolumeResponse> {
+  const id = idOf(required(request.name, 'name'))
+  checkCreation(request, storage.nodeName)
+  const { snapshot, volume } = request.volumeContentSource ?? {}
+  const source = {
+    fromSnapshot: snapshot && required(snapshot.snapshotId, 'snapshot_id'),
+    fromVolume: volume && required(volume.volumeId, 'volume_id'),
+  }
+  const volumes = source.fromVolume === undefined ? [id] : [id, source.fromVolume]
+  return exclusively(storage, { volumes, snapshot: source.fromSnapshot }, async () => {
+    const known = await storage.volumes.get(id)
+    if (known !== undefined && !satisfies(known, source, request.capacityRange)) {
+      throw new CsiError('AlreadyExists', `the volume "${id}" has another capacity or source`)
+    }
+    const facts = known ?? (await make(storage, id, source, request.capacityRange))
+    return { volume: describe(storage, id, facts) }
+  })
+}
+
+/** Deletes a volume that nothing has mounted. Its snapshots stay. */
+export async function deleteVolume(
+  storage: Storage,
+  request: csi.DeleteVolumeRequest,
+): Promise<csi.DeleteVolumeResponse> {
+  const id = required(request.volumeId, 'volume_id')
+  await exclusively(storage, { volumes: [id] }, async () => {
+    if ((await storage.volumes.get(id)) === undefined) return
+    const dir = storage.volumes.dataDir(id)
+    const table = readMountTable()
+    const mount = mountsOf(table, dir)[0] ?? table.find(({ point }) => isWithin(point, dir))
+    if (mount !== undefined) {
+      throw new CsiError('FailedPrecondition', `the volume "${id}" is in use at ${mount.point}`)
+    }
+    await storage.volumes.remove(id)
+  })
+  return {}
+}
+
+/** Records a larger capacity. A folder needs nothing else to grow. */
+export async function expandVolume(
+  storage: Storage,
+  request: csi.ControllerExpandVolumeRequest,
+): Promise<csi.ControllerExpandVolumeResponse> {
+  const id = required(request.volumeId, 'volume_id')
+  const range = required(request.capacityRange, 'capacity_range')
+  return exclusively(storage, { volumes: [id] }, async () => {
+    const facts = await existingVolume(storage, id)
+    const capacityBytes = capacityFor(range, facts.capacityBytes)
+    if (capacityBytes > facts.capacityBytes) {
+      await storage.volumes.update(id, { ...facts, capacityBytes })
+    }
+    return { capacityBytes, nodeExpansionRequired: false }
+  })
+}
+
+/** Confirms the capabilities of a volume, or says which it lacks. */
+export async function validateCapabilities(
+  storage: Storage,
+  request: csi.ValidateVolumeCapabilitiesRequest,
+): Promise<csi.ValidateVolumeCapabilitiesResponse> {
+  const volumeCapabilities = required(request.volumeCapabilities, 'volume_capabilities')
+  await existingVolume(storage, required(request.volumeId, 'volume_id'))
+  const message = unsupported(volumeCapabilities)
+  return message === undefined ? { confirmed: { volumeCapabilities } } : { message }
+}
+
+/** Lists the volumes of this node. */
+export async function listVolumes(
+  storage: Storage,
+  request: csi.ListVolumesRequest,
+): Promise<csi.ListVolumesResponse> {
+  const { page, nextToken } = pageOf(await storage.volumes.list(), request)
+  return {
+    entries: page.map(([id, facts]) => ({ volume: describe(storage, id, facts) })),
+    nextToken,
+  }
+}
+
+function checkCreation(request: csi.CreateVolumeRequest, nodeName: string): void {
+  const problem = unsupported(required(request.volumeCapabilities, 'volume_capabilities'))
+  if (problem !== undefined) throw new CsiError('InvalidArgument', problem)
+  checkParameters(request.parameters)
+  const { requisite = [] } = request.accessibilityRequirements ?? {}
+  if (
+    requisite.length > 0 &&
+    requisite.every(({ segments }) => segments?.[NODE_KEY] !== nodeName)
+  ) {
+    throw new CsiError('ResourceExhausted', `the required topology lacks the node ${nodeName}`)
+  }
+}
+
+function satisfies(facts: VolumeFacts, source: Source, range: csi.CapacityRange = {}): boolean {
+  const { capacityBytes: bytes, fromSnapshot, fromVolume } = facts
+  const fits = bytes >= (range.requiredBytes ?? 0) && bytes <= (range.limitBytes || Infinity)
+  return fits && fromSnapshot === source.fromSnapshot && fromVolume === source.fromVolume
+}
+
+async function make(
+  storage: Storage,
+  id: string,
+  source: Source,
+  range: csi.CapacityRange | undefined,
+): Promise<VolumeFacts> {
+  const origin = await originOf(storage, source)
+  const capacityBytes = capacityFor(range, origin?.bytes)
+  return storage.volumes.create(id, async (dir) => {
+    await (origin === undefined ? makeEmptyData(dir) : copyData(storage, origin.dir, dir))
+    return { capacityBytes, ...source }
+  })
+}
+
+async function originOf(
+  storage: Storage,
+  { fromSnapshot, fromVolume }: Source,
+): Promise<{ readonly dir: string; readonly bytes: number } | undefined> {
+  if (fromSnapshot !== undefined) {
+    const { sizeBytes } = await existingSnapshot(storage, fromSnapshot)
+    return { dir: storage.snapshots.dataDir(fromSnapshot), bytes: sizeBytes }
+  }
+  if (fromVolume === undefined) return undefined
+  const { capacityBytes } = await existingVolume(storage, fromVolume)
+  return { dir: storage.volumes.dataDir(fromVolume), bytes: capacityBytes }
+}
+
+function describe({ nodeName }: Storage, volumeId: string, facts: VolumeFacts): csi.Volume {
+  const { capacityBytes, fromSnapshot: snapshotId, fromVolume } = facts
+  const accessibleTopology = [{ segments: { [NODE_KEY]: nodeName } }]
+  const volume = { volumeId, capacityBytes, accessibleTopology }
+  if (snapshotId !== undefined) return { ...volume, contentSource: { snapshot: { snapshotId } } }
+  if (fromVolume === undefined) return volume
+  return { ...volume, contentSource: { volume: { volumeId: fromVolume } } }
+}

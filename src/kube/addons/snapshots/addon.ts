@@ -1,0 +1,52 @@
+import { PersistentVolumeClaim } from '../../api/generated/core.ts'
+import { ClusterRole } from '../../api/generated/rbac.ts'
+import { EVENTS, parseRules } from '../../api/rbac/default-roles/notation.ts'
+import { defaultObject, inUse, type Addon, type DefaultObject } from '../addon.ts'
+import { LOCAL_DRIVER } from '../local-volumes/names.ts'
+import { SOURCE_PROTECTION } from './binding.ts'
+import { snapshotCrds } from './crds.ts'
+import {
+  DEFAULT_SNAPSHOT_CLASS,
+  SNAPSHOT_GROUP,
+  VolumeSnapshot,
+  VolumeSnapshotClass,
+  VolumeSnapshotContent,
+} from './resources.ts'
+
+/** Volume snapshots of any CSI driver, by `snapshot.storage.k8s.io/v1`. */
+export const snapshots: Addon = {
+  name: 'snapshots',
+  rules: `patch on volumesnapshots in ${SNAPSHOT_GROUP};
+    update on volumesnapshots/status in ${SNAPSHOT_GROUP};
+    create delete get patch on volumesnapshotcontents in ${SNAPSHOT_GROUP};
+    patch on volumesnapshotcontents/status in ${SNAPSHOT_GROUP};
+    list patch on persistentvolumeclaims; get on secrets; create on nodes/proxy; ${EVENTS}`,
+  objects: async () => [
+    ...snapshotCrds(),
+    userRole('view', 'get list watch'),
+    userRole('edit', 'create delete deletecollection patch update'),
+    defaultObject(VolumeSnapshotClass, {
+      metadata: { name: 'standard', annotations: { [DEFAULT_SNAPSHOT_CLASS]: 'true' } },
+      driver: LOCAL_DRIVER,
+      deletionPolicy: 'Delete',
+    }),
+  ],
+  usedBy: [
+    inUse(VolumeSnapshot),
+    inUse(VolumeSnapshotContent),
+    inUse(
+      PersistentVolumeClaim,
+      ({ metadata }) => !!metadata.finalizers?.includes(SOURCE_PROTECTION),
+    ),
+  ],
+  load: async () => (await import('./controllers.ts')).SNAPSHOT_CONTROLLERS,
+}
+
+/** Contents name stored data of any namespace, so they stay with the cluster's administrators. */
+function userRole(role: 'view' | 'edit', verbs: string): DefaultObject {
+  const labels = { [`rbac.authorization.k8s.io/aggregate-to-${role}`]: 'true' }
+  return defaultObject(ClusterRole, {
+    metadata: { name: `keelson:snapshots:${role}`, labels },
+    rules: parseRules(`${verbs} on volumesnapshots in ${SNAPSHOT_GROUP}`),
+  })
+}

@@ -1,0 +1,45 @@
+import { isDeleting } from '../../api/objects/resource.ts'
+import type { View } from '../../client/cache/view.ts'
+import { warning } from '../../client/events.ts'
+import type { Context, Plan } from '../../client/runner/controller.ts'
+import { addFinalizer, hasFinalizer, removeFinalizer } from '../../client/runner/finalizers.ts'
+import { isManaged } from '../csi/drivers.ts'
+import { areBound, CONTENT_PROTECTION, RELEASED } from './binding.ts'
+import { deleteSnapshot, lookUpSnapshot, takeSnapshot } from './driver-tasks.ts'
+import { VolumeSnapshot, VolumeSnapshotContent } from './resources.ts'
+
+type ContentPlan = Plan<never, never>
+
+/** A driver may upload a snapshot after it has taken it, and CSI announces no end of that. */
+const READY_POLL_MS = 5000
+
+/** The next step of a VolumeSnapshotContent. Those of other drivers are left to their sidecars. */
+export function planContent(content: VolumeSnapshotContent, context: Context): ContentPlan {
+  const { spec, status } = content
+  if (!isManaged(context, spec.driver)) return {}
+  if (isDeleting(content)) return planDeletion(content, context)
+  if (!hasFinalizer(content, CONTENT_PROTECTION)) {
+    return { writes: [addFinalizer(VolumeSnapshotContent, content, CONTENT_PROTECTION)] }
+  }
+  if (status?.readyToUse === true) return {}
+  const ask = spec.source.volumeHandle === undefined ? lookUpSnapshot : takeSnapshot
+  const wakeAt = status?.snapshotHandle === undefined ? undefined : context.now + READY_POLL_MS
+  return { writes: [ask(content, context)], wakeAt }
+}
+
+function planDeletion(content: VolumeSnapshotContent, context: Context): ContentPlan {
+  if (!hasFinalizer(content, CONTENT_PROTECTION)) return {}
+  if (isInUse(content, context)) {
+    return { events: [warning('SnapshotDeletePending', 'its VolumeSnapshot still exists')] }
+  }
+  const unprotect = removeFinalizer(VolumeSnapshotContent, content, CONTENT_PROTECTION)
+  if (content.spec.deletionPolicy === 'Retain') return { writes: [unprotect] }
+  return { writes: [deleteSnapshot(content, context), unprotect] }
+}
+
+function isInUse(content: VolumeSnapshotContent, view: View): boolean {
+  if (content.metadata.annotations?.[RELEASED] !== undefined) return false
+  const { namespace, name = '' } = content.spec.volumeSnapshotRef
+  const snapshot = view.get(VolumeSnapshot, { namespace, name })
+  return snapshot !== undefined && areBound(content, snapshot)
+}

@@ -1,0 +1,21 @@
+import { timeText } from '../../api/times.ts'
+import { warning } from '../../client/events.ts'
+import type { PlanFor } from '../../client/runner/controller.ts'
+import type { VolumeSnapshot } from './resources.ts'
+
+/** The plan for a VolumeSnapshot. */
+export type SnapshotPlan = PlanFor<VolumeSnapshot>
+
+/** Says once, in the status and in an Event, why a snapshot cannot go on. */
+export function refusal(
+  { status }: VolumeSnapshot,
+  now: number,
+  reason: string,
+  message: string,
+): SnapshotPlan {
+  if (status?.error?.message === message) return {}
+  return {
+    status: { ...status, readyToUse: false, error: { message, time: timeText(now) } },
+    events: [warning(reason, message)],
+  }
+}
