@@ -6,6 +6,7 @@ import { debugCommand } from './commands/debug.ts'
 import { CTL_COMMANDS } from './ctl-commands.ts'
 import { downCommand } from './commands/down.ts'
 import { explain } from './explain.ts'
+import { federationCommand } from './commands/federation.ts'
 import { OUTPUT_FORMS } from './printer.ts'
 import { gatewayCommand } from './commands/gateway.ts'
 import { imageCommand } from './commands/image.ts'
@@ -53,6 +54,7 @@ function commands(): readonly Command[] {
     joinCommand(),
     agentCommand(),
     imageCommand(),
+    federationCommand(),
     kubeconfigCommand(),
     recoverCommand(),
     gatewayCommand(),

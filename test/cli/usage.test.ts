@@ -24,6 +24,8 @@ const NOT_UNDERSTOOD: readonly (readonly [string, RegExp])[] = [
   ['agent --eviction-hard cpu<1', /--eviction-hard.*one of memory\.available/],
   ['agent --capacity memory=much', /--capacity.*want a quantity/],
   ['agent --image-gc-low-threshold 90', /is above --image-gc-high-threshold/],
+  ['federation join a', /required option '--kubeconfig <file>'/],
+  ['federation join a --kubeconfig k --label region', /--label.*such as region=eu/],
   ['debug log', /required option '--data-dir <dir>'/],
   ['cluster pause', /missing required argument 'name'/],
   ['cluster status --output xml', /'xml' is invalid.*simple, table, json/],

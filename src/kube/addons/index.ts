@@ -1,9 +1,17 @@
 import type { Addon } from './addon.ts'
 import { cloudProviderAddon } from './cloud-provider/addon.ts'
 import { csi } from './csi/addon.ts'
+import { federation } from './federation/addon.ts'
 import { localVolumes } from './local-volumes/addon.ts'
 import { metrics } from './metrics/addon.ts'
 import { snapshots } from './snapshots/addon.ts'
 
 /** All add-ons that `--addons` can choose. */
-export const ADDONS: readonly Addon[] = [cloudProviderAddon, csi, localVolumes, snapshots, metrics]
+export const ADDONS: readonly Addon[] = [
+  cloudProviderAddon,
+  csi,
+  localVolumes,
+  snapshots,
+  metrics,
+  federation,
+]

@@ -1,0 +1,70 @@
+import { Command, InvalidArgumentError } from 'commander'
+import { duration, httpsUrl } from '../flags/read-argument.ts'
+
+const NAME = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/
+const WORD = '[A-Za-z0-9]([-\\w.]{0,61}[A-Za-z0-9])?'
+const LABEL = new RegExp(`^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?${WORD}=(${WORD})?$`)
+
+// The actions import what they need, because every command loads this file.
+
+/** `keelson federation`: the member clusters of a hub. */
+export function federationCommand(): Command {
+  return new Command('federation')
+    .description('join Kubernetes clusters to a hub, which spreads objects over them')
+    .addCommand(joinCommand())
+    .addCommand(leaveCommand())
+    .addCommand(statusCommand())
+}
+
+function joinCommand(): Command {
+  return subcommand('join', 'register a cluster with the hub, and wait until the hub reaches it')
+    .argument('<name>', "the hub's name for the cluster", clusterName)
+    .requiredOption('--kubeconfig <file>', "an administrator's kubeconfig of the joining cluster")
+    .option('--context <name>', 'its context (default: the current context)')
+    .option('--label <key=value>', 'a label by which Placements choose it; repeatable', addLabel)
+    .option('--server <url>', "where the hub reaches it (default: the kubeconfig's)", httpsUrl)
+    .option('--timeout <duration>', 'how long to wait for the hub (default: 30s)', duration)
+    .action(async (name: string, _: object, command: Command) => {
+      const { joinHub } = await import('../federation/join.ts')
+      await joinHub(name, command.optsWithGlobals())
+    })
+}
+
+function leaveCommand(): Command {
+  return subcommand('leave', "remove a cluster from the hub, and the hub's copies from it")
+    .argument('<name>', "the hub's name for the cluster", clusterName)
+    .option('--keep-copies', 'leave the copies running; this also works for a lost cluster')
+    .option('--timeout <duration>', 'how long to wait for the hub (default: 30s)', duration)
+    .action(async (name: string, _: object, command: Command) => {
+      const { leaveHub } = await import('../federation/leave.ts')
+      await leaveHub(name, command.optsWithGlobals())
+    })
+}
+
+function statusCommand(): Command {
+  const statuses =
+    '0 all are ready, 1 failure, 2 usage error, 3 a cluster or Placement is not ready'
+  return subcommand('status', 'show the member clusters and the Placements')
+    .addHelpText('after', `\nExit status: ${statuses}.`)
+    .action(async (_: object, command: Command) => {
+      await (await import('../federation/status.ts')).showStatus(command.optsWithGlobals())
+    })
+}
+
+function subcommand(name: string, description: string): Command {
+  return new Command(name)
+    .description(description)
+    .option('--hub-kubeconfig <file>', "the hub's (default: $KUBECONFIG, or ~/.kube/config)")
+    .option('--hub-context <name>', "the hub's context (default: the current context)")
+}
+
+function clusterName(text: string): string {
+  if (NAME.test(text)) return text
+  throw new InvalidArgumentError('want lower-case letters, digits and dashes, such as eu-1')
+}
+
+function addLabel(text: string, labels: Record<string, string> = {}): Record<string, string> {
+  if (!LABEL.test(text)) throw new InvalidArgumentError('want a label such as region=eu')
+  const [key = '', value = ''] = text.split('=')
+  return { ...labels, [key]: value }
+}

@@ -1,0 +1,112 @@
+import { Namespace } from '../../api/generated/core.ts'
+import { isDeleting, keyOf, type ObjectName } from '../../api/objects/resource.ts'
+import { hasSameLabels } from '../../api/objects/selectors.ts'
+import type { KubeWorld } from '../../client/cache/informers.ts'
+import { httpTransport } from '../../client/http/http-transport.ts'
+import {
+  defineController,
+  watch,
+  type Context,
+  type Controller,
+} from '../../client/runner/controller.ts'
+import { task, type Task } from '../../client/runner/writes.ts'
+import { accessIn, CREDENTIALS, credentialsName } from './credentials.ts'
+import { Members, type Dial } from './members/members.ts'
+import { removal, type Changes } from './plan/changes.ts'
+import { isBeingEmptied, planCluster } from './plan/cluster.ts'
+import { planPlacement, planRemoval, type PlacementPlan, type Situation } from './plan/placement.ts'
+import { MemberCluster, Placement } from './resources.ts'
+
+type MembersOf = (world: KubeWorld) => Members
+
+/** The controllers of a hub. They share one link to each member. */
+export function federationControllers(dial: Dial = httpTransport): readonly Controller[] {
+  let members: Members | undefined
+  const membersOf: MembersOf = (world) => (members ??= new Members(world, dial))
+  return [clusterController(membersOf), placementController(membersOf)]
+}
+
+function clusterController(membersOf: MembersOf): Controller {
+  return defineController<MemberCluster, never, Members>({
+    name: 'member-cluster-controller',
+    for: MemberCluster,
+    watches: [watch(CREDENTIALS), watch(Namespace)],
+    source: (world, wake) => {
+      const members = membersOf(world)
+      members.subscribe((cluster) => wake(cluster))
+      return members
+    },
+    plan: (cluster, { observed: members, get, now }) => {
+      const { name } = cluster.metadata
+      const { health, version, session } = members.get(name)
+      const access = accessIn(get(CREDENTIALS, credentialsName(name)))
+      const server = typeof access === 'string' ? undefined : access.url
+      const placements = isBeingEmptied(cluster) ? session?.placements() : undefined
+      const facts = { health, server, version, isEmpty: placements?.size === 0 }
+      const { writes = [], ...rest } = planCluster(cluster, facts, now)
+      const deletions = [...(placements ?? [])].flatMap((key) =>
+        tasksOf(members, name, key, removal(members.observe(name, key).copies)),
+      )
+      return { ...rest, writes: [deletions, ...writes] }
+    },
+  })
+}
+
+function placementController(membersOf: MembersOf): Controller {
+  return defineController<Placement, never, Members>({
+    name: 'placement-controller',
+    for: Placement,
+    // A plan waits for its writes to members, and some of those may be slow.
+    concurrency: 64,
+    minIntervalMs: 100,
+    watches: [
+      watch(CREDENTIALS),
+      watch(Namespace),
+      watch(MemberCluster, (now, before, { list }) => {
+        const isUnchanged = now && hasSameLabels(now, before) && !isDeleting(now)
+        return isUnchanged && before ? [] : list(Placement).map(({ metadata }) => keyOf(metadata))
+      }),
+    ],
+    source: (world, wake) => wakeOnChanges(membersOf(world), world, wake),
+    plan: (placement, context) =>
+      carryOut(placement.metadata, context, (situation) =>
+        isDeleting(placement) ? planRemoval(situation) : planPlacement(placement, situation),
+      ),
+    // No finalizer waits for a lost cluster: its copies name the Placement when it returns.
+    planAbsent: (at, context) => ({ writes: carryOut(at, context, planRemoval).writes }),
+  })
+}
+
+function wakeOnChanges(members: Members, world: KubeWorld, wake: (key: string) => void): Members {
+  const { informers } = world
+  const wakeAll = (cluster: string): void => {
+    for (const { metadata } of informers.of(Placement).cache.list()) wake(keyOf(metadata))
+    for (const key of members.get(cluster).session?.placements() ?? []) wake(key)
+  }
+  members.subscribe((cluster, key) => (key === undefined ? wakeAll(cluster) : wake(key)))
+  for (const { metadata } of informers.of(MemberCluster).cache.list()) wakeAll(metadata.name)
+  return members
+}
+
+function carryOut(
+  at: ObjectName,
+  { observed, list, now }: Context,
+  plan: (situation: Situation) => PlacementPlan,
+): Omit<PlacementPlan, 'changes'> & { readonly writes: readonly Task[][] } {
+  const members = observed as Members
+  const key = keyOf(at)
+  const { changes, ...rest } = plan({
+    hub: members.hub,
+    clusters: list(MemberCluster),
+    observe: (cluster) => members.observe(cluster, key),
+    now,
+  })
+  const tasks = [...changes].flatMap(([cluster, some]) => tasksOf(members, cluster, key, some))
+  return { ...rest, writes: [tasks] }
+}
+
+/** Even empty changes are applied, because that clears the last refusal. */
+function tasksOf(members: Members, cluster: string, key: string, changes: Changes): Task[] {
+  const { session } = members.get(cluster)
+  return session ? [task(`write ${key} to ${cluster}`, () => session.apply(key, changes))] : []
+}

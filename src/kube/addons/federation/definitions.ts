@@ -1,0 +1,142 @@
+import {
+  CustomResourceDefinition,
+  type CustomResourceColumnDefinition as Column,
+  type JSONSchemaProps as Schema,
+} from '../../api/generated/apiextensions.ts'
+import { ClusterRole } from '../../api/generated/rbac.ts'
+import type { Resource } from '../../api/objects/resource.ts'
+import { parseRules } from '../../api/rbac/default-roles/notation.ts'
+import { RBAC_GROUP } from '../../api/rbac/rules.ts'
+import { defaultObject, type DefaultObject } from '../addon.ts'
+import { GROUP, MemberCluster, Placement } from './resources.ts'
+
+const TEXT: Schema = { type: 'string' }
+const ANY_OBJECT: Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
+const PATH_SEGMENT = '[a-z0-9][-a-z0-9.]*'
+
+const REQUIREMENT = record(
+  {
+    key: TEXT,
+    operator: { ...TEXT, enum: ['In', 'NotIn', 'Exists', 'DoesNotExist'] },
+    values: list(TEXT),
+  },
+  ['key', 'operator'],
+)
+
+const CHOICE = {
+  name: TEXT,
+  selector: record({
+    matchLabels: { type: 'object', additionalProperties: TEXT },
+    matchExpressions: list(REQUIREMENT),
+  }),
+}
+
+const OVERRIDE = record(
+  {
+    cluster: record(CHOICE),
+    target: record({ kind: TEXT, name: TEXT }, ['kind', 'name']),
+    patch: list(ANY_OBJECT, 'A JSON patch of add, replace and remove operations.'),
+  },
+  ['cluster', 'target', 'patch'],
+)
+
+const PLACEMENT = record(
+  {
+    clusters: {
+      ...list(
+        record({ ...CHOICE, weight: integer(0, 1000, 1, 'Its share of the replicas.') }),
+        'Chooses clusters by name or labels. The first entry that matches gives the weight.',
+      ),
+      default: [{ weight: 1 }],
+    },
+    failoverSeconds: integer(0, 2 ** 31 - 1, 60, 'How long an unreachable cluster keeps replicas.'),
+    objects: list(ANY_OBJECT, 'The manifests to place. They do not run on the hub.'),
+    overrides: list(OVERRIDE, 'Changes of the objects for some clusters, applied in order.'),
+  },
+  ['objects'],
+)
+
+const KIND = record(
+  {
+    apiVersion: { ...TEXT, pattern: `^(${PATH_SEGMENT}/)?${PATH_SEGMENT}$` },
+    kind: TEXT,
+    plural: { ...TEXT, pattern: `^${PATH_SEGMENT}$` },
+  },
+  ['apiVersion', 'kind', 'plural'],
+)
+
+const MEMBER: Schema = {
+  ...record({
+    id: { ...TEXT, description: "The uid of the cluster's kube-system namespace." },
+    probeSeconds: integer(1, 300, 5, 'The interval and the timeout of the health probe.'),
+    extraKinds: list(KIND, 'Further namespaced kinds that Placements may put into this cluster.'),
+  }),
+  default: {},
+}
+
+/** The CRDs of federation, and the role that lets a namespace's editors write Placements. */
+export const FEDERATION_OBJECTS: readonly DefaultObject[] = [
+  definition(MemberCluster, MEMBER, [
+    conditionColumn('Ready', 'status'),
+    conditionColumn('Reason', 'reason'),
+    { name: 'Version', type: 'string', jsonPath: '.status.version' },
+    { name: 'Server', type: 'string', jsonPath: '.status.server' },
+  ]),
+  definition(Placement, PLACEMENT, [
+    conditionColumn('Ready', 'status'),
+    conditionColumn('Reason', 'reason'),
+    { name: 'Desired', type: 'integer', jsonPath: '.status.replicas' },
+    { name: 'Running', type: 'integer', jsonPath: '.status.readyReplicas' },
+    { name: 'Clusters', type: 'string', jsonPath: '.status.division' },
+  ]),
+  // Not a part of `view`, because a Placement may hold Secrets.
+  defaultObject(ClusterRole, {
+    metadata: {
+      name: 'keelson:federation:edit',
+      labels: { [`${RBAC_GROUP}/aggregate-to-edit`]: 'true' },
+    },
+    rules: parseRules(
+      `create delete deletecollection get list patch update watch on placements in ${GROUP}`,
+    ),
+  }),
+]
+
+function definition(resource: Resource, spec: Schema, columns: readonly Column[]): DefaultObject {
+  const { kind, plural, isNamespaced } = resource
+  const version = {
+    name: 'v1alpha1',
+    served: true,
+    storage: true,
+    schema: { openAPIV3Schema: record({ spec, status: ANY_OBJECT }, ['spec']) },
+    subresources: { status: {} },
+    additionalPrinterColumns: [
+      ...columns,
+      { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
+    ],
+  }
+  return defaultObject(CustomResourceDefinition, {
+    metadata: { name: `${plural}.${GROUP}` },
+    spec: {
+      group: GROUP,
+      scope: isNamespaced ? 'Namespaced' : 'Cluster',
+      names: { kind, plural },
+      versions: [version],
+    },
+  })
+}
+
+function conditionColumn(name: string, field: string): Column {
+  return { name, type: 'string', jsonPath: `.status.conditions[?(@.type=="Ready")].${field}` }
+}
+
+function record(properties: Record<string, Schema>, required?: readonly string[]): Schema {
+  return { type: 'object', properties, required }
+}
+
+function list(items: Schema, description?: string): Schema {
+  return { type: 'array', items, description }
+}
+
+function integer(minimum: number, maximum: number, fallback: number, description: string): Schema {
+  return { type: 'integer', minimum, maximum, default: fallback, description }
+}

@@ -1,0 +1,111 @@
+import { Namespace } from '../../../api/generated/core.ts'
+import { keyOf, type Resource } from '../../../api/objects/resource.ts'
+import type { ApiAccess } from '../../../client/access.ts'
+import type { KubeWorld } from '../../../client/cache/informers.ts'
+import type { Transport } from '../../../client/transport.ts'
+import { accessIn, CREDENTIALS, credentialsName } from '../credentials.ts'
+import { kindsOf } from '../kinds.ts'
+import type { Health, Observation } from '../plan/observation.ts'
+import { MemberCluster, SYSTEM_NAMESPACE } from '../resources.ts'
+import { Link } from './link.ts'
+import type { Session } from './session.ts'
+
+/** Makes a transport to a member. `probeMs` says how soon a dead connection should end. */
+export type Dial = (access: ApiAccess, probeMs: number) => Transport
+
+/** What the hub knows of one member at the moment. */
+export interface Member {
+  readonly health: Health
+  readonly session?: Session | undefined
+  readonly version?: string | undefined
+}
+
+/** Is told of a change in a cluster. Without `placement`, it may concern every Placement. */
+export type Listener = (cluster: string, placement?: string) => void
+
+interface Entry {
+  /** All that the link was made from. */
+  readonly settings: string
+  readonly member: Member
+  readonly ending: AbortController
+}
+
+const UNKNOWN: Member = { health: { state: 'Connecting', since: 0, reason: '', message: '' } }
+
+/** Keeps a link to each MemberCluster. The informers of what it reads must be synced. */
+export class Members {
+  readonly #world: KubeWorld
+  readonly #dial: Dial
+  readonly #entries = new Map<string, Entry>()
+  readonly #listeners: Listener[] = []
+
+  constructor(world: KubeWorld, dial: Dial) {
+    this.#world = world
+    this.#dial = dial
+    const inputs: readonly Resource[] = [MemberCluster, CREDENTIALS, Namespace]
+    for (const resource of inputs) world.informers.of(resource).subscribe(() => this.#update())
+    world.signal.addEventListener('abort', () => this.#update())
+  }
+
+  /** The hub's id, which marks its copies. */
+  get hub(): string {
+    return this.#world.informers.of(Namespace).cache.get(SYSTEM_NAMESPACE.name)?.metadata.uid ?? ''
+  }
+
+  /** Adds a listener. */
+  subscribe(listener: Listener): void {
+    this.#listeners.push(listener)
+  }
+
+  /** The member of this name. */
+  get(cluster: string): Member {
+    return this.#entries.get(cluster)?.member ?? UNKNOWN
+  }
+
+  /** What a member has of a Placement. */
+  observe(cluster: string, placement: string): Observation {
+    const { health, session } = this.get(cluster)
+    return { health, copies: [], ...session?.observe(placement) }
+  }
+
+  #update(): void {
+    const { informers, signal } = this.#world
+    const clusters =
+      signal.aborted || this.hub === '' ? [] : informers.of(MemberCluster).cache.list()
+    for (const [name, { ending }] of this.#entries) {
+      if (clusters.some(({ metadata }) => metadata.name === name)) continue
+      ending.abort()
+      this.#entries.delete(name)
+    }
+    for (const cluster of clusters) this.#follow(cluster)
+  }
+
+  #follow(cluster: MemberCluster): void {
+    const { clock, informers, log } = this.#world
+    const { name } = cluster.metadata
+    const key = keyOf(credentialsName(name))
+    const secret = informers.of(CREDENTIALS).cache.get(key)
+    const settings = JSON.stringify([cluster.spec, secret?.data])
+    if (this.#entries.get(name)?.settings === settings) return
+    this.#entries.get(name)?.ending.abort()
+    const ending = new AbortController()
+    const onChange = (placement?: string): void => {
+      for (const listener of this.#listeners) listener(name, placement)
+    }
+    const access = accessIn(secret)
+    let member: Member
+    if (typeof access === 'string') {
+      const message = `the Secret ${key} ${access}`
+      const since = clock.wallTime()
+      member = { health: { state: 'Down', since, reason: 'InvalidCredentials', message } }
+    } else {
+      const probeMs = cluster.spec.probeSeconds * 1000
+      const world = { ...this.#world, log: log.with({ cluster: name }), signal: ending.signal }
+      const dial = (): Transport => this.#dial(access, probeMs)
+      const kinds = kindsOf(cluster)
+      member = new Link(world, { hub: this.hub, cluster: name, dial, kinds, probeMs, onChange })
+    }
+    this.#entries.set(name, { settings, member, ending })
+    onChange()
+  }
+}

@@ -1,0 +1,69 @@
+import type { Namespace } from '../../../api/generated/core.ts'
+import { isDeleting, type Draft } from '../../../api/objects/resource.ts'
+import { groupKind } from '../kinds.ts'
+import { GROUP } from '../resources.ts'
+import { fingerprint, HUB_LABEL, isCopy, type Copy } from './copies.ts'
+import type { Live, Observation } from './observation.ts'
+
+/** With this label set to `true`, a member's administrator opens a namespace to hubs. */
+export const OPEN_LABEL = `${GROUP}/open`
+
+/** What to write to one member for one Placement, in this order. */
+export interface Changes {
+  readonly namespace?: Draft<Namespace> | undefined
+  readonly write: readonly { readonly copy: Copy; readonly live: Live | undefined }[]
+  /** Deleted only after all writes have succeeded, since those may replace them. */
+  readonly remove: readonly Live[]
+  /** Why some copies cannot be written. */
+  readonly obstacle?: string | undefined
+}
+
+/** Deletes copies. */
+export function removal(copies: readonly Live[]): Changes {
+  return { write: [], remove: copies.filter(({ object }) => !isDeleting(object)) }
+}
+
+/** Leaves a member as it is, for this reason. */
+export function blocked(obstacle: string): Changes {
+  return { write: [], remove: [], obstacle }
+}
+
+/** The changes that make a member hold these copies of a Placement, and no others. */
+export function changesFor(wanted: readonly Copy[], seen: Observation, hub: string): Changes {
+  const name = wanted[0]?.metadata.namespace
+  if (name === undefined) return removal(seen.copies)
+  const closed = seen.namespace && whyClosed(seen.namespace, hub)
+  if (closed !== undefined) return blocked(closed)
+  const unlisted = new Set(seen.unlisted?.map(groupKind))
+  const unknown = wanted.find(({ resource }) => unlisted.has(groupKind(resource)))
+  const write = wanted
+    .filter(({ resource }) => !unlisted.has(groupKind(resource)))
+    .map((copy) => ({ copy, live: liveOf(copy, seen) }))
+    .filter(({ copy, live }) => {
+      if (live === undefined) return true
+      return !isDeleting(live.object) && live.written !== fingerprint(copy, live.object)
+    })
+  // Pod Security keeps the pods of a Placement from reaching other namespaces through a node.
+  const labels = { [HUB_LABEL]: hub, 'pod-security.kubernetes.io/enforce': 'baseline' }
+  const namespace = seen.namespace === undefined ? { metadata: { name, labels } } : undefined
+  if (unknown !== undefined) {
+    const why = `the cluster does not serve ${unknown.resource.plural}, or the hub may not list them`
+    return { ...blocked(why), namespace, write }
+  }
+  const stale = seen.copies.filter(({ object }) => !wanted.some((copy) => isCopy(copy, object)))
+  return { ...removal(stale), namespace, write }
+}
+
+/** The object that a member has for a copy. */
+export function liveOf(copy: Copy, seen: Observation): Live | undefined {
+  return seen.copies.find(({ object }) => isCopy(copy, object))
+}
+
+/** A namespace of the same name may belong to others, whose accounts a pod could then use. */
+function whyClosed(namespace: Namespace, hub: string): string | undefined {
+  const { name, labels } = namespace.metadata
+  if (isDeleting(namespace)) return `the namespace ${name} is being deleted`
+  if (labels?.[HUB_LABEL] === hub || labels?.[OPEN_LABEL] === 'true') return undefined
+  const advice = `to allow it, run there: kubectl label namespace ${name} ${OPEN_LABEL}=true`
+  return `the hub did not create the namespace ${name}; ${advice}`
+}

@@ -1,0 +1,53 @@
+import type { Condition } from '../../../api/generated/meta.ts'
+import { conditionOf, withCondition } from '../../../api/objects/conditions.ts'
+import { isDeleting } from '../../../api/objects/resource.ts'
+import { normal, warning } from '../../../client/events.ts'
+import type { PlanFor } from '../../../client/runner/controller.ts'
+import { update } from '../../../client/runner/writes.ts'
+import { COPIES_FINALIZER, KEEP_COPIES, MemberCluster } from '../resources.ts'
+import type { Health } from './observation.ts'
+
+/** What the plan for a MemberCluster depends on. */
+export interface ClusterFacts {
+  readonly health: Health
+  readonly server: string | undefined
+  readonly version: string | undefined
+  /** Whether the hub sees that the member has no copies. */
+  readonly isEmpty: boolean
+}
+
+/** Whether a cluster is leaving, and its copies are to be deleted. */
+export function isBeingEmptied(cluster: MemberCluster): boolean {
+  return isDeleting(cluster) && cluster.metadata.annotations?.[KEEP_COPIES] !== 'true'
+}
+
+/** Reports the health of a member, and holds its object until its copies are gone. */
+export function planCluster(
+  cluster: MemberCluster,
+  { health, server, version = cluster.status?.version, isEmpty }: ClusterFacts,
+  now: number,
+): PlanFor<MemberCluster> {
+  const { metadata, status } = cluster
+  const { finalizers: held = [], generation } = metadata
+  const others = held.filter((name) => name !== COPIES_FINALIZER)
+  const isHeld = others.length < held.length
+  const holds = !isDeleting(cluster) || (isHeld && isBeingEmptied(cluster) && !isEmpty)
+  const finalizers = holds ? [...others, COPIES_FINALIZER] : others
+  const changed = { ...cluster, metadata: { ...metadata, finalizers } }
+  const writes = holds === isHeld ? [] : [update(MemberCluster, changed)]
+  if (!holds || health.state === 'Connecting') return { writes }
+  const { reason, message } = health
+  const isUp = health.state === 'Up'
+  const ready = { type: 'Ready', status: isUp ? 'True' : 'False', reason, message }
+  const isNew = conditionOf(status?.conditions, 'Ready')?.reason !== reason
+  const next = { ...ready, observedGeneration: generation }
+  return {
+    writes,
+    status: {
+      server,
+      version,
+      conditions: withCondition<Condition>(status?.conditions, next, now),
+    },
+    events: isNew ? [(isUp ? normal : warning)(reason, message)] : [],
+  }
+}

@@ -1,0 +1,43 @@
+import { valueAt } from '../../../api/json.ts'
+import { asJson, isDeleting } from '../../../api/objects/resource.ts'
+import type { ClusterState, Counts } from '../resources.ts'
+import { liveOf, type Changes } from './changes.ts'
+import { isVersionOf, type Copy } from './copies.ts'
+import type { Weighted } from './divide.ts'
+import type { Observation } from './observation.ts'
+
+/** What a Placement wants in one of its clusters, and what is there. */
+export interface Part extends Weighted {
+  readonly state: ClusterState
+  readonly seen: Observation
+  readonly copies: readonly Copy[]
+  /** Undefined if the cluster is left alone. */
+  readonly changes: Changes | undefined
+}
+
+/** The share of one workload, and what the member reports of it. */
+export function countsOf(copy: Copy, seen: Observation): Counts {
+  const object = liveOf(copy, seen)?.object
+  const count = (path: string): number => Number((object && valueAt(asJson(object), path)) ?? 0)
+  const isObserved =
+    object !== undefined &&
+    isVersionOf(copy, object) &&
+    count('status.observedGeneration') >= count('metadata.generation')
+  return {
+    replicas: copy.replicas ?? 0,
+    readyReplicas: count('status.readyReplicas'),
+    updatedReplicas: isObserved ? count('status.updatedReplicas') : 0,
+  }
+}
+
+/** Whether a member has the current version of each copy, with exactly its replicas ready. */
+export function isSettled(copies: readonly Copy[], seen: Observation): boolean {
+  return copies.every((copy) => {
+    const object = liveOf(copy, seen)?.object
+    if (object === undefined || isDeleting(object) || !isVersionOf(copy, object)) return false
+    const { replicas, readyReplicas, updatedReplicas } = countsOf(copy, seen)
+    return (
+      copy.replicas === undefined || (readyReplicas === replicas && updatedReplicas === replicas)
+    )
+  })
+}

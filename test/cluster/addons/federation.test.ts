@@ -1,0 +1,187 @@
+import { spawnSync } from 'node:child_process'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { setTimeout as wait } from 'node:timers/promises'
+import t, { type Test } from 'tap'
+import { ConfigMap, Pod, Secret, ServiceAccount } from '../../../src/kube/api/generated/core.ts'
+import { isReady } from '../../../src/kube/api/objects/pods.ts'
+import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
+import { runSimulatedNodes } from '../../../src/kube/node/simulated-nodes.ts'
+import { exitOnSignals } from '../../../src/member/supervisor/index.ts'
+import { controllerCommands } from '../../../src/verify/bench/cluster/commands.ts'
+import { connectTo, etcd, Stack, upstreamVersion } from '../../../src/verify/bench/index.ts'
+import { keelson, type Ran } from '../../cli/run-keelson.ts'
+import { startKeelson, startProgram, temporaryDir, until } from '../processes.ts'
+import { startBlackHole } from './black-hole.ts'
+
+// A hub and three members with simulated nodes: two of Keelson, and one of Kubernetes' programs.
+
+t.setTimeout(600_000)
+
+const EXAMPLE = 'examples/addons/federation.yaml'
+/** The example's `failoverSeconds`, and the default of `probeSeconds`. */
+const FAILOVER_MS = 15_000
+const PROBE_MS = 5000
+const WAIT_MS = 45_000
+
+interface Cluster {
+  readonly kubeconfig: string
+  readonly world: KubeWorld
+}
+
+async function startUp(t: Test, ...flags: readonly string[]) {
+  const args = ['--members=1', '--runtime=simulated', '--no-console', '--json', ...flags]
+  const up = startKeelson(t, ['up', `--data-dir=${temporaryDir(t)}`, ...args])
+  await up.says('}\n', WAIT_MS)
+  const { kubeconfig } = JSON.parse(up.stdout) as { kubeconfig: string }
+  const ending = new AbortController()
+  t.teardown(() => ending.abort())
+  return { up, kubeconfig, world: (await connectTo(kubeconfig, 'test', ending.signal)).world }
+}
+
+async function startUpstream(t: Test): Promise<Cluster & { readonly port: number }> {
+  const stack = await Stack.start({ upstreamApiOn: etcd('etcd'), controllers: 'none' })
+  t.teardown(() => stack.stop())
+  const { keysDir, kubeconfig, port } = stack.place
+  for (const [program = '', ...args] of controllerCommands(stack.place)) {
+    const signs = program === 'kube-controller-manager'
+    const key = signs ? [`--service-account-private-key-file=${keysDir}/sa.key`] : []
+    startProgram(t, program, [...args, ...key])
+  }
+  void runSimulatedNodes(await stack.connect('nodes'), { names: ['node-1'] })
+  return { kubeconfig, port, world: await stack.connect('test') }
+}
+
+async function kubectl(t: Test, { kubeconfig }: Cluster, line: string): Promise<string> {
+  const args = [`--kubeconfig=${kubeconfig}`, `--cache-dir=${kubeconfig}.cache`, ...line.split(' ')]
+  const program = startProgram(t, 'kubectl', args)
+  if ((await program.exited).code !== 0) throw new Error(`kubectl ${line}: ${program.stderr}`)
+  return program.stdout
+}
+
+function podsOf({ world }: Cluster): readonly Pod[] {
+  return world.informers.of(Pod).cache.list('shop')
+}
+
+const hasKubectl = spawnSync('kubectl', ['version', '--client']).status === 0
+const hasTools = hasKubectl && upstreamVersion() !== undefined && etcd('etcd') !== undefined
+const skip = !hasTools && 'Kubernetes, kubectl or etcd is not on PATH: run .ci/tools'
+
+void t.test('a hub places the example, survives a cut, and is not needed', { skip }, async (t) => {
+  // An exit, unlike a signal, ends the stack's processes.
+  exitOnSignals()
+  const [hub, main, us1, us2] = await Promise.all([
+    startUp(t, '--nodes=0', '--addons=federation'),
+    startUp(t, '--addons=none'),
+    startUp(t, '--addons=none'),
+    startUpstream(t),
+  ])
+  const members = [main, us1, us2]
+  const relay = await startBlackHole(t, us2.port)
+  const env = { ...process.env, KUBECONFIG: hub.kubeconfig }
+  const federation = (line: string) => keelson(t, ['federation', ...line.split(' ')], { env })
+  const joinAs = (name: string, { kubeconfig }: Cluster, flags: string) =>
+    federation(`join ${name} --kubeconfig ${kubeconfig} ${flags}`)
+  const running = (): string =>
+    members.map((one) => (podsOf(one).every(isReady) ? podsOf(one).length : 'starting')).join(' ')
+  /** Resolves with the milliseconds until exactly these pods exist, all of them ready. */
+  const runs = async (wanted: string): Promise<number> => {
+    const began = performance.now()
+    await until(wanted, () => running() === wanted, WAIT_MS).catch(async () => {
+      const { out, err } = await federation('status')
+      throw new Error(`the pods are ${running()}, not ${wanted}\n${out}${err}`)
+    })
+    t.pass(`the pods are ${wanted}`)
+    return Math.round(performance.now() - began)
+  }
+
+  const done = async (command: Promise<Ran>): Promise<string> => {
+    const { code, out, err } = await command
+    if (code !== 0 || err !== '') throw new Error(`the exit status is ${code}: ${out}${err}`)
+    return out
+  }
+
+  // This is the hub's first request, so its CRDs do not exist yet.
+  t.match(await done(joinAs('main', main, '--label region=eu')), /main .* has joined/)
+  const joined = await done(joinAs('us-1', us1, '--label region=us --output json'))
+  t.match(JSON.parse(joined), { name: 'us-1', server: /^https:/, version: /keelson/ })
+  const through = `--server https://127.0.0.1:${relay.port}`
+  await done(joinAs('us-2', us2, `--label region=us ${through}`))
+  t.match(await done(joinAs('us-2', us2, through)), /has joined/, 'a join can be repeated')
+  t.match(await joinAs('again', us2, through), { code: 1, err: /has joined as us-2/ })
+  t.match(await joinAs('main', us2, through), { code: 1, err: /another cluster has joined as/ })
+  for (const { kubeconfig } of [us1, us2]) {
+    const noHub = await joinAs('a', main, `--hub-kubeconfig ${kubeconfig}`)
+    t.match(noHub, { code: 1, err: /is no hub; it must be a Keelson started with --addons/ })
+  }
+
+  await kubectl(t, hub, `apply -f ${EXAMPLE}`)
+  await runs('6 3 3')
+  await kubectl(t, hub, '-n shop wait --for=condition=Ready placement/web')
+  t.match(await kubectl(t, hub, '-n shop get placements'), /True +Placed +12 +12 +main=6,us-1=3/)
+  t.match(await kubectl(t, hub, 'get memberclusters'), /us-2 +True +Reachable +v1\.\d+/)
+  t.match(await kubectl(t, us2, '-n shop get configmap page -o yaml'), 'Hello from America')
+  t.match(await federation('status'), { code: 0, out: /12\/12.*main 6\/6, us-1 3\/3, us-2 3\/3/ })
+  await t.rejects(
+    kubectl(t, us2, '-n shop run on-host --image=a --overrides={"spec":{"hostPID":true}}'),
+    /violates PodSecurity "baseline/,
+  )
+
+  const mistake = '[{"op":"replace","path":"/spec/clusters/0/name","value":"mian"}]'
+  await kubectl(t, hub, `-n shop patch placement web --type=json -p ${mistake}`)
+  await kubectl(t, hub, '-n shop wait --for=condition=Accepted=False placement/web')
+  t.match(await federation('status'), { code: 3, err: /no member cluster "mian"; the last valid/ })
+  t.match(await kubectl(t, hub, '-n shop get events'), /Warning +UnknownCluster/)
+  await runs('6 3 3')
+  await kubectl(t, hub, `apply -f ${EXAMPLE}`)
+  await kubectl(t, hub, '-n shop wait --for=condition=Ready placement/web')
+
+  const relayed = `${us2.kubeconfig}.relayed`
+  const direct = readFileSync(us2.kubeconfig, 'utf8')
+  writeFileSync(relayed, direct.replace(`:${us2.port}`, `:${relay.port}`))
+  relay.cut()
+  const silent = federation(`join a --kubeconfig ${relayed}`)
+  const movedMs = await runs('8 4 3')
+  t.match(await silent, { code: 1, err: /cannot reach the joining cluster at https:/ })
+  t.ok(movedMs >= FAILOVER_MS - PROBE_MS, 'a short cut moves nothing')
+  const status = await federation('status')
+  t.comment(`${status.out}${status.err}`)
+  const json = await federation('status --output json')
+  t.equal(json.code, 3)
+  t.match(JSON.parse(json.out), {
+    clusters: [{ ready: true }, { ready: true }, { ready: false, reason: 'Unreachable' }],
+    placements: [{ replicas: 12, clusters: [{}, {}, { state: 'Lost', replicas: 0 }] }],
+  })
+  relay.heal()
+  const returnedMs = await runs('6 3 3')
+  t.comment(
+    `replicas ran elsewhere ${movedMs} ms after the cut (stated: ${FAILOVER_MS + PROBE_MS})`,
+  )
+  t.comment(`the surplus was gone ${returnedMs} ms after the return`)
+  t.match(await kubectl(t, hub, '-n shop get events'), /ClusterLost[^]*ClusterReturned/)
+
+  await kubectl(t, us2, '-n shop scale deployment web --replicas=1')
+  await kubectl(t, us2, '-n shop wait --for=jsonpath={.spec.replicas}=3 deployment/web')
+  await runs('6 3 3')
+
+  const left = await done(federation('leave us-2 --output json'))
+  t.same(JSON.parse(left), { name: 'us-2', keptCopies: false, revoked: true })
+  await runs('8 4 0')
+  await until("the hub's account and token are gone", async () => {
+    const inSystem = { namespace: 'kube-system' }
+    const accounts = await us2.world.client.list(ServiceAccount, inSystem)
+    const names = [...accounts.items, ...(await hub.world.client.list(Secret, inSystem)).items]
+    return names.every(({ metadata }) => !metadata.name.endsWith('us-2'))
+  })
+  t.equal(await us2.world.client.get(ConfigMap, { namespace: 'shop', name: 'page' }), undefined)
+  await done(joinAs('us-2', us2, '--label region=us'))
+  await runs('6 3 3')
+
+  const uids = (): string[] => members.flatMap(podsOf).map(({ metadata }) => metadata.uid)
+  const before = uids()
+  await hub.up.stop()
+  t.match(await federation('status'), { code: 1, err: /cannot reach the hub/ })
+  await wait(PROBE_MS)
+  t.same(uids(), before, 'the members run on without the hub')
+  await kubectl(t, us2, '-n shop delete pods --all')
+  await runs('6 3 3')
+})
