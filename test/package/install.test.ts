@@ -12,9 +12,10 @@ import {
 import { isBuiltin } from 'node:module'
 import { delimiter, join, resolve } from 'node:path'
 import t, { type Test } from 'tap'
-import type { ClusterRecord } from '../../src/member/supervisor/index.ts'
 import { Etcdctl, etcdctlMissing } from '../cluster/etcdctl.ts'
 import { startProgram, temporaryDir, until } from '../cluster/processes.ts'
+import type { RunningUp } from '../console/running-up.ts'
+import { byLink, ConsoleClient } from '../console/server/console-client.ts'
 import { checkNodeExample } from '../testing/node-example.ts'
 
 // Installs the package as a user does, on a PATH without a C compiler, and uses it.
@@ -113,15 +114,33 @@ async function gitUrl(t: Test): Promise<string> {
   return `git+file://${copy}`
 }
 
-async function up(t: Test): Promise<ClusterRecord & { readonly kubeconfig: string }> {
-  const program = startProgram(t, keelson, ['up', '--runtime=simulated', '--json'], {
+type Started = RunningUp['record']
+
+async function up(t: Test, ...flags: string[]): Promise<Started> {
+  const program = startProgram(t, keelson, ['up', '--runtime=simulated', '--json', ...flags], {
     cwd: temporaryDir(t),
     env,
   })
   const isDone = (): boolean => program.stdout.includes('\n') || program.ending !== undefined
   await until('keelson up prints its record', isDone, 120_000)
   if (program.ending !== undefined) throw new Error(`keelson up ended: ${program.stderr}`)
-  return JSON.parse(program.stdout) as ClusterRecord & { readonly kubeconfig: string }
+  return JSON.parse(program.stdout) as Started
+}
+
+/** Loads the page and every file that it reaches, and signs in by the link. */
+async function checkConsole(t: Test, { console: address, consoleLink }: Started): Promise<void> {
+  const client = new ConsoleClient(address)
+  const paths = new Set(['/'])
+  for (const path of paths) {
+    const { status, text } = await client.ask('GET', path)
+    t.equal(status, 200, path)
+    const named = /(?:src="|href="|["`]\.\/)([\w./-]+\.(?:js|css|svg))["`]/g
+    for (const [, name = ''] of text.matchAll(named))
+      paths.add(new URL(name, address + path).pathname)
+  }
+  t.match([...paths].join(), /code-editor/, 'scripts that load on first use are among them')
+  const session = await client.signIn(byLink(consoleLink))
+  t.match(await client.ask('GET', '/kube/api/v1/namespaces', session), { status: 200 })
 }
 
 t.test(`it installs from ${FROM_GIT ? 'a git URL' : 'a tarball'}`, async (t) => {
@@ -183,7 +202,9 @@ for (let start = 1; start <= STARTS; start++) {
     `kubectl and etcdctl work at once after keelson up, start ${start}`,
     { skip },
     async (t) => {
-      const { kubeconfig, members } = await up(t)
+      const backups = temporaryDir(t)
+      const started = await up(t, `--backup-to=${backups}`)
+      const { kubeconfig, members } = started
       const endpoints = members.map(({ client }) => client)
       const flags = [`--kubeconfig=${kubeconfig}`, `--cache-dir=${temporaryDir(t)}`]
       const [created, put] = await Promise.all([
@@ -192,6 +213,12 @@ for (let start = 1; start <= STARTS; start++) {
       ])
       t.strictSame([created, put], ['configmap/a created\n', 'OK\n'])
       if (start > 1) return
+
+      await checkConsole(t, started)
+      await until('a backup is taken', () =>
+        readdirSync(backups).some((one) => one.endsWith('.db')),
+      )
+      t.match(await run(t, dir, keelson, 'snapshot', 'list', backups, '--verify'), /keelson-.*\.db/)
 
       writeFileSync(join(project, 'program.ts'), PROGRAM)
       const tsc = [resolve('node_modules/typescript/bin/tsc'), '--strict', '--module', 'nodenext']
