@@ -102,6 +102,26 @@ export const OBJECT_SCENARIOS: Scenarios = {
     t.same(await stored(), { colour: 'blue', size: 'huge' })
   },
 
+  async 'fast typing keeps its order, and the text of a deleted object creates it again'(rig) {
+    const { t, page, kube } = rig
+    const { metadata } = await kube.create(ConfigMap, { metadata: { namespace, name: 'revived' } })
+    await rig.signIn(routeOf('ConfigMap', 'revived', 'yaml'))
+    await button(page, 'Edit').click()
+    const words = 'the quick brown fox jumps over the lazy dog'
+    await editor(page, 'Edited YAML').press('ControlOrMeta+End')
+    await page.keyboard.type(`data: {words: ${words}}`)
+    await kube.delete(ConfigMap, metadata)
+    await page.getByText('The object has been deleted').waitFor()
+    const lines = await editor(page, 'Edited YAML').locator('.cm-line').allTextContents()
+    t.equal(lines.at(-1), `data: {words: ${words}}`)
+    await rig.open('/apply')
+    await write(page, 'YAML to apply', lines.join('\n'))
+    await button(page, 'Dry run').click()
+    await button(page, 'Apply').click()
+    await page.getByText('Applied 1 object').waitFor()
+    t.same((await kube.get(ConfigMap, metadata))?.data, { words })
+  },
+
   async 'a workload is scaled and restarted, and its history names each manager'(rig) {
     const { t, page, kube } = rig
     const { metadata } = await createDeployment(rig, 'scaled')

@@ -94,7 +94,9 @@ async function sendOnLatest(
     const before = write.verb === 'create' ? undefined : await readIfThere(write.path)
     check(before)
     const resourceVersion = valueAt(before ?? {}, 'metadata.resourceVersion')
-    const metadata = withFields(partOf(write.body, 'metadata'), { resourceVersion })
+    // The text of a deleted object has its old uid, with which the server would not create it.
+    const fields = before === undefined ? { resourceVersion, uid: undefined } : { resourceVersion }
+    const metadata = withFields(partOf(write.body, 'metadata'), fields)
     try {
       return { before, ...(await send({ ...write, body: { ...write.body, metadata } }, isDryRun)) }
     } catch (error) {
