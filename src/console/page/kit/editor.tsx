@@ -1,5 +1,5 @@
 import type { VNode } from 'preact'
-import { useEffect, useRef } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
 import { useLoad } from '../connection/follow.ts'
 import { valueOf } from '../connection/loadable.ts'
 import type { CodeEditor } from './code-editor.ts'
@@ -31,6 +31,7 @@ export function Editor({ label, text, isYaml = false, onChange }: Props): VNode 
     editor.current = created
     return created.destroy
   }, [code, label, isYaml, isReadOnly])
-  useEffect(() => editor.current?.setText(text), [text])
+  // A plain effect runs a frame later, when its text would undo the keys that were typed since.
+  useLayoutEffect(() => editor.current?.setText(text), [text])
   return <Await data={code}>{() => <div class="editor" ref={parent} />}</Await>
 }
