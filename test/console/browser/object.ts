@@ -122,6 +122,24 @@ export const OBJECT_SCENARIOS: Scenarios = {
     t.same((await kube.get(ConfigMap, metadata))?.data, { words })
   },
 
+  async 'the live YAML stays where it was scrolled to'(rig) {
+    const { t, page, kube } = rig
+    const keys = Array.from({ length: 100 }, (_, at) => `key-${100 + at}`)
+    const data = Object.fromEntries(keys.map((key) => [key, 'old']))
+    const created = await kube.create(ConfigMap, { metadata: { namespace, name: 'long' }, data })
+    await rig.signIn(routeOf('ConfigMap', 'long', 'yaml'))
+    const scroller = page.locator('.cm-scroller')
+    await scroller.hover()
+    await page.mouse.wheel(0, 400)
+    const top = (): Promise<number> => scroller.evaluate((element) => element.scrollTop)
+    await until('the text has scrolled', async () => (await top()) === 400)
+    const changed = { ...data, 'key-100': 'new', 'key-130': 'renewed' }
+    await kube.update(ConfigMap, { ...created, data: changed })
+    await page.getByText('key-130: renewed').waitFor()
+    await page.evaluate('new Promise((done) => requestAnimationFrame(() => setTimeout(done)))')
+    t.equal(await top(), 400)
+  },
+
   async 'a workload is scaled and restarted, and its history names each manager'(rig) {
     const { t, page, kube } = rig
     const { metadata } = await createDeployment(rig, 'scaled')
