@@ -16,7 +16,7 @@ void t.test('YAML is read as kubectl reads it, and survives a round trip', async
     { a: 1 },
   ])
   const texts = ['yes', '0644', '1e3', '', ' a', 'a\r\nb\n', 'a\n\n', '\u001B', '~', '12:30', '<<']
-  const object = { metadata: {}, texts, keys: { on: '1', 8080: 'x' } }
+  const object = { metadata: {}, texts, blank: ' \n', keys: { on: '1', 8080: 'x' } }
   t.strictSame(fromYaml(toYaml(object)), [object])
   t.throws(() => fromYaml('a: 1\na: hunter2'), { message: /^Map keys .* line 2, column 1$/ })
   t.throws(() => fromYaml('a: 1\n---\n- 1'), /Document 2 is not an object/)

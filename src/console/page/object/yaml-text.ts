@@ -1,5 +1,5 @@
 // This module is loaded on first use, through `use-yaml.ts`.
-import { parseAllDocuments, stringify, type Tags } from 'yaml'
+import { parseAllDocuments, Scalar, stringify, type Tags } from 'yaml'
 import { isObject, partOf, withFields } from '../../../kube/api/json.ts'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 
@@ -9,7 +9,7 @@ const VERSION = '1.1'
 /** An object as kubectl prints it, without `managedFields`. */
 export function toYaml(object: JsonObject): string {
   const metadata = withFields(partOf(object, 'metadata'), { managedFields: undefined })
-  return stringify(withFields(object, { metadata }), {
+  return stringify(withFields(object, { metadata }), quoteBlank, {
     version: VERSION,
     aliasDuplicateObjects: false,
     indentSeq: false,
@@ -30,6 +30,12 @@ export function fromYaml(text: string): readonly JsonObject[] {
     if (!isObject(value)) throw new Error(`Document ${at + 1} is not an object.`)
     return [value]
   })
+}
+
+/** As a block, a string of only spaces and line feeds would be read back without its spaces. */
+function quoteBlank(_key: unknown, value: unknown): unknown {
+  if (typeof value !== 'string' || !/^\s+$/.test(value)) return value
+  return Object.assign(new Scalar(value), { type: Scalar.QUOTE_DOUBLE })
 }
 
 /** kubectl leaves `2026-01-01` and `12:30` as strings. */
