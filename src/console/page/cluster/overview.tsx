@@ -4,7 +4,7 @@ import { EndpointSlice } from '../../../kube/api/generated/discovery.ts'
 import { countText } from '../kit/format.ts'
 import { Card, Heading } from '../kit/layout.tsx'
 import { Await, Empty } from '../kit/states.tsx'
-import { namespace } from '../kube/scope.ts'
+import { moment, namespace } from '../kube/scope.ts'
 import { linkTo } from '../shell/router.ts'
 import { allItemsOf, itemsOf, mapItems, useRollouts, useScoped, type Rollouts } from './lists.ts'
 import { newestFirst, WARNINGS } from './model/events.ts'
@@ -36,7 +36,7 @@ export function Overview(): VNode {
       <Health rollouts={rollouts} />
       <NodesCard />
       <div class="halves">
-        {isEmpty ? <FirstSteps /> : <RolloutsCard {...rollouts} />}
+        {isEmpty && moment.value === undefined ? <FirstSteps /> : <RolloutsCard {...rollouts} />}
         <WarningsCard />
       </div>
     </>
