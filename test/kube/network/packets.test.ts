@@ -207,6 +207,8 @@ async function checkLoopback(t: Test, { one, a }: Cluster): Promise<void> {
 async function checkNeighbourLoopback(t: Test, { one, a, b }: Cluster): Promise<void> {
   await b.call('run', ['sh', '-c', 'echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet'])
   await a.call('run', ['ip', 'route', 'replace', '127.0.0.1', 'via', b.address])
+  // Masquerading would lose the reply, and so hide that the request has arrived.
+  await one.call('run', ['nft', 'flush', 'chain', 'ip', 'keelson-pods', 'postrouting'])
   t.match(await a.call('tcp', '127.0.0.1', 8080), /^b /, 'the setting for load balancers opens it')
   t.ok(await one.call('prepareLoopbackBalancers', one.address))
   t.ok(await a.call('isDropped', '127.0.0.1', 8080), 'and the rule on the bridge closes it')
