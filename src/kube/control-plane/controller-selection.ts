@@ -19,6 +19,7 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
   ['endpointslicemirroring', 'endpointslice-mirroring-controller'],
   ['ephemeral-volume', 'ephemeral-volume-controller'],
   ['garbagecollector', 'garbage-collector-controller'],
+  ['horizontalpodautoscaling', 'horizontal-pod-autoscaler-controller'],
   ['job', 'job-controller'],
   ['namespace', 'namespace-controller'],
   ['nodeipam', 'node-ipam-controller'],

@@ -6,6 +6,7 @@
  */
 import type { Controller } from '../client/runner/controller.ts'
 import { APPS_CONTROLLERS } from './apps/index.ts'
+import { autoscalerController } from './autoscaling/controller.ts'
 import { BATCH_CONTROLLERS } from './batch/index.ts'
 import { CERTIFICATES_CONTROLLERS } from './certificates/index.ts'
 import { CLUSTER_CONTROLLERS } from './cluster/index.ts'
@@ -27,5 +28,6 @@ export const CONTROLLERS: readonly Controller[] = [
   ...NETWORK_CONTROLLERS,
   ...NODES_CONTROLLERS,
   ...STORAGE_CONTROLLERS,
+  autoscalerController,
   resourceQuotaController,
 ]

@@ -5,6 +5,7 @@ import type { PodBox } from '../pods/pod-box.ts'
 import { openBox } from '../pods/run-scenarios.ts'
 import { clusterFor, needsNodes } from '../pods/set-up.ts'
 import { expectNoRefusals } from '../workloads/refusals.ts'
+import { checkAutoscaling } from './autoscaling.ts'
 import { checkLoadBalancers } from './load-balancers.ts'
 
 const EXAMPLES = fileURLToPath(new URL('../../../../examples/addons/', import.meta.url))
@@ -21,6 +22,9 @@ void t.test('load balancers and autoscalers on real nodes', await needsNodes(), 
   }
   await t.test('the host, pods and nodes reach a load balancer', async (t) => {
     await checkLoadBalancers(t, await apply(t, 'load-balancer'))
+  })
+  await t.test('real load scales a Deployment up and back', async (t) => {
+    await checkAutoscaling(t, await apply(t, 'autoscaling'), cluster.world)
   })
   await expectNoRefusals(t, cluster.kubeconfig)
 })

@@ -69,6 +69,7 @@ export class ForeignServer {
   /** Who has signed its certificate. */
   readonly ca: string
   readonly #server: Server
+  #documents = DOCUMENTS
 
   private constructor(frontProxy: KeyPair, ca: string, server: Server) {
     this.frontProxy = frontProxy
@@ -80,7 +81,8 @@ export class ForeignServer {
     })
   }
 
-  static async start(t: Test): Promise<ForeignServer> {
+  /** `documents` are its answers, by path. */
+  static async start(t: Test, documents = DOCUMENTS): Promise<ForeignServer> {
     const [proxies, servers] = await Promise.all([
       ObjectAuthority.open(`${t.testdir()}/proxies`, 'proxies'),
       ObjectAuthority.open(`${t.testdir()}/servers`, 'servers'),
@@ -90,6 +92,7 @@ export class ForeignServer {
     const server = createServer({ ...own, ca: proxies.cert, requestCert: true })
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
     const foreign = new ForeignServer(frontProxy, servers.cert, server)
+    foreign.#documents = documents
     t.teardown(() => foreign.stop())
     return foreign
   }
@@ -124,7 +127,7 @@ export class ForeignServer {
     const [path = '', query = ''] = url.split('?', 2)
     if (query.includes('watch=true')) return watch(response)
     if (query.includes('broken')) return breakOff(response)
-    const document = method === 'POST' ? (JSON.parse(body) as JsonObject) : DOCUMENTS[path]
+    const document = method === 'POST' ? (JSON.parse(body) as JsonObject) : this.#documents[path]
     response.writeHead(document === undefined ? 404 : method === 'POST' ? 201 : 200, {
       'content-type': 'application/json',
     })

@@ -17,6 +17,7 @@ t.test('a run with every activity passes, and judges each kind of workload', asy
     'jobRun',
     'jobCount',
     'quota',
+    'bounds',
     'settled',
     'quiet',
   ]

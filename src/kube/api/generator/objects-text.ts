@@ -10,6 +10,7 @@ const API_VERSIONS = new Set([
   'apiextensions.k8s.io/v1',
   'apiregistration.k8s.io/v1',
   'apps/v1',
+  'autoscaling/v2',
   'batch/v1',
   'certificates.k8s.io/v1',
   'coordination.k8s.io/v1',

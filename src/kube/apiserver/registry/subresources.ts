@@ -2,7 +2,8 @@ import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { valuesAt } from '../crd/json-path.ts'
 import type { Kind } from '../../api/kinds.ts'
 import { metadataOf } from '../../api/metadata.ts'
-import { isObject, objectsOf, partOf, textOf } from '../../api/json.ts'
+import { partOf, textOf } from '../../api/json.ts'
+import { selectorText } from '../../api/label-selector.ts'
 
 /**
  * A subresource that presents part of an object as another kind. `Scale` is one: it lets an
@@ -86,28 +87,4 @@ function withValue(object: JsonObject, steps: readonly string[], value: JsonValu
   const [name = '', ...rest] = steps
   const inner = rest.length === 0 ? value : withValue(partOf(object, name), rest, value)
   return { ...object, [name]: inner }
-}
-
-/**
- * Formats a label selector as a query string, sorted by key. Accepts older kinds' label maps too.
- */
-export function selectorText(selector: JsonValue | undefined): string {
-  if (!isObject(selector)) return ''
-  const { matchLabels, matchExpressions } = selector
-  const isPlain = matchLabels === undefined && matchExpressions === undefined
-  const labels = Object.entries(isPlain ? selector : partOf(selector, 'matchLabels'))
-  const expressions = objectsOf(matchExpressions).map((one): readonly [string, string] => {
-    const key = textOf(one['key'])
-    return [key, expressionText(key, textOf(one['operator']), one['values'])]
-  })
-  const plain = labels.map(([key, value]) => [key, `${key}=${textOf(value)}`] as const)
-  const all = [...plain, ...expressions].toSorted(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0))
-  return all.map(([, text]) => text).join()
-}
-
-function expressionText(key: string, operator: string, values: JsonValue | undefined): string {
-  if (operator === 'Exists') return key
-  if (operator === 'DoesNotExist') return `!${key}`
-  const set = Array.isArray(values) ? values.map(textOf).toSorted().join() : ''
-  return `${key} ${operator === 'In' ? 'in' : 'notin'} (${set})`
 }

@@ -1,5 +1,5 @@
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
-import { selectorText } from '../registry/subresources.ts'
+import { selectorText } from '../../api/label-selector.ts'
 import { isObject, textIn, textOf } from '../../api/json.ts'
 import { at, durationText, flag, isTrue, listAt, objectsAt, size, someOf, text } from './cells.ts'
 import {

@@ -1,6 +1,6 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { autoscalerAsV2 } from '../../api/autoscaling/versions.ts'
-import { selectorText } from '../registry/subresources.ts'
+import { selectorText } from '../../api/label-selector.ts'
 import { isObject, partOf, textIn, textOf } from '../../api/json.ts'
 import {
   age,

@@ -2,7 +2,6 @@ import type { Kind } from '../../api/kinds.ts'
 
 /** Kinds that are stored and served, but that no Keelson component acts on yet. */
 const KINDS: Readonly<Record<string, readonly string[]>> = {
-  autoscaling: ['HorizontalPodAutoscaler'],
   'admissionregistration.k8s.io': ['MutatingAdmissionPolicy', 'MutatingAdmissionPolicyBinding'],
   'flowcontrol.apiserver.k8s.io': ['FlowSchema', 'PriorityLevelConfiguration'],
   'networking.k8s.io': ['Ingress'],

@@ -14,6 +14,7 @@ import { exists, type ClusterHistory, type Lifetime, type Step } from './history
  * - `jobRun`: a Job, an index or a scheduled time ran once too often.
  * - `collected`: an object that has a living owner, or that was orphaned, was deleted.
  * - `quota`: a create took the usage of a namespace above its ResourceQuota.
+ * - `bounds`: an autoscaler set replicas below its minimum or above its maximum.
  * - `settled`: the cluster did not reach the declared state after the faults ended.
  * - `quiet`: the settled cluster wrote something other than a Lease.
  */
@@ -29,6 +30,7 @@ export type ClusterRule =
   | 'jobRun'
   | 'collected'
   | 'quota'
+  | 'bounds'
   | 'settled'
   | 'quiet'
 

@@ -1,6 +1,7 @@
-import { ReplicaSet } from '../../../kube/api/generated/apps.ts'
+import { Deployment, ReplicaSet } from '../../../kube/api/generated/apps.ts'
 import { Job } from '../../../kube/api/generated/batch.ts'
 import { Pod } from '../../../kube/api/generated/core.ts'
+import { judgeAutoscaling } from './autoscaler-rules.ts'
 import { judgeEviction } from './budget-rules.ts'
 import { judgeOf, type Check, type ClusterRule, type StepJudge } from './check.ts'
 import { judgeDaemons } from './daemon-set-rules.ts'
@@ -25,6 +26,7 @@ const JUDGES: readonly StepJudge[] = [
   judgeOf(Pod, judgeBinding),
   judgeOf(Pod, judgeTaintEviction),
   judgeOf(Pod, judgeEviction),
+  judgeOf(Deployment, judgeAutoscaling),
   judgeCollection,
   judgeQuotas,
 ]

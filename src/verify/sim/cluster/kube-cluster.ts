@@ -1,6 +1,8 @@
 import { connect, type Client } from '../../../client/index.ts'
 import { nodeUser } from '../../../kube/apiserver/authz/node/node-user.ts'
 import { inMemoryTransport, type ObjectApi } from '../../../kube/apiserver/index.ts'
+// The API server imports this on first use. Reading the file then would be real I/O within a run.
+import '../../../kube/apiserver/resource-metrics/metrics-api.ts'
 import type { Transport } from '../../../kube/client/transport.ts'
 import type { ClientWorld } from '../../../kube/client/world.ts'
 import { runNodeAgent } from '../../../kube/node/agent.ts'
@@ -108,8 +110,10 @@ export class KubeCluster {
 
   async #bootControlPlane(host: SimHost, link: Link): Promise<void> {
     const { name } = host
-    const { api, ready } = startControlPlane(host, { client: this.connect(host) }, (transport) =>
-      this.#filter(link.transport(() => ({ server: name, transport }))),
+    const { api, ready } = startControlPlane(
+      host,
+      { client: this.connect(host), servesMetrics: true },
+      (transport) => this.#filter(link.transport(() => ({ server: name, transport }))),
     )
     await ready
     this.#apis.set(name, api)

@@ -21,11 +21,17 @@ export interface ClusterRunOptions extends ClusterShape {
 /** Each run has at least one of these, which make pods all the time. */
 const MAIN: readonly Activity[] = ['deployments', 'deployments', 'statefulSets', 'jobs']
 
+/** An autoscaler takes several of its periods to settle, so only every such seed has one. */
+const AUTOSCALING_EVERY = 10
+
 /** Draws a seed's options. Each seed enables only some activities and faults (swarm testing). */
 export function drawClusterRun(seed: number): ClusterRunOptions {
   const random = seededRandom(seed)
   const main = pick(random, MAIN)
-  const activities = ACTIVITIES.filter((activity) => activity === main || chance(random, 0.4))
+  const activities = ACTIVITIES.filter((activity) => {
+    if (activity === 'autoscaling') return seed % AUTOSCALING_EVERY === 0
+    return activity === main || chance(random, 0.4)
+  })
   const certain = pick(random, ['crashBetweenWrites', 'lagWatch', 'expireWatch'] as const)
   // Events and Lease renewals are half of a run's cost, so only some runs have all of them.
   const isThorough = chance(random, 0.125)

@@ -4,6 +4,7 @@ import { Job } from '../../../kube/api/generated/batch.ts'
 import { ConfigMap, Service } from '../../../kube/api/generated/core.ts'
 import type { KubeObject } from '../../../kube/api/objects/resource.ts'
 import { DAEMON_SETS, DEPLOYMENTS, STATEFUL_SETS } from './apps.ts'
+import { AUTOSCALING } from './autoscaling.ts'
 import { DRAINS, EVICTIONS, SCARCITY } from './disruptions.ts'
 import { CRON_JOBS, JOBS } from './jobs.ts'
 import { QUOTAS_IN_USE } from './quotas.ts'
@@ -22,6 +23,7 @@ export const ACTIVITIES = [
   'drains',
   'scarcity',
   'quotas',
+  'autoscaling',
 ] as const
 
 /** One of {@link ACTIVITIES}. */
@@ -75,4 +77,5 @@ export const BEHAVIOURS: Readonly<Record<Activity, Behaviour>> = {
   drains: DRAINS,
   scarcity: SCARCITY,
   quotas: QUOTAS_IN_USE,
+  autoscaling: AUTOSCALING,
 }

@@ -32,7 +32,7 @@ const TOKEN_KEY = generateKeyPairSync('ec', { namedCurve: 'P-256' })
 /** Starts an API server with all controllers and the scheduler, whose requests `wrap` can fault. */
 export function startControlPlane(
   { name, clock, random, log }: Host,
-  store: Pick<AssemblyOptions, 'client' | 'root' | 'eventTtlMs'>,
+  store: Pick<AssemblyOptions, 'client' | 'root' | 'eventTtlMs' | 'servesMetrics'>,
   wrap: (transport: Transport) => Transport = (transport) => transport,
 ): Assembly {
   const components = {

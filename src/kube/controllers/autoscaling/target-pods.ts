@@ -1,0 +1,45 @@
+import { HorizontalPodAutoscaler } from '../../api/generated/autoscaling.ts'
+import { Pod } from '../../api/generated/core.ts'
+import { entryOf } from '../../api/json.ts'
+import { keyOf } from '../../api/objects/resource.ts'
+import { parseLabelSelector, selects, type Requirement } from '../../api/selector.ts'
+import type { View } from '../../client/cache/view.ts'
+import { warning, type Notice } from '../../client/events.ts'
+
+/** The selector of each autoscaler's target as it was last read, by the autoscaler's key. */
+export type Selectors = Map<string, string>
+
+/** The pods of an autoscaler's target, or why it must not act on them. */
+export function targetPods(
+  { metadata }: HorizontalPodAutoscaler,
+  selectors: Selectors,
+  view: View,
+): readonly Pod[] | Notice {
+  const text = selectors.get(keyOf(metadata))
+  if (!text) return warning('InvalidSelector', "the HPA target's scale is missing a selector")
+  const own = requirementsOf(text)
+  if (own === undefined)
+    return warning('InvalidSelector', `the target's selector is invalid: ${text}`)
+  const pods = view.list(Pod, metadata.namespace).filter((pod) => matches(own, pod))
+  // Two autoscalers of the same pods would undo each other's changes.
+  const rivals = view.list(HorizontalPodAutoscaler, metadata.namespace).flatMap((other) => {
+    const theirs = requirementsOf(selectors.get(keyOf(other.metadata)))
+    return theirs && pods.some((pod) => matches(theirs, pod)) ? [keyOf(other.metadata)] : []
+  })
+  if (rivals.length <= 1) return pods
+  const message = `pods by selector ${text} are controlled by multiple HPAs: [${rivals.toSorted().join(' ')}]`
+  return warning('AmbiguousSelector', message)
+}
+
+/** A custom resource reports any text as its selector. */
+function requirementsOf(text = ''): readonly Requirement[] | undefined {
+  try {
+    return text.trim() === '' ? undefined : parseLabelSelector(text)
+  } catch {
+    return undefined
+  }
+}
+
+function matches(requirements: readonly Requirement[], { metadata }: Pod): boolean {
+  return selects(requirements, (key) => entryOf(metadata.labels ?? {}, key))
+}
