@@ -94,3 +94,17 @@ t.test('a gRPC probe passes only if the service is serving', async (t) => {
   t.match(await probe({ grpc: { port, service: 'sick' } }), 'responded with "NOT_SERVING"')
   t.match(await probe({ grpc: { port, service: 'absent' } }), 'does not implement')
 })
+
+t.test('network probes come from the local address that the target names', async (t) => {
+  const peers: unknown[] = []
+  const server = createHttp((_, response) => response.end())
+  const port = await listen(
+    t,
+    server.on('connection', (socket) => peers.push(socket.remoteAddress)),
+  )
+  const target = { ...TARGET, localAddress: '127.0.0.2' }
+  await probe({ tcpSocket: { port } }, target)
+  await probe({ grpc: { port } }, target)
+  await probe({ httpGet: { path: '/', port, scheme: 'HTTP' } }, target)
+  t.same(peers, ['127.0.0.2', '127.0.0.2', '127.0.0.2'])
+})

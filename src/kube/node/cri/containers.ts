@@ -1,5 +1,6 @@
 import { errorText } from '../../../base/index.ts'
 import type { Container, LifecycleHandler, Pod, Probe } from '../../api/generated/core.ts'
+import { hasMeshSidecar, MESH_SIDECAR } from '../../api/objects/mesh.ts'
 import { containerResources, podResources } from '../config/resources.ts'
 import { runHandler, type HandlerTarget } from '../probes/handlers.ts'
 import type { RunConfig } from '../runtime/runtime.ts'
@@ -27,6 +28,9 @@ export async function createContainer(parts: Parts, run: RunConfig): Promise<str
     })
   }
   const podIps = addressesOf(sandbox, parts.hostIp)
+  if (container.name === MESH_SIDECAR && hasMeshSidecar(pod)) {
+    await joinMesh(parts, podSandboxId, podIps)
+  }
   const targetId = run.targetId && bareId(run.targetId)
   const own = await parts.config.container(pod, container, { attempt, image, podIps, targetId })
   const sandboxConfig = parts.config.sandboxConfig(pod, {
@@ -44,6 +48,23 @@ export async function createContainer(parts: Parts, run: RunConfig): Promise<str
     cache.own(containerId, uid)
     return runId(containerId)
   })
+}
+
+/** The sidecar is the first container of its pod, so no other has run in this sandbox. */
+async function joinMesh(
+  { call, hostIp }: Parts,
+  sandboxId: string,
+  podIps: readonly string[],
+): Promise<void> {
+  try {
+    const podIp = podIps.find((ip) => !ip.includes(':'))
+    if (podIp === undefined) throw new Error('the mesh needs an IPv4 address')
+    const { redirectToSidecar } = await import('./mesh-redirect.ts')
+    await redirectToSidecar(call, sandboxId, { podIp, hostIp })
+  } catch (error) {
+    if (error instanceof RuntimeDownError) throw error
+    throw new StartError('MeshRedirectNotApplied', errorText(error))
+  }
 }
 
 /** If the start fails, the runtime leaves the container exited with StartError and code 128. */
@@ -104,8 +125,10 @@ export async function runAgainst(
   const container = record?.containers.get(containerId)
   const sandbox = record?.sandboxes.get(container?.run.sandboxId ?? '')
   if (container === undefined || sandbox === undefined) return 'the container no longer exists'
+  const isInMesh = record?.state.runs.some(({ name }) => name === MESH_SIDECAR) === true
   const target: HandlerTarget = {
     ip: addressesOf(sandbox, hostIp)[0],
+    localAddress: isInMesh ? hostIp : undefined,
     container: readAnnotations(container.status.annotations),
     async exec(cmd, limitMs) {
       const request = { containerId, cmd, timeout: Math.ceil(limitMs / 1000) }

@@ -5,6 +5,7 @@ export interface Endpoint {
   readonly host: string
   readonly port: number
   readonly address: string
+  readonly localAddress?: string | undefined
 }
 
 const DIAL_ERRORS: ReadonlyMap<unknown, string> = new Map([

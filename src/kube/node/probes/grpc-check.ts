@@ -16,7 +16,7 @@ interface Answer {
 
 /** Calls the standard gRPC health check, and resolves with the reason if it fails. */
 export async function checkGrpc(
-  { address }: Endpoint,
+  { address, localAddress }: Endpoint,
   { service, mode }: GRPCAction,
   signal: AbortSignal,
 ): Promise<string | undefined> {
@@ -24,7 +24,8 @@ export async function checkGrpc(
   const frame = Buffer.concat([Buffer.alloc(PREFIX_BYTES), message])
   frame.writeUInt32BE(message.length, 1)
   try {
-    return verdictOf(await call(`${mode === 'TLS' ? 'https' : 'http'}://${address}`, frame, signal))
+    const origin = `${mode === 'TLS' ? 'https' : 'http'}://${address}`
+    return verdictOf(await call(origin, frame, { signal, localAddress }))
   } catch (error) {
     if (signal.aborted) return `timeout: health rpc to "${address}" did not complete in time`
     const cause = (error as Error).cause ?? error
@@ -45,8 +46,13 @@ function verdictOf({ fields, body }: Answer): string | undefined {
   return name === 'SERVING' ? undefined : `service unhealthy (responded with "${name}")`
 }
 
-function call(origin: string, frame: Buffer, signal: AbortSignal): Promise<Answer> {
-  const session = connect(origin, { rejectUnauthorized: false })
+function call(
+  origin: string,
+  frame: Buffer,
+  { signal, localAddress }: { readonly signal: AbortSignal } & Pick<Endpoint, 'localAddress'>,
+): Promise<Answer> {
+  const options = { rejectUnauthorized: false, localAddress }
+  const session = connect(origin, options)
   const headers = {
     ':method': 'POST',
     ':path': '/grpc.health.v1.Health/Check',

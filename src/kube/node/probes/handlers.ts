@@ -11,6 +11,8 @@ import { checkHttp, OUTPUT_BYTES_MAX } from './http-check.ts'
 export interface HandlerTarget {
   /** The pod's address, or the node's for a pod on the host's network. */
   readonly ip: string | undefined
+  /** The address from which the pod is called. The mesh lets only the node's own pass. */
+  readonly localAddress?: string | undefined
   readonly container: Pick<Container, 'ports'>
   /** Runs a command in the container. Throws if it cannot, or if the time runs out. */
   exec(
@@ -68,7 +70,7 @@ async function dispatch(
 }
 
 function endpointOf(
-  { ip, container }: HandlerTarget,
+  { ip, localAddress, container }: HandlerTarget,
   action: { readonly port: number | string; readonly host?: string | undefined },
 ): Endpoint {
   const named = container.ports?.find(({ name }) => name === action.port)
@@ -76,11 +78,13 @@ function endpointOf(
   if (!Number.isInteger(port)) throw new Error(`the container has no port named "${action.port}"`)
   const host = action.host || ip
   if (host === undefined) throw new Error('the pod has no address')
-  return { host, port, address: `${host.includes(':') ? `[${host}]` : host}:${port}` }
+  const address = `${host.includes(':') ? `[${host}]` : host}:${port}`
+  return { host, port, address, localAddress: host === ip ? localAddress : undefined }
 }
 
 async function checkTcp(endpoint: Endpoint, signal: AbortSignal): Promise<string | undefined> {
-  const socket = connect({ host: endpoint.host, port: endpoint.port })
+  const { host, port, localAddress } = endpoint
+  const socket = connect({ host, port, localAddress })
   try {
     await once(socket, 'connect', { signal })
     return undefined

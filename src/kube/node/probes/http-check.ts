@@ -1,4 +1,4 @@
-import { request as requestHttp, type IncomingMessage } from 'node:http'
+import { request as requestHttp, type IncomingMessage, type RequestOptions } from 'node:http'
 import { request as requestHttps } from 'node:https'
 import type { HTTPGetAction } from '../../api/generated/core.ts'
 import { KUBERNETES_VERSION } from '../../api/version.ts'
@@ -17,16 +17,16 @@ type Headers = Readonly<Record<string, string | string[]>>
  * verified, a redirect to another host passes without being followed, and hooks take any status.
  */
 export async function checkHttp(
-  { address }: Endpoint,
+  { address, localAddress }: Endpoint,
   action: HTTPGetAction,
   { isProbe, signal }: { readonly isProbe: boolean; readonly signal: AbortSignal },
 ): Promise<string | undefined> {
   const path = action.path.startsWith('/') ? action.path : `/${action.path}`
-  const headers = headersOf(action, isProbe)
+  const options = { headers: headersOf(action, isProbe), signal, localAddress }
   let url = new URL(`${action.scheme.toLowerCase()}://${address}${path}`)
   try {
     for (let redirects = 0; redirects < REDIRECTS_MAX; redirects++) {
-      const { statusCode = 0, headers: answered } = await get(url, headers, signal)
+      const { statusCode = 0, headers: answered } = await get(url, options)
       if (isProbe && (statusCode < 200 || statusCode >= 400)) {
         return `HTTP probe failed with statuscode: ${statusCode}`
       }
@@ -57,10 +57,10 @@ function headersOf({ httpHeaders = [] }: HTTPGetAction, isProbe: boolean): Heade
 }
 
 /** Reads the start of the body, so that a server with a short answer sees no reset. */
-async function get(url: URL, headers: Headers, signal: AbortSignal): Promise<IncomingMessage> {
+async function get(url: URL, given: RequestOptions): Promise<IncomingMessage> {
   const send = url.protocol === 'https:' ? requestHttps : requestHttp
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const options = { headers, signal, agent: false, rejectUnauthorized: false }
+    const options = { ...given, agent: false, rejectUnauthorized: false }
     send(url, options, resolve).on('error', reject).end()
   })
   let bytes = 0
