@@ -1,3 +1,4 @@
+import { MeshView } from '../mesh/mesh-view.tsx'
 import type { View } from '../shell/view.ts'
 import { Events } from './events.tsx'
 import { Nodes } from './nodes.tsx'
@@ -13,5 +14,6 @@ export const CLUSTER_VIEWS: readonly View[] = [
   { path: 'workloads', title: 'Workloads', half: 'cluster', icon: 'workload', Content: Workloads },
   { path: 'pods', title: 'Pods', half: 'cluster', icon: 'pod', Content: Pods },
   { path: 'services', title: 'Services', half: 'cluster', icon: 'service', Content: Services },
+  { path: 'mesh', title: 'Mesh', half: 'cluster', icon: 'mesh', Content: MeshView },
   { path: 'events', title: 'Events', half: 'cluster', icon: 'event', Content: Events },
 ]

@@ -7,6 +7,7 @@ const PATHS = {
   workload: 'M8 2l6 3-6 3-6-3zM2 8l6 3 6-3M2 11l6 3 6-3',
   pod: 'M8 1.5l5.5 3v7l-5.5 3-5.5-3v-7zM2.5 4.5l5.5 3 5.5-3M8 7.5v7',
   service: 'M6 2h4v3H6zM1.5 11h4v3h-4zM10.5 11h4v3h-4zM8 5v3M3.5 11V8h9v3',
+  mesh: 'M1.5 6.5h3v3h-3zM11.5 1.5h3v3h-3zM11.5 11.5h3v3h-3zM4.5 7l7-3.5M4.5 9l7 3.5M13 4.5v7',
   event: 'M1.5 8h3l2-5 3 10 2-5h3',
   object: 'M3.5 1.5h6l3 3v10h-9zM6 8h4M6 11h4',
   member: 'M2.5 4a5.5 2 0 1 0 11 0a5.5 2 0 1 0-11 0v8a5.5 2 0 0 0 11 0V4M2.5 8a5.5 2 0 0 0 11 0',
