@@ -1,3 +1,4 @@
+import type { Pod } from '../api/generated/core.ts'
 import type { Draft, KubeObject, ObjectName, Resource } from '../api/objects/resource.ts'
 import type { KubeClient } from '../client/kube-client.ts'
 import type { Controller } from '../client/runner/controller.ts'
@@ -18,6 +19,14 @@ export interface Addon {
   /** The first such object starts its controllers. */
   readonly usedBy: readonly Use[]
   readonly load: () => Promise<readonly Controller[]>
+  readonly injection?: Injection
+}
+
+/** Changes the new pods of the namespaces that have a label, as a mutating webhook would. */
+export interface Injection {
+  readonly namespaceLabel: string
+  /** The change may be applied to its own result again. It returns the same pod to decline. */
+  readonly load: () => Promise<(pod: Draft<Pod>) => Draft<Pod>>
 }
 
 /** An object that an add-on brings along. */

@@ -3,6 +3,7 @@ import { cloudProviderAddon } from './cloud-provider/addon.ts'
 import { csi } from './csi/addon.ts'
 import { federation } from './federation/addon.ts'
 import { localVolumes } from './local-volumes/addon.ts'
+import { mesh } from './mesh/addon.ts'
 import { metrics } from './metrics/addon.ts'
 import { snapshots } from './snapshots/addon.ts'
 
@@ -12,6 +13,7 @@ export const ADDONS: readonly Addon[] = [
   csi,
   localVolumes,
   snapshots,
+  mesh,
   metrics,
   federation,
 ]

@@ -6,6 +6,7 @@ import {
   type ApiServerOptions,
   type ObjectStorage,
 } from '../apiserver/index.ts'
+import { withInjections } from './addon-injection.ts'
 import {
   API_SERVER_USER,
   Components,
@@ -41,6 +42,7 @@ export function assembleControlPlane(options: AssemblyOptions): Assembly {
   const server = createApiServer({
     servesMetrics: options.components?.addons?.includes(metrics),
     ...options,
+    admission: withInjections(options.components?.addons ?? [], options.admission),
     prepare: async (_, user): Promise<void> => {
       if (user.name !== API_SERVER_USER) await firstUse?.waitForBootstrap()
     },

@@ -4,10 +4,17 @@ import t, { type Test } from 'tap'
 import { SILENT_LOG } from '../../../src/base/index.ts'
 import { connect } from '../../../src/client/index.ts'
 import { defaultObject, inUse, type Addon } from '../../../src/kube/addons/addon.ts'
+import { mesh } from '../../../src/kube/addons/mesh/addon.ts'
 import { CustomResourceDefinition } from '../../../src/kube/api/generated/apiextensions.ts'
 import { Deployment } from '../../../src/kube/api/generated/apps.ts'
 import { Lease } from '../../../src/kube/api/generated/coordination.ts'
-import { ConfigMap, Pod, Secret } from '../../../src/kube/api/generated/core.ts'
+import {
+  ConfigMap,
+  Namespace,
+  Pod,
+  Secret,
+  ServiceAccount,
+} from '../../../src/kube/api/generated/core.ts'
 import { inMemoryTransport } from '../../../src/kube/apiserver/index.ts'
 import { ApiClient } from '../../../src/kube/client/api-client.ts'
 import { KubeClient } from '../../../src/kube/client/kube-client.ts'
@@ -167,3 +174,32 @@ void t.test(
     t.equal(loads, 1)
   },
 )
+
+void t.test('an add-on changes the new pods of a labelled namespace', async (t) => {
+  const { openStore } = await startUnloaded(t)
+  const choice = { holder: 'a', controllers: [], runsScheduler: false, addons: [mesh] }
+  const { client } = assemble(t, () => openStore(true), choice)
+  const securityContext = {
+    runAsNonRoot: true,
+    allowPrivilegeEscalation: false,
+    capabilities: { drop: ['ALL'] },
+    seccompProfile: { type: 'RuntimeDefault' },
+  } as const
+  const addedIn = async (namespace: string, more: Record<string, string>) => {
+    const labels = { 'pod-security.kubernetes.io/enforce': 'restricted', ...more }
+    await client.create(Namespace, { metadata: { name: namespace, labels } })
+    await client.create(ServiceAccount, { metadata: { namespace, name: 'default' } })
+    const { spec } = await client.create(Pod, {
+      metadata: { namespace, name: 'web' },
+      spec: { containers: [{ name: 'main', image: 'app', securityContext }] },
+    })
+    return spec.initContainers?.map(({ name, imagePullPolicy }) => [name, imagePullPolicy])
+  }
+  t.equal(await addedIn('plain', {}), undefined)
+  t.same(await addedIn('shop', { 'mesh.keelson.io/mode': 'strict' }), [
+    ['keelson-proxy', 'IfNotPresent'],
+  ])
+  const config = { namespace: 'shop', name: 'keelson-mesh-config.default' }
+  const { data } = await eventually('its configuration exists', () => client.get(Secret, config))
+  t.ok(data?.['haproxy.cfg'])
+})

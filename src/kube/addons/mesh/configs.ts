@@ -1,0 +1,117 @@
+import { Namespace, Pod, Service, ServiceAccount } from '../../api/generated/core.ts'
+import { EndpointSlice } from '../../api/generated/discovery.ts'
+import {
+  isDeleting,
+  keyOf,
+  oldestFirst,
+  type KubeObject,
+  type Resource,
+} from '../../api/objects/resource.ts'
+import { isSame } from '../../api/objects/same.ts'
+import type { View } from '../../client/cache/view.ts'
+import { warning } from '../../client/events.ts'
+import {
+  defineController,
+  watch,
+  type Context,
+  type Controller,
+  type Plan,
+  type Watch,
+} from '../../client/runner/controller.ts'
+import { create, update } from '../../client/runner/writes.ts'
+import { resolveServices, translateRoute } from '../gateway-api/http-route.ts'
+import { HTTPRoute, ReferenceGrant } from '../gateway-api/types.ts'
+import type { ProxyFiles } from '../proxy/configuration.ts'
+import { AccessPolicy } from './access-policy.ts'
+import { outboundOf } from './destinations.ts'
+import { accountKeys, isInMesh, isMember, keysOfMembers, type Account } from './members.ts'
+import { accessTo } from './policies.ts'
+import { MESH_ROUTES, serviceParents } from './routes.ts'
+import { CONFIGS, credentialsIn, IDENTITIES } from './secrets.ts'
+import { renderSidecar } from './sidecar-config.ts'
+
+/** A Secret holds 1 MiB. */
+const BYTES_MAX = 1_000_000
+
+/** The last version of each route that could be carried out. */
+type GoodRoutes = readonly HTTPRoute[]
+
+/** Keeps the configuration of the sidecars of each service account that has pods in the mesh. */
+export const configs: Controller = defineController<ServiceAccount, GoodRoutes>({
+  name: 'mesh-config-controller',
+  for: ServiceAccount,
+  // Each write makes the account's sidecars reload.
+  minIntervalMs: 200,
+  watches: [
+    CONFIGS.watch(),
+    IDENTITIES.watch(),
+    watch(AccessPolicy, (now, before, view) =>
+      accountKeys(view, (now ?? before)?.metadata.namespace),
+    ),
+    watch(Pod, (now, before, view) => {
+      if (traitsOf(now) === traitsOf(before)) return []
+      return [...accountKeys(view), ...keysOfMembers([before])]
+    }),
+    watch(Namespace, (_now, _before, view) => accountKeys(view)),
+    watch(HTTPRoute, (now, before, view) => {
+      const matters = [now, before].some((route) => route && serviceParents(route).length > 0)
+      return matters ? accountKeys(view) : []
+    }),
+    ...[Service, EndpointSlice, ReferenceGrant].map(wakingAll),
+  ],
+  plan: ({ metadata }, context) => planFor(metadata, context),
+  planAbsent: ({ namespace = '', name }, context) => planFor({ namespace, name }, context),
+})
+
+/** What other sidecars know of a pod. */
+function traitsOf(pod: Pod | undefined): string {
+  return isMember(pod) ? `${pod.metadata.uid} ${pod.status.podIP} ${isDeleting(pod)}` : ''
+}
+
+function wakingAll(resource: Resource): Watch {
+  return watch<KubeObject>(resource, (now, before, view) => {
+    const namespace = (now ?? before)?.metadata.namespace ?? ''
+    const matters = isInMesh(namespace, view) || view.find(MESH_ROUTES, namespace).length > 0
+    return matters ? accountKeys(view) : []
+  })
+}
+
+function planFor(account: Account, context: Context<GoodRoutes>): Plan<GoodRoutes, never> {
+  const cleanUp = CONFIGS.cleanUp(account, context)
+  if (cleanUp !== undefined) return cleanUp
+  const routes = goodRoutes(context, context.memory ?? [])
+  const credentials = credentialsIn(IDENTITIES.get(account, context))
+  if (credentials === undefined) return { memory: routes }
+  const access = accessTo(account, context)
+  const render = (isLocal: boolean): ProxyFiles => {
+    const client = { namespace: account.namespace, credentials, routes, isLocal }
+    return renderSidecar({ credentials, access, outbound: outboundOf(client, context) })
+  }
+  // Policies and renewed certificates must arrive, however large another namespace grows.
+  const whole = render(false)
+  const fits = Buffer.byteLength(Object.values(whole).join('')) <= BYTES_MAX
+  const draft = CONFIGS.draft(account, fits ? whole : render(true))
+  const secret = CONFIGS.get(account, context)
+  if (isSame(secret?.data, draft.data)) return { memory: routes }
+  const message = `The mesh is too large for one Secret: the pods of ${keyOf(account)} call the Services of other namespaces in plain text`
+  return {
+    writes: [
+      secret
+        ? update(CONFIGS.resource, { ...secret, data: draft.data })
+        : create(CONFIGS.resource, draft),
+    ],
+    events: fits ? [] : [warning('MeshTooLarge', message)],
+    memory: routes,
+  }
+}
+
+function goodRoutes(view: View, before: GoodRoutes): GoodRoutes {
+  return view
+    .find(MESH_ROUTES, '')
+    .toSorted(oldestFirst)
+    .flatMap((route) => {
+      if (translateRoute(route, resolveServices(view, route)).unsupported === undefined)
+        return route
+      return before.find(({ metadata }) => metadata.uid === route.metadata.uid) ?? []
+    })
+}

@@ -1,0 +1,16 @@
+import type { Controller } from '../../client/runner/controller.ts'
+import { authority } from './authority.ts'
+import { configs } from './configs.ts'
+import { identities } from './identities.ts'
+import { modes, policies } from './policies.ts'
+import { routeStatus } from './routes.ts'
+
+/** The controllers of the mesh. */
+export const MESH_CONTROLLERS: readonly Controller[] = [
+  authority,
+  identities,
+  configs,
+  policies,
+  modes,
+  routeStatus,
+]

@@ -1,0 +1,127 @@
+// What the pods of a namespace can call in the mesh, in the proxy's terms.
+import { Service, type Pod, type ServicePort } from '../../api/generated/core.ts'
+import { compareText, isDeleting, keyOf, oldestFirst } from '../../api/objects/resource.ts'
+import type { View } from '../../client/cache/view.ts'
+import { isProblem } from '../gateway-api/conditions.ts'
+import { resolveServices, translateRoute, type Resolve } from '../gateway-api/http-route.ts'
+import { byPrecedence } from '../gateway-api/matches.ts'
+import type { HTTPRoute } from '../gateway-api/types.ts'
+import type { ClientTls, Pool, Route, Server } from '../proxy/model.ts'
+import { poolOf } from '../proxy/pools.ts'
+import { accountOf, isInMesh, MEMBERS, serverName } from './members.ts'
+import { attach, callablePorts, isHttp, serviceParents } from './routes.ts'
+import type { Credentials } from './secrets.ts'
+
+/** A port of a cluster address. With `routes` it carries HTTP, and otherwise plain TCP. */
+export interface Destination extends Server {
+  readonly pool: Pool
+  readonly routes: readonly Route[] | undefined
+}
+
+/** The side of a sidecar that calls. */
+export interface Outbound {
+  readonly services: readonly Destination[]
+  /** The name in the certificate of each pod of the mesh, by its address. */
+  readonly pods: ReadonlyMap<string, string>
+}
+
+/** Who calls, and the routes that are in force, the oldest first. */
+export interface Client {
+  readonly namespace: string
+  readonly credentials: Credentials
+  readonly routes: readonly HTTPRoute[]
+  /** Leaves out the Services of other namespaces. */
+  readonly isLocal?: boolean
+}
+
+/** The Services of the namespaces in the mesh, and those that the client's own routes name. */
+export function outboundOf(client: Client, view: View): Outbound {
+  const pods = podNames(view)
+  const attached = attachedRoutes(client, view)
+  const secured = (pool: Pool, isOverHttp: boolean): Pool => {
+    // The protocol tells the other sidecar to read requests. The renderer names HTTP/2 itself.
+    const alpn = isOverHttp && pool.isHttp2 !== true ? 'http/1.1' : undefined
+    const servers = pool.servers.map((server) => {
+      const name = pods.get(server.address)
+      const tls: ClientTls = { ...client.credentials, serverName: name, alpn }
+      return name === undefined ? server : { ...server, tls }
+    })
+    return { ...pool, servers }
+  }
+  const resolver =
+    (route: HTTPRoute): Resolve =>
+    (ref) => {
+      const found = resolveServices(view, route)(ref)
+      return isProblem(found) ? found : secured(found, true)
+    }
+  const destinationOf = (service: Service, port: ServicePort): Destination | [] => {
+    const own = attached.get(port)
+    const isKnown = own !== undefined || isInMesh(service.metadata.namespace, view)
+    const found = isKnown ? poolOf(view, service.metadata, port.port) : ''
+    if (typeof found === 'string') return []
+    const isSticky = service.spec.sessionAffinity === 'ClientIP'
+    const pool = secured({ ...found, isSticky }, isHttp(port))
+    const routes = own?.flatMap((route) => translateRoute(route, resolver(route), port.port).routes)
+    const plain = isHttp(port) ? [directRoute(pool)] : undefined
+    const address = service.spec.clusterIP ?? ''
+    return {
+      address,
+      port: port.port,
+      pool,
+      routes: routes?.toSorted(byPrecedence).map(withoutLimit) ?? plain,
+    }
+  }
+  const services = view
+    .list(Service, client.isLocal === true ? client.namespace : undefined)
+    .toSorted((a, b) => compareText(keyOf(a.metadata), keyOf(b.metadata)))
+    .flatMap((service) => callablePorts(service).flatMap((port) => destinationOf(service, port)))
+  return { services, pods }
+}
+
+/** A pod's status may still show an address that a newer pod has taken. */
+function podNames(view: View): ReadonlyMap<string, string> {
+  const rank = (a: Pod, b: Pod): number =>
+    Number(isDeleting(b)) - Number(isDeleting(a)) || oldestFirst(a, b)
+  const entries = view
+    .find(MEMBERS, '')
+    .toSorted(rank)
+    .flatMap((pod) => {
+      const address = pod.status.podIP ?? ''
+      return /^[\d.]+$/.test(address) ? [[address, serverName(accountOf(pod))] as const] : []
+    })
+  return new Map(entries)
+}
+
+/**
+ * A route applies to all callers if it is in its Service's namespace. One in another namespace
+ * applies only to the callers there, and for those it replaces the Service's own.
+ */
+function attachedRoutes(
+  client: Client,
+  view: View,
+): ReadonlyMap<ServicePort, readonly HTTPRoute[]> {
+  const producers = new Map<ServicePort, readonly HTTPRoute[]>()
+  const consumers = new Map<ServicePort, readonly HTTPRoute[]>()
+  for (const route of client.routes) {
+    for (const parent of serviceParents(route)) {
+      const attachment = attach(route, parent, view)
+      if (isProblem(attachment)) continue
+      const isProducer = route.metadata.namespace === attachment.service.metadata.namespace
+      if (!isProducer && route.metadata.namespace !== client.namespace) continue
+      const routes = isProducer ? producers : consumers
+      for (const port of attachment.ports) routes.set(port, [...(routes.get(port) ?? []), route])
+    }
+  }
+  return new Map([...producers, ...consumers])
+}
+
+function directRoute(pool: Pool): Route {
+  return withoutLimit({ match: {}, action: { type: 'forward', backends: [{ weight: 1, pool }] } })
+}
+
+/** Joining the mesh must not end long requests, so only a route's own time-out does. */
+function withoutLimit(route: Route): Route {
+  const { action } = route
+  if (action.type !== 'forward') return route
+  return { ...route, action: { ...action, timeoutMs: action.timeoutMs ?? 0 } }
+}

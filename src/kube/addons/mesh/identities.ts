@@ -1,0 +1,68 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto'
+import { Pod, ServiceAccount } from '../../api/generated/core.ts'
+import {
+  defineController,
+  watch,
+  type Context,
+  type Controller,
+  type Plan,
+} from '../../client/runner/controller.ts'
+import { task } from '../../client/runner/writes.ts'
+import type { KeyPair } from '../proxy/model.ts'
+import { AUTHORITY, authorityOf, DEFAULT_LIFETIME_MS, lifetimeOf, SETTINGS } from './authority.ts'
+import { issueIdentity } from './certificates.ts'
+import { accountKeys, keysOfMembers, spiffeId, type Account } from './members.ts'
+import { credentialsIn, filesOf, IDENTITIES } from './secrets.ts'
+
+/**
+ * Keeps a certificate for each service account that has pods in the mesh, and renews it at half its
+ * lifetime. A deleted account gets no new one. The memory is the last valid lifetime.
+ */
+export const identities: Controller = defineController<ServiceAccount, number>({
+  name: 'mesh-identity-controller',
+  for: ServiceAccount,
+  watches: [
+    IDENTITIES.watch(),
+    watch(Pod, (now, before) => {
+      const keys = keysOfMembers([now, before])
+      return keys[0] === keys[1] ? [] : keys
+    }),
+    watch(AUTHORITY, (_now, _before, view) => accountKeys(view)),
+    watch(SETTINGS, (_now, _before, view) => accountKeys(view)),
+  ],
+  plan: ({ metadata }, context) =>
+    IDENTITIES.cleanUp(metadata, context) ?? renew(metadata, context),
+  planAbsent: ({ namespace = '', name }, context) =>
+    IDENTITIES.cleanUp({ namespace, name }, context) ?? {},
+})
+
+function renew(account: Account, context: Context<number>): Plan<number, never> {
+  const { now } = context
+  const lifetimeMs = lifetimeOf(context) ?? context.memory ?? DEFAULT_LIFETIME_MS
+  const authority = authorityOf(context)
+  if (authority === undefined) return { memory: lifetimeMs }
+  const secret = IDENTITIES.get(account, context)
+  const held = credentialsIn(secret)
+  const endsAt = held?.ca === authority.certificate ? endOf(held.identity, account) : 0
+  const dueAt = endsAt - lifetimeMs / 2
+  // A certificate that outlasts the lifetime is from before the setting was lowered.
+  if (now < dueAt && endsAt <= now + lifetimeMs) return { wakeAt: dueAt, memory: lifetimeMs }
+  const issue = task(`issue a certificate for ${spiffeId(account)}`, async (client) => {
+    const pair = await issueIdentity(authority, account, { now, lifetimeMs })
+    const draft = IDENTITIES.draft(account, { ...filesOf(pair), 'ca.crt': authority.certificate })
+    if (secret === undefined) await client.create(IDENTITIES.resource, draft)
+    else await client.update(IDENTITIES.resource, { ...secret, data: draft.data })
+  })
+  return { writes: [issue], memory: lifetimeMs }
+}
+
+/** When the certificate expires. 0 if it is damaged or another account's. */
+function endOf({ certificate, key }: KeyPair, account: Account): number {
+  try {
+    const parsed = new X509Certificate(certificate)
+    const isOwn = parsed.subjectAltName?.startsWith(`URI:${spiffeId(account)},`) === true
+    return isOwn && parsed.checkPrivateKey(createPrivateKey(key)) ? Date.parse(parsed.validTo) : 0
+  } catch {
+    return 0
+  }
+}

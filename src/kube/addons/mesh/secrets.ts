@@ -1,0 +1,91 @@
+// The two Secrets of each service account that has pods in the mesh.
+import { Secret } from '../../api/generated/core.ts'
+import { keyOf, type Draft, type Resource } from '../../api/objects/resource.ts'
+import { narrowed } from '../../client/cache/informers.ts'
+import type { View } from '../../client/cache/view.ts'
+import { watch, type Plan, type Watch } from '../../client/runner/controller.ts'
+import { remove } from '../../client/runner/writes.ts'
+import { secretData } from '../proxy/container.ts'
+import type { KeyPair } from '../proxy/model.ts'
+import { MEMBERS, shortName, type Account } from './members.ts'
+
+const ACCOUNT_ANNOTATION = 'mesh.keelson.io/service-account'
+
+/** A sidecar's certificate and key, and the CA that it trusts. */
+export interface Credentials {
+  readonly ca: string
+  readonly identity: KeyPair
+}
+
+/** The Secrets of one purpose, one for each account. */
+export class AccountSecrets {
+  /** Only the Secrets of this purpose. */
+  readonly resource: Resource<Secret>
+  readonly #purpose: string
+
+  constructor(purpose: string) {
+    this.#purpose = purpose
+    this.resource = narrowed(Secret, { fieldSelector: `type=mesh.keelson.io/${purpose}` })
+  }
+
+  nameOf(account: string): string {
+    return `keelson-mesh-${this.#purpose}.${shortName(account)}`
+  }
+
+  get({ namespace, name }: Account, view: View): Secret | undefined {
+    return view.get(this.resource, { namespace, name: this.nameOf(name) })
+  }
+
+  /** A new Secret with these files. */
+  draft(
+    { namespace, name }: Account,
+    files: Readonly<Record<string, string>>,
+  ): Draft<Secret> & Pick<Secret, 'data'> {
+    const annotations = { [ACCOUNT_ANNOTATION]: name }
+    return {
+      metadata: { namespace, name: this.nameOf(name), annotations },
+      type: `mesh.keelson.io/${this.#purpose}`,
+      data: secretData(files),
+    }
+  }
+
+  /** The plan for an account without pods in the mesh. Undefined if it has some. */
+  cleanUp(account: Account, view: View): Plan<never, never> | undefined {
+    if (view.find(MEMBERS, keyOf(account)).length > 0) return undefined
+    const secret = this.get(account, view)
+    return { writes: secret ? [remove(this.resource, secret)] : [] }
+  }
+
+  /** Wakes an account when its Secret changes. */
+  watch(): Watch {
+    return watch(this.resource, (now, before) =>
+      [now, before].flatMap((secret) => {
+        const name = secret?.metadata.annotations?.[ACCOUNT_ANNOTATION]
+        return name === undefined ? [] : [keyOf({ namespace: secret?.metadata.namespace, name })]
+      }),
+    )
+  }
+}
+
+/** The key and certificate of an account, and the CA's certificate. */
+export const IDENTITIES: AccountSecrets = new AccountSecrets('identity')
+
+/** What the sidecars mount: HAProxy's configuration, with a copy of the identity. */
+export const CONFIGS: AccountSecrets = new AccountSecrets('config')
+
+/** A key pair under the names that TLS Secrets use. */
+export function filesOf({ certificate, key }: KeyPair): Readonly<Record<string, string>> {
+  return { 'tls.crt': certificate, 'tls.key': key }
+}
+
+/** The inverse of {@link filesOf}, and the file `ca.crt`. A missing file is empty. */
+export function credentialsIn(secret: Secret | undefined): Credentials | undefined {
+  const file = (name: string): string =>
+    Buffer.from(secret?.data?.[name] ?? '', 'base64').toString()
+  return (
+    secret && {
+      ca: file('ca.crt'),
+      identity: { certificate: file('tls.crt'), key: file('tls.key') },
+    }
+  )
+}
