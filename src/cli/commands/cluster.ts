@@ -41,7 +41,11 @@ export function clusterCommand(): Command {
     namedCommand('heal', 'reconnect an isolated member or node'),
     execCommand(),
     plainCommand('stop', 'stop all members and nodes, like keelson down', stop),
-    plainCommand('wipe', 'delete the data, logs, keys and images of a stopped cluster', wipe),
+    plainCommand(
+      'wipe',
+      'delete the data, volumes, logs, keys and images of a stopped cluster',
+      wipe,
+    ),
   ]
   for (const command of commands) cluster.addCommand(command)
   return cluster
