@@ -1,6 +1,7 @@
 import {
   chmodSync,
   copyFileSync,
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -23,6 +24,8 @@ export interface LocalImage {
   readonly name: string
   /** Installed programs, by their name in /bin. Their libraries come with them. */
   readonly programs?: Readonly<Record<string, string>>
+  /** Files and folders of this machine, at the same paths. A program's libraries come with it. */
+  readonly paths?: readonly string[]
   /** Texts by their path. */
   readonly files?: Readonly<Record<string, string>>
   /** Modes by path. A path that is no file becomes a directory. */
@@ -44,6 +47,10 @@ export async function writeLocalImage(file: string, image: LocalImage): Promise<
       const path = findProgram(program)
       if (path === undefined) throw new Error(`${program} is not installed`)
       copyFileSync(path, place(`bin/${as}`))
+      for (const library of await librariesOf(path)) copyFileSync(library, place(library))
+    }
+    for (const path of image.paths ?? []) {
+      cpSync(path, place(path), { recursive: true, dereference: true })
       for (const library of await librariesOf(path)) copyFileSync(library, place(library))
     }
     for (const applet of (await runProgram(['busybox', '--list'])).trim().split('\n')) {
