@@ -2,7 +2,7 @@
  * node/csi: the CSI drivers of a node, and the volumes that they mount for its pods. The code that
  * calls drivers is loaded when the first is used.
  */
-import { existsSync, realpathSync } from 'node:fs'
+import { existsSync, mkdirSync, realpathSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { join } from 'node:path'
 import { errorText } from '../../../base/index.ts'
@@ -43,6 +43,8 @@ export class NodeCsi implements CsiVolumes {
   /** Call it once the Node is registered. */
   start(): void {
     const { rootDir, node } = this.#options
+    // The manifests of drivers mount it as a directory that must exist.
+    mkdirSync(join(rootDir, 'plugins'), { recursive: true, mode: 0o750 })
     new PluginWatcher(this.#world, join(rootDir, 'plugins_registry'), this.#drivers).start()
     if (!node().status.volumesInUse?.length) return
     // An earlier agent may have ended between an unmount and its report.
