@@ -28,7 +28,9 @@ export function inMountNamespace(declare: () => void): void {
   if (process.getuid?.() !== 0 || spawnSync('unshare', [...UNSHARE, ...loopback]).status !== 0) {
     return void t.test('real mounts', { skip: 'needs root, unshare and ip' }, () => {})
   }
-  const args = [...UNSHARE, ...loopback, process.execPath, process.argv[1] ?? '']
+  // tap would load its coverage hooks into the child, which takes seconds.
+  const plainNode = ['env', '-u', 'NODE_OPTIONS', process.execPath]
+  const args = [...UNSHARE, ...loopback, ...plainNode, process.argv[1] ?? '']
   void t.spawn('unshare', args, { env: { ...process.env, [MARK]: '1' } }, 'in a mount namespace')
 }
 
