@@ -153,7 +153,8 @@ async function start(t: Test) {
       }),
     volumeOf: async (name: string) => {
       await eventually(`${name} is bound`, () => claimOf(name)?.status.phase === 'Bound')
-      return (await client.get(PersistentVolume, { name: claimOf(name)?.spec.volumeName ?? '' }))!
+      const ref = { name: claimOf(name)?.spec.volumeName ?? '' }
+      return eventually('it has a volume', () => client.get(PersistentVolume, ref))
     },
     eventOf: async (name: string, reason: string) =>
       (

@@ -46,7 +46,7 @@ void t.test('volumes are attached for pods, and detached when they are unmounted
     metadata: { name: csi.driver },
     spec: { attachRequired: false },
   })
-  const shared = [disk[0]!, volume('v', { ...bound, accessModes: ['ReadWriteMany'] })]
+  const shared = [...disk.slice(0, 1), volume('v', { ...bound, accessModes: ['ReadWriteMany'] })]
   const ended = { ...user, status: { ...user.status, phase: 'Succeeded' } }
   const outOfService = {
     taints: [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' as const }],

@@ -93,8 +93,8 @@ async function startAgent(
   t.teardown(stop)
   const world = { ...shared, signal: ending.signal }
   const nodes = shared.informers.of(Node)
-  const place = { rootDir, node: () => nodes.cache.get('n1')! }
-  await eventually('the node is cached', place.node)
+  const first = await eventually('the node is cached', () => nodes.cache.get('n1'))
+  const place = { rootDir, node: () => nodes.cache.get('n1') ?? first }
   let reported: Promise<unknown> = Promise.resolve()
   const setInUse = (volumesInUse: readonly string[]): void => {
     const report = () =>
