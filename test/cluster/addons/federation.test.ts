@@ -2,8 +2,18 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as wait } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import { ConfigMap, Pod, Secret, ServiceAccount } from '../../../src/kube/api/generated/core.ts'
+import { STANDARD_KINDS } from '../../../src/kube/addons/federation/kinds.ts'
+import { Placement } from '../../../src/kube/addons/federation/resources.ts'
+import {
+  ConfigMap,
+  Namespace,
+  Pod,
+  Secret,
+  ServiceAccount,
+} from '../../../src/kube/api/generated/core.ts'
+import { conditionOf } from '../../../src/kube/api/objects/conditions.ts'
 import { isReady } from '../../../src/kube/api/objects/pods.ts'
+import { keyOf } from '../../../src/kube/api/objects/resource.ts'
 import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
 import { runSimulatedNodes } from '../../../src/kube/node/simulated-nodes.ts'
 import { exitOnSignals } from '../../../src/member/supervisor/index.ts'
@@ -12,6 +22,7 @@ import { connectTo, etcd, Stack, upstreamVersion } from '../../../src/verify/ben
 import { keelson, type Ran } from '../../cli/run-keelson.ts'
 import { startKeelson, startProgram, temporaryDir, until } from '../processes.ts'
 import { startBlackHole } from './black-hole.ts'
+import { eachKind } from './placed-kinds.ts'
 
 // A hub and three members with simulated nodes: two of Keelson, and one of Kubernetes' programs.
 
@@ -22,20 +33,21 @@ const EXAMPLE = 'examples/addons/federation.yaml'
 const FAILOVER_MS = 15_000
 const PROBE_MS = 5000
 const WAIT_MS = 45_000
+const HUB_FLAGS = ['--nodes=0', '--addons=federation']
 
 interface Cluster {
   readonly kubeconfig: string
   readonly world: KubeWorld
 }
 
-async function startUp(t: Test, ...flags: readonly string[]) {
+async function startUp(t: Test, flags: readonly string[], dir = temporaryDir(t)) {
   const args = ['--members=1', '--runtime=simulated', '--no-console', '--json', ...flags]
-  const up = startKeelson(t, ['up', `--data-dir=${temporaryDir(t)}`, ...args])
+  const up = startKeelson(t, ['up', `--data-dir=${dir}`, ...args])
   await up.says('}\n', WAIT_MS)
   const { kubeconfig } = JSON.parse(up.stdout) as { kubeconfig: string }
   const ending = new AbortController()
   t.teardown(() => ending.abort())
-  return { up, kubeconfig, world: (await connectTo(kubeconfig, 'test', ending.signal)).world }
+  return { up, dir, kubeconfig, world: (await connectTo(kubeconfig, 'test', ending.signal)).world }
 }
 
 async function startUpstream(t: Test): Promise<Cluster & { readonly port: number }> {
@@ -62,6 +74,45 @@ function podsOf({ world }: Cluster): readonly Pod[] {
   return world.informers.of(Pod).cache.list('shop')
 }
 
+/** Resolves when the Placement's current spec is ready. Rejects with the cause if it is not. */
+async function whenReady({ world }: Cluster, at: Placement['metadata']): Promise<void> {
+  let message: string | undefined
+  await until(
+    'the Placement is ready',
+    () => {
+      const { status } = world.informers.of(Placement).cache.get(keyOf(at)) ?? {}
+      const ready = conditionOf(status?.conditions, 'Ready')
+      message = ready?.message
+      return ready?.status === 'True' && ready.observedGeneration === at.generation
+    },
+    WAIT_MS,
+  ).catch(() => Promise.reject(new Error(`${keyOf(at)} is not ready: ${message}`)))
+}
+
+/** Members default and assign fields in their own ways, which an update must not upset. */
+async function placeEachKind(t: Test, hub: Cluster, members: readonly Cluster[]): Promise<void> {
+  const { client } = hub.world
+  const metadata = { namespace: 'each', name: 'each' }
+  const versions = (): Promise<string[]> =>
+    Promise.all(
+      members.map(async ({ world }) => {
+        const found = await Promise.all(
+          STANDARD_KINDS.map((one) => world.client.get(one, metadata)),
+        )
+        return found.map((object) => object?.metadata.labels?.['version'] ?? '').join('')
+      }),
+    )
+  await client.create(Namespace, { metadata: { name: metadata.namespace } })
+  for (const version of ['1', '2']) {
+    const spec = { objects: eachKind(version) }
+    await whenReady(hub, (await client.apply(Placement, { metadata, spec }, 'test')).metadata)
+    const wanted = members.map(() => version.repeat(STANDARD_KINDS.length))
+    t.same(await versions(), wanted, `each member has version ${version} of each kind`)
+  }
+  await client.delete(Placement, metadata)
+  await until('the copies are gone', async () => (await versions()).join('') === '', WAIT_MS)
+}
+
 const hasKubectl = spawnSync('kubectl', ['version', '--client']).status === 0
 const hasTools = hasKubectl && upstreamVersion() !== undefined && etcd('etcd') !== undefined
 const skip = !hasTools && 'Kubernetes, kubectl or etcd is not on PATH: run .ci/tools'
@@ -70,9 +121,9 @@ void t.test('a hub places the example, survives a cut, and is not needed', { ski
   // An exit, unlike a signal, ends the stack's processes.
   exitOnSignals()
   const [hub, main, us1, us2] = await Promise.all([
-    startUp(t, '--nodes=0', '--addons=federation'),
-    startUp(t, '--addons=none'),
-    startUp(t, '--addons=none'),
+    startUp(t, HUB_FLAGS),
+    startUp(t, ['--addons=none']),
+    startUp(t, ['--addons=none']),
     startUpstream(t),
   ])
   const members = [main, us1, us2]
@@ -125,6 +176,8 @@ void t.test('a hub places the example, survives a cut, and is not needed', { ski
     kubectl(t, us2, '-n shop run on-host --image=a --overrides={"spec":{"hostPID":true}}'),
     /violates PodSecurity "baseline/,
   )
+
+  await placeEachKind(t, hub, members)
 
   const mistake = '[{"op":"replace","path":"/spec/clusters/0/name","value":"mian"}]'
   await kubectl(t, hub, `-n shop patch placement web --type=json -p ${mistake}`)
@@ -184,4 +237,15 @@ void t.test('a hub places the example, survives a cut, and is not needed', { ski
   t.same(uids(), before, 'the members run on without the hub')
   await kubectl(t, us2, '-n shop delete pods --all')
   await runs('6 3 3')
+
+  const replaced = uids()
+  await kubectl(t, us2, '-n shop delete configmap page')
+  await startUp(t, HUB_FLAGS, hub.dir)
+  await until(
+    'the hub has restarted and restored the ConfigMap',
+    () => us2.world.client.get(ConfigMap, { namespace: 'shop', name: 'page' }).then(Boolean),
+    WAIT_MS,
+  )
+  await until('all is ready', async () => (await federation('status')).code === 0, WAIT_MS)
+  t.same(uids(), replaced, 'a restart of the hub replaces no pod')
 })
