@@ -2,6 +2,7 @@ import type { Addon } from './addon.ts'
 import { cloudProviderAddon } from './cloud-provider/addon.ts'
 import { csi } from './csi/addon.ts'
 import { federation } from './federation/addon.ts'
+import { ingress } from './ingress/addon.ts'
 import { localVolumes } from './local-volumes/addon.ts'
 import { mesh } from './mesh/addon.ts'
 import { metrics } from './metrics/addon.ts'
@@ -15,5 +16,6 @@ export const ADDONS: readonly Addon[] = [
   snapshots,
   mesh,
   metrics,
+  ingress,
   federation,
 ]

@@ -70,6 +70,10 @@ async function createIfMissing(client: KubeClient, { resource, object }: Default
   await client.create(resource, object).catch((error: unknown) => {
     if (!hasStatus(error, 409)) throw error
   })
+  if (!('status' in object)) return
+  // A create drops the status.
+  const { metadata, status } = object
+  await client.patch(resource, metadata, { status }, { subresource: 'status' })
 }
 
 async function firstUse({ informers }: KubeWorld, { usedBy }: Addon): Promise<void> {

@@ -121,9 +121,8 @@ void t.test('who first asks for what nothing does yet is told', async (t) => {
   const balanced = { spec: { ports, type: 'LoadBalancer' } }
   t.equal(await told(`${HOME}/services`, { spec: { ports } }), null)
   t.equal(await told(`${HOME}/services`, balanced), null)
-  const ingress = { spec: { defaultBackend: { service: { name: 'a', port: { number: 80 } } } } }
-  const ingresses = '/apis/networking.k8s.io/v1/namespaces/default/ingresses'
-  t.match(await told(ingresses, ingress), /no effect yet/)
+  const claims = '/apis/resource.k8s.io/v1/namespaces/default/resourceclaims'
+  t.match(await told(claims, { spec: {} }), /no effect yet/)
   t.equal(await told('/apis/scheduling.k8s.io/v1/priorityclasses', { value: 1 }), null)
 })
 

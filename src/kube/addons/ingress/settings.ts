@@ -13,7 +13,8 @@ export interface Settings {
   /** If it is not set, `kubectl scale` or an autoscaler decides. */
   readonly replicas: number | undefined
   /** Whether Ingresses of several namespaces may have rules for one host. */
-  readonly sharesHosts: boolean
+  readonly sharesHosts: boolean | undefined
+  readonly source: ConfigMap | undefined
   readonly warnings: readonly Notice[]
 }
 
@@ -33,7 +34,9 @@ export function isSettings(map: ConfigMap): boolean {
 /** Reads the settings. */
 export function readSettings(view: View): Settings {
   const about = view.get(ConfigMap, AT)
-  const values = new Map(Object.entries({ image: PROXY_IMAGE, ...about?.data }))
+  const values = new Map(
+    Object.entries({ image: PROXY_IMAGE, shareHosts: 'false', ...about?.data }),
+  )
   const warnings: Notice[] = []
   for (const [key, text] of values) {
     const [what, holds] = CHECKS.get(key) ?? []
@@ -47,7 +50,8 @@ export function readSettings(view: View): Settings {
   return {
     image: values.get('image'),
     replicas: values.has('replicas') ? Number(values.get('replicas')) : undefined,
-    sharesHosts: values.get('shareHosts') === 'true',
+    sharesHosts: values.has('shareHosts') ? values.get('shareHosts') === 'true' : undefined,
+    source: about,
     warnings,
   }
 }

@@ -12,7 +12,6 @@ const GLOBAL = [
   'default-path config',
   // HAProxy reads a client certificate only after it has left that directory.
   'crt-base "$PROXY_FILES"',
-  'log stdout format raw daemon notice',
   // One thread keeps the turns of weighted backends exact, and the process small.
   'nbthread 1',
   'fd-hard-limit 16384',

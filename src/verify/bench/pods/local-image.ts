@@ -72,5 +72,7 @@ export async function writeLocalImage(file: string, image: LocalImage): Promise<
 /** `ldd` fails on a static program, which needs none. */
 async function librariesOf(program: string): Promise<readonly string[]> {
   const listing = await runProgram(['ldd', program]).catch(() => '')
+  // A position-independent program may need no library, and still the loader.
+  if (listing.includes('statically linked')) return librariesOf('/bin/sh')
   return listing.match(/\/\S+(?= \(0x)/g) ?? []
 }

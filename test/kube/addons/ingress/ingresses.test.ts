@@ -103,6 +103,7 @@ void t.test('HAProxy serves the good Ingresses beside the bad ones', NEEDS_PROXY
       {
         rules: [
           rule('a.test', '/x/z', 'c'),
+          rule('v.w.test', '/', 'c'),
           rule(undefined, '/z', 'c'),
           rule('c.test', '/a\nb', 'c'),
           rule('c.test', '', 'c', 'ImplementationSpecific'),
@@ -119,6 +120,7 @@ void t.test('HAProxy serves the good Ingresses beside the bad ones', NEEDS_PROXY
   t.match(eventsOf(result), [
     'second BackendNotFound: the Service default/gone does not exist',
     'late HostTaken: an older Ingress of another namespace has the host a.test',
+    'late HostTaken: an older Ingress of another namespace has the host v.w.test',
     'late InvalidPath: "/a\\nb" is not a path',
     'late InvalidCertificate: the Secret late/mismatch is not valid: tls.key is not the key of',
     'late/text is not valid: tls.crt has no PEM data',
@@ -209,10 +211,15 @@ void t.test('settings apply, and a wrong one changes nothing', async (t) => {
   t.same(eventsOf(first), [])
   const { spec } = written(first, Deployment)[0] ?? {}
   t.has(spec, { replicas: 3, template: { spec: { containers: [{ image: 'proxy:1' }] } } })
-  const wrong = settings({ image: 'a b', replicas: '-1', shareHosts: 'true', colour: 'red' })
+  const wrong = settings({ image: 'a b', replicas: '-1', shareHosts: 'yes', colour: 'red' })
   const second = plan([...objects, ...storedProxy(first), wrong])
   t.same(actionsOf(second), [])
-  t.match(eventsOf(second), ['image must be', 'there is no setting colour', 'replicas must be'])
+  t.match(eventsOf(second), [
+    'image must be',
+    'shareHosts must be',
+    'there is no setting colour',
+    'replicas must be',
+  ])
   const reset = plan([WEB, ...storedProxy(first)])
   t.match(writesOf(reset)[1], {
     patch: { spec: { replicas: 3, template: { spec: { containers: [{ image: 'haproxy:' }] } } } },

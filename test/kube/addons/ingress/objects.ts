@@ -3,7 +3,7 @@ import type { ProxyFiles } from '../../../../src/kube/addons/proxy/configuration
 import type { Listener, Pool } from '../../../../src/kube/addons/proxy/model.ts'
 import { Secret, Service } from '../../../../src/kube/api/generated/core.ts'
 import { EndpointSlice } from '../../../../src/kube/api/generated/discovery.ts'
-import type { Draft, KubeObject, Resource } from '../../../../src/kube/api/objects/resource.ts'
+import type { KubeObject, Resource } from '../../../../src/kube/api/objects/resource.ts'
 import type { Plan } from '../../../../src/kube/client/runner/controller.ts'
 import { ago, stored, writesOf } from '../../controllers/plan-rig.ts'
 import { echoPool } from '../proxy/running-proxy.ts'
@@ -69,7 +69,7 @@ export function written<Type extends KubeObject>(
 /** The proxy's objects as a server would store them. */
 export function storedProxy(plan: Plan<unknown>): KubeObject[] {
   return writesOf(plan).flatMap((write) =>
-    write.verb === 'create' ? [stored(write.resource, write.object as Draft<KubeObject>)] : [],
+    write.verb === 'create' ? [stored(write.resource, write.object)] : [],
   )
 }
 

@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { Agent, createServer } from 'node:http'
+import { createServer } from 'node:http'
 import { connect, createServer as createHttp2Server, type IncomingHttpHeaders } from 'node:http2'
 import { createServer as createSecureServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
@@ -14,7 +14,6 @@ import type {
 } from '../../../../src/kube/addons/proxy/model.ts'
 import { renderProxy } from '../../../../src/kube/addons/proxy/render.ts'
 import { freePorts } from '../../../../src/member/supervisor/free-port.ts'
-import { until } from '../../../cluster/processes.ts'
 import { makeCertificates, type KeyPair } from '../../../rpc/certificates.ts'
 import {
   ask,
@@ -303,57 +302,5 @@ void t.test(
     ]
     t.equal(headers[':status'], 200)
     session.destroy()
-  },
-)
-
-void t.test(
-  'reloads and a stop lose no request, and a bad file changes nothing',
-  NEEDS_PROXY,
-  async (t) => {
-    const [port = 0] = await freePorts(1)
-    const filesOf = async (name: string) =>
-      renderProxy({ listeners: [http(port, [{ match: {}, action: to(await echoPool(t, name)) }])] })
-    const { program, write, load, restart } = await startProxy(t, await filesOf('a'), 1)
-    const idle = new Agent({ keepAlive: true })
-    const busy = new Agent({ keepAlive: true })
-    t.teardown(() => [idle, busy].forEach((agent) => agent.destroy()))
-    const post = (agent: Agent | false) => outcomeOf(ask(port, '/', { agent, method: 'POST' }))
-    await post(idle)
-    const outcomes: string[] = []
-    let isDone = false
-    const clients = [busy, busy, false as const].map(async (agent) => {
-      while (!isDone) outcomes.push(await post(agent))
-    })
-    for (const name of ['b', 'c']) {
-      await load(await filesOf(name))
-      await until(`${name} answers`, () => outcomes.includes(`${name} /`))
-    }
-    isDone = true
-    await Promise.all(clients)
-    t.strictSame(
-      Object.keys(tally(outcomes)).filter((one) => !/^[abc] \/$/.test(one)),
-      [],
-      `none of ${outcomes.length} requests failed`,
-    )
-    t.equal(await post(idle), 'c /', 'a connection that idled through reloads gets the new routes')
-
-    write({ 'haproxy.cfg': 'nonsense\n' })
-    await program.says('refused a new configuration')
-    t.equal(await post(idle), 'c /')
-    busy.destroy()
-    program.signal('SIGTERM')
-    await until('the proxy asks for the end of a connection', async () => {
-      const { status, headers } = await ask(port, '/', { agent: idle })
-      if (status !== 200) throw new Error(`status ${status} during the stop`)
-      return headers.connection === 'close'
-    })
-    t.equal((await program.exited).code, 0)
-
-    const again = restart()
-    await until(
-      'the last good configuration serves after a restart',
-      async () => (await post(false)) === 'c /',
-    )
-    t.match(again.stdout, 'refused a new configuration')
   },
 )

@@ -74,7 +74,7 @@ export async function startProxy(
 /** Lets a server listen until the test ends, and returns it as a pool. */
 export async function listenAsPool(t: Test, name: string, server: HttpServer): Promise<Pool> {
   await once(server.listen(0, '127.0.0.1'), 'listening')
-  t.teardown(() => void server.close().closeAllConnections())
+  t.teardown(() => server.close().closeAllConnections())
   return { name, servers: [{ address: '127.0.0.1', port: (server.address() as AddressInfo).port }] }
 }
 

@@ -29,7 +29,7 @@ import { LastGood } from '../last-good.ts'
 import { STATUS_PORT } from '../names.ts'
 import { reportOnce, simulationNotices, type Reported } from '../notices.ts'
 import { addressesOf, proxyAt, proxyNameOf, removeProxy, writeProxy } from '../proxy-objects.ts'
-import { isSettings, readSettings } from '../settings.ts'
+import { isSettings, readSettings, type Settings } from '../settings.ts'
 import { watchEach } from '../watch-each.ts'
 import { ownershipOf } from './classes.ts'
 import { IngressTranslation } from './translation.ts'
@@ -82,7 +82,7 @@ function plan(context: Context<Reported>): Plan<Reported, never> {
     notices.push({ ...warning('InvalidClass', problem), about })
     return past.keep(about, undefined) === true
   })
-  const built = fit(ours, (some) => build(context, some, new LastGood(past), settings.sharesHosts))
+  const built = fit(ours, (some) => build(context, some, new LastGood(past), settings))
   const proxyWrites =
     ours.length > 0
       ? writeProxy(context, { name: PROXY, ...built }, settings)
@@ -102,9 +102,10 @@ function build(
   view: View,
   served: readonly Ingress[],
   lastGood: LastGood,
-  sharesHosts: boolean,
+  { source, sharesHosts }: Settings,
 ): Built & { readonly served: readonly Ingress[]; readonly ports: readonly number[] } {
-  const translation = new IngressTranslation(view, lastGood, sharesHosts)
+  const isSharing = source !== undefined && lastGood.keep(source, sharesHosts) === true
+  const translation = new IngressTranslation(view, lastGood, isSharing)
   for (const ingress of served) {
     lastGood.keep(ingress, true)
     translation.add(ingress)

@@ -76,7 +76,11 @@ export class IngressTranslation {
       return false
     }
     const { namespace } = ingress.metadata
-    const owner = this.#owners.get(host) ?? namespace
+    // An exact host would take requests from a wildcard's rules.
+    const wildcard = host.replace(/^[^.]+/, '*')
+    const isCovered = !this.#sharesHosts && this.#routed.has(wildcard)
+    const owner =
+      this.#owners.get(host) ?? (isCovered ? this.#owners.get(wildcard) : undefined) ?? namespace
     this.#owners.set(host, owner)
     if (owner === namespace || this.#sharesHosts) return true
     this.#warn(ingress, 'HostTaken', `an older Ingress of another namespace has the host ${host}`)
