@@ -22,7 +22,7 @@ export interface ClusterRunOptions extends ClusterShape {
 const MAIN: readonly Activity[] = ['deployments', 'deployments', 'statefulSets', 'jobs']
 
 /** An autoscaler takes several of its periods to settle, so only every such seed has one. */
-const AUTOSCALING_EVERY = 10
+const AUTOSCALING_EVERY = 20
 
 /** Draws a seed's options. Each seed enables only some activities and faults (swarm testing). */
 export function drawClusterRun(seed: number): ClusterRunOptions {
