@@ -24,13 +24,17 @@ spec:
               cat >/tmp/cgi-bin/work <<'END'
               #!/bin/sh
               echo
-              busybox head -c 5000000 /dev/zero | busybox sha256sum
+              # Spins for 30 ms, so that the load is about the same on any machine.
+              busybox yes >/dev/null &
+              busybox usleep 30000
+              kill $!
+              wait
               END
               chmod +x /tmp/cgi-bin/work
               trap exit TERM
               busybox httpd -f -p 8080 -h /tmp & wait
           resources:
-            requests: { cpu: 50m }
+            requests: { cpu: 120m }
           readinessProbe:
             tcpSocket: { port: 8080 }
             periodSeconds: 1
@@ -51,7 +55,7 @@ metadata:
 spec:
   scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: work }
   minReplicas: 1
-  maxReplicas: 4
+  maxReplicas: 6
   metrics:
     - type: Resource
       resource:

@@ -1,9 +1,13 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Test } from 'tap'
 import { Deployment } from '../../../src/kube/api/generated/apps.ts'
 import { HorizontalPodAutoscaler } from '../../../src/kube/api/generated/autoscaling.ts'
 import { conditionOf } from '../../../src/kube/api/objects/conditions.ts'
 import type { KubeWorld } from '../../../src/kube/client/cache/informers.ts'
 import type { PodBox } from '../pods/pod-box.ts'
+
+/** Three rounds, which outlast the example's stabilization window, so that it could flap. */
+const HOLD_MS = 47_000
 
 /** Starts and ends the load of the example, and follows the replicas of its Deployment. */
 export async function checkAutoscaling(t: Test, box: PodBox, { informers }: KubeWorld) {
@@ -26,15 +30,11 @@ export async function checkAutoscaling(t: Test, box: PodBox, { informers }: Kube
   await box.running(1)
   await box.kubectl(['scale', 'deployment', 'load', '--replicas=1'])
   note('the load starts')
-  await box.until('it holds several replicas', () => {
-    const { currentReplicas = 0, desiredReplicas, conditions } = status() ?? {}
-    const isActive = conditionOf(conditions, 'ScalingActive')?.status === 'True'
-    return isActive && currentReplicas > 1 && desiredReplicas === currentReplicas
-  })
-  t.match(
-    await box.kubectl(['get', 'hpa', 'work']),
-    /Deployment\/work +cpu: \d+%\/50% +1 +4 +[234]/,
-  )
+  await box.until('it has several replicas', () => (sizes.at(-1) ?? 0) > 1)
+  await sleep(HOLD_MS)
+  const limited = conditionOf(status()?.conditions, 'ScalingLimited')
+  t.equal(limited?.reason, 'DesiredWithinRange', 'the load decides the size, and no bound')
+  t.match(await box.kubectl(['get', 'hpa', 'work']), /work +cpu: \d+%\/50% +1 +6 +[2-6]/)
   await box.kubectl(['scale', 'deployment', 'load', '--replicas=0'])
   note('the load ends')
   await box.until('it is back at one', () => sizes.at(-1) === 1)

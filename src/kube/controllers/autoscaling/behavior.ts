@@ -84,7 +84,7 @@ export function limit(
   { at, replicas: wanted }: Dated,
   { changes }: History,
 ): Damped {
-  const { behavior, minReplicas = 1, maxReplicas } = spec
+  const { behavior, minReplicas, maxReplicas } = spec
   const startOf = (seconds: number): number => current - sum(since(changes, at, seconds))
   const most = behavior ? reach(behavior.scaleUp, 1, current, startOf) : Math.max(2 * current, 4)
   const least = behavior ? reach(behavior.scaleDown, -1, current, startOf) : 0

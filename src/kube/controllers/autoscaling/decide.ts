@@ -58,7 +58,7 @@ export function decide(
   known: History | undefined,
   now: number,
 ): Decision {
-  const { minReplicas = 1, maxReplicas } = autoscaler.spec
+  const { minReplicas, maxReplicas } = autoscaler.spec
   const { replicas: current } = observation.scale
   // A new leader has no history. It must not remove what a recent peak may have added.
   const history = known ?? { recommendations: [{ at: now, replicas: current }], changes: [] }

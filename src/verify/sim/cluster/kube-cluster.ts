@@ -2,6 +2,7 @@ import { connect, type Client } from '../../../client/index.ts'
 import { nodeUser } from '../../../kube/apiserver/authz/node/node-user.ts'
 import { inMemoryTransport, type ObjectApi } from '../../../kube/apiserver/index.ts'
 // The API server imports this on first use. Reading the file then would be real I/O within a run.
+// oxlint-disable-next-line import/no-unassigned-import
 import '../../../kube/apiserver/resource-metrics/metrics-api.ts'
 import type { Transport } from '../../../kube/client/transport.ts'
 import type { ClientWorld } from '../../../kube/client/world.ts'
