@@ -102,7 +102,11 @@ export async function removeFolders(dirs: readonly string[]): Promise<void> {
 /** Makes the entries of a folder durable. */
 export async function syncDir(dir: string): Promise<void> {
   const handle = await open(dir)
-  await handle.sync().finally(() => handle.close())
+  try {
+    await handle.sync()
+  } finally {
+    await handle.close()
+  }
 }
 
 async function writeDurably(file: string, facts: object): Promise<void> {
