@@ -10,6 +10,13 @@ export interface Caller {
   readonly ports?: readonly number[] | undefined
 }
 
+/** What the mesh has made of an {@link AccessPolicy}. */
+export interface AccessPolicyStatus {
+  readonly conditions?: readonly Condition[] | undefined
+  /** The last called account that existed. It stays closed while the spec names a missing one. */
+  readonly serviceAccount?: string | undefined
+}
+
 /** Closes the pods of a service account to all but the callers that some policy allows. */
 export interface AccessPolicy extends KubeObject {
   readonly metadata: NamespacedMeta
@@ -18,7 +25,7 @@ export interface AccessPolicy extends KubeObject {
     readonly serviceAccount: string
     readonly allow?: readonly Caller[] | undefined
   }
-  readonly status?: { readonly conditions?: readonly Condition[] | undefined } | undefined
+  readonly status?: AccessPolicyStatus | undefined
 }
 
 export const AccessPolicy: Resource<AccessPolicy> = {

@@ -22,9 +22,10 @@ export interface Access {
 
 /** A wrong entry allows nobody, and a wrong mode counts as `strict`. */
 export function accessTo({ namespace, name }: Account, view: View): Access {
+  const isMeant = (called: string | undefined): boolean => called === name || called === '*'
   const own = view
     .list(AccessPolicy, namespace)
-    .filter(({ spec }) => spec.serviceAccount === name || spec.serviceAccount === '*')
+    .filter(({ spec, status }) => [spec.serviceAccount, status?.serviceAccount].some(isMeant))
   if (own.length === 0) {
     const mode = modeOf(namespace, view) ?? 'permissive'
     const isKnown = view.get(Namespace, { name: namespace }) !== undefined
@@ -58,7 +59,10 @@ export const policies: Controller = defineController({
     }
     const before = policy.status?.conditions
     const conditions = conditionsOf(problems, before, { object: policy, now: context.now })
-    return { status: { conditions }, events: newWarnings(problems, before, policy) }
+    const { metadata, spec, status } = policy
+    const isFound = exists(metadata.namespace, spec.serviceAccount, context)
+    const serviceAccount = (isFound ? spec : status)?.serviceAccount
+    return { status: { conditions, serviceAccount }, events: newWarnings(problems, before, policy) }
   },
 })
 
@@ -107,8 +111,12 @@ function missingOf(
   const local = (spec.allow ?? []).filter((one) => (one.namespace ?? namespace) === namespace)
   const missing = [spec, ...local]
     .map(({ serviceAccount }) => serviceAccount)
-    .find((name) => name !== '*' && view.get(ServiceAccount, { namespace, name }) === undefined)
+    .find((name) => !exists(namespace, name, view))
   if (missing === undefined) return undefined
   const message = `there is no service account ${JSON.stringify(missing)} in ${namespace}`
   return { reason: 'ServiceAccountNotFound', message }
+}
+
+function exists(namespace: string, name: string, view: View): boolean {
+  return name === '*' || view.get(ServiceAccount, { namespace, name }) !== undefined
 }

@@ -190,6 +190,16 @@ void t.test('a wrong policy or mode opens nothing, and the policy says why', asy
     lost.events?.map(({ reason }) => reason),
     ['NotInMesh', 'ServiceAccountNotFound'],
   )
+  const edited = (serviceAccount: string): AccessPolicy => {
+    const policy = {
+      ...custom(AccessPolicy, { serviceAccount }),
+      status: { serviceAccount: 'web' },
+    }
+    const other = stored(ServiceAccount, { metadata: { name: 'other' } })
+    return { ...policy, status: planOf(policies, [policy, other, ...MESH]).status } as AccessPolicy
+  }
+  t.same(access(edited('wbe')).callers, [], 'a misspelt account leaves the last one closed')
+  t.equal(access(edited('other')).callers, undefined)
 })
 
 void t.test('a client expects each pod of the mesh to be its account', async (t) => {
