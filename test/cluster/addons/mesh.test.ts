@@ -249,10 +249,11 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
     /** Sends POSTs, which no proxy repeats, and opens connections, each with a new handshake. */
     const round = async (): Promise<boolean> => {
       const [{ each }, output] = await Promise.all([
-        load(box, 'front', '--h1 -n800 -c4 --rps=100 -d /etc/passwd http://back/'),
+        // With --rps, h2load stalls once a server has closed a connection, as each reload does.
+        load(box, 'front', '--h1 -n4000 -c4 -d /etc/passwd http://back/'),
         box.sh('front', `for i in $(seq 8); do ${ask('back', 82)}; sleep 0.2; done`),
       ])
-      posts.push(...Array.from({ length: 800 }, (_, at) => each[at] ?? 0))
+      posts.push(...Array.from({ length: 4000 }, (_, at) => each[at] ?? 0))
       greetings.push(...output.split('\n'))
       firstEnd = Math.min(firstEnd, Math.max(...(await ends())))
       return Date.now() > firstEnd + 8000
