@@ -4,6 +4,7 @@ import { createServer } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { errorText } from '../../../base/index.ts'
+import { VERIFY_CLIENTS_OPTIONS } from '../../../rpc/index.ts'
 import type { ClientWorld } from '../../client/world.ts'
 import { HttpError, type AgentState, type StatsReader } from './agent-api.ts'
 import { authorize } from './authorize.ts'
@@ -37,7 +38,8 @@ export interface AgentApiOptions extends AgentState {
  * world's signal aborts. Resolves with the port once it listens, or rejects if that is taken.
  */
 export async function serveAgentApi(world: ClientWorld, options: AgentApiOptions): Promise<number> {
-  const { address: host, port, tls } = options
+  const { address: host, port } = options
+  const tls = { ...options.tls, secureOptions: VERIFY_CLIENTS_OPTIONS }
   const logs = new ContainerLogs(options, world.clock, world.signal)
   const server = createServer({
     ...tls,

@@ -1,5 +1,7 @@
+import { once } from 'node:events'
 import { appendFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { connect } from 'node:tls'
 import t from 'tap'
 import { ObjectAuthority } from '../../../../src/kube/apiserver/pki/authority.ts'
 import { tailLog } from '../../../../src/kube/node/streams/log-file.ts'
@@ -100,6 +102,17 @@ await t.test('the agent serves only clients that the cluster authorizes', async 
   const stranger = await other.issue({ name: 'eve', groups: ['system:masters'] })
   t.match(await ask(url, stranger), { status: 401 })
   t.match(await ask(url, { cert: '', key: '' }), { status: 401 })
+})
+
+await t.test('the agent refuses a second handshake, which could change the client', async (t) => {
+  const port = Number(new URL(rig.agentUrl).port)
+  const socket = connect({ host: '127.0.0.1', port, ca: rig.authority.cert, maxVersion: 'TLSv1.2' })
+  t.teardown(() => void socket.destroy())
+  await once(socket, 'secureConnect')
+  const outcome = new Promise((resolve) => {
+    socket.on('error', resolve).renegotiate({}, (error) => resolve(error ?? 'renegotiated'))
+  })
+  t.match(await outcome, { code: 'ERR_SSL_NO_RENEGOTIATION' })
 })
 
 await t.test("the API server verifies the node's name and address", async (t) => {
