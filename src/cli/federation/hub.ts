@@ -1,8 +1,6 @@
 import { errorText, printable, sleep } from '../../base/index.ts'
 import { MemberCluster, SYSTEM_NAMESPACE } from '../../kube/addons/federation/resources.ts'
-import { Lease } from '../../kube/api/generated/coordination.ts'
 import { Namespace } from '../../kube/api/generated/core.ts'
-import { textIn } from '../../kube/api/json.ts'
 import type { ApiAccess } from '../../kube/client/access.ts'
 import { ApiClient, ApiRefusal } from '../../kube/client/api-client.ts'
 import { httpTransport } from '../../kube/client/http/http-transport.ts'
@@ -15,9 +13,6 @@ import type { OutputForm } from '../printer.ts'
 export const TIMEOUT_MS = 30_000
 const CALL_MS = 10_000
 const POLL_MS = 100
-/** The first request starts a hub's controllers, which then take their Lease and install CRDs. */
-const INSTALL_MS = 20_000
-const CONTROLLERS_LEASE = { namespace: SYSTEM_NAMESPACE.name, name: 'keelson-controllers' }
 
 /** The flags of every subcommand of `keelson federation`. */
 export interface HubFlags {
@@ -44,23 +39,15 @@ export async function openHub({
     },
   )
   const client = clientOf(access)
-  const listed = await waitFor(INSTALL_MS, () =>
-    client.list(MemberCluster).catch(async (error: unknown) => {
-      if (!hasStatus(error, 404)) throw failureOf('the hub', access, error)
-      return (await mayBeStarting(client)) ? undefined : null
-    }),
-  )
-  if (listed) return { client, clusters: listed.items }
-  throw new Error(`${access.url} is no hub; it must be a Keelson started with --addons=federation`)
-}
-
-/** Whether a cluster is a Keelson whose controllers have not led for long. Uses its clock alone. */
-async function mayBeStarting(client: KubeClient): Promise<boolean> {
-  const version = await client.api.call('GET', '/version')
-  if (!textIn(version, 'gitVersion').includes('keelson')) return false
-  const lease = await client.get(Lease, CONTROLLERS_LEASE).catch(() => undefined)
-  const { acquireTime, renewTime } = lease?.spec ?? {}
-  return !acquireTime || !renewTime || Date.parse(renewTime) - Date.parse(acquireTime) < INSTALL_MS
+  try {
+    // A new hub answers this once it has installed its CRDs.
+    await client.api.call('GET', '/apis')
+    return { client, clusters: (await client.list(MemberCluster)).items }
+  } catch (cause) {
+    if (!hasStatus(cause, 404)) throw failureOf('the hub', access, cause)
+    const text = `${access.url} is no hub; it must be a Keelson started with --addons=federation`
+    throw new Error(text, { cause })
+  }
 }
 
 /** A client that soon gives up on a cluster that does not answer. */

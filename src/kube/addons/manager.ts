@@ -1,6 +1,7 @@
 import { deferred, errorText, sleep, ThrottledLog } from '../../base/index.ts'
 import { CustomResourceDefinition } from '../api/generated/apiextensions.ts'
 import { ClusterRole, ClusterRoleBinding, Role, RoleBinding } from '../api/generated/rbac.ts'
+import { isTrue } from '../api/objects/conditions.ts'
 import type { ObjectName } from '../api/objects/resource.ts'
 import { isSame } from '../api/objects/same.ts'
 import { account, parseRules } from '../api/rbac/default-roles/notation.ts'
@@ -14,6 +15,7 @@ import type { Addon, DefaultObject } from './addon.ts'
 const RETRY = { firstMs: 20, maxMs: 30_000 }
 /** A CRD takes a moment to be established, and a store to elect a leader. */
 const QUIET_FAILURES = 8
+const POLL_MS = 25
 
 /** Runs controllers as a service account of `kube-system`. */
 export type RunAs = (account: string, controllers: readonly Controller[]) => void
@@ -39,6 +41,21 @@ export async function startAddon(world: KubeWorld, addon: Addon, runAs: RunAs): 
   })
 }
 
+/** Resolves when the add-ons' CRDs are served, whoever installs them, or at the time `until`. */
+export async function untilDefined(
+  { client, clock, signal }: KubeWorld,
+  addons: readonly Addon[],
+  until: number,
+): Promise<void> {
+  const isInTime = (): boolean => clock.now() < until
+  for (const addon of addons) {
+    if (!isInTime()) return
+    for (const one of (await addon.objects?.(client)) ?? []) {
+      while (isInTime() && (await isPendingCrd(client, one))) await sleep(clock, POLL_MS, signal)
+    }
+  }
+}
+
 async function untilDone(world: KubeWorld, attempt: () => Promise<void>): Promise<void> {
   const { clock, random, log, signal } = world
   const warnings = new ThrottledLog(clock, log)
@@ -57,11 +74,15 @@ async function untilDone(world: KubeWorld, attempt: () => Promise<void>): Promis
 /** Rejects while a CRD is not served, since its objects and informers come next. */
 async function install(client: KubeClient, one: DefaultObject): Promise<void> {
   await createIfMissing(client, one)
-  if (one.resource.kind !== CustomResourceDefinition.kind) return
-  const { metadata } = one.object
-  const { conditions } = (await client.get(CustomResourceDefinition, metadata))?.status ?? {}
-  if (conditions?.some(({ type, status }) => type === 'Established' && status === 'True')) return
-  throw new Error(`the CRD ${metadata.name} is not established`)
+  if (await isPendingCrd(client, one)) {
+    throw new Error(`the CRD ${one.object.metadata.name} is not established`)
+  }
+}
+
+async function isPendingCrd(client: KubeClient, one: DefaultObject): Promise<boolean> {
+  if (one.resource.kind !== CustomResourceDefinition.kind) return false
+  const crd = await client.get(CustomResourceDefinition, one.object.metadata)
+  return !isTrue(crd?.status?.conditions ?? [], 'Established')
 }
 
 /** Reads first, because a create passes admission, and a webhook that is down would refuse it. */

@@ -30,6 +30,8 @@ export interface ObjectApiOptions {
   readonly log: Log
   /** Resolves when a resource request may be served. Called only after authorization. */
   readonly prepare?: ((request: ApiRequest, user: User) => Promise<void>) | undefined
+  /** Resolves when the list of API groups may be served. Called only after authorization. */
+  readonly prepareDiscovery?: ((user: User) => Promise<void>) | undefined
   /** More metrics for `/metrics`, such as those of controllers in the same process. */
   readonly metrics?: (() => readonly Metric[]) | undefined
   readonly audit?: AuditLog | undefined
@@ -106,6 +108,7 @@ export class ObjectApi implements RequestHandler {
     if (!decision.isAllowed) throw refusalOf(user, action, decision.reason)
     // Before a seat is taken, because the requests that this waits for need seats too.
     if (target !== undefined) await this.#options.prepare?.(request, user)
+    else if (url.pathname === '/apis') await this.#options.prepareDiscovery?.(user)
     return await this.#flow.run(user.name, action, deadline, async () => {
       if (url.pathname !== '/metrics') {
         return await this.#dispatcher.dispatch({ request, info, user, deadline, notes })

@@ -18,7 +18,7 @@ import { FirstUse } from './first-use.ts'
 const RETRY_MS = 500
 
 /** Options of {@link assembleControlPlane}. */
-export interface AssemblyOptions extends Omit<ApiServerOptions, 'prepare'> {
+export interface AssemblyOptions extends Omit<ApiServerOptions, 'prepare' | 'prepareDiscovery'> {
   /** Without it only the API server runs, and not even the system namespaces are created. */
   readonly components: ComponentOptions | undefined
 }
@@ -45,6 +45,12 @@ export function assembleControlPlane(options: AssemblyOptions): Assembly {
     admission: withInjections(options.components?.addons ?? [], options.admission),
     prepare: async (_, user): Promise<void> => {
       if (user.name !== API_SERVER_USER) await firstUse?.waitForBootstrap()
+    },
+    // kubectl refuses a kind that discovery lacks, and may be the first to use a new cluster.
+    prepareDiscovery: async (user): Promise<void> => {
+      if (user.name === API_SERVER_USER || !options.components?.addons?.length) return
+      await firstUse?.waitForBootstrap()
+      await components?.definitions()
     },
     metrics: () => [...(components?.metrics() ?? []), ...(options.metrics?.() ?? [])],
   })

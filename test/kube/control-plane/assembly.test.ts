@@ -166,6 +166,8 @@ void t.test(
     const { openStore } = await startUnloaded(t)
     const choice = { holder: 'a', controllers: [], runsScheduler: false, addons: [addon] }
     const { client } = assemble(t, () => openStore(true), choice)
+    const groups = await client.api.call('GET', '/apis')
+    t.match(JSON.stringify(groups), '"a.test"', 'the first discovery waits for the CRD')
     await eventually('its objects exist', () => client.get(Widget, { name: 'default' }))
     t.equal(loads, 0)
     await client.create(Widget, { metadata: { name: 'mine' } })
