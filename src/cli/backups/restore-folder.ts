@@ -2,7 +2,12 @@ import { existsSync } from 'node:fs'
 import { readdir, rename, rm, rmdir } from 'node:fs/promises'
 import { join, relative, sep } from 'node:path'
 import { makeFolder, syncFolder } from '../../member/real-world/index.ts'
-import { REGISTRY_DIR, RESTORED_SUFFIX, RESTORING_PREFIX } from '../local/node-names.ts'
+import {
+  MACHINES_DIR,
+  REGISTRY_DIR,
+  RESTORED_SUFFIX,
+  RESTORING_PREFIX,
+} from '../local/node-names.ts'
 
 /** The folder of the Kubernetes API's keys, in the cluster's directory. */
 export const KEYS_DIR = 'object-keys'
@@ -34,7 +39,9 @@ export class RestoreFolder {
     const allowed = [...BROUGHT, ...backups.map((path) => relative(dir, path).split(sep)[0])]
     const data = before?.find((name) => /^m\d+$/.test(name) || !allowed.includes(name))
     if (data !== undefined) {
-      const advice = 'choose another --data-dir, or run keelson cluster wipe'
+      const advice = before?.includes(MACHINES_DIR)
+        ? 'choose another --data-dir; keelson cluster wipe deletes volumes that no backup holds'
+        : 'choose another --data-dir, or run keelson cluster wipe'
       throw new Error(`${dir} holds ${data}, and a restore never overwrites data: ${advice}`)
     }
     const folder = new RestoreFolder(dir, before)

@@ -102,7 +102,8 @@ function losses(contents: BackupContents, { dir, hasEncryption }: UpRestoreOptio
   }
   if (contents.realNodes > 0) {
     const images = lacks(REGISTRY_DIR) ? ', and pushed images must be pushed again' : ''
-    lines.push(`a backup has no files of nodes: pods start again with empty volumes${images}`)
+    const volumes = 'pods start again with empty volumes, or wait for their local volumes'
+    lines.push(`a backup has no files of nodes: ${volumes}${images}`)
   }
   return lines
 }

@@ -10,6 +10,7 @@ import {
 import { join } from 'node:path'
 import t from 'tap'
 import { listBackups, openPlace } from '../../../src/backup/archive/index.ts'
+import { RestoreFolder } from '../../../src/cli/backups/restore-folder.ts'
 import type { Pod } from '../../../src/kube/api/generated/core.ts'
 import { keelson } from '../../cli/run-keelson.ts'
 import { ask, placeOf, type ObjectPlace } from '../kube/object-client.ts'
@@ -68,6 +69,12 @@ t.test('a restore refuses data, and leaves nothing after a failure', async (t) =
   }
   mkdirSync(join(fresh, '.restoring-0'), { recursive: true })
   t.match(await up(fresh), { code: 1, err: /a restore into .* has not finished/ })
+})
+
+t.test('a restore does not advise wiping a directory that may have volumes', async (t) => {
+  const used = temporaryDir(t)
+  mkdirSync(join(used, 'machines'))
+  await t.rejects(RestoreFolder.open(used, []), /wipe deletes volumes that no backup holds/)
 })
 
 t.test('with the keys, nodes and pods come back, and old credentials work', async (t) => {
