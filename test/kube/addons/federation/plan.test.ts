@@ -12,7 +12,7 @@ import {
   type Override,
   type PlacementSpec,
 } from '../../../../src/kube/addons/federation/resources.ts'
-import { Secret } from '../../../../src/kube/api/generated/core.ts'
+import { Namespace, Secret } from '../../../../src/kube/api/generated/core.ts'
 import type { JsonObject } from '../../../../src/proto/index.ts'
 import { stored } from '../../controllers/plan-rig.ts'
 import { page, specWith, web } from './fixtures.ts'
@@ -134,6 +134,30 @@ void t.test('a plan writes the shares to the clusters that the hub reaches', asy
       return `${name}=${write[1]?.copy.replicas ?? 'none'}`
     })
     t.equal(written.join(' '), wanted, `${JSON.stringify(changes)} without "${down}"`)
+  }
+})
+
+void t.test('a new cluster that refuses the copies takes no replica from the others', async (t) => {
+  const counts = { weight: 1, replicas: 1, readyReplicas: 1, updatedReplicas: 1 }
+  const placement = placementOf(specWith({ objects: [web(1)] }), {
+    clusters: [{ name: 'b', state: 'Placed', ...counts }],
+  })
+  const health = { state: 'Up', since: 0, reason: '', message: '' } as const
+  const closed = { namespace: stored(Namespace, { metadata: { name: 'shop' } }) }
+  const cases = [
+    [closed, 100_000, 1],
+    [{ refusal: 'exceeded quota' }, 100_000, 1],
+    [{}, 1000, 1],
+    [{}, 100_000, 0],
+  ] as const
+  for (const [seen, now, kept] of cases) {
+    const { changes } = planPlacement(placement, {
+      hub: 'hub',
+      clusters: CLUSTERS,
+      now,
+      observe: (name) => ({ health, copies: [], ...(name === 'a' && seen) }),
+    })
+    t.equal(changes.get('b')?.write[0]?.copy.replicas, kept, `${Object.keys(seen).join()} ${now}`)
   }
 })
 

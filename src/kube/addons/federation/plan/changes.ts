@@ -32,7 +32,7 @@ export function blocked(obstacle: string): Changes {
 export function changesFor(wanted: readonly Copy[], seen: Observation, hub: string): Changes {
   const name = wanted[0]?.metadata.namespace
   if (name === undefined) return removal(seen.copies)
-  const closed = seen.namespace && whyClosed(seen.namespace, hub)
+  const closed = whyClosed(seen, hub)
   if (closed !== undefined) return blocked(closed)
   const unlisted = new Set(seen.unlisted?.map(groupKind))
   const unknown = wanted.find(({ resource }) => unlisted.has(groupKind(resource)))
@@ -60,7 +60,8 @@ export function liveOf(copy: Copy, seen: Observation): Live | undefined {
 }
 
 /** A namespace of the same name may belong to others, whose accounts a pod could then use. */
-function whyClosed(namespace: Namespace, hub: string): string | undefined {
+export function whyClosed({ namespace }: Observation, hub: string): string | undefined {
+  if (namespace === undefined) return undefined
   const { name, labels } = namespace.metadata
   if (isDeleting(namespace)) return `the namespace ${name} is being deleted`
   if (labels?.[HUB_LABEL] === hub || labels?.[OPEN_LABEL] === 'true') return undefined

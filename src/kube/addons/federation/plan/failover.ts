@@ -5,10 +5,12 @@ import type { Health } from './observation.ts'
 /** A chosen cluster, as far as failover depends on it. */
 export interface Candidate extends Weighted {
   readonly health: Pick<Health, 'state' | 'since'>
-  /** Its state in the Placement's status. Undefined if it is new there. */
+  /** Its state in the Placement's status. Undefined if the Placement is new. */
   readonly before: ClusterState | undefined
   /** Whether it runs its share of the replicas, and they are ready. */
   readonly isReady: boolean
+  /** Whether it refuses the copies, or its namespace is closed to the hub. */
+  readonly isRefusing?: boolean
 }
 
 /** A cluster's state, and when time alone changes it. */
@@ -28,13 +30,15 @@ export function contactSince(all: readonly Pick<Candidate, 'health' | 'weight'>[
 
 /** The state of a cluster at `now`. `contactAt` is the result of {@link contactSince}. */
 export function standingOf(
-  { health, before, isReady }: Candidate,
+  { health, before, isReady, isRefusing }: Candidate,
   contactAt: number,
   failoverMs: number,
   now: number,
 ): Standing {
   const wasLost = before === 'Lost' || before === 'Returning'
   if (health.state === 'Up') {
+    // Replicas that left the other clusters would then run nowhere.
+    if (wasLost && isRefusing) return { state: 'Returning' }
     const until = health.since + failoverMs
     return wasLost && !isReady && now < until ? { state: 'Returning', until } : { state: 'Placed' }
   }

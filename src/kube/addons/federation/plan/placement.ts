@@ -2,7 +2,7 @@ import { isDeleting } from '../../../api/objects/resource.ts'
 import type { Notice } from '../../../client/events.ts'
 import type { MemberCluster, Placement, PlacementSpec, PlacementStatus } from '../resources.ts'
 import { accept, chosenClusters, type Chosen } from './accept.ts'
-import { blocked, changesFor, removal, type Changes } from './changes.ts'
+import { blocked, changesFor, removal, whyClosed, type Changes } from './changes.ts'
 import { copyOf, type Copy } from './copies.ts'
 import { divide } from './divide.ts'
 import { contactSince, sharesOf, standingOf, type Standing } from './failover.ts'
@@ -106,15 +106,18 @@ function partsOf(
     })
   const contactAt = contactSince(targets)
   const reached = targets.filter(({ health }) => health.state === 'Up')
+  // A cluster that is added later takes over its replicas as one that returns does.
+  const newcomer = status?.clusters?.length ? 'Returning' : undefined
   const standings = targets.map((target) => {
-    const before = status?.clusters?.find(({ name }) => name === target.name)?.state
+    const before = status?.clusters?.find(({ name }) => name === target.name)?.state ?? newcomer
     const isReady =
       before !== 'Placed' &&
       isSettled(
         copiesIn(target, (replicas) => divide(replicas, reached)),
         target.seen,
       )
-    const candidate = { ...target, before, isReady }
+    const isRefusing = (target.seen.refusal ?? whyClosed(target.seen, hub)) !== undefined
+    const candidate = { ...target, before, isReady, isRefusing }
     return { ...target, ...standingOf(candidate, contactAt, failoverSeconds * 1000, now) }
   })
   return standings.map((target) => {
