@@ -119,8 +119,8 @@ void t.test('HAProxy serves the good Ingresses beside the bad ones', NEEDS_PROXY
   ])
   t.match(eventsOf(result), [
     'second BackendNotFound: the Service default/gone does not exist',
-    'late HostTaken: an older Ingress of another namespace has the host a.test',
-    'late HostTaken: an older Ingress of another namespace has the host v.w.test',
+    'late HostTaken: an Ingress of another namespace has the host a.test',
+    'late HostTaken: an Ingress of another namespace has the host v.w.test',
     'late InvalidPath: "/a\\nb" is not a path',
     'late InvalidCertificate: the Secret late/mismatch is not valid: tls.key is not the key of',
     'late/text is not valid: tls.crt has no PEM data',
@@ -181,6 +181,20 @@ void t.test('the proxy exists while an Ingress uses it, and lends it its address
   t.same(eventsOf(plan([typo], kept.memory)), [], 'a problem is reported once')
   const node = stored(Node, { metadata: { name: 'n', labels: { [SIMULATED_LABEL]: 'true' } } })
   t.match(eventsOf(plan([...objects, node])), ['web Simulated'])
+})
+
+void t.test("an older Ingress cannot be changed to take a newer one's host", async (t) => {
+  const web = ingress('web', { rules: [rule('a.test', '/', 'a'), rule('*.w.test', '/', 'a')] })
+  const old = (...hosts: string[]) =>
+    ingress('old/old', { rules: hosts.map((host) => rule(host, '/', 'a')) }, 9000)
+  const services = [...serviceOf('a'), ...serviceOf('old/a')]
+  const proxy = storedProxy(plan([web, old('old.test'), ...services]))
+  const changed = [old('old.test', 'a.test', 'v.w.test'), ...services, ...proxy]
+  const refused = plan([web, ...changed])
+  t.match(eventsOf(refused), [/^old HostTaken.* a.test/, /^old HostTaken.* v.w.test/])
+  t.same(actionsOf(refused), [])
+  const released = ingress('web', { rules: [rule('b.test', '/', 'a')] })
+  t.same(eventsOf(plan([released, ...changed])), [], 'a host that is given up is free')
 })
 
 void t.test('a damaged Secret leaves its last good certificate in use', async (t) => {

@@ -80,7 +80,7 @@ function plan(context: Context<Reported>): Plan<Reported, never> {
     const { isOurs, problem } = ownershipOf(context, about)
     if (problem === undefined) return isOurs
     notices.push({ ...warning('InvalidClass', problem), about })
-    return past.keep(about, undefined) === true
+    return past.keep(about, undefined) !== undefined
   })
   const built = fit(ours, (some) => build(context, some, new LastGood(past), settings))
   const proxyWrites =
@@ -106,10 +106,8 @@ function build(
 ): Built & { readonly served: readonly Ingress[]; readonly ports: readonly number[] } {
   const isSharing = source !== undefined && lastGood.keep(source, sharesHosts) === true
   const translation = new IngressTranslation(view, lastGood, isSharing)
-  for (const ingress of served) {
-    lastGood.keep(ingress, true)
-    translation.add(ingress)
-  }
+  for (const one of served) translation.reserve(one, lastGood.keep<string[]>(one, undefined) ?? [])
+  for (const one of served) lastGood.keep(one, translation.add(one))
   const listeners = translation.listeners()
   const files = { ...renderProxy({ listeners, statusPort: STATUS_PORT }), ...lastGood.files() }
   return { files, warnings: translation.warnings, served, ports: listeners.map(({ port }) => port) }

@@ -36,7 +36,21 @@ export class IngressTranslation {
     this.#sharesHosts = sharesHosts
   }
 
-  add(ingress: Ingress): void {
+  /**
+   * Keeps for an Ingress those of its earlier hosts that it still names. Call it for all before
+   * adding any, or an older Ingress could be changed to take the host of a newer one.
+   */
+  reserve({ metadata: { namespace }, spec }: Ingress, earlier: readonly string[]): void {
+    const routed = new Set(spec.rules?.map(({ host }) => host))
+    const secured = new Set(spec.tls?.flatMap(({ hosts = [] }) => hosts))
+    for (const host of earlier.filter((one) => routed.has(one) || secured.has(one))) {
+      if (!this.#owners.has(host)) this.#owners.set(host, namespace)
+      if (routed.has(host) && this.#owners.get(host) === namespace) this.#routed.add(host)
+    }
+  }
+
+  /** Returns the hosts that the Ingress was given. */
+  add(ingress: Ingress): readonly string[] {
     const { rules = [], tls = [], defaultBackend } = ingress.spec
     const hosts: string[] = []
     for (const { host = '', http } of rules) {
@@ -51,7 +65,10 @@ export class IngressTranslation {
         if (!this.#defaults.has(key)) this.#defaults.set(key, action)
       }
     }
-    for (const entry of tls) this.#addTls(ingress, entry, rules.length > 0 ? hosts : [''])
+    const secured = tls.flatMap((one) =>
+      this.#addTls(ingress, one, rules.length > 0 ? hosts : ['']),
+    )
+    return [...new Set([...hosts, ...secured])].filter((host) => host !== '')
   }
 
   listeners(): readonly Listener[] {
@@ -83,7 +100,7 @@ export class IngressTranslation {
       this.#owners.get(host) ?? (isCovered ? this.#owners.get(wildcard) : undefined) ?? namespace
     this.#owners.set(host, owner)
     if (owner === namespace || this.#sharesHosts) return true
-    this.#warn(ingress, 'HostTaken', `an older Ingress of another namespace has the host ${host}`)
+    this.#warn(ingress, 'HostTaken', `an Ingress of another namespace has the host ${host}`)
     return false
   }
 
@@ -118,16 +135,18 @@ export class IngressTranslation {
   }
 
   /** Without hosts of its own, a certificate serves those of the rules, where '' is any other. */
-  #addTls(ingress: Ingress, { hosts: own, secretName }: IngressTLS, ruleHosts: string[]): void {
-    if (!secretName) return this.#warn(ingress, 'InvalidCertificate', 'spec.tls lacks a secretName')
-    const at = { namespace: ingress.metadata.namespace, name: secretName }
-    const { pair, problem } = this.#lastGood.keyPair(this.#view, at)
+  #addTls(ingress: Ingress, { hosts: own, secretName }: IngressTLS, ruleHosts: string[]): string[] {
+    const { namespace } = ingress.metadata
+    const { pair, problem } = secretName
+      ? this.#lastGood.keyPair(this.#view, { namespace, name: secretName })
+      : { problem: 'spec.tls lacks a secretName' }
     if (problem !== undefined) this.#warn(ingress, 'InvalidCertificate', problem)
-    if (pair === undefined) return
+    if (pair === undefined) return []
     const hosts = own?.length ? own.filter((host) => this.#claim(ingress, host)) : ruleHosts
     const named = hosts.filter((host) => host !== '')
     if (named.length > 0) this.#certificates.push({ ...pair, hosts: named })
     if (hosts.includes('')) this.#certificates.push(pair)
+    return named
   }
 
   #warn(about: Ingress, reason: string, message: string): void {
