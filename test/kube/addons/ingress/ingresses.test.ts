@@ -197,6 +197,16 @@ void t.test("an older Ingress cannot be changed to take a newer one's host", asy
   t.same(eventsOf(plan([released, ...changed])), [], 'a host that is given up is free')
 })
 
+void t.test('what an Ingress asks of other controllers gets a warning', async (t) => {
+  const annotations = { 'nginx.ingress.kubernetes.io/auth-type': 'basic', 'helm.sh/hook': 'x' }
+  const rules = [rule('a.test', '/*', 'a', 'ImplementationSpecific')]
+  const chart = stored(Ingress, { metadata: { ...WEB.metadata, annotations }, spec: { rules } })
+  t.match(eventsOf(plan([chart, ...serviceOf('a')])), [
+    /^web IgnoredAnnotations: .*: nginx.ingress.kubernetes.io.auth-type$/,
+    'web LiteralPath: "/*" is matched as a literal prefix',
+  ])
+})
+
 void t.test('a damaged Secret leaves its last good certificate in use', async (t) => {
   const { server } = await makeCertificates()
   const objects = [ingress('web', { ...WEB.spec, tls: [{ secretName: 'tls' }] }), ...serviceOf('a')]

@@ -32,6 +32,7 @@ import { addressesOf, proxyAt, proxyNameOf, removeProxy, writeProxy } from '../p
 import { isSettings, readSettings, type Settings } from '../settings.ts'
 import { watchEach } from '../watch-each.ts'
 import { ownershipOf } from './classes.ts'
+import { foreignFeaturesOf } from './foreign-features.ts'
 import { IngressTranslation } from './translation.ts'
 
 /** All Ingresses share this proxy, and so one address. */
@@ -87,7 +88,11 @@ function plan(context: Context<Reported>): Plan<Reported, never> {
     ours.length > 0
       ? writeProxy(context, { name: PROXY, ...built }, settings)
       : removeProxy(context, PROXY)
-  notices.push(...built.warnings, ...simulationNotices(context, ours))
+  notices.push(
+    ...built.warnings,
+    ...ours.flatMap(foreignFeaturesOf),
+    ...simulationNotices(context, ours),
+  )
   if (context.refused !== undefined) {
     const notice = warning('ProxyNotUpdated', context.refused.message)
     notices.push(...ours.map((about) => ({ ...notice, about })))
