@@ -17,5 +17,5 @@ export async function thawLeftPods(clock: Clock, rootDir: string): Promise<void>
   const journal = join(rootDir, 'plugins', LOCAL_DRIVER, FROZEN_FILE)
   if (!existsSync(journal)) return
   const { Freezer } = await import('./freezer.ts')
-  await new Freezer(clock, journal).thaw()
+  new Freezer(clock, journal).thaw()
 }

@@ -1,9 +1,9 @@
-import { existsSync } from 'node:fs'
-import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { sleep, type Clock } from '../../../base/index.ts'
 import { CsiError } from '../../csi/driver.ts'
-import { ifExists, textOrEmpty } from '../../host/files.ts'
+import { hasCode, ifExists, textOrEmpty } from '../../host/files.ts'
 import { Locks } from './locks.ts'
 
 /** A process freezes when its system call ends, and a write to a busy disk takes a while. */
@@ -41,24 +41,32 @@ export class Freezer {
     return this.#turns.hold(['the freezer'], async () => {
       const cgroups = await Promise.all(podUids.map((uid) => this.#cgroupOf(uid)))
       await writeFile(this.#journal, cgroups.join('\n'))
+      // An agent that is stopped leaves its pods running, and no other agent may follow it.
+      const thaw = (): void => this.thaw()
+      process.once('exit', thaw)
       try {
         await this.#freeze(cgroups)
         const result = await work()
         if (await this.#areFrozen(cgroups)) return result
         throw new CsiError('Aborted', 'another program thawed a pod during the copy')
       } finally {
-        await this.thaw()
+        process.off('exit', thaw)
+        thaw()
       }
     })
   }
 
   /** Thaws what this process or an earlier one has frozen. */
-  async thaw(): Promise<void> {
+  thaw(): void {
     const { file, off } = this.#files
     for (const cgroup of textOrEmpty(this.#journal).split('\n').filter(Boolean)) {
-      await ifExists(writeFile(join(cgroup, file), off, { flag: 'r+' }))
+      try {
+        writeFileSync(join(cgroup, file), off, { flag: 'r+' })
+      } catch (error) {
+        if (!hasCode(error, 'ENOENT')) throw error
+      }
     }
-    await rm(this.#journal, { force: true })
+    rmSync(this.#journal, { force: true })
   }
 
   async #freeze(cgroups: readonly string[]): Promise<void> {

@@ -47,7 +47,7 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
   }
   const dir = await realpath(options.dir)
   const freezer = new Freezer(world.clock, join(dir, FROZEN_FILE))
-  await freezer.thaw()
+  freezer.thaw()
   for (const made of [dir, dirname(dir), dirname(dirname(dir))]) await syncDir(made)
   const scratch = join(dir, 'scratch')
   const garbage = (await readdir(scratch)).map((name) => join(scratch, name))

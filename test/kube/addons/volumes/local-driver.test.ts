@@ -175,8 +175,15 @@ void t.test("the freezer thaws after any end, under cgroup v2 and systemd's name
   t.equal(state(), '0')
   await t.rejects(freezer.whileFrozen(['a-1', 'b-2'], look), /pod b-2 .* no cgroup/)
 
+  const others = process.listeners('exit')
+  await freezer.whileFrozen(['a-1'], async () => {
+    for (const listener of process.listeners('exit')) if (!others.includes(listener)) listener(0)
+    t.equal(state(), '0', 'a process that exits thaws')
+  })
+  t.equal(process.listenerCount('exit'), others.length)
+
   const interrupted = freezer.whileFrozen(['a-1'], async () => {
-    await newFreezer().thaw()
+    newFreezer().thaw()
     t.equal(state(), '0', 'the next process thaws')
     writeFileSync(join(pod, 'cgroup.events'), 'populated 1\nfrozen 0\n')
   })
