@@ -14,7 +14,7 @@ const SIMULATED_RPCS = [
 ] as const
 
 /** A simulated node has no agent to call and no data, so its driver agrees to everything. */
-const SIMULATED_DRIVER = inProcess({
+export const SIMULATED_DRIVER: Csi = inProcess({
   ControllerGetCapabilities: () => ({
     capabilities: SIMULATED_RPCS.map((type) => ({ rpc: { type } })),
   }),

@@ -8,9 +8,9 @@ import type { KubeClient } from '../../client/kube-client.ts'
 import { defineController, watch, type Controller } from '../../client/runner/controller.ts'
 import { addFinalizer, hasFinalizer, removeFinalizer } from '../../client/runner/finalizers.ts'
 import { secretData } from '../../csi/secrets.ts'
-import { driverOn } from './agent-calls.ts'
+import { driverOn, SIMULATED_DRIVER } from './agent-calls.ts'
 import { driverPlan } from './driver-task.ts'
-import { driverWatches, isManaged, requireNode } from './drivers.ts'
+import { driverWatches, isManaged, isSimulated, requireNode } from './drivers.ts'
 import { attachedFinalizer, DELETION_SECRET, RECLAIMING } from './marks.ts'
 
 const FAILURE = { reason: 'VolumeFailedDelete', prefix: '' }
@@ -57,7 +57,10 @@ async function deleteVolume(
   const { metadata, spec } = volume
   const { uid, resourceVersion, annotations } = metadata
   const { driver = '', volumeHandle: volumeId } = spec.csi ?? {}
-  const csi = driverOn(client, driver, requireNode(view, volume))
+  // A simulated volume holds nothing, and its node may have made way for real ones.
+  const csi = isSimulated(volume)
+    ? SIMULATED_DRIVER
+    : driverOn(client, driver, requireNode(view, volume))
   const secrets = await secretData(client, {
     name: annotations?.[`${DELETION_SECRET}-name`],
     namespace: annotations?.[`${DELETION_SECRET}-namespace`],

@@ -8,8 +8,8 @@ import { task, type Task } from '../../client/runner/writes.ts'
 import { csiErrorText, hasCsiCode, isFinal, type Csi } from '../../csi/driver.ts'
 import type { Snapshot } from '../../csi/generated/messages.ts'
 import { secretData } from '../../csi/secrets.ts'
-import { driverOn } from '../csi/agent-calls.ts'
-import { isNodeLocal, nodesOf } from '../csi/drivers.ts'
+import { driverOn, SIMULATED_DRIVER } from '../csi/agent-calls.ts'
+import { isNodeLocal, isSimulated, nodesOf } from '../csi/drivers.ts'
 import { driverParameters } from '../csi/secrets.ts'
 import { MANAGED_BY, SECRET_NAME, SECRET_NAMESPACE } from './binding.ts'
 import { VolumeSnapshotClass, VolumeSnapshotContent } from './resources.ts'
@@ -89,7 +89,7 @@ function driverTask(
   call: (access: Access) => Promise<Snapshot | undefined>,
 ): Task {
   const { metadata, spec, status } = content
-  const node = nodeOf(content, context)
+  const node = isSimulated(content) ? undefined : nodeOf(content, context)
   return task(
     `call the driver for volumesnapshotcontents ${metadata.name}`,
     async (client, report) => {
@@ -102,7 +102,8 @@ function driverTask(
         if (typeof node === 'string') throw new Error(node)
         const { [SECRET_NAME]: name, [SECRET_NAMESPACE]: namespace } = metadata.annotations ?? {}
         const secrets = await secretData(client, { namespace, name })
-        snapshot = await call({ csi: driverOn(client, spec.driver, node), secrets })
+        const csi = node ? driverOn(client, spec.driver, node) : SIMULATED_DRIVER
+        snapshot = await call({ csi, secrets })
       } catch (cause) {
         const error = { message: csiErrorText(cause), time: timeText(context.now) }
         report(warning(reason, error.message))
@@ -116,7 +117,8 @@ function driverTask(
 
 /** The node through which the driver is called, or why there is none. */
 function nodeOf({ metadata, spec }: Content, view: View): Node | string {
-  const nodes = nodesOf(view, spec.driver)
+  // A simulated node would report a snapshot of real data as taken, or as deleted.
+  const nodes = nodesOf(view, spec.driver).filter((node) => !isSimulated(node))
   if (!isNodeLocal(view, spec.driver)) return nodes[0] ?? `no node runs the driver ${spec.driver}`
   const name = metadata.labels?.[MANAGED_BY]
   if (name === undefined) return `the label ${MANAGED_BY} must name the snapshot's node`

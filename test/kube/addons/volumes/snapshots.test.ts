@@ -17,7 +17,8 @@ import {
   PersistentVolume,
   PersistentVolumeClaim,
 } from '../../../../src/kube/api/generated/core.ts'
-import { CSINode, StorageClass } from '../../../../src/kube/api/generated/storage.ts'
+import { CSIDriver, CSINode, StorageClass } from '../../../../src/kube/api/generated/storage.ts'
+import { CSI_CONTROLLERS } from '../../../../src/kube/api/objects/csi.ts'
 import type { Draft, Resource } from '../../../../src/kube/api/objects/resource.ts'
 import { SIMULATED_LABEL } from '../../../../src/kube/api/objects/simulated.ts'
 import { SELECTED_NODE } from '../../../../src/kube/api/objects/volumes.ts'
@@ -75,14 +76,14 @@ for (const name of ['a', 'b']) {
 }
 await eventually('the class exists', () => client.get(VolumeSnapshotClass, { name: 'standard' }))
 
-async function boundClaim(name: string): Promise<void> {
+async function boundClaim(name: string, driver = LOCAL_DRIVER): Promise<void> {
   const matchExpressions = [{ key: NODE_KEY, operator: 'In', values: ['b'] }] as const
   await client.create(PersistentVolume, {
     metadata: { name },
     spec: {
       ...shape,
       capacity: resources.requests,
-      csi: { driver: LOCAL_DRIVER, volumeHandle: name },
+      csi: { driver, volumeHandle: name },
       nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } },
     },
   })
@@ -249,4 +250,25 @@ void t.test('on a simulated node a claim and its restored copy get marked volume
     { dataSource: { apiGroup: SNAPSHOT_GROUP, kind: 'VolumeSnapshot', name: 'fake' } },
   )
   t.equal(held.size, 0, 'no real driver was asked')
+})
+
+void t.test('a simulated node does not take the snapshot of a real volume', async (t) => {
+  const driver = 'shared.test'
+  const annotations = { [CSI_CONTROLLERS]: 'shared' }
+  await client.create(CSIDriver, { metadata: { name: driver, annotations }, spec: {} })
+  const metadata = { name: 'shared' }
+  await client.create(VolumeSnapshotClass, { metadata, driver, deletionPolicy: 'Delete' })
+  await boundClaim('real', driver)
+  await request('real', { volumeSnapshotClassName: 'shared' })
+  await fails(t, 'real', /no node runs the driver shared.test/)
+})
+
+void t.test('a simulated volume and its snapshot can be deleted without their node', async (t) => {
+  const at = { namespace, name: 'fake' }
+  const name = (await client.get(PersistentVolumeClaim, at))?.spec.volumeName ?? ''
+  t.ok(await client.get(PersistentVolume, { name }))
+  await client.delete(Node, { name: 'c' })
+  await client.delete(VolumeSnapshot, at)
+  await client.delete(PersistentVolumeClaim, at)
+  await Promise.all([gone(VolumeSnapshot, 'fake'), gone(PersistentVolume, name)])
 })
