@@ -1,6 +1,7 @@
+import { PersistentVolume } from '../../api/generated/core.ts'
 import { CSIDriver, StorageClass } from '../../api/generated/storage.ts'
 import { CSI_CONTROLLERS } from '../../api/objects/csi.ts'
-import { defaultClassName } from '../../api/objects/volumes.ts'
+import { classNameOf, defaultClassName } from '../../api/objects/volumes.ts'
 import type { KubeClient } from '../../client/kube-client.ts'
 import { defaultObject, type Addon, type DefaultObject } from '../addon.ts'
 import { LOCAL_DRIVER } from './names.ts'
@@ -14,8 +15,8 @@ export const localVolumes: Addon = {
 }
 
 async function objects(client: KubeClient): Promise<readonly DefaultObject[]> {
-  const hasDefault = defaultClassName((await client.list(StorageClass)).items) !== undefined
-  const annotations = { 'storageclass.kubernetes.io/is-default-class': `${!hasDefault}` }
+  const isDefault = await needsDefault(client)
+  const annotations = { 'storageclass.kubernetes.io/is-default-class': `${isDefault}` }
   return [
     defaultObject(CSIDriver, {
       metadata: { name: LOCAL_DRIVER, annotations: { [CSI_CONTROLLERS]: 'node-local' } },
@@ -30,4 +31,10 @@ async function objects(client: KubeClient): Promise<readonly DefaultObject[]> {
       allowVolumeExpansion: true,
     }),
   ]
+}
+
+/** With a default, the claims that are meant for volumes without a class would get empty ones. */
+async function needsDefault(client: KubeClient): Promise<boolean> {
+  if (defaultClassName((await client.list(StorageClass)).items) !== undefined) return false
+  return (await client.list(PersistentVolume)).items.every((volume) => !!classNameOf(volume))
 }

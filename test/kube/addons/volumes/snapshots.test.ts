@@ -154,6 +154,12 @@ void t.test('a wrong request says why, and is taken on the right node once mende
   t.same([...held], [`snapshot-${metadata.uid}`])
 })
 
+void t.test('the class is no default in a cluster with volumes that have no class', async (t) => {
+  await client.delete(StorageClass, mine)
+  const [, standard] = (await localVolumes.objects?.(client)) ?? []
+  t.match(standard?.object, { metadata: { annotations: { [DEFAULT_MARK]: 'false' } } })
+})
+
 void t.test('a retained snapshot is bound again, but only to the one that it names', async (t) => {
   const name = (await ready('one')).status?.boundVolumeSnapshotContentName ?? ''
   await request('thief', { source: { volumeSnapshotContentName: name } })
