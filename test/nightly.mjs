@@ -42,7 +42,11 @@ const PARTS = [
   ['the console of each command, and on a real node', 'test/run.mjs server/commands pods/console'],
   ['leftovers of 200 pods', 'test/run.mjs pods/leftovers'],
   ['an operator and an extension server as pods', 'test/run.mjs pods/operator pods/extension'],
-  ['checks of the scenarios and the benchmark', 'test/run.mjs scenarios/planted bench/compare'],
+  ['scenarios with one kind of fault', 'test/run.mjs scenarios/lives'],
+  [
+    'checks of the scenarios and the benchmark',
+    'test/run.mjs scenarios/planted bench/command bench/compare',
+  ],
   [
     'dashboard and alerts on a real Prometheus',
     'test/run.mjs monitoring/prometheus',
