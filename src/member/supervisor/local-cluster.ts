@@ -73,7 +73,8 @@ export class LocalCluster {
       throw new ClusterRecordError(
         'count',
         `${root} holds a cluster of size ${records.length}, not ${options.members}: ` +
-          `pass --members ${records.length}, choose another --data-dir, or run keelson cluster wipe`,
+          `pass --members ${records.length}, choose another --data-dir, or run keelson cluster wipe` +
+          ', which deletes its keys and volumes',
       )
     }
     const initialCluster = records.map(({ name, peer }) => `${name}=${peer}`).join(',')
