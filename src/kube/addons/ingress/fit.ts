@@ -1,9 +1,7 @@
 import type { KubeObject } from '../../api/objects/resource.ts'
 import { warning, type Notice } from '../../client/events.ts'
 import type { ProxyFiles } from '../proxy/configuration.ts'
-
-/** A Secret holds 1 MiB. */
-const BYTES_MAX = 1_000_000
+import { SECRET_BYTES_MAX, sizeOfFiles } from '../proxy/container.ts'
 
 /** A proxy's files, and the problems met while making them. */
 export interface Built {
@@ -20,12 +18,12 @@ export function fit<Type extends KubeObject, Result extends Built>(
   build: (objects: readonly Type[]) => Result,
 ): Result {
   let result = build(objects)
-  if (sizeOf(result) <= BYTES_MAX) return result
+  if (sizeOf(result) <= SECRET_BYTES_MAX) return result
   const base = sizeOf(build([]))
   const sizes = new Map(objects.map((one) => [one, Math.max(1, sizeOf(build([one])) - base)]))
   const warnings: Notice[] = []
-  while (sizeOf(result) > BYTES_MAX && sizes.size > 0) {
-    for (let excess = sizeOf(result) - BYTES_MAX; excess > 0 && sizes.size > 0;) {
+  while (sizeOf(result) > SECRET_BYTES_MAX && sizes.size > 0) {
+    for (let excess = sizeOf(result) - SECRET_BYTES_MAX; excess > 0 && sizes.size > 0;) {
       const about = nextToDrop(sizes)
       if (about === undefined) break
       excess -= sizes.get(about) ?? 0
@@ -48,5 +46,5 @@ function nextToDrop<Type extends KubeObject>(sizes: ReadonlyMap<Type, number>): 
 }
 
 function sizeOf({ files }: Built): number {
-  return Object.values(files).reduce((sum, text) => sum + Buffer.byteLength(text), 0)
+  return sizeOfFiles(files)
 }

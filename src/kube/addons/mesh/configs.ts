@@ -21,17 +21,13 @@ import {
 import { create, update } from '../../client/runner/writes.ts'
 import { resolveServices, translateRoute } from '../gateway-api/http-route.ts'
 import { HTTPRoute, ReferenceGrant } from '../gateway-api/types.ts'
-import type { ProxyFiles } from '../proxy/configuration.ts'
 import { AccessPolicy } from './access-policy.ts'
 import { outboundOf } from './destinations.ts'
+import { fitSidecar } from './fit.ts'
 import { accountKeys, isInMesh, isMember, keysOfMembers, type Account } from './members.ts'
 import { accessTo } from './policies.ts'
 import { MESH_ROUTES, serviceParents } from './routes.ts'
 import { CONFIGS, credentialsIn, IDENTITIES } from './secrets.ts'
-import { renderSidecar } from './sidecar-config.ts'
-
-/** A Secret holds 1 MiB. */
-const BYTES_MAX = 1_000_000
 
 /** The last version of each route that could be carried out. */
 type GoodRoutes = readonly HTTPRoute[]
@@ -83,24 +79,22 @@ function planFor(account: Account, context: Context<GoodRoutes>): Plan<GoodRoute
   const credentials = credentialsIn(IDENTITIES.get(account, context))
   if (credentials === undefined) return { memory: routes }
   const access = accessTo(account, context)
-  const render = (isLocal: boolean): ProxyFiles => {
-    const client = { namespace: account.namespace, credentials, routes, isLocal }
-    return renderSidecar({ credentials, access, outbound: outboundOf(client, context) })
-  }
-  // Policies and renewed certificates must arrive, however large another namespace grows.
-  const whole = render(false)
-  const fits = Buffer.byteLength(Object.values(whole).join('')) <= BYTES_MAX
-  const draft = CONFIGS.draft(account, fits ? whole : render(true))
+  const outbound = outboundOf({ namespace: account.namespace, credentials, routes }, context)
+  const { files, omitted } = fitSidecar({ credentials, access, outbound }, account.namespace)
+  const draft = CONFIGS.draft(account, files)
   const secret = CONFIGS.get(account, context)
   if (isSame(secret?.data, draft.data)) return { memory: routes }
-  const message = `The mesh is too large for one Secret: the pods of ${keyOf(account)} call the Services of other namespaces in plain text`
+  const which = omitted.length > 3 ? `${omitted.length} namespaces` : omitted.join(', ')
+  const message =
+    `the mesh is too large for one Secret: the pods of ${keyOf(account)} ` +
+    `call the Services of ${which} in plain text`
   return {
     writes: [
       secret
         ? update(CONFIGS.resource, { ...secret, data: draft.data })
         : create(CONFIGS.resource, draft),
     ],
-    events: fits ? [] : [warning('MeshTooLarge', message)],
+    events: omitted.length === 0 ? [] : [warning('MeshTooLarge', message)],
     memory: routes,
   }
 }

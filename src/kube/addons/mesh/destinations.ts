@@ -14,6 +14,7 @@ import type { Credentials } from './secrets.ts'
 
 /** A port of a cluster address. With `routes` it carries HTTP, and otherwise plain TCP. */
 export interface Destination extends Server {
+  readonly namespace: string
   readonly pool: Pool
   readonly routes: readonly Route[] | undefined
 }
@@ -30,8 +31,6 @@ export interface Client {
   readonly namespace: string
   readonly credentials: Credentials
   readonly routes: readonly HTTPRoute[]
-  /** Leaves out the Services of other namespaces. */
-  readonly isLocal?: boolean
 }
 
 /** The Services of the namespaces in the mesh, and those that the client's own routes name. */
@@ -65,6 +64,7 @@ export function outboundOf(client: Client, view: View): Outbound {
     const plain = isHttp(port) ? [directRoute(pool)] : undefined
     const address = service.spec.clusterIP ?? ''
     return {
+      namespace: service.metadata.namespace,
       address,
       port: port.port,
       pool,
@@ -72,7 +72,7 @@ export function outboundOf(client: Client, view: View): Outbound {
     }
   }
   const services = view
-    .list(Service, client.isLocal === true ? client.namespace : undefined)
+    .list(Service)
     .toSorted((a, b) => compareText(keyOf(a.metadata), keyOf(b.metadata)))
     .flatMap((service) => callablePorts(service).flatMap((port) => destinationOf(service, port)))
   return { services, pods }

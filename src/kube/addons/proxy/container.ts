@@ -49,6 +49,14 @@ export function proxyContainer({ image, secretName, user, drainSeconds }: ProxyC
   }
 }
 
+/** The room for a proxy's files in a Secret, which holds 1 MiB. */
+export const SECRET_BYTES_MAX = 1_000_000
+
+/** The bytes that the files take in a Secret. */
+export function sizeOfFiles(files: ProxyFiles): number {
+  return Object.values(files).reduce((sum, text) => sum + Buffer.byteLength(text), 0)
+}
+
 /** The files as the `data` of a Secret. */
 export function secretData(files: ProxyFiles): Readonly<Record<string, string>> {
   const entries = Object.entries(files)

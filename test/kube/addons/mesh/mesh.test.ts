@@ -249,13 +249,14 @@ void t.test('a wrong route gets a condition, and its last good version stays', a
 
 void t.test('a namespace that is too large does not hold back the others', async (t) => {
   const addresses = Array.from({ length: 14_000 }, (_, at) => `10.0.${at >> 8}.${at & 255}`)
+  const small = [...MESH, namespace('small', 'strict'), ...service('db', ['203.0.113.9'], 'small')]
   const plan = planOf(configs, [
-    ...MESH,
+    ...small,
     namespace('big', 'strict'),
     ...service('large', addresses, 'big'),
   ])
-  t.same(writtenFiles(plan), writtenFiles(planOf(configs, MESH)))
-  t.equal(plan.events?.[0]?.reason, 'MeshTooLarge')
+  t.same(writtenFiles(plan), writtenFiles(planOf(configs, small)))
+  t.match(plan.events, [{ reason: 'MeshTooLarge', message: 'the Services of big in' }])
 })
 
 void t.test('HAProxy accepts the configurations without a warning', NEEDS_PROXY, async (t) => {
