@@ -41,7 +41,10 @@ export async function createAuthority(now: number): Promise<KeyPair> {
   return signed(certificate, keys)
 }
 
-/** Certifies a new key for an account. The subject repeats the identity for HAProxy's rules. */
+/**
+ * Certifies a new key for an account. The subject repeats the identity for HAProxy's rules. It has
+ * no CN, which HAProxy accepts as a server's name, and an account may be named like any server.
+ */
 export async function issueIdentity(
   authority: KeyPair,
   account: Account,
@@ -54,7 +57,7 @@ export async function issueIdentity(
   const certificate = await X509CertificateGenerator.create(
     {
       ...validity(now, lifetimeMs),
-      subject: new Name([{ O: [account.namespace] }, { CN: [account.name] }]),
+      subject: new Name([{ O: [account.namespace] }, { OU: [account.name] }]),
       publicKey: keys.publicKey,
       issuer: issuer.subjectName,
       signingKey: await webcrypto.subtle.importKey('pkcs8', issuerKey, ALGORITHM, false, ['sign']),

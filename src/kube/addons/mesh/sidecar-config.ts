@@ -82,7 +82,7 @@ function accessLines({ callers }: Access, allow: string, deny: string): readonly
       allow,
       'if TRUE',
       ...has('O', namespace),
-      ...has('CN', serviceAccount),
+      ...has('OU', serviceAccount),
       ...onPorts,
     ].join(' ')
   })

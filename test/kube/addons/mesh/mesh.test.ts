@@ -307,6 +307,7 @@ void t.test('a client refuses a server of another account or CA', NEEDS_PROXY, a
   for (const [signer, at, outcome] of [
     [ca, { ...WEB, name: 'other' }, '503'],
     [ca, { ...WEB, namespace: 'other' }, '503'],
+    [ca, { namespace: 'other', name: tls?.serverName ?? '' }, '503'],
     [otherCa, WEB, '503'],
     [ca, WEB, 'web /'],
   ] as const) {
