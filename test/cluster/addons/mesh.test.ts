@@ -13,6 +13,7 @@ import { EXAMPLE_IMAGES } from '../pods/images.ts'
 import { ask, IDLE, shell, type PodBox } from '../pods/pod-box.ts'
 import { openBox } from '../pods/run-scenarios.ts'
 import { clusterFor, needsNodes } from '../pods/set-up.ts'
+import { addressOf } from './load-balancers.ts'
 import { PROXY_STAND_IN } from './proxy-image.ts'
 
 const EXAMPLE = fileURLToPath(new URL('../../../../examples/addons/mesh.yaml', import.meta.url))
@@ -85,7 +86,8 @@ void t.test('the mesh on real pods', await needsNodes('nginx', 'haproxy', 'h2loa
     return (await box.request('GET', path)).status === 200
   })
   await box.kubectl(['apply', '-f', EXAMPLE])
-  for (const name of ['back', 'plain']) await box.service(name, { type: 'NodePort', ports: PORTS })
+  await box.service('back', { type: 'NodePort', ports: PORTS })
+  await box.service('plain', { type: 'LoadBalancer', ports: PORTS })
   await box.service('moody', { selector: { moody: 'yes' }, ports: PORTS.slice(0, 1) })
   await Promise.all([
     start(box, 'front', 'client', { moody: 'yes' }, 503),
@@ -142,6 +144,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
     t.equal(await box.sh('back', get('127.0.0.1')), 'back')
     const outside = `${box.nodes[0]?.ip}:${box.get(core.Service, 'plain')?.spec.ports?.[0]?.nodePort}`
     t.equal(await box.sh('front', get(outside)), 'plain', 'an address outside the pod network')
+    t.equal(await box.sh('front', get(await addressOf(box, 'plain'))), 'plain', 'a load balancer')
   },
 
   async 'plain text and a caller of the wrong identity are refused'(t, box) {

@@ -121,7 +121,8 @@ function addOutbound(config: Configuration, credentials: Credentials, outbound: 
   config.section('frontend outbound', [
     'mode tcp',
     `bind 127.0.0.1:${MESH_PORTS.outbound}`,
-    'tcp-request connection reject if { dst 127.0.0.0/8 }',
+    // A direct connection would loop. Other loopback addresses may be those of load balancers.
+    'tcp-request connection reject if { dst 127.0.0.1 }',
     `${set}(txn.port) dst_port`,
     `${set}(txn.next) dst,map_ip(${mapOf(pods)}) unless { dst_port ${MESH_PORTS.metrics} }`,
     `${set}(txn.next) dst,concat(:,txn.port),map_str(${mapOf(services)})`,
